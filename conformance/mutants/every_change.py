@@ -50,18 +50,12 @@ class OwnTests:
     """What tom-core's own tests say, in a clone."""
 
     # They judge drivers and example programs.
-    OTHERS = {"driver_check", "examples"}
-    # It names parts of itself from its own root.
-    ALONE = "bad_input"
+    SKIP = ["--skip", "driver_check::", "--skip", "examples::"]
 
     def __init__(self, tree):
         self.tree = tree
         if not tree.exists():
             subprocess.run(["git", "clone", "--quiet", ROOT, tree], check=True)
-        # In one program, which builds in a fraction of the time of one for each file.
-        tests = tree / "tom-core/tests"
-        names = sorted({path.stem for path in tests.glob("*.rs")} - self.OTHERS - {"all", self.ALONE})
-        (tests / "all.rs").write_text("".join(f'#[path = "{name}.rs"]\nmod {name};\n' for name in names))
 
     def cargo(self, *words):
         env = {**os.environ, "CARGO_TARGET_DIR": "build", "RUSTFLAGS": "-Awarnings", "CARGO_PROFILE_DEV_DEBUG": "0"}
@@ -76,7 +70,7 @@ class OwnTests:
 
     def notices(self):
         # Those beside the code first: they are built and run in seconds.
-        return not (self.cargo("--lib") and self.cargo("--test", "all", "--test", self.ALONE))
+        return not (self.cargo("--lib") and self.cargo("--test", "main", "--", *self.SKIP))
 
 
 def changed(text, change):

@@ -4,25 +4,19 @@
     clippy::wildcard_enum_match_arm,
     reason = "a test looks at what it is about"
 )]
-#![allow(unreachable_pub, reason = "helpers shared between test binaries")]
 
-#[path = "bad_input/lab.rs"]
 mod lab;
-#[path = "bad_input/producers.rs"]
 mod producers;
-#[path = "tape/strategy.rs"]
-mod strategy;
-mod tape;
 
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
 
+use crate::strategy::{honest, hostile, options};
+use crate::tape::forger::{self, Forger, Shot};
+use crate::tape::op::Op;
+use crate::tape::world::{Options, World, public};
 use lab::{Lab, NEAR};
-use strategy::{honest, hostile, options};
-use tape::forger::{self, Forger, Shot};
-use tape::op::Op;
-use tape::world::{Options, World, public};
 use tom_core::error::Drop;
 use tom_core::output::{State, Verdict};
 use tom_core::storage::Limits;
@@ -59,7 +53,7 @@ proptest! {
             let link = if known { NEAR } else { tom_core::input::LinkId(99) };
             let verdict = lab.tell(link, &bytes);
             prop_assert!(counted(before, lab.a.stats().drops_total(), verdict), "{verdict:?}");
-            tape::check_tables(&lab.a);
+            crate::tape::check_tables(&lab.a);
         }
     }
 
@@ -91,7 +85,7 @@ proptest! {
             let before = lab.a.stats().drops_total();
             let verdict = lab.tell(NEAR, &datagram);
             prop_assert!(counted(before, lab.a.stats().drops_total(), verdict), "{verdict:?}");
-            tape::check_tables(&lab.a);
+            crate::tape::check_tables(&lab.a);
         }
     }
 }
@@ -274,7 +268,7 @@ fn stalled_links_starve_nobody() {
         lab.tell(link, &forger::framed(&seal));
         lab.wait(7);
     }
-    tape::check_tables(&lab.a);
+    crate::tape::check_tables(&lab.a);
     // There is room for the honest neighbour's message and its acknowledgement leaves.
     lab.out.clear();
     let mut honest = honest;

@@ -1,9 +1,7 @@
 //! Messages of every length, to recipients and over relays that carry more or less.
 
-mod common;
-
-use common::node::Size;
-use common::{Village, Wire};
+use crate::common::node::Size;
+use crate::common::{Village, Wire};
 use tom_core::config::{Config, Profile};
 use tom_core::error::{Misuse, Refusal};
 use tom_core::input::Send;

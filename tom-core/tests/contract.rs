@@ -3,18 +3,13 @@
     clippy::wildcard_enum_match_arm,
     reason = "a test looks at what it is about"
 )]
-#![allow(unreachable_pub, reason = "helpers shared between test binaries")]
-
-#[path = "tape/strategy.rs"]
-mod strategy;
-mod tape;
 
 use proptest::prelude::*;
 
-use strategy::{disorder, honest, hostile, ops, options};
-use tape::op::Op;
-use tape::world::{NODES, Options, World, keys};
-use tape::{Owned, Tape, Transcript, assert_same, drain, play, tick_off};
+use crate::strategy::{disorder, honest, hostile, ops, options};
+use crate::tape::op::Op;
+use crate::tape::world::{NODES, Options, World, keys};
+use crate::tape::{Owned, Tape, Transcript, assert_same, drain, play, tick_off};
 use tom_core::Node;
 use tom_core::error::{Drop, Refusal};
 use tom_core::output::Verdict;
@@ -130,7 +125,7 @@ proptest! {
                 {
                     prop_assert_eq!(before, fill(&node));
                 }
-                tape::check_tables(&node);
+                crate::tape::check_tables(&node);
             }
             // Never drained so far: now everything comes out, and the node goes on.
             let mut transcript = Transcript::new();

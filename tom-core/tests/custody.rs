@@ -1,9 +1,7 @@
 //! Others keep a message until its recipient is back, and forget it then. Spec: custody.
 
-mod common;
-
-use common::node::Size;
-use common::{Village, Wire, small};
+use crate::common::node::Size;
+use crate::common::{Village, Wire, small};
 use tom_core::Node;
 use tom_core::config::{Config, Open};
 use tom_core::entropy::Seed;

@@ -1,9 +1,7 @@
 //! The sender is told the truth: nothing but the recipient's proof makes a message delivered.
 
-mod common;
-
-use common::wire::{acked, carries, framed, keep_frames, kind, lose_envelopes, reference};
-use common::{Village, Wire};
+use crate::common::wire::{acked, carries, framed, keep_frames, kind, lose_envelopes, reference};
+use crate::common::{Village, Wire};
 use tom_core::error::Drop;
 use tom_core::input::{Input, Send, SendResult};
 use tom_core::output::{State, Ticket, Verdict};

@@ -5,7 +5,6 @@
 #[path = "../../examples/custom_io.rs"]
 #[allow(dead_code, reason = "its `main` is not called")]
 mod custom_io;
-#[path = "driver_check/rig.rs"]
 mod rig;
 
 use std::collections::BTreeSet;

@@ -1,12 +1,10 @@
 //! A lost ACK costs a copy on the wire, never a second delivery and never the truth.
 
-mod common;
-
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use common::wire::{acked, carries, framed, kind, lose_envelopes, reference};
-use common::{Village, Wire};
+use crate::common::wire::{acked, carries, framed, kind, lose_envelopes, reference};
+use crate::common::{Village, Wire};
 use tom_core::error::Drop;
 use tom_core::input::Send;
 use tom_core::output::Verdict;

@@ -1,12 +1,10 @@
 //! A node whose records survive: what was acknowledged is never lost, nothing is delivered twice and
 //! no counter is used twice, whenever the power goes.
 
-mod common;
-
 use std::collections::BTreeMap;
 
-use common::wire::{acked, carries, framed, kind, lose_envelopes, reference};
-use common::{Disk, Village, Wire, clock};
+use crate::common::wire::{acked, carries, framed, kind, lose_envelopes, reference};
+use crate::common::{Disk, Village, Wire, clock};
 use tom_core::config::Config;
 use tom_core::error::Drop;
 use tom_core::input::Input;
@@ -212,7 +210,7 @@ fn no_counter_leaves_before_its_block_is_durable() {
             // Everything but the session's records becomes durable.
             let waiting = std::mem::take(&mut village.houses[0].waiting);
             for change in waiting {
-                let common::Waiting::Write(key, version, _) = change else {
+                let crate::common::Waiting::Write(key, version, _) = change else {
                     continue;
                 };
                 if key.kind != RecordKind::Session {

@@ -1,9 +1,7 @@
 //! In mid-conversation a relay dies, stalls or swallows: the next delivery comes within three
 //! seconds, nothing is lost and nothing comes twice.
 
-mod common;
-
-use common::{Village, Wire};
+use crate::common::{Village, Wire};
 use tom_core::output::State;
 use tom_core::time::Span;
 

@@ -1,9 +1,7 @@
 //! Nobody knows the map: ways are found by asking, by walking, and by what brought proofs back.
 
-mod common;
-
-use common::wire::{keep_frames, kind, lose_envelopes};
-use common::{Village, Wire};
+use crate::common::wire::{keep_frames, kind, lose_envelopes};
+use crate::common::{Village, Wire};
 use tom_core::config::{Config, Profile};
 use tom_core::error::Drop;
 use tom_core::output::State;

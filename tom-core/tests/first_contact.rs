@@ -1,8 +1,6 @@
 //! A first message to somebody reachable over relays only.
 
-mod common;
-
-use common::{Village, Wire};
+use crate::common::{Village, Wire};
 use tom_core::output::State;
 use tom_core::time::Span;
 

@@ -4,9 +4,7 @@
     reason = "a test looks for one kind of thing"
 )]
 
-mod common;
-
-use common::{Village, Wire, small};
+use crate::common::{Village, Wire, small};
 use tom_core::config::Config;
 use tom_core::error::{Drop, Full, Refusal, TableName};
 use tom_core::input::{Command, Input, LinkEvent, LinkId, Send};
@@ -297,8 +295,8 @@ fn one_sender_fills_its_share_only() {
     // No answer gets through, so it never has a session.
     village.meddler = Some(Box::new(move |from, to, bytes| {
         if (from, to) == (target, loud) {
-            common::wire::lose_envelopes(bytes, |envelope| {
-                common::wire::kind(envelope) == tom_core::wire::Kind::Resp
+            crate::common::wire::lose_envelopes(bytes, |envelope| {
+                crate::common::wire::kind(envelope) == tom_core::wire::Kind::Resp
             });
         }
     }));

@@ -1,11 +1,9 @@
 //! One node says it, all others hear it. Spec: gossip.
 
-mod common;
-
 use std::cell::Cell;
 use std::rc::Rc;
 
-use common::{Village, Wire, small};
+use crate::common::{Village, Wire, small};
 use tom_core::config::{Config, Open};
 use tom_core::error::{Drop, Full, Misuse, Refusal, TableName};
 use tom_core::input::{Command, Input, LinkId};

@@ -1,13 +1,11 @@
 //! What a node costs that does nothing: a simulator holds a hundred thousand of them. Spec: memory,
 //! "Profiles".
 
-mod common;
-
 use std::cell::Cell;
 use std::rc::Rc;
 
-use common::node::{Inhabitant, Size};
-use common::{Village, Wire};
+use crate::common::node::{Inhabitant, Size};
+use crate::common::{Village, Wire};
 use tom_core::Node;
 use tom_core::config::{CARRIED_BY_ALL, Config};
 use tom_core::entropy::Seed;
@@ -119,7 +117,7 @@ fn idle(storage: fn(Limits) -> Heap, limits: Limits) -> Taken {
     village.add_keyed(config, Size::Heap(limits), IDENTITY, true);
     let weighed = Weighed::new(storage, limits, config, Rc::clone(&taken));
     village.houses[0].node = Box::new(weighed);
-    village.input(0, common::clock(common::EPOCH));
+    village.input(0, crate::common::clock(crate::common::EPOCH));
     for at in 1..5 {
         village.add(Config::default());
         village.link(0, at, Wire::default());

@@ -1,8 +1,6 @@
 //! After talking over a relay two ends meet; when their link goes they go on over the relay.
 
-mod common;
-
-use common::{Disk, Village, Wire, small, up};
+use crate::common::{Disk, Village, Wire, small, up};
 use tom_core::config::Config;
 use tom_core::error::{Drop, Refusal};
 use tom_core::input::LinkId;

@@ -1,8 +1,6 @@
 //! Nodes that know one other at first come to know the network. Spec: overlay.
 
-mod common;
-
-use common::{Village, Wire, small};
+use crate::common::{Village, Wire, small};
 use tom_core::config::{Config, Open};
 use tom_core::time::Span;
 

@@ -1,10 +1,8 @@
 //! What a node of the open network does with a neighbour that says just what a test makes it say.
 //! Spec: overlay.
 
-mod common;
-
-use common::node::Size;
-use common::{EPOCH, Village, Wire, small};
+use crate::common::node::Size;
+use crate::common::{EPOCH, Village, Wire, small};
 use tom_core::config::{Config, Open};
 use tom_core::error::Drop;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};

@@ -1,9 +1,7 @@
 //! On demand: how a message went. Hints are reported as hints.
 
-mod common;
-
-use common::wire::{envelopes, keep_frames};
-use common::{Village, Wire};
+use crate::common::wire::{envelopes, keep_frames};
+use crate::common::{Village, Wire};
 use tom_core::config::Config;
 use tom_core::input::{Input, LinkEvent, Send};
 use tom_core::output::State;
@@ -234,7 +232,7 @@ fn receipts_and_answers_leave_before_envelopes() {
     let mut seen = Vec::new();
     keep_frames(&mut copy, |frame| {
         seen.push(matches!(frame, Frame::Envelope { bytes, .. }
-            if matches!(common::wire::kind(bytes), Kind::Seal | Kind::Data)));
+            if matches!(crate::common::wire::kind(bytes), Kind::Seal | Kind::Data)));
         true
     });
     assert_eq!(
@@ -256,7 +254,7 @@ fn settings_out_of_range_are_refused() {
     let build = |config: Config| {
         let keys = SoftKeys::from_seed([1; 32]);
         let seed = Seed::new([2; 32]);
-        let storage = Heap::new(common::small());
+        let storage = Heap::new(crate::common::small());
         tom_core::Node::new(storage, keys, config, seed, Instant::ZERO).map(|_| ())
     };
     let sound = Config::default();

@@ -5,10 +5,8 @@
     reason = "a test looks for one kind of thing"
 )]
 
-mod common;
-
-use common::wire::{acked, carries, framed, kind, lose_envelopes, reference};
-use common::{Village, Wire, small};
+use crate::common::wire::{acked, carries, framed, kind, lose_envelopes, reference};
+use crate::common::{Village, Wire, small};
 use tom_core::config::Config;
 use tom_core::entropy::Drbg;
 use tom_core::error::{Drop, TableName};
@@ -227,7 +225,7 @@ fn a5_one_neighbours_word_moves_neither_address_nor_clock() {
     let hello = tom_core::wire::Hello::new(
         tom_core::wire::Profile::FULL,
         65_000,
-        Some(u32::try_from(common::EPOCH + 7 * 86_400).expect("fits")),
+        Some(u32::try_from(crate::common::EPOCH + 7 * 86_400).expect("fits")),
         0,
     );
     let mut bytes = [0; 64];
@@ -287,7 +285,7 @@ fn a14_old_and_immortal_dates_are_refused() {
             (0, Drop::Expired),
             (1, Drop::Expired),
             (
-                u32::try_from(common::EPOCH).expect("fits") - 301,
+                u32::try_from(crate::common::EPOCH).expect("fits") - 301,
                 Drop::Expired,
             ),
             (u32::MAX, Drop::ExpiryTooFar),

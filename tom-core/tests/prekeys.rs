@@ -1,8 +1,6 @@
 //! One-shots to somebody who is away stay closed once its prekey is forgotten. Spec: prekeys.
 
-mod common;
-
-use common::{Village, Wire, small};
+use crate::common::{Village, Wire, small};
 use tom_core::config::{Config, Open};
 use tom_core::crypto::noise::Read1;
 use tom_core::crypto::{Suite, Tom1, seal_prologue};

@@ -1,9 +1,7 @@
 //! Read receipts, the ends of messages, and nodes that do not know the time.
 
-mod common;
-
-use common::wire::{carries, framed, kind, lose_envelopes};
-use common::{Village, Wire, clock};
+use crate::common::wire::{carries, framed, kind, lose_envelopes};
+use crate::common::{Village, Wire, clock};
 use tom_core::config::Config;
 use tom_core::error::{Drop, Misuse, Refusal, TableName};
 use tom_core::input::{Command, Input, Send};
@@ -217,7 +215,7 @@ fn clockless_node_refuses_to_send_and_receives() {
 }
 
 fn village_unix() -> u64 {
-    common::EPOCH
+    crate::common::EPOCH
 }
 
 /// CON-12: two nodes without clocks and a neighbour that has one: its HELLO is enough.

@@ -1,9 +1,7 @@
 //! ACK, RESP and NACK name nobody: they go back the way their envelope came, and prove themselves.
 
-mod common;
-
-use common::wire::{acked, framed, kind, lose_envelopes, reference};
-use common::{Village, Wire};
+use crate::common::wire::{acked, framed, kind, lose_envelopes, reference};
+use crate::common::{Village, Wire};
 use tom_core::error::Drop;
 use tom_core::input::LinkId;
 use tom_core::output::Verdict;
@@ -292,7 +290,7 @@ fn ways_back_are_bounded_and_the_newest_are_kept() {
     let mut village = Village::new(11);
     let limits = tom_core::storage::Limits {
         returns: 128,
-        ..common::small()
+        ..crate::common::small()
     };
     let a = village.add(tom_core::Config::default());
     let relay = village.add_with(tom_core::Config::default(), limits);
@@ -335,7 +333,7 @@ fn altered_body_is_a_counted_drop_and_another_way_delivers() {
     village.meddler = Some(Box::new(move |from, to, bytes| {
         let frames = tom_core::wire::Frames::new(bytes);
         let has = frames.flatten().any(
-            |frame| matches!(frame, Frame::Envelope { bytes, .. } if common::wire::carries(bytes)),
+            |frame| matches!(frame, Frame::Envelope { bytes, .. } if crate::common::wire::carries(bytes)),
         );
         if (from, to) == (evil, 3) && has {
             let last = bytes.len() - 1;

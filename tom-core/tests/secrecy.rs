@@ -5,12 +5,10 @@
 )]
 #![cfg(target_os = "linux")]
 
-mod common;
-
-use common::memory::{remains, storage_of};
-use common::node::Size;
-use common::wire::{carries, kind};
-use common::{Disk, Village, Wire};
+use crate::common::memory::{remains, storage_of};
+use crate::common::node::Size;
+use crate::common::wire::{carries, kind};
+use crate::common::{Disk, Village, Wire};
 use tom_core::config::Config;
 use tom_core::crypto::{Suite, TAG_LEN, Tom1, data_aad};
 use tom_core::identity::PublicKey;
@@ -308,7 +306,7 @@ fn held_copy_is_found_and_wiped_when_given_up() {
     // RTE-6: two seconds at most. The sender's own retries would bring it again.
     village.meddler = Some(Box::new(|from, _, bytes| {
         if from == 0 {
-            common::wire::lose_envelopes(bytes, carries);
+            crate::common::wire::lose_envelopes(bytes, carries);
         }
     }));
     village.run(Span::from_millis(2_500));

@@ -4,12 +4,10 @@
     reason = "a test looks for one kind of thing"
 )]
 
-mod common;
-
 use std::collections::BTreeSet;
 
-use common::wire::{carries, framed, kind, lose_envelopes, reference};
-use common::{Village, Wire};
+use crate::common::wire::{carries, framed, kind, lose_envelopes, reference};
+use crate::common::{Village, Wire};
 use tom_core::config::{Config, Profile};
 use tom_core::error::{Drop, TableName};
 use tom_core::input::Send;
@@ -119,7 +117,7 @@ fn window_bounds_what_is_under_way_in_a_session() {
             proofs: 3_000,
             jobs: 8_192,
             blocks: 4_096,
-            ..common::small()
+            ..crate::common::small()
         };
         village.add_with(Config::default(), limits);
         village.add(Config {

@@ -1,9 +1,7 @@
 //! Clocks that are wrong, and clocks that are set right. Spec: conventions, "A clock that is wrong".
 
-mod common;
-
-use common::wire::carries;
-use common::{Village, Wire, clock};
+use crate::common::wire::carries;
+use crate::common::{Village, Wire, clock};
 use tom_core::config::Config;
 use tom_core::error::Drop;
 use tom_core::input::Send;

@@ -2,9 +2,9 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
 
-mod common;
-
-use common::{Deed, Flash, Model, Records, all, blank, blank_ecc, key, open, put, region, wanted};
+use crate::common::{
+    Deed, Flash, Model, Records, all, blank, blank_ecc, key, open, put, region, wanted,
+};
 use proptest::prelude::*;
 use tom_core::output::{RecordKey, RecordKind};
 use tom_flash::simulated::{Fault, at_once};

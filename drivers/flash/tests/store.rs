@@ -1,10 +1,8 @@
 //! What a store does while the power lasts.
 
-mod common;
-
 use embedded_storage_async::nor_flash::{ErrorType, NorFlash, ReadNorFlash};
 
-use common::{Records, all, blank, bytes, key, open, opened, put, region};
+use crate::common::{Records, all, blank, bytes, key, open, opened, put, region};
 use tom_core::output::{Record, RecordKind};
 use tom_core::time::UnixTime;
 use tom_flash::simulated::{Fault, Nor, at_once};

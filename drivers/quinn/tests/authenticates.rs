@@ -5,12 +5,10 @@
     reason = "tests fail by panicking"
 )]
 
-mod common;
-
 use std::time::Duration;
 
-use common::raw::{self, Key};
-use common::{Side, identity, pair};
+use crate::common::raw::{self, Key};
+use crate::common::{Side, identity, pair};
 use tom_quinn::{ALPN, Config, DialError, Event, KeyRefusal};
 
 /// LNK-1: each side has proven its key before the link is up.
@@ -60,7 +58,9 @@ async fn own_and_unusable_identities_are_not_dialled() {
         ([2; 32], DialError::BadIdentity(KeyRefusal::NotAPoint)),
     ];
     for (peer, expected) in cases {
-        a.transport.dial(peer, vec![common::loopback(9)]).unwrap();
+        a.transport
+            .dial(peer, vec![crate::common::loopback(9)])
+            .unwrap();
         let Event::DialFailed { peer: failed, why } = a.next().await else {
             panic!("no link may come up");
         };

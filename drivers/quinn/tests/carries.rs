@@ -5,12 +5,10 @@
     reason = "a test picks the events it is about"
 )]
 
-mod common;
-
 use std::time::Duration;
 
-use common::raw::{self, Key};
-use common::{Side, number, numbered, pair, queued};
+use crate::common::raw::{self, Key};
+use crate::common::{Side, number, numbered, pair, queued};
 use tom_quinn::{ALPN, Config, DownReason, Event, LinkId, MAX_MESSAGE, SendOutcome};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

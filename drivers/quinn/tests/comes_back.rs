@@ -1,11 +1,9 @@
 //! Links come up, go down with a reason, and kept ones come back.
 
-mod common;
-
 use std::net::UdpSocket;
 use std::time::Duration;
 
-use common::{Mortal, Side, identity, impatient, loopback, pair, queued};
+use crate::common::{Mortal, Side, identity, impatient, loopback, pair, queued};
 use tokio::runtime::Runtime;
 use tokio::time::Instant;
 use tom_quinn::{Config, DialError, DownReason, Event, Events, SendOutcome};
@@ -278,7 +276,7 @@ async fn one_socket_serves_both_families() {
 
 #[test]
 fn a_bind_that_cannot_work_says_why() {
-    let keys = std::sync::Arc::new(common::TestKeys::new(1));
+    let keys = std::sync::Arc::new(crate::common::TestKeys::new(1));
     let error = tom_quinn::Transport::bind(loopback(0), keys.clone(), Config::default());
     assert!(error.unwrap_err().to_string().contains("tokio runtime"));
     let runtime = Runtime::new().unwrap();

@@ -1,11 +1,9 @@
 //! What becomes of links when an address changes, here or there.
 
-mod common;
-
 use std::net::UdpSocket;
 use std::time::Duration;
 
-use common::{Mortal, Side, identity, loopback, pair, queued};
+use crate::common::{Mortal, Side, identity, loopback, pair, queued};
 use tokio::time::Instant;
 use tom_quinn::{Config, DownReason, Event};
 

@@ -1,17 +1,15 @@
 //! What links weigh on the wire, for the simulator's table of costs (`drivers/sim/src/net/cost.rs`).
 //!
-//! `cargo test -p tom-quinn --test weight -- --ignored --nocapture` prints each UDP packet between two
+//! `cargo test -p tom-quinn --test main weight -- --ignored --nocapture` prints each UDP packet between two
 //! transports on loopback, seen by a forwarder between them: when, which way, how long.
 
 #![expect(clippy::unwrap_used, reason = "helpers of a test fail by panicking")]
-
-mod common;
 
 use std::net::UdpSocket;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use common::{Side, loopback, numbered, queued};
+use crate::common::{Side, loopback, numbered, queued};
 use tom_quinn::Config;
 
 /// Milliseconds, from the dialler, bytes of UDP payload.

@@ -1,14 +1,13 @@
 //! A relay under a flood of handshakes from forged addresses goes on carrying messages.
 #![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
 
-mod common;
 #[path = "common/flood.rs"]
-mod flood;
+mod sender;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use common::{at, linked, settings, start, within};
-use flood::Flood;
+use crate::common::{at, linked, settings, start, within};
+use sender::Flood;
 use tom_core::output::State;
 
 /// INITs at least.

@@ -1,14 +1,12 @@
 //! Nodes over real sockets.
 #![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
 
-mod common;
-
 use std::collections::BTreeSet;
 use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use common::{HERE, at, linked, settings, start, within};
+use crate::common::{HERE, at, linked, settings, start, within};
 use tom_core::error::{Misuse, Refusal};
 use tom_core::output::State;
 use tom_smol::{Client, Error};

@@ -8,7 +8,7 @@ use tom_core::storage::Limits;
 use tom_core::wire::open::{BeatHead, BeatWriter, OpenFrame};
 use tom_core::wire::{Frame, Handle, Kind, NackCode, Ping, ReachAnswer, Reference, Sid};
 
-use crate::lab::{FAR, Lab, NEAR, ask};
+use super::lab::{FAR, Lab, NEAR, ask};
 use crate::tape::Owned;
 use crate::tape::forger::{self, EXPIRY, Forger, Session, Shot, framed};
 use crate::tape::world::{EPOCH, Options, keys, public};

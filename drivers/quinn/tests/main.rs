@@ -1,0 +1,9 @@
+//! The integration tests, in one binary. A new file in this folder needs its line here.
+
+mod common;
+
+mod authenticates;
+mod carries;
+mod comes_back;
+mod moves;
+mod weight;

@@ -1,0 +1,40 @@
+//! The integration tests, in one binary. A new file in this folder needs its line here.
+#![allow(unreachable_pub, reason = "helpers that the tests share")]
+
+mod common;
+mod raw;
+#[path = "tape/strategy.rs"]
+mod strategy;
+mod tape;
+
+mod bad_input;
+mod big_messages;
+mod codec_vectors;
+mod contract;
+mod custody;
+mod delivery_truth;
+mod driver_check;
+mod duplicates;
+mod durable;
+mod examples;
+mod failover;
+mod finding_a_way;
+mod first_contact;
+mod full_tables;
+mod gossip;
+mod idle_nodes;
+mod introduction;
+mod link_vectors;
+mod noise_snow;
+mod noise_vectors;
+mod open_network;
+mod open_rules;
+mod path_report;
+mod predecessor_failures;
+mod prekeys;
+mod read_and_expiry;
+mod return_routes;
+mod secrecy;
+mod sessions;
+mod wrong_clocks;
+mod wycheproof;
