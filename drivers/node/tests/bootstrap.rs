@@ -1,18 +1,13 @@
 //! How nodes get a first link, and that they do without whoever gave it.
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-
-mod common;
 
 use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
 use std::process::Stdio;
 use std::time::Duration;
 
-use common::{Dir, Ears, Node, run, status, tom, wait_for};
+use crate::common::{Dir, Ears, LOCAL, Node, run, status, tom, wait_for};
 use serde_json::Value;
 use tom::{Builder, Client, Identity, Peer};
-
-const LOCAL: [&str; 2] = ["--listen", "127.0.0.1:0"];
 
 fn node(seed: u8) -> Builder {
     Client::builder()
@@ -184,7 +179,7 @@ fn two_groups_become_one_network_when_somebody_knows_both() {
     let _both = Node::start(&dir, &[&LOCAL[..], &seeds].concat());
     wait_for("one group hears of the other", knows);
     let _ears = Ears::open(&other[2].0);
-    let (code, _, err) = run(&["--data", from.text(), "send", to, "hello", "--wait", "30"]);
+    let (code, _, err) = from.run(&["send", to, "hello", "--wait", "30"]);
     assert_eq!(code, 0, "{err}");
 }
 
@@ -231,7 +226,7 @@ fn an_invite_names_who_made_it_and_says_when_nobody_answers() {
         "{said:?}"
     );
     assert!(said[3].contains(&at.to_string()), "{said:?}");
-    let (_, names, _) = run(&["--data", dir.text(), "names"]);
+    let (_, names, _) = dir.run(&["names"]);
     assert_eq!(names, format!("Ann-A. {ann}\nbob {bob}\n"));
 }
 
@@ -239,7 +234,7 @@ fn an_invite_names_who_made_it_and_says_when_nobody_answers() {
 fn an_invite_is_printed_as_a_code_and_as_json_and_says_where_it_is_told_to() {
     let dir = Dir::new("boot-invite");
     let node = Node::start(&dir, &LOCAL);
-    let (_, out, _) = run(&["--data", dir.text(), "invite", "--qr"]);
+    let (_, out, _) = dir.run(&["invite", "--qr"]);
     assert!(out.lines().count() > 15 && out.contains('▀'), "{out}");
     let at = ["--at", "a.example:4433", "--at", "192.0.2.7:1"];
     let args = ["--data", dir.text(), "--json", "invite"];
@@ -252,7 +247,7 @@ fn an_invite_is_printed_as_a_code_and_as_json_and_says_where_it_is_told_to() {
     assert_eq!(code, 2);
     assert!(err.contains("port is missing"), "{err}");
     let none = Dir::new("boot-none");
-    let (code, _, err) = run(&["--data", none.text(), "invite"]);
+    let (code, _, err) = none.run(&["invite"]);
     assert_eq!(code, 1);
     assert!(err.contains("tom node"), "{err}");
 }

@@ -1,12 +1,8 @@
 //! Fifteen real nodes of which one is killed every other second, comes back with a clock that is minutes off,
 //! and finds its records; the disk of one is full for a while. Nothing accepted is lost, nothing comes twice.
 //!
-//! `cargo test -p tom --test chaos -- --ignored --nocapture`; `TOM_CHAOS_SECS`: for how long, 600 otherwise.
+//! `cargo test -p tom --test node chaos:: -- --ignored --nocapture`; `TOM_CHAOS_SECS`: for how long, 600 otherwise.
 #![cfg(target_os = "linux")]
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-#![allow(clippy::disallowed_methods, reason = "processes run in real time")]
-
-mod common;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader};
@@ -16,8 +12,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use common::clock::clock_shim;
-use common::{Dir, Node, run, status, tom, wait_for};
+use crate::common::clock::clock_shim;
+use crate::common::{Dir, Node, status, tom, wait_for};
 use serde_json::Value;
 
 const TALKERS: usize = 5;
@@ -99,29 +95,9 @@ fn fifteen_nodes_in_trouble_lose_nothing_and_repeat_nothing() {
         dice = dice.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
         (dice >> 16) % below
     };
-    let start = |at: usize, listen: &str, seeds: &[&str], ahead: i64| {
-        let mut args = vec!["--listen", listen];
-        seeds.iter().for_each(|seed| args.extend(["--seed", seed]));
-        let ahead = ahead.to_string();
-        let env = shim.iter().map(|shim| shim.to_str().unwrap());
-        let env = env.flat_map(|shim| [("LD_PRELOAD", shim), ("CLOCK_AHEAD", &ahead)]);
-        Node::start_with(env, &dirs[at], &args)
-    };
-    let anywhere = "127.0.0.1:0";
-    let first = start(0, anywhere, &[], 0);
-    let seed = first.peer.clone();
-    let mut nodes = vec![first];
-    nodes.extend((1..ALL).map(|at| start(at, anywhere, &[&seed], 0)));
-    for dir in &dirs {
-        wait_for("everybody has neighbours", || {
-            let near = status(dir)["network"]["neighbours"].clone();
-            near.as_u64().unwrap() >= 3
-        });
-    }
-    let people: Vec<String> = nodes[..TALKERS]
-        .iter()
-        .map(|it| it.address().to_owned())
-        .collect();
+    let shim = shim.as_deref();
+    let mut nodes = start_all(&dirs, shim);
+    let people: Vec<String> = nodes.iter().map(|it| it.address().to_owned()).collect();
     let (heard, over) = (Heard::default(), Arc::new(AtomicBool::new(false)));
     let steady = Arc::new(Mutex::new(()));
     let ears: Vec<_> = dirs[..TALKERS]
@@ -136,14 +112,8 @@ fn fifteen_nodes_in_trouble_lose_nothing_and_repeat_nothing() {
     while begin.elapsed() < Duration::from_secs(secs) {
         for at in 0..TALKERS {
             let text = format!("{kills} of {at}");
-            let send = [
-                "--data",
-                dirs[at].text(),
-                "send",
-                &people[(at + 1) % TALKERS],
-                &text,
-            ];
-            let (code, _, err) = run(&[&send[..], &["--no-wait"]].concat());
+            let to = &people[(at + 1) % TALKERS];
+            let (code, _, err) = dirs[at].run(&["send", to, &text, "--no-wait"]);
             assert_eq!(code, 0, "{err}");
             accepted.insert(text);
         }
@@ -161,12 +131,49 @@ fn fifteen_nodes_in_trouble_lose_nothing_and_repeat_nothing() {
         let ahead = i64::from(draw(240)) - 120;
         let known = nodes[(victim + 1) % ALL].peer.clone();
         let listen = nodes[victim].listen.clone();
-        nodes[victim] = start(victim, &listen, &[&known], ahead);
+        nodes[victim] = start(&dirs[victim], shim, &listen, &[&known], ahead);
         drop(nobody_begins_to_listen);
     }
-    if let Some(disk) = &disk {
-        disk.fill(false);
+    disk.iter().for_each(|disk| disk.fill(false));
+    let missing = missing_in_the_end(&accepted, &heard);
+    over.store(true, Ordering::Relaxed);
+    drop(nodes);
+    ears.into_iter().for_each(|ears| ears.join().unwrap());
+    let (secs, count, lost) = (begin.elapsed().as_secs(), accepted.len(), missing.len());
+    let clocks = shim.map_or("right: no C compiler", |_| "off by up to two minutes");
+    let full = disk.map_or("never: needs root", |_| "now and then");
+    eprintln!("{kills} kills in {secs} s, clocks {clocks}, a full disk {full}");
+    eprintln!("{count} messages accepted, {lost} missing");
+    assert_eq!(missing, Vec::<String>::new());
+    assert_none_twice(&heard);
+}
+
+/// Starts a node whose clock is `ahead` seconds fast.
+fn start(dir: &Dir, shim: Option<&Path>, listen: &str, seeds: &[&str], ahead: i64) -> Node {
+    let mut args = vec!["--listen", listen];
+    seeds.iter().for_each(|seed| args.extend(["--seed", seed]));
+    let ahead = ahead.to_string();
+    let env = shim.iter().map(|shim| shim.to_str().unwrap());
+    let env = env.flat_map(|shim| [("LD_PRELOAD", shim), ("CLOCK_AHEAD", &ahead)]);
+    Node::start_with(env, dir, &args)
+}
+
+fn start_all(dirs: &[Dir], shim: Option<&Path>) -> Vec<Node> {
+    let anywhere = "127.0.0.1:0";
+    let first = start(&dirs[0], shim, anywhere, &[], 0);
+    let seed = first.peer.clone();
+    let mut nodes = vec![first];
+    nodes.extend((1..ALL).map(|at| start(&dirs[at], shim, anywhere, &[&seed], 0)));
+    for dir in dirs {
+        wait_for("everybody has neighbours", || {
+            let near = status(dir)["network"]["neighbours"].clone();
+            near.as_u64().unwrap() >= 3
+        });
     }
+    nodes
+}
+
+fn missing_in_the_end(accepted: &BTreeSet<String>, heard: &Heard) -> Vec<String> {
     let missing = || {
         let heard = heard.lock().unwrap();
         let missing = accepted.iter().filter(|text| !heard.contains_key(*text));
@@ -176,27 +183,10 @@ fn fifteen_nodes_in_trouble_lose_nothing_and_repeat_nothing() {
     while Instant::now() < end && !missing().is_empty() {
         std::thread::sleep(Duration::from_millis(200));
     }
-    let missing = missing();
-    over.store(true, Ordering::Relaxed);
-    drop(nodes);
-    ears.into_iter().for_each(|ears| ears.join().unwrap());
-    eprintln!(
-        "{kills} kills in {} s, clocks {}, a full disk {}: {} messages accepted, {} missing",
-        begin.elapsed().as_secs(),
-        if shim.is_some() {
-            "off by up to two minutes"
-        } else {
-            "right: no C compiler"
-        },
-        if disk.is_some() {
-            "now and then"
-        } else {
-            "never: needs root"
-        },
-        accepted.len(),
-        missing.len(),
-    );
-    assert_eq!(missing, Vec::<String>::new());
+    missing()
+}
+
+fn assert_none_twice(heard: &Heard) {
     let heard = heard.lock().unwrap();
     let twice = heard
         .iter()

@@ -1,11 +1,7 @@
 //! What the command says, and how it exits.
 
-mod common;
-
-use common::{Dir, Node, run, status, tom, wait_for};
+use crate::common::{Dir, Node, SOMEBODY, run, status, tom, wait_for};
 use serde_json::Value;
-
-const SOMEBODY: &str = "tom1qp6jtp6720jy6hdrp5k0yjagx66p80uzpp2h3vlezpva9fz7lzkdy50y87f";
 
 #[test]
 fn wrong_input_exits_with_2_and_says_what_to_do() {
@@ -43,8 +39,8 @@ fn an_error_in_json_is_an_object() {
 #[test]
 fn a_message_to_oneself_is_wrong_input() {
     let dir = Dir::new("self");
-    let (_, me, _) = run(&["--data", dir.text(), "id"]);
-    let (code, _, err) = run(&["--data", dir.text(), "send", me.trim(), "hi"]);
+    let (_, me, _) = dir.run(&["id"]);
+    let (code, _, err) = dir.run(&["send", me.trim(), "hi"]);
     assert_eq!(code, 2);
     assert!(err.contains("this node itself"), "{err}");
 }
@@ -52,10 +48,10 @@ fn a_message_to_oneself_is_wrong_input() {
 #[test]
 fn an_identity_is_made_once_and_only_its_owner_can_read_it() {
     let dir = Dir::new("id");
-    let (code, first, _) = run(&["--data", dir.text(), "id"]);
+    let (code, first, _) = dir.run(&["id"]);
     assert_eq!(code, 0);
     assert_eq!(first.trim().len(), 63);
-    let (_, json, _) = run(&["--data", dir.text(), "--json", "id"]);
+    let (_, json, _) = dir.run(&["--json", "id"]);
     let json: Value = serde_json::from_str(&json).unwrap();
     assert_eq!(json["address"], first.trim());
     let file = dir.path().join("identity");
@@ -66,13 +62,13 @@ fn an_identity_is_made_once_and_only_its_owner_can_read_it() {
         let mode = |path: &std::path::Path| path.metadata().unwrap().permissions().mode() & 0o777;
         assert_eq!((mode(&file), mode(dir.path())), (0o600, 0o700));
         std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o644)).unwrap();
-        let (code, _, err) = run(&["--data", dir.text(), "id"]);
+        let (code, _, err) = dir.run(&["id"]);
         assert_eq!(code, 1);
         assert!(err.contains("chmod 600"), "{err}");
         std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o600)).unwrap();
     }
     std::fs::write(&file, "something else").unwrap();
-    let (code, _, err) = run(&["--data", dir.text(), "id"]);
+    let (code, _, err) = dir.run(&["id"]);
     assert_eq!(code, 1);
     assert!(err.contains("restore it"), "{err}");
 }
@@ -80,7 +76,7 @@ fn an_identity_is_made_once_and_only_its_owner_can_read_it() {
 #[test]
 fn status_without_a_node_says_how_to_start_one() {
     let dir = Dir::new("status");
-    let (code, out, err) = run(&["--data", dir.text(), "status"]);
+    let (code, out, err) = dir.run(&["status"]);
     assert_eq!((code, out.as_str()), (1, ""));
     assert!(err.contains("tom node --peer"), "{err}");
 }
@@ -89,15 +85,15 @@ fn status_without_a_node_says_how_to_start_one() {
 fn status_tells_of_the_running_node_and_a_second_one_is_refused() {
     let dir = Dir::new("running");
     let node = Node::start(&dir, &["--listen", "127.0.0.1:0"]);
-    let (code, out, _) = run(&["--data", dir.text(), "--json", "status"]);
+    let (code, out, _) = dir.run(&["--json", "status"]);
     assert_eq!(code, 0);
     let status: Value = serde_json::from_str(&out).unwrap();
     assert_eq!(status["listen"], node.listen);
     assert_eq!(status["counters"]["bugs"], 0);
-    let (code, out, _) = run(&["--data", dir.text(), "status"]);
+    let (code, out, _) = dir.run(&["status"]);
     assert_eq!(code, 0);
     assert!(out.contains(node.peer.split('@').next().unwrap()), "{out}");
-    let (code, _, err) = run(&["--data", dir.text(), "node"]);
+    let (code, _, err) = dir.run(&["node"]);
     assert_eq!(code, 1);
     assert!(err.contains("already"), "{err}");
 }
@@ -111,13 +107,13 @@ fn a_killed_node_leaves_nothing_that_stops_the_next() {
         "a killed process cannot tidy up"
     );
     let _next = Node::start(&dir, &["--listen", "127.0.0.1:0"]);
-    assert_eq!(run(&["--data", dir.text(), "status"]).0, 0);
+    assert_eq!(dir.run(&["status"]).0, 0);
 }
 
 #[test]
 fn a_message_nobody_proves_exits_with_3_and_is_never_called_failed() {
     let dir = Dir::new("nobody");
-    let (code, out, _) = run(&["--data", dir.text(), "send", SOMEBODY, "hi", "--wait", "1"]);
+    let (code, out, _) = dir.run(&["send", SOMEBODY, "hi", "--wait", "1"]);
     assert_eq!(code, 3);
     assert!(out.contains("not proven delivered: pending"), "{out}");
     assert!(!out.contains("fail"), "{out}");
@@ -177,17 +173,9 @@ fn people_are_told_no_names_of_the_code() {
     let b = Node::start(&b_dir, &["--listen", "127.0.0.1:0"]);
     let _a = Node::start(&a_dir, &["--listen", "127.0.0.1:0", "--peer", &b.peer]);
     // b knows no way to them, and counts that.
-    run(&[
-        "--data",
-        a_dir.text(),
-        "send",
-        SOMEBODY,
-        "hi",
-        "--wait",
-        "1",
-    ]);
+    a_dir.run(&["send", SOMEBODY, "hi", "--wait", "1"]);
     wait_for("b refuses", || status(&b_dir)["drops"][0].is_object());
-    let (_, told, _) = run(&["--data", b_dir.text(), "status"]);
+    let (_, told, _) = b_dir.run(&["status"]);
     assert!(told.contains("unused "), "{told}");
     for drop in status(&b_dir)["drops"].as_array().unwrap() {
         assert!(!told.contains(drop["reason"].as_str().unwrap()), "{told}");

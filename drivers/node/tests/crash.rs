@@ -1,10 +1,6 @@
 //! Nodes that are killed, hundreds of times and at any moment: in the middle of a start, of a write, of a
 //! hand-over. What was accepted arrives, and what was taken for good never comes again.
 #![cfg(unix)]
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-#![allow(clippy::disallowed_methods, reason = "processes run in real time")]
-
-mod common;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Write};
@@ -15,7 +11,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use common::Dir;
+use crate::common::Dir;
 use tom::{Client, Identity, Outgoing, Peer, TransportConfig};
 
 /// Nodes at once; each even one writes with the next.
@@ -106,7 +102,7 @@ async fn live(node: usize, life: &str, port: &str, other: &str, dir: &Path) {
 
 /// What all lives said.
 #[derive(Default)]
-struct Book {
+struct Log {
     accepted: BTreeSet<String>,
     got: BTreeMap<String, u32>,
     took: BTreeSet<String>,
@@ -117,7 +113,7 @@ struct Book {
     wrong: Vec<String>,
 }
 
-impl Book {
+impl Log {
     fn note(&mut self, line: &str) {
         let Some((what, text)) = line.strip_prefix("! ").and_then(|it| it.split_once(' ')) else {
             return;
@@ -153,7 +149,12 @@ fn start(node: usize, life: u32, ports: &[u16], dir: &Dir) -> Child {
     let (port, other) = (ports[node], ports[node ^ 1]);
     let life = format!("{node} {life} {port} {other} {}", dir.text());
     Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "a_life", "--nocapture", "--test-threads=1"])
+        .args([
+            "--exact",
+            "crash::a_life",
+            "--nocapture",
+            "--test-threads=1",
+        ])
         .env("TOM_LIFE", life)
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
@@ -162,12 +163,12 @@ fn start(node: usize, life: u32, ports: &[u16], dir: &Dir) -> Child {
 }
 
 /// Notes what a life says until its process is gone. A line that was cut off was never said.
-fn listen(life: &mut Child, book: &Mutex<Book>) {
+fn listen(life: &mut Child, log: &Mutex<Log>) {
     let mut out = BufReader::new(life.stdout.take().unwrap());
     let mut line = String::new();
     while out.read_line(&mut line).unwrap() > 0 {
         if line.ends_with('\n') {
-            book.lock().unwrap().note(line.trim_end());
+            log.lock().unwrap().note(line.trim_end());
         }
         line.clear();
     }
@@ -175,12 +176,12 @@ fn listen(life: &mut Child, book: &Mutex<Book>) {
 }
 
 /// One node's lives: each is killed after another time, the last one when all is over.
-fn lives(node: usize, ports: &[u16], dir: &Dir, book: &Mutex<Book>, kills: &AtomicU32) {
+fn lives(node: usize, ports: &[u16], dir: &Dir, log: &Mutex<Log>, kills: &AtomicU32) {
     let mut dice = node as u32 + 1;
     for life in 0.. {
         let last = kills.fetch_add(1, Ordering::Relaxed) >= KILLS;
         if last {
-            book.lock().unwrap().last.push(format!("{node}-{life}"));
+            log.lock().unwrap().last.push(format!("{node}-{life}"));
         }
         let mut process = start(node, life, ports, dir);
         let killer = process.id();
@@ -192,7 +193,7 @@ fn lives(node: usize, ports: &[u16], dir: &Dir, book: &Mutex<Book>, kills: &Atom
             scope.spawn(move || {
                 if last {
                     let end = Instant::now() + SETTLE;
-                    while Instant::now() < end && !book.lock().unwrap().is_over() {
+                    while Instant::now() < end && !log.lock().unwrap().is_over() {
                         std::thread::sleep(Duration::from_millis(50));
                     }
                 } else {
@@ -201,7 +202,7 @@ fn lives(node: usize, ports: &[u16], dir: &Dir, book: &Mutex<Book>, kills: &Atom
                 let pid = rustix::process::Pid::from_raw(killer.try_into().unwrap()).unwrap();
                 rustix::process::kill_process(pid, rustix::process::Signal::KILL).unwrap();
             });
-            listen(&mut process, book);
+            listen(&mut process, log);
         });
         if last {
             return;
@@ -214,30 +215,33 @@ fn killed_nodes_lose_nothing_and_repeat_nothing() {
     let dirs: Vec<Dir> = (0..NODES)
         .map(|at| Dir::new(&format!("crash-{at}")))
         .collect();
-    let sockets: Vec<UdpSocket> = (0..NODES)
-        .map(|_| UdpSocket::bind("127.0.0.1:0").unwrap())
+    // Below the ephemeral ports, so that no other test is given one while its node is dead.
+    let first = 10_000 + (std::process::id() % 2_000) as u16 * 10;
+    let sockets: Vec<UdpSocket> = (first..32_768)
+        .filter_map(|port| UdpSocket::bind(("127.0.0.1", port)).ok())
+        .take(NODES)
         .collect();
     let port = |socket: &UdpSocket| socket.local_addr().unwrap().port();
     let ports: Vec<u16> = sockets.iter().map(port).collect();
     drop(sockets);
-    let (book, kills) = (Mutex::new(Book::default()), AtomicU32::new(0));
+    let (log, kills) = (Mutex::new(Log::default()), AtomicU32::new(0));
     let begin = Instant::now();
     std::thread::scope(|scope| {
         for (node, dir) in dirs.iter().enumerate() {
-            let (ports, book, kills) = (&ports, &book, &kills);
-            scope.spawn(move || lives(node, ports, dir, book, kills));
+            let (ports, log, kills) = (&ports, &log, &kills);
+            scope.spawn(move || lives(node, ports, dir, log, kills));
         }
     });
-    let book = book.into_inner().unwrap();
-    let again = book.got.values().filter(|count| **count > 1).count();
+    let log = log.into_inner().unwrap();
+    let again = log.got.values().filter(|count| **count > 1).count();
     eprintln!(
         "{} kills in {} s: {} messages accepted, {} taken, {again} handed out again before that",
         kills.into_inner() - NODES as u32,
         begin.elapsed().as_secs(),
-        book.accepted.len(),
-        book.took.len(),
+        log.accepted.len(),
+        log.took.len(),
     );
-    assert_eq!(book.wrong, Vec::<String>::new());
-    assert_eq!(book.missing(), Vec::<&String>::new());
-    assert!(book.accepted.len() > 150, "too little was at stake");
+    assert_eq!(log.wrong, Vec::<String>::new());
+    assert_eq!(log.missing(), Vec::<&String>::new());
+    assert!(log.accepted.len() > 150, "too little was at stake");
 }

@@ -1,8 +1,6 @@
 //! `tom decode`: golden output.
 
-mod common;
-
-use common::run;
+use crate::common::run;
 use serde_json::{Value, json};
 
 fn decoded(hex: &str) -> (i32, String) {
@@ -83,7 +81,7 @@ fn json_has_the_same_fields_with_their_places() {
 #[test]
 fn bytes_come_from_stdin_too() {
     use std::io::Write;
-    let mut child = common::tom()
+    let mut child = crate::common::tom()
         .args(["decode", "-"])
         .stdin(std::process::Stdio::piped())
         .stdout(std::process::Stdio::piped())

@@ -1,7 +1,5 @@
 //! `tom demo` keeps its promises, and a sabotaged step fails there and nowhere else.
 
-mod common;
-
 use std::sync::Mutex;
 use tokio::time::Instant;
 
@@ -23,7 +21,7 @@ static ALONE: Mutex<()> = Mutex::new(());
 
 fn demo(args: &[&str]) -> (i32, Value) {
     let all: Vec<&str> = ["--json", "demo"].iter().chain(args).copied().collect();
-    let (code, out, err) = common::run(&all);
+    let (code, out, err) = crate::common::run(&all);
     let report = serde_json::from_str(out.trim());
     (
         code,
@@ -105,5 +103,5 @@ fn a_sabotaged_step_fails_at_that_step() {
 
 #[test]
 fn an_unknown_step_is_wrong_input() {
-    assert_eq!(common::run(&["demo", "--break", "everything"]).0, 2);
+    assert_eq!(crate::common::run(&["demo", "--break", "everything"]).0, 2);
 }

@@ -1,12 +1,9 @@
 //! This node as a driver: two of them over QUIC on this machine, led through the phases of the kit.
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-
-mod common;
 
 use std::sync::mpsc;
 use std::time::Duration;
 
-use common::Dir;
+use crate::common::Dir;
 use tokio::runtime::{Builder, Runtime};
 use tom::{Client, Identity, Outgoing, Peer};
 use tom_core::driver_check::{End, Part, Plan, Subject, run};

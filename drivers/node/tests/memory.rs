@@ -1,10 +1,7 @@
 //! The memory of an idle node.
 #![cfg(target_os = "linux")]
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
 
-mod common;
-
-use common::{Dir, Node};
+use crate::common::{Dir, Node};
 
 /// The bound, in kB resident; half of it is the program, without optimisation.
 const BOUND: u64 = 25_000;

@@ -1,13 +1,9 @@
 //! Two clients and a relay: messages, receipts, back-pressure, and a relay that comes back.
 
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-
-mod common;
-
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use common::{Dir, Node, run};
+use crate::common::{Dir, Node, run};
 use tom::{Client, Identity, Outgoing, Peer, State};
 
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -210,15 +206,7 @@ async fn the_commands_speak_to_the_running_node() {
     let message: serde_json::Value = serde_json::from_str(&out).unwrap();
     assert_eq!(message["text"], "hello");
     // With a node running, its peers are not given again.
-    let (code, _, err) = run(&[
-        "--data",
-        b_dir.text(),
-        "send",
-        &b_address,
-        "x",
-        "--peer",
-        &relay.peer,
-    ]);
+    let (code, _, err) = b_dir.run(&["send", &b_address, "x", "--peer", &relay.peer]);
     assert_eq!(code, 2);
     assert!(err.contains("leave out --peer"), "{err}");
 }

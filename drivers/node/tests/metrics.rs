@@ -1,13 +1,10 @@
 //! What a node tells Prometheus.
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-
-mod common;
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use common::{Dir, Node, run};
+use crate::common::{Dir, Node};
 
 fn get(at: &str, path: &str) -> (String, String) {
     ask(at, "GET", path)
@@ -67,7 +64,7 @@ fn metrics_are_served_in_prometheus_text_format() {
 #[test]
 fn metrics_for_everybody_are_refused() {
     let dir = Dir::new("metrics-all");
-    let (code, _, err) = run(&["--data", dir.text(), "node", "--metrics", "0.0.0.0:9464"]);
+    let (code, _, err) = dir.run(&["node", "--metrics", "0.0.0.0:9464"]);
     assert_eq!(code, 2);
     assert!(err.contains("on this machine alone"), "{err}");
 }

@@ -1,17 +1,13 @@
 //! Nodes on machines whose addresses change and whose cables are pulled, while everybody talks.
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-#![allow(clippy::disallowed_methods, reason = "processes run in real time")]
 #![cfg(target_os = "linux")]
-
-mod common;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use common::lab::{Lab, address};
-use common::{Dir, Ears, Node, run, status, wait_for};
+use crate::common::lab::{Lab, address};
+use crate::common::{Dir, Ears, Node, run, status, wait_for};
 
 /// The first is everybody's seed.
 const MACHINES: u8 = 4;

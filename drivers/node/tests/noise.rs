@@ -1,7 +1,4 @@
 //! A node on both links, between one that speaks QUIC and one that does not.
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-
-mod common;
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -89,7 +86,7 @@ async fn a_peer_without_quic_is_dialled_too() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_command_says_where_those_without_quic_find_it() {
-    let dir = common::Dir::new("noise");
+    let dir = crate::common::Dir::new("noise");
     let args = [
         "--link",
         "quic,noise",
@@ -97,13 +94,13 @@ async fn the_command_says_where_those_without_quic_find_it() {
         "127.0.0.1:0",
         "--closed",
     ];
-    let node = common::Node::start(&dir, &args);
+    let node = crate::common::Node::start(&dir, &args);
     let peer: Peer = node.ready["noise"].as_str().unwrap().parse().unwrap();
     let place = peer.place.parse().unwrap();
     let foreign = foreign(vec![(peer.address, vec![place])]);
     while foreign.status().await.unwrap().links.is_empty() {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
-    let (code, _, error) = common::run(&["node", "--link", "noise"]);
+    let (code, _, error) = crate::common::Dir::new("noise").run(&["node", "--link", "noise"]);
     assert_eq!(code, 2, "{error}");
 }

@@ -1,12 +1,8 @@
 //! Fifteen processes find each other through one seed, and do without it and without each other.
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-#![allow(clippy::disallowed_methods, reason = "processes run in real time")]
-
-mod common;
 
 use std::time::{Duration, Instant};
 
-use common::{Dir, Ears, Node, run, status, wait_for};
+use crate::common::{Dir, Ears, Node, run, status, wait_for};
 
 /// Who talk. Nobody can dial them, so that relays carry what they say.
 const TALKERS: usize = 4;
@@ -73,6 +69,8 @@ fn play(name: &str, rounds: usize, every: Duration) {
         assert_eq!(code, 0, "{out}{err}");
     }
     for (at, ears) in ears.iter().enumerate() {
+        // A proof may arrive before the reader has printed the message.
+        wait_for("all is read", || ears.heard.lock().unwrap().len() >= rounds);
         let heard = ears.heard.lock().unwrap();
         let from = (at + TALKERS - 1) % TALKERS;
         let want = (0..rounds).map(|round| (format!("{round} of {from}"), 1));
@@ -90,7 +88,7 @@ fn nothing_is_lost_or_comes_twice_while_nodes_are_killed() {
     play("open", 4, Duration::from_secs(3));
 }
 
-/// The same for a minute: `cargo test -p tom --test open_network -- --ignored`.
+/// The same for a minute: `cargo test -p tom --test node open_network:: -- --ignored`.
 #[test]
 #[ignore = "takes over a minute"]
 fn a_minute_in_which_a_node_is_killed_every_five_seconds() {

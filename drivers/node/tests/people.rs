@@ -1,16 +1,10 @@
 //! Names for people, writing with them, and the way messages take.
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-
-mod common;
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 
-use common::{Dir, Node, run, tom};
+use crate::common::{Dir, LOCAL, Node, SOMEBODY, run, tom};
 use serde_json::Value;
-
-const SOMEBODY: &str = "tom1qp6jtp6720jy6hdrp5k0yjagx66p80uzpp2h3vlezpva9fz7lzkdy50y87f";
-const LOCAL: [&str; 2] = ["--listen", "127.0.0.1:0"];
 
 fn address(node: &Node) -> &str {
     node.peer.split('@').next().unwrap()
@@ -46,7 +40,7 @@ fn two_people_chat_each_over_their_running_node() {
     let (a_dir, b_dir) = (Dir::new("chat-a"), Dir::new("chat-b"));
     let b = Node::start(&b_dir, &LOCAL);
     let a = Node::start(&a_dir, &["--listen", "127.0.0.1:0", "--peer", &b.peer]);
-    run(&["--data", a_dir.text(), "name", "bob", address(&b)]);
+    a_dir.run(&["name", "bob", address(&b)]);
     let chat = |dir: &Dir, who: &str| {
         let mut chat = tom()
             .args(["--data", dir.text(), "chat", who])
@@ -114,12 +108,12 @@ fn a_trace_tells_the_relays_and_what_is_proven() {
     ];
     let _a = Node::start(&a_dir, &hidden);
     let b = Node::start(&b_dir, &hidden);
-    run(&["--data", a_dir.text(), "name", "relay", address(&relay)]);
+    a_dir.run(&["name", "relay", address(&relay)]);
     let listening = std::thread::spawn({
         let dir = b_dir.text().to_owned();
         move || run(&["--data", &dir, "--json", "listen", "--count", "1"])
     });
-    let (code, out, err) = run(&["--data", a_dir.text(), "trace", address(&b), "--wait", "20"]);
+    let (code, out, err) = a_dir.run(&["trace", address(&b), "--wait", "20"]);
     assert_eq!(code, 0, "{out}{err}");
     assert!(
         out.contains("delivered in") && out.contains("over relay: taken after"),
@@ -146,7 +140,7 @@ fn a_trace_that_nobody_takes_claims_no_delivery() {
 
 /// What `tom peers` shows in front of an address.
 fn shown(dir: &Dir, address: &str) -> String {
-    let (_, out, _) = run(&["--data", dir.text(), "peers"]);
+    let (_, out, _) = dir.run(&["peers"]);
     let line = out.lines().find(|line| line.ends_with(address));
     let called = line.and_then(|line| line.split("  ").next());
     called.unwrap_or_default().trim().to_owned()
@@ -159,12 +153,12 @@ fn every_command_takes_somebody_in_every_way() {
     let a = Node::start(&a_dir, &[&LOCAL[..], &["--seed", &b.peer]].concat());
     let tom = |args: &[&str]| run(&[&["--data", a_dir.text()], args].concat());
     let mut marked = String::new();
-    common::wait_for("Ben is shown", || {
+    crate::common::wait_for("Ben is shown", || {
         marked = shown(&a_dir, b.address());
         marked.starts_with("Ben B.·")
     });
     tom(&["name", "ben", b.address()]);
-    let (_, invite, _) = run(&["--data", b_dir.text(), "invite", "--name", "Ben"]);
+    let (_, invite, _) = b_dir.run(&["invite", "--name", "Ben"]);
     let typed = marked.replace('·', ".");
     let pasted = format!("<{}\n{}>.", &invite[..80], &invite.trim()[80..]);
     let ways = ["ben", b.address(), &marked, &typed, &b.peer, &pasted];
@@ -179,7 +173,7 @@ fn every_command_takes_somebody_in_every_way() {
         );
         assert_eq!(code, 0);
     }
-    let (_, heard, _) = run(&["--data", b_dir.text(), "listen", "--count", "6"]);
+    let (_, heard, _) = b_dir.run(&["listen", "--count", "6"]);
     assert_eq!(
         heard
             .lines()
@@ -234,7 +228,7 @@ fn a_message_is_what_came_from_stdin_byte_for_byte_or_a_word_of_why_not() {
     assert_eq!(send(&[], &bytes), (Some(0), String::new()));
     assert_eq!(send(&["-"], &bytes), (Some(0), String::new()));
     assert_eq!(send(&["a", "-"], b""), (Some(0), String::new()));
-    let heard = run(&["--data", b_dir.text(), "--json", "listen", "--count", "3"]).1;
+    let heard = b_dir.run(&["--json", "listen", "--count", "3"]).1;
     let heard = heard
         .lines()
         .map(|line| serde_json::from_str::<Value>(line).unwrap());
@@ -248,6 +242,6 @@ fn a_message_is_what_came_from_stdin_byte_for_byte_or_a_word_of_why_not() {
             "{len}: {code:?} {err}"
         );
     }
-    let outbox = run(&["--data", a_dir.text(), "outbox"]);
+    let outbox = a_dir.run(&["outbox"]);
     assert_eq!(outbox.1, "", "nothing of it waits");
 }

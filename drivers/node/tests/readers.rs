@@ -1,8 +1,5 @@
 //! `tom listen` and who reads it: each message is read once, whatever becomes of its readers.
 #![cfg(target_os = "linux")]
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-
-mod common;
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -11,7 +8,7 @@ use std::os::unix::net::UnixStream;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use common::{Dir, Node, run, status, tom, wait_for};
+use crate::common::{Dir, Node, run, status, tom, wait_for};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
@@ -59,7 +56,7 @@ impl Two {
     /// All that waits, in its order.
     fn rest(&self) -> Vec<String> {
         let count = status(&self.dir)["waiting"].to_string();
-        let (code, out, err) = run(&["--data", self.dir.text(), "listen", "--count", &count]);
+        let (code, out, err) = self.dir.run(&["listen", "--count", &count]);
         assert_eq!(code, 0, "{err}");
         let texts = out.lines().map(|line| line.rsplit(": ").next().unwrap());
         texts.map(str::to_owned).collect()
@@ -70,6 +67,12 @@ fn text(mut pipe: impl Read) -> String {
     let mut text = String::new();
     pipe.read_to_string(&mut text).unwrap();
     text
+}
+
+/// Waits until its stdout holds something, and leaves that unread.
+fn has_printed(child: &Child) {
+    let pipe = child.stdout.as_ref().unwrap();
+    wait_for("a line", || rustix::io::ioctl_fionread(pipe).unwrap() > 0);
 }
 
 /// Its exit code and what it said on stderr.
@@ -101,13 +104,14 @@ fn what_nobody_reads_out_of_a_pipe_waits_for_the_next_reader() {
     let two = Two::start("unread");
     two.write(&["one", "two", "three"]);
     let first = two.listen(&[], Stdio::piped());
+    has_printed(&first);
     // Whoever comes second is told, and gets what the first one does not hold.
     let mut second = two.listen(&[], Stdio::piped());
     let mut said = String::new();
     let mut stderr = BufReader::new(second.stderr.take().unwrap());
     stderr.read_line(&mut said).unwrap();
     assert!(said.contains("somebody else listens"), "{said}");
-    std::thread::sleep(Duration::from_millis(300));
+    has_printed(&second);
     assert_eq!(status(&two.dir)["waiting"], 3);
     for mut child in [first, second] {
         child.kill().unwrap();
@@ -148,7 +152,7 @@ fn what_is_read_while_the_node_is_told_to_end_does_not_come_again() {
     let mut two = Two::start("told");
     two.write(&["one", "two"]);
     let mut listen = two.listen(&[], Stdio::piped());
-    std::thread::sleep(Duration::from_millis(500));
+    has_printed(&listen);
     let node = Pid::from_child(&two.node.process);
     kill_process(node, Signal::TERM).unwrap();
     std::thread::sleep(Duration::from_millis(500));
@@ -165,14 +169,13 @@ fn what_is_read_while_the_node_is_told_to_end_does_not_come_again() {
 fn what_was_read_does_not_come_again_after_a_crash() {
     let mut two = Two::start("crash");
     two.write(&["one", "two", "three"]);
-    let (code, out, _) = run(&["--data", two.dir.text(), "listen", "--count", "2"]);
+    let (code, out, _) = two.dir.run(&["listen", "--count", "2"]);
     assert_eq!((code, out.lines().count()), (0, 2));
     two.node.process.kill().unwrap();
     two.node.process.wait().unwrap();
     // A node of its own hands over in the same way: killed before it was read, the message is still there.
     let mut own = two.listen(&["--listen", "127.0.0.1:0"], Stdio::piped());
-    wait_for("its own node", || two.dir.path().join("control").exists());
-    std::thread::sleep(Duration::from_millis(500));
+    has_printed(&own);
     own.kill().unwrap();
     own.wait().unwrap();
     let args = ["--listen", "127.0.0.1:0", "--count", "1"];
@@ -199,8 +202,8 @@ fn listeners_are_told_that_the_node_has_stopped() {
 #[test]
 fn a_message_has_one_id_a_time_and_your_name_for_its_sender() {
     let two = Two::start("told");
-    let (_, address, _) = run(&["--data", two.from.text(), "id"]);
-    run(&["--data", two.dir.text(), "name", "Ann", address.trim()]);
+    let (_, address, _) = two.from.run(&["id"]);
+    two.dir.run(&["name", "Ann", address.trim()]);
     let before = jiff::Timestamp::now();
     let id = two.write(&["hello"]);
     let listen = ["--data", two.dir.text(), "--json", "listen", "--count", "1"];
@@ -212,14 +215,14 @@ fn a_message_has_one_id_a_time_and_your_name_for_its_sender() {
     assert!((-2..=2).contains(&off), "{off} s off");
     // Any second half of an id will do, since its recipient cannot know it.
     let away = Dir::new("told-away");
-    let (_, away, _) = run(&["--data", away.text(), "id"]);
+    let (_, away, _) = away.run(&["id"]);
     let send = ["--data", two.from.text(), "send", "--no-wait", away.trim()];
     run(&[&send[..], &["later"]].concat());
-    let (_, waiting, _) = run(&["--data", two.from.text(), "--json", "outbox"]);
+    let (_, waiting, _) = two.from.run(&["--json", "outbox"]);
     let waiting: Value = serde_json::from_str(&waiting).unwrap();
     let half = &waiting["id"].as_str().unwrap()[..16];
     let other = format!("{half}0123456789abcdef");
-    let (code, _, err) = run(&["--data", two.from.text(), "recall", &other]);
+    let (code, _, err) = two.from.run(&["recall", &other]);
     assert_eq!(code, 0, "{err}");
 }
 

@@ -1,16 +1,12 @@
 //! Friends find each other again: whoever was switched off, and wherever they are afterwards. Nothing is typed but
 //! `tom node`.
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-#![allow(clippy::disallowed_methods, reason = "processes run in real time")]
 #![cfg(target_os = "linux")]
-
-mod common;
 
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use common::lab::{Lab, address};
-use common::{Dir, Node, run, status, wait_for};
+use crate::common::lab::{Lab, address};
+use crate::common::{Dir, Node, run, status, wait_for};
 
 /// How long friends may take.
 const SOON: Duration = Duration::from_secs(10);
@@ -41,7 +37,7 @@ fn has_noted(dir: &Dir, what: &str) {
 }
 
 fn invite(dir: &Dir) -> String {
-    let (code, out, err) = run(&["--data", dir.text(), "invite"]);
+    let (code, out, err) = dir.run(&["invite"]);
     assert_eq!(code, 0, "{err}");
     out.trim().to_owned()
 }

@@ -1,22 +1,17 @@
 //! Messages that outlive the process: what the commands say of them, and a disk that is full.
 #![cfg(unix)]
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-
-mod common;
 
 use std::fs;
 use std::io::Write;
 use std::process::Command;
 use std::time::Duration;
 
-use common::{Dir, Node, run, status, tom, wait_for};
+use crate::common::{Dir, Node, SOMEBODY, run, status, tom, wait_for};
 use serde_json::Value;
 use tom::{Client, Event, Identity, Outgoing, StoreState};
 
-const SOMEBODY: &str = "tom1qp6jtp6720jy6hdrp5k0yjagx66p80uzpp2h3vlezpva9fz7lzkdy50y87f";
-
 fn outbox(dir: &Dir) -> Vec<Value> {
-    let (code, out, err) = run(&["--data", dir.text(), "--json", "outbox"]);
+    let (code, out, err) = dir.run(&["--json", "outbox"]);
     assert_eq!(code, 0, "{err}");
     out.lines()
         .map(|line| serde_json::from_str(line).unwrap())
@@ -26,7 +21,7 @@ fn outbox(dir: &Dir) -> Vec<Value> {
 #[test]
 fn a_message_waits_for_somebody_who_is_away_whether_a_node_runs_or_not() {
     let (dir, there) = (Dir::new("away"), Dir::new("away-there"));
-    let (_, to, _) = run(&["--data", there.text(), "id"]);
+    let (_, to, _) = there.run(&["id"]);
     let to = to.trim();
     let send = |text: &str, more: &[&str]| {
         let all = [&["--data", dir.text(), "send", to, text], more].concat();
@@ -65,13 +60,13 @@ fn a_message_waits_for_somebody_who_is_away_whether_a_node_runs_or_not() {
     assert_eq!(all.len(), 3);
     drop(node);
     assert_eq!(ids(&outbox(&dir)), ids(&all));
-    let (_, out, err) = run(&["--data", dir.text(), "outbox"]);
+    let (_, out, err) = dir.run(&["outbox"]);
     assert_eq!(out.matches("no neighbour has it yet").count(), 3, "{out}");
     assert!(err.contains("3 wait; no node runs here"), "{err}");
     // They are there again: all three arrive, and nothing waits any more.
     let node = Node::start(&dir, &["--listen", "127.0.0.1:0"]);
     let _there = Node::start(&there, &["--peer", &node.peer, "--listen", "127.0.0.1:0"]);
-    let (code, out, err) = run(&["--data", there.text(), "--json", "listen", "--count", "3"]);
+    let (code, out, err) = there.run(&["--json", "listen", "--count", "3"]);
     assert_eq!(code, 0, "{err}");
     for text in ["one", "two", "three"] {
         assert_eq!(out.matches(&format!("{text:?}")).count(), 1, "{out}");
@@ -112,10 +107,10 @@ fn nothing_is_kept_when_nothing_is_to_be() {
 #[test]
 fn a_node_does_not_start_on_a_store_it_cannot_trust() {
     let dir = Dir::new("bad-store");
-    let (_, _, _) = run(&["--data", dir.text(), "id"]);
+    let (_, _, _) = dir.run(&["id"]);
     let store = dir.path().join("store");
     fs::write(&store, "my shopping list").unwrap();
-    let (code, _, err) = run(&["--data", dir.text(), "node"]);
+    let (code, _, err) = dir.run(&["node"]);
     assert_eq!(code, 1);
     assert!(err.contains(store.to_str().unwrap()), "{err}");
     assert_eq!(fs::read_to_string(&store).unwrap(), "my shopping list");
@@ -124,7 +119,7 @@ fn a_node_does_not_start_on_a_store_it_cannot_trust() {
 #[test]
 fn a_copied_folder_opens_and_is_told_of() {
     let (dir, copy) = (Dir::new("copied"), Dir::new("copied-copy"));
-    let send = |dir: &Dir| run(&["--data", dir.text(), "send", SOMEBODY, "hi", "--no-wait"]);
+    let send = |dir: &Dir| dir.run(&["send", SOMEBODY, "hi", "--no-wait"]);
     assert_eq!(send(&dir).0, 0);
     let mut cp = Command::new("cp");
     let copied = cp.args(["-a", dir.text(), copy.text()]).status();

@@ -1,13 +1,9 @@
 //! `tom node --tape`: the file tells what happened and gives nothing away.
 
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-
-mod common;
-
 use std::path::Path;
 use std::time::Duration;
 
-use common::{Dir, Node, run};
+use crate::common::{Dir, Node, run};
 use tom_tape::{Ring, Tape, What, read};
 
 const TEXT: &str = "a text that must not be on the tape";
@@ -41,7 +37,7 @@ fn a_tape_tells_what_happened_and_gives_nothing_away() {
         move || run(&["--data", &dir, "--json", "listen", "--count", "3"])
     });
     for _ in 0..3 {
-        let (code, out, err) = run(&["--data", a_dir.text(), "send", b_address, TEXT]);
+        let (code, out, err) = a_dir.run(&["send", b_address, TEXT]);
         assert_eq!(code, 0, "{out}{err}");
     }
     assert_eq!(listening.join().unwrap().0, 0);

@@ -6,7 +6,7 @@ use std::process::{Child, ChildStdout, Stdio};
 use serde_json::Value;
 
 use super::Pair;
-use super::common::{Dir, run, tom};
+use crate::common::{Dir, tom};
 
 /// A chat whose input stays open until this is dropped.
 pub(crate) struct Chat {
@@ -126,6 +126,6 @@ fn many_lines_for_somebody_who_is_away_are_left_to_the_node() {
         out.contains("200 of 200 lines not proven delivered"),
         "{out}"
     );
-    let (_, waiting, _) = run(&["--data", pair.ann.text(), "outbox"]);
+    let (_, waiting, _) = pair.ann.run(&["outbox"]);
     assert_eq!(waiting.lines().count(), 200);
 }

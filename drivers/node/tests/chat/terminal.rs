@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::process::{Command, Output};
 
-use super::common::{Dir, wait_for};
+use crate::common::{Dir, wait_for};
 
 /// A terminal in which one command runs. It goes with the test.
 pub(crate) struct Terminal {

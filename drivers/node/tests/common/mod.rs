@@ -1,7 +1,8 @@
 //! The command under test, directories of its own, and processes that end with the test.
-#![allow(dead_code, reason = "each test file uses a part of this")]
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-#![allow(clippy::disallowed_methods, reason = "processes run in real time")]
+#![cfg_attr(
+    not(target_os = "linux"),
+    allow(dead_code, reason = "some tests need Linux")
+)]
 
 pub(crate) mod clock;
 pub(crate) mod lab;
@@ -10,10 +11,16 @@ use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
+
+/// The address of a node that never runs.
+pub(crate) const SOMEBODY: &str = "tom1qp6jtp6720jy6hdrp5k0yjagx66p80uzpp2h3vlezpva9fz7lzkdy50y87f";
+/// Options for a node on loopback.
+pub(crate) const LOCAL: [&str; 2] = ["--listen", "127.0.0.1:0"];
 
 /// The command, without the environment's own settings.
 pub(crate) fn tom() -> Command {
@@ -38,9 +45,16 @@ pub(crate) struct Dir(PathBuf);
 
 impl Dir {
     pub(crate) fn new(name: &str) -> Self {
-        let dir = std::env::temp_dir().join(format!("tom-test-{}-{name}", std::process::id()));
+        static COUNT: AtomicU32 = AtomicU32::new(0);
+        let (process, count) = (std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
+        let dir = std::env::temp_dir().join(format!("tom-test-{process}-{count}-{name}"));
         let _ = std::fs::remove_dir_all(&dir);
         Self(dir)
+    }
+
+    /// Runs the command with this data directory.
+    pub(crate) fn run(&self, args: &[&str]) -> (i32, String, String) {
+        run(&[&["--data", self.text()], args].concat())
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -135,7 +149,7 @@ impl Drop for Node {
 
 /// What a running node says of itself.
 pub(crate) fn status(dir: &Dir) -> Value {
-    let (code, out, err) = run(&["--data", dir.text(), "--json", "status"]);
+    let (code, out, err) = dir.run(&["--json", "status"]);
     assert_eq!(code, 0, "{err}");
     serde_json::from_str(&out).unwrap()
 }

@@ -11,9 +11,9 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
+use super::tally::Tally;
 use crate::common::lab::Lab;
-use crate::common::{Dir, Node, run, status};
-use crate::tally::Tally;
+use crate::common::{Dir, Node, status};
 
 /// For a reader to reach its node. Where none runs it would become one.
 const REACHES: Duration = Duration::from_millis(500);
@@ -196,7 +196,7 @@ impl Friend {
     }
 
     pub(crate) fn invite(&self) -> String {
-        let (code, out, err) = run(&["--data", self.dir.text(), "invite"]);
+        let (code, out, err) = self.dir.run(&["invite"]);
         assert_eq!(code, 0, "{err}");
         out.trim().to_owned()
     }
@@ -207,7 +207,7 @@ impl Friend {
             return;
         };
         for what in ["status", "outbox"] {
-            let (_, out, err) = run(&["--data", self.dir.text(), "--json", what]);
+            let (_, out, err) = self.dir.run(&["--json", what]);
             fs::write(format!("{dir}/{}.{what}", self.at), out + &err).unwrap();
         }
     }

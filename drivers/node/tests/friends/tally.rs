@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::friend::End;
+use super::friend::End;
 
 /// How long a writer waits for the proof before it writes the next message.
 const PROOF_MS: u64 = 5_000;

@@ -1,15 +1,10 @@
 //! `tom chat` as people use it: in a terminal, and with pipes and files.
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
 
-#[path = "../common/mod.rs"]
-mod common;
 mod piped;
 mod terminal;
 
-use common::{Dir, Node, run};
+use crate::common::{Dir, LOCAL, Node};
 use terminal::Terminal;
-
-const LOCAL: [&str; 2] = ["--listen", "127.0.0.1:0"];
 
 /// Two people with nodes that run, who call each other ann and bob.
 struct Pair {
@@ -27,23 +22,15 @@ impl Pair {
         );
         let at_bob = Node::start(&bob, &LOCAL);
         let at_ann = Node::start(&ann, &[&LOCAL[..], &["--peer", &at_bob.peer]].concat());
-        run(&["--data", ann.text(), "name", "bob", at_bob.address()]);
-        run(&["--data", bob.text(), "name", "ann", at_ann.address()]);
+        ann.run(&["name", "bob", at_bob.address()]);
+        bob.run(&["name", "ann", at_ann.address()]);
         let nodes = vec![at_ann, at_bob];
         Self { ann, bob, nodes }
     }
 
     /// Bob's message, delivered.
     fn bob_says(&self, text: &str) {
-        let (code, out, err) = run(&[
-            "--data",
-            self.bob.text(),
-            "send",
-            "ann",
-            text,
-            "--wait",
-            "30",
-        ]);
+        let (code, out, err) = self.bob.run(&["send", "ann", text, "--wait", "30"]);
         assert_eq!(code, 0, "{out}{err}");
     }
 }

@@ -1,15 +1,11 @@
 //! Five friends write to each other all the time, while at random one is killed, ended, put back from a backup, or
 //! has its clock set. What was called delivered was read, nothing is read twice, and soon all are linked again.
 //!
-//! `cargo test -p tom --test friends -- --ignored --nocapture` takes ten minutes. `TOM_CHAOS_SECS`,
+//! `cargo test -p tom --test node friends:: -- --ignored --nocapture` takes ten minutes. `TOM_CHAOS_SECS`,
 //! `TOM_CHAOS_EVENTS` and `TOM_CHAOS_SEED` change both tests; with `TOM_CHAOS_LOG` each node leaves its log, its tapes
 //! and what it says at the end in that directory.
 #![cfg(target_os = "linux")]
-#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
-#![allow(clippy::disallowed_methods, reason = "processes run in real time")]
 
-#[path = "../common/mod.rs"]
-mod common;
 mod friend;
 mod tally;
 
@@ -18,9 +14,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use common::clock::clock_shim;
-use common::lab::Lab;
-use common::{Dir, wait_for};
+use crate::common::clock::clock_shim;
+use crate::common::lab::Lab;
+use crate::common::{Dir, wait_for};
 use friend::{End, Friend};
 use tally::Tally;
 
@@ -174,7 +170,6 @@ fn happen(dice: &mut Dice, friends: &mut [Friend], off: Duration) {
     }
 }
 
-/// Whether each has a link with each other one.
 /// So many friends who have joined the first one, and their addresses.
 fn meet(many: usize, friend: impl FnMut(usize) -> Friend) -> (Vec<Friend>, Vec<String>) {
     let mut friends: Vec<Friend> = (0..many).map(friend).collect();
@@ -188,6 +183,7 @@ fn meet(many: usize, friend: impl FnMut(usize) -> Friend) -> (Vec<Friend>, Vec<S
     (friends, people)
 }
 
+/// Whether each has a link with each other one.
 fn all_linked(friends: &[Friend], people: &[String]) -> bool {
     friends.iter().enumerate().all(|(at, friend)| {
         let links = friend.links();
@@ -209,7 +205,7 @@ fn a_clock_that_was_days_ahead_costs_no_message() {
         Friend::new(&lab, at, &tools, shim.as_deref(), tally.clone())
     });
     let dir = friends[0].dir.text().to_owned();
-    let write = |text| common::run(&["--data", &dir, "send", &people[1], text]);
+    let write = |text| crate::common::run(&["--data", &dir, "send", &people[1], text]);
     let wait = |secs| std::thread::sleep(Duration::from_secs(secs));
     // For its beat, which tells its prekey.
     wait(8);

@@ -1,0 +1,26 @@
+//! The integration tests, in one binary. A new file in this folder needs its line here.
+#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
+#![allow(clippy::disallowed_methods, reason = "processes run in real time")]
+
+mod common;
+
+mod bootstrap;
+mod chaos;
+mod chat;
+mod commands;
+mod crash;
+mod decode;
+mod demo;
+mod driver_check;
+mod friends;
+mod memory;
+mod messages;
+mod metrics;
+mod network_change;
+mod noise;
+mod open_network;
+mod people;
+mod readers;
+mod restart;
+mod store;
+mod tape;
