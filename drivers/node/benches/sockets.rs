@@ -223,32 +223,12 @@ fn over_relay(rounds: u32, count: u32, quick: bool) {
         linked(&relay.client, 2).await;
         // The senders run on this thread; the nodes have theirs.
         let a = &a.client;
-        work(
-            a,
-            &sink,
-            Work {
-                len: 200,
-                window: 16,
-                from: 0,
-                count: warm,
-            },
-        )
-        .await;
+        work(a, &sink, short(16, 0, warm)).await;
         let mut from = warm;
         let mut rates = Vec::new();
         let mut walls = Vec::new();
         for _ in 0..rounds {
-            let figure = work(
-                a,
-                &sink,
-                Work {
-                    len: 200,
-                    window: 16,
-                    from,
-                    count,
-                },
-            )
-            .await;
+            let figure = work(a, &sink, short(16, from, count)).await;
             from += count;
             rates.push(f64::from(count) / figure.cpu);
             walls.push(f64::from(count) / figure.wall);
@@ -266,17 +246,7 @@ fn over_relay(rounds: u32, count: u32, quick: bool) {
             "-",
             true,
         );
-        let figure = work(
-            a,
-            &sink,
-            Work {
-                len: 200,
-                window: 1,
-                from,
-                count: slow,
-            },
-        )
-        .await;
+        let figure = work(a, &sink, short(1, from, slow)).await;
         from += slow;
         let (p50, p99) = (
             percentile(&figure.latency, 50),
@@ -294,26 +264,39 @@ fn over_relay(rounds: u32, count: u32, quick: bool) {
             "the messages did not cross the relay"
         );
 
-        let mut firsts = Vec::new();
-        for number in from..from + if quick { 20 } else { 100 } {
-            let begin = Instant::now();
-            let stranger = node(Some(at(&relay.client))).await;
-            let to = sink.node.client.address();
-            let delivery = stranger.send(to, number.to_le_bytes()).await.unwrap();
-            assert!(delivery.is_delivered());
-            firsts.push(u64::try_from(begin.elapsed().as_micros()).unwrap_or(u64::MAX));
-            sink.check(number, number + 1);
-            stranger.shutdown().await;
-        }
-        firsts.sort_unstable();
-        let (p50, worst) = (percentile(&firsts, 50), percentile(&firsts, 100));
-        line(
-            "start, connect, first acknowledged message, p50 / max",
-            &format!("{p50:.1} / {worst:.1} ms"),
-            "100 ms",
-            worst < 100.0,
-        );
+        first_messages(&relay, &sink, from, quick).await;
     });
+}
+
+fn short(window: u32, from: u32, count: u32) -> Work {
+    Work {
+        len: 200,
+        window,
+        from,
+        count,
+    }
+}
+
+async fn first_messages(relay: &Thread, sink: &Sink, from: u32, quick: bool) {
+    let mut firsts = Vec::new();
+    for number in from..from + if quick { 20 } else { 100 } {
+        let begin = Instant::now();
+        let stranger = node(Some(at(&relay.client))).await;
+        let to = sink.node.client.address();
+        let delivery = stranger.send(to, number.to_le_bytes()).await.unwrap();
+        assert!(delivery.is_delivered());
+        firsts.push(u64::try_from(begin.elapsed().as_micros()).unwrap_or(u64::MAX));
+        sink.check(number, number + 1);
+        stranger.shutdown().await;
+    }
+    firsts.sort_unstable();
+    let (p50, worst) = (percentile(&firsts, 50), percentile(&firsts, 100));
+    line(
+        "start, connect, first acknowledged message, p50 / max",
+        &format!("{p50:.1} / {worst:.1} ms"),
+        "100 ms",
+        worst < 100.0,
+    );
 }
 
 fn one_connection(rounds: u32, count: u32) {

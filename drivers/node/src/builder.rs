@@ -1,37 +1,23 @@
 //! A node's settings, and its start.
 
-use std::collections::{BTreeMap, VecDeque};
+mod start;
+
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::{broadcast, mpsc, watch};
-use tom_core::config::{Name, Open};
-use tom_core::entropy::Seed;
-use tom_core::identity::PublicKey;
-use tom_core::output::RecordKey;
-use tom_core::storage::{Heap, Limits};
-use tom_core::{Config, Node};
-use tom_host::{Identity, clock, data_dir, random};
+use tom_core::Config;
+use tom_core::storage::Limits;
+use tom_host::{Identity, data_dir};
 
 use crate::adversary::Adversary;
-use crate::bootstrap::{self, Invite, LocalNetwork, Sources, port};
-use crate::client::{Client, Inner};
+#[cfg(feature = "lan")]
+use crate::bootstrap::LocalNetwork;
+use crate::bootstrap::{Invite, Sources};
 use crate::error::Error;
-use crate::media::{Media, QuicKeys};
-use crate::message::Shelf;
 use crate::peer::Peer;
-use crate::pump::{Advertise, Command, Intake, Links, Network, Pump, Strays};
+use crate::pump::Advertise;
 use crate::status::Waiting;
-use crate::store::{Kept, Store};
-
-/// Messages and commands that wait for the node; beyond, callers wait.
-const WAITING: usize = 64;
-/// Events kept for a stream that is read slowly.
-const EVENTS: usize = 512;
-/// How often the names of peers are looked up again.
-const RESOLVE: Duration = Duration::from_secs(60);
 
 /// A node to be started. Every setting has a default.
 ///
@@ -204,7 +190,7 @@ impl Builder {
         self
     }
 
-    /// How long [`Client::send`] waits for the proof of delivery. Default: 10 s.
+    /// How long [`Client::send`](crate::Client::send) waits for the proof of delivery. Default: 10 s.
     #[must_use]
     pub fn patience(mut self, patience: Duration) -> Self {
         self.patience = patience;
@@ -282,7 +268,7 @@ impl Builder {
         }
     }
 
-    /// The messages that wait in the store while no node runs with it; [`Client::outbox`] tells those of
+    /// The messages that wait in the store while no node runs with it; [`Client::outbox`](crate::Client::outbox) tells those of
     /// one that runs.
     ///
     /// # Errors
@@ -291,209 +277,6 @@ impl Builder {
         match self.store.take().filter(|path| path.exists()) {
             Some(path) => crate::store::outbox(&path, self.take_identity()?, self.limits),
             None => Ok(Vec::new()),
-        }
-    }
-
-    /// Starts the node; must be called inside a tokio runtime.
-    ///
-    /// # Errors
-    /// The identity or the store cannot be used, the socket not be opened, or a setting cannot work.
-    pub async fn start(mut self) -> Result<Client, Error> {
-        let open = open(&self)?;
-        let identity = self.take_identity()?;
-        self.sources.hidden = self.advertise == Advertise::These(Vec::new());
-        let mut transport_config = self.transport;
-        transport_config.jitter_seed = u64::from_le_bytes(random()?);
-        let keys = Arc::new(QuicKeys(identity.clone()));
-        let data = self.sources.data.as_deref();
-        let (transport, events) = port::listen(self.listen, data, &keys, &transport_config)?;
-        let mut media = Media::new(transport);
-        let local = media.local_addr();
-        let may_be_found =
-            open.is_some() && self.advertise == Advertise::Found && !local.ip().is_loopback();
-        if self.sources.lan == LocalNetwork::WhenAlone && !may_be_found {
-            self.sources.lan = LocalNetwork::Never;
-        }
-        let address = identity.address();
-        let now = clock::now();
-        if let Some(addr) = self.noise {
-            let seed = Seed::new(random()?);
-            media
-                .add_noise(addr, identity.clone(), &seed, now)
-                .map_err(|source| Error::Bind { addr, source })?;
-        }
-        let config = Config {
-            durable: self.store.is_some(),
-            open,
-            // Who names their addresses means those and no others.
-            tell_seen: self.config.tell_seen && self.advertise == Advertise::Found,
-            ..self.config
-        };
-        #[cfg(feature = "tape")]
-        let tape = match &self.tape {
-            Some((path, size)) => Some(record(path, *size, &config, &self.limits, now)?),
-            None => None,
-        };
-        #[cfg(not(feature = "tape"))]
-        let tape = None;
-        let node = Node::new(
-            Heap::new(self.limits),
-            identity,
-            config,
-            Seed::new(random()?),
-            now,
-        )
-        .map_err(|why| Error::Settings(format!("{why:?}")))?;
-        let (posts, take_posts) = mpsc::channel(WAITING);
-        let (commands, take_commands) = mpsc::channel(WAITING);
-        let (facts, _) = broadcast::channel(EVENTS);
-        let shelf = Arc::new(Shelf::default());
-        let (store, kept) = match self.store {
-            Some(path) => {
-                let (store, kept) = open_store(path, address, shelf.clone()).await?;
-                (Some(store), kept)
-            }
-            None => (None, Vec::new()),
-        };
-        let (search, searching) = watch::channel(());
-        let inner = Inner {
-            searching,
-            address,
-            local,
-            patience: self.patience,
-            posts,
-            commands: commands.clone(),
-            shelf: shelf.clone(),
-            facts: facts.downgrade(),
-        };
-        let network = Network::new(now);
-        let mut pump = Pump {
-            buf: vec![0; node.max_output()],
-            node,
-            media,
-            shelf,
-            facts,
-            commands_back: commands.downgrade(),
-            links: Links::new(self.advertise, network.addresses()),
-            network,
-            strays: Strays::default(),
-            adversary: self.adversary,
-            tape,
-            store,
-            store_fails: false,
-            twin: None,
-            tell: Vec::new(),
-            before: BTreeMap::new(),
-            started: now,
-            now,
-            wall: None,
-            held_up: VecDeque::new(),
-            watched: BTreeMap::new(),
-            kept: BTreeMap::new(),
-            dialling: BTreeMap::new(),
-        };
-        let seeker = bootstrap::Node {
-            open: config.open.is_some(),
-            address,
-            commands: commands.downgrade(),
-            company: pump.links.company(),
-            network: pump.network.changes(),
-        };
-        pump.restore(&kept);
-        drop(kept);
-        pump.tell_candidates();
-        let intake = Intake {
-            events,
-            posts: take_posts,
-            commands: take_commands,
-        };
-        tokio::spawn(pump.run(intake));
-        let client = Client {
-            inner: Arc::new(inner),
-        };
-        for peer in &self.peers {
-            client.keep(peer).await?;
-        }
-        if self.sources.any() {
-            tokio::spawn(async move {
-                bootstrap::seek(self.sources, seeker, local).await;
-                drop(search);
-            });
-        }
-        let named: Vec<Peer> = self.peers.into_iter().filter(Peer::is_named).collect();
-        if !named.is_empty() {
-            tokio::spawn(look_up(named, commands.downgrade()));
-        }
-        Ok(client)
-    }
-}
-
-/// How the node takes part in the open network, if it does.
-fn open(builder: &Builder) -> Result<Option<Open>, Error> {
-    let keeps_to_peers = !builder.peers.is_empty() && !builder.sources.named();
-    if !builder.open.unwrap_or(!keeps_to_peers) {
-        return Ok(None);
-    }
-    let name = match &builder.name {
-        Some(text) => Some(Name::new(text).ok_or_else(|| {
-            Error::Settings("a name has 1 to 32 bytes and no control characters".into())
-        })?),
-        None => None,
-    };
-    Ok(Some(Open {
-        name,
-        ..builder.config.open.unwrap_or_default()
-    }))
-}
-
-#[cfg(feature = "tape")]
-fn record(
-    path: &std::path::Path,
-    size: usize,
-    config: &Config,
-    limits: &Limits,
-    now: tom_core::time::Instant,
-) -> Result<crate::tape::Taping, Error> {
-    let header = tom_tape::Recorder::header(config, limits, clock::unix());
-    let ring = tom_tape::Ring::create(path, size, header)
-        .map_err(|why| Error::Settings(format!("the tape {}: {why}", path.display())))?;
-    Ok(crate::tape::Taping {
-        recorder: tom_tape::Recorder::new(now),
-        ring: Some(ring),
-    })
-}
-
-/// Opens the store, which may take a moment, beside whatever else this runtime does.
-async fn open_store(
-    path: PathBuf,
-    owner: PublicKey,
-    shelf: Arc<Shelf>,
-) -> Result<(Store, Vec<(RecordKey, Kept)>), Error> {
-    let open = move || Store::open(&path, owner, move || shelf.taken.notify_one());
-    let opened = tokio::task::spawn_blocking(open).await;
-    opened.map_err(|_| Error::Stopped)?
-}
-
-/// Peers known by name move: their names are looked up again and again while the node runs.
-async fn look_up(peers: Vec<Peer>, commands: mpsc::WeakSender<Command>) {
-    loop {
-        tokio::time::sleep(RESOLVE).await;
-        for peer in &peers {
-            let addrs = peer.resolve().await;
-            let Some(commands) = commands.upgrade() else {
-                return;
-            };
-            if addrs.is_empty() {
-                continue;
-            }
-            let keep = Command::Keep {
-                peer: peer.address,
-                addrs,
-                reply: None,
-            };
-            if commands.send(keep).await.is_err() {
-                return;
-            }
         }
     }
 }

@@ -41,17 +41,14 @@ fn play(name: &str, rounds: usize, every: Duration) {
             "{told:?}"
         );
     }
-    let address = |at: usize| nodes[at].peer.split('@').next().unwrap().to_owned();
-    let people: Vec<String> = (0..TALKERS).map(address).collect();
+    let people: Vec<String> = nodes.iter().map(|it| it.address().to_owned()).collect();
     let ears: Vec<Ears> = dirs[..TALKERS].iter().map(Ears::open).collect();
     let mut saying = Vec::new();
     for round in 0..rounds {
         let begun = Instant::now();
         for at in 0..TALKERS {
-            let (dir, to) = (
-                dirs[at].text().to_owned(),
-                people[(at + 1) % TALKERS].clone(),
-            );
+            let dir = dirs[at].text().to_owned();
+            let to = people[(at + 1) % TALKERS].clone();
             let text = format!("{round} of {at}");
             saying.push(std::thread::spawn(move || {
                 run(&["--data", &dir, "send", &to, &text, "--wait", "120"])

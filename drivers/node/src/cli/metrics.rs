@@ -93,50 +93,8 @@ async fn answer(mut stream: TcpStream, client: &Client) -> std::io::Result<bool>
 /// A status in Prometheus' text format. Labels hold names from the code alone, so that nothing in
 /// them needs escaping.
 fn text(status: &Status) -> String {
-    let stats = &status.stats;
-    let counters = [
-        ("sent", "Messages this node accepted to send", stats.sent),
-        ("delivered", "Messages proven delivered", stats.delivered),
-        ("expired", "Messages that ended unproven", stats.expired),
-        ("late", "Proofs that came after the end", stats.late),
-        ("received", "Messages for this node", stats.received),
-        (
-            "duplicates",
-            "Messages that arrived again",
-            stats.duplicates,
-        ),
-        (
-            "forwarded",
-            "Envelopes handed on for others",
-            stats.forwarded,
-        ),
-        (
-            "acks_passed",
-            "Proofs handed back for others",
-            stats.acks_passed,
-        ),
-        (
-            "retries",
-            "Attempts beyond each message's first",
-            stats.retries,
-        ),
-        ("resealed", "Messages sealed again", stats.resealed),
-        ("sessions", "Sessions that became usable", stats.sessions),
-        ("seals_opened", "One-shots opened", stats.seals_opened),
-        ("bytes_in", "Bytes received", stats.bytes_in),
-        ("bytes_out", "Bytes given out to send", stats.bytes_out),
-        ("bugs", "Internal rules that did not hold", stats.bugs),
-    ];
     let mut out = String::new();
-    for (name, help, value) in counters {
-        family(
-            &mut out,
-            &format!("{name}_total"),
-            "counter",
-            help,
-            [("", value)],
-        );
-    }
+    counters(&mut out, status);
     let gauges = [
         ("links", "Live links", status.links.len() as u64),
         (
@@ -194,6 +152,52 @@ fn text(status: &Status) -> String {
     let room = tables().map(|table| (label(table.table), table.capacity.into()));
     family(&mut out, "table_capacity", "gauge", "Room of a table", room);
     out
+}
+
+fn counters(out: &mut String, status: &Status) {
+    let stats = &status.stats;
+    let counters = [
+        ("sent", "Messages this node accepted to send", stats.sent),
+        ("delivered", "Messages proven delivered", stats.delivered),
+        ("expired", "Messages that ended unproven", stats.expired),
+        ("late", "Proofs that came after the end", stats.late),
+        ("received", "Messages for this node", stats.received),
+        (
+            "duplicates",
+            "Messages that arrived again",
+            stats.duplicates,
+        ),
+        (
+            "forwarded",
+            "Envelopes handed on for others",
+            stats.forwarded,
+        ),
+        (
+            "acks_passed",
+            "Proofs handed back for others",
+            stats.acks_passed,
+        ),
+        (
+            "retries",
+            "Attempts beyond each message's first",
+            stats.retries,
+        ),
+        ("resealed", "Messages sealed again", stats.resealed),
+        ("sessions", "Sessions that became usable", stats.sessions),
+        ("seals_opened", "One-shots opened", stats.seals_opened),
+        ("bytes_in", "Bytes received", stats.bytes_in),
+        ("bytes_out", "Bytes given out to send", stats.bytes_out),
+        ("bugs", "Internal rules that did not hold", stats.bugs),
+    ];
+    for (name, help, value) in counters {
+        family(
+            out,
+            &format!("{name}_total"),
+            "counter",
+            help,
+            [("", value)],
+        );
+    }
 }
 
 fn family(

@@ -95,6 +95,23 @@ pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
         None => None,
     };
     let control = serve::serve(listener, &dir, client.clone(), adversary);
+    print_ready(common, &client, metrics).await?;
+    if !args.join.invites.is_empty() {
+        let invites = args.join.invites;
+        tokio::spawn(invited::unanswered(common.json, client.clone(), invites));
+    }
+    ended(args.with_parent).await;
+    control.end().await;
+    client.shutdown().await;
+    Ok(DONE)
+}
+
+/// Prints where the node can be reached.
+async fn print_ready(
+    common: &Common,
+    client: &tom::Client,
+    metrics: Option<SocketAddr>,
+) -> anyhow::Result<()> {
     let (address, local) = (client.address(), client.local_addr());
     let noise = client.status().await?.noise.map(reachable);
     if common.json {
@@ -121,14 +138,7 @@ pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
             say::line(format_args!("metrics at http://{addr}/metrics"));
         }
     }
-    if !args.join.invites.is_empty() {
-        let invites = args.join.invites;
-        tokio::spawn(invited::unanswered(common.json, client.clone(), invites));
-    }
-    ended(args.with_parent).await;
-    control.end().await;
-    client.shutdown().await;
-    Ok(DONE)
+    Ok(())
 }
 
 /// Says why the node cannot listen where it was told to, and what to do.

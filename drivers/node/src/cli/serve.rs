@@ -1,5 +1,7 @@
 //! The running node's side of the control socket.
 
+mod streams;
+
 use std::fs::Permissions;
 use std::io;
 use std::os::unix::fs::PermissionsExt;
@@ -14,10 +16,11 @@ use tokio::net::unix::OwnedWriteHalf;
 use tokio::net::{UnixListener, UnixSocket, UnixStream};
 use tokio::sync::watch;
 use tom::adversary::{Adversary, Mischief};
-use tom::{Address, Client, DeliveryId, Event, MessageId, Outgoing, PathReport};
+use tom::{Address, Client, DeliveryId, MessageId, Outgoing, PathReport};
 
 use super::control::{Request, socket};
 use super::{WrongInput, say};
+use streams::{events, follow, listen};
 
 /// A request longer than this is refused.
 const MAX_REQUEST: usize = 256 << 10;
@@ -222,25 +225,14 @@ async fn answer(
             .await?
             .map_or(Value::Null, |report| path(&report)),
         Request::Keep { peer } => {
-            let peer: tom::Peer = peer
-                .parse()
-                .map_err(|error: tom::PeerError| WrongInput(error.to_string()))?;
-            client.keep(&peer).await?;
+            client.keep(&parse_peer(&peer)?).await?;
             json!({ "ok": true })
         }
         Request::Dial { peer } => {
-            let peer: tom::Peer = peer
-                .parse()
-                .map_err(|error: tom::PeerError| WrongInput(error.to_string()))?;
-            json!({ "ok": client.dial(&peer).await? })
+            json!({ "ok": client.dial(&parse_peer(&peer)?).await? })
         }
         Request::Misbehave { how } => {
-            let mischief = match how.as_str() {
-                "swallow" => Mischief::Swallow,
-                "tamper" => Mischief::Tamper,
-                "not" => Mischief::None,
-                _ => return Err(WrongInput(format!("`{how}` is no way to misbehave")).into()),
-            };
+            let mischief = mischief(&how)?;
             adversary
                 .ok_or_else(|| anyhow!("this node is honest"))?
                 .set(mischief);
@@ -268,6 +260,20 @@ pub(crate) fn address(text: &str) -> anyhow::Result<Address> {
     })
 }
 
+fn parse_peer(text: &str) -> Result<tom::Peer, WrongInput> {
+    text.parse()
+        .map_err(|error: tom::PeerError| WrongInput(error.to_string()))
+}
+
+fn mischief(how: &str) -> Result<Mischief, WrongInput> {
+    match how {
+        "swallow" => Ok(Mischief::Swallow),
+        "tamper" => Ok(Mischief::Tamper),
+        "not" => Ok(Mischief::None),
+        _ => Err(WrongInput(format!("`{how}` is no way to misbehave"))),
+    }
+}
+
 type Lines = tokio::io::Lines<BufReader<tokio::net::unix::OwnedReadHalf>>;
 
 fn outgoing(to: &str, hex: &str, life_s: Option<u64>, trace: bool) -> anyhow::Result<Outgoing> {
@@ -277,127 +283,6 @@ fn outgoing(to: &str, hex: &str, life_s: Option<u64>, trace: bool) -> anyhow::Re
         message = message.lifetime(Duration::from_secs(life));
     }
     Ok(if trace { message.trace() } else { message })
-}
-
-/// Sends a message and tells each state it reaches, until it settles or the other side hangs up.
-async fn follow(
-    client: &Client,
-    message: Outgoing,
-    lines: &mut Lines,
-    write: &mut OwnedWriteHalf,
-) -> anyhow::Result<()> {
-    let mut sending = client.submit(message).await?;
-    put(write, &say::delivery(&sending.now())).await?;
-    loop {
-        tokio::select! {
-            further = sending.further() => match further {
-                Some(delivery) => put(write, &say::delivery(&delivery)).await?,
-                None => return Ok(()),
-            },
-            line = lines.next_line() => {
-                line?;
-                return Ok(());
-            }
-        }
-    }
-}
-
-/// Hands over messages until the other side says anything else or hangs up, or the node ends. One that is not
-/// taken is there for whoever listens next.
-async fn listen(
-    client: &Client,
-    from: Option<String>,
-    confirm: bool,
-    mut ends: watch::Receiver<bool>,
-    lines: &mut Lines,
-    write: &mut OwnedWriteHalf,
-) -> anyhow::Result<()> {
-    let mut messages = match from {
-        Some(from) => client.messages_from(address(&from)?),
-        None => client.messages(),
-    };
-    let others = messages.others();
-    put(
-        write,
-        &json!({ "listening": true, "confirm": confirm, "others": others }),
-    )
-    .await?;
-    let mut last = None;
-    loop {
-        let held = tokio::select! {
-            biased;
-            // What is taken while the node ends would come again.
-            _ = ends.wait_for(|ends| *ends) => None,
-            line = lines.next_line() => {
-                line?;
-                break;
-            }
-            held = messages.next_held() => held,
-        };
-        let Some(held) = held else {
-            if let Some(last) = last {
-                let _it_comes_again_if_not = last.await;
-            }
-            return Ok(write.shutdown().await?);
-        };
-        if held.is_old_probe() {
-            let _unseen = held.take();
-            continue;
-        }
-        put(write, &say::message(&held)).await?;
-        if !confirm {
-            let _taken = held.take();
-            continue;
-        }
-        let line = lines.next_line().await?.unwrap_or_default();
-        let Ok(Request::Taken) = serde_json::from_str(&line) else {
-            break;
-        };
-        // The next one does not wait for the disk.
-        last = Some(tokio::spawn(held.take_for_good()));
-    }
-    if confirm {
-        // What is taken becomes durable in its order.
-        if let Some(last) = last {
-            last.await??;
-        }
-        put(write, &json!({ "listening": false })).await?;
-    }
-    Ok(())
-}
-
-async fn events(client: &Client, write: &mut OwnedWriteHalf) -> anyhow::Result<()> {
-    let mut events = client.events();
-    put(write, &json!({ "listening": true })).await?;
-    while let Some(event) = events.next().await {
-        put(write, &event_json(&event)).await?;
-    }
-    Ok(())
-}
-
-fn event_json(event: &Event) -> Value {
-    match event {
-        Event::Message { id, state } => {
-            json!({ "event": "message", "id": say::id(id.reference()), "state": state.name() })
-        }
-        Event::Kept { id, holders } => {
-            json!({ "event": "kept", "id": say::id(id.reference()), "holders": holders })
-        }
-        Event::NoPrekey { peer } => json!({ "event": "no_prekey", "peer": peer.to_string() }),
-        Event::Session { peer } => json!({ "event": "session", "peer": peer.to_string() }),
-        Event::NeighbourUp { peer } => json!({ "event": "neighbour_up", "peer": peer.to_string() }),
-        Event::NeighbourDown { peer } => {
-            json!({ "event": "neighbour_down", "peer": peer.to_string() })
-        }
-        Event::Incompatible { peer, version } => {
-            json!({ "event": "incompatible", "peer": peer.to_string(), "version": version })
-        }
-        Event::Twin { by } => json!({ "event": "twin", "by": by.to_string() }),
-        Event::StoreFails => json!({ "event": "store_fails" }),
-        Event::StoreWorks => json!({ "event": "store_works" }),
-        Event::Missed(count) => json!({ "event": "missed", "count": count }),
-        Event::Bug(_) | _ => json!({ "event": "bug" }),
-    }
 }
 
 /// The id of a message of this node, which its first half names.

@@ -107,20 +107,8 @@ pub(crate) fn size(status: &Value) -> String {
 }
 
 fn lines(status: &Value, names: &Names) -> Vec<String> {
-    let text = |value: &Value| {
-        value
-            .as_str()
-            .map_or_else(|| value.to_string(), str::to_owned)
-    };
-    let at = |path: &str| status.pointer(path).map(text).unwrap_or_default();
-    let array = |path| {
-        status
-            .pointer(path)
-            .and_then(Value::as_array)
-            .into_iter()
-            .flatten()
-    };
-    let number = |value: Option<&Value>| value.and_then(Value::as_u64).unwrap_or(0);
+    let at = |path: &str| text(status.pointer(path));
+    let array = |name: &str| status[name].as_array().into_iter().flatten();
     let mut lines = vec![
         format!("address    {}", at("/address")),
         format!(
@@ -141,21 +129,7 @@ fn lines(status: &Value, names: &Names) -> Vec<String> {
             at("/counters/acks_passed"),
         ),
     ];
-    if at("/store") == "fails" {
-        lines.push("store      takes nothing, so messages wait: is its disk full?".into());
-    }
-    if at("/twin") != "null" {
-        lines.push(
-            "identity   another node runs with it and gets part of its messages: end one of the two"
-                .into(),
-        );
-    } else if at("/copied") == "true" {
-        lines.push(
-            "identity   its files were copied or put back: no other node may run with the other copy"
-                .into(),
-        );
-    }
-    lines.extend(clock(status.pointer("/clock_ahead_s")));
+    lines.extend(warnings(status));
     if at("/network/neighbours") != "0" {
         let serves = if at("/network/serves") == "true" {
             "strangers can dial this node"
@@ -176,34 +150,69 @@ fn lines(status: &Value, names: &Names) -> Vec<String> {
             at("/network/kept_bytes"),
         ));
     }
-    lines.push(format!("links      {}", array("/links").count()));
-    for link in array("/links") {
-        let field = |name: &str| link.get(name).map(text).unwrap_or_default();
-        let peer = field("peer");
-        let how = if field("dialed") == "true" {
-            "dialled"
-        } else {
-            "accepted"
-        };
-        let us = number(link.get("rtt_us"));
-        lines.push(format!(
-            "  {}  at {}, {how}, up {}, round trip {}.{} ms",
-            peer.parse()
-                .ok()
-                .and_then(|peer| names.of(&peer))
-                .unwrap_or(&peer),
-            field("remote"),
-            say::span(number(link.get("age_s"))),
-            us / 1_000,
-            us % 1_000 / 100,
-        ));
-    }
-    let unused: u64 = array("/drops").map(|drop| number(drop.get("count"))).sum();
+    lines.push(format!("links      {}", array("links").count()));
+    lines.extend(array("links").map(|it| link(it, names)));
+    let unused: u64 = array("drops").map(|drop| number(drop.get("count"))).sum();
     if unused > 0 {
         lines.push(format!(
             "unused     {unused} packets: late, repeated, damaged or for nobody known here (`tom --json status` tells them apart)"
         ));
     }
+    lines
+}
+
+fn text(value: Option<&Value>) -> String {
+    match value {
+        Some(Value::String(text)) => text.clone(),
+        other => other.map(Value::to_string).unwrap_or_default(),
+    }
+}
+
+fn number(value: Option<&Value>) -> u64 {
+    value.and_then(Value::as_u64).unwrap_or(0)
+}
+
+fn link(link: &Value, names: &Names) -> String {
+    let field = |name: &str| text(link.get(name));
+    let peer = field("peer");
+    let how = if field("dialed") == "true" {
+        "dialled"
+    } else {
+        "accepted"
+    };
+    let us = number(link.get("rtt_us"));
+    format!(
+        "  {}  at {}, {how}, up {}, round trip {}.{} ms",
+        peer.parse()
+            .ok()
+            .and_then(|peer| names.of(&peer))
+            .unwrap_or(&peer),
+        field("remote"),
+        say::span(number(link.get("age_s"))),
+        us / 1_000,
+        us % 1_000 / 100,
+    )
+}
+
+/// Problems that the user has to fix.
+fn warnings(status: &Value) -> Vec<String> {
+    let at = |path: &str| text(status.pointer(path));
+    let mut lines = Vec::new();
+    if at("/store") == "fails" {
+        lines.push("store      takes nothing, so messages wait: is its disk full?".into());
+    }
+    if at("/twin") != "null" {
+        lines.push(
+            "identity   another node runs with it and gets part of its messages: end one of the two"
+                .into(),
+        );
+    } else if at("/copied") == "true" {
+        lines.push(
+            "identity   its files were copied or put back: no other node may run with the other copy"
+                .into(),
+        );
+    }
+    lines.extend(clock(status.pointer("/clock_ahead_s")));
     lines
 }
 

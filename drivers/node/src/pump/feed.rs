@@ -1,20 +1,16 @@
 //! What has happened becomes inputs of the engine.
 
-use tokio::sync::{oneshot, watch};
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
-use tom_core::input::{self, Input, LinkEvent, LinkId, Send};
-use tom_core::output::{State, Verdict};
+use tom_core::input::{self, Input, LinkEvent, LinkId};
+use tom_core::output::Verdict;
 use tom_core::report::PeerView;
 use tom_core::wire::{Candidate, CandidateList};
 use tom_quinn::{Event, SendOutcome};
 
 use super::links::Live;
-use super::{Command, Linked, Post, Posted, Pump};
+use super::{Linked, Pump};
 use crate::message::Taken;
-use crate::sending::Progress;
-use crate::status::{LinkStatus, Status, Waiting};
-use crate::store::Store;
 
 impl Pump {
     pub(super) fn input(&mut self, input: Input<'_>) -> Verdict {
@@ -145,7 +141,7 @@ impl Pump {
         self.node.peers().iter().any(is)
     }
 
-    fn leave(&mut self, peer: &PublicKey) {
+    pub(super) fn leave(&mut self, peer: &PublicKey) {
         if self.kept.contains_key(peer) || self.is_neighbour(peer) {
             return;
         }
@@ -245,141 +241,6 @@ impl Pump {
         let verdict = self.input(Input::Command(input::Command::Candidates(list)));
         if !matches!(verdict, Verdict::Accepted(_)) {
             tracing::warn!(?verdict, "the engine did not take this node's addresses");
-        }
-    }
-
-    /// Sends in order: while one waits for room, those behind it do too.
-    pub(super) fn send_in_turn(&mut self) {
-        while let Some(post) = self.held_up.pop_front() {
-            if post.reply.is_closed() {
-                continue;
-            }
-            if let Some(post) = self.send(post) {
-                self.held_up.push_front(post);
-                return;
-            }
-        }
-    }
-
-    /// Gives the message back when there is no room for it now.
-    fn send(&mut self, post: Post) -> Option<Post> {
-        let send = Send {
-            to: post.to,
-            payload: &post.bytes,
-            lifetime: post.lifetime,
-            class: post.class,
-            trace: post.trace,
-        };
-        let verdict = self.insist(|| Input::Command(input::Command::Send(send)));
-        match verdict {
-            Verdict::Accepted(Some(id)) => {
-                self.links.written_to(post.to);
-                let (progress, watching) = watch::channel(Progress {
-                    state: State::Pending,
-                    holders: 0,
-                });
-                self.watched.insert(id, progress);
-                // Accepted is what a crash does not take back. Spec DRV-30.
-                self.tell.push(Box::new(move || {
-                    let _ = post.reply.send(Ok(Posted {
-                        id,
-                        progress: watching,
-                    }));
-                }));
-            }
-            // Room comes when something settles; whoever sends waits as long as they like.
-            Verdict::Refused(Refusal::Full(_) | Refusal::Backpressure) => return Some(post),
-            Verdict::Refused(refusal) => {
-                let _ = post.reply.send(Err(refusal));
-            }
-            Verdict::Accepted(None) | Verdict::Dropped(_) => {
-                tracing::error!(?verdict, "the engine gave a send no id; please report it");
-            }
-        }
-        None
-    }
-
-    /// Has the engine do something; says why not.
-    fn order(&mut self, command: input::Command<'_>) -> Result<(), Refusal> {
-        match self.insist(|| Input::Command(command)) {
-            Verdict::Refused(refusal) => Err(refusal),
-            Verdict::Accepted(_) | Verdict::Dropped(_) => Ok(()),
-        }
-    }
-
-    pub(super) fn command(&mut self, command: Command, end: &mut Option<oneshot::Sender<()>>) {
-        match command {
-            Command::Read { from, id, reply } => {
-                let _ = reply.send(self.order(input::Command::Read { from, id }));
-            }
-            Command::Path { id, reply } => {
-                let _ = reply.send(self.node.path(id));
-            }
-            Command::Status { reply } => {
-                let _ = reply.send(self.status());
-            }
-            Command::Outbox { reply } => {
-                let _ = reply.send(Waiting::all(self.node.outbox(), &self.before, self.time()));
-            }
-            Command::Peers { reply } => {
-                let _ = reply.send(self.node.peers());
-            }
-            Command::Recall { id, reply } => {
-                let _ = reply.send(self.order(input::Command::Recall(id)));
-            }
-            Command::LookUp { handle, reply } => {
-                let _ = reply.send(self.order(input::Command::LookUp(handle)));
-            }
-            Command::Keep { peer, addrs, reply } => {
-                let kept = if self.kept.get(&peer) == Some(&addrs) {
-                    true
-                } else {
-                    let kept = self.media.keep(self.now, &peer, addrs.clone());
-                    if kept {
-                        self.kept.insert(peer, addrs);
-                    }
-                    kept
-                };
-                if let Some(reply) = reply {
-                    let _ = reply.send(kept);
-                }
-            }
-            Command::Dial { peer, addrs, ended } => {
-                if self.links.has(&peer) {
-                    let _ = ended.send(Linked::Already);
-                } else if self.media.dial(self.now, &peer, addrs) {
-                    self.dialling.insert(peer, ended);
-                }
-            }
-            Command::Leave { peer } => self.leave(&peer),
-            Command::Shutdown { reply } => *end = Some(reply),
-        }
-    }
-
-    fn status(&mut self) -> Status {
-        let vitals = self.node.vitals();
-        let links = self.links.iter().map(|(link, live)| LinkStatus {
-            peer: live.peer,
-            remote: live.remote,
-            dialed: live.dialed,
-            age: std::time::Duration::from_millis(self.now.since(live.since).as_millis()),
-            rtt: self.media.rtt(*link),
-        });
-        Status {
-            address: *self.node.public(),
-            listen: self.media.local_addr(),
-            noise: self.media.noise_addr(),
-            uptime: std::time::Duration::from_millis(self.now.since(self.started).as_millis()),
-            links: links.collect(),
-            candidates: self.links.candidates().to_vec(),
-            waiting: self.shelf.waiting(),
-            store: self.store_state(),
-            copied: self.store.as_ref().is_some_and(Store::was_copied),
-            twin: self.twin,
-            clock_ahead: self.node.clock_ahead(),
-            vitals,
-            stats: self.node.stats().clone(),
-            tables: self.node.tables().collect(),
         }
     }
 }

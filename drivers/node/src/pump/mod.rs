@@ -9,12 +9,15 @@
 //! | file | subject |
 //! |---|---|
 //! | `mod.rs` | the loop |
-//! | `feed.rs` | transport events and commands become inputs |
+//! | `feed.rs` | transport events become inputs |
+//! | `command.rs` | the application's requests become inputs |
+//! | `time.rs` | wall time |
 //! | `drain.rs` | outputs become sends, dials and deliveries |
 //! | `keep.rs` | records go to the store and come back |
 //! | `links.rs` | live links, and the addresses to tell contacts |
 //! | `network.rs`, `strays.rs` | a change of this machine's network, and who was cut off by it |
 
+mod command;
 mod drain;
 mod feed;
 mod keep;
@@ -23,6 +26,7 @@ mod network;
 mod strays;
 #[cfg(test)]
 mod tests;
+mod time;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -33,14 +37,11 @@ use std::time::Duration;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio::time::{Instant as Moment, MissedTickBehavior, Sleep};
 use tom_core::Node;
-use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::input::Input;
-use tom_core::output::DeliveryId;
-use tom_core::report::{PathReport, PeerView};
 use tom_core::storage::Heap;
-use tom_core::time::{Instant, Span, UnixTime};
-use tom_core::wire::{Class, Handle, MessageId};
+use tom_core::time::{Instant, Span};
+use tom_core::wire::MessageId;
 use tom_host::{Identity, clock};
 
 use crate::adversary::Adversary;
@@ -48,99 +49,25 @@ use crate::event::Event;
 use crate::media::Media;
 use crate::message::Shelf;
 use crate::sending::Progress;
-use crate::status::{Status, Waiting};
 use crate::store::Store;
-use network::Change;
+use links::Links;
+use network::{Change, Network};
+use strays::Strays;
+use time::Wall;
 
-pub(crate) use links::{Advertise, Company, Links};
-pub(crate) use network::Network;
-pub(crate) use strays::Strays;
+pub(crate) use command::{Command, Linked, Post};
+pub(crate) use links::{Advertise, Company};
 
 /// Transport events fed in one round at most; beyond, outputs are drained in between.
 const BATCH: usize = 64;
 /// Commands fed in one round at most.
 const COMMANDS: usize = 64;
+/// Events buffered for a slow stream.
+const EVENTS: usize = 512;
 /// How often wall time is looked at again.
 const LOOK_AGAIN: Duration = Duration::from_secs(60);
 /// How often this machine's addresses are.
 const LOOK_AT_NETWORK: Duration = Duration::from_secs(1);
-
-/// A message to send.
-#[derive(Debug)]
-pub(crate) struct Post {
-    pub(crate) to: PublicKey,
-    pub(crate) bytes: Vec<u8>,
-    pub(crate) lifetime: Option<Span>,
-    pub(crate) class: Class,
-    pub(crate) trace: bool,
-    pub(crate) reply: oneshot::Sender<Result<Posted, Refusal>>,
-}
-
-/// A message the engine has accepted.
-#[derive(Debug)]
-pub(crate) struct Posted {
-    pub(crate) id: MessageId,
-    pub(crate) progress: watch::Receiver<Progress>,
-}
-
-/// That there is a link with a peer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Linked {
-    /// There was one.
-    Already,
-    /// It has come up.
-    Now,
-}
-
-/// What the application wants beside sending.
-#[derive(Debug)]
-pub(crate) enum Command {
-    Read {
-        from: PublicKey,
-        id: DeliveryId,
-        reply: oneshot::Sender<Result<(), Refusal>>,
-    },
-    Path {
-        id: MessageId,
-        reply: oneshot::Sender<Option<PathReport>>,
-    },
-    Status {
-        reply: oneshot::Sender<Status>,
-    },
-    Outbox {
-        reply: oneshot::Sender<Vec<Waiting>>,
-    },
-    Peers {
-        reply: oneshot::Sender<Vec<PeerView>>,
-    },
-    Recall {
-        id: MessageId,
-        reply: oneshot::Sender<Result<(), Refusal>>,
-    },
-    LookUp {
-        handle: Handle,
-        reply: oneshot::Sender<Result<(), Refusal>>,
-    },
-    Keep {
-        peer: PublicKey,
-        addrs: Vec<SocketAddr>,
-        reply: Option<oneshot::Sender<bool>>,
-    },
-    /// Dial once, unless there is a link.
-    Dial {
-        peer: PublicKey,
-        addrs: Vec<SocketAddr>,
-        /// Told when there is a link, dropped when the dial has failed.
-        ended: oneshot::Sender<Linked>,
-    },
-    /// End the link that this node dialled, unless the two are neighbours or it is kept.
-    Leave {
-        peer: PublicKey,
-    },
-    Shutdown {
-        reply: oneshot::Sender<()>,
-    },
-}
 
 pub(crate) struct Pump {
     pub(crate) node: Node<Heap, Identity>,
@@ -176,15 +103,6 @@ pub(crate) struct Pump {
     pub(crate) dialling: BTreeMap<PublicKey, oneshot::Sender<Linked>>,
 }
 
-/// The wall clock as the engine knows it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Wall {
-    /// Wall time less monotonic time, in seconds.
-    offset: i64,
-    /// So many seconds ahead of the neighbours' clocks, as the log says.
-    ahead: i64,
-}
-
 /// Tells somebody something.
 pub(crate) type Tell = Box<dyn FnOnce() + Send>;
 
@@ -196,6 +114,43 @@ pub(crate) struct Intake {
 }
 
 impl Pump {
+    /// A pump without store, tape or adversary.
+    pub(crate) fn new(
+        node: Node<Heap, Identity>,
+        media: Media,
+        shelf: Arc<Shelf>,
+        commands_back: mpsc::WeakSender<Command>,
+        advertise: Advertise,
+        now: Instant,
+    ) -> Self {
+        let network = Network::new(now);
+        Self {
+            buf: vec![0; node.max_output()],
+            node,
+            media,
+            shelf,
+            facts: broadcast::channel(EVENTS).0,
+            commands_back,
+            links: Links::new(advertise, network.addresses()),
+            network,
+            strays: Strays::default(),
+            adversary: None,
+            tape: None,
+            store: None,
+            store_fails: false,
+            twin: None,
+            tell: Vec::new(),
+            before: BTreeMap::new(),
+            started: now,
+            now,
+            wall: None,
+            held_up: VecDeque::new(),
+            watched: BTreeMap::new(),
+            kept: BTreeMap::new(),
+            dialling: BTreeMap::new(),
+        }
+    }
+
     /// Runs until every handle of the node is gone or one asks for the end.
     pub(crate) async fn run(mut self, mut intake: Intake) {
         let mut events = Vec::with_capacity(BATCH);
@@ -341,58 +296,6 @@ impl Pump {
         self.feed_wall_clock();
         self.keep_time();
         self.watched.retain(|_, progress| !progress.is_closed());
-    }
-
-    pub(crate) fn feed_wall_clock(&mut self) {
-        let before = self.wall.map(|wall| wall.offset);
-        self.media.clock(self.now, clock::unix_ms());
-        self.feed_clock(clock::unix());
-        let now = self.wall.map(|wall| wall.offset);
-        if before.is_some_and(|old| now.is_some_and(|new| new.abs_diff(old) > 3)) {
-            tracing::info!("wall time was stepped");
-        }
-    }
-
-    /// Tells the engine what time it is by this machine's clock.
-    pub(super) fn feed_clock(&mut self, unix: UnixTime) {
-        let offset = unix.as_secs().cast_signed() - self.uptime();
-        let ahead = self.wall.map_or(0, |wall| wall.ahead);
-        self.wall = Some(Wall { offset, ahead });
-        self.input(Input::Clock {
-            unix,
-            error: Span::from_secs(1),
-        });
-    }
-
-    fn uptime(&self) -> i64 {
-        (self.now.as_millis() / 1_000).cast_signed()
-    }
-
-    /// The time that the engine goes by.
-    pub(super) fn time(&self) -> UnixTime {
-        let offset = self.wall.map_or(0, |wall| wall.offset);
-        let unix = offset + self.uptime() - self.node.clock_ahead();
-        UnixTime::from_secs(u64::try_from(unix).unwrap_or(0))
-    }
-
-    /// Says in the log that this machine's clock is wrong, once it is known.
-    fn judge_clock(&mut self) {
-        let ahead = self.node.clock_ahead();
-        let Some(wall) = &mut self.wall else { return };
-        if ahead.abs_diff(wall.ahead) <= 60 {
-            return;
-        }
-        wall.ahead = ahead;
-        match ahead {
-            0 => tracing::info!("this machine's clock agrees with the neighbours' again"),
-            1.. => tracing::warn!(
-                "this machine's clock is {ahead} s ahead of the neighbours'; set it right"
-            ),
-            _ => tracing::warn!(
-                "this machine's clock is {} s behind the neighbours'; set it right",
-                ahead.unsigned_abs()
-            ),
-        }
     }
 }
 

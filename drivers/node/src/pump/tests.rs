@@ -78,31 +78,14 @@ impl Stage {
         let shelf = Arc::new(Shelf::default());
         let node = engine(story);
         let here = quic.local_addr();
-        let pump = Pump {
-            buf: vec![0; node.max_output()],
+        let pump = Pump::new(
             node,
-            media: Media::new(quic),
-            shelf: shelf.clone(),
-            facts: broadcast::channel(8).0,
-            commands_back: commands.downgrade(),
-            links: Links::new(Advertise::These(Vec::new()), &[]),
-            network: Network::new(story.started),
-            strays: Strays::default(),
-            adversary: None,
-            tape: None,
-            store: None,
-            store_fails: false,
-            twin: None,
-            tell: Vec::new(),
-            before: BTreeMap::new(),
-            started: story.started,
-            now: story.started,
-            wall: None,
-            held_up: VecDeque::new(),
-            watched: BTreeMap::new(),
-            kept: BTreeMap::new(),
-            dialling: BTreeMap::new(),
-        };
+            Media::new(quic),
+            shelf.clone(),
+            commands.downgrade(),
+            Advertise::These(Vec::new()),
+            story.started,
+        );
         tokio::spawn(pump.run(Intake {
             events,
             posts: take_posts,

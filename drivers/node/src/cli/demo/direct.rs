@@ -15,32 +15,8 @@ const STILL: Duration = Duration::from_millis(300);
 
 pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let c = Child::start(stage, "direct-c", &["--advertise", "none"]).await?;
-    // A and B are dialled through cables, so that their direct link can be cut.
-    let mut cable_a = Cable::start(stage, "cable-a").await?;
-    let mut cable_b = Cable::start(stage, "cable-b").await?;
-    let withheld = stage.breaks(Step::Direct);
-    let tells = |cable: &Cable| {
-        if withheld {
-            "none".to_owned()
-        } else {
-            cable.place.clone()
-        }
-    };
-    let (at_a, at_b) = (tells(&cable_a), tells(&cable_b));
-    let a = Child::start(
-        stage,
-        "direct-a",
-        &["--advertise", &at_a, "--peer", &c.peer],
-    )
-    .await?;
-    let b = Child::start(
-        stage,
-        "direct-b",
-        &["--advertise", &at_b, "--peer", &c.peer],
-    )
-    .await?;
-    cable_a.plug(a.place()).await?;
-    cable_b.plug(b.place()).await?;
+    let (a, mut cable_a) = behind_cable(stage, "a", &c).await?;
+    let (b, mut cable_b) = behind_cable(stage, "b", &c).await?;
     c.linked(2).await?;
     let hears = b.ears().await?;
 
@@ -63,20 +39,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         Ok((c.number("/counters/forwarded").await? == before).then_some(before))
     })
     .await?;
-    let mut slowest = Duration::ZERO;
-    for n in 0..MESSAGES {
-        let text = format!("direct {n}");
-        let sent = a.send(b.address, &text, PATIENCE).await?;
-        must(sent.delivered, || {
-            format!("direct message {n} is {}", sent.state)
-        })?;
-        let (_, heard) = hears.hear(&text).await?;
-        must(heard.neighbour == heard.from, || {
-            format!("direct message {n} came over a relay")
-        })?;
-        slowest = slowest.max(sent.took);
-        ids.push(sent.id);
-    }
+    let slowest = send_directly(&a, &b, &hears, &mut ids).await?;
     let after = c.number("/counters/forwarded").await?;
     must(after == before, || {
         format!(
@@ -113,4 +76,39 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         )
         .fact("forwarded", serde_json::json!([before, after, again]))
         .fact("back_ms", u64::try_from(back.took.as_millis()).unwrap_or(0)))
+}
+
+/// Starts a node that is dialled through a cable, so that its direct link can be cut.
+async fn behind_cable(stage: &Stage, name: &str, relay: &Child) -> anyhow::Result<(Child, Cable)> {
+    let mut cable = Cable::start(stage, &format!("cable-{name}")).await?;
+    let withheld = stage.breaks(Step::Direct);
+    let at = if withheld { "none" } else { &cable.place };
+    let args = ["--advertise", at, "--peer", &relay.peer];
+    let node = Child::start(stage, &format!("direct-{name}"), &args).await?;
+    cable.plug(node.place()).await?;
+    Ok((node, cable))
+}
+
+/// Sends messages that must cross no relay, and returns the time of the slowest.
+async fn send_directly(
+    a: &Child,
+    b: &Child,
+    hears: &super::ears::Ears,
+    ids: &mut Vec<String>,
+) -> anyhow::Result<Duration> {
+    let mut slowest = Duration::ZERO;
+    for n in 0..MESSAGES {
+        let text = format!("direct {n}");
+        let sent = a.send(b.address, &text, PATIENCE).await?;
+        must(sent.delivered, || {
+            format!("direct message {n} is {}", sent.state)
+        })?;
+        let (_, heard) = hears.hear(&text).await?;
+        must(heard.neighbour == heard.from, || {
+            format!("direct message {n} came over a relay")
+        })?;
+        slowest = slowest.max(sent.took);
+        ids.push(sent.id);
+    }
+    Ok(slowest)
 }

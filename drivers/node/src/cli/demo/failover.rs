@@ -32,23 +32,7 @@ struct Line {
 type Lines = Arc<Mutex<BTreeMap<u32, Line>>>;
 
 pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
-    let mut relays: Vec<Option<Child>> = Vec::new();
-    let mut args = vec!["--advertise".to_owned(), "none".to_owned()];
-    for n in 0..4 {
-        let relay = Child::start(
-            stage,
-            &format!("fail-{n}"),
-            &["--advertise", "none", "--adversary"],
-        )
-        .await?;
-        args.extend(["--peer".to_owned(), relay.peer.clone()]);
-        relays.push(Some(relay));
-    }
-    let args: Vec<&str> = args.iter().map(String::as_str).collect();
-    let a = Child::start(stage, "fail-a", &args).await?;
-    let b = Child::start(stage, "fail-b", &args).await?;
-    a.linked(4).await?;
-    b.linked(4).await?;
+    let (a, b, mut relays) = start(stage).await?;
     let hears = b.ears().await?;
 
     let lines = Lines::default();
@@ -104,6 +88,32 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     }
     let ended = talk.end().await?;
     let ids = check(&ended, &b, &hears).await?;
+    Ok(report(&gaps, ids, ended.len()))
+}
+
+/// Starts A, B and four relays between them.
+async fn start(stage: &Stage) -> anyhow::Result<(Child, Child, Vec<Option<Child>>)> {
+    let mut relays: Vec<Option<Child>> = Vec::new();
+    let mut args = vec!["--advertise".to_owned(), "none".to_owned()];
+    for n in 0..4 {
+        let relay = Child::start(
+            stage,
+            &format!("fail-{n}"),
+            &["--advertise", "none", "--adversary"],
+        )
+        .await?;
+        args.extend(["--peer".to_owned(), relay.peer.clone()]);
+        relays.push(Some(relay));
+    }
+    let args: Vec<&str> = args.iter().map(String::as_str).collect();
+    let a = Child::start(stage, "fail-a", &args).await?;
+    let b = Child::start(stage, "fail-b", &args).await?;
+    a.linked(4).await?;
+    b.linked(4).await?;
+    Ok((a, b, relays))
+}
+
+fn report(gaps: &[(&str, Duration)], ids: Vec<String>, count: usize) -> Shown {
     let worst = gaps.iter().map(|(_, gap)| *gap).max().unwrap_or_default();
     let told: Vec<String> = gaps
         .iter()
@@ -118,14 +128,14 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
             )
         })
         .collect();
-    Ok(shown(worst, ids)
+    shown(worst, ids)
         .line(format!(
             "three of four relays lost in mid-conversation: {}",
             told.join(", ")
         ))
-        .line(format!("{} messages: none lost, none twice", ended.len()))
+        .line(format!("{count} messages: none lost, none twice"))
         .fact("first_delivery_ms", facts)
-        .fact("messages", ended.len()))
+        .fact("messages", count)
 }
 
 /// Nothing was lost, and nothing came twice.

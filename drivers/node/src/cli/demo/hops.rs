@@ -11,15 +11,7 @@ const MOST: usize = 8;
 
 pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     // A - 1 - 2 - ... - 8 - 9 - beyond, and B beside 8.
-    let mut chain: Vec<Child> = Vec::new();
-    for n in 1..=MOST + 1 {
-        let before = chain.last().map(|child| child.peer.clone());
-        let mut args = vec!["--advertise", "none"];
-        if let Some(before) = &before {
-            args.extend(["--peer", before]);
-        }
-        chain.push(Child::start(stage, &format!("hop-{n}"), &args).await?);
-    }
+    let mut chain = chain(stage).await?;
     let peer = |at: usize| chain.get(at).map_or("", |child| child.peer.as_str());
     let a = Child::start(stage, "hops-a", &["--advertise", "none", "--peer", peer(0)]).await?;
     let b = Child::start(
@@ -56,13 +48,8 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         })?;
     }
 
-    let too_far = a
-        .send(
-            beyond.address,
-            "over nine",
-            std::time::Duration::from_millis(100),
-        )
-        .await?;
+    let briefly = std::time::Duration::from_millis(100);
+    let too_far = a.send(beyond.address, "over nine", briefly).await?;
     must(!too_far.delivered, || {
         "a message crossed nine relays".into()
     })?;
@@ -87,4 +74,18 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         .fact("relays", MOST)
         .fact("drop", number)
         .fact("drops", drops))
+}
+
+/// Starts one relay too many, each linked to the one before.
+async fn chain(stage: &Stage) -> anyhow::Result<Vec<Child>> {
+    let mut chain: Vec<Child> = Vec::new();
+    for n in 1..=MOST + 1 {
+        let before = chain.last().map(|child| child.peer.clone());
+        let mut args = vec!["--advertise", "none"];
+        if let Some(before) = &before {
+            args.extend(["--peer", before]);
+        }
+        chain.push(Child::start(stage, &format!("hop-{n}"), &args).await?);
+    }
+    Ok(chain)
 }

@@ -91,6 +91,13 @@ impl World {
             format!("the message came over {} and not over C", heard.neighbour)
         })?;
 
+        let shown = shown(at - begin, vec![sent.id]);
+        self.search_relay(&canary, shown).await
+    }
+
+    /// Checks that the plaintext is neither in C's memory nor in its files.
+    async fn search_relay(&self, canary: &str, shown: Shown) -> anyhow::Result<Shown> {
+        let c = self.c()?;
         let plain = vec![
             canary.as_bytes().to_vec(),
             say::hex(canary.as_bytes()).into_bytes(),
@@ -124,7 +131,7 @@ impl World {
         } else {
             "memory (not searched on this system)".into()
         };
-        Ok(shown(at - begin, vec![sent.id.clone()])
+        Ok(shown
             .line("A to B over C, one of A's four neighbours; nobody told A which")
             .line(format!(
                 "plaintext in C: none in {memory_text}, {} files, {log} B of log",

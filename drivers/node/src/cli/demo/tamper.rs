@@ -23,19 +23,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     b.linked(1).await?;
     let hears = b.ears().await?;
 
-    // The evil relay earns its place: it is the only one that reaches B, and carries well. Once a message
-    // came in a session B can tell an altered one from a stranger's; the session waits for its record.
-    let mut honest = 0;
-    let mut in_session = false;
-    while !in_session && honest < 20 {
-        honest += 1;
-        let text = format!("before {honest}");
-        let sent = a.send(b.address, &text, PATIENCE).await?;
-        must(sent.delivered, || {
-            format!("no proof over the relay; the message is {}", sent.state)
-        })?;
-        in_session = hears.hear(&text).await?.1.in_session;
-    }
+    let honest = begin_session(&a, &b, &hears).await?;
     if !stage.breaks(Step::TamperRefused) {
         b.ask(&Request::Keep {
             peer: good.peer.clone(),
@@ -80,4 +68,21 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         .line("the retry over the honest relay delivered it")
         .fact("drop", number)
         .fact("drops", drops))
+}
+
+/// Sends until a message arrives in a session, and returns how many it took. From then on B can tell an altered
+/// message from a stranger's. The evil relay is the only route to B and still behaves, so A comes to prefer it.
+async fn begin_session(a: &Child, b: &Child, hears: &super::ears::Ears) -> anyhow::Result<usize> {
+    let mut honest = 0;
+    let mut in_session = false;
+    while !in_session && honest < 20 {
+        honest += 1;
+        let text = format!("before {honest}");
+        let sent = a.send(b.address, &text, PATIENCE).await?;
+        must(sent.delivered, || {
+            format!("no proof over the relay; the message is {}", sent.state)
+        })?;
+        in_session = hears.hear(&text).await?.1.in_session;
+    }
+    Ok(honest)
 }

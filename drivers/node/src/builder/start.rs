@@ -1,0 +1,202 @@
+//! Starts a node: store, sockets, engine and tasks.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::{mpsc, watch};
+use tom_core::config::{Name, Open};
+use tom_core::entropy::Seed;
+use tom_core::identity::PublicKey;
+use tom_core::output::RecordKey;
+use tom_core::storage::Heap;
+use tom_core::{Config, Node};
+use tom_host::{Identity, clock, random};
+
+use super::Builder;
+use crate::bootstrap::{self, LocalNetwork, port};
+use crate::client::{Client, Inner};
+use crate::error::Error;
+use crate::media::{Media, QuicKeys};
+use crate::message::Shelf;
+use crate::peer::Peer;
+use crate::pump::{Advertise, Command, Intake, Pump};
+use crate::store::{Kept, Store};
+
+/// Messages and commands queued for the node. When the queue is full, callers wait.
+const WAITING: usize = 64;
+/// How often the host names of peers are resolved again.
+const RESOLVE: Duration = Duration::from_secs(60);
+
+impl Builder {
+    /// Starts the node. Call it inside a tokio runtime.
+    ///
+    /// # Errors
+    /// The identity or the store is unusable, the socket cannot be opened, or a setting is invalid.
+    pub async fn start(mut self) -> Result<Client, Error> {
+        self.config.open = open(&self)?;
+        self.config.durable = self.store.is_some();
+        // A node with explicit addresses advertises no others.
+        self.config.tell_seen &= self.advertise == Advertise::Found;
+        let identity = self.take_identity()?;
+        let shelf = Arc::new(Shelf::default());
+        let (media, events) = self.bind(&identity)?;
+        let (store, records) = match self.store.take() {
+            Some(path) => Some(open_store(path, identity.address(), shelf.clone()).await?),
+            None => None,
+        }
+        .unzip();
+        let (now, seed) = (clock::now(), Seed::new(random()?));
+        let node = Node::new(Heap::new(self.limits), identity, self.config, seed, now)
+            .map_err(|why| Error::Settings(format!("{why:?}")))?;
+        let (posts, take_posts) = mpsc::channel(WAITING);
+        let (commands, take_commands) = mpsc::channel(WAITING);
+        let advertise = self.advertise.clone();
+        let mut pump = Pump::new(node, media, shelf, commands.downgrade(), advertise, now);
+        pump.adversary = self.adversary.take();
+        pump.store = store;
+        #[cfg(feature = "tape")]
+        if let Some((path, size)) = &self.tape {
+            pump.tape = Some(record(path, *size, &self.config, &self.limits, now)?);
+        }
+        pump.restore(&records.unwrap_or_default());
+        pump.tell_candidates();
+        let (search, searching) = watch::channel(());
+        let (address, local) = (*pump.node.public(), pump.media.local_addr());
+        let seeker = bootstrap::Node {
+            open: self.config.open.is_some(),
+            address,
+            commands: commands.downgrade(),
+            company: pump.links.company(),
+            network: pump.network.changes(),
+        };
+        let inner = Arc::new(Inner {
+            searching,
+            address,
+            local,
+            patience: self.patience,
+            posts,
+            commands,
+            shelf: pump.shelf.clone(),
+            facts: pump.facts.downgrade(),
+        });
+        tokio::spawn(pump.run(Intake {
+            events,
+            posts: take_posts,
+            commands: take_commands,
+        }));
+        let client = Client { inner };
+        connect(&client, self.peers).await?;
+        if self.sources.any() {
+            tokio::spawn(async move {
+                bootstrap::seek(self.sources, seeker, local).await;
+                drop(search);
+            });
+        }
+        Ok(client)
+    }
+
+    /// Opens the sockets, and decides whether the local network may see the node.
+    fn bind(&mut self, identity: &Identity) -> Result<(Media, tom_quinn::Events), Error> {
+        self.transport.jitter_seed = u64::from_le_bytes(random()?);
+        let keys = Arc::new(QuicKeys(identity.clone()));
+        let data = self.sources.data.as_deref();
+        let (transport, events) = port::listen(self.listen, data, &keys, &self.transport)?;
+        let mut media = Media::new(transport);
+        if let Some(addr) = self.noise {
+            media
+                .add_noise(addr, identity.clone(), &Seed::new(random()?), clock::now())
+                .map_err(|source| Error::Bind { addr, source })?;
+        }
+        self.sources.hidden = self.advertise == Advertise::These(Vec::new());
+        let may_be_found = self.config.open.is_some()
+            && self.advertise == Advertise::Found
+            && !media.local_addr().ip().is_loopback();
+        if self.sources.lan == LocalNetwork::WhenAlone && !may_be_found {
+            self.sources.lan = LocalNetwork::Never;
+        }
+        Ok((media, events))
+    }
+}
+
+/// Keeps the node connected to these peers.
+async fn connect(client: &Client, mut peers: Vec<Peer>) -> Result<(), Error> {
+    for peer in &peers {
+        client.keep(peer).await?;
+    }
+    peers.retain(Peer::is_named);
+    if !peers.is_empty() {
+        tokio::spawn(resolve_again(peers, client.inner.commands.downgrade()));
+    }
+    Ok(())
+}
+
+/// How the node takes part in the open network, if it does.
+fn open(builder: &Builder) -> Result<Option<Open>, Error> {
+    let keeps_to_peers = !builder.peers.is_empty() && !builder.sources.named();
+    if !builder.open.unwrap_or(!keeps_to_peers) {
+        return Ok(None);
+    }
+    let name = match &builder.name {
+        Some(text) => Some(Name::new(text).ok_or_else(|| {
+            Error::Settings("a name has 1 to 32 bytes and no control characters".into())
+        })?),
+        None => None,
+    };
+    Ok(Some(Open {
+        name,
+        ..builder.config.open.unwrap_or_default()
+    }))
+}
+
+#[cfg(feature = "tape")]
+fn record(
+    path: &std::path::Path,
+    size: usize,
+    config: &Config,
+    limits: &crate::Limits,
+    now: tom_core::time::Instant,
+) -> Result<crate::tape::Taping, Error> {
+    let header = tom_tape::Recorder::header(config, limits, clock::unix());
+    let ring = tom_tape::Ring::create(path, size, header)
+        .map_err(|why| Error::Settings(format!("the tape {}: {why}", path.display())))?;
+    Ok(crate::tape::Taping {
+        recorder: tom_tape::Recorder::new(now),
+        ring: Some(ring),
+    })
+}
+
+/// Opens the store, which may take a moment, beside whatever else this runtime does.
+async fn open_store(
+    path: PathBuf,
+    owner: PublicKey,
+    shelf: Arc<Shelf>,
+) -> Result<(Store, Vec<(RecordKey, Kept)>), Error> {
+    let open = move || Store::open(&path, owner, move || shelf.taken.notify_one());
+    let opened = tokio::task::spawn_blocking(open).await;
+    opened.map_err(|_| Error::Stopped)?
+}
+
+/// Peers known by name move: their names are looked up again and again while the node runs.
+async fn resolve_again(peers: Vec<Peer>, commands: mpsc::WeakSender<Command>) {
+    loop {
+        tokio::time::sleep(RESOLVE).await;
+        for peer in &peers {
+            let addrs = peer.resolve().await;
+            let Some(commands) = commands.upgrade() else {
+                return;
+            };
+            if addrs.is_empty() {
+                continue;
+            }
+            let keep = Command::Keep {
+                peer: peer.address,
+                addrs,
+                reply: None,
+            };
+            if commands.send(keep).await.is_err() {
+                return;
+            }
+        }
+    }
+}

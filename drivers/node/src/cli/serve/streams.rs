@@ -1,0 +1,130 @@
+//! Requests that are answered with a stream: a message's progress, incoming messages, events.
+
+use serde_json::{Value, json};
+use tokio::io::AsyncWriteExt;
+use tokio::net::unix::OwnedWriteHalf;
+use tokio::sync::watch;
+use tom::{Client, Event, Outgoing};
+
+use super::{Lines, Request, address, put, say};
+
+/// Sends a message and tells each state it reaches, until it settles or the other side hangs up.
+pub(super) async fn follow(
+    client: &Client,
+    message: Outgoing,
+    lines: &mut Lines,
+    write: &mut OwnedWriteHalf,
+) -> anyhow::Result<()> {
+    let mut sending = client.submit(message).await?;
+    put(write, &say::delivery(&sending.now())).await?;
+    loop {
+        tokio::select! {
+            further = sending.further() => match further {
+                Some(delivery) => put(write, &say::delivery(&delivery)).await?,
+                None => return Ok(()),
+            },
+            line = lines.next_line() => {
+                line?;
+                return Ok(());
+            }
+        }
+    }
+}
+
+/// Hands over messages until the other side says anything else or hangs up, or the node ends. One that is not
+/// taken is there for whoever listens next.
+pub(super) async fn listen(
+    client: &Client,
+    from: Option<String>,
+    confirm: bool,
+    mut ends: watch::Receiver<bool>,
+    lines: &mut Lines,
+    write: &mut OwnedWriteHalf,
+) -> anyhow::Result<()> {
+    let mut messages = match from {
+        Some(from) => client.messages_from(address(&from)?),
+        None => client.messages(),
+    };
+    let others = messages.others();
+    put(
+        write,
+        &json!({ "listening": true, "confirm": confirm, "others": others }),
+    )
+    .await?;
+    let mut last = None;
+    loop {
+        let held = tokio::select! {
+            biased;
+            // What is taken while the node ends would come again.
+            _ = ends.wait_for(|ends| *ends) => None,
+            line = lines.next_line() => {
+                line?;
+                break;
+            }
+            held = messages.next_held() => held,
+        };
+        let Some(held) = held else {
+            if let Some(last) = last {
+                let _it_comes_again_if_not = last.await;
+            }
+            return Ok(write.shutdown().await?);
+        };
+        if held.is_old_probe() {
+            let _unseen = held.take();
+            continue;
+        }
+        put(write, &say::message(&held)).await?;
+        if !confirm {
+            let _taken = held.take();
+            continue;
+        }
+        let line = lines.next_line().await?.unwrap_or_default();
+        let Ok(Request::Taken) = serde_json::from_str(&line) else {
+            break;
+        };
+        // The next one does not wait for the disk.
+        last = Some(tokio::spawn(held.take_for_good()));
+    }
+    if confirm {
+        // What is taken becomes durable in its order.
+        if let Some(last) = last {
+            last.await??;
+        }
+        put(write, &json!({ "listening": false })).await?;
+    }
+    Ok(())
+}
+
+pub(super) async fn events(client: &Client, write: &mut OwnedWriteHalf) -> anyhow::Result<()> {
+    let mut events = client.events();
+    put(write, &json!({ "listening": true })).await?;
+    while let Some(event) = events.next().await {
+        put(write, &event_json(&event)).await?;
+    }
+    Ok(())
+}
+
+fn event_json(event: &Event) -> Value {
+    match event {
+        Event::Message { id, state } => {
+            json!({ "event": "message", "id": say::id(id.reference()), "state": state.name() })
+        }
+        Event::Kept { id, holders } => {
+            json!({ "event": "kept", "id": say::id(id.reference()), "holders": holders })
+        }
+        Event::NoPrekey { peer } => json!({ "event": "no_prekey", "peer": peer.to_string() }),
+        Event::Session { peer } => json!({ "event": "session", "peer": peer.to_string() }),
+        Event::NeighbourUp { peer } => json!({ "event": "neighbour_up", "peer": peer.to_string() }),
+        Event::NeighbourDown { peer } => {
+            json!({ "event": "neighbour_down", "peer": peer.to_string() })
+        }
+        Event::Incompatible { peer, version } => {
+            json!({ "event": "incompatible", "peer": peer.to_string(), "version": version })
+        }
+        Event::Twin { by } => json!({ "event": "twin", "by": by.to_string() }),
+        Event::StoreFails => json!({ "event": "store_fails" }),
+        Event::StoreWorks => json!({ "event": "store_works" }),
+        Event::Missed(count) => json!({ "event": "missed", "count": count }),
+        Event::Bug(_) | _ => json!({ "event": "bug" }),
+    }
+}
