@@ -223,3 +223,16 @@ async fn a_full_disk_holds_messages_up_and_loses_none() {
     client.shutdown().await;
     assert_eq!(start().await.unwrap().outbox().await.unwrap().len(), 31);
 }
+
+#[test]
+fn a_node_that_waits_for_its_store_keeps_its_port() {
+    let dir = Dir::new("port");
+    let port = || fs::read_to_string(dir.path().join("port"));
+    std::thread::scope(|scope| {
+        scope.spawn(|| dir.run(&["send", SOMEBODY, "hi", "--wait", "1"]));
+        wait_for("`send` is a node", || port().is_ok());
+        let before = port().unwrap();
+        let _node = Node::start(&dir, &["--closed"]);
+        assert_eq!(port().unwrap(), before);
+    });
+}

@@ -40,12 +40,13 @@ impl Builder {
         self.config.tell_seen &= self.advertise == Advertise::Found;
         let identity = self.take_identity()?;
         let shelf = Arc::new(Shelf::default());
-        let (media, events) = self.bind(&identity)?;
+        // The store comes first: whoever still has it also has the port that friends know.
         let (store, records) = match self.store.take() {
             Some(path) => Some(open_store(path, identity.address(), shelf.clone()).await?),
             None => None,
         }
         .unzip();
+        let (media, events) = self.bind(&identity)?;
         let (now, seed) = (clock::now(), Seed::new(random()?));
         let node = Node::new(Heap::new(self.limits), identity, self.config, seed, now)
             .map_err(|why| Error::Settings(format!("{why:?}")))?;
