@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime};
 
 use tokio::sync::{Notify, mpsc, oneshot};
 use tom_core::identity::PublicKey;
@@ -42,6 +42,8 @@ pub struct Message {
     /// The relays it came over, the first one first, if its sender asked for a trace. Each entry is
     /// what a relay says, and no proof.
     pub declared: Vec<Hop>,
+    /// `ends` on the monotonic clock, since this machine's wall clock may be wrong.
+    pub(crate) expiry: tom_core::time::Instant,
     pub(crate) commands: mpsc::WeakSender<Command>,
 }
 
@@ -65,8 +67,7 @@ impl Message {
     /// listened.
     #[must_use]
     pub fn is_old_probe(&self) -> bool {
-        let now = || UNIX_EPOCH + Duration::from_millis(clock::unix_ms());
-        self.bytes.is_empty() && self.ends <= now()
+        self.bytes.is_empty() && self.expiry <= clock::now()
     }
 
     /// Tells the sender that the message was read. The receipt is a message of its own: it is

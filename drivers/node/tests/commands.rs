@@ -181,3 +181,18 @@ fn people_are_told_no_names_of_the_code() {
         assert!(!told.contains(drop["reason"].as_str().unwrap()), "{told}");
     }
 }
+
+#[test]
+fn send_says_when_its_node_stops() {
+    let dir = Dir::new("send-stops");
+    let node = Node::start(&dir, &["--listen", "127.0.0.1:0"]);
+    std::thread::scope(|scope| {
+        let send = scope.spawn(|| dir.run(&["send", SOMEBODY, "hi", "--wait", "60"]));
+        wait_for("it is sent", || status(&dir)["counters"]["sent"] == 1);
+        // Messages are accepted in order, so after this one the first is too.
+        dir.run(&["send", SOMEBODY, "more", "--no-wait"]);
+        drop(node);
+        let (code, out, err) = send.join().unwrap();
+        assert!(code == 3 && out.contains("has stopped"), "{out}{err}");
+    });
+}

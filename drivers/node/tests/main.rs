@@ -7,6 +7,7 @@ mod common;
 mod bootstrap;
 mod chaos;
 mod chat;
+mod clocks;
 mod commands;
 mod crash;
 mod decode;

@@ -82,6 +82,9 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
     }
     let afterwards = ended.is_ok().then(|| host.afterwards());
     let code = sum_up(common.json, &screen, &lines, afterwards);
+    if code == NOT_PROVEN {
+        host.warn(common.json).await;
+    }
     host.end().await;
     ended.map(|()| code)
 }

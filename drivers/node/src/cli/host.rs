@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::anyhow;
 use tom::Client;
 
-use super::control::Conversation;
+use super::control::{Conversation, Request};
 use super::serve::{self, Control};
 use super::who::Who;
 use super::{Common, Join, say};
@@ -69,6 +69,15 @@ impl Host {
         Conversation::open(&self.dir)
             .await
             .ok_or_else(|| anyhow!("the node has ended; start it again with `tom node`"))
+    }
+
+    /// Prints the node's problems, if it still runs and has any.
+    pub(crate) async fn warn(&self, json: bool) {
+        if let Ok(mut node) = self.talk().await
+            && let Ok(status) = node.ask(&Request::Status).await
+        {
+            super::status::warn(json, &status);
+        }
     }
 
     /// What becomes of messages that are not proven delivered when this command ends.

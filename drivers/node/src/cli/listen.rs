@@ -61,7 +61,7 @@ async fn print(
             message = node.next_message() => message?,
             () = reader.gone() => return Ok(()),
         };
-        let message = message.context("the node has stopped; start it again with `tom node`")?;
+        let message = message.context(say::NODE_STOPPED)?;
         let field = |name: &str| message.get(name).and_then(Value::as_str);
         let (from, id) = (field("from").unwrap_or_default(), field("id"));
         // They may have been given a name since the last message.

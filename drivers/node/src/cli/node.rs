@@ -82,7 +82,7 @@ pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
     let client = super::start(builder).await.map_err(plain)?;
     if !client.local_addr().ip().is_loopback() && is_cut_off() {
         let text = "this machine has no network now; the node waits for one";
-        note(common.json, json!({ "network": false }), text);
+        say::note(common.json, json!({ "network": false }), text);
     }
     for invite in &args.join.invites {
         // Nothing that a node needs.
@@ -161,16 +161,6 @@ fn plain(error: tom::Error) -> anyhow::Error {
         )
     } else {
         error.into()
-    }
-}
-
-/// Prints to stderr what somebody should know and what is no error; for programs as facts, with the text beside.
-fn note(json: bool, mut facts: serde_json::Value, text: &str) {
-    if json {
-        facts["note"] = text.into();
-        eprintln!("{facts}");
-    } else {
-        eprintln!("tom: {text}");
     }
 }
 

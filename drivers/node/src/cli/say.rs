@@ -11,7 +11,9 @@ use super::WrongInput;
 pub(crate) const NODE_TRIES: &str = "the node goes on trying";
 /// The same, when the message was written to disk and no node runs.
 pub(crate) const NEXT_NODE_TRIES: &str = "it is kept, and `tom node` goes on trying";
-/// The same, when it was not.
+/// The same, when the node stopped during the wait.
+pub(crate) const NODE_STOPPED: &str = "the node has stopped; start it again with `tom node`";
+/// The same, when nothing was written to disk.
 pub(crate) const NOBODY_TRIES: &str = "this command has ended and no longer tries";
 
 /// Stdout does not take what is to be printed.
@@ -47,6 +49,16 @@ pub(crate) fn error(json: bool, error: &anyhow::Error) {
     let text = format!("{error:#}");
     if json {
         eprintln!("{}", json!({ "error": text }));
+    } else {
+        eprintln!("tom: {text}");
+    }
+}
+
+/// Prints to stderr what somebody should know and what is no error; for programs as facts, with the text beside.
+pub(crate) fn note(json: bool, mut facts: Value, text: &str) {
+    if json {
+        facts["note"] = text.into();
+        eprintln!("{facts}");
     } else {
         eprintln!("tom: {text}");
     }

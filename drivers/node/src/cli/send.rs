@@ -11,7 +11,7 @@ use serde_json::Value;
 use tom::Outgoing;
 
 use super::control::{Conversation, Request};
-use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, say, who};
+use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, say, status, who};
 
 /// More bytes than any message may have, and few enough for the node to say so.
 const TOO_LONG: u64 = 80 << 10;
@@ -61,6 +61,13 @@ pub(crate) async fn run(common: &Common, args: SendArgs) -> anyhow::Result<u8> {
         let first = accepted(node.answer()).await??;
         let first = first.context("the running node hung up and has not taken the message")?;
         let last = node.answer().await?.unwrap_or(first);
+        if args.no_wait || last["delivered"] == true {
+            return Ok(told(&last, say::NODE_TRIES));
+        }
+        let Ok(status) = node.ask(&Request::Status).await else {
+            return Ok(told(&last, say::NODE_STOPPED));
+        };
+        status::warn(common.json, &status);
         return Ok(told(&last, say::NODE_TRIES));
     }
     if args.no_wait && args.join.no_store {
@@ -77,6 +84,9 @@ pub(crate) async fn run(common: &Common, args: SendArgs) -> anyhow::Result<u8> {
         say::NEXT_NODE_TRIES
     };
     let code = told(&say::delivery(&delivery), otherwise);
+    if code == NOT_PROVEN {
+        status::warn(common.json, &status::to_json(&client.status().await?));
+    }
     client.shutdown().await;
     Ok(code)
 }

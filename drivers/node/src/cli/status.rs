@@ -97,8 +97,8 @@ pub(crate) fn size(status: &Value) -> String {
     let at = |path| status.pointer(path).and_then(Value::as_u64).unwrap_or(0);
     let size = at("/network/size");
     match (size, at("/network/size_error_percent")) {
-        (0, _) => "no other node known here".into(),
-        (_, 100..) => format!("{size} nodes or more"),
+        (0, _) => "an unknown number of nodes".into(),
+        (_, 100..) => format!("{size} or more nodes"),
         (_, error) => {
             let part = size.saturating_mul(error) / 100;
             format!("{} to {} nodes", size - part, size.saturating_add(part))
@@ -194,6 +194,15 @@ fn link(link: &Value, names: &Names) -> String {
     )
 }
 
+/// Prints the node's problems to stderr, after a message was not proven: they may be the cause.
+pub(crate) fn warn(json: bool, status: &Value) {
+    for warning in warnings(status) {
+        let (subject, what) = warning.split_once(' ').unwrap_or_default();
+        let text = format!("this node's {subject}: {}", what.trim_start());
+        say::note(json, json!({ "problem": subject }), &text);
+    }
+}
+
 /// Problems that the user has to fix.
 fn warnings(status: &Value) -> Vec<String> {
     let at = |path: &str| text(status.pointer(path));
@@ -201,7 +210,7 @@ fn warnings(status: &Value) -> Vec<String> {
     if at("/store") == "fails" {
         lines.push("store      takes nothing, so messages wait: is its disk full?".into());
     }
-    if at("/twin") != "null" {
+    if status["twin"].is_string() {
         lines.push(
             "identity   another node runs with it and gets part of its messages: end one of the two"
                 .into(),
@@ -224,4 +233,15 @@ fn clock(ahead: Option<&Value>) -> Option<String> {
     Some(format!(
         "clock      {off} {which} the neighbours'; set it right"
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_of_the_first_release_has_no_twin() {
+        assert_eq!(warnings(&json!({ "store": "works" })), [""; 0]);
+        assert_eq!(warnings(&json!({ "twin": "tom1" })).len(), 1);
+    }
 }

@@ -48,6 +48,9 @@ pub(crate) async fn run(common: &Common, args: TraceArgs) -> anyhow::Result<u8> 
     let _over = tokio::time::timeout(wait, furthest(&mut node, &mut last)).await;
     let id = text(&last, "id").to_owned();
     let path = host.talk().await?.ask(&Request::Path { id }).await?;
+    if !is_delivered(&last) {
+        host.warn(common.json).await;
+    }
     host.end().await;
     if common.json {
         say::line(json!({ "delivery": last, "path": path }));

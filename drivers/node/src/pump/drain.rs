@@ -5,9 +5,9 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use tom_core::input::{Input, LinkEvent, LinkId, SendResult};
 use tom_core::output::{Event as Fact, Output, State, Transmit};
-use tom_core::time::UnixTime;
+use tom_core::time::{Span, UnixTime};
 use tom_core::wire::{Candidates, MessageId, Trace, TraceEntry};
-use tom_host::{clock, may_be_dialled};
+use tom_host::may_be_dialled;
 use tom_quinn::SendOutcome;
 
 use super::Pump;
@@ -82,7 +82,7 @@ impl Pump {
                 self.shelf.take(delivery.id, None);
             }
             Output::Deliver(delivery) => {
-                let now = clock::unix().as_secs();
+                let now = self.time().as_secs();
                 let end = self.node.end_of(delivery.id);
                 let ends = end.map_or(now, UnixTime::as_secs);
                 // Most messages live for as long as they can.
@@ -94,6 +94,7 @@ impl Pump {
                     bytes: delivery.payload.to_vec(),
                     written: time(ends.saturating_sub(life).min(now)),
                     ends: time(ends),
+                    expiry: self.now.plus(Span::from_secs(ends.saturating_sub(now))),
                     in_session: delivery.in_session,
                     class: delivery.class,
                     neighbour: delivery.neighbour,

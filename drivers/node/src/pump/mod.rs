@@ -272,6 +272,7 @@ impl Pump {
     /// Goes on from where this machine is now, and says where that is.
     fn look_at_network(&mut self) {
         self.set_now();
+        self.notice_clock_step();
         let change = self.network.look(self.now);
         if change != Change::Same {
             tracing::info!(addresses = ?self.network.addresses(), "the network has changed");

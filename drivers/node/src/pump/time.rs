@@ -6,6 +6,9 @@ use tom_host::clock;
 
 use super::Pump;
 
+/// A jump of up to this many seconds is rounding or drift.
+const STEP: u64 = 3;
+
 /// The wall clock as the engine knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Wall {
@@ -17,12 +20,20 @@ pub(crate) struct Wall {
 
 impl Pump {
     pub(crate) fn feed_wall_clock(&mut self) {
-        let before = self.wall.map(|wall| wall.offset);
         self.media.clock(self.now, clock::unix_ms());
         self.feed_clock(clock::unix());
-        let now = self.wall.map(|wall| wall.offset);
-        if before.is_some_and(|old| now.is_some_and(|new| new.abs_diff(old) > 3)) {
+    }
+
+    /// Tells the engine and the store if this machine's clock was set.
+    pub(super) fn notice_clock_step(&mut self) {
+        let offset = clock::unix().as_secs().cast_signed() - self.uptime();
+        if self
+            .wall
+            .is_some_and(|wall| wall.offset.abs_diff(offset) > STEP)
+        {
             tracing::info!("wall time was stepped");
+            self.feed_wall_clock();
+            self.keep_time();
         }
     }
 

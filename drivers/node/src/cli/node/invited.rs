@@ -8,7 +8,7 @@ use serde_json::json;
 use tom::names::claimed;
 use tom::{Client, Invite};
 
-use super::note;
+use crate::cli::say::note;
 use crate::cli::who;
 
 /// An invite that nobody has answered for so long is told of.
