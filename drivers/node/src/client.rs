@@ -12,6 +12,7 @@ use tom_core::report::{PathReport, PeerView};
 use tom_core::time::Span;
 use tom_core::wire::{Class, Handle, MessageId};
 
+use crate::bootstrap::Invite;
 use crate::builder::Builder;
 use crate::error::Error;
 use crate::event::{Event, Events};
@@ -44,6 +45,7 @@ pub(crate) struct Inner {
     pub(crate) patience: Duration,
     pub(crate) posts: mpsc::Sender<Post>,
     pub(crate) commands: mpsc::Sender<Command>,
+    pub(crate) invites: mpsc::Sender<Peer>,
     pub(crate) shelf: Arc<Shelf>,
     pub(crate) facts: broadcast::WeakSender<Event>,
     /// Closed when the node's search for others has ended.
@@ -283,6 +285,15 @@ impl Client {
         } else {
             Err(Error::TooManyPeers)
         }
+    }
+
+    /// Like [`Builder::join`], for a running node: it dials the maker of the invite until they answer.
+    ///
+    /// # Errors
+    /// The node was shut down.
+    pub async fn join(&self, invite: Invite) -> Result<(), Error> {
+        let sent = self.inner.invites.send(invite.peer).await;
+        sent.map_err(|_| Error::Stopped)
     }
 
     /// Dials a peer once, unless there is a link with it, and does not keep it connected; says

@@ -251,3 +251,39 @@ fn an_invite_is_printed_as_a_code_and_as_json_and_says_where_it_is_told_to() {
     assert_eq!(code, 1);
     assert!(err.contains("tom node"), "{err}");
 }
+
+#[test]
+fn every_command_that_joins_keeps_the_name() {
+    let host_dir = Dir::new("boot-named");
+    let host = Node::start(&host_dir, &LOCAL);
+    let (_, invite, _) = host_dir.run(&["invite", "--name", "Ann"]);
+    let ways: [&[&str]; 5] = [
+        &["send", "--join", &invite, "Ann", "hi"],
+        &["send", &invite, "hi"],
+        &["chat", &invite],
+        &["trace", &invite],
+        &["listen", "--join", &invite, "--count", "0"],
+    ];
+    for way in ways {
+        let dir = Dir::new("boot-joins");
+        let (code, _, err) = dir.run(&[way, &LOCAL].concat());
+        assert_eq!(code, 0, "{way:?}: {err}");
+        assert_eq!(dir.run(&["names"]).1, format!("Ann {}\n", host.address()));
+    }
+}
+
+#[test]
+fn a_running_node_says_that_an_invite_is_unanswered_and_goes_on_trying() {
+    let (host_dir, dir) = (Dir::new("boot-late"), Dir::new("boot-early"));
+    let silent = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
+    let at = silent.local_addr().unwrap().to_string();
+    let invite = format!("tom://{}@{at}", host_dir.run(&["id"]).1.trim());
+    let node = Node::start(&dir, &LOCAL);
+    let (code, _, err) = dir.run(&["send", &invite, "hi", "--no-wait"]);
+    assert!(code == 0 && err.contains("nobody answers"), "{err}");
+    // Even after a restart.
+    drop((node, silent));
+    let _node = Node::start(&dir, &LOCAL);
+    let _host = Node::start(&host_dir, &["--listen", &at]);
+    wait_for("it arrives", || status(&host_dir)["waiting"] == 1);
+}

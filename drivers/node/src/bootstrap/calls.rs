@@ -17,7 +17,7 @@ use crate::peer::Peer;
 const AT_ONCE: usize = 48;
 const AGAIN_AT_ONCE: usize = 8;
 /// Known at most.
-const MAX_SOURCES: usize = 512;
+pub(super) const MAX_SOURCES: usize = 512;
 /// The head start of a stranger over the next one.
 const STEP: Duration = Duration::from_millis(50);
 /// Waits stay this short at first, and then for as long as they are this part of the time since somebody was there.

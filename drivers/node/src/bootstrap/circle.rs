@@ -89,6 +89,10 @@ impl Circle {
         self.linked.is_empty()
     }
 
+    pub(super) fn befriend(&mut self, who: PublicKey) {
+        self.friends.insert(who);
+    }
+
     /// Whether this node has written to somebody, or was invited by them.
     pub(super) fn is_friend(&self, who: &PublicKey) -> bool {
         self.friends.contains(who) || self.company.borrow().friends.contains(who)

@@ -103,8 +103,4 @@ impl Sources {
     pub(crate) fn named(&self) -> bool {
         !self.seeds.is_empty() || self.lan == LocalNetwork::Always
     }
-
-    pub(crate) fn any(&self) -> bool {
-        !self.seeds.is_empty() || self.data.is_some() || self.lan != LocalNetwork::Never
-    }
 }

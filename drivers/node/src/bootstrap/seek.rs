@@ -14,7 +14,7 @@ use tom_core::identity::PublicKey;
 
 use super::bridge::{Bridge, STAY};
 use super::cache::Cache;
-use super::calls::Calls;
+use super::calls::{Calls, MAX_SOURCES};
 use super::circle::{Circle, Wanted};
 use super::lan::Lan;
 use super::pace::LONGEST;
@@ -46,6 +46,8 @@ pub(crate) struct Node {
     pub(crate) company: watch::Receiver<Company>,
     /// Told when this machine has another network.
     pub(crate) network: watch::Receiver<()>,
+    /// Invites given to the running node.
+    pub(crate) invites: mpsc::Receiver<Peer>,
     /// It takes part in the open network. One that does not keeps to its peers.
     pub(crate) open: bool,
 }
@@ -57,6 +59,7 @@ struct Seeker {
     open: bool,
     commands: mpsc::WeakSender<Command>,
     network: watch::Receiver<()>,
+    invites: mpsc::Receiver<Peer>,
     circle: Circle,
     calls: Calls,
     seeds: Vec<Peer>,
@@ -94,6 +97,7 @@ pub(crate) async fn seek(sources: Sources, node: Node, local: SocketAddr) {
         open: node.open,
         commands: node.commands,
         network: node.network,
+        invites: node.invites,
         circle: Circle::new(node.address, friends, node.company),
         calls: Calls::new(Instant::now()),
         seeds: sources.seeds,
@@ -168,6 +172,10 @@ impl Seeker {
                         tokio::spawn(leave(self.commands.clone(), peer.address));
                     }
                 }
+                Some(peer) = self.invites.recv() => {
+                    self.befriend(peer);
+                    chores = Instant::now();
+                }
                 peer = find(&mut self.lan) => self.meet(peer),
                 () = at(wake) => {}
             }
@@ -218,6 +226,19 @@ impl Seeker {
         let file = self.file.as_mut().map(SeedFile::read).unwrap_or_default();
         let cached = self.cache.as_ref().map(Cache::peers).unwrap_or_default();
         [&self.seeds, file, cached].concat()
+    }
+
+    /// Looks for the maker of an invite from now on.
+    fn befriend(&mut self, peer: Peer) {
+        let address = peer.address;
+        self.circle.befriend(address);
+        self.calls.anew(Instant::now(), |who| *who == address);
+        if let Some(cache) = &mut self.cache {
+            cache.met(vec![peer.clone()], |who| *who == address);
+        }
+        self.seeds.retain(|seed| seed.address != address);
+        self.seeds.insert(0, peer);
+        self.seeds.truncate(MAX_SOURCES);
     }
 
     /// Notes somebody in the local network.

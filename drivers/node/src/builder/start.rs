@@ -41,11 +41,7 @@ impl Builder {
         let identity = self.take_identity()?;
         let shelf = Arc::new(Shelf::default());
         // The store comes first: whoever still has it also has the port that friends know.
-        let (store, records) = match self.store.take() {
-            Some(path) => Some(open_store(path, identity.address(), shelf.clone()).await?),
-            None => None,
-        }
-        .unzip();
+        let (store, records) = open_store(self.store.take(), identity.address(), &shelf).await?;
         let (media, events) = self.bind(&identity)?;
         let (now, seed) = (clock::now(), Seed::new(random()?));
         let node = Node::new(Heap::new(self.limits), identity, self.config, seed, now)
@@ -60,19 +56,22 @@ impl Builder {
         if let Some((path, size)) = &self.tape {
             pump.tape = Some(record(path, *size, &self.config, &self.limits, now)?);
         }
-        pump.restore(&records.unwrap_or_default());
+        pump.restore(&records);
         pump.tell_candidates();
         let (search, searching) = watch::channel(());
         let (address, local) = (*pump.node.public(), pump.media.local_addr());
+        let (invites, take_invites) = mpsc::channel(1);
         let seeker = bootstrap::Node {
             open: self.config.open.is_some(),
             address,
             commands: commands.downgrade(),
+            invites: take_invites,
             company: pump.links.company(),
             network: pump.network.changes(),
         };
         let inner = Arc::new(Inner {
             searching,
+            invites,
             address,
             local,
             patience: self.patience,
@@ -88,12 +87,10 @@ impl Builder {
         }));
         let client = Client { inner };
         connect(&client, self.peers).await?;
-        if self.sources.any() {
-            tokio::spawn(async move {
-                bootstrap::seek(self.sources, seeker, local).await;
-                drop(search);
-            });
-        }
+        tokio::spawn(async move {
+            bootstrap::seek(self.sources, seeker, local).await;
+            drop(search);
+        });
         Ok(client)
     }
 
@@ -169,13 +166,18 @@ fn record(
 
 /// Opens the store, which may take a moment, beside whatever else this runtime does.
 async fn open_store(
-    path: PathBuf,
+    path: Option<PathBuf>,
     owner: PublicKey,
-    shelf: Arc<Shelf>,
-) -> Result<(Store, Vec<(RecordKey, Kept)>), Error> {
+    shelf: &Arc<Shelf>,
+) -> Result<(Option<Store>, Vec<(RecordKey, Kept)>), Error> {
+    let Some(path) = path else {
+        return Ok((None, Vec::new()));
+    };
+    let shelf = shelf.clone();
     let open = move || Store::open(&path, owner, move || shelf.taken.notify_one());
     let opened = tokio::task::spawn_blocking(open).await;
-    opened.map_err(|_| Error::Stopped)?
+    let (store, records) = opened.map_err(|_| Error::Stopped)??;
+    Ok((Some(store), records))
 }
 
 /// Peers known by name move: their names are looked up again and again while the node runs.

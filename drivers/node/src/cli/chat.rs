@@ -25,8 +25,8 @@ use tom::State;
 
 use super::control::{Conversation, Request};
 use super::host::Host;
-use super::who::Who;
-use super::{Common, DONE, Join, NOT_PROVEN, node, peers, say};
+use super::who::{self, Bare, Who};
+use super::{Common, DONE, Join, NOT_PROVEN, node, say};
 use lines::{Line, Lines, Posted};
 use screen::{Screen, Typed};
 
@@ -61,7 +61,7 @@ struct Chat<'a> {
 }
 
 pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
-    let who = peers::find(&common.dir()?, &args.who).await?;
+    let who = who::recipient(common, &args.join, &args.who, Bare::Told).await?;
     let host = Host::open(common, &args.join, &who).await?;
     let (mut screen, typed) = Screen::open(common.json)?;
     let mut chat = Chat {

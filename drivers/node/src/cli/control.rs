@@ -63,8 +63,12 @@ pub(crate) enum Request {
     Recall { id: String },
     /// Stay connected with a peer from now on.
     Keep { peer: String },
-    /// Dial a peer once; answers when there is a link or the dial has failed.
-    Dial { peer: String },
+    /// Dial a peer; the answer says whether there is a link. With `retry` the node goes on trying afterwards.
+    Dial {
+        peer: String,
+        #[serde(default)]
+        retry: bool,
+    },
     /// From now on the relay misbehaves like this; only one that was started to.
     Misbehave { how: String },
 }

@@ -8,7 +8,7 @@ use tom::Client;
 use super::control::{Conversation, Request};
 use super::serve::{self, Control};
 use super::who::Who;
-use super::{Common, Join, say};
+use super::{Common, Join, invited, say};
 
 /// A node that can be talked to.
 #[derive(Debug)]
@@ -28,6 +28,7 @@ impl Host {
 
     /// The same for a command that is about nobody.
     pub(crate) async fn alone(common: &Common, join: &Join) -> anyhow::Result<Self> {
+        invited::store_names(common.json, &common.dir()?, &join.invites);
         Self::with(common, join, None).await
     }
 
@@ -36,7 +37,7 @@ impl Host {
         if let Some(mut node) = Conversation::open(&dir).await {
             join.nothing_beside(&dir)?;
             if let Some(who) = who {
-                who.introduce(&mut node).await?;
+                who.introduce(common.json, &mut node).await?;
             }
             return Ok(Self {
                 dir,
@@ -45,12 +46,15 @@ impl Host {
             });
         }
         let listener = serve::claim(&dir)?;
-        let mut builder = join.builder(&dir)?;
-        if let Some(who) = who {
-            builder = who.seed(builder);
-        }
-        let client = super::start(builder).await?;
+        let mut join = join.clone();
+        join.invites.extend(who.and_then(|who| who.invite.clone()));
+        let client = super::start(join.builder(&dir)?).await?;
         let control = serve::serve(listener, &dir, client.clone(), None);
+        let watch = tokio::spawn(invited::watch(common.json, client.clone(), join.invites));
+        if who.is_some() {
+            // Later, the note would land in the line being typed.
+            watch.await?;
+        }
         let own = Some((control, client));
         Ok(Self {
             dir,

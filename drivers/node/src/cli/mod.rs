@@ -10,6 +10,7 @@ mod demo;
 mod host;
 mod id;
 mod invite;
+mod invited;
 mod listen;
 mod metrics;
 mod names;

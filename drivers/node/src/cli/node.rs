@@ -1,7 +1,5 @@
 //! `tom node`
 
-mod invited;
-
 use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
@@ -10,7 +8,7 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 use tom::adversary::Adversary;
 
-use super::{Common, DONE, Join, WrongInput, metrics, say, serve};
+use super::{Common, DONE, Join, WrongInput, invited, metrics, say, serve};
 
 /// What links run over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -84,22 +82,18 @@ pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
         let text = "this machine has no network now; the node waits for one";
         say::note(common.json, json!({ "network": false }), text);
     }
-    for invite in &args.join.invites {
-        // Nothing that a node needs.
-        if let Err(error) = invited::name(common.json, &dir, invite) {
-            say::error(common.json, &error);
-        }
-    }
+    invited::store_names(common.json, &dir, &args.join.invites);
     let metrics = match args.metrics {
         Some(addr) => Some(metrics::serve(addr, client.clone()).await?),
         None => None,
     };
     let control = serve::serve(listener, &dir, client.clone(), adversary);
     print_ready(common, &client, metrics).await?;
-    if !args.join.invites.is_empty() {
-        let invites = args.join.invites;
-        tokio::spawn(invited::unanswered(common.json, client.clone(), invites));
-    }
+    tokio::spawn(invited::watch(
+        common.json,
+        client.clone(),
+        args.join.invites,
+    ));
     ended(args.with_parent).await;
     control.end().await;
     client.shutdown().await;

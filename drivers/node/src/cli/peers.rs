@@ -9,7 +9,6 @@ use tom::names::claimed;
 use tom::{Address, PeerView};
 
 use super::control::{Conversation, Request};
-pub(crate) use super::who::find_to_talk as find;
 use super::{Common, DONE, say, who};
 
 /// Pages beyond the own neighbourhood: each is a sixteenth of all handles.

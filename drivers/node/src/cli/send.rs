@@ -11,7 +11,7 @@ use serde_json::Value;
 use tom::Outgoing;
 
 use super::control::{Conversation, Request};
-use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, say, status, who};
+use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, invited, say, status, who};
 
 /// More bytes than any message may have, and few enough for the node to say so.
 const TOO_LONG: u64 = 80 << 10;
@@ -40,16 +40,16 @@ pub(crate) struct SendArgs {
     join: Join,
 }
 
-pub(crate) async fn run(common: &Common, args: SendArgs) -> anyhow::Result<u8> {
+pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u8> {
     let dir = common.dir()?;
-    let who = who::find(&dir, &args.address).await?;
+    let who = who::recipient(common, &args.join, &args.address, who::Bare::Refused).await?;
     let to = who.address;
     let bytes = message(args.text)?;
     let wait = Duration::from_secs(if args.no_wait { 0 } else { args.wait });
     let told = |delivery: &Value, otherwise| report(common, delivery, args.no_wait, otherwise);
     if let Some(mut node) = Conversation::open(&dir).await {
         args.join.nothing_beside(&dir)?;
-        who.introduce(&mut node).await?;
+        who.introduce(common.json, &mut node).await?;
         let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
         let to = to.to_string();
         node.put(&Request::Send {
@@ -75,7 +75,13 @@ pub(crate) async fn run(common: &Common, args: SendArgs) -> anyhow::Result<u8> {
                     --no-wait or --no-store, or start `tom node`";
         return Err(WrongInput(what.into()).into());
     }
-    let client = super::start(who.seed(args.join.builder(&dir)?)).await?;
+    args.join.invites.extend(who.invite);
+    let client = super::start(args.join.builder(&dir)?).await?;
+    tokio::spawn(invited::watch(
+        common.json,
+        client.clone(),
+        args.join.invites,
+    ));
     let mut sending = accepted(client.submit(Outgoing::new(to, bytes))).await??;
     let delivery = sending.wait(wait).await;
     let otherwise = if args.join.no_store {

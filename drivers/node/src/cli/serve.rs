@@ -228,7 +228,12 @@ async fn answer(
             client.keep(&parse_peer(&peer)?).await?;
             json!({ "ok": true })
         }
-        Request::Dial { peer } => {
+        Request::Dial { peer, retry: true } => {
+            let invite = tom::Invite::new(parse_peer(&peer)?, None);
+            client.join(invite.clone()).await?;
+            json!({ "ok": super::invited::unanswered(client, vec![invite]).await.is_empty() })
+        }
+        Request::Dial { peer, .. } => {
             json!({ "ok": client.dial(&parse_peer(&peer)?).await? })
         }
         Request::Misbehave { how } => {

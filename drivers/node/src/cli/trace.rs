@@ -32,7 +32,7 @@ pub(crate) struct TraceArgs {
 
 pub(crate) async fn run(common: &Common, args: TraceArgs) -> anyhow::Result<u8> {
     let dir = common.dir()?;
-    let who = who::find(&dir, &args.address).await?;
+    let who = who::recipient(common, &args.join, &args.address, who::Bare::Refused).await?;
     let host = Host::open(common, &args.join, &who).await?;
     let mut node = host.talk().await?;
     let probe = Request::Follow {

@@ -7,8 +7,8 @@ use serde_json::Value;
 use tom::names::{Names, claimed, is_claimed};
 use tom::{Address, Invite, InviteError, Peer, PeerError};
 
-use super::WrongInput;
 use super::control::{Conversation, Request};
+use super::{Common, Join, WrongInput, invited};
 
 /// The file with whom `tom peers` has shown: `ADDRESS NAME` a line, the latest first.
 const SHOWN: &str = "shown";
@@ -22,23 +22,21 @@ pub(crate) struct Who {
     /// How they are called here: by your name for them, or by theirs with its mark.
     pub(crate) shown: String,
     /// Where they were said to be.
-    pub(crate) peer: Option<Peer>,
+    pub(crate) invite: Option<Invite>,
 }
 
 impl Who {
-    /// A node that is about to start begins with them.
-    pub(crate) fn seed(&self, builder: tom::Builder) -> tom::Builder {
-        match &self.peer {
-            Some(peer) => builder.seed(peer.clone()),
-            None => builder,
-        }
-    }
-
-    /// A node that runs already dials them once.
-    pub(crate) async fn introduce(&self, node: &mut Conversation) -> anyhow::Result<()> {
-        if let Some(peer) = &self.peer {
-            let peer = peer.to_string();
-            node.ask(&Request::Dial { peer }).await?;
+    /// Has the running node dial them until they answer, and says so if they do not at first.
+    pub(crate) async fn introduce(
+        &self,
+        json: bool,
+        node: &mut Conversation,
+    ) -> anyhow::Result<()> {
+        if let Some(invite) = &self.invite {
+            let peer = invite.peer.to_string();
+            if node.ask(&Request::Dial { peer, retry: true }).await?["ok"] != true {
+                invited::say_unanswered(json, invite);
+            }
         }
         Ok(())
     }
@@ -57,15 +55,25 @@ pub(crate) async fn find(dir: &Path, text: &str) -> anyhow::Result<Who> {
     find_among(dir, text, Bare::Refused).await
 }
 
-/// Finds out who is meant in a talk, where their name is on the screen: without its mark if only one has it.
-pub(crate) async fn find_to_talk(dir: &Path, text: &str) -> anyhow::Result<Who> {
-    find_among(dir, text, Bare::Told).await
+/// Finds out who is written to, and stores the names in all invites given.
+pub(crate) async fn recipient(
+    common: &Common,
+    join: &Join,
+    text: &str,
+    bare: Bare,
+) -> anyhow::Result<Who> {
+    let dir = common.dir()?;
+    invited::store_names(common.json, &dir, &join.invites);
+    let who = find_among(&dir, text, bare).await?;
+    invited::store_names(common.json, &dir, who.invite.as_slice());
+    Ok(who)
 }
 
 /// What becomes of a name that somebody claims, given without its mark. Anybody can claim any.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Bare {
+pub(crate) enum Bare {
     Refused,
+    /// Accepted with a note if only one person claims it: for a chat, which shows the full name.
     Told,
 }
 
@@ -140,11 +148,11 @@ fn known(dir: &Path, names: &Names, text: &str) -> anyhow::Result<Option<Who>> {
         Err(InviteError::Scheme) => None,
         invite => Some(invite.map_err(wrong)?),
     };
-    let (address, peer, name) = match (invite, Peer::address_in(text)) {
-        (Some(invite), _) => (invite.peer.address, Some(invite.peer), invite.name),
-        (None, Ok(address)) => (address, None, None),
+    let address = match (&invite, Peer::address_in(text)) {
+        (Some(invite), _) => invite.peer.address,
+        (None, Ok(address)) => address,
         (None, Err(error)) => match names.get(text.trim()) {
-            Some(address) => (address, None, None),
+            Some(address) => address,
             // Nobody's name begins like this, so it was meant to be an address.
             None if text.trim().to_lowercase().starts_with("tom1") => {
                 return Err(wrong(format!(
@@ -154,7 +162,7 @@ fn known(dir: &Path, names: &Names, text: &str) -> anyhow::Result<Option<Who>> {
             None => return Ok(None),
         },
     };
-    let claims = name.as_deref();
+    let claims = invite.as_ref().and_then(|invite| invite.name.as_deref());
     if let Some(other) = claims.and_then(|name| names.mistaken_for(name, &address)) {
         eprintln!("tom: whoever made this invite is not `{other}`, whose name theirs looks like");
     }
@@ -162,7 +170,7 @@ fn known(dir: &Path, names: &Names, text: &str) -> anyhow::Result<Option<Who>> {
     Ok(Some(Who {
         address,
         shown: names.of(&address).map_or_else(theirs, str::to_owned),
-        peer,
+        invite,
     }))
 }
 
@@ -200,7 +208,7 @@ fn claiming(names: &Names, text: &str, others: &[Other], bare: Bare) -> anyhow::
         [(address, name)] => Ok(Who {
             address: *address,
             shown: claimed(name, address),
-            peer: None,
+            invite: None,
         }),
         _ => Err(wrong(format!(
             "several call themselves `{text}`; take one with its mark, as `tom peers` prints it, or their address"

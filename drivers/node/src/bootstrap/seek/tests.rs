@@ -19,6 +19,7 @@ async fn dialled(sources: Sources, span: Duration, end: bool) -> Vec<PublicKey> 
     let (company, network) = (watch::Sender::default(), watch::Sender::default());
     let node = Node {
         open: true,
+        invites: mpsc::channel(1).1,
         address: somebody(0),
         commands: commands.downgrade(),
         company: company.subscribe(),

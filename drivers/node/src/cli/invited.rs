@@ -1,5 +1,4 @@
-//! What a node that was started with an invite says of whoever made it: how they are called here, and that they do
-//! not answer.
+//! Joining by an invite: store the friend's name, and say so if they do not answer.
 
 use std::path::Path;
 use std::time::Duration;
@@ -8,14 +7,25 @@ use serde_json::json;
 use tom::names::claimed;
 use tom::{Client, Invite};
 
-use crate::cli::say::note;
-use crate::cli::who;
+use super::say::{self, note};
+use super::who;
 
 /// An invite that nobody has answered for so long is told of.
-const PATIENCE: Duration = Duration::from_secs(8);
+const PATIENCE: Duration = Duration::from_secs(5);
+/// How often the links are checked until then.
+const POLL: Duration = Duration::from_millis(10);
+
+/// Stores the names in these invites. A failure is printed and stops nothing.
+pub(super) fn store_names(json: bool, dir: &Path, invites: &[Invite]) {
+    for invite in invites {
+        if let Err(error) = name(json, dir, invite) {
+            say::error(json, &error);
+        }
+    }
+}
 
 /// Calls whoever made the invite what they call themselves, unless that could be mistaken for somebody else.
-pub(super) fn name(json: bool, dir: &Path, invite: &Invite) -> anyhow::Result<()> {
+fn name(json: bool, dir: &Path, invite: &Invite) -> anyhow::Result<()> {
     let address = invite.peer.address;
     let mut names = who::names(dir)?;
     let Some(theirs) = &invite.name else {
@@ -24,6 +34,7 @@ pub(super) fn name(json: bool, dir: &Path, invite: &Invite) -> anyhow::Result<()
     if names.of(&address).is_some() {
         return Ok(());
     }
+    tom::private_dir(dir)?;
     let shown = claimed(theirs, &address);
     let name = petname(&shown);
     let other = names.mistaken_for(&name, &address);
@@ -60,31 +71,47 @@ fn petname(claimed: &str) -> String {
         .into()
 }
 
-/// Tells which invites nobody has answered. The node goes on trying.
-pub(super) async fn unanswered(json: bool, client: Client, invites: Vec<Invite>) {
-    tokio::time::sleep(PATIENCE).await;
-    let Ok(status) = client.status().await else {
-        return;
-    };
-    for Invite { peer, name } in invites {
-        if status.links.iter().any(|link| link.peer == peer.address) {
-            continue;
-        }
-        let whose = name.map_or_else(String::new, |name| {
-            format!(" of {}", claimed(&name, &peer.address))
+/// Waits a few seconds for links to the makers of these invites. Returns the invites still without one.
+pub(super) async fn unanswered(client: &Client, mut invites: Vec<Invite>) -> Vec<Invite> {
+    let end = tokio::time::Instant::now() + PATIENCE;
+    invites.retain(|invite| invite.peer.address != client.address());
+    while let Ok(status) = client.status().await {
+        invites.retain(|invite| {
+            status
+                .links
+                .iter()
+                .all(|link| link.peer != invite.peer.address)
         });
-        let text = format!(
-            "nobody answers the invite{whose} at {}. Does `tom node` run there, and can this machine reach it? If \
-             they have moved, ask them for a new invite. This node goes on trying",
-            peer.place
-        );
-        let address = peer.address.to_string();
-        note(
-            json,
-            json!({ "unanswered": address, "at": peer.place }),
-            &text,
-        );
+        if invites.is_empty() || end <= tokio::time::Instant::now() {
+            return invites;
+        }
+        tokio::time::sleep(POLL).await;
     }
+    Vec::new()
+}
+
+/// Prints which of these invites nobody answers.
+pub(super) async fn watch(json: bool, client: Client, invites: Vec<Invite>) {
+    for invite in unanswered(&client, invites).await {
+        say_unanswered(json, &invite);
+    }
+}
+
+pub(super) fn say_unanswered(json: bool, Invite { peer, name }: &Invite) {
+    let whose = name.as_ref().map_or_else(String::new, |name| {
+        format!(" of {}", claimed(name, &peer.address))
+    });
+    let text = format!(
+        "nobody answers the invite{whose} at {}. Does `tom node` run there, and can this machine reach it? If \
+             they have moved, ask them for a new invite. This node goes on trying",
+        peer.place
+    );
+    let address = peer.address.to_string();
+    note(
+        json,
+        json!({ "unanswered": address, "at": peer.place }),
+        &text,
+    );
 }
 
 #[cfg(test)]
