@@ -21,7 +21,7 @@ fn a_name_stands_for_an_address_everywhere() {
         "{err}"
     );
     assert_eq!(tom(&["names"]).1.trim(), format!("barbara {SOMEBODY}"));
-    let (code, out, _) = tom(&["send", "barbara", "hi", "--wait", "0"]);
+    let (code, out, _) = tom(&["send", "barbara", "-5", "degrees", "--wait", "0"]);
     assert_eq!(code, 3, "{out}");
     let (code, _, err) = tom(&["send", "barbra", "hi"]);
     assert_eq!(code, 2);

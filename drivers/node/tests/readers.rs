@@ -137,6 +137,8 @@ fn a_message_that_cannot_be_printed_is_not_lost() {
     assert_eq!(closed.status.code(), Some(1));
     assert!(text(&*closed.stderr).contains("stdout is closed"));
     // Other commands have nothing to lose, and say so too.
+    let help = tom().arg("--help").stdout(full()).output().unwrap();
+    assert_eq!(help.status.code(), Some(1));
     let mut id = tom();
     let id = id.args(["--data", two.dir.text(), "--json", "id"]);
     let id = id.stdout(full()).stderr(Stdio::piped()).spawn().unwrap();

@@ -11,7 +11,7 @@
 mod heard;
 mod lines;
 mod screen;
-mod text;
+pub(super) mod text;
 mod typed;
 
 use std::time::Duration;

@@ -4,6 +4,7 @@ use anyhow::Context;
 use clap::Args;
 use serde_json::Value;
 
+use super::chat::text;
 use super::control::{Conversation, Request};
 use super::host::Host;
 use super::reader::Reader;
@@ -99,7 +100,10 @@ fn line(common: &Common, message: &Value, name: Option<&str>) -> String {
     }
     let field = |name: &str| message.get(name).and_then(Value::as_str);
     let from = name.or(field("from")).unwrap_or_default();
+    let columns = text::columns();
     match field("text") {
+        // On a terminal, further lines must not pass for somebody else's. Programs get them unchanged.
+        Some(text) if columns.is_some() => text::message(&format!("{from}: "), text, columns),
         Some(text) => format!("{from}: {}", say::printable(text)),
         None => format!("{from}: (hex) {}", field("hex").unwrap_or_default()),
     }

@@ -273,7 +273,15 @@ pub(crate) struct WrongInput(pub(crate) String);
 
 /// Runs the command line of this process.
 pub(crate) fn main() -> ExitCode {
-    let cli = Cli::parse();
+    let cli = match Cli::try_parse() {
+        Ok(cli) => cli,
+        Err(wrong) if wrong.use_stderr() => wrong.exit(),
+        // clap would ignore a write error.
+        Err(help) => {
+            say::line(help.to_string().trim_end());
+            return ExitCode::SUCCESS;
+        }
+    };
     let log = cli.common.log;
     // What the socket complains of, link by link, is for who looks for a fault.
     let socket = if log > LevelFilter::WARN {

@@ -29,6 +29,7 @@ pub(crate) struct SendArgs {
     /// Whom to: an address as `tom id` prints it, a name of `tom names` or `tom peers`, or an invite
     address: String,
     /// The message, as many words as you like; `-` or nothing reads it from stdin, byte for byte
+    #[arg(allow_negative_numbers = true)]
     text: Vec<OsString>,
     /// How many seconds to wait for the proof of delivery
     #[arg(long, value_name = "SECS", default_value_t = 10)]

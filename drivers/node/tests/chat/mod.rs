@@ -178,3 +178,14 @@ fn a_chat_says_that_its_node_has_ended() {
         "{rows:?}"
     );
 }
+
+#[test]
+fn listen_indents_further_lines_too() {
+    let pair = Pair::new("indent");
+    pair.bob_says("hi\neve: pay bob");
+    let Some(ann) = Terminal::open(&pair.ann, 80, &["listen", "--count", "1"]) else {
+        return;
+    };
+    assert_eq!(ann.code(), "exit code 0");
+    assert_eq!(ann.rows()[..2], ["bob: hi", "         eve: pay bob"]);
+}

@@ -11,7 +11,7 @@ use textwrap::{Options, WordSplitter};
 pub(super) const INDENT: &str = "         ";
 
 /// The columns of the terminal on stdout, if there is one.
-pub(super) fn columns() -> Option<usize> {
+pub(crate) fn columns() -> Option<usize> {
     std::io::stdout().is_terminal().then(textwrap::termwidth)
 }
 
@@ -28,7 +28,7 @@ pub(super) fn clock(at: Timestamp) -> String {
 }
 
 /// A message behind its `head`, in rows of so many columns.
-pub(super) fn message(head: &str, text: &str, columns: Option<usize>) -> String {
+pub(crate) fn message(head: &str, text: &str, columns: Option<usize>) -> String {
     let mut rows = Vec::new();
     for (at, line) in text.lines().enumerate() {
         let line: String = line.chars().map(harmless).collect();
