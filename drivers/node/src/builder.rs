@@ -1,4 +1,4 @@
-//! A node's settings, and its start.
+//! A node's settings.
 
 mod start;
 
@@ -77,17 +77,17 @@ impl Default for Builder {
 }
 
 impl Builder {
-    /// The directory with the node's files: `identity`, the peers it begins with (`seeds`, one
-    /// `ADDRESS@HOST:PORT` a line), those it has met (`peers`) and the port it had (`port`). Default:
-    /// [`data_dir`]; none when the identity is given in another way.
+    /// The data directory. It holds the `identity`, the first contacts (`seeds`, one `ADDRESS@HOST:PORT` per line),
+    /// the peers met so far (`peers`) and the last `port`. Default: [`data_dir`], or none if the identity is given in
+    /// another way.
     #[must_use]
     pub fn data(mut self, dir: impl Into<PathBuf>) -> Self {
         self.sources.data = Some(dir.into());
         self
     }
 
-    /// The file with the node's secret: made when it is missing, refused when others can read it.
-    /// Default: `identity` in the directory of [`Builder::data`].
+    /// The file with the node's secret key. It is created if missing, and refused if other users can read it.
+    /// Default: `identity` in the [data directory](Builder::data).
     #[must_use]
     pub fn identity_file(mut self, path: impl Into<PathBuf>) -> Self {
         self.identity_file = Some(path.into());
@@ -101,19 +101,18 @@ impl Builder {
         self
     }
 
-    /// Keeps in this file what must survive the process, whenever it is killed: messages under way, those
-    /// that no application has taken, and the keys they need. Made when it is missing; refused when
-    /// others can read it, and when it is anything but the store of this identity. Never bring back an old
-    /// copy of it: keys would be used twice. Default: nothing is kept.
+    /// Stores the outbox, the inbox and their keys in this file, so that they survive a crash. The file is created if
+    /// missing. It is refused if other users can read it, or if it is not this identity's store. Avoid restoring an
+    /// old copy: keys would be used twice, and messages stored since are lost. Default: no store.
     #[must_use]
     pub fn store(mut self, path: impl Into<PathBuf>) -> Self {
         self.store = Some(path.into());
         self
     }
 
-    /// Where to listen, UDP. Default: all addresses, at the port the node had the last time with these
-    /// [files](Builder::data) if it is free, otherwise at any. Bound to one address alone, a node does not go on
-    /// when its machine gets another.
+    /// The UDP address to listen on. Default: all addresses, on the port last used with this [data
+    /// directory](Builder::data), or on any port if that one is busy. A node bound to one address stops working when
+    /// the machine's address changes.
     #[must_use]
     pub fn listen(mut self, addr: SocketAddr) -> Self {
         self.listen = Some(addr);
@@ -127,18 +126,16 @@ impl Builder {
         self
     }
 
-    /// Adds a peer to get a first link from. It is dialled while the node has no link, and not kept
-    /// connected: once the node has joined, the peer may go. A node of the open network goes to its other
-    /// seeds all the same, so that those who began with different ones find each other.
+    /// Adds a first contact. The node dials it while it has no link, and does not need it after joining. In the open
+    /// network the node still visits its other seeds, so that groups with different seeds merge.
     #[must_use]
     pub fn seed(mut self, peer: Peer) -> Self {
         self.sources.seeds.push(peer);
         self
     }
 
-    /// Whether to take part in the open network: to find others, be found, and choose neighbours.
-    /// Default: yes, unless peers are given and nothing else to begin with; such a node keeps to its
-    /// peers.
+    /// Whether to join the open network, where nodes find each other and choose their neighbours. Default: yes,
+    /// unless the node was given only [peers](Builder::peer).
     #[must_use]
     pub fn open(mut self, open: bool) -> Self {
         self.open = Some(open);
@@ -153,16 +150,16 @@ impl Builder {
         self
     }
 
-    /// Adds whoever made this invite as a [`Builder::seed`], and as somebody this node has written to: it looks
-    /// for them also when it has other links.
+    /// Adds the maker of this invite as a [`Builder::seed`] and as a friend. The node dials a missing friend even
+    /// when it has other links.
     #[must_use]
     pub fn join(mut self, invite: Invite) -> Self {
         self.sources.friends.insert(invite.peer.address);
         self.seed(invite.peer)
     }
 
-    /// Whether to look for nodes in the local network, by multicast, and to be found there: then
-    /// everybody in it sees this node's address, unless it is to tell none. Default: no.
+    /// Whether to use multicast DNS to find nodes in the local network. Everybody there can then see this node's
+    /// address, unless it [advertises](Builder::advertise) none. Default: no.
     #[cfg(feature = "lan")]
     #[must_use]
     pub fn lan(mut self, lan: bool) -> Self {
@@ -174,9 +171,9 @@ impl Builder {
         self
     }
 
-    /// As [`Builder::lan`], but only from when somebody this node looks for has not answered for some seconds, and
-    /// until it ends. A node that keeps to its peers, has [addresses to tell](Builder::advertise) or listens on
-    /// loopback alone does not. Default: no.
+    /// Like [`Builder::lan`], but starts only after a wanted peer has been silent for a few seconds, and then stays
+    /// on. It has no effect outside the open network, with [explicit addresses](Builder::advertise), or on loopback.
+    /// Default: no.
     #[cfg(feature = "lan")]
     #[must_use]
     pub fn lan_when_alone(mut self, lan: bool) -> Self {
@@ -197,9 +194,9 @@ impl Builder {
         self
     }
 
-    /// Exactly the addresses to tell others for a direct link, for example those of a forwarded port.
-    /// None at all: this node tells nobody any address of its own, and messages stay on relays; its
-    /// neighbours still see where it is. Default: what the node finds out.
+    /// The candidates that others may dial, for example a forwarded port. With an empty list the node advertises no
+    /// address and its messages stay on relays; its neighbours still see where it is. Default: the addresses that the
+    /// node detects.
     #[must_use]
     pub fn advertise(mut self, addrs: Vec<SocketAddr>) -> Self {
         self.advertise = Advertise::These(addrs);
@@ -213,7 +210,7 @@ impl Builder {
         self
     }
 
-    /// The engine's settings, but for `durable`, which follows from [`Builder::store`].
+    /// The engine's settings. `durable` is ignored: it follows from [`Builder::store`].
     #[must_use]
     pub fn engine(mut self, config: Config) -> Self {
         self.config = config;
@@ -227,16 +224,16 @@ impl Builder {
         self
     }
 
-    /// Listens on this UDP address too, for nodes that speak the Noise link and no QUIC, and dials over both.
-    /// What is longer than about a thousand bytes goes over QUIC alone. Default: QUIC only.
+    /// Also listens on this UDP address for nodes that use Noise links instead of QUIC, and dials over both. Messages
+    /// over about 1,000 bytes need QUIC. Default: QUIC only.
     #[must_use]
     pub fn noise(mut self, addr: SocketAddr) -> Self {
         self.noise = Some(addr);
         self
     }
 
-    /// Records a tape into this file, which never gets longer than `size` bytes: what goes into the
-    /// engine and when, for a bug report. No key, address or message is on it.
+    /// Records the engine's inputs and their times for a bug report. The file stays within `size` bytes and holds no
+    /// key, address or message.
     #[cfg(feature = "tape")]
     #[must_use]
     pub fn tape(mut self, path: impl Into<PathBuf>, size: usize) -> Self {
@@ -268,8 +265,8 @@ impl Builder {
         }
     }
 
-    /// The messages that wait in the store while no node runs with it; [`Client::outbox`](crate::Client::outbox) tells those of
-    /// one that runs.
+    /// Reads the outbox from the store while no node runs. For a running node, use
+    /// [`Client::outbox`](crate::Client::outbox).
     ///
     /// # Errors
     /// The identity or the store cannot be used, or a node uses it.

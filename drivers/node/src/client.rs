@@ -1,4 +1,4 @@
-//! The handle of a running node.
+//! The application's interface to a running node.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -16,16 +16,16 @@ use crate::bootstrap::Invite;
 use crate::builder::Builder;
 use crate::error::Error;
 use crate::event::{Event, Events};
-use crate::message::{Messages, Shelf};
+use crate::message::{Inbox, Messages};
 use crate::peer::Peer;
 use crate::pump::{Command, Post};
 use crate::sending::{Delivery, Sending};
 use crate::status::{Status, Waiting};
 
-/// How long the end of the search for others may take.
+/// How long shutdown waits for the mDNS goodbye.
 const GOODBYE: Duration = Duration::from_secs(1);
 
-/// A running node. Clones are handles of the same node; it ends with the last of them.
+/// A running node. Clones share it, and it stops when the last one is dropped.
 ///
 /// ```no_run
 /// # async fn example(address: tom::Address) -> Result<(), tom::Error> {
@@ -46,13 +46,13 @@ pub(crate) struct Inner {
     pub(crate) posts: mpsc::Sender<Post>,
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) invites: mpsc::Sender<Peer>,
-    pub(crate) shelf: Arc<Shelf>,
-    pub(crate) facts: broadcast::WeakSender<Event>,
+    pub(crate) inbox: Arc<Inbox>,
+    pub(crate) events: broadcast::WeakSender<Event>,
     /// Closed when the node's search for others has ended.
     pub(crate) searching: watch::Receiver<()>,
 }
 
-/// A message to be sent, with more to say about it than the recipient and the bytes.
+/// A message to send, with its options.
 #[derive(Clone, Debug)]
 pub struct Outgoing {
     to: PublicKey,
@@ -63,7 +63,7 @@ pub struct Outgoing {
 }
 
 impl Outgoing {
-    /// A message of normal priority that lives as long as a message can, nearly 24 hours.
+    /// A message with normal priority and the longest lifetime, nearly 24 hours.
     pub fn new(to: PublicKey, bytes: impl Into<Vec<u8>>) -> Self {
         Self {
             to,
@@ -74,14 +74,14 @@ impl Outgoing {
         }
     }
 
-    /// How long it may live, 1 s to 23 h 55 min: nobody holds it for longer.
+    /// Sets the lifetime, from 1 s to 23 h 55 min. No node holds the message for longer.
     #[must_use]
     pub fn lifetime(mut self, lifetime: Duration) -> Self {
         self.lifetime = Some(lifetime);
         self
     }
 
-    /// Its priority, here and at relays.
+    /// Sets the priority, here and at relays.
     #[must_use]
     pub fn class(mut self, class: Class) -> Self {
         self.class = class;
@@ -102,7 +102,7 @@ impl Client {
     /// called inside a tokio runtime.
     ///
     /// # Errors
-    /// The identity file cannot be used, or no socket be opened.
+    /// The identity file is unusable, or no socket can be opened.
     pub async fn start() -> Result<Self, Error> {
         Self::builder().start().await
     }
@@ -125,19 +125,18 @@ impl Client {
         self.inner.local
     }
 
-    /// Sends and waits until the recipient has proven that it has the message, or the node's
-    /// patience (10 s unless set) is over; then says how far it came, while the node goes on trying.
+    /// Sends a message and waits for the recipient's proof. After [10 s by default](Builder::patience) it returns the
+    /// state reached so far, and the node goes on trying.
     ///
     /// # Errors
-    /// The message was not accepted: too long, to itself, or the node was shut down.
+    /// The message is too long or addressed to this node, or the node was shut down.
     pub async fn send(&self, to: PublicKey, bytes: impl AsRef<[u8]>) -> Result<Delivery, Error> {
         let mut sending = self.submit(Outgoing::new(to, bytes.as_ref())).await?;
         Ok(sending.wait(self.inner.patience).await)
     }
 
-    /// Hands a message to the node and returns when the node has accepted it; while the node's
-    /// outbox is full, waits for room. What a node with a [store](Builder::store) has accepted survives
-    /// its process, so while the disk takes nothing this waits too.
+    /// Returns as soon as the node has accepted the message. It waits while the outbox is full. With a
+    /// [store](Builder::store), an accepted message is durable, so it also waits while the disk cannot be written.
     ///
     /// # Errors
     /// As [`Client::send`].
@@ -178,24 +177,23 @@ impl Client {
         })
     }
 
-    /// The messages that arrive. Streams of one node share them.
+    /// A stream of incoming messages. With several streams, each message goes to one of them.
     #[must_use]
     pub fn messages(&self) -> Messages {
-        Messages::new(self.inner.shelf.clone(), None)
+        Messages::new(self.inner.inbox.clone(), None)
     }
 
-    /// The messages that arrive from one sender. As long as this stream is there, the streams of
-    /// [`Client::messages`] do not get them.
+    /// A stream of one sender's messages. While it exists, [`Client::messages`] does not get them.
     #[must_use]
     pub fn messages_from(&self, from: PublicKey) -> Messages {
-        Messages::new(self.inner.shelf.clone(), Some(from))
+        Messages::new(self.inner.inbox.clone(), Some(from))
     }
 
-    /// What happens from now on. Each stream gets every event.
+    /// A stream of events from now on. Each stream gets every event.
     #[must_use]
     pub fn events(&self) -> Events {
-        let from = match self.inner.facts.upgrade() {
-            Some(facts) => facts.subscribe(),
+        let from = match self.inner.events.upgrade() {
+            Some(events) => events.subscribe(),
             // The node has ended: a stream that has too.
             None => broadcast::channel(1).1,
         };
@@ -213,7 +211,7 @@ impl Client {
             .map_err(Error::Refused)
     }
 
-    /// What is known about the way of one of this node's messages; `None` when it is forgotten.
+    /// The attempts made for one of this node's messages, or `None` if the node has forgotten it.
     ///
     /// # Errors
     /// The node was shut down.
@@ -237,8 +235,8 @@ impl Client {
         self.ask(|reply| Command::Outbox { reply }).await
     }
 
-    /// Takes a message back: its life is over, nothing more of it leaves, and those who keep it for its
-    /// recipient wipe it. What has arrived stays there.
+    /// Recalls a message. The node stops sending it, and its holders delete it. A message that has arrived stays with
+    /// its recipient.
     ///
     /// # Errors
     /// No message with this id is under way, or the node was shut down.
@@ -248,8 +246,8 @@ impl Client {
             .map_err(Error::Refused)
     }
 
-    /// Everybody of the open network whose word this node knows now: its neighbours, some of all others,
-    /// and those near to what was looked up last.
+    /// The peer records that this node knows: its neighbours, a sample of other nodes, and the results of the last
+    /// lookup.
     ///
     /// # Errors
     /// The node was shut down.
@@ -257,10 +255,10 @@ impl Client {
         self.ask(|reply| Command::Peers { reply }).await
     }
 
-    /// Looks up who is near a handle in the open network; they join [`Client::peers`] within seconds.
+    /// Starts a lookup of the nodes near a handle. They appear in [`Client::peers`] within seconds.
     ///
     /// # Errors
-    /// The node takes no part, knows nobody to ask, or was shut down.
+    /// The node is not in the open network, knows nobody to ask, or was shut down.
     pub async fn look_up(&self, handle: Handle) -> Result<(), Error> {
         self.ask(|reply| Command::LookUp { handle, reply })
             .await?
@@ -270,7 +268,7 @@ impl Client {
     /// Stays connected with a peer from now on: dials it now and whenever it is lost.
     ///
     /// # Errors
-    /// Too many are kept, or the node was shut down.
+    /// The limit of such peers is reached, or the node was shut down.
     pub async fn keep(&self, peer: &Peer) -> Result<(), Error> {
         let addrs = peer.resolve().await;
         let kept = self
@@ -296,8 +294,8 @@ impl Client {
         sent.map_err(|_| Error::Stopped)
     }
 
-    /// Dials a peer once, unless there is a link with it, and does not keep it connected; says
-    /// whether there is a link now.
+    /// Dials a peer once, unless a link exists. Returns whether there is a link now. A lost link is not dialled
+    /// again.
     ///
     /// # Errors
     /// The node was shut down.
@@ -314,8 +312,8 @@ impl Client {
         Ok(linked.await.is_ok())
     }
 
-    /// Ends the node and tells its neighbours. What is not delivered by then is given up, or waits in the
-    /// [store](Builder::store) until the node is started again.
+    /// Stops the node and tells its neighbours. Undelivered messages wait in the [store](Builder::store) for the next
+    /// start. Without a store they are lost.
     pub async fn shutdown(self) {
         let mut searching = self.inner.searching.clone();
         let _ended_already = self.ask(|reply| Command::Shutdown { reply }).await;

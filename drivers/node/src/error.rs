@@ -1,4 +1,4 @@
-//! What can go wrong, told to a person: what happened, why, and what to do about it.
+//! Errors. Each text says what happened and what to do about it.
 
 use std::io;
 use std::net::SocketAddr;
@@ -14,7 +14,7 @@ pub enum Error {
     /// The identity cannot be used, or the system lacks something that every node needs.
     #[error(transparent)]
     Host(#[from] tom_host::Error),
-    /// The store cannot be used; what it holds is as it was.
+    /// The store is unusable. Its contents are unchanged.
     #[error("cannot use the store {}: {what}; {remedy}", path.display())]
     Store {
         /// The file.
@@ -43,7 +43,7 @@ pub enum Error {
     /// The node refused a command; nothing changed.
     #[error("{}", refusal(*.0))]
     Refused(Refusal),
-    /// More peers are kept than the transport has room for.
+    /// The transport cannot stay connected with more peers.
     #[error("too many peers are kept connected; forget one or raise the transport's `max_kept`")]
     TooManyPeers,
     /// The node has been shut down.

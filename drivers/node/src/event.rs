@@ -1,4 +1,4 @@
-//! Facts about a node, as they happen.
+//! A node's events.
 
 use tokio::sync::broadcast;
 use tom_core::identity::PublicKey;
@@ -11,61 +11,60 @@ use tom_core::wire::MessageId;
 pub enum Event {
     /// One of this node's messages reached a state.
     Message {
-        /// Which.
+        /// The message.
         id: MessageId,
         /// The state.
         state: State,
     },
-    /// So many strangers have shown that they keep one of this node's messages, sealed, for its recipient.
-    /// That proves no delivery.
+    /// Holders have shown that they have one of this node's messages in custody. This does not prove delivery.
     Kept {
-        /// Which.
+        /// The message.
         id: MessageId,
-        /// How many.
+        /// The number of holders.
         holders: u8,
     },
-    /// A message to this contact was sealed to its identity alone, though it has told of a key before that
-    /// is forgotten soon: it has been away for long, or somebody wants to open its mail later.
+    /// A 0-RTT message was sealed without a prekey, although this contact published one before. Either it has been
+    /// offline for long, or an attacker hopes to decrypt its messages later.
     NoPrekey {
-        /// For whom.
+        /// The recipient.
         peer: PublicKey,
     },
-    /// There is a session with this contact: what follows is cheaper and better protected.
+    /// A session with this contact is ready. Further messages are cheaper and better protected.
     Session {
-        /// With whom.
+        /// The contact.
         peer: PublicKey,
     },
-    /// A neighbour is there: a link to it is up and it has introduced itself.
+    /// A link is up, and the neighbour has sent its HELLO.
     NeighbourUp {
-        /// Who.
+        /// The neighbour.
         peer: PublicKey,
     },
     /// A link to this neighbour is gone.
     NeighbourDown {
-        /// Who.
+        /// The neighbour.
         peer: PublicKey,
     },
     /// A neighbour speaks another version of the protocol; the link was closed.
     Incompatible {
-        /// Who.
+        /// The neighbour.
         peer: PublicKey,
         /// The version it speaks.
         version: u8,
     },
-    /// A neighbour says that another node runs with this one's identity: somebody has copied its data folder.
-    /// Messages reach one of the two; end the other one.
+    /// A neighbour reports a second node with this identity, which means that the data directory was copied. Each
+    /// message reaches only one of the two, so stop one.
     Twin {
-        /// Who says so.
+        /// The neighbour that reports it.
         by: PublicKey,
     },
-    /// The [store](crate::Builder::store) takes nothing now, as when its disk is full. Messages to send and
-    /// those that arrive wait for it; it is tried again every few seconds.
+    /// The [store](crate::Builder::store) cannot be written, for example because the disk is full. Outgoing and
+    /// incoming messages wait. The node retries every few seconds.
     StoreFails,
-    /// The store takes records again.
+    /// The store can be written again.
     StoreWorks,
-    /// A rule inside the engine did not hold; nothing was lost. Please report it.
+    /// An invariant of the engine was violated. Nothing was lost. Please report it.
     Bug(&'static str),
-    /// This stream was read too slowly: so many events are missing here.
+    /// This stream was read too slowly and skipped this many events.
     Missed(u64),
 }
 
@@ -99,7 +98,7 @@ impl Event {
     }
 }
 
-/// A stream of events, from when it was made. Several may be read side by side.
+/// The events since this stream was created. Each stream gets all of them.
 #[derive(Debug)]
 pub struct Events {
     pub(crate) from: broadcast::Receiver<Event>,

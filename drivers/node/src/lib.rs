@@ -7,9 +7,9 @@
 //! # assert!(delivery.is_delivered()); Ok(()) }
 //! ```
 //!
-//! The node seals the message for its recipient, finds a way (directly, or over neighbours as
-//! relays), retries over other ways, and believes nothing but the recipient's own proof. `send`
-//! returns when that proof is here, or says how far the message has come.
+//! The node seals the message for its recipient, finds a route (direct or over relays) and retries over other routes.
+//! Only the recipient's proof counts as delivery. `send` returns when the proof arrives, or reports how far the
+//! message got.
 //!
 //! The other side reads a stream:
 //!
@@ -25,18 +25,17 @@
 //! # Ok(()) }
 //! ```
 //!
-//! Nodes need somebody to begin with: give each a peer with [`Builder::seed`] or an [`Invite`] with
-//! [`Builder::join`], or let it look around with `Builder::lan`. It remembers whom it met. What a node
-//! knows of a message is a [`State`]; what it does with it is in the specification (`spec/`). This
-//! crate is the driver of `tom-core` for computers: QUIC by `tom-quinn`, time, randomness, the
-//! identity file. Messages that are under way, and those that no application has taken, end with the
-//! process, unless the node has a [`Builder::store`].
+//! A new node needs a first contact. Give it a [`Builder::seed`], give it an [`Invite`] with [`Builder::join`], or
+//! let it search the local network with `Builder::lan`. It remembers the peers it meets. A message's progress is a
+//! [`State`]; the protocol is specified in `spec/`. This crate drives `tom-core` on computers: it adds QUIC
+//! (`tom-quinn`), time, randomness and the identity file. The outbox and the inbox are lost when the process ends,
+//! unless the node has a [`Builder::store`].
 //!
 //! | file | subject |
 //! |---|---|
-//! | `client`, `builder` | the handle, and the settings |
+//! | `client`, `builder` | the running node, and its settings |
 //! | `message`, `sending`, `event`, `status` | what comes out |
-//! | `identity`, `peer`, `error` | what goes in, and what goes wrong |
+//! | `peer`, `error` | what goes in, and what goes wrong |
 //! | `bootstrap` | how a node gets its first link |
 //! | `names` | names for people: yours, and those they claim |
 //! | `store` | what survives the process |

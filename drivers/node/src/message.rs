@@ -1,9 +1,8 @@
-//! Messages that arrived, and the shelf they wait on until the application takes them.
+//! Incoming messages, and the inbox where they wait until the application confirms them.
 //!
-//! Without a store a message is acknowledged to its sender when the application takes it, not when it
-//! arrived: what was never taken was never delivered. With one it is acknowledged when it is on disk, and
-//! after a crash it waits here again. What waits is bounded by the engine's inbox, which refuses more
-//! while it is full.
+//! Without a store, the sender gets its proof when the application confirms the message. With a store, it gets the
+//! proof once the message is durable, and the message is still here after a crash. The engine bounds the inbox and
+//! refuses messages while it is full.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -20,27 +19,26 @@ use tom_host::clock;
 use crate::error::Error;
 use crate::pump::Command;
 
-/// A message from somebody, opened and proven to be theirs.
+/// A decrypted and authenticated message.
 pub struct Message {
     /// Its stable id: the sender's handle and the reference the sender knows it by.
     pub id: DeliveryId,
-    /// Who sealed it, proven.
+    /// The authenticated sender.
     pub from: PublicKey,
-    /// What they wrote.
+    /// The payload.
     pub bytes: Vec<u8>,
-    /// When they wrote it, by their clock; earlier than that if they gave it a shorter life than messages have.
+    /// When it was written, by the sender's clock. The time is too early if the sender shortened the lifetime.
     pub written: SystemTime,
-    /// When its life ends, by their clock.
+    /// When it expires, by the sender's clock.
     pub ends: SystemTime,
-    /// False: it came as a one-shot, which an attacker who later steals this node's identity could
-    /// open, and which may come again after a restart of this node.
+    /// False for a 0-RTT message. An attacker who later steals this node's identity could decrypt such a message, and
+    /// it may be delivered again after a restart.
     pub in_session: bool,
     /// Its priority.
     pub class: Class,
     /// The neighbour it came from: the sender itself, or a relay.
     pub neighbour: PublicKey,
-    /// The relays it came over, the first one first, if its sender asked for a trace. Each entry is
-    /// what a relay says, and no proof.
+    /// The relays it crossed, in order, if the sender asked for a trace. The relays' claims are not verified.
     pub declared: Vec<Hop>,
     /// `ends` on the monotonic clock, since this machine's wall clock may be wrong.
     pub(crate) expiry: tom_core::time::Instant,
@@ -57,14 +55,13 @@ pub struct Hop {
 }
 
 impl Message {
-    /// The bytes as text, with a mark in place of what is not UTF-8.
+    /// The payload as text. Invalid UTF-8 becomes U+FFFD.
     #[must_use]
     pub fn text(&self) -> std::borrow::Cow<'_, str> {
         String::from_utf8_lossy(&self.bytes)
     }
 
-    /// It is empty and its life is over: a probe for the way here, as `tom trace` sends them, that came while nobody
-    /// listened.
+    /// Whether it is empty and expired, like a `tom trace` that arrived while nobody listened.
     #[must_use]
     pub fn is_old_probe(&self) -> bool {
         self.bytes.is_empty() && self.expiry <= clock::now()
@@ -92,7 +89,7 @@ impl Message {
 }
 
 impl fmt::Debug for Message {
-    /// Shows who and how long, never what.
+    /// Shows the sender and the length, never the payload.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Message")
             .field("id", &self.id)
@@ -104,30 +101,30 @@ impl fmt::Debug for Message {
 
 /// Where messages wait between the engine and the application.
 #[derive(Debug, Default)]
-pub(crate) struct Shelf {
+pub(crate) struct Inbox {
     inner: Mutex<Inner>,
     arrived: Notify,
-    pub(crate) taken: Notify,
+    pub(crate) wake: Notify,
 }
 
-/// A message that the application has taken.
+/// A message that the application has confirmed.
 #[derive(Debug)]
-pub(crate) struct Taken {
+pub(crate) struct Confirmed {
     pub(crate) id: DeliveryId,
-    /// Told when no crash brings it back.
+    /// Notified once the confirmation is durable.
     pub(crate) gone: Option<oneshot::Sender<()>>,
 }
 
 #[derive(Debug, Default)]
 struct Inner {
-    /// By the order in which they arrived, which those that are put back keep.
+    /// Keyed by order of arrival. A message that is put back keeps its key.
     waiting: BTreeMap<u64, Message>,
     /// How many have arrived.
     arrived: u64,
-    /// How many are looked at and not taken.
+    /// How many are handed out and not confirmed yet.
     held: usize,
-    taken: Vec<Taken>,
-    /// How many streams there are for the messages of a sender alone, and, without one, for those of all others.
+    confirmed: Vec<Confirmed>,
+    /// The number of streams for each sender. `None` stands for all other senders.
     streams: BTreeMap<Option<PublicKey>, usize>,
     closed: bool,
 }
@@ -146,7 +143,7 @@ impl Inner {
     }
 }
 
-impl Shelf {
+impl Inbox {
     fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -160,12 +157,12 @@ impl Shelf {
         self.arrived.notify_waiters();
     }
 
-    /// The messages taken since the last call.
-    pub(crate) fn drain_taken(&self, into: &mut Vec<Taken>) {
-        into.append(&mut self.lock().taken);
+    /// The messages confirmed since the last call.
+    pub(crate) fn drain_confirmed(&self, into: &mut Vec<Confirmed>) {
+        into.append(&mut self.lock().confirmed);
     }
 
-    /// How many messages are not taken and still of use.
+    /// The number of unconfirmed messages, without expired traces.
     pub(crate) fn waiting(&self) -> usize {
         let inner = self.lock();
         let waiting = inner.waiting.values().filter(|it| !it.is_old_probe());
@@ -177,9 +174,9 @@ impl Shelf {
         self.arrived.notify_waiters();
     }
 
-    pub(crate) fn take(&self, id: DeliveryId, gone: Option<oneshot::Sender<()>>) {
-        self.lock().taken.push(Taken { id, gone });
-        self.taken.notify_one();
+    pub(crate) fn confirm(&self, id: DeliveryId, gone: Option<oneshot::Sender<()>>) {
+        self.lock().confirmed.push(Confirmed { id, gone });
+        self.wake.notify_one();
     }
 }
 
@@ -190,16 +187,16 @@ pub struct Messages {
     stream: Arc<Stream>,
 }
 
-/// While one for a sender is there, that sender's messages go to such streams alone.
+/// A stream for one sender takes precedence over the general streams.
 #[derive(Debug)]
 struct Stream {
     from: Option<PublicKey>,
-    shelf: Arc<Shelf>,
+    inbox: Arc<Inbox>,
 }
 
 impl Drop for Stream {
     fn drop(&mut self) {
-        let mut inner = self.shelf.lock();
+        let mut inner = self.inbox.lock();
         if let Some(count) = inner.streams.get_mut(&self.from) {
             *count -= 1;
             if *count == 0 {
@@ -207,48 +204,47 @@ impl Drop for Stream {
             }
         }
         drop(inner);
-        self.shelf.arrived.notify_waiters();
+        self.inbox.arrived.notify_waiters();
     }
 }
 
 impl Messages {
-    pub(crate) fn new(shelf: Arc<Shelf>, from: Option<PublicKey>) -> Self {
-        *shelf.lock().streams.entry(from).or_default() += 1;
-        let stream = Arc::new(Stream { from, shelf });
+    pub(crate) fn new(inbox: Arc<Inbox>, from: Option<PublicKey>) -> Self {
+        *inbox.lock().streams.entry(from).or_default() += 1;
+        let stream = Arc::new(Stream { from, inbox });
         Self { stream }
     }
 
-    /// How many other streams there are for the same messages, of which each gets a part. Clones of this
-    /// one do not count.
+    /// How many other streams share these messages. Clones of this stream do not count.
     #[must_use]
     pub fn others(&self) -> usize {
-        let inner = self.stream.shelf.lock();
+        let inner = self.stream.inbox.lock();
         let all = inner.streams.get(&self.stream.from);
         all.map_or(0, |count| count.saturating_sub(1))
     }
 
-    /// The next message, taken: from here its sender is told that it was delivered. `None` when
-    /// the node has been shut down and nothing waits. Safe to cancel.
+    /// Returns the next message and confirms it. Returns `None` once the node is shut down and the inbox is empty.
+    /// Safe to cancel.
     pub async fn next(&mut self) -> Option<Message> {
         self.next_held().await.map(Held::take)
     }
 
-    /// The next message, not taken yet: store it, then [`Held::take`] it, and a crash in between
-    /// costs a repetition instead of a message. Safe to cancel.
+    /// Returns the next message without confirming it. Save it, then call [`Held::take`]: a crash in between repeats
+    /// the message instead of losing it. Safe to cancel.
     pub async fn next_held(&mut self) -> Option<Held> {
-        let shelf = &self.stream.shelf;
+        let inbox = &self.stream.inbox;
         loop {
-            let arrived = shelf.arrived.notified();
+            let arrived = inbox.arrived.notified();
             tokio::pin!(arrived);
             // Registered before the look, so that no arrival falls between.
             arrived.as_mut().enable();
             {
-                let mut inner = shelf.lock();
+                let mut inner = inbox.lock();
                 if let Some((at, message)) = inner.next(self.stream.from) {
                     return Some(Held {
                         message: Some(message),
                         at,
-                        shelf: shelf.clone(),
+                        inbox: inbox.clone(),
                     });
                 }
                 if inner.closed {
@@ -260,38 +256,38 @@ impl Messages {
     }
 }
 
-/// A message that was looked at and not taken yet. Dropped as it is, it goes back to where it was.
+/// An unconfirmed message. If dropped, it returns to its position in the inbox.
 #[derive(Debug)]
 pub struct Held {
     /// `None` only while being dropped.
     message: Option<Message>,
     at: u64,
-    shelf: Arc<Shelf>,
+    inbox: Arc<Inbox>,
 }
 
 impl Held {
-    /// The application has it safely: its sender is told that it was delivered. Spec DRV-12.
+    /// Confirms that the application has the message safely. Spec DRV-12.
     #[must_use]
     pub fn take(self) -> Message {
-        self.take_and_tell(None)
+        self.confirm(None)
     }
 
-    /// Takes it, and waits until a node with a [store](crate::Builder::store) will never hand it out
-    /// again. If this process is killed before, the message comes once more, with the same id.
+    /// Confirms the message and waits until the [store](crate::Builder::store) has recorded that. If the process is
+    /// killed earlier, the message comes again with the same id.
     ///
     /// # Errors
-    /// The node was shut down before that was sure.
+    /// The node was shut down before the confirmation was durable.
     pub async fn take_for_good(self) -> Result<Message, Error> {
         let (gone, sure) = oneshot::channel();
-        let message = self.take_and_tell(Some(gone));
+        let message = self.confirm(Some(gone));
         sure.await.map_err(|_| Error::Stopped)?;
         Ok(message)
     }
 
     #[expect(clippy::expect_used, reason = "there is a message until this call")]
-    fn take_and_tell(mut self, gone: Option<oneshot::Sender<()>>) -> Message {
+    fn confirm(mut self, gone: Option<oneshot::Sender<()>>) -> Message {
         let message = self.message.take().expect("a held message");
-        self.shelf.take(message.id, gone);
+        self.inbox.confirm(message.id, gone);
         message
     }
 }
@@ -310,12 +306,12 @@ impl Deref for Held {
 
 impl Drop for Held {
     fn drop(&mut self) {
-        let mut inner = self.shelf.lock();
+        let mut inner = self.inbox.lock();
         inner.held -= 1;
         if let Some(message) = self.message.take() {
             inner.waiting.insert(self.at, message);
             drop(inner);
-            self.shelf.arrived.notify_waiters();
+            self.inbox.arrived.notify_waiters();
         }
     }
 }

@@ -6,10 +6,10 @@ use std::str::FromStr;
 
 use tom_core::identity::{AddressError, PublicKey};
 
-/// Somebody to connect with, and where to find them.
+/// A node's address, and where to dial it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Peer {
-    /// Who must be there.
+    /// The identity that must answer.
     pub address: PublicKey,
     /// Where: `host:port`, `1.2.3.4:port` or `[::1]:port`; several are separated by commas.
     pub place: String,
@@ -39,8 +39,8 @@ pub enum PeerError {
 impl FromStr for Peer {
     type Err = PeerError;
 
-    /// Reads `ADDRESS@HOST:PORT`, or an [`Invite`](crate::Invite), whose name does not count here. What came along
-    /// when it was pasted does no harm: white space, line breaks, quotes, brackets, the end of a sentence.
+    /// Parses `ADDRESS@HOST:PORT`, or an [`Invite`](crate::Invite) without its name. Ignores what pasting adds: white
+    /// space, line breaks, quotes, brackets and final punctuation.
     fn from_str(text: &str) -> Result<Self, PeerError> {
         let text = pasted(text);
         let text = after_scheme(&text).unwrap_or(&text);
@@ -70,7 +70,7 @@ pub(crate) fn after_scheme(text: &str) -> Option<&str> {
     scheme.eq_ignore_ascii_case(SCHEME).then_some(rest)
 }
 
-/// A pasted text on one line, without what nobody sees and what stands around it. White space inside a line stays.
+/// Joins pasted lines and removes invisible and leading characters. White space inside a line stays.
 pub(crate) fn pasted(text: &str) -> String {
     // Lines of a mail that was answered begin with `>`.
     let around = |c: char| c.is_whitespace() || c == '>' || is_invisible(c);
@@ -80,7 +80,7 @@ pub(crate) fn pasted(text: &str) -> String {
         .replace(is_invisible, "")
 }
 
-/// Marks that telephones and web pages put around a text or into it: where it may break, which way it runs.
+/// Line-break and direction marks that phones and web pages insert.
 fn is_invisible(c: char) -> bool {
     matches!(c, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
 }
@@ -143,10 +143,10 @@ impl fmt::Display for Peer {
 }
 
 impl Peer {
-    /// Reads an address alone, as [`Peer::from_str`] does: its checksum tells whether all of it is there.
+    /// Parses a pasted address, as [`Peer::from_str`] does. The checksum detects a truncated one.
     ///
     /// # Errors
-    /// It is none.
+    /// The text is not an address.
     pub fn address_in(text: &str) -> Result<PublicKey, AddressError> {
         trimmed(&pasted(text)).parse()
     }
@@ -160,7 +160,7 @@ impl Peer {
         }
     }
 
-    /// Whether a place of it is a name, which may lead elsewhere tomorrow.
+    /// Whether it has a host name, whose address may change.
     pub(crate) fn is_named(&self) -> bool {
         self.place
             .split(',')

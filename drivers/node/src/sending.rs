@@ -1,4 +1,4 @@
-//! A message under way, and what is known of it.
+//! The progress of an outgoing message.
 
 use std::time::Duration;
 
@@ -7,8 +7,7 @@ use tokio::time::Instant;
 use tom_core::output::State;
 use tom_core::wire::MessageId;
 
-/// What is known of a message after waiting for it. There is no state "failed": a message that is
-/// not proven delivered may still be, until its life is over and after.
+/// A message's progress. There is no state "failed": a proof may still arrive, even after the message has expired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use = "a message may not be delivered yet"]
 pub struct Delivery {
@@ -16,10 +15,9 @@ pub struct Delivery {
     pub id: MessageId,
     /// The furthest state it has reached.
     pub state: State,
-    /// How many strangers have shown that they keep it, sealed, in case this node goes before its recipient
-    /// comes. That proves no delivery.
+    /// How many holders have shown that they have it in custody. This does not prove delivery.
     pub holders: u8,
-    /// Since it was submitted.
+    /// The time since it was submitted.
     pub took: Duration,
 }
 
@@ -38,8 +36,7 @@ pub(crate) struct Progress {
     pub(crate) holders: u8,
 }
 
-/// A message under way. Dropping this stops nothing: the node goes on until the message is proven
-/// or its life is over.
+/// A message under way. If this is dropped, the node still sends it until it is proven or expires.
 #[derive(Debug)]
 pub struct Sending {
     pub(crate) id: MessageId,
@@ -54,7 +51,7 @@ impl Sending {
         self.id
     }
 
-    /// Where it stands now.
+    /// Its current progress.
     pub fn now(&self) -> Delivery {
         let Progress { state, holders } = *self.progress.borrow();
         Delivery {
@@ -65,15 +62,14 @@ impl Sending {
         }
     }
 
-    /// Waits until it has come further than when this last returned; `None` when it comes no further.
-    /// Safe to cancel.
+    /// Waits for the next change. Returns `None` when no more will come. Safe to cancel.
     pub async fn further(&mut self) -> Option<Delivery> {
         self.progress.changed().await.ok()?;
         Some(self.now())
     }
 
-    /// Waits until it is proven delivered, its life is over, or `limit` has passed; says which
-    /// state it has reached. The node goes on either way. Safe to cancel.
+    /// Waits until the message is proven or expires, at most for `limit`, and returns its progress. The node goes on
+    /// trying afterwards. Safe to cancel.
     pub async fn wait(&mut self, limit: Duration) -> Delivery {
         let settled = |progress: &Progress| match progress.state {
             State::Delivered | State::Read | State::Expired => true,

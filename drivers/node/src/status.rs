@@ -1,4 +1,4 @@
-//! What a node says of itself.
+//! Reports on a running node.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -26,22 +26,20 @@ pub struct Status {
     pub uptime: Duration,
     /// Its live links.
     pub links: Vec<LinkStatus>,
-    /// Addresses it tells its contacts to be dialled at.
+    /// The candidates it advertises.
     pub candidates: Vec<SocketAddr>,
-    /// Messages that arrived and that no application has taken.
+    /// The number of unconfirmed messages in the inbox.
     pub waiting: usize,
     /// Whether messages survive the process.
     pub store: StoreState,
-    /// The store had been copied, or put back from a backup, when this node started: see to it that no other
-    /// node runs on the other copy, since an identity belongs to one running node.
+    /// At its start the node found that its store was copied or restored from a backup. Make sure that no node runs
+    /// on the other copy.
     pub copied: bool,
-    /// The neighbour that says that another node runs with this one's identity, if one does:
-    /// [`Event::Twin`](crate::Event::Twin).
+    /// The neighbour that reported a second node with this identity: [`Event::Twin`](crate::Event::Twin).
     pub twin: Option<PublicKey>,
-    /// By how many seconds this machine's clock is ahead of its neighbours', if it is wrong; negative: behind.
-    /// 0 while it is right, as far as they can tell.
+    /// How many seconds this machine's clock is ahead of the neighbours' (negative: behind), or 0 if they agree.
     pub clock_ahead: i64,
-    /// How the open network looks from here; all zero when the node takes no part.
+    /// Figures of the open network; all zero for a node outside it.
     pub vitals: Vitals,
     /// What the engine has counted.
     pub stats: Stats,
@@ -49,38 +47,38 @@ pub struct Status {
     pub tables: Vec<TableUse>,
 }
 
-/// What becomes of a node's [store](crate::Builder::store).
+/// The condition of a node's [store](crate::Builder::store).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StoreState {
-    /// There is none.
+    /// The node has no store.
     Off,
-    /// It takes what it is given.
+    /// Writes succeed.
     Works,
-    /// It takes nothing now, as when its disk is full; messages wait for it.
+    /// Writes fail, for example because the disk is full. Messages wait.
     Fails,
 }
 
 /// A message of this node that is under way.
 #[derive(Clone, Debug)]
 pub struct Waiting {
-    /// Which.
+    /// Its id.
     pub id: MessageId,
-    /// Who is to get it.
+    /// The recipient.
     pub to: PublicKey,
     /// How far it has come.
     pub state: State,
     /// How long since it was accepted, restarts included.
     pub age: Duration,
-    /// How long until its life is over.
+    /// The time until it expires.
     pub left: Duration,
     /// Its length as it travels, in bytes.
     pub len: u32,
-    /// How many others have shown that they keep it for its recipient.
+    /// How many holders have shown that they have it in custody.
     pub holders: u8,
 }
 
 impl Waiting {
-    /// All of them, at this time by the engine's clock. Those read back from a store had lived before.
+    /// Converts the engine's outbox. `before` has the ages of the messages restored from the store.
     pub(crate) fn all(
         messages: Vec<Unsettled>,
         before: &BTreeMap<MessageId, Span>,
@@ -106,7 +104,7 @@ impl Waiting {
 pub struct LinkStatus {
     /// Who is at the other end.
     pub peer: PublicKey,
-    /// Where.
+    /// The neighbour's socket address.
     pub remote: SocketAddr,
     /// This node dialled.
     pub dialed: bool,

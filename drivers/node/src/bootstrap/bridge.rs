@@ -1,16 +1,15 @@
-//! Networks that do not know each other become one.
+//! Merges networks that do not know each other.
 //!
-//! Two groups that began with different seeds stay apart for as long as nobody meets both. So a node
-//! that has joined still goes to its other seeds, and from then on now and then to one of all it has
-//! ever heard of: two that greet tell each other who is there. It stays with none of them, unless they
-//! become neighbours.
+//! Two groups with different seeds stay apart until a node meets both. So after joining, a node visits its other
+//! seeds, and later an occasional random peer. The two exchange peer records. The link is then closed unless they
+//! have become neighbours.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 use tom_host::random;
 
-use super::pace::{FIRST, Pace, spread};
+use super::backoff::{Backoff, FIRST, jitter};
 use crate::peer::Peer;
 
 /// Seeds every node that has joined goes to; the others come by chance.
@@ -24,7 +23,7 @@ pub(super) const STAY: Duration = Duration::from_secs(30);
 #[derive(Debug)]
 struct Errand {
     peer: Peer,
-    pace: Pace,
+    backoff: Backoff,
     /// `None` while it is being dialled.
     due: Option<Instant>,
 }
@@ -40,16 +39,16 @@ impl Bridge {
     pub(super) fn new(seeds: impl Iterator<Item = Peer>, now: Instant) -> Self {
         let mut due = now;
         let errands = seeds.take(AT_FIRST).map(|peer| {
-            due += spread(FIRST);
+            due += jitter(FIRST);
             Errand {
                 peer,
-                pace: Pace::up_to(AGAIN),
+                backoff: Backoff::up_to(AGAIN),
                 due: Some(due),
             }
         });
         Self {
             errands: errands.collect(),
-            again: now + spread(AGAIN),
+            again: now + jitter(AGAIN),
         }
     }
 
@@ -69,7 +68,7 @@ impl Bridge {
         if now < self.again {
             return None;
         }
-        self.again = now + spread(AGAIN);
+        self.again = now + jitter(AGAIN);
         let mut known = known();
         let chance = random::<8>().map_or(0, u64::from_le_bytes);
         let turn = chance.checked_rem(known.len() as u64)?;
@@ -83,7 +82,7 @@ impl Bridge {
         }
         let errand = self.errands.iter_mut().find(|errand| errand.peer == *peer);
         if let Some(errand) = errand {
-            errand.due = Some(now + errand.pace.next());
+            errand.due = Some(now + errand.backoff.next());
         }
     }
 }

@@ -1,10 +1,9 @@
-//! The file `peers`: who was linked in earlier runs, so that a node that has joined once needs no
-//! seed again, and friends find each other.
+//! The file `peers`: the neighbours of earlier runs. With it a node needs a seed only once, and friends find each
+//! other after a restart.
 //!
-//! One peer a line: first the people this node has written to, the latest first, then a line that says so, then all
-//! others, the latest first. The first release skips the line between. The file tells whom this node was connected
-//! with, so only its owner can read it; an address in it is only a hint, since whoever answers must prove the
-//! identity.
+//! It has one peer per line: friends, a separator line, then all others, each part with the latest first. The first
+//! release skips the separator. Only the owner can read the file, since it reveals the node's contacts. Addresses are
+//! only hints: the peer must still prove its identity.
 
 use std::io;
 use std::net::SocketAddr;
@@ -35,7 +34,7 @@ pub struct Cache {
 }
 
 impl Cache {
-    /// Reads the file. One that is missing or damaged is an empty one: it is only a memory.
+    /// Reads the file. A missing file or a damaged line is ignored.
     #[must_use]
     pub fn open(path: impl Into<PathBuf>) -> Self {
         let path = path.into();
@@ -66,8 +65,8 @@ impl Cache {
         self.peers.get(..self.friends).unwrap_or_default()
     }
 
-    /// Remembers where these peers were reached, before all others and in this order. The oldest
-    /// make room, strangers before friends.
+    /// Puts these peers first, in this order. When the cache is full, the oldest are evicted, strangers before
+    /// friends.
     pub fn remember(&mut self, reached: &[(Address, Vec<SocketAddr>)]) {
         let reached = reached.iter().filter(|(_, addrs)| !addrs.is_empty());
         let peers = reached
@@ -75,7 +74,7 @@ impl Cache {
         self.put(peers.collect(), |_| false);
     }
 
-    /// Remembers where these peers are now, and where they were: whoever leaves home comes back.
+    /// Adds these peers' current addresses to their earlier ones, to which they may return.
     pub(crate) fn met(&mut self, peers: Vec<Peer>, is_friend: impl Fn(&Address) -> bool) {
         let with_old = |peer: Peer| {
             let known = self.peers.iter().find(|old| old.address == peer.address);
@@ -115,10 +114,10 @@ impl Cache {
         (self.peers, self.friends) = (peers, friends);
     }
 
-    /// Writes the file if anything has changed: whole or not at all.
+    /// Replaces the file atomically if anything has changed.
     ///
     /// # Errors
-    /// The system's; the old file is still there then.
+    /// The file cannot be written. The old one remains.
     pub fn save(&mut self) -> io::Result<()> {
         if !self.changed {
             return Ok(());

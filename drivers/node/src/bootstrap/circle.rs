@@ -1,4 +1,4 @@
-//! Who is there, who is missing, and who is worth a dial.
+//! Tracks neighbours and friends, and decides whom to dial.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -63,7 +63,7 @@ impl Circle {
     }
 
     /// Notes who is there now.
-    pub(super) fn look(&mut self, now: Instant) -> Change {
+    pub(super) fn refresh(&mut self, now: Instant) -> Change {
         let here = self.company.borrow_and_update().linked.clone();
         let before = self.linked.len();
         let mut lost = Vec::new();

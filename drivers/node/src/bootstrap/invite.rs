@@ -1,13 +1,12 @@
-//! An invite: a link with all that is needed to reach somebody for the first time.
+//! Invites: URIs with everything needed to reach somebody for the first time.
 //!
 //! ```text
 //! tom://ADDRESS@HOST:PORT[?name=NAME][&at=HOST:PORT...]
 //! ```
 //!
-//! It is a URI (RFC 3986), which has one host, so that further places stand behind `at`. NAME is what they
-//! call themselves, in UTF-8 with `%` escapes for all but letters, digits and `-._~`; nobody vouches for
-//! it. Nothing else may stand in a link: one that was cut or run together with the next word is
-//! refused instead of half understood. Places with commas between, as the first release wrote them, are read.
+//! A URI (RFC 3986) has one host, so further candidates go in `at` parameters. NAME is a claimed name in UTF-8,
+//! percent-encoded except for letters, digits and `-._~`. Anything else is refused, which catches an invite that was
+//! cut or joined to the next word. The first release's comma-separated candidates are still accepted.
 
 use std::fmt::{self, Write};
 use std::str::FromStr;
@@ -35,10 +34,10 @@ pub enum InviteError {
         "an invite begins with tom://, as `tom invite` prints it; use --peer or --seed for ADDRESS@HOST:PORT"
     )]
     Scheme,
-    /// Who or where is wrong.
+    /// The address or a candidate is invalid.
     #[error("in the invite: {0}")]
     Peer(#[from] PeerError),
-    /// Behind the `?` stands something else than a name and places.
+    /// The query has a parameter other than `name` and `at`.
     #[error(
         "`{0}` is nothing an invite can say; behind the ? stand name=NAME and at=HOST:PORT alone"
     )]
@@ -51,8 +50,8 @@ pub enum InviteError {
 }
 
 impl Invite {
-    /// An invite to this peer. The name is left out when it is none that an invite can carry:
-    /// empty, longer than 64 bytes, or with control characters.
+    /// An invite to this peer. The name is left out if it is empty, is longer than 64 bytes or has control
+    /// characters.
     #[must_use]
     pub fn new(peer: Peer, name: Option<&str>) -> Self {
         let name = name.filter(|name| is_name(name)).map(str::to_owned);

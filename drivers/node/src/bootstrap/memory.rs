@@ -1,4 +1,4 @@
-//! What is worth remembering of those a node is linked with: where each can be found again.
+//! Collects the peers and candidates that go into the cache.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;

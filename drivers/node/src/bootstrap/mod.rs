@@ -1,14 +1,12 @@
-//! Getting a first link, and links to others who have found only each other. **Scaffolding**: all of it
-//! is here, and the network does without it.
+//! Bootstrapping: finds a node's first link, and merges separate groups. All of it is in this module, and a running
+//! network does not depend on it.
 //!
-//! A node that has joined learns of others from its neighbours, so it needs somebody to begin with
-//! and nothing after that. Every source is optional, and none is special once there is a link: who
-//! was dialled from here is not kept connected, and its end changes nothing. Friends are: the people this node has
-//! written to or was invited by are looked for as long as it runs.
+//! A node needs one first contact, and then learns of others from its neighbours. Every source is optional and may
+//! disappear once there is a link. Friends are the exception. They are the people this node has written to or was
+//! invited by, and it dials them for as long as it runs.
 //!
-//! Groups that began with different seeds become one network as soon as a node knows of both, be it
-//! a newcomer or one of the seeds: a node of the open network goes to each of its seeds once, also when
-//! it has neighbours already, and now and then to one of all it knows from here.
+//! Groups with different seeds merge as soon as one node knows both. A node of the open network visits each of its
+//! seeds once, even if it has neighbours, and later an occasional known peer.
 //!
 //! | file | source |
 //! |---|---|
@@ -18,13 +16,13 @@
 //! | `port.rs` | where others look for this node: the port it had before |
 //! | `lan.rs` | nodes in the local network, by multicast |
 //! | `seek.rs`, `circle.rs` | who is there, and who is looked for |
-//! | `calls.rs`, `pace.rs` | who is dialled, and when |
+//! | `dials.rs`, `backoff.rs` | who is dialled, and when |
 //! | `bridge.rs` | who is visited after that |
 
 mod bridge;
 mod cache;
-mod calls;
 mod circle;
+mod dials;
 mod invite;
 #[cfg(feature = "lan")]
 mod lan;
@@ -54,8 +52,8 @@ mod lan {
         }
     }
 }
+mod backoff;
 mod memory;
-mod pace;
 pub(crate) mod port;
 mod seeds;
 mod seek;

@@ -1,5 +1,4 @@
-//! The socket, and the file `port`: where this node listened last. Others have written that down, so it listens
-//! there again.
+//! Opens the socket. The file `port` holds the last port, which is used again because peers remember it.
 
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};

@@ -1,8 +1,7 @@
 //! The node's search for links.
 //!
-//! While the node has no link, everybody it knows is tried. With the first link that ends, but for friends: the
-//! people it has written to or was invited by. Whoever of them is missing is looked for as long as the node runs.
-//! What a node that has joined still visits is in `bridge.rs`.
+//! A node without a link dials everybody it knows. Once it has a link, it dials only missing friends: the people it
+//! has written to or was invited by. Later visits to other peers are in `bridge.rs`.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -12,12 +11,12 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 use tom_core::identity::PublicKey;
 
+use super::backoff::LONGEST;
 use super::bridge::{Bridge, STAY};
 use super::cache::Cache;
-use super::calls::{Calls, MAX_SOURCES};
 use super::circle::{Circle, Wanted};
+use super::dials::{Dials, MAX_SOURCES};
 use super::lan::Lan;
-use super::pace::LONGEST;
 use super::seeds::SeedFile;
 use super::{LocalNetwork, Sources, memory};
 use crate::peer::Peer;
@@ -61,7 +60,7 @@ struct Seeker {
     network: watch::Receiver<()>,
     invites: mpsc::Receiver<Peer>,
     circle: Circle,
-    calls: Calls,
+    dials: Dials,
     seeds: Vec<Peer>,
     file: Option<SeedFile>,
     cache: Option<Cache>,
@@ -99,7 +98,7 @@ pub(crate) async fn seek(sources: Sources, node: Node, local: SocketAddr) {
         network: node.network,
         invites: node.invites,
         circle: Circle::new(node.address, friends, node.company),
-        calls: Calls::new(Instant::now()),
+        dials: Dials::new(Instant::now()),
         seeds: sources.seeds,
         file: file("seeds").map(SeedFile::new),
         cache,
@@ -120,7 +119,7 @@ impl Seeker {
         let mut bridge: Option<Bridge> = None;
         let mut chores = Instant::now();
         loop {
-            if self.look() {
+            if self.refresh() {
                 // Whoever is new may be all that is left one day.
                 chores = chores.min(Instant::now() + LASTING);
             }
@@ -140,23 +139,23 @@ impl Seeker {
             } else if bridge.is_none() {
                 bridge = Some(self.bridge());
             }
-            while let Some(peer) = self.calls.take(Instant::now(), &self.circle) {
+            while let Some(peer) = self.dials.take(Instant::now(), &self.circle) {
                 dials.spawn(dial(self.commands.clone(), peer));
             }
             let ask_lan = self.ask_lan();
             let visit = bridge.as_ref().map(Bridge::due);
             let visit = visit.filter(|_| visits.len() < VISITS);
-            let next = self.calls.due(&self.circle);
+            let next = self.dials.due(&self.circle);
             let wake = [next, ask_lan, Some(chores)].into_iter().flatten().min();
             tokio::select! {
                 changed = self.circle.changed() => changed.map_err(|_| Ended)?,
                 changed = self.network.changed() => {
                     changed.map_err(|_| Ended)?;
-                    self.calls.anew(Instant::now(), |_| true);
+                    self.dials.anew(Instant::now(), |_| true);
                 }
                 Some(Ok((peer, _))) = dials.join_next() => {
                     let longest = if self.circle.is_alone() { LONGEST } else { LONGEST_LINKED };
-                    self.calls.ended(&peer, Instant::now(), longest);
+                    self.dials.ended(&peer, Instant::now(), longest);
                 }
                 () = at(visit) => {
                     let next = bridge.as_mut().and_then(|it| it.next(Instant::now(), || self.known()));
@@ -183,20 +182,20 @@ impl Seeker {
     }
 
     /// Notes who has come and gone; says whether anybody has.
-    fn look(&mut self) -> bool {
+    fn refresh(&mut self) -> bool {
         let now = Instant::now();
-        let change = self.circle.look(now);
+        let change = self.circle.refresh(now);
         if !change.lost.is_empty() {
             self.gather();
             let all = self.circle.is_alone();
-            self.calls.anew(now, |who| all || change.lost.contains(who));
+            self.dials.anew(now, |who| all || change.lost.contains(who));
         }
         change.any
     }
 
     /// Begins to ask the local network when it is time; says when it will be.
     fn ask_lan(&mut self) -> Option<Instant> {
-        let missing = self.calls.any(&self.circle);
+        let missing = self.dials.any(&self.circle);
         if !self.lan_later || !missing && !self.circle.is_alone() {
             self.missing = None;
             return None;
@@ -232,7 +231,7 @@ impl Seeker {
     fn befriend(&mut self, peer: Peer) {
         let address = peer.address;
         self.circle.befriend(address);
-        self.calls.anew(Instant::now(), |who| *who == address);
+        self.dials.anew(Instant::now(), |who| *who == address);
         if let Some(cache) = &mut self.cache {
             cache.met(vec![peer.clone()], |who| *who == address);
         }
@@ -267,7 +266,7 @@ impl Seeker {
         let most = kinds.iter().map(|kind| kind.len()).max().unwrap_or(0);
         let all =
             (0..most).flat_map(|at| kinds.iter().filter_map(move |kind| kind.get(at).cloned()));
-        self.calls.update(all, Instant::now());
+        self.dials.update(all, Instant::now());
     }
 
     /// Writes down where everybody is who has a link.

@@ -18,7 +18,7 @@ use crate::bootstrap::{self, LocalNetwork, port};
 use crate::client::{Client, Inner};
 use crate::error::Error;
 use crate::media::{Media, QuicKeys};
-use crate::message::Shelf;
+use crate::message::Inbox;
 use crate::peer::Peer;
 use crate::pump::{Advertise, Command, Intake, Pump};
 use crate::store::{Kept, Store};
@@ -39,9 +39,9 @@ impl Builder {
         // A node with explicit addresses advertises no others.
         self.config.tell_seen &= self.advertise == Advertise::Found;
         let identity = self.take_identity()?;
-        let shelf = Arc::new(Shelf::default());
+        let inbox = Arc::new(Inbox::default());
         // The store comes first: whoever still has it also has the port that friends know.
-        let (store, records) = open_store(self.store.take(), identity.address(), &shelf).await?;
+        let (store, records) = open_store(self.store.take(), identity.address(), &inbox).await?;
         let (media, events) = self.bind(&identity)?;
         let (now, seed) = (clock::now(), Seed::new(random()?));
         let node = Node::new(Heap::new(self.limits), identity, self.config, seed, now)
@@ -49,7 +49,7 @@ impl Builder {
         let (posts, take_posts) = mpsc::channel(WAITING);
         let (commands, take_commands) = mpsc::channel(WAITING);
         let advertise = self.advertise.clone();
-        let mut pump = Pump::new(node, media, shelf, commands.downgrade(), advertise, now);
+        let mut pump = Pump::new(node, media, inbox, commands.downgrade(), advertise, now);
         pump.adversary = self.adversary.take();
         pump.store = store;
         #[cfg(feature = "tape")]
@@ -57,7 +57,7 @@ impl Builder {
             pump.tape = Some(record(path, *size, &self.config, &self.limits, now)?);
         }
         pump.restore(&records);
-        pump.tell_candidates();
+        pump.advertise();
         let (search, searching) = watch::channel(());
         let (address, local) = (*pump.node.public(), pump.media.local_addr());
         let (invites, take_invites) = mpsc::channel(1);
@@ -77,8 +77,8 @@ impl Builder {
             patience: self.patience,
             posts,
             commands,
-            shelf: pump.shelf.clone(),
-            facts: pump.facts.downgrade(),
+            inbox: pump.inbox.clone(),
+            events: pump.events.downgrade(),
         });
         tokio::spawn(pump.run(Intake {
             events,
@@ -164,23 +164,23 @@ fn record(
     })
 }
 
-/// Opens the store, which may take a moment, beside whatever else this runtime does.
+/// Opens the store on a blocking thread.
 async fn open_store(
     path: Option<PathBuf>,
     owner: PublicKey,
-    shelf: &Arc<Shelf>,
+    inbox: &Arc<Inbox>,
 ) -> Result<(Option<Store>, Vec<(RecordKey, Kept)>), Error> {
     let Some(path) = path else {
         return Ok((None, Vec::new()));
     };
-    let shelf = shelf.clone();
-    let open = move || Store::open(&path, owner, move || shelf.taken.notify_one());
+    let inbox = inbox.clone();
+    let open = move || Store::open(&path, owner, move || inbox.wake.notify_one());
     let opened = tokio::task::spawn_blocking(open).await;
     let (store, records) = opened.map_err(|_| Error::Stopped)??;
     Ok((Some(store), records))
 }
 
-/// Peers known by name move: their names are looked up again and again while the node runs.
+/// Resolves these peers' host names periodically, since their addresses may change.
 async fn resolve_again(peers: Vec<Peer>, commands: mpsc::WeakSender<Command>) {
     loop {
         tokio::time::sleep(RESOLVE).await;

@@ -43,7 +43,7 @@ const SOON: Duration = Duration::from_secs(1);
                   Exit code 3: not every line is proven delivered. 1: the node has ended."
 )]
 pub(crate) struct ChatArgs {
-    /// With whom: a name of `tom names`, an address as `tom id` prints it, or an invite
+    /// The other person: an address, a name from `tom names` or `tom peers`, or an invite
     who: String,
     /// After the last line, how many seconds to wait for proofs of delivery
     #[arg(long, value_name = "SECS", default_value_t = 10)]
@@ -92,8 +92,8 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
 impl Chat<'_> {
     /// Until the input has ended and all is proven, or `wait` is over after it.
     async fn talk(&mut self, typed: Typed, wait: Duration) -> anyhow::Result<()> {
-        let mut facts = self.host.talk().await?;
-        facts.ask(&Request::Events).await?;
+        let mut events = self.host.talk().await?;
+        events.ask(&Request::Events).await?;
         // For questions in between.
         let mut node = self.host.talk().await?;
         self.screen.greet(self.json, &self.who.shown);
@@ -113,9 +113,9 @@ impl Chat<'_> {
                     posted?;
                     end = Some(Instant::now() + wait);
                 }
-                fact = facts.answer() => self.fact(&fact?.ok_or_else(gone)?),
+                fact = events.answer() => self.fact(&fact?.ok_or_else(gone)?),
                 ended = &mut hear => return ended,
-                _ = look.tick() => self.look_after(&mut node).await?,
+                _ = look.tick() => self.report_slow_lines(&mut node).await?,
             }
             self.screen.mark(self.lines.mark(), self.lines.sent);
             let proven = told.is_empty() && self.lines.unproven().next().is_none();
@@ -180,7 +180,7 @@ impl Chat<'_> {
     }
 
     /// Tells how far lines are that take long.
-    async fn look_after(&mut self, node: &mut Conversation) -> anyhow::Result<()> {
+    async fn report_slow_lines(&mut self, node: &mut Conversation) -> anyhow::Result<()> {
         let mut notices = Vec::new();
         for number in self.lines.slow() {
             let untold = |line: &&mut Line| line.told != Some(line.state) && !line.is_proven();

@@ -12,8 +12,8 @@ use super::{Common, DONE, Join, node, say, who};
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "A message counts as taken once it is printed, and in a pipe once it was read: `tom listen | \
-                        head -1` takes one. Whatever was not waits for the next `tom listen`."
+    after_help = "A message leaves the inbox once it is printed or, in a pipe, once it is read. So `tom listen | \
+                  head -1` removes one message, and the rest wait for the next `tom listen`."
 )]
 pub(crate) struct ListenArgs {
     #[command(flatten)]

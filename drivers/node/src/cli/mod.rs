@@ -1,4 +1,4 @@
-//! The command line: what can be said, and who does it.
+//! The command line: options and subcommands.
 //!
 //! Exit codes: 0 done; 1 could not be done; 2 wrong input; 3 a message that is not proven delivered
 //! (yet).
@@ -63,7 +63,7 @@ pub(crate) struct Common {
     /// What to log to stderr: error, warn, info, debug or trace
     #[arg(long, global = true, value_name = "LEVEL", default_value = "warn")]
     log: LevelFilter,
-    /// Where the identity, the names, the peers, the messages and the control socket are
+    /// The data directory: identity, names, peers, messages and control socket
     #[arg(long, global = true, value_name = "DIR", env = "TOM_DATA")]
     data: Option<PathBuf>,
 }
@@ -84,30 +84,28 @@ pub(crate) struct Join {
     /// Listen on this UDP address, for example 0.0.0.0:4433
     #[arg(long, value_name = "ADDR:PORT", value_parser = local)]
     listen: Option<SocketAddr>,
-    /// Stay connected with this peer, for whose address a name may stand; may be given several times
+    /// Stay connected with this peer; a name may replace ADDRESS. Can be repeated
     #[arg(long = "peer", value_name = "ADDRESS@HOST:PORT")]
     peers: Vec<String>,
-    /// Get a first link from this peer, and do without it afterwards; may be given several times.
-    /// More of them, one a line, can stand in the file `seeds` of the data directory
+    /// Use this peer as a first contact. Can be repeated, or listed one per line in the data directory's file `seeds`
     #[arg(long = "seed", value_name = "ADDRESS@HOST:PORT")]
     seeds: Vec<String>,
-    /// Join over an invite, as `tom invite` prints it; may be given several times
+    /// Join with an invite from `tom invite`. Can be repeated
     #[arg(long = "join", value_name = "tom://...")]
     invites: Vec<tom::Invite>,
     /// Find nodes in the local network, and be found there
     #[arg(long)]
     lan: bool,
-    /// Keep to the peers given: neither find others in the open network nor be found there. A node with
-    /// --peer and none of --seed, --join and --lan does so anyway
+    /// Stay out of the open network. This is the default if you give --peer without --seed, --join or --lan
     #[arg(long, conflicts_with_all = ["seeds", "invites", "lan"])]
     closed: bool,
-    /// What others see this node call itself in the open network
+    /// The name that others see in the open network
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// Tell others these addresses for a direct link instead of those found; `none`: tell nobody any
+    /// Advertise these addresses for direct links instead of the detected ones, or `none`
     #[arg(long, value_name = "ADDR:PORT|none", value_delimiter = ',')]
     advertise: Option<Vec<Advertised>>,
-    /// Keep no message on disk: what is under way and what nobody has read ends with the process
+    /// Store no messages on disk: unsent and unread ones are lost when the process ends
     #[arg(long, env = "TOM_NO_STORE")]
     pub(crate) no_store: bool,
 }
@@ -224,37 +222,37 @@ enum What {
     Id,
     /// Run a node: receive, and relay for others
     Node(node::NodeArgs),
-    /// Have the node start with this machine and go on after logout
+    /// Run the node as a service that starts at boot and survives logout
     #[command(subcommand)]
     Service(service::ServiceArgs),
     /// Send a message and wait for the proof that it was delivered
     Send(send::SendArgs),
     /// Print messages as they arrive
     Listen(listen::ListenArgs),
-    /// Write with somebody, line by line
+    /// Chat with somebody
     Chat(chat::ChatArgs),
-    /// Print a link, and its QR code, with which others join over the running node
+    /// Print an invite to the running node, and its QR code
     Invite(invite::InviteArgs),
-    /// Give somebody a name, to be used wherever an address is
+    /// Give somebody a name that you can use instead of their address
     Name(names::NameArgs),
     /// List the names you have given
     Names,
-    /// Ask the running node how it is
+    /// Show the running node's status
     Status,
-    /// List the messages that are under way: for whom, since when, and how far they are
+    /// List the messages under way, with recipient, age and state
     Outbox,
-    /// Take a message back that has not arrived: whoever keeps it for its recipient forgets it
+    /// Recall a message that has not arrived; its holders delete it
     Recall {
         /// Its id, as `tom outbox` prints it
         id: String,
     },
     /// List who is present in the open network
     Peers(peers::PeersArgs),
-    /// Send an empty message and tell which way it took
+    /// Send an empty message and show its route
     Trace(trace::TraceArgs),
-    /// Tell the bytes of any frame or envelope field by field
+    /// Decode a frame or an envelope field by field
     Decode(decode::DecodeArgs),
-    /// Show with separate processes on this machine what the protocol promises
+    /// Demonstrate the protocol with separate processes on this machine
     Demo(demo::DemoArgs),
     /// A wire of the demo
     #[command(hide = true)]

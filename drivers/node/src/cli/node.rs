@@ -23,12 +23,11 @@ enum Medium {
 pub(crate) struct NodeArgs {
     #[command(flatten)]
     join: Join,
-    /// Never look for nodes in the local network. Without this a node does so from when somebody it looks for does
-    /// not answer, and until it ends everybody in that network can see its address and where it listens. With
-    /// --closed, --advertise or only --peer it does not
+    /// Never search the local network. By default the node starts to when a peer does not answer, unless it has
+    /// --closed, --advertise or only --peer. From then on everybody in that network can see its address and port
     #[arg(long, conflicts_with = "lan")]
     no_lan: bool,
-    /// What links run over, separated by commas. Noise listens at the port after that of --listen, or at any
+    /// Transports, separated by commas. Noise uses the port after that of --listen, or any port
     #[arg(
         long,
         value_enum,
@@ -40,11 +39,10 @@ pub(crate) struct NodeArgs {
     /// Serve counters for Prometheus at http://127.0.0.1:PORT/metrics
     #[arg(long, value_name = "127.0.0.1:PORT", value_parser = metrics::loopback)]
     metrics: Option<SocketAddr>,
-    /// Record into FILE what goes into the engine and when, for a bug report: no key, address or
-    /// message is on it
+    /// Record the engine's inputs for a bug report. FILE holds no key, address or message
     #[arg(long, value_name = "FILE")]
     tape: Option<std::path::PathBuf>,
-    /// The tape keeps the latest so many bytes, at least 65536
+    /// The tape's size limit, at least 65536; the oldest entries are dropped
     #[arg(long, value_name = "BYTES", default_value_t = 4 << 20, requires = "tape")]
     tape_size: usize,
     /// Be a relay that can be told to misbehave

@@ -1,4 +1,4 @@
-//! Whoever reads what this command prints: a message that they have not read must not count as taken.
+//! The reader of stdout. A message is confirmed only after it was read.
 
 use std::fs::File;
 use std::io;

@@ -1,4 +1,4 @@
-//! What is printed, and in which words.
+//! Output: errors, notes, and the text and JSON forms of messages.
 
 use std::io::{self, Write};
 
@@ -54,11 +54,11 @@ pub(crate) fn error(json: bool, error: &anyhow::Error) {
     }
 }
 
-/// Prints to stderr what somebody should know and what is no error; for programs as facts, with the text beside.
-pub(crate) fn note(json: bool, mut facts: Value, text: &str) {
+/// Prints to stderr what somebody should know and what is no error; for programs as fields, with the text beside.
+pub(crate) fn note(json: bool, mut fields: Value, text: &str) {
     if json {
-        facts["note"] = text.into();
-        eprintln!("{facts}");
+        fields["note"] = text.into();
+        eprintln!("{fields}");
     } else {
         eprintln!("tom: {text}");
     }

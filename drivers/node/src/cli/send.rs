@@ -21,12 +21,12 @@ const ACCEPTED: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "A message for somebody who is away lives for nearly 24 hours. After five seconds a few \
-                        strangers keep it too, sealed, and hand it over however long this machine is off; `tom \
-                        outbox` says how many. Exit code 3: not proven delivered yet."
+    after_help = "If the recipient is offline, the message waits for nearly 24 hours. After five seconds a few \
+                  other nodes also hold it, sealed, and deliver it even if this machine is off. `tom outbox` \
+                  shows how many.\n\nExit code 3: not proven delivered yet."
 )]
 pub(crate) struct SendArgs {
-    /// Whom to: an address as `tom id` prints it, a name of `tom names` or `tom peers`, or an invite
+    /// The recipient: an address, a name from `tom names` or `tom peers`, or an invite
     address: String,
     /// The message, as many words as you like; `-` or nothing reads it from stdin, byte for byte
     #[arg(allow_negative_numbers = true)]

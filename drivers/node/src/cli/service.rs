@@ -21,9 +21,9 @@ const UNIT: &str = "tom.service";
 pub(crate) enum ServiceArgs {
     /// Run `tom node` with these options from now on: after logout too, and whenever the machine starts
     Install(Box<InstallArgs>),
-    /// End the node and start it no more; its files stay
+    /// Stop the node and remove the service; the data stays
     Uninstall,
-    /// Say whether the node runs, and what it last said
+    /// Show the service's status and latest log lines
     Status,
 }
 

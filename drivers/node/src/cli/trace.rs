@@ -15,13 +15,12 @@ use super::{Common, DONE, Join, NOT_PROVEN, say, who};
 /// acknowledged.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "The probe is a message without text. A node that keeps messages on disk proves at once that \
-                        it has it; any other does when somebody there takes it, as `tom listen` does, which also \
-                        shows the relays on the way (`--json`: \"declared\"). What relays say is declared, not \
-                        proven; only \"delivered\" is. Nobody sees a probe once the wait for it is over."
+    after_help = "A trace is an empty message. A node with a store proves delivery at once; any other does when \
+                  an application confirms the message. There, `tom --json listen` lists the relays under \
+                  \"declared\". Their claims are not verified. After the wait, the recipient no longer sees the trace."
 )]
 pub(crate) struct TraceArgs {
-    /// To whom: an address as `tom id` prints it, a name of `tom names`, or an invite
+    /// The recipient: an address, a name from `tom names` or `tom peers`, or an invite
     address: String,
     /// How many seconds to wait for the proof of delivery
     #[arg(long, value_name = "SECS", default_value_t = 10)]

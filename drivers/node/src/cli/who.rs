@@ -1,5 +1,5 @@
-//! Whom the command line means. Every command takes somebody in the same ways: by their address, by your name for
-//! them, by the name that `tom peers` shows, by an invite or another text that says where they are.
+//! Resolves a person on the command line. Every command accepts an address, a petname, a name that `tom peers` shows,
+//! an invite or `ADDRESS@HOST:PORT`.
 
 use std::path::Path;
 

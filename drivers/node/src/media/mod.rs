@@ -1,4 +1,4 @@
-//! What the node's links run over: QUIC, and beside it Noise if it is asked for. One number names one link.
+//! The transports: QUIC, and optionally Noise. Link ids are unique across both.
 
 mod keys;
 mod noise;

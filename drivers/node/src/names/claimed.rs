@@ -1,4 +1,4 @@
-//! Names that others claim for themselves: shown with a mark, compared by their looks.
+//! Claimed names: how they are shown, and how lookalikes are detected.
 
 use unicode_normalization::UnicodeNormalization;
 use unicode_security::GeneralSecurityProfile;
@@ -15,9 +15,8 @@ const DIGITS: &[u8; 32] = b"ybndrfg8ejkmcpqxot1uwisza345h769";
 /// A name nobody vouches for, as it is shown: `nick·k7q2`, with 20 bits of the key's hash as four
 /// characters of z-base-32.
 ///
-/// The mark tells two people of one name apart. It proves nothing: a key with a wanted mark is found
-/// in a second. What does not belong into a name (control characters, changes of direction, signs)
-/// is left out.
+/// The mark tells two people with the same name apart. It proves nothing, since a key with a given mark can be found
+/// in a second. Control characters, direction marks and symbols are removed from the name.
 #[must_use]
 pub fn claimed(name: &str, address: &Address) -> String {
     let shown = |c: &char| *c == ' ' || c.identifier_allowed() && !matches!(c, ':' | '·');
@@ -37,8 +36,7 @@ pub fn claimed(name: &str, address: &Address) -> String {
     format!("{name}·{mark}")
 }
 
-/// Whether `text` is this name as [`claimed`] shows it. For the dot before the mark any sign will do that is
-/// easier to type, as in `nick.k7q2`.
+/// Whether `text` is this name as [`claimed`] shows it. Any symbol may replace the middle dot, as in `nick.k7q2`.
 #[must_use]
 pub fn is_claimed(text: &str, name: &str, address: &Address) -> bool {
     let sign = |c: char| !c.is_alphanumeric();

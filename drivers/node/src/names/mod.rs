@@ -1,9 +1,8 @@
 //! Names for people.
 //!
-//! An address proves who somebody is and says nothing to a reader. A **petname** is yours: you give
-//! it, it means one address, and nobody else can change that. A **claimed name** is what somebody
-//! calls themselves; anybody can claim any, so it is shown with a mark of the key behind it (see
-//! [`claimed`]), and [`Names::mistaken_for`] says whom of those you know it could pass for.
+//! Addresses are secure but unreadable. A **petname** is your own name for one address, and only you can change it. A
+//! **claimed name** is what somebody calls themselves. Anybody can claim any name, so it is shown with a short hash
+//! of the key (see [`claimed`]). [`Names::mistaken_for`] finds the petname that it could be confused with.
 //!
 //! | file | subject |
 //! |---|---|
@@ -27,7 +26,7 @@ use crate::Address;
 /// The longest petname in characters.
 const MAX_LEN: usize = 32;
 
-/// Your names for people: the file `names` in the data directory, `NAME ADDRESS` a line.
+/// Your petnames. They are stored in the data directory's file `names`, one `NAME ADDRESS` per line.
 #[derive(Clone, Debug)]
 pub struct Names {
     path: PathBuf,
@@ -62,7 +61,7 @@ pub enum NameError {
 }
 
 impl Names {
-    /// Reads the file; there are no names when there is none.
+    /// Reads the file. A missing file counts as empty.
     ///
     /// # Errors
     /// It cannot be read, or a line of it is wrong.
@@ -99,14 +98,14 @@ impl Names {
         self.people.get(&name.nfc().collect::<String>()).copied()
     }
 
-    /// Your name for this address; the first by the alphabet when there are several.
+    /// Your name for this address, the alphabetically first if there are several.
     #[must_use]
     pub fn of(&self, address: &Address) -> Option<&str> {
         let mut names = self.iter().filter(|(_, other)| *other == address);
         names.next().map(|(name, _)| name)
     }
 
-    /// All names, by the alphabet.
+    /// All names, in alphabetical order.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Address)> {
         self.people.iter().map(|(name, address)| (&**name, address))
     }
@@ -114,7 +113,7 @@ impl Names {
     /// From now on `name` means `address`; returns whom it meant before.
     ///
     /// # Errors
-    /// The text cannot be a name, or the file not be written; then nothing has changed.
+    /// The name is invalid, or the file cannot be written. Nothing has changed.
     pub fn set(&mut self, name: &str, address: Address) -> Result<Option<Address>, NameError> {
         let name = petname(name)?;
         self.change(|people| people.insert(name, address))
@@ -147,7 +146,7 @@ impl Names {
         Ok(before)
     }
 
-    /// Names that somebody who wrote `text` may have meant, the nearest first.
+    /// Names similar to `text`, the closest first.
     #[must_use]
     pub fn near(&self, text: &str) -> Vec<&str> {
         let text = text.to_lowercase();
@@ -167,8 +166,7 @@ impl Names {
     }
 }
 
-/// The name as it is kept: one spelling of each letter, and nothing in it that a command line, a
-/// peer or an invite could take for something else.
+/// Normalises a name, and refuses characters that are special in a command line, a peer or an invite.
 fn petname(text: &str) -> Result<String, NameError> {
     let name: String = text.nfc().collect();
     let allowed = |c: char| c.identifier_allowed() && !matches!(c, ':' | '\'' | '·');

@@ -96,12 +96,12 @@ pub(crate) enum Command {
 impl Pump {
     /// Sends in order: while one waits for room, those behind it do too.
     pub(super) fn send_in_turn(&mut self) {
-        while let Some(post) = self.held_up.pop_front() {
+        while let Some(post) = self.backlog.pop_front() {
             if post.reply.is_closed() {
                 continue;
             }
             if let Some(post) = self.send(post) {
-                self.held_up.push_front(post);
+                self.backlog.push_front(post);
                 return;
             }
         }
@@ -177,12 +177,12 @@ impl Pump {
                 let _ = reply.send(self.order(input::Command::LookUp(handle)));
             }
             Command::Keep { peer, addrs, reply } => {
-                let kept = if self.kept.get(&peer) == Some(&addrs) {
+                let kept = if self.pinned.get(&peer) == Some(&addrs) {
                     true
                 } else {
                     let kept = self.media.keep(self.now, &peer, addrs.clone());
                     if kept {
-                        self.kept.insert(peer, addrs);
+                        self.pinned.insert(peer, addrs);
                     }
                     kept
                 };
@@ -218,7 +218,7 @@ impl Pump {
             uptime: std::time::Duration::from_millis(self.now.since(self.started).as_millis()),
             links: links.collect(),
             candidates: self.links.candidates().to_vec(),
-            waiting: self.shelf.waiting(),
+            waiting: self.inbox.waiting(),
             store: self.store_state(),
             copied: self.store.as_ref().is_some_and(Store::was_copied),
             twin: self.twin,

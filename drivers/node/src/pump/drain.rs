@@ -1,4 +1,4 @@
-//! What the engine wants done is done.
+//! Carries out the engine's outputs.
 
 use std::net::SocketAddr;
 use std::time::{Duration, UNIX_EPOCH};
@@ -79,7 +79,7 @@ impl Pump {
         match output {
             Output::Transmit(transmit) => self.transmit(&transmit),
             Output::Deliver(delivery) if self.was_taken(delivery.id) => {
-                self.shelf.take(delivery.id, None);
+                self.inbox.confirm(delivery.id, None);
             }
             Output::Deliver(delivery) => {
                 let now = self.time().as_secs();
@@ -88,7 +88,7 @@ impl Pump {
                 // Most messages live for as long as they can.
                 let life = self.node.config().max_lifetime().as_secs();
                 let time = |secs| UNIX_EPOCH + Duration::from_secs(secs);
-                self.shelf.put(Message {
+                self.inbox.put(Message {
                     id: delivery.id,
                     from: delivery.from,
                     bytes: delivery.payload.to_vec(),
@@ -123,12 +123,12 @@ impl Pump {
                     self.twin = Some(by);
                 }
                 if let Some(event) = Event::from_core(fact) {
-                    let _nobody_listens = self.facts.send(event);
+                    let _nobody_listens = self.events.send(event);
                 }
             }
             // No application of this driver listens to broadcasts yet.
             Output::Heard { .. } => {}
-            Output::Persist(record) => self.keep(&record),
+            Output::Persist(record) => self.persist(&record),
             Output::Forget(key) => self.forget(key),
         }
     }

@@ -1,4 +1,4 @@
-//! What has happened becomes inputs of the engine.
+//! Turns transport events into the engine's inputs.
 
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
@@ -10,7 +10,7 @@ use tom_quinn::{Event, SendOutcome};
 
 use super::links::Live;
 use super::{Linked, Pump};
-use crate::message::Taken;
+use crate::message::Confirmed;
 
 impl Pump {
     pub(super) fn input(&mut self, input: Input<'_>) -> Verdict {
@@ -37,14 +37,14 @@ impl Pump {
         self.input(input())
     }
 
-    /// A message was taken: its sender waits for the proof.
-    pub(super) fn taken(&mut self, taken: Taken) {
+    /// The application confirmed a message: its sender waits for the proof.
+    pub(super) fn confirm(&mut self, confirmed: Confirmed) {
         // First, so that it is durable before the message's own record is gone.
         if let Some(store) = &mut self.store {
-            store.taken(taken.id);
+            store.taken(confirmed.id);
         }
-        self.insist(|| Input::Taken(taken.id));
-        if let Some(gone) = taken.gone {
+        self.insist(|| Input::Taken(confirmed.id));
+        if let Some(gone) = confirmed.gone {
             self.tell.push(Box::new(move || {
                 let _ = gone.send(());
             }));
@@ -98,7 +98,7 @@ impl Pump {
                 self.link_input(LinkEvent::Down {
                     link: LinkId(link.0),
                 });
-                self.tell_candidates();
+                self.advertise();
                 self.call_strays();
             }
             Event::Mtu { link, mtu } => {
@@ -126,7 +126,7 @@ impl Pump {
     /// anyway.
     fn cut_off(&mut self, live: &Live) {
         let linked = || self.links.has(&live.peer);
-        let kept = self.kept.contains_key(&live.peer);
+        let kept = self.pinned.contains_key(&live.peer);
         if kept || !self.strays.is_unsettled(self.now) || linked() {
             return;
         }
@@ -142,7 +142,7 @@ impl Pump {
     }
 
     pub(super) fn leave(&mut self, peer: &PublicKey) {
-        if self.kept.contains_key(peer) || self.is_neighbour(peer) {
+        if self.pinned.contains_key(peer) || self.is_neighbour(peer) {
             return;
         }
         for (link, live) in self.links.iter() {
@@ -180,7 +180,7 @@ impl Pump {
             return self.media.close(self.now, link);
         }
         self.links.insert(link, live);
-        self.tell_candidates();
+        self.advertise();
     }
 
     fn received_by_adversary(&mut self, link: tom_quinn::LinkId, bytes: &[u8]) {
@@ -221,8 +221,8 @@ impl Pump {
     }
 
     /// Tells the engine where this node can be dialled, if that has changed.
-    pub(crate) fn tell_candidates(&mut self) {
-        self.links.look_at_remotes(|link| self.media.remote(link));
+    pub(crate) fn advertise(&mut self) {
+        self.links.update_remotes(|link| self.media.remote(link));
         // Who speaks no QUIC dials the other one.
         let quic = std::iter::once(self.media.local_addr());
         let local: Vec<_> = quic.chain(self.media.noise_addr()).collect();

@@ -62,7 +62,7 @@ impl Links {
             interfaces: Vec::new(),
             told: None,
         };
-        links.look_at_interfaces(addrs);
+        links.update_interfaces(addrs);
         links
     }
 
@@ -100,7 +100,7 @@ impl Links {
     }
 
     /// Notes where the other ends are now, as `remote` says: they may have moved.
-    pub(crate) fn look_at_remotes(&mut self, remote: impl Fn(LinkId) -> Option<SocketAddr>) {
+    pub(crate) fn update_remotes(&mut self, remote: impl Fn(LinkId) -> Option<SocketAddr>) {
         for (link, live) in &mut self.live {
             if let Some(now) = remote(*link) {
                 live.remote = now;
@@ -132,7 +132,7 @@ impl Links {
     /// The system's routing table says it: a UDP socket that is connected to an address of the
     /// documentation ranges is bound to the right one. Nothing is sent. Where no way leads elsewhere
     /// there may still be neighbours, at any address of this machine.
-    pub(crate) fn look_at_interfaces(&mut self, addrs: &[IpAddr]) {
+    pub(crate) fn update_interfaces(&mut self, addrs: &[IpAddr]) {
         let leaves_from = |bind: IpAddr, to: IpAddr| {
             let socket = UdpSocket::bind((bind, 0)).ok()?;
             socket.connect((to, 9)).ok()?;

@@ -1,10 +1,8 @@
 //! The pump: one task that owns the engine, the socket and the time.
 //!
-//! Each round it waits for anything to happen, feeds *all* that has happened, and only then takes
-//! out what is to be done: frames that become due to one neighbour in the same round leave in one
-//! datagram. It never waits for the application: messages wait on the shelf (bounded by the
-//! engine's inbox, since what the application has not taken is not acknowledged), events that
-//! nobody reads are overwritten, and senders wait at their own end of a bounded channel.
+//! Each round waits for an event, feeds *all* pending inputs, and then drains the outputs. So frames for one
+//! neighbour share a datagram. The pump never waits for the application: incoming messages wait in the bounded inbox,
+//! unread events are overwritten, and senders wait on a bounded channel.
 //!
 //! | file | subject |
 //! |---|---|
@@ -13,16 +11,16 @@
 //! | `command.rs` | the application's requests become inputs |
 //! | `time.rs` | wall time |
 //! | `drain.rs` | outputs become sends, dials and deliveries |
-//! | `keep.rs` | records go to the store and come back |
+//! | `records.rs` | records go to the store and come back |
 //! | `links.rs` | live links, and the addresses to tell contacts |
 //! | `network.rs`, `strays.rs` | a change of this machine's network, and who was cut off by it |
 
 mod command;
 mod drain;
 mod feed;
-mod keep;
 mod links;
 mod network;
+mod records;
 mod strays;
 #[cfg(test)]
 mod tests;
@@ -47,7 +45,7 @@ use tom_host::{Identity, clock};
 use crate::adversary::Adversary;
 use crate::event::Event;
 use crate::media::Media;
-use crate::message::Shelf;
+use crate::message::Inbox;
 use crate::sending::Progress;
 use crate::store::Store;
 use links::Links;
@@ -65,15 +63,15 @@ const COMMANDS: usize = 64;
 /// Events buffered for a slow stream.
 const EVENTS: usize = 512;
 /// How often wall time is looked at again.
-const LOOK_AGAIN: Duration = Duration::from_secs(60);
+const MINUTE: Duration = Duration::from_secs(60);
 /// How often this machine's addresses are.
-const LOOK_AT_NETWORK: Duration = Duration::from_secs(1);
+const SECOND: Duration = Duration::from_secs(1);
 
 pub(crate) struct Pump {
     pub(crate) node: Node<Heap, Identity>,
     pub(crate) media: Media,
-    pub(crate) shelf: Arc<Shelf>,
-    pub(crate) facts: broadcast::Sender<Event>,
+    pub(crate) inbox: Arc<Inbox>,
+    pub(crate) events: broadcast::Sender<Event>,
     pub(crate) commands_back: mpsc::WeakSender<Command>,
     pub(crate) links: Links,
     pub(crate) network: Network,
@@ -84,7 +82,7 @@ pub(crate) struct Pump {
     pub(crate) store_fails: bool,
     /// The neighbour that says that another node has this one's identity.
     pub(crate) twin: Option<PublicKey>,
-    /// What somebody is told once all that this round puts out is durable.
+    /// Callbacks to run once this round's records are durable.
     pub(crate) tell: Vec<Tell>,
     /// Messages read back from the store, and how old they were then.
     pub(crate) before: BTreeMap<MessageId, Span>,
@@ -96,9 +94,9 @@ pub(crate) struct Pump {
     pub(crate) wall: Option<Wall>,
     /// Messages the engine had no room for: at most one round's, since no more are received while
     /// there are any.
-    pub(crate) held_up: VecDeque<Post>,
+    pub(crate) backlog: VecDeque<Post>,
     pub(crate) watched: BTreeMap<MessageId, watch::Sender<Progress>>,
-    pub(crate) kept: BTreeMap<PublicKey, Vec<SocketAddr>>,
+    pub(crate) pinned: BTreeMap<PublicKey, Vec<SocketAddr>>,
     /// Dials that somebody asked for; the transport bounds them.
     pub(crate) dialling: BTreeMap<PublicKey, oneshot::Sender<Linked>>,
 }
@@ -118,7 +116,7 @@ impl Pump {
     pub(crate) fn new(
         node: Node<Heap, Identity>,
         media: Media,
-        shelf: Arc<Shelf>,
+        inbox: Arc<Inbox>,
         commands_back: mpsc::WeakSender<Command>,
         advertise: Advertise,
         now: Instant,
@@ -128,8 +126,8 @@ impl Pump {
             buf: vec![0; node.max_output()],
             node,
             media,
-            shelf,
-            facts: broadcast::channel(EVENTS).0,
+            inbox,
+            events: broadcast::channel(EVENTS).0,
             commands_back,
             links: Links::new(advertise, network.addresses()),
             network,
@@ -144,9 +142,9 @@ impl Pump {
             started: now,
             now,
             wall: None,
-            held_up: VecDeque::new(),
+            backlog: VecDeque::new(),
             watched: BTreeMap::new(),
-            kept: BTreeMap::new(),
+            pinned: BTreeMap::new(),
             dialling: BTreeMap::new(),
         }
     }
@@ -156,16 +154,16 @@ impl Pump {
         let mut events = Vec::with_capacity(BATCH);
         let mut posts = Vec::with_capacity(COMMANDS);
         let mut commands = Vec::with_capacity(COMMANDS);
-        let mut taken = Vec::new();
-        let mut again = tokio::time::interval(LOOK_AGAIN);
+        let mut confirmed = Vec::new();
+        let mut again = tokio::time::interval(MINUTE);
         again.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut network = tokio::time::interval(LOOK_AT_NETWORK);
+        let mut network = tokio::time::interval(SECOND);
         network.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut alarm = Box::pin(tokio::time::sleep(LOOK_AGAIN));
+        let mut alarm = Box::pin(tokio::time::sleep(MINUTE));
         let mut end = None;
         while end.is_none() {
-            let shelf = self.shelf.clone();
-            let free = self.held_up.is_empty() && !self.is_behind();
+            let inbox = self.inbox.clone();
+            let free = self.backlog.is_empty() && !self.is_behind();
             tokio::select! {
                 biased;
                 count = intake.events.recv_many(&mut events, BATCH) => if count == 0 { break },
@@ -175,11 +173,11 @@ impl Pump {
                 count = intake.commands.recv_many(&mut commands, COMMANDS) => {
                     if count == 0 { break }
                 }
-                () = shelf.taken.notified() => {}
+                () = inbox.wake.notified() => {}
                 () = self.media.ready() => {}
                 () = alarm.as_mut() => {}
-                _ = network.tick() => self.look_at_network(),
-                _ = again.tick() => self.look_again(),
+                _ = network.tick() => self.every_second(),
+                _ = again.tick() => self.every_minute(),
             }
             // Whatever else is there comes along, so that its frames share datagrams.
             intake.events.try_recv_many(&mut events, BATCH);
@@ -187,7 +185,7 @@ impl Pump {
                 take_waiting(&mut intake.posts, &mut posts);
             }
             take_waiting(&mut intake.commands, &mut commands);
-            self.shelf.drain_taken(&mut taken);
+            self.inbox.drain_confirmed(&mut confirmed);
 
             self.set_now();
             self.media.work(self.now, &mut events);
@@ -195,22 +193,22 @@ impl Pump {
                 self.transport_event(event);
             }
             self.store_answers();
-            for taken in taken.drain(..) {
-                self.taken(taken);
+            for confirmed in confirmed.drain(..) {
+                self.confirm(confirmed);
             }
             for command in commands.drain(..) {
                 self.command(command, &mut end);
             }
-            self.held_up.extend(posts.drain(..));
+            self.backlog.extend(posts.drain(..));
             self.send_in_turn();
             self.tick_if_due();
             self.drain();
-            self.judge_clock();
+            self.log_clock_error();
             self.flush(&mut events);
             self.tell_once_durable();
             self.arm(&mut alarm);
         }
-        self.shelf.close();
+        self.inbox.close();
         self.media.shutdown().await;
         if let Some(store) = self.store.take() {
             // Whoever waits for the end may open the file at once.
@@ -263,17 +261,17 @@ impl Pump {
             Some(at) => at.since(self.now).as_millis().max(1),
             None => u64::MAX,
         };
-        let at = Moment::now() + Duration::from_millis(wait).min(LOOK_AGAIN);
+        let at = Moment::now() + Duration::from_millis(wait).min(MINUTE);
         if alarm.is_elapsed() || alarm.deadline() > at {
             alarm.as_mut().reset(at);
         }
     }
 
-    /// Goes on from where this machine is now, and says where that is.
-    fn look_at_network(&mut self) {
+    /// Runs every second: reacts to a clock step or a new network, and advertises new candidates.
+    fn every_second(&mut self) {
         self.set_now();
         self.notice_clock_step();
-        let change = self.network.look(self.now);
+        let change = self.network.check(self.now);
         if change != Change::Same {
             tracing::info!(addresses = ?self.network.addresses(), "the network has changed");
         }
@@ -286,16 +284,16 @@ impl Pump {
             }
         }
         // The way out may be another one although the addresses are the same.
-        self.links.look_at_interfaces(self.network.addresses());
-        self.tell_candidates();
+        self.links.update_interfaces(self.network.addresses());
+        self.advertise();
         self.call_strays();
     }
 
-    /// What is looked at every minute: the wall clock, senders that gave up.
-    fn look_again(&mut self) {
+    /// Runs every minute: feeds wall time, and forgets messages that nobody watches.
+    fn every_minute(&mut self) {
         self.set_now();
         self.feed_wall_clock();
-        self.keep_time();
+        self.sync_store_time();
         self.watched.retain(|_, progress| !progress.is_closed());
     }
 }

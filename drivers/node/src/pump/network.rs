@@ -52,7 +52,7 @@ impl Network {
         &self.addrs
     }
 
-    pub(crate) fn look(&mut self, now: Instant) -> Change {
+    pub(crate) fn check(&mut self, now: Instant) -> Change {
         // A test that puts its clock forward has not slept.
         #[cfg(test)]
         if tom_host::clock::PAUSED.get().is_some() {

@@ -59,7 +59,7 @@ struct Stage {
     here: SocketAddr,
     posts: mpsc::Sender<Post>,
     commands: mpsc::Sender<Command>,
-    shelf: Arc<Shelf>,
+    inbox: Arc<Inbox>,
     messages: Messages,
     held: Vec<Held>,
     sent: Vec<watch::Receiver<Progress>>,
@@ -75,13 +75,13 @@ impl Stage {
         let (quic, events) = bind(&Identity::from_seed(story.identity));
         let (posts, take_posts) = mpsc::channel(8);
         let (commands, take_commands) = mpsc::channel(8);
-        let shelf = Arc::new(Shelf::default());
+        let inbox = Arc::new(Inbox::default());
         let node = engine(story);
         let here = quic.local_addr();
         let pump = Pump::new(
             node,
             Media::new(quic),
-            shelf.clone(),
+            inbox.clone(),
             commands.downgrade(),
             Advertise::These(Vec::new()),
             story.started,
@@ -98,8 +98,8 @@ impl Stage {
             here,
             posts,
             commands,
-            messages: Messages::new(shelf.clone(), None),
-            shelf,
+            messages: Messages::new(inbox.clone(), None),
+            inbox,
             held: Vec::new(),
             sent: Vec::new(),
             who,
@@ -131,7 +131,7 @@ impl Stage {
                 _ => {}
             }
         }
-        while self.shelf.waiting() > self.held.len() {
+        while self.inbox.waiting() > self.held.len() {
             let held = self.messages.next_held().await.unwrap();
             self.came.messages.push((held.id, held.bytes.clone()));
             self.held.push(held);
@@ -215,7 +215,7 @@ impl Stage {
             }
             Owned::Taken(id) => match self.held.iter().position(|held| held.id == *id) {
                 Some(at) => drop(self.held.remove(at).take()),
-                None => self.shelf.take(*id, None),
+                None => self.inbox.confirm(*id, None),
             },
             _ => {}
         }

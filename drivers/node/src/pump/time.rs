@@ -33,7 +33,7 @@ impl Pump {
         {
             tracing::info!("wall time was stepped");
             self.feed_wall_clock();
-            self.keep_time();
+            self.sync_store_time();
         }
     }
 
@@ -60,7 +60,7 @@ impl Pump {
     }
 
     /// Says in the log that this machine's clock is wrong, once it is known.
-    pub(super) fn judge_clock(&mut self) {
+    pub(super) fn log_clock_error(&mut self) {
         let ahead = self.node.clock_ahead();
         let Some(wall) = &mut self.wall else { return };
         if ahead.abs_diff(wall.ahead) <= 60 {

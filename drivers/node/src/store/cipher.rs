@@ -1,4 +1,4 @@
-//! How records lie in the file: encrypted, also what they are about and when they end.
+//! Encrypts records, including their keys and expiry times.
 
 use std::io;
 
@@ -63,7 +63,7 @@ impl Cipher {
     }
 
     /// `None`: this was not sealed under this key.
-    pub(super) fn open(&self, sealed: &[u8]) -> Option<(Key, Kept)> {
+    pub(super) fn decrypt(&self, sealed: &[u8]) -> Option<(Key, Kept)> {
         let (nonce, text) = sealed.split_first_chunk::<NONCE>()?;
         let (text, tag) = text.split_last_chunk::<TAG>()?;
         let mut text = text.to_vec();

@@ -1,5 +1,5 @@
-//! The time that records go by. The wall clock may be set while they lie here, or begin at nothing after a
-//! start of the machine; what was written tells how it would have gone on. Spec DRV-31.
+//! The store's clock. Wall time may be set, or reset by a reboot, while records are stored. A stored reading tells
+//! what it would show otherwise. Spec DRV-31.
 
 use std::collections::BTreeMap;
 

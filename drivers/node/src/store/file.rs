@@ -1,12 +1,11 @@
 //! The store's file: a redb database with the encrypted records of one identity, and its keys beside it.
 //!
-//! Every commit goes out in two phases, so that what was called durable is never rolled back; at each
-//! start all checksums are looked at, so that damage is an error and not a surprise later. Spec DRV-18.
+//! Commits have two phases, so a durable record is never rolled back. All checksums are verified at the start, so
+//! damage is reported at once. Spec DRV-18.
 //!
-//! A database leaves behind what was removed from it. So from time to time the records that are left are
-//! written into a new file under a new key, which takes the place of the old one; then the old key is
-//! overwritten. The database says which key it is under: whenever this is cut off, one of the two files is
-//! whole, and its key is there.
+//! Removed data stays in a database's file. So the live records are periodically copied to a new file under a new
+//! key. That file replaces the old one, and then the old key is overwritten. Each database names its key. After a
+//! crash at any point, one file is whole and its key exists.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -82,7 +81,7 @@ impl File {
     }
 
     fn try_open(path: &Path, owner: &PublicKey) -> Result<Self, Error> {
-        look(path)?;
+        check(path)?;
         let no_key = || {
             let what = format!("its key is not in {}", beside(path, ".key").display());
             let remedy = "put that file back as it was beside the store, \
@@ -252,7 +251,7 @@ fn patiently<T>(mut attempt: impl FnMut() -> Result<T, Error>) -> Result<T, Erro
 }
 
 /// Refuses a file before anything of it is touched.
-fn look(path: &Path) -> Result<(), Error> {
+fn check(path: &Path) -> Result<(), Error> {
     let failed = |error: io::Error| unreadable(path, &error.into());
     let mut file = fs::File::open(path).map_err(failed)?;
     let about = file.metadata().map_err(failed)?;

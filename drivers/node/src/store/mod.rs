@@ -1,8 +1,8 @@
-//! What a node keeps when its process is killed: the engine's records, in one file.
+//! The store: the engine's durable records, in one file.
 //!
-//! The engine says what to keep and what to forget; changes gather while the disk is busy, and a thread
-//! makes all that have gathered durable at once, so that neither the engine nor the socket ever waits for
-//! a disk. Keys and bytes are opaque here, and ends are data: a new kind of record changes nothing.
+//! The engine says what to write and what to remove. A thread commits the changes in batches, so neither the engine
+//! nor the socket waits for the disk. Keys and values are opaque and each record carries its expiry, so a new kind of
+//! record needs no change here.
 //!
 //! | file | subject |
 //! |---|---|
@@ -10,7 +10,7 @@
 //! | `writer.rs` | the thread, and what gathers for it |
 //! | `clock.rs` | the time that records go by |
 //! | `seen.rs` | which messages the application has taken |
-//! | `look.rs` | what waits in it while no node runs |
+//! | `offline.rs` | what waits in it while no node runs |
 //! | `file.rs` | the file: how it is opened, and renewed so that what was removed is gone |
 //! | `records.rs` | the database in it |
 //! | `cipher.rs` | how a record is encrypted |
@@ -23,7 +23,7 @@ mod clock;
 mod file;
 mod first;
 mod keys;
-mod look;
+mod offline;
 mod records;
 mod refusal;
 mod seen;
@@ -39,7 +39,7 @@ use tom_core::time::UnixTime;
 
 use crate::error::Error;
 use file::File;
-pub(crate) use look::outbox;
+pub(crate) use offline::outbox;
 pub use records::Kept;
 use records::Key;
 use seen::Seen;
@@ -170,8 +170,8 @@ impl Store {
     }
 
     /// Does something once all that was put and forgotten until now is durable.
-    pub fn then(&self, deed: impl FnOnce() + Send + 'static) {
-        self.queue.then(Box::new(deed));
+    pub fn then(&self, callback: impl FnOnce() + Send + 'static) {
+        self.queue.then(Box::new(callback));
     }
 
     /// What has become of records since the last call.

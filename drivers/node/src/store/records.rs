@@ -193,7 +193,7 @@ impl Records {
     ) -> Result<T, redb::Error> {
         let records = self.database.begin_read()?.open_table(RECORDS)?;
         let mut all = records.iter()?.map(|row| {
-            let record = self.cipher.open(row?.1.value());
+            let record = self.cipher.decrypt(row?.1.value());
             record.ok_or_else(|| redb::Error::Corrupted("a record does not fit its key".into()))
         });
         Ok(take(&mut all))
@@ -225,7 +225,7 @@ impl Records {
                     continue;
                 };
                 let old = records.get(name)?;
-                let old = old.and_then(|old| Some(self.cipher.open(old.value())?.1));
+                let old = old.and_then(|old| Some(self.cipher.decrypt(old.value())?.1));
                 let kept = Kept {
                     place: old.as_ref().map_or(kept.place, |old| old.place),
                     since: old.as_ref().map_or(kept.since, |old| old.since),
@@ -244,7 +244,7 @@ impl Records {
     pub(super) fn get(&self, key: &Key) -> Result<Option<Kept>, redb::Error> {
         let records = self.database.begin_read()?.open_table(RECORDS)?;
         let sealed = records.get(self.cipher.name(key))?;
-        Ok(sealed.and_then(|sealed| Some(self.cipher.open(sealed.value())?.1)))
+        Ok(sealed.and_then(|sealed| Some(self.cipher.decrypt(sealed.value())?.1)))
     }
 
     /// Whether there is a record of this key.

@@ -1,4 +1,4 @@
-//! Messages the application has taken: not to be handed out again after a restart.
+//! The ids of confirmed messages, so that a restart does not deliver them again.
 //!
 //! The engine knows them while it runs. After a restart it knows most by their records, but not one that
 //! came in a session, whose proof got lost, and that its sender has sealed again. Spec DLV-20.

@@ -1,4 +1,4 @@
-//! The thread that writes, and what gathers for it.
+//! The writer thread and its queue.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -48,7 +48,7 @@ pub enum Answer {
     Works,
 }
 
-type Deed = Box<dyn FnOnce() + Send>;
+type Callback = Box<dyn FnOnce() + Send>;
 
 /// Everything between the pump and the thread.
 pub(super) struct Queue {
@@ -71,7 +71,7 @@ struct Batch {
     changes: BTreeMap<Key, Change>,
     /// What was put, in that order, and is to be answered.
     puts: Vec<(RecordKey, u32)>,
-    then: Vec<Deed>,
+    then: Vec<Callback>,
 }
 
 impl Batch {
@@ -120,8 +120,8 @@ impl Queue {
         self.work.notify_one();
     }
 
-    pub(super) fn then(&self, deed: Deed) {
-        self.lock().batch.then.push(deed);
+    pub(super) fn then(&self, callback: Callback) {
+        self.lock().batch.then.push(callback);
         self.work.notify_one();
     }
 
@@ -159,7 +159,7 @@ impl Queue {
                         inner.answers.push(Answer::Works);
                     }
                     drop(inner);
-                    batch.then.into_iter().for_each(|deed| deed());
+                    batch.then.into_iter().for_each(|callback| callback());
                     (self.wake)();
                     file = Some(open);
                     if was_clean {

@@ -1,5 +1,4 @@
-//! What somebody wrote, as a part of the screen: it drives no terminal, and looks neither like a line
-//! of somebody else nor like a word of the chat itself.
+//! Formats a message for the screen, so that it cannot control the terminal or imitate another line.
 
 use std::borrow::Cow;
 use std::io::IsTerminal;

@@ -1,4 +1,4 @@
-//! What waits in a store while no node runs.
+//! Reads a store's outbox while no node runs.
 
 use std::path::Path;
 

@@ -1,7 +1,7 @@
-//! Whom a node may dial for a link, and when each is tried next.
+//! Schedules dials.
 //!
-//! Friends are tried at once, strangers one after another in short steps: the first link ends that. One that
-//! fails comes again after twice the time, but soon for as long as it was there lately.
+//! Friends are dialled at once. Strangers are dialled in quick succession until there is a link. Retries back off
+//! exponentially, but stay frequent for a peer that was seen recently.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -9,8 +9,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tom_core::identity::PublicKey;
 
+use super::backoff::{Backoff, FIRST, jitter};
 use super::circle::{Circle, Wanted};
-use super::pace::{FIRST, Pace, spread};
 use crate::peer::Peer;
 
 /// Dials under way at most: first ones, and those that are repeated.
@@ -28,7 +28,7 @@ const PART: u32 = 8;
 #[derive(Debug)]
 struct Source {
     peer: Peer,
-    pace: Pace,
+    backoff: Backoff,
     tries: u32,
     /// Since when it has been looked for.
     since: Instant,
@@ -40,7 +40,7 @@ impl Source {
     fn new(peer: Peer, now: Instant) -> Self {
         Self {
             peer,
-            pace: Pace::up_to(Duration::MAX),
+            backoff: Backoff::up_to(Duration::MAX),
             tries: 0,
             since: now,
             due: Some(now),
@@ -50,14 +50,14 @@ impl Source {
 
 /// All who may give a link, in the order in which they are tried first.
 #[derive(Debug)]
-pub(super) struct Calls {
+pub(super) struct Dials {
     sources: Vec<Source>,
     /// The next stranger is dialled no earlier.
     next: Instant,
     under_way: usize,
 }
 
-impl Calls {
+impl Dials {
     pub(super) fn new(now: Instant) -> Self {
         Self {
             sources: Vec::new(),
@@ -101,11 +101,11 @@ impl Calls {
     pub(super) fn anew(&mut self, now: Instant, who: impl Fn(&PublicKey) -> bool) {
         for source in &mut self.sources {
             if who(&source.peer.address) {
-                source.pace = Pace::up_to(Duration::MAX);
+                source.backoff = Backoff::up_to(Duration::MAX);
                 source.since = now;
                 source.tries = 0;
                 // Many may have lost the same neighbour at this moment.
-                source.due = source.due.map(|_| now + spread(FIRST));
+                source.due = source.due.map(|_| now + jitter(FIRST));
             }
         }
     }
@@ -163,7 +163,7 @@ impl Calls {
         let source = self.sources.iter_mut().find(|source| source.peer == *peer);
         if let Some(source) = source {
             let lately = (now.saturating_duration_since(source.since) / PART).max(SHORT);
-            source.due = Some(now + source.pace.next().min(spread(lately.min(longest))));
+            source.due = Some(now + source.backoff.next().min(jitter(lately.min(longest))));
         }
     }
 }
@@ -189,15 +189,15 @@ mod tests {
     #[test]
     fn whoever_was_there_lately_is_tried_often_and_later_seldom() {
         let (circle, begin) = (circle(), Instant::now());
-        let mut calls = Calls::new(begin);
-        calls.update([friend("192.0.2.7:1")], begin);
+        let mut dials = Dials::new(begin);
+        dials.update([friend("192.0.2.7:1")], begin);
         let (mut tries, mut now) = (Vec::new(), begin);
         while now < begin + Duration::from_secs(3_600) {
             tries.push(now - begin);
-            let peer = calls.take(now, &circle).unwrap();
-            assert_eq!(calls.take(now, &circle), None);
-            calls.ended(&peer, now, Duration::from_secs(600));
-            now = calls.due(&circle).unwrap();
+            let peer = dials.take(now, &circle).unwrap();
+            assert_eq!(dials.take(now, &circle), None);
+            dials.ended(&peer, now, Duration::from_secs(600));
+            now = dials.due(&circle).unwrap();
         }
         for two in tries.windows(2) {
             assert!(two[1] - two[0] <= (two[0] / PART).max(SHORT), "{two:?}");
@@ -208,15 +208,15 @@ mod tests {
     #[test]
     fn all_numbers_of_a_peer_are_one_dial_and_a_new_one_is_tried_at_once() {
         let (circle, begin) = (circle(), Instant::now());
-        let mut calls = Calls::new(begin);
-        calls.update([friend("a:1,192.0.2.7:1"), friend("192.0.2.8:1")], begin);
-        let named = calls.take(begin, &circle);
-        let numbers = calls.take(begin, &circle);
+        let mut dials = Dials::new(begin);
+        dials.update([friend("a:1,192.0.2.7:1"), friend("192.0.2.8:1")], begin);
+        let named = dials.take(begin, &circle);
+        let numbers = dials.take(begin, &circle);
         assert_eq!(named, Some(friend("a:1")));
         assert_eq!(numbers, Some(friend("192.0.2.7:1,192.0.2.8:1")));
-        assert_eq!(calls.take(begin, &circle), None);
-        calls.update([friend("a:1"), friend("192.0.2.9:1")], begin);
-        assert_eq!(calls.take(begin, &circle), Some(friend("192.0.2.9:1")));
-        assert_eq!(calls.take(begin, &circle), None);
+        assert_eq!(dials.take(begin, &circle), None);
+        dials.update([friend("a:1"), friend("192.0.2.9:1")], begin);
+        assert_eq!(dials.take(begin, &circle), Some(friend("192.0.2.9:1")));
+        assert_eq!(dials.take(begin, &circle), None);
     }
 }

@@ -1,4 +1,4 @@
-//! Records go to the store and come back. Spec: driver, "Records".
+//! Writes the engine's records to the store, and restores them. Spec: driver, "Records".
 
 use tom_core::input::Input;
 use tom_core::output::{DeliveryId, Record, RecordKey, RecordKind, Verdict};
@@ -46,16 +46,16 @@ impl Pump {
         self.feed_wall_clock();
     }
 
-    pub(super) fn keep(&mut self, record: &Record<'_>) {
+    pub(super) fn persist(&mut self, record: &Record<'_>) {
         // First, so that the record does not end by a clock that was wrong.
-        self.keep_time();
+        self.sync_store_time();
         if let Some(store) = &mut self.store {
             store.put(record);
         }
     }
 
     /// Has the store go by the engine's time. Spec DRV-31.
-    pub(super) fn keep_time(&mut self) {
+    pub(super) fn sync_store_time(&mut self) {
         let time = self.time();
         if let Some(store) = &mut self.store {
             store.set_time(time);
@@ -97,7 +97,7 @@ impl Pump {
                 Answer::Works => Event::StoreWorks,
             };
             self.store_fails = answer == Answer::Fails;
-            let _nobody_listens = self.facts.send(event);
+            let _nobody_listens = self.events.send(event);
         }
     }
 

@@ -1,4 +1,4 @@
-//! How fast one source is tried again: doubling waits, spread by chance.
+//! Exponential backoff with jitter.
 
 use std::time::Duration;
 
@@ -11,18 +11,18 @@ pub(crate) const LONGEST: Duration = Duration::from_secs(30);
 
 /// The waits of one source.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Pace {
+pub(crate) struct Backoff {
     due: Duration,
     longest: Duration,
 }
 
-impl Default for Pace {
+impl Default for Backoff {
     fn default() -> Self {
         Self::up_to(LONGEST)
     }
 }
 
-impl Pace {
+impl Backoff {
     /// Waits that grow up to this one.
     pub(crate) fn up_to(longest: Duration) -> Self {
         Self {
@@ -33,14 +33,14 @@ impl Pace {
 
     /// The next wait; the one after is twice as long.
     pub(crate) fn next(&mut self) -> Duration {
-        let wait = spread(self.due);
+        let wait = jitter(self.due);
         self.due = self.due.saturating_mul(2).min(self.longest);
         wait
     }
 }
 
 /// Half of it to all of it: nodes that lost the same neighbour must not come back in step.
-pub(crate) fn spread(due: Duration) -> Duration {
+pub(crate) fn jitter(due: Duration) -> Duration {
     // Without randomness nodes come in step, which is worse than not coming only for others.
     let chance = random::<4>().map_or(0, u32::from_le_bytes);
     let half = u64::try_from(due.as_micros()).unwrap_or(u64::MAX) / 2;
@@ -53,15 +53,15 @@ mod tests {
 
     #[test]
     fn waits_double_to_the_longest_and_are_spread() {
-        let mut pace = Pace::default();
+        let mut backoff = Backoff::default();
         let mut due = FIRST;
         for _ in 0..12 {
-            let wait = pace.next();
+            let wait = backoff.next();
             assert!(wait <= due && wait >= due / 2, "{wait:?} of {due:?}");
             due = (due * 2).min(LONGEST);
         }
         assert_eq!(due, LONGEST);
-        let waits: std::collections::BTreeSet<_> = (0..8).map(|_| spread(LONGEST)).collect();
+        let waits: std::collections::BTreeSet<_> = (0..8).map(|_| jitter(LONGEST)).collect();
         assert!(waits.len() > 1);
     }
 }
