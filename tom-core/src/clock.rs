@@ -1,7 +1,6 @@
 //! Wall time inside a node: what the driver or authenticated neighbours said, carried forward by
 //! the monotonic clock. Spec: conventions, "Time".
 
-#[cfg(feature = "alloc")]
 use crate::policy::Bucket;
 use crate::time::{Instant, Span, UnixTime};
 
@@ -12,11 +11,9 @@ const SLEW: u64 = 16;
 const SETTLING: Span = Span::from_secs(600);
 
 /// A driver's clock that moves by more than this many seconds was set: what was known of it is void.
-#[cfg(feature = "alloc")]
 const SET: u64 = 60;
 
 /// So often at once, and in a minute, neighbours may have a node correct its clock. Spec CON-15.
-#[cfg(feature = "alloc")]
 const STEPS: u32 = 8;
 
 /// What the node believes wall time to be.
@@ -25,12 +22,11 @@ const STEPS: u32 = 8;
 pub(crate) struct Clock {
     set: Option<(Instant, UnixTime)>,
     from: Source,
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     checked: Checked,
 }
 
 /// What is known of the driver's clock, and of how far this node's time has moved.
-#[cfg(feature = "alloc")]
 #[derive(Clone, Copy, Debug)]
 struct Checked {
     /// By so many seconds the driver's clock is ahead of the time that the node goes by.
@@ -47,7 +43,6 @@ struct Checked {
     steps: Bucket,
 }
 
-#[cfg(feature = "alloc")]
 impl Default for Checked {
     fn default() -> Self {
         Self {
@@ -62,7 +57,6 @@ impl Default for Checked {
 }
 
 /// A moment in whole seconds, which take less room.
-#[cfg(feature = "alloc")]
 fn secs(at: Instant) -> Option<u32> {
     u32::try_from(at.as_secs()).ok()
 }
@@ -82,7 +76,7 @@ enum Source {
 impl Clock {
     /// Takes the driver's word.
     pub(crate) fn set(&mut self, now: Instant, unix: UnixTime) {
-        #[cfg(feature = "alloc")]
+        #[cfg(feature = "open")]
         let unix = self.corrected(now, unix);
         self.set = Some((now, unix));
         self.from = Source::Driver;
@@ -136,7 +130,7 @@ impl Clock {
 }
 
 /// Spec: conventions, "A clock that is wrong".
-#[cfg(feature = "alloc")]
+#[cfg(feature = "open")]
 impl Clock {
     /// The driver's word, less what is known to be wrong with it.
     fn corrected(&mut self, now: Instant, unix: UnixTime) -> UnixTime {

@@ -36,14 +36,14 @@ impl Profile {
 }
 
 /// A display name: 1 to 32 bytes of UTF-8 without control characters. Nobody checks whose it is.
-#[cfg(feature = "alloc")]
+#[cfg(feature = "open")]
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Name {
     bytes: [u8; crate::wire::open::MAX_NAME],
     len: u8,
 }
 
-#[cfg(feature = "alloc")]
+#[cfg(feature = "open")]
 impl Name {
     /// Takes a name; `None` when it is empty, too long, or has control characters. Spec OVL-4.
     #[must_use]
@@ -67,7 +67,7 @@ impl Name {
     }
 }
 
-#[cfg(feature = "alloc")]
+#[cfg(feature = "open")]
 impl core::fmt::Debug for Name {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         self.as_str().fmt(f)
@@ -75,7 +75,7 @@ impl core::fmt::Debug for Name {
 }
 
 /// How a node takes part in an open network, in which nodes find each other. Spec: overlay.
-#[cfg(feature = "alloc")]
+#[cfg(feature = "open")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Open {
     /// Neighbours it wants, 1 to 32.
@@ -100,7 +100,7 @@ pub struct Open {
     pub name: Option<Name>,
 }
 
-#[cfg(feature = "alloc")]
+#[cfg(feature = "open")]
 impl Default for Open {
     fn default() -> Self {
         Self {
@@ -117,7 +117,7 @@ impl Default for Open {
     }
 }
 
-#[cfg(feature = "alloc")]
+#[cfg(feature = "open")]
 impl Open {
     fn check(&self) -> Result<(), ConfigError> {
         let neighbours = (1..=32).contains(&self.wanted) && (self.wanted..=64).contains(&self.most);
@@ -165,11 +165,11 @@ pub struct Config {
     pub hold_max: Span,
     /// Whether and how it takes part in an open network. `None`: it knows the neighbours its driver
     /// gives it, and no others.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     pub open: Option<Open>,
     /// Others may also be told the addresses that two neighbours saw this node at. False: none but those
     /// its driver names. Spec LNK-32.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     pub tell_seen: bool,
 }
 
@@ -186,9 +186,9 @@ impl Default for Config {
             taken_wait: Span::from_millis(300),
             ask_wait: Span::from_millis(400),
             hold_max: Span::from_secs(2),
-            #[cfg(feature = "alloc")]
+            #[cfg(feature = "open")]
             open: None,
-            #[cfg(feature = "alloc")]
+            #[cfg(feature = "open")]
             tell_seen: true,
         }
     }
@@ -250,7 +250,7 @@ impl Config {
         if times.contains(&Span::ZERO) || skew == 0 || skew > MAX_SKEW {
             return Err(ConfigError::Time);
         }
-        #[cfg(feature = "alloc")]
+        #[cfg(feature = "open")]
         if let Some(open) = &self.open {
             open.check()?;
         }

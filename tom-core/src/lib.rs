@@ -114,9 +114,17 @@
 //! `routing` (which neighbour is next), which do not know each other; `dispatch` is the only place where
 //! they meet. The protocol itself is written down in `spec/`, rule by rule; code cites its chapters.
 #![no_std]
+#![cfg_attr(
+    not(feature = "open"),
+    allow(
+        dead_code,
+        unused_imports,
+        reason = "used by the open network; its build checks that"
+    )
+)]
 #![warn(clippy::indexing_slicing)]
 
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 extern crate alloc;
 #[cfg(any(test, feature = "driver-check"))]
 extern crate std;
@@ -157,30 +165,27 @@ pub mod planted;
 pub mod report;
 pub mod stats;
 pub mod storage;
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 pub mod tape;
 pub mod time;
 pub mod wire;
 
 mod clock;
-#[cfg(feature = "alloc")]
-mod custody;
+mod concern;
+mod context;
 mod delivery;
 mod dispatch;
 mod egress;
-#[cfg(feature = "alloc")]
-mod gossip;
-mod outbox;
-#[cfg(feature = "alloc")]
-mod overlay;
+mod neighbour;
+#[cfg_attr(not(feature = "open"), path = "open/stand_in.rs")]
+mod open;
 mod policy;
-#[cfg(feature = "alloc")]
-mod prekeys;
 mod record;
 mod routing;
 mod session;
 #[cfg(test)]
 mod testing;
+mod timer;
 
 pub use config::Config;
 pub use node::Node;

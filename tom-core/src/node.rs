@@ -4,31 +4,23 @@ use core::marker::PhantomData;
 
 use crate::clock::Clock;
 use crate::config::Config;
+use crate::context::{Context, Fault, HOUSEKEEPING, Own};
 use crate::crypto::{Suite, Tom1};
-use crate::delivery::Found;
-#[cfg(feature = "alloc")]
-use crate::delivery::Purpose;
-use crate::dispatch::{Fault, HOUSEKEEPING, World};
+use crate::dispatch::World;
+use crate::egress::FRAME_EXTRA;
 use crate::entropy::Seed;
 use crate::error::{ConfigError, Drop};
 use crate::identity::{Keys, PublicKey, SoftKeys, XPublic};
 use crate::input::Input;
 use crate::output::{Deadline, DeliveryId, Output, ShortBuffer, Verdict};
 use crate::report::PathReport;
-#[cfg(feature = "alloc")]
+#[cfg(feature = "open")]
 use crate::report::Unsettled;
 use crate::session::Me;
 use crate::stats::Stats;
 use crate::storage::{Storage, TableUse};
 use crate::time::{Instant, Span, UnixTime};
-use crate::wire::{
-    Candidate, CandidateList, Candidates, Handle, MAX_CANDIDATES, MAX_FRAMED_ENVELOPE, MessageId,
-};
-
-/// The longest candidate list, in bytes.
-pub(crate) const CANDIDATES_LEN: usize = 1 + MAX_CANDIDATES * 20;
-/// What a frame adds to an envelope: header, length and a full trace.
-pub(crate) const FRAME_EXTRA: usize = 5 + 50;
+use crate::wire::{Handle, MAX_FRAMED_ENVELOPE, MessageId};
 
 /// One participant of the network: client and relay at once.
 ///
@@ -54,71 +46,6 @@ pub struct Node<S: Storage, K: Keys = SoftKeys, C: Suite = Tom1> {
     suite: PhantomData<C>,
     #[cfg(feature = "driver-check")]
     slot: crate::driver_check::Slot,
-}
-
-/// The node's own small state that belongs to no concern.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
-pub(crate) struct Own {
-    /// The largest frame this node takes, in bytes.
-    pub(crate) max_frame: u32,
-    pub(crate) housekeeping: Instant,
-    /// Numbers the envelopes handed on.
-    pub(crate) serial: u32,
-    /// Storage refused a record: it is offered again with the next housekeeping.
-    pub(crate) offer_again: bool,
-    /// When to look whether two nodes have one key, in seconds of the monotonic clock; 0: never.
-    #[cfg(feature = "alloc")]
-    pub(crate) twins: u32,
-    candidates: CandidateList,
-    /// Addresses neighbours see us at, and who said so first.
-    observed: heapless::Vec<(Candidate, Handle, bool), 4>,
-}
-
-impl Own {
-    pub(crate) fn set_candidates(&mut self, list: Candidates<'_>) {
-        self.candidates = list.to_list();
-    }
-
-    /// A neighbour's word about our address counts once a second neighbour says the same, since a
-    /// single one could send our peers dialling anywhere. Spec LNK-28.
-    pub(crate) fn observe(&mut self, peer: Handle, list: Candidates<'_>) {
-        for candidate in list.take(1) {
-            match self
-                .observed
-                .iter_mut()
-                .find(|(known, _, _)| *known == candidate)
-            {
-                Some((_, first, sure)) => *sure |= *first != peer,
-                None => {
-                    if self.observed.is_full() {
-                        self.observed.remove(0);
-                    }
-                    let _full = self.observed.push((candidate, peer, false));
-                }
-            }
-        }
-    }
-
-    /// Writes the addresses to tell others; `None` when there are none.
-    pub(crate) fn candidates(&self, out: &mut [u8]) -> Option<usize> {
-        let list = self.addresses();
-        if list.as_slice().is_empty() {
-            return None;
-        }
-        list.emit(out).ok()
-    }
-
-    /// The addresses to tell others.
-    pub(crate) fn addresses(&self) -> CandidateList {
-        let mut list = self.candidates.clone();
-        for (candidate, _, sure) in &self.observed {
-            if *sure && !list.as_slice().contains(candidate) && !list.push(*candidate) {
-                break;
-            }
-        }
-        list
-    }
 }
 
 impl<S: Storage, K: Keys> Node<S, K, Tom1> {
@@ -152,7 +79,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         config.check()?;
         storage.limits().check(&config)?;
         storage.seed(&seed, config.seal_opens_per_second);
-        #[cfg(feature = "alloc")]
+        #[cfg(feature = "open")]
         if let Some(open) = config.open
             && !storage.join(open, &seed, now)
         {
@@ -173,16 +100,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
             now,
             clock: Clock::default(),
             stats: Stats::default(),
-            own: Own {
-                max_frame,
-                housekeeping: now.plus(HOUSEKEEPING),
-                serial: 0,
-                offer_again: false,
-                #[cfg(feature = "alloc")]
-                twins: 0,
-                candidates: CandidateList::new(),
-                observed: heapless::Vec::new(),
-            },
+            own: Own::new(max_frame, now),
             deadline: None,
             suite: PhantomData,
         })
@@ -191,30 +109,27 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     fn world(&mut self) -> World<'_, K, C> {
         let parts = self.storage.parts();
         World {
-            now: self.now,
-            config: &self.config,
+            cx: Context {
+                now: self.now,
+                config: &self.config,
+                public: &self.public,
+                me: self.handle,
+                clock: &mut self.clock,
+                stats: &mut self.stats,
+                own: &mut self.own,
+                out: parts.out,
+                scratch: parts.scratch,
+            },
             me: Me {
                 keys: &self.keys,
                 public: &self.public,
                 handle: self.handle,
                 x: &self.x,
             },
-            clock: &mut self.clock,
-            stats: &mut self.stats,
-            own: &mut self.own,
             session: parts.session,
             delivery: parts.delivery,
             routing: parts.routing,
-            out: parts.out,
-            scratch: parts.scratch,
-            #[cfg(feature = "alloc")]
             open: parts.open,
-            #[cfg(feature = "alloc")]
-            gossip: parts.gossip,
-            #[cfg(feature = "alloc")]
-            custody: parts.custody,
-            #[cfg(feature = "alloc")]
-            prekeys: parts.prekeys,
             suite: PhantomData,
         }
     }
@@ -232,15 +147,15 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         } else {
             self.now = now;
         }
-        #[cfg(feature = "alloc")]
+        #[cfg(feature = "heap")]
         let housekeeping = self.own.housekeeping;
         let mut world = self.world();
-        let verdict = world.handle(input);
+        let verdict = world.input(input);
         let deadline = world.next_deadline();
         #[cfg(feature = "driver-check")]
-        let waits = world.out.waits();
+        let waits = world.cx.out.waits();
         self.deadline = deadline;
-        #[cfg(feature = "alloc")]
+        #[cfg(feature = "heap")]
         if self.own.housekeeping != housekeeping {
             self.storage.give_back();
         }
@@ -269,7 +184,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         let output = self.world().poll(buf);
         #[cfg(feature = "driver-check")]
         {
-            let waits = self.world().out.waits();
+            let waits = self.world().cx.out.waits();
             self.slot.polled(output.as_ref(), waits);
         }
         Ok(output)
@@ -303,7 +218,10 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
 
     /// How full each table is and was at most.
     pub fn tables(&self) -> impl Iterator<Item = TableUse> {
-        self.storage.usage().into_iter()
+        let tables = self.storage.usage().into_iter();
+        #[cfg(feature = "open")]
+        let tables = tables.chain(self.storage.open_usage());
+        tables
     }
 
     /// This node's identity.
@@ -320,7 +238,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
 
     /// By how many seconds the driver's clock is ahead of the time this node goes by: 0 unless its neighbours'
     /// clocks say that it is wrong. Spec CON-15.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     #[must_use]
     pub const fn clock_ahead(&self) -> i64 {
         self.clock.ahead()
@@ -335,8 +253,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// What is known about the way of one of this node's messages; `None` when it is forgotten.
     #[must_use]
     pub fn path(&mut self, id: MessageId) -> Option<PathReport> {
-        let world = self.world();
-        world.path(id)
+        self.world().path(id)
     }
 
     /// When the life of a message ends that was delivered here and not taken yet, by its sender's clock.
@@ -349,23 +266,23 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     }
 
     /// The messages of this node's application that are not settled, oldest first.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     #[must_use]
     pub fn outbox(&mut self) -> alloc::vec::Vec<Unsettled> {
         self.world().unsettled()
     }
 
     /// Everybody of the open network whose word is known here, longest known first. Spec OVL-9.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     #[must_use]
-    pub fn peers(&mut self) -> alloc::vec::Vec<crate::overlay::PeerView> {
-        self.world().show_peers()
+    pub fn peers(&mut self) -> alloc::vec::Vec<crate::open::overlay::PeerView> {
+        self.world().peers()
     }
 
     /// How the open network looks from here; all zero for a node that takes no part.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     #[must_use]
-    pub fn vitals(&mut self) -> crate::overlay::Vitals {
+    pub fn vitals(&mut self) -> crate::open::overlay::Vitals {
         self.world().vitals()
     }
 
@@ -379,100 +296,25 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// Spec CNF-4.
     #[cfg(feature = "named-draws")]
     pub fn name_draws(&mut self, named: crate::entropy::Named) {
-        let parts = self.storage.parts();
-        if let Some(open) = parts.open {
-            open.state.rng.name(named.clone());
-        }
-        if let Some(prekeys) = parts.prekeys {
-            prekeys.state.rng.name(named.clone());
-        }
-        parts.session.state.rng.name(named.clone());
-        parts.routing.state.rng.name(named);
+        self.world().streams(|rng| rng.name(named.clone()));
     }
 
     /// What was drawn of the values given.
     #[cfg(feature = "named-draws")]
     pub fn drawn(&mut self) -> alloc::vec::Vec<crate::entropy::Draw> {
-        let parts = self.storage.parts();
-        let (session, routing) = (parts.session.state, parts.routing.state);
-        let open = parts
-            .open
-            .as_ref()
-            .map_or(&[][..], |it| it.state.rng.drawn());
-        let prekeys = parts.prekeys.as_ref();
-        let prekeys = prekeys.map_or(&[][..], |it| it.state.rng.drawn());
-        [session.rng.drawn(), routing.rng.drawn(), open, prekeys].concat()
+        let mut drawn = alloc::vec::Vec::new();
+        self.world()
+            .streams(|rng| drawn.extend_from_slice(rng.drawn()));
+        drawn
     }
 
     /// What was drawn beyond the values given.
     #[cfg(feature = "named-draws")]
     pub fn starved(&mut self) -> Option<crate::entropy::Draw> {
-        let parts = self.storage.parts();
-        let open = parts.open.as_ref().and_then(|it| it.state.rng.starved());
-        let session = parts.session.state.rng.starved();
-        let routing = parts.routing.state.rng.starved();
-        let prekeys = parts.prekeys.as_ref();
-        let prekeys = prekeys.and_then(|it| it.state.rng.starved());
-        session.or(routing).or(open).or(prekeys)
-    }
-}
-
-impl<K: Keys, C: Suite> World<'_, K, C> {
-    fn path(&self, id: MessageId) -> Option<PathReport> {
-        match self.delivery.find_id(id)? {
-            Found::Live(idx) => {
-                let message = self.delivery.outbox.get(idx)?;
-                Some(PathReport {
-                    id,
-                    reference: message.reference,
-                    state: message.state,
-                    age: self.now.since(message.accepted),
-                    sends: message.sends,
-                    attempts: message.attempts.report(message.accepted),
-                    backups: self.routing.backups(&self.out, message.contact.handle),
-                    next_attempt: self.delivery.timers.get(idx),
-                    in_session: message.session.is_some(),
-                    #[cfg(feature = "alloc")]
-                    holders: self.custody.as_ref().map_or(0, |it| it.holders(id)),
-                })
-            }
-            Found::Past(idx) => {
-                let proof = self.delivery.proofs.get(idx)?;
-                Some(PathReport {
-                    id,
-                    reference: proof.reference,
-                    state: proof.end?,
-                    age: proof.took,
-                    sends: proof.sends,
-                    attempts: proof.attempts.report(proof.accepted),
-                    backups: heapless::Vec::new(),
-                    next_attempt: None,
-                    in_session: proof.in_session,
-                    #[cfg(feature = "alloc")]
-                    holders: 0,
-                })
-            }
-        }
-    }
-}
-
-#[cfg(feature = "alloc")]
-impl<K: Keys, C: Suite> World<'_, K, C> {
-    fn unsettled(&self) -> alloc::vec::Vec<Unsettled> {
-        let own = self.delivery.outbox.iter().map(|(_, message)| message);
-        own.filter(|message| message.purpose == Purpose::Application)
-            .filter_map(|message| {
-                Some(Unsettled {
-                    id: message.id,
-                    to: self.session.contacts.get(message.contact)?.key,
-                    state: message.state,
-                    age: self.now.since(message.accepted),
-                    end: UnixTime::from_secs(message.expiry.into()),
-                    len: message.envelope.len(),
-                    holders: self.custody.as_ref().map_or(0, |it| it.holders(message.id)),
-                })
-            })
-            .collect()
+        let mut starved = None;
+        self.world()
+            .streams(|rng| starved = starved.or(rng.starved()));
+        starved
     }
 }
 

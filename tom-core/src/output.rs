@@ -1,16 +1,10 @@
 //! Everything a driver must do. Spec: driver, "Outputs".
 
-use crate::config::MAX_SKEW;
-#[cfg(feature = "alloc")]
-use crate::custody::custody_end;
-use crate::delivery::record as messages;
 use crate::error::{Drop, Refusal};
 use crate::identity::PublicKey;
 use crate::input::LinkId;
-#[cfg(feature = "alloc")]
-use crate::prekeys::prekey_end;
-use crate::session::record as sessions;
-use crate::time::{Instant, UnixTime};
+
+use crate::time::Instant;
 use crate::wire::{Class, Handle, MessageId, Reference};
 
 /// Names one `Transmit`, so that the driver can say what became of it.
@@ -332,28 +326,6 @@ pub struct Record<'a> {
     pub version: u32,
     /// Its bytes. Secret: they hold keys.
     pub bytes: &'a [u8],
-}
-
-impl Record<'_> {
-    /// From when on nobody needs it, whoever's clock is right: storage may remove it unasked. `None`: it
-    /// stays until it is forgotten. Spec DRV-29.
-    #[must_use]
-    pub fn end(&self) -> Option<UnixTime> {
-        let end = match self.key.kind {
-            RecordKind::Session => sessions::end(self.bytes)?,
-            RecordKind::Outbox => messages::message_expiry(self.bytes)?.into(),
-            RecordKind::Inbox => return None,
-            RecordKind::Opened => messages::opened_expiry(self.bytes)?.into(),
-            #[cfg(feature = "alloc")]
-            RecordKind::Custody => custody_end(self.bytes)?,
-            #[cfg(feature = "alloc")]
-            RecordKind::Prekey => prekey_end(self.bytes)?,
-            // Nodes without an allocator have none of these.
-            #[cfg(not(feature = "alloc"))]
-            RecordKind::Custody | RecordKind::Prekey => return None,
-        };
-        Some(UnixTime::from_secs(end.saturating_add(MAX_SKEW)))
-    }
 }
 
 /// `poll` was given a buffer shorter than an output may be. Nothing was taken out.

@@ -1,8 +1,9 @@
 //! The path report of a message, on demand. Spec: delivery, "Path report".
 
-#[cfg(feature = "alloc")]
-pub use crate::overlay::{PeerView, Vitals};
+#[cfg(feature = "open")]
+pub use crate::open::overlay::{PeerView, Vitals};
 
+use crate::error::TableName;
 use crate::identity::PublicKey;
 use crate::output::State;
 use crate::time::{Instant, Short, Span, UnixTime};
@@ -52,7 +53,7 @@ pub struct PathReport {
     /// It goes in a session, not as a one-shot.
     pub in_session: bool,
     /// Others that have shown lately that they keep it for its recipient. Spec CUS-3.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     pub holders: u8,
 }
 
@@ -77,7 +78,7 @@ pub struct Unsettled {
 
 /// The attempts an entry keeps: on a machine without an allocator the latest one alone, since
 /// every byte of an entry is there dozens of times.
-const KEPT: usize = if cfg!(feature = "alloc") {
+const KEPT: usize = if cfg!(feature = "heap") {
     ATTEMPTS_KEPT
 } else {
     1
@@ -136,5 +137,38 @@ impl Transmissions {
             passed: kept.passed.map(Short::span),
         };
         self.0.iter().map(whole).collect()
+    }
+}
+
+/// How full a table is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TableUse {
+    /// Which table.
+    pub table: TableName,
+    /// Entries now.
+    pub len: u32,
+    /// The most there ever were.
+    pub high_water: u32,
+    /// The most there can be.
+    pub capacity: u32,
+}
+
+impl TableUse {
+    pub(crate) const fn of(table: TableName, meta: &crate::bounded::Meta, capacity: u32) -> Self {
+        Self::counted(table, meta.len(), meta.high_water(), capacity)
+    }
+
+    pub(crate) const fn counted(
+        table: TableName,
+        len: u32,
+        high_water: u32,
+        capacity: u32,
+    ) -> Self {
+        Self {
+            table,
+            len,
+            high_water,
+            capacity,
+        }
     }
 }

@@ -3,14 +3,14 @@
 use crate::error::Drop;
 
 /// Half as wide where memory is short: there are many of them.
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 type Count = u64;
-#[cfg(not(feature = "alloc"))]
+#[cfg(not(feature = "heap"))]
 type Count = u32;
 
 /// A counter in full width.
 #[cfg_attr(
-    feature = "alloc",
+    feature = "heap",
     expect(clippy::unnecessary_cast, reason = "narrower without alloc")
 )]
 const fn wide(n: Count) -> u64 {

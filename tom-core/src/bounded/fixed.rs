@@ -6,8 +6,7 @@ use super::{
 };
 
 /// The storage of a [`Table`] of at most `N` entries.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub struct FixedTable<T, const N: usize> {
     slots: [Slot<T>; N],
     buckets: [Bucket; N],
@@ -15,24 +14,21 @@ pub struct FixedTable<T, const N: usize> {
 }
 
 /// The storage of [`Timers`] for `N` slots.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub struct FixedTimers<const N: usize> {
     cells: [TimerCell; N],
     meta: TimersMeta,
 }
 
 /// The storage of a [`Pool`] of `N` blocks.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub struct FixedPool<const N: usize> {
     blocks: [Block; N],
     meta: PoolMeta,
 }
 
 /// The storage of a [`Slab`] of `N` cells.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub struct FixedSlab<T, const N: usize> {
     cells: [Cell<T>; N],
     meta: SlabMeta,

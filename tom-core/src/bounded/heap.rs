@@ -13,8 +13,7 @@ use super::{
 mod tests;
 
 /// The storage of a [`Table`], on the heap.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub struct HeapTable<T> {
     slots: Grown<Slot<T>>,
     buckets: Grown<Bucket>,
@@ -22,24 +21,21 @@ pub struct HeapTable<T> {
 }
 
 /// The storage of [`Timers`], on the heap.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub struct HeapTimers {
     cells: Grown<TimerCell>,
     meta: TimersMeta,
 }
 
 /// The storage of a [`Pool`], on the heap.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub struct HeapPool {
     blocks: Grown<Block>,
     meta: PoolMeta,
 }
 
 /// The storage of a [`Slab`], on the heap.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub struct HeapSlab<T> {
     cells: Grown<Cell<T>>,
     meta: SlabMeta,
@@ -76,6 +72,10 @@ impl<T> HeapTable<T> {
     #[must_use]
     pub const fn meta(&self) -> &Meta {
         &self.meta
+    }
+
+    pub(crate) const fn capacity(&self) -> u32 {
+        self.slots.limit()
     }
 }
 

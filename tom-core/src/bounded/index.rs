@@ -1,9 +1,9 @@
 //! The number of a slot.
 
 /// Two bytes where there is no allocator and so no large table: an entry carries half a dozen.
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 type Raw = u32;
-#[cfg(not(feature = "alloc"))]
+#[cfg(not(feature = "heap"))]
 type Raw = u16;
 
 /// The number of a slot in one container, or [`Idx::NONE`]; all zero when none. Four bytes with
@@ -17,7 +17,7 @@ impl Idx {
 
     /// The most slots a container uses; storage beyond it stays unused.
     #[cfg_attr(
-        feature = "alloc",
+        feature = "heap",
         expect(clippy::unnecessary_cast, reason = "narrower without alloc")
     )]
     pub const MAX_SLOTS: u32 = Raw::MAX as u32 - 1;
@@ -34,7 +34,7 @@ impl Idx {
 
     /// The slot number counted from 0, for arrays that run beside a container.
     #[cfg_attr(
-        feature = "alloc",
+        feature = "heap",
         expect(clippy::unnecessary_cast, reason = "narrower without alloc")
     )]
     #[must_use]

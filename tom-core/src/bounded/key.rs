@@ -1,6 +1,6 @@
 //! Keys of tables and their seeded hash.
 
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 use siphasher::sip::SipHasher13;
 
 /// A per-node secret that keeps strangers from choosing keys that collide; drawn once from entropy.
@@ -8,9 +8,9 @@ use siphasher::sip::SipHasher13;
 pub struct Seed2(pub [u64; 2]);
 
 /// As wide as a slot number: no table has more buckets.
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 type Bits = u32;
-#[cfg(not(feature = "alloc"))]
+#[cfg(not(feature = "heap"))]
 type Bits = u16;
 
 /// A key's hash under one table's seed; lets one hash serve a lookup and the insertion behind it.
@@ -52,19 +52,19 @@ impl Seed2 {
 
 impl Seed2 {
     /// Fast: unrolled, and a copy of it for each length of key.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "heap")]
     fn sip(&self, bytes: &[u8]) -> u64 {
         let Self([k0, k1]) = *self;
         SipHasher13::new_with_keys(k0, k1).hash(bytes)
     }
 
     /// Small: the same function, once, for machines that have little flash and few entries.
-    #[cfg(not(feature = "alloc"))]
+    #[cfg(not(feature = "heap"))]
     fn sip(&self, bytes: &[u8]) -> u64 {
         self.sip_small(bytes)
     }
 
-    #[cfg(any(test, not(feature = "alloc")))]
+    #[cfg(any(test, not(feature = "heap")))]
     #[inline(never)]
     fn sip_small(&self, bytes: &[u8]) -> u64 {
         let Self([k0, k1]) = *self;
@@ -103,7 +103,7 @@ impl Seed2 {
 }
 
 /// The round of SipHash.
-#[cfg(any(test, not(feature = "alloc")))]
+#[cfg(any(test, not(feature = "heap")))]
 #[inline(never)]
 fn round(v: &mut [u64; 4]) {
     let [mut v0, mut v1, mut v2, mut v3] = *v;

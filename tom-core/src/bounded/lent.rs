@@ -3,7 +3,7 @@
 //! A view hands out fresh cells in the order of their numbers and asks for each before it uses it,
 //! so it cannot tell the two apart. Without an allocator this is a slice and nothing else.
 
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 use alloc::boxed::Box;
 use core::ops::{Deref, DerefMut};
 
@@ -16,14 +16,13 @@ pub(crate) enum Lent<'a, C> {
     /// They are all there.
     Whole(&'a mut [C]),
     /// More come when they are asked for.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "heap")]
     Growing(&'a mut Grown<C>),
 }
 
 /// Cells on the heap, and how many there may be.
-#[cfg(feature = "alloc")]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
-#[derive(Debug)]
+#[cfg(feature = "heap")]
+#[derive(Clone, Debug)]
 pub(crate) struct Grown<C> {
     cells: Box<[C]>,
     limit: u32,
@@ -40,7 +39,7 @@ impl<'a, C> Lent<'a, C> {
     pub(super) fn reborrow(&mut self) -> Lent<'_, C> {
         match self {
             Self::Whole(cells) => Lent::Whole(cells),
-            #[cfg(feature = "alloc")]
+            #[cfg(feature = "heap")]
             Self::Growing(grown) => Lent::Growing(grown),
         }
     }
@@ -50,7 +49,7 @@ impl<'a, C> Lent<'a, C> {
     pub(crate) fn limit(&self) -> u32 {
         match self {
             Self::Whole(cells) => count(cells),
-            #[cfg(feature = "alloc")]
+            #[cfg(feature = "heap")]
             Self::Growing(grown) => grown.limit,
         }
     }
@@ -65,7 +64,7 @@ impl<C: Default> Lent<'_, C> {
                 let _all_there = idx;
                 (cells, false)
             }
-            #[cfg(feature = "alloc")]
+            #[cfg(feature = "heap")]
             Self::Growing(grown) => {
                 let more = grown.reach(idx);
                 (&mut grown.cells, more)
@@ -78,7 +77,7 @@ impl<C: Default> Lent<'_, C> {
     pub(crate) fn complete(&mut self) {
         match self {
             Self::Whole(_) => {}
-            #[cfg(feature = "alloc")]
+            #[cfg(feature = "heap")]
             Self::Growing(grown) => grown.grow(grown.limit),
         }
     }
@@ -91,7 +90,7 @@ impl<C> Deref for Lent<'_, C> {
     fn deref(&self) -> &[C] {
         match self {
             Self::Whole(cells) => cells,
-            #[cfg(feature = "alloc")]
+            #[cfg(feature = "heap")]
             Self::Growing(grown) => {
                 seldom();
                 &grown.cells
@@ -105,7 +104,7 @@ impl<C> DerefMut for Lent<'_, C> {
     fn deref_mut(&mut self) -> &mut [C] {
         match self {
             Self::Whole(cells) => cells,
-            #[cfg(feature = "alloc")]
+            #[cfg(feature = "heap")]
             Self::Growing(grown) => {
                 seldom();
                 &mut grown.cells
@@ -115,16 +114,20 @@ impl<C> DerefMut for Lent<'_, C> {
 }
 
 /// Tells the compiler which of two ways is to be the straight one.
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 #[cold]
 const fn seldom() {}
 
 /// Small cells come in steps of about this many bytes, so that the allocator is not asked for each.
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 const STEP: usize = 64;
 
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 impl<C: Default> Grown<C> {
+    pub(crate) const fn limit(&self) -> u32 {
+        self.limit
+    }
+
     /// All the cells at once: nothing is allocated afterwards.
     pub(crate) fn whole(limit: u32) -> Self {
         let mut grown = Self::lazy(limit);

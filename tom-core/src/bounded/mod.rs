@@ -15,7 +15,7 @@
 
 mod book;
 mod fixed;
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 mod heap;
 mod index;
 mod key;
@@ -27,11 +27,11 @@ mod timers;
 
 pub use book::{Bucket, Meta};
 pub use fixed::{FixedPool, FixedSlab, FixedTable, FixedTimers};
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 pub use heap::{HeapPool, HeapSlab, HeapTable, HeapTimers};
 pub use index::Idx;
 pub use key::{Entry, Hash, Key, Seed2};
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 pub(crate) use lent::Grown;
 pub(crate) use lent::Lent;
 pub use pool::{BLOCK, Block, Chain, Pool, PoolMeta};

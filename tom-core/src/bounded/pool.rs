@@ -27,15 +27,14 @@ const TAIL: u32 = u32::MAX;
 const MAX_LEN: usize = (u32::MAX - 2) as usize;
 
 /// The bookkeeping of one [`Pool`]; stays with its blocks for life.
-#[derive(Debug, Default)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug, Default)]
 pub struct PoolMeta {
     used: u32,
     /// Blocks used at least once; also the most that ever were in use.
     touched: u32,
     vacated: Idx,
     /// The same before the memory was last given back.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "heap")]
     touched_before: u32,
 }
 
@@ -79,7 +78,7 @@ impl PoolMeta {
             used: 0,
             touched: 0,
             vacated: Idx::NONE,
-            #[cfg(feature = "alloc")]
+            #[cfg(feature = "heap")]
             touched_before: 0,
         }
     }
@@ -93,7 +92,7 @@ impl PoolMeta {
     /// The most blocks that ever were in use.
     #[must_use]
     pub const fn high_water(&self) -> u32 {
-        #[cfg(feature = "alloc")]
+        #[cfg(feature = "heap")]
         if self.touched < self.touched_before {
             return self.touched_before;
         }
@@ -101,7 +100,7 @@ impl PoolMeta {
     }
 
     /// Forgets the vacated ones when there is no payload: the next one goes to the first of them.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "heap")]
     pub(super) fn start_over(&mut self) -> bool {
         let unused = self.used == 0;
         if unused {

@@ -6,8 +6,7 @@ use super::{Idx, Lent};
 mod tests;
 
 /// Room for one element of any list of a [`Slab`].
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub struct Cell<T> {
     value: Option<T>,
     /// The next element of the same list, or the next vacant cell.
@@ -15,21 +14,19 @@ pub struct Cell<T> {
 }
 
 /// The bookkeeping of one [`Slab`]; stays with its cells for life.
-#[derive(Debug, Default)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug, Default)]
 pub struct SlabMeta {
     used: u32,
     /// Cells used at least once; also the most elements there ever were.
     touched: u32,
     vacated: Idx,
     /// The same before the memory was last given back.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "heap")]
     touched_before: u32,
 }
 
 /// One list of a [`Slab`]. It must be emptied there: a list that is dropped keeps its cells.
-#[derive(Debug, Default)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug, Default)]
 pub struct List {
     head: Idx,
     tail: Idx,
@@ -71,7 +68,7 @@ impl SlabMeta {
             used: 0,
             touched: 0,
             vacated: Idx::NONE,
-            #[cfg(feature = "alloc")]
+            #[cfg(feature = "heap")]
             touched_before: 0,
         }
     }
@@ -85,7 +82,7 @@ impl SlabMeta {
     /// The most elements there ever were.
     #[must_use]
     pub const fn high_water(&self) -> u32 {
-        #[cfg(feature = "alloc")]
+        #[cfg(feature = "heap")]
         if self.touched < self.touched_before {
             return self.touched_before;
         }
@@ -93,7 +90,7 @@ impl SlabMeta {
     }
 
     /// Forgets the vacated ones when there is no element: the next one goes to the first of them.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "heap")]
     pub(super) fn start_over(&mut self) -> bool {
         let unused = self.used == 0;
         if unused {

@@ -7,8 +7,7 @@ use super::{Entry, Hash, Idx, Lent};
 mod tests;
 
 /// Room for one entry of a [`Table`].
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub struct Slot<T>(Option<T>);
 
 /// A bounded map over borrowed storage: seeded chained hashing, iteration in insertion order.
@@ -30,7 +29,7 @@ impl<T> Slot<T> {
         Self(None)
     }
 
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "heap")]
     pub(super) const fn is_vacant(&self) -> bool {
         self.0.is_none()
     }

@@ -19,8 +19,7 @@ pub struct TimerCell {
 }
 
 /// The bookkeeping of one [`Timers`]; stays with its cells for life.
-#[derive(Debug, Default)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug, Default)]
 pub struct TimersMeta {
     len: u32,
 }
@@ -57,7 +56,7 @@ impl TimersMeta {
     }
 
     /// Whether a deadline is set.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "heap")]
     pub(super) const fn any(&self) -> bool {
         self.len > 0
     }

@@ -113,7 +113,6 @@ impl Key {
     }
 
     /// The same, to be filled.
-    #[cfg(feature = "alloc")]
     pub(crate) const fn as_mut_bytes(&mut self) -> &mut [u8; 32] {
         &mut self.0
     }

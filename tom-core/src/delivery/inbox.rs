@@ -10,8 +10,7 @@ use crate::time::Instant;
 use crate::wire::{Class, Handle, Reference, Secret, Sid};
 
 /// A message that waits for the application.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct InboxEntry {
     /// The reference of the first envelope that carried it, as the sender says.
     pub(crate) id: Reference,
@@ -74,8 +73,7 @@ impl Entry for InboxEntry {
 
 /// A one-shot that was opened: kept until it expires, so that it is never delivered again.
 /// Spec SES-7.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct OpenedEntry {
     pub(crate) reference: Reference,
     /// The message it carried.
@@ -98,8 +96,7 @@ impl Entry for OpenedEntry {
 }
 
 /// A message delivered in session, so that its re-sealed copy is recognised.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct DeliveredEntry {
     pub(crate) sender: Handle,
     pub(crate) id: Reference,

@@ -9,12 +9,28 @@
 //!
 //! This concern chooses no route and opens no envelope; it is told and it tells.
 
+mod concern;
+mod duplicates;
+mod expiry;
 mod inbox;
 mod outbox;
+mod persist;
+mod receipts;
+mod receive;
 pub(crate) mod record;
+mod restore;
+mod retry;
+mod track;
+mod transmit;
 
+pub(crate) use expiry::end_of;
 pub(crate) use inbox::{Again, DeliveredEntry, InboxEntry, OpenedEntry, Seen};
 pub(crate) use outbox::{Found, Message, NotProven, Proof, Purpose, Settled, keep_until};
+pub(crate) use persist::{OFFER_AGAIN, outbox_key};
+pub(crate) use receive::{Receipt, acknowledge};
+pub(crate) use retry::Why;
+pub(crate) use track::SEAL_OVERHEAD;
+pub(crate) use transmit::{FRAMING, attempts_spent};
 
 use crate::bounded::{Table, Timers};
 

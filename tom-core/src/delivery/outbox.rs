@@ -19,8 +19,7 @@ pub(crate) enum Purpose {
 }
 
 /// A message that is not settled.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct Message {
     /// The id the application knows: that of the first envelope.
     pub(crate) id: MessageId,
@@ -94,8 +93,7 @@ impl Entry for Message {
 }
 
 /// What remains of an envelope that no longer has a message behind it, or was replaced by another.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct Proof {
     pub(crate) reference: Reference,
     pub(crate) secret: Secret,
@@ -264,7 +262,6 @@ impl Tables<'_> {
     }
 
     /// Forgets what proves an envelope of a message that goes on under others.
-    #[cfg(feature = "alloc")]
     pub(crate) fn forget_proof(&mut self, reference: Reference) {
         if let Some(idx) = self.proofs.find(&reference.0) {
             self.proofs.discard(idx);

@@ -31,9 +31,9 @@ pub(crate) fn write_message(
         .put(&message.secret.0)?
         .put(&sid.0)?;
     match &message.recover {
-        Recover::Seal(reopen) => {
+        Recover::Seal(decrypt_own) => {
             w.put(&[1])?;
-            reopen.export(
+            decrypt_own.export(
                 w.space(Reopen::EXPORT_LEN)?
                     .as_mut_array()
                     .ok_or(TooShort)?,

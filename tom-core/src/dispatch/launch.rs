@@ -1,35 +1,84 @@
-//! A message's next transmission: over which link, or what it waits for. Spec: delivery, "Sending";
+//! A message's next transmission: it needs a route, and perhaps a session. Spec: delivery, "Sending";
 //! routing, "Choice".
 
 use super::World;
-use super::retry::Why;
-use super::send::{Post, queue};
+use super::door::Door;
+use super::send::Post;
 use crate::bounded::Idx;
+use crate::context::Step;
 use crate::crypto::Suite;
-use crate::delivery::{Message, Purpose};
-use crate::egress::{Job, LinkRef};
+use crate::delivery::{FRAMING, OFFER_AGAIN, Purpose, Why, attempts_spent, end_of};
+use crate::egress::{LinkRef, LocalJob};
+use crate::error::Drop;
 use crate::identity::Keys;
-use crate::policy::backoff;
-use crate::routing::{Asker, Choice, Wish};
+use crate::routing::{Asker, Choice, Outcome, Wish};
 use crate::session::ContactRef;
 use crate::time::Span;
-use crate::wire::{Class, ContentKind, ENVELOPE_AT};
+use crate::wire::{Class, ContentKind, ReachAnswer};
 
-/// Frame and trailers around an envelope, at most.
-const FRAMING: usize = ENVELOPE_AT;
 /// How often a message without any neighbour to go to looks for one.
 const NOWHERE_WAIT: Span = Span::from_secs(30);
 /// An empty one-shot asks for a session at most this often.
-const KNOCK_EVERY: Span = Span::from_secs(60);
+const REQUEST_EVERY: Span = Span::from_secs(60);
+/// How long a message waits for a way to be found before it goes by what is known. Spec OVL-22.
+const LOOKUP_WAIT: Span = Span::from_secs(4);
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
+    pub(super) fn message_due(&mut self, idx: Idx) {
+        self.delivery.timers.clear(idx);
+        let Some(message) = self.delivery.outbox.get(idx) else {
+            return;
+        };
+        let end = end_of(&self.cx, message.expiry);
+        if self.cx.unix().is_some_and(|unix| unix > end) {
+            self.delivery.expire(&mut self.cx, &mut self.session, idx);
+            return;
+        }
+        if !message.durable {
+            // Storage did not take its record yet: offer it again.
+            let id = message.reference;
+            self.cx.out.push_local(LocalJob::PersistOutbox { idx, id });
+            self.delivery.wake_at(&self.cx, idx, OFFER_AGAIN);
+            return;
+        }
+        if message.queued {
+            self.delivery.unstick(&mut self.cx, &self.routing, idx);
+            return;
+        }
+        if message.held {
+            self.release_held(idx);
+            return;
+        }
+        let (contact, attempt, asked) = (message.contact, message.attempt, message.asking);
+        let waited = message.sent.is_some() && !message.asking && attempt > 0;
+        let (last, deaf) = (message.link.filter(|_| waited), !message.taken);
+        if let Some(link) = last {
+            self.routing.failed(contact.handle, link, deaf);
+        }
+        if let Some(message) = self.delivery.outbox.get_mut(idx) {
+            message.asking = false;
+        }
+        if attempts_spent(attempt) {
+            if self.reseal(idx) {
+                return;
+            }
+            self.delivery.wake_at(
+                &self.cx,
+                idx,
+                self.cx.config.retry_max.min(Span::from_secs(60)),
+            );
+            return;
+        }
+        self.launch_as(idx, asked);
+    }
+
     /// Puts a message's next transmission into a link's queue, or sees to it that one comes.
     pub(super) fn launch(&mut self, idx: Idx) {
         self.launch_as(idx, false);
     }
 
     /// The same; `asked`: its question for a route has just ended, so it is not asked again.
-    pub(super) fn launch_as(&mut self, idx: Idx, asked: bool) {
+    fn launch_as(&mut self, idx: Idx, asked: bool) {
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
@@ -37,24 +86,22 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         }
         if !message.durable {
-            self.wake_at(idx, super::tick::OFFER_AGAIN);
+            self.delivery.wake_at(&self.cx, idx, OFFER_AGAIN);
             return;
         }
         if message.held {
-            self.knock(idx);
+            self.request_session(idx);
             return;
         }
         let dst = message.contact.handle;
-        #[cfg(feature = "alloc")]
-        if !asked && self.find_way(dst) {
+        if !asked && self.find_route(dst) {
             if let Some(message) = self.delivery.outbox.get_mut(idx) {
                 message.asking = true;
             }
-            self.wake_at(idx, super::look::LOOK_WAIT);
+            self.delivery.wake_at(&self.cx, idx, LOOKUP_WAIT);
             return;
         }
-        #[cfg(feature = "alloc")]
-        let asked = asked || !self.may_ask(dst);
+        let asked = asked || !self.may_probe(dst);
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
@@ -66,22 +113,23 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             frame: message.envelope.len() as usize + FRAMING,
             asked,
         };
-        let mut choice = self.routing.choose(&self.out, self.now, wish);
-        if choice == Choice::Ask {
-            let until = self.now.plus(self.config.ask_wait);
+        let mut choice = self.routing.choose(&self.cx.out, self.cx.now, wish);
+        if choice == Choice::Probe {
+            let until = self.cx.now.plus(self.cx.config.ask_wait);
             if self
                 .routing
-                .ask(&mut self.out, self.now, dst, Asker::Here, 2, until)
+                .probe(&mut self.cx.out, self.cx.now, dst, Asker::Here, 2, until)
             {
                 if let Some(message) = self.delivery.outbox.get_mut(idx) {
                     message.asking = true;
                 }
-                self.wake_at(idx, self.config.ask_wait.times(2));
+                self.delivery
+                    .wake_at(&self.cx, idx, self.cx.config.ask_wait.times(2));
                 return;
             }
             choice = self.routing.choose(
-                &self.out,
-                self.now,
+                &self.cx.out,
+                self.cx.now,
                 Wish {
                     asked: true,
                     ..wish
@@ -89,17 +137,32 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             );
         }
         match choice {
-            Choice::Over(link) => self.enqueue(idx, link),
+            Choice::Over(link) => self.delivery.enqueue(&mut self.cx, idx, link),
             // A link coming up wakes it; until then there is little to look for.
-            Choice::Ask | Choice::Nowhere if planted!(NowhereSleeps) => {}
-            Choice::Ask | Choice::Nowhere => self.wake_at(idx, NOWHERE_WAIT),
+            Choice::Probe | Choice::Nowhere if planted!(NowhereSleeps) => {}
+            Choice::Probe | Choice::Nowhere => self.delivery.wake_at(&self.cx, idx, NOWHERE_WAIT),
+        }
+    }
+
+    /// A message that waits for a session goes when there is one that carries it.
+    fn release_held(&mut self, idx: Idx) {
+        let Some(message) = self.delivery.outbox.get(idx) else {
+            return;
+        };
+        let (contact, length) = (message.contact, message.envelope.len() as usize + 8);
+        let ready = self
+            .session
+            .carries(self.cx.now, self.cx.config, contact, length)
+            .is_some();
+        if !(ready && self.reseal(idx)) {
+            self.request_session(idx);
         }
     }
 
     /// A message too long for a one-shot waits for a session: an empty one-shot asks for it.
     /// Spec DLV-24.
-    pub(super) fn knock(&mut self, idx: Idx) {
-        let now = self.now;
+    fn request_session(&mut self, idx: Idx) {
+        let now = self.cx.now;
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
@@ -108,15 +171,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         };
         let to = contact.key;
-        let next = contact.knocked.map_or(now, |last| last.plus(KNOCK_EVERY));
+        let next = contact
+            .requested
+            .map_or(now, |last| last.plus(REQUEST_EVERY));
         let due = next <= now;
-        let wait = if due { KNOCK_EVERY } else { next.since(now) };
-        self.wake_at(idx, wait);
+        let wait = if due { REQUEST_EVERY } else { next.since(now) };
+        self.delivery.wake_at(&self.cx, idx, wait);
         let left = self
+            .cx
             .unix()
             .map_or(0, |unix| u64::from(expiry).saturating_sub(unix));
         // A session that opens too little for it would carry no more for being asked again.
-        let stands = self.session.sending(now, self.config, at).is_some();
+        let stands = self.session.sending(now, self.cx.config, at).is_some();
         if !due || left == 0 || stands {
             return;
         }
@@ -126,105 +192,48 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             body: &[],
             class: Class::Control,
             trace: false,
-            lifetime: Span::from_secs(left).min(self.config.max_lifetime()),
+            lifetime: Span::from_secs(left).min(self.cx.config.max_lifetime()),
             purpose: Purpose::Protocol,
         };
-        let asked = match self.asking_already(at) {
+        let asked = match self.session_request(at) {
             Some(asking) => {
-                self.hasten(asking, Why::Way);
+                self.delivery.hasten(&self.cx, asking, Why::Route);
                 true
             }
             None => self.ready_to_offer(at) && self.post(post).is_ok(),
         };
         if asked && let Some(contact) = self.session.contacts.get_mut(at) {
-            contact.knocked = Some(now);
+            contact.requested = Some(now);
         }
     }
 
     /// The message under way that asks this contact for a session already: another one-shot would ask
     /// no better.
-    fn asking_already(&self, at: ContactRef) -> Option<Idx> {
+    fn session_request(&self, at: ContactRef) -> Option<Idx> {
         let mut asked = self.session.pending.iter().filter(|(_, p)| p.contact == at);
         asked.find_map(|(_, p)| self.delivery.outbox.find(&p.reference.0))
     }
 
-    /// A session with this contact can be used: what was too long for a one-shot goes now.
-    pub(super) fn session_ready(&mut self, at: ContactRef) {
-        let mut next = self.delivery.outbox.oldest();
-        while let Some(idx) = next {
-            next = self.delivery.outbox.after(idx);
-            if self
-                .delivery
-                .outbox
-                .get(idx)
-                .is_some_and(|m| m.held && m.contact == at)
-            {
-                self.delivery.timers.set(idx, self.now);
-            }
-        }
+    pub(super) fn on_probe_answer(&mut self, at: LinkRef, answer: ReachAnswer) -> Step {
+        let answer = (answer.handle, answer.nonce, answer.distance);
+        let outcome = self
+            .routing
+            .on_answer(&mut self.cx.out, self.cx.now, at, answer)
+            .ok_or(Drop::ReachUnknown)?;
+        self.probe_ended(outcome);
+        Ok(None)
     }
 
-    pub(super) fn enqueue(&mut self, idx: Idx, link: LinkRef) {
-        let Some(message) = self.delivery.outbox.get_mut(idx) else {
-            return;
+    /// A question was answered or ended: what waited for it goes on, and a new way is tried.
+    pub(super) fn probe_ended(&mut self, outcome: Outcome) {
+        let (dst, why) = match outcome {
+            Outcome::Pending => return,
+            Outcome::Found(dst) => (dst, Why::Route),
+            Outcome::Ended(dst) => (dst, Why::Silence),
         };
-        let job = Job::Own {
-            idx,
-            reference: message.reference,
-        };
-        if !self.out.push(link, queue(message.class), job) {
-            self.wake_at(idx, self.config.taken_wait);
-            return;
-        }
-        message.queued = true;
-        message.asking = false;
-        message.taken = false;
-        message.link = Some(link);
-        let rounds = u32::from(message.rounds_then());
-        let rtt = self
-            .out
-            .link(link)
-            .and_then(|link| link.rtt)
-            .unwrap_or_default();
-        let first = self.config.taken_wait.max(rtt.times(3));
-        self.wake_at(idx, backoff(first, self.config.retry_max, rounds));
-    }
-
-    /// The wall time, in seconds, until which a proof of a message with this expiry is waited for.
-    pub(super) fn end_of(&self, expiry: u32) -> u64 {
-        if planted!(ForgetExpiry) {
-            return crate::delivery::keep_until(expiry);
-        }
-        u64::from(expiry) + self.config.skew.as_secs()
-    }
-
-    /// Sets a message's timer: in `wait`, or at its end if that is sooner.
-    pub(super) fn wake_at(&mut self, idx: Idx, wait: Span) {
-        let Some(message) = self.delivery.outbox.get(idx) else {
-            return;
-        };
-        let end = self.end_of(message.expiry);
-        let at = self.now.plus(wait);
-        let at = self.clock.when(end + 1).map_or(at, |end| end.min(at));
-        self.delivery.timers.set(idx, at);
-    }
-
-    /// Another link than the one a message waits for, if one leads on.
-    pub(super) fn other_link(&self, message: &Message) -> Option<LinkRef> {
-        let wish = Wish {
-            dst: message.contact.handle,
-            from: None,
-            last: message.link.map(|link| link.id),
-            attempt: message.attempt.max(2),
-            frame: message.envelope.len() as usize + FRAMING,
-            asked: true,
-        };
-        match self.routing.choose(&self.out, self.now, wish) {
-            Choice::Over(link) => Some(link).filter(|link| {
-                let open = self.out.link(*link).is_some_and(|link| !link.blocked);
-                open && message.link != Some(*link)
-            }),
-            Choice::Ask | Choice::Nowhere => None,
+        self.delivery.retry_for(&self.cx, dst, why);
+        if self.cx.config.forwards() {
+            self.routing.forward_waiting(&mut self.cx, dst);
         }
     }
 }

@@ -1,49 +1,28 @@
-//! From a command to an envelope in a link's queue. Spec: delivery, "Sending".
+//! From the application's bytes to a sealed message in the outbox. Spec: delivery, "Sending".
 
-use super::reseal::Carried;
-use super::{Fault, Step, World};
+use super::World;
+use super::door::Door;
 use crate::bounded::{BLOCK, Idx};
-use crate::crypto::{self, Suite};
-use crate::delivery::{Message, Purpose};
-use crate::egress::{Job, Queue};
-use crate::error::{Full, Misuse, Refusal, TableName};
+use crate::context::{Fault, Step, full};
+use crate::crypto;
+use crate::crypto::Suite;
+use crate::delivery::{Purpose, SEAL_OVERHEAD};
+use crate::egress::LocalJob;
+use crate::error::{Misuse, Refusal, TableName};
 use crate::identity::{Keys, PublicKey};
-use crate::input::{Command, Send};
-use crate::output::{RecordKey, RecordKind};
-use crate::session::{self, ContactRef, Recover, SealRequest, Sealed};
+use crate::input::Send;
+use crate::session::{Recover, SealRequest, Sealed};
 use crate::time::Span;
-use crate::wire::{Class, ContentHead, ContentKind, MessageId};
-
-/// The most an envelope adds to a payload: a re-sealed one-shot.
-pub(crate) const SEAL_OVERHEAD: usize = 24 + 96 + 5 + 9;
+use crate::wire::{Class, ContentHead, ContentKind, MessageId, Reference};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    #[inline(never)]
-    pub(super) fn command(&mut self, command: Command<'_>) -> Step {
-        match command {
-            Command::Send(send) => self.send(send).map(Some),
-            Command::Read { from, id } => self.send_read(from, id.reference),
-            Command::Candidates(list) => self.set_candidates(list),
-            #[cfg(feature = "alloc")]
-            Command::LookUp(handle) => self.look_around(handle),
-            #[cfg(feature = "alloc")]
-            Command::Gossip(payload) => self.say(payload),
-            #[cfg(feature = "alloc")]
-            Command::Recall(id) => self.recall(id),
-            #[cfg(not(feature = "alloc"))]
-            Command::LookUp(_) | Command::Gossip(_) | Command::Recall(_) => {
-                Err(Refusal::Misuse(Misuse::NotOpen).into())
-            }
-        }
-    }
-
     /// Takes a message of the application, if its life and length can be. Spec ENV-22, DLV-27.
-    fn send(&mut self, send: Send<'_>) -> Result<MessageId, Fault> {
-        let lifetime = send.lifetime.unwrap_or(self.config.max_lifetime());
+    pub(super) fn send(&mut self, send: Send<'_>) -> Result<MessageId, Fault> {
+        let lifetime = send.lifetime.unwrap_or(self.cx.config.max_lifetime());
         // Whole seconds count: at least one, and what is over them makes no life too long. One of less
         // than a second wraps round and is too long as well.
         let over_one = lifetime.as_millis().wrapping_sub(1_000);
-        if over_one >= self.config.max_lifetime().as_millis() {
+        if over_one >= self.cx.config.max_lifetime().as_millis() {
             return Err(Refusal::Misuse(Misuse::Lifetime).into());
         }
         let max = self.max_payload();
@@ -61,25 +40,39 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             purpose: Purpose::Application,
         };
         let id = self.post(post)?;
-        self.stats.sent += 1;
+        self.cx.stats.sent += 1;
         Ok(id)
+    }
+
+    /// The application read a message: its sender is told, as reliably as with any message.
+    pub(super) fn send_read(&mut self, from: PublicKey, id: Reference) -> Step {
+        let post = Post {
+            to: from,
+            kind: ContentKind::Read,
+            body: &id.0,
+            class: Class::Normal,
+            trace: false,
+            lifetime: self.cx.config.max_lifetime(),
+            purpose: Purpose::Protocol,
+        };
+        self.post(post).map(|_| None)
     }
 
     /// The longest payload a message may have, in bytes.
     pub(crate) fn max_payload(&self) -> usize {
-        let longest = self.scratch.limit().min(self.config.max_envelope) as usize;
+        let longest = self.cx.scratch.limit().min(self.cx.config.max_envelope) as usize;
         longest.saturating_sub(SEAL_OVERHEAD)
     }
 
-    /// Accepts a message: checks all room first, so that a refusal changes nothing. Spec CON-11, DLV-25.
-    pub(super) fn post(&mut self, post: Post<'_>) -> Result<MessageId, Fault> {
-        if !self.out.has_room() {
+    /// Checks that a message can be accepted, and returns its expiry. Spec CON-11, DLV-25.
+    fn check_post(&self, post: &Post<'_>) -> Result<u32, Fault> {
+        if !self.cx.out.has_room() {
             return Err(Refusal::Backpressure.into());
         }
         if post.to == *self.me.public {
             return Err(Refusal::Misuse(Misuse::ToSelf).into());
         }
-        let unix = self.unix().ok_or(Refusal::NoClock)?;
+        let unix = self.cx.unix().ok_or(Refusal::NoClock)?;
         let expiry = u32::try_from(unix.saturating_add(post.lifetime.as_secs()))
             .map_err(|_| Refusal::NoClock)?;
         if self.delivery.outbox.is_full() {
@@ -87,23 +80,32 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Err(full(TableName::Outbox, capacity));
         }
         // A quarter is for what comes: two whose own messages take all would wait for each other.
-        let kept = self.out.pool.capacity() as usize / 4 * BLOCK;
+        let kept = self.cx.out.pool.capacity() as usize / 4 * BLOCK;
         if !self
+            .cx
             .out
             .pool
             .room_for(post.body.len() + SEAL_OVERHEAD + kept)
         {
-            return Err(full(TableName::Blocks, self.out.pool.capacity()));
+            return Err(full(TableName::Blocks, self.cx.out.pool.capacity()));
         }
         if let Some(known) = self.session.contacts.find(&post.to)
-            && let Some(max) = self.session.accepts(known, self.config)
+            && let Some(max) = self.session.accepts(known, self.cx.config)
             && post.body.len() + SEAL_OVERHEAD > max
         {
             let max = u32::try_from(max.saturating_sub(SEAL_OVERHEAD)).unwrap_or(u32::MAX);
             return Err(Refusal::Misuse(Misuse::TooLong { max }).into());
         }
+        Ok(expiry)
+    }
+
+    /// Accepts a message. All room is checked first, so that a refusal changes nothing.
+    pub(super) fn post(&mut self, post: Post<'_>) -> Result<MessageId, Fault> {
+        let expiry = self.check_post(&post)?;
         let chosen = post.purpose == Purpose::Application;
-        let contact = self.contact(&post.to, chosen)?;
+        let contact = self
+            .session
+            .obtain_contact(&mut self.cx, &post.to, chosen)?;
 
         let head = ContentHead {
             kind: post.kind,
@@ -118,7 +120,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             trace: post.trace,
             expiry,
             wants_ack: true,
-            #[cfg(feature = "alloc")]
+            #[cfg(feature = "open")]
             prekey: None,
         };
         let sealed = self.seal(request)?;
@@ -131,145 +133,77 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             if left < 2 {
                 return Err(full(TableName::Outbox, self.delivery.outbox.capacity()));
             }
-            if !self.out.pool.room_for(sealed.len + 3 * BLOCK) {
-                return Err(full(TableName::Blocks, self.out.pool.capacity()));
+            if !self.cx.out.pool.room_for(sealed.len + 3 * BLOCK) {
+                return Err(full(TableName::Blocks, self.cx.out.pool.capacity()));
             }
         }
-        let idx = self.track(sealed, request, post.purpose, None)?;
-        if self.config.keeps_records() {
-            self.out.push_local(Job::PersistOutbox {
+        let idx = self.delivery.track(
+            &mut self.cx,
+            &mut self.session,
+            sealed,
+            request,
+            post.purpose,
+            None,
+        )?;
+        if self.cx.config.keeps_records() {
+            self.cx.out.push_local(LocalJob::PersistOutbox {
                 idx,
                 id: id.reference(),
             });
         }
         self.launch(idx);
-        #[cfg(feature = "alloc")]
-        self.custody_soon();
+        self.message_accepted();
         Ok(id)
-    }
-
-    /// Seals the content at the start of the scratch buffer; an ended handshake is not in its way.
-    /// Spec SES-11.
-    pub(super) fn seal(&mut self, request: SealRequest) -> Result<Sealed, Refusal> {
-        let _may = self.ready_to_offer(request.contact);
-        #[cfg(feature = "alloc")]
-        let request = self.with_prekey(request);
-        let sealed = self.session.seal::<K, C>(
-            self.now,
-            self.config,
-            &self.me,
-            &mut self.scratch,
-            request,
-        )?;
-        #[cfg(feature = "alloc")]
-        self.sealed_without(&request, &sealed);
-        Ok(sealed)
-    }
-
-    /// The contact with this key; a stranger it pushes out leaves nothing behind.
-    pub(super) fn contact(&mut self, key: &PublicKey, chosen: bool) -> Result<ContactRef, Fault> {
-        let mut evicted = None;
-        let contact = self
-            .session
-            .contacts
-            .obtain(key, None, chosen, &mut evicted);
-        self.evicted(evicted);
-        Ok(contact?)
-    }
-
-    /// Frees what an evicted contact held.
-    pub(super) fn evicted(&mut self, evicted: Option<session::Contact>) {
-        let Some(contact) = evicted else { return };
-        if let Some(chain) = contact.intro.theirs {
-            self.out.pool.free(chain);
-        }
-        let handle = contact.handle;
-        while let Some(idx) = self.session.session_of(handle) {
-            self.session.drop_session(idx);
-        }
-        while let Some(idx) = self.session.pending_of(handle) {
-            self.session.pending.discard(idx);
-        }
     }
 
     /// Writes content to the start of the scratch buffer.
     fn put_content(&mut self, head: ContentHead, body: &[u8]) -> Result<usize, Fault> {
         let too_long = Refusal::Misuse(Misuse::TooLong { max: 0 });
-        self.scratch.complete();
-        let at = head.emit(&mut self.scratch).map_err(|_| too_long)?;
-        let place = self.scratch.get_mut(at..at + body.len()).ok_or(too_long)?;
-        place.copy_from_slice(body);
+        self.cx.scratch.complete();
+        let at = head.emit(&mut self.cx.scratch).map_err(|_| too_long)?;
+        let slot = self
+            .cx
+            .scratch
+            .get_mut(at..at + body.len())
+            .ok_or(too_long)?;
+        slot.copy_from_slice(body);
         Ok(at + body.len())
     }
 
-    /// Makes the outbox entry for the envelope in the scratch buffer.
-    pub(super) fn track(
-        &mut self,
-        sealed: Sealed,
-        request: SealRequest,
-        purpose: Purpose,
-        before: Option<Carried>,
-    ) -> Result<Idx, Fault> {
-        let no_blocks = full(TableName::Blocks, self.out.pool.capacity());
-        let bytes = self.scratch.get(..sealed.len).ok_or(no_blocks)?;
-        let envelope = self.out.pool.store(&[bytes]).ok_or(no_blocks)?;
-        if sealed.persist
-            && let Some(sid) = sealed.session
-        {
-            self.persist_session(sid);
-        }
-        let held = matches!(sealed.recover, Recover::Plain);
-        let fresh = before.is_none();
-        let carried = before.unwrap_or(Carried::fresh(sealed.id, self.now));
-        let message = Message {
-            id: carried.id,
-            reference: sealed.id.reference(),
-            contact: request.contact,
-            purpose,
-            state: carried.state,
-            envelope,
-            secret: sealed.secret,
-            recover: sealed.recover,
-            session: sealed.session,
-            class: request.class,
-            trace: request.trace,
-            expiry: request.expiry,
-            attempt: 0,
-            sends: carried.sends,
-            link: carried.link,
-            sent: carried.sent,
-            taken: false,
-            asking: false,
-            hastened: false,
-            rounds: carried.rounds,
-            hurried: 0,
-            queued: false,
-            held,
-            read: carried.read,
-            telling: false,
-            durable: !self.config.keeps_records(),
-            version: carried.version,
-            accepted: carried.accepted,
-            attempts: carried.attempts,
-        };
-        match self.delivery.outbox.insert(message) {
-            Ok(idx) => {
-                if fresh && let Some(contact) = self.session.contacts.get_mut(request.contact) {
-                    contact.held += 1;
-                }
-                Ok(idx)
-            }
-            Err(message) => {
-                self.out.pool.free(message.envelope);
-                Err(full(TableName::Outbox, self.delivery.outbox.capacity()))
-            }
-        }
+    /// Seals the content at the start of the scratch buffer; an ended handshake is not in its way.
+    /// Spec SES-11.
+    fn seal(&mut self, request: SealRequest) -> Result<Sealed, Refusal> {
+        let _may = self.ready_to_offer(request.contact);
+        let request = self.with_prekey(request);
+        let sealed = self.session.seal::<K, C>(
+            self.cx.now,
+            self.cx.config,
+            &self.me,
+            &mut self.cx.scratch,
+            request,
+        )?;
+        self.note_sealed(&request, &sealed);
+        Ok(sealed)
     }
 
-    pub(crate) fn bug(&mut self, bug: crate::invariant::Bug) {
-        self.stats.bugs += 1;
-        self.out
-            .notify(crate::output::Event::Bug(crate::invariant::broken(bug)));
+    /// Seals a message again under a new counter or key, carrying the reference of its first
+    /// envelope. False: no room now; the old envelope goes on. Spec SES-33.
+    pub(super) fn reseal(&mut self, idx: Idx) -> bool {
+        // The old envelope's blocks are free before the new one is stored.
+        if !self.cx.out.pool.room_for(SEAL_OVERHEAD) {
+            return false;
+        }
+        let Some(request) = self
+            .delivery
+            .content_again::<C>(&mut self.cx, &self.session, idx)
+        else {
+            return false;
+        };
+        let Ok(sealed) = self.seal(request) else {
+            return false;
+        };
+        self.delivery
+            .replace(&mut self.cx, &mut self.session, idx, sealed, request)
     }
 }
 
@@ -282,25 +216,4 @@ pub(super) struct Post<'a> {
     pub(super) trace: bool,
     pub(super) lifetime: Span,
     pub(super) purpose: Purpose,
-}
-
-/// The queue a class leaves by; links' own control frames go before all of them.
-pub(super) fn queue(class: Class) -> Queue {
-    match class {
-        Class::Control | Class::Interactive | Class::Normal => Queue::Normal,
-        Class::Bulk => Queue::Bulk,
-    }
-}
-
-pub(super) fn full(table: TableName, capacity: u32) -> Fault {
-    Fault::Refused(Refusal::Full(Full { table, capacity }))
-}
-
-/// The record of a message of ours: it keeps its name however often the message is sealed again.
-/// Spec DRV-19.
-pub(crate) const fn outbox_key(id: MessageId) -> RecordKey {
-    RecordKey {
-        kind: RecordKind::Outbox,
-        id: id.0,
-    }
 }

@@ -9,8 +9,7 @@ use crate::time::{Instant, Span};
 use crate::wire::{Commit, Flags, Handle, Reference};
 
 /// An envelope that is to leave again. It holds the payload only until the frame is out.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct Forward {
     pub(crate) serial: u32,
     pub(crate) reference: Reference,
@@ -39,8 +38,7 @@ impl Entry for Forward {
 }
 
 /// The way back of an envelope that was handed on.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct Return {
     pub(crate) reference: Reference,
     pub(crate) commit: Option<Commit>,

@@ -8,14 +8,18 @@
 //!
 //! This concern never opens an envelope and knows no message but by its reference.
 
-mod ask;
+mod concern;
 mod forward;
 mod policy;
+mod probe;
+mod relay;
+mod returns;
 mod routes;
+mod waiting;
 
-pub(crate) use ask::{ASKS_PER_MINUTE, Ask, Asker, Outcome};
 pub(crate) use forward::{Copy, Forward, Return};
 pub(crate) use policy::{Choice, Wish};
+pub(crate) use probe::{Asker, Outcome, PROBES_PER_MINUTE, Probe};
 pub(crate) use routes::{Route, Source};
 
 use crate::bounded::{Table, Timers};
@@ -31,8 +35,8 @@ pub(crate) struct RoutingState {
 /// The concern's tables, lent by the storage for one input.
 pub(crate) struct Tables<'a> {
     pub(crate) routes: Table<'a, Route>,
-    pub(crate) asks: Table<'a, Ask>,
-    pub(crate) ask_timers: Timers<'a>,
+    pub(crate) probes: Table<'a, Probe>,
+    pub(crate) probe_timers: Timers<'a>,
     pub(crate) forwards: Table<'a, Forward>,
     pub(crate) forward_timers: Timers<'a>,
     pub(crate) returns: Table<'a, Return>,

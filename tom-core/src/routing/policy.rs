@@ -14,7 +14,7 @@ pub(crate) enum Choice {
     /// Send it over this link.
     Over(LinkRef),
     /// Several neighbours might lead there and none is known to: ask them.
-    Ask,
+    Probe,
     /// There is no neighbour to give it to.
     Nowhere,
 }
@@ -108,19 +108,19 @@ impl Tables<'_> {
             .and_then(|route| route.quiet_until)
             .is_some_and(|until| now < until);
         if !wish.asked && !quiet {
-            return Choice::Ask;
+            return Choice::Probe;
         }
         // Walk: rotate with the attempt over all, passing over the one that was tried last.
         let turn = u32::from(wish.attempt) % candidates;
         let mut at = None;
         let mut first = None;
         let open_links = out.links.iter().filter(|(_, link)| open(link));
-        for (place, (idx, link)) in (0u32..).zip(open_links) {
+        for (slot, (idx, link)) in (0u32..).zip(open_links) {
             if wish.attempt > 0 && wish.last == Some(link.id) && others > 0 {
                 continue;
             }
             first = first.or(Some(idx));
-            if place >= turn {
+            if slot >= turn {
                 at = Some(idx);
                 break;
             }
@@ -129,8 +129,7 @@ impl Tables<'_> {
     }
 
     /// Whether a neighbour that did not fail of late is known to lead to a destination.
-    #[cfg(feature = "alloc")]
-    pub(crate) fn has_way(&self, out: &Egress<'_>, dst: Handle) -> bool {
+    pub(crate) fn has_route(&self, out: &Egress<'_>, dst: Handle) -> bool {
         let leads =
             |via: &super::routes::Via| via.rank > RANK_FAILED && out.link(via.link).is_some();
         self.route(dst)

@@ -12,14 +12,14 @@ use crate::wire::Handle;
 mod tests;
 
 /// Next hops remembered per destination.
-pub(crate) const VIAS: usize = if cfg!(feature = "alloc") { 4 } else { 2 };
+pub(crate) const VIAS: usize = if cfg!(feature = "heap") { 4 } else { 2 };
 
 /// The ways towards one destination.
 ///
 /// What a choice reads stands in front and close together: it is a cache miss per envelope.
 #[derive(Debug)]
 #[repr(C)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone)]
 pub(crate) struct Route {
     pub(crate) dst: Handle,
     /// The link to the destination itself.

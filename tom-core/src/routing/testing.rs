@@ -1,6 +1,6 @@
 //! Neighbours, entries and tables for the tests of this concern.
 
-use crate::egress::{Egress, Job, Link, LinkRef};
+use crate::egress::{Egress, Link, LinkJob, LinkRef, RoutingJob};
 use crate::identity::{Keys, SoftKeys};
 use crate::input::LinkId;
 use crate::routing::Tables;
@@ -68,10 +68,13 @@ impl Net {
     }
 
     /// What is to be sent over a link next, taken off its queue.
-    pub(super) fn sent(&mut self, id: u32) -> Option<Job> {
+    pub(super) fn sent(&mut self, id: u32) -> Option<RoutingJob> {
         let at = self.at(id);
         let (_, mut out) = self.parts();
         let (queue, _) = out.front(at)?;
-        out.pop(at, queue)
+        let LinkJob::Routing(job) = out.pop(at, queue)? else {
+            panic!("a job of another concern")
+        };
+        Some(job)
     }
 }

@@ -11,8 +11,7 @@ use crate::wire::{Handle, Sid};
 const EVICT_STEPS: u32 = 8;
 
 /// Somebody we exchange messages with.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct Contact {
     pub(crate) key: PublicKey,
     pub(crate) handle: Handle,
@@ -32,7 +31,7 @@ pub(crate) struct Contact {
     pub(crate) renewed: Option<Instant>,
     pub(crate) answered: Option<Instant>,
     /// When an empty one-shot last asked for a session.
-    pub(crate) knocked: Option<Instant>,
+    pub(crate) requested: Option<Instant>,
     pub(crate) intro: Introduction,
 }
 
@@ -126,7 +125,7 @@ impl Contacts<'_> {
             renew: false,
             renewed: None,
             answered: None,
-            knocked: None,
+            requested: None,
             intro: Introduction::default(),
         };
         let handle = contact.handle;

@@ -30,8 +30,7 @@ pub(crate) const RENEW_AT: u32 = 1 << 20;
 pub(crate) const GAP_LIFE: Span = Span::from_secs(24 * 60 * 60);
 
 /// The sending side: the next counter and the key of its epoch.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct TxChain {
     next: u32,
     key: Key,

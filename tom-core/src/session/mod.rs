@@ -8,17 +8,21 @@
 //!
 //! This concern never looks at routes, links or deliveries: it is given bytes and gives bytes.
 
+mod concern;
 mod contact;
+mod decrypt;
 mod handshake;
+mod introduction;
 pub(crate) mod keys;
-mod open;
+mod persist;
 pub(crate) mod record;
 mod seal;
 
 pub(crate) use contact::{Contact, ContactRef, Contacts};
-#[cfg(feature = "alloc")]
-pub(crate) use open::Opened;
-pub(crate) use open::{DataRefused, OpenedData};
+pub(crate) use decrypt::Decrypted;
+pub(crate) use decrypt::{DataRefused, DecryptedData};
+pub(crate) use introduction::TELL_EVERY;
+pub(crate) use persist::session_key;
 pub(crate) use seal::{Recover, SealRequest, Sealed};
 
 use crate::bounded::{Entry, Idx, Table};
@@ -41,7 +45,7 @@ pub(crate) const SESSIONS_PER_CONTACT: u8 = 3;
 /// Handshakes of the two sides younger than this count as crossed.
 pub(crate) const CROSSED: Span = Span::from_secs(120);
 /// Epochs with gaps kept per session: as many as memory allows; no wire behaviour hangs on it.
-pub(crate) const PARKED: usize = if cfg!(feature = "alloc") { 16 } else { 2 };
+pub(crate) const PARKED: usize = if cfg!(feature = "heap") { 16 } else { 2 };
 /// Counters reserved ahead on durable storage: half of the smallest window, so that the first ones after
 /// a restart are within any recipient's. Spec SES-20.
 pub(crate) const RESERVE: u32 = 64;
@@ -55,8 +59,7 @@ pub(crate) struct Me<'a, K> {
 }
 
 /// One end of a session.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct Session {
     /// Our id: DATA that carries it is for this session.
     pub(crate) sid: Sid,
@@ -144,8 +147,7 @@ impl CachedResp {
 }
 
 /// A handshake we started and whose answer is not here yet.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct Pending {
     /// The one-shot's reference: the answer names it.
     pub(crate) reference: Reference,

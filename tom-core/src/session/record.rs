@@ -13,7 +13,7 @@ pub(crate) const SESSION_RECORD: usize =
     160 + size_of::<Known>() + TxChain::EXPORT_LEN + RxChain::<PARKED>::EXPORT_MAX;
 
 /// Messages of a contact that a restart does not make unknown. Spec DLV-20.
-const KNOWN: usize = if cfg!(feature = "alloc") { 16 } else { 4 };
+const KNOWN: usize = if cfg!(feature = "heap") { 16 } else { 4 };
 
 /// Ids of the newest messages delivered from a contact, the newest first.
 pub(crate) type Known = heapless::Vec<Reference, KNOWN>;

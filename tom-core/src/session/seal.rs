@@ -24,7 +24,7 @@ pub(crate) struct SealRequest {
     /// The content asks for an ACK and counts against the session's window.
     pub(crate) wants_ack: bool,
     /// What a one-shot is sealed to, where that is not the recipient's identity key. Spec PRE-5.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     pub(crate) prekey: Option<crate::wire::open::Prekey>,
 }
 
@@ -104,7 +104,7 @@ impl Tables<'_> {
 
     /// Seals the content as a one-shot that offers no session, for others to keep; `None`: its recipient said
     /// that it does not open as much. No relay has to carry it, so it may be longer than others. Spec CUS-3.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     pub(crate) fn seal_for_custody<K: Keys, C: Suite>(
         &mut self,
         now: Instant,
@@ -327,7 +327,7 @@ impl Tables<'_> {
     }
 
     /// Opens one's own envelope in place; the content's range in it.
-    pub(crate) fn reopen<C: Suite>(
+    pub(crate) fn decrypt_own<C: Suite>(
         envelope: &mut [u8],
         recover: &Recover,
         recipient: &PublicKey,
@@ -338,10 +338,10 @@ impl Tables<'_> {
         let (head, _) = Head::parse(envelope).ok()?;
         match recover {
             Recover::Plain => None,
-            Recover::Seal(reopen) => {
+            Recover::Seal(decrypt_own) => {
                 let noise_at = seal_noise_at(head.flags);
                 let payload_at = noise_at + noise::PAYLOAD1_AT;
-                reopen.open::<C>(envelope.get_mut(noise_at..)?).ok()?;
+                decrypt_own.open::<C>(envelope.get_mut(noise_at..)?).ok()?;
                 let end = envelope.len().checked_sub(TAG_LEN)?;
                 let payload = SealPayload::parse(envelope.get(payload_at..end)?).ok()?;
                 Some(payload_at + payload.head_len()..end)
@@ -378,14 +378,14 @@ fn sealed_to<K: Keys>(
     contact: &mut super::Contact,
     request: &SealRequest,
 ) -> Result<SealedTo, WeakKey> {
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     if let Some(prekey) = request.prekey
         && let Ok(ss) = keys.agree(&XPublic(prekey.key))
     {
         let (kid, key) = (prekey.kid, XPublic(prekey.key));
         return Ok(SealedTo { kid, key, ss });
     }
-    #[cfg(not(feature = "alloc"))]
+    #[cfg(not(feature = "open"))]
     let _no_prekeys = request;
     let ss = match &contact.ss {
         Some(ss) => ss.clone(),

@@ -11,8 +11,8 @@ mod upkeep;
 use std::vec;
 use std::vec::Vec;
 
+use super::decrypt::Decrypted;
 use super::handshake::Answered;
-use super::open::Opened;
 use super::*;
 use crate::crypto::Tom1;
 use crate::entropy::Seed;
@@ -173,20 +173,20 @@ impl End {
     }
 
     /// Opens a one-shot in place.
-    fn open_seal(&mut self, now: Instant, bytes: &mut [u8]) -> Result<Opened, Drop> {
+    fn decrypt_seal(&mut self, now: Instant, bytes: &mut [u8]) -> Result<Decrypted, Drop> {
         let head = Envelope::parse(bytes)?.head;
         let reference = crate::wire::message_id(bytes).unwrap().reference();
         let (mut tables, config, me) = self.parts();
-        tables.open_seal::<_, Tom1>(now, config, &me, bytes, &head, reference, &mut None)
+        tables.decrypt_seal::<_, Tom1>(now, config, &me, bytes, &head, reference, &mut None)
     }
 
     /// Opens a session message in place; `room`: the application's inbox takes one more.
-    fn open_data(
+    fn decrypt_data(
         &mut self,
         now: Instant,
         bytes: &mut [u8],
         room: bool,
-    ) -> Result<OpenedData, DataRefused> {
+    ) -> Result<DecryptedData, DataRefused> {
         let envelope = Envelope::parse(bytes)?;
         let head = envelope.head;
         let Body::Data {
@@ -196,13 +196,13 @@ impl End {
             panic!("not a session message");
         };
         let (mut tables, _, me) = self.parts();
-        tables.open_data::<_, Tom1>(now, &me, bytes, &head, sid, n16, commit, room)
+        tables.decrypt_data::<_, Tom1>(now, &me, bytes, &head, sid, n16, commit, room)
     }
 
     /// The content of a session message, opened in a copy of it.
     fn read(&mut self, now: Instant, sent: &Sent) -> Result<Vec<u8>, DataRefused> {
         let mut bytes = sent.bytes.clone();
-        let opened = self.open_data(now, &mut bytes, true)?;
+        let opened = self.decrypt_data(now, &mut bytes, true)?;
         Ok(bytes[opened.content].to_vec())
     }
 
@@ -223,7 +223,7 @@ impl End {
 /// A one-shot to `b` that offers a session, opened there; the answer if there is one.
 fn offer(a: &mut End, b: &mut End, now: Instant) -> Option<CachedResp> {
     let sent = a.seal(now, &b.public(), b"hello").unwrap();
-    let opened = b.open_seal(now, &mut sent.bytes.clone()).unwrap();
+    let opened = b.decrypt_seal(now, &mut sent.bytes.clone()).unwrap();
     opened.answer.map(|sid| b.tables().session(sid).resp)
 }
 
@@ -259,7 +259,7 @@ fn one_handshake_gives_both_ends_the_same_session() {
         };
         let sent = from.seal(NOW, &to.public(), text.as_bytes()).unwrap();
         let mut bytes = sent.bytes.clone();
-        let opened = to.open_data(NOW, &mut bytes, true).unwrap();
+        let opened = to.decrypt_data(NOW, &mut bytes, true).unwrap();
         assert_eq!(&bytes[opened.content], text.as_bytes());
         assert_eq!(opened.sid, sid);
         assert_eq!(opened.secret, Some(sent.kept.secret));

@@ -6,7 +6,7 @@ use crate::delivery::{DeliveredEntry, InboxEntry, Message, OpenedEntry, Proof};
 use crate::egress::{Egress, Job, Link};
 use crate::entropy::{Drbg, Seed};
 use crate::error::TableName;
-use crate::routing::{Ask, Forward, Return, Route};
+use crate::routing::{Forward, Probe, Return, Route};
 use crate::session::{Contact, Contacts, Pending, Session};
 use crate::{delivery, routing, session};
 
@@ -46,19 +46,12 @@ pub struct Fixed<
     forward_timers: FixedTimers<FORWARDS>,
     returns: FixedTable<Return, RETURNS>,
     routes: FixedTable<Route, ROUTES>,
-    asks: FixedTable<Ask, ASKS>,
-    ask_timers: FixedTimers<ASKS>,
+    asks: FixedTable<Probe, ASKS>,
+    probe_timers: FixedTimers<ASKS>,
     jobs: FixedSlab<Job, JOBS>,
     pool: FixedPool<BLOCKS>,
     scratch: [u8; SCRATCH],
-    #[cfg(feature = "alloc")]
     open: (),
-    #[cfg(feature = "alloc")]
-    gossip: (),
-    #[cfg(feature = "alloc")]
-    custody: (),
-    #[cfg(feature = "alloc")]
-    prekeys: (),
 }
 
 /// A device that sends and receives and never forwards.
@@ -67,14 +60,14 @@ pub type Leaf = Fixed<2, 16, 4, 2, 8, 16, 4, 64, 64, 1, 1, 8, 1, 64, 13, 1_200>;
 pub type RelayMcu = Fixed<8, 32, 16, 8, 16, 48, 16, 64, 64, 8, 256, 64, 8, 192, 60, 1_200>;
 
 /// The most a whole `leaf` takes, keys included, in a build without an allocator, in bytes.
-#[cfg(any(test, not(feature = "alloc")))]
+#[cfg(any(test, not(feature = "heap")))]
 pub(crate) const LEAF_BUDGET: usize = 28 * 1_024;
 /// The same of a `relay-mcu`.
-#[cfg(any(test, not(feature = "alloc")))]
+#[cfg(any(test, not(feature = "heap")))]
 pub(crate) const RELAY_MCU_BUDGET: usize = 96 * 1_024;
 
 // With an allocator entries are larger, since such machines have room to spare.
-#[cfg(not(feature = "alloc"))]
+#[cfg(not(feature = "heap"))]
 const _: () = {
     assert!(size_of::<crate::Node<Leaf>>() <= LEAF_BUDGET);
     assert!(size_of::<crate::Node<RelayMcu>>() <= RELAY_MCU_BUDGET);
@@ -134,40 +127,12 @@ macro_rules! implement {
                     returns: FixedTable::new(),
                     routes: FixedTable::new(),
                     asks: FixedTable::new(),
-                    ask_timers: FixedTimers::new(),
+                    probe_timers: FixedTimers::new(),
                     jobs: FixedSlab::new(),
                     pool: FixedPool::new(),
                     scratch: [0; SCRATCH],
-                    #[cfg(feature = "alloc")]
                     open: (),
-                    #[cfg(feature = "alloc")]
-                    gossip: (),
-                    #[cfg(feature = "alloc")]
-                    custody: (),
-                    #[cfg(feature = "alloc")]
-                    prekeys: (),
                 }
-            }
-
-            /// An open network takes tables on the heap. Spec OVL-1.
-            #[cfg(feature = "alloc")]
-            fn lend_open(_none: &mut ()) -> Option<crate::overlay::Tables<'_>> {
-                None
-            }
-
-            #[cfg(feature = "alloc")]
-            fn lend_gossip(_none: &mut ()) -> Option<crate::gossip::Tables<'_>> {
-                None
-            }
-
-            #[cfg(feature = "alloc")]
-            fn lend_custody(_none: &mut ()) -> Option<crate::custody::Tables<'_>> {
-                None
-            }
-
-            #[cfg(feature = "alloc")]
-            fn lend_prekeys(_none: &mut ()) -> Option<crate::prekeys::Tables<'_>> {
-                None
             }
         }
 
@@ -184,7 +149,7 @@ macro_rules! implement {
                 Self::LIMITS
             }
 
-            super::storage_methods!(Lent::whole);
+            super::storage_methods!(Lent::whole, super::no_network);
         }
     };
 }

@@ -4,16 +4,20 @@ use alloc::boxed::Box;
 
 use super::{Limits, Parts, States, Storage, TableUse, sealed, table_seed};
 use crate::bounded::{Grown, HeapPool, HeapSlab, HeapTable, HeapTimers, Lent};
-use crate::config::Open;
 use crate::delivery::{DeliveredEntry, InboxEntry, Message, OpenedEntry, Proof};
 use crate::egress::{Egress, Job, Link};
 use crate::entropy::{Drbg, Seed};
 use crate::error::TableName;
-use crate::overlay::Store;
-use crate::routing::{Ask, Forward, Return, Route};
+use crate::open::Network;
+use crate::routing::{Forward, Probe, Return, Route};
 use crate::session::{Contact, Contacts, Pending, Session};
 use crate::time::Instant;
-use crate::{custody, delivery, gossip, overlay, prekeys, routing, session};
+use crate::{delivery, routing, session};
+
+#[cfg(feature = "open")]
+type Joined = Option<Box<crate::open::Stores>>;
+#[cfg(not(feature = "open"))]
+type Joined = ();
 
 /// A node's tables on the heap.
 #[derive(Debug)]
@@ -37,24 +41,17 @@ pub struct Heap {
     forward_timers: HeapTimers,
     returns: HeapTable<Return>,
     routes: HeapTable<Route>,
-    asks: HeapTable<Ask>,
-    ask_timers: HeapTimers,
+    asks: HeapTable<Probe>,
+    probe_timers: HeapTimers,
     jobs: HeapSlab<Job>,
     pool: HeapPool,
     scratch: Scratch,
     /// The tables of the open network, if the node takes part.
-    open: Option<Box<Store>>,
-    /// Its broadcasts.
-    gossip: Option<Box<gossip::Store>>,
-    /// What it keeps for those who are away.
-    custody: Option<Box<custody::Store>>,
-    /// Keys that are forgotten soon.
-    prekeys: Option<Box<prekeys::Store>>,
+    open: Joined,
 }
 
 /// The buffer in which envelopes are sealed. Nothing in it is needed after the input that wrote it.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 struct Scratch {
     bytes: Grown<u8>,
     /// Its memory is given back before the next input.
@@ -94,17 +91,14 @@ impl Heap {
             returns: HeapTable::new(limits.returns),
             routes: HeapTable::new(limits.routes),
             asks: HeapTable::new(limits.asks),
-            ask_timers: HeapTimers::new(limits.asks),
+            probe_timers: HeapTimers::new(limits.asks),
             jobs: HeapSlab::new(limits.jobs),
             pool: HeapPool::new(limits.blocks),
             scratch: Scratch {
                 bytes: Grown::whole(limits.scratch),
                 lazy: false,
             },
-            open: None,
-            gossip: None,
-            custody: None,
-            prekeys: None,
+            open: Joined::default(),
         }
     }
 
@@ -136,36 +130,24 @@ impl Heap {
             returns: HeapTable::lazy(limits.returns),
             routes: HeapTable::lazy(limits.routes),
             asks: HeapTable::lazy(limits.asks),
-            ask_timers: HeapTimers::lazy(limits.asks),
+            probe_timers: HeapTimers::lazy(limits.asks),
             jobs: HeapSlab::lazy(limits.jobs),
             pool: HeapPool::lazy(limits.blocks),
             scratch: Scratch {
                 bytes: Grown::lazy(limits.scratch),
                 lazy: true,
             },
-            open: None,
-            gossip: None,
-            custody: None,
-            prekeys: None,
+            open: Joined::default(),
         }
     }
-
-    fn lend_open(open: &mut Option<Box<Store>>) -> Option<overlay::Tables<'_>> {
-        open.as_mut().map(|store| store.view())
-    }
-
-    fn lend_gossip(gossip: &mut Option<Box<gossip::Store>>) -> Option<gossip::Tables<'_>> {
-        gossip.as_mut().map(|store| store.view())
-    }
-
-    fn lend_custody(custody: &mut Option<Box<custody::Store>>) -> Option<custody::Tables<'_>> {
-        custody.as_mut().map(|store| store.view())
-    }
-
-    fn lend_prekeys(prekeys: &mut Option<Box<prekeys::Store>>) -> Option<prekeys::Tables<'_>> {
-        prekeys.as_mut().map(|store| store.view())
-    }
 }
+
+#[cfg(feature = "open")]
+fn lend_open(open: &mut Joined) -> Network<'_> {
+    Network(open.as_deref_mut())
+}
+#[cfg(not(feature = "open"))]
+use super::no_network as lend_open;
 
 impl sealed::Sealed for Heap {}
 
@@ -174,15 +156,17 @@ impl Storage for Heap {
         self.limits
     }
 
-    fn join(&mut self, rules: Open, seed: &Seed, now: Instant) -> bool {
-        self.open = Some(Box::new(Store::new(rules, seed, now, self.lazy)));
-        self.gossip = Some(Box::new(gossip::Store::new(rules, seed, self.lazy)));
-        self.custody = (rules.custody > 0)
-            .then(|| Box::new(custody::Store::new(rules.custody, seed, self.lazy)));
-        self.prekeys = rules
-            .prekeys
-            .then(|| Box::new(prekeys::Store::new(rules.peers, seed, self.lazy)));
+    #[cfg(feature = "open")]
+    fn join(&mut self, rules: crate::config::Open, seed: &Seed, now: Instant) -> bool {
+        self.open = Some(Box::new(crate::open::Stores::new(
+            rules, seed, now, self.lazy,
+        )));
         true
+    }
+
+    #[cfg(feature = "open")]
+    fn open_usage(&self) -> alloc::vec::Vec<TableUse> {
+        self.open.iter().flat_map(|it| it.usage()).collect()
     }
 
     fn give_back(&mut self) {
@@ -204,22 +188,14 @@ impl Storage for Heap {
         self.returns.give_back();
         self.routes.give_back();
         self.asks.give_back();
-        self.ask_timers.give_back();
+        self.probe_timers.give_back();
         self.jobs.give_back();
         self.pool.give_back();
+        #[cfg(feature = "open")]
         if let Some(open) = &mut self.open {
             open.give_back();
         }
-        if let Some(gossip) = &mut self.gossip {
-            gossip.give_back();
-        }
-        if let Some(custody) = &mut self.custody {
-            custody.give_back();
-        }
-        if let Some(prekeys) = &mut self.prekeys {
-            prekeys.give_back();
-        }
     }
 
-    super::storage_methods!(Scratch::lend);
+    super::storage_methods!(Scratch::lend, lend_open);
 }

@@ -41,19 +41,6 @@ pub struct Limits {
     pub scratch: u32,
 }
 
-/// How full a table is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TableUse {
-    /// Which table.
-    pub table: TableName,
-    /// Entries now.
-    pub len: u32,
-    /// The most there ever were.
-    pub high_water: u32,
-    /// The most there can be.
-    pub capacity: u32,
-}
-
 impl Limits {
     /// A computer that takes part fully: about 7 MB.
     #[must_use]
@@ -197,7 +184,7 @@ impl Limits {
     /// The buffer length that suffices for every output, in bytes.
     #[must_use]
     pub const fn max_output(&self) -> usize {
-        let frame = self.scratch as usize + crate::node::FRAME_EXTRA;
+        let frame = self.scratch as usize + crate::egress::FRAME_EXTRA;
         let record = self.scratch as usize + crate::delivery::record::RECORD_OVERHEAD;
         let session = crate::session::record::SESSION_RECORD;
         let longest = if frame > record { frame } else { record };

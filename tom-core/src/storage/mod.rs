@@ -6,7 +6,7 @@
 /// The methods both storages share word for word: they differ in who owns the slots only, and in how
 /// the scratch buffer is lent.
 macro_rules! storage_methods {
-    ($lend_scratch:path) => {
+    ($lend_scratch:path, $lend_open:path) => {
         fn parts(&mut self) -> Parts<'_> {
             Parts {
                 session: session::Tables {
@@ -25,8 +25,8 @@ macro_rules! storage_methods {
                 },
                 routing: routing::Tables {
                     routes: self.routes.view(),
-                    asks: self.asks.view(),
-                    ask_timers: self.ask_timers.view(),
+                    probes: self.asks.view(),
+                    probe_timers: self.probe_timers.view(),
                     forwards: self.forwards.view(),
                     forward_timers: self.forward_timers.view(),
                     returns: self.returns.view(),
@@ -39,14 +39,7 @@ macro_rules! storage_methods {
                     state: &mut self.states.egress,
                 },
                 scratch: $lend_scratch(&mut self.scratch),
-                #[cfg(feature = "alloc")]
-                open: Self::lend_open(&mut self.open),
-                #[cfg(feature = "alloc")]
-                gossip: Self::lend_gossip(&mut self.gossip),
-                #[cfg(feature = "alloc")]
-                custody: Self::lend_custody(&mut self.custody),
-                #[cfg(feature = "alloc")]
-                prekeys: Self::lend_prekeys(&mut self.prekeys),
+                open: $lend_open(&mut self.open),
             }
         }
 
@@ -71,127 +64,51 @@ macro_rules! storage_methods {
 
         fn usage(&self) -> heapless::Vec<TableUse, 15> {
             let limits = self.limits();
-            let tables = [
-                (
-                    TableName::Links,
-                    self.links.meta().len(),
-                    self.links.meta().high_water(),
-                    limits.links,
-                ),
-                (
-                    TableName::Contacts,
-                    self.contacts.meta().len(),
-                    self.contacts.meta().high_water(),
-                    limits.contacts,
-                ),
-                (
-                    TableName::Sessions,
-                    self.sessions.meta().len(),
-                    self.sessions.meta().high_water(),
-                    limits.sessions,
-                ),
-                (
-                    TableName::Pending,
-                    self.pending.meta().len(),
-                    self.pending.meta().high_water(),
-                    limits.pending,
-                ),
-                (
-                    TableName::Outbox,
-                    self.outbox.meta().len(),
-                    self.outbox.meta().high_water(),
-                    limits.outbox,
-                ),
-                (
-                    TableName::Proofs,
-                    self.proofs.meta().len(),
-                    self.proofs.meta().high_water(),
-                    limits.proofs,
-                ),
-                (
-                    TableName::Inbox,
-                    self.inbox.meta().len(),
-                    self.inbox.meta().high_water(),
-                    limits.inbox,
-                ),
-                (
-                    TableName::Opened,
-                    self.opened.meta().len(),
-                    self.opened.meta().high_water(),
-                    limits.opened,
-                ),
-                (
+            let (jobs, pool) = (self.jobs.meta(), self.pool.meta());
+            heapless::Vec::from_array([
+                TableUse::of(TableName::Links, self.links.meta(), limits.links),
+                TableUse::of(TableName::Contacts, self.contacts.meta(), limits.contacts),
+                TableUse::of(TableName::Sessions, self.sessions.meta(), limits.sessions),
+                TableUse::of(TableName::Pending, self.pending.meta(), limits.pending),
+                TableUse::of(TableName::Outbox, self.outbox.meta(), limits.outbox),
+                TableUse::of(TableName::Proofs, self.proofs.meta(), limits.proofs),
+                TableUse::of(TableName::Inbox, self.inbox.meta(), limits.inbox),
+                TableUse::of(TableName::Opened, self.opened.meta(), limits.opened),
+                TableUse::of(
                     TableName::Delivered,
-                    self.delivered.meta().len(),
-                    self.delivered.meta().high_water(),
+                    self.delivered.meta(),
                     limits.delivered,
                 ),
-                (
-                    TableName::Forwards,
-                    self.forwards.meta().len(),
-                    self.forwards.meta().high_water(),
-                    limits.forwards,
-                ),
-                (
-                    TableName::Returns,
-                    self.returns.meta().len(),
-                    self.returns.meta().high_water(),
-                    limits.returns,
-                ),
-                (
-                    TableName::Routes,
-                    self.routes.meta().len(),
-                    self.routes.meta().high_water(),
-                    limits.routes,
-                ),
-                (
-                    TableName::Asks,
-                    self.asks.meta().len(),
-                    self.asks.meta().high_water(),
-                    limits.asks,
-                ),
-                (
-                    TableName::Jobs,
-                    self.jobs.meta().used(),
-                    self.jobs.meta().high_water(),
-                    limits.jobs,
-                ),
-                (
+                TableUse::of(TableName::Forwards, self.forwards.meta(), limits.forwards),
+                TableUse::of(TableName::Returns, self.returns.meta(), limits.returns),
+                TableUse::of(TableName::Routes, self.routes.meta(), limits.routes),
+                TableUse::of(TableName::Asks, self.asks.meta(), limits.asks),
+                TableUse::counted(TableName::Jobs, jobs.used(), jobs.high_water(), limits.jobs),
+                TableUse::counted(
                     TableName::Blocks,
-                    self.pool.meta().used(),
-                    self.pool.meta().high_water(),
+                    pool.used(),
+                    pool.high_water(),
                     limits.blocks,
                 ),
-            ];
-            tables
-                .into_iter()
-                .map(|(table, len, high_water, capacity)| TableUse {
-                    table,
-                    len,
-                    high_water,
-                    capacity,
-                })
-                .collect()
+            ])
         }
     };
 }
 use storage_methods;
 
 mod fixed;
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 mod heap;
 mod limits;
-#[cfg(feature = "alloc")]
-mod maker;
+
 #[cfg(test)]
 mod tests;
 
+pub use crate::report::TableUse;
 pub use fixed::{Fixed, Leaf, RelayMcu};
-#[cfg(feature = "alloc")]
+#[cfg(feature = "heap")]
 pub use heap::Heap;
-pub use limits::{Limits, TableUse};
-#[cfg(feature = "alloc")]
-pub(crate) use maker::Maker;
+pub use limits::Limits;
 
 use crate::bounded::{Lent, Seed2};
 use crate::entropy::{Drbg, Seed};
@@ -206,6 +123,11 @@ fn table_seed(rng: &mut Drbg) -> Seed2 {
     Seed2([rng.next_u64(), rng.next_u64()])
 }
 
+/// Lends the open network of a storage that has none.
+fn no_network(_: &mut ()) -> crate::open::Network<'_> {
+    crate::open::Network::default()
+}
+
 /// The views of one node's tables, lent for one input.
 pub struct Parts<'a> {
     pub(crate) session: session::Tables<'a>,
@@ -213,16 +135,7 @@ pub struct Parts<'a> {
     pub(crate) routing: routing::Tables<'a>,
     pub(crate) out: egress::Egress<'a>,
     pub(crate) scratch: Lent<'a, u8>,
-    #[cfg(feature = "alloc")]
-    pub(crate) open: Option<crate::overlay::Tables<'a>>,
-    #[cfg(feature = "alloc")]
-    pub(crate) gossip: Option<crate::gossip::Tables<'a>>,
-    /// What is kept for those who are away.
-    #[cfg(feature = "alloc")]
-    pub(crate) custody: Option<crate::custody::Tables<'a>>,
-    /// Keys that are forgotten soon.
-    #[cfg(feature = "alloc")]
-    pub(crate) prekeys: Option<crate::prekeys::Tables<'a>>,
+    pub(crate) open: crate::open::Network<'a>,
 }
 
 mod sealed {
@@ -238,7 +151,7 @@ pub trait Storage: sealed::Sealed {
     #[doc(hidden)]
     fn seed(&mut self, seed: &Seed, opens_per_second: u32);
     /// Makes the tables of the open network; `false`: this storage has none. Done once, by the node.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
     #[doc(hidden)]
     fn join(
         &mut self,
@@ -248,8 +161,15 @@ pub trait Storage: sealed::Sealed {
     ) -> bool {
         false
     }
+    /// How full the tables of the open network are.
+    #[cfg(feature = "open")]
+    #[doc(hidden)]
+    fn open_usage(&self) -> alloc::vec::Vec<TableUse> {
+        alloc::vec::Vec::new()
+    }
+
     /// Gives back memory that no entry uses, where that is wished. Done with housekeeping.
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "heap")]
     #[doc(hidden)]
     fn give_back(&mut self) {}
     /// The capacities.
@@ -270,12 +190,17 @@ impl<S: Storage> Storage for &mut S {
         (**self).seed(seed, opens_per_second);
     }
 
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "open")]
+    fn open_usage(&self) -> alloc::vec::Vec<TableUse> {
+        (**self).open_usage()
+    }
+
+    #[cfg(feature = "open")]
     fn join(&mut self, rules: crate::config::Open, seed: &Seed, now: crate::time::Instant) -> bool {
         (**self).join(rules, seed, now)
     }
 
-    #[cfg(feature = "alloc")]
+    #[cfg(feature = "heap")]
     fn give_back(&mut self) {
         (**self).give_back();
     }

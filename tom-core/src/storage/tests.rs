@@ -7,7 +7,7 @@ use super::{Leaf, Limits, RelayMcu, Storage};
 use crate::bounded::{Block, Bucket, Cell, Slot, TimerCell};
 use crate::delivery::{DeliveredEntry, InboxEntry, Message, OpenedEntry, Proof};
 use crate::egress::{Job, Link};
-use crate::routing::{Ask, Forward, Return, Route};
+use crate::routing::{Forward, Probe, Return, Route};
 use crate::session::{Contact, Pending, Session};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/src/memory.md");
@@ -33,7 +33,7 @@ fn tables(limits: &Limits) -> [(&'static str, usize, u32); 15] {
         ("Forwards", entry::<Forward>() + TIMER, limits.forwards),
         ("Returns", entry::<Return>(), limits.returns),
         ("Routes", entry::<Route>(), limits.routes),
-        ("Asks", entry::<Ask>() + TIMER, limits.asks),
+        ("Asks", entry::<Probe>() + TIMER, limits.asks),
         ("Jobs", size_of::<Cell<Job>>(), limits.jobs),
         ("Blocks", size_of::<Block>(), limits.blocks),
     ]

@@ -134,13 +134,11 @@ impl<'a> Writer<'a> {
     }
 
     /// The bytes written.
-    #[cfg(feature = "alloc")]
     pub(super) fn written(&self) -> &[u8] {
         self.buffer.get(..self.at).unwrap_or_default()
     }
 
     /// Takes back what was written behind `len` bytes.
-    #[cfg(feature = "alloc")]
     pub(super) fn back_to(&mut self, len: usize) {
         self.at = self.at.min(len);
     }

@@ -13,7 +13,6 @@ mod envelope;
 mod flags;
 mod frame;
 mod ids;
-#[cfg(feature = "alloc")]
 pub mod open;
 mod payload;
 #[cfg(test)]

@@ -60,9 +60,9 @@ fn recovers() -> [Recover; 3] {
 /// What a state holds, as bytes that tell any two apart.
 fn shown(recover: &Recover) -> Vec<u8> {
     match recover {
-        Recover::Seal(reopen) => {
+        Recover::Seal(decrypt_own) => {
             let mut out = [0; Reopen::EXPORT_LEN];
-            reopen.export(&mut out);
+            decrypt_own.export(&mut out);
             [&[1][..], &out].concat()
         }
         Recover::Data { key, n } => [&[2][..], key.as_bytes(), &n.to_le_bytes()].concat(),

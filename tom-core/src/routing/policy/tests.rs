@@ -25,7 +25,7 @@ const fn after(last: u32, attempt: u8) -> Wish {
 fn over(net: &mut Net, wish: Wish) -> Option<u32> {
     match choose(net, wish) {
         Choice::Over(link) => Some(link.id.0),
-        Choice::Ask | Choice::Nowhere => None,
+        Choice::Probe | Choice::Nowhere => None,
     }
 }
 
@@ -304,13 +304,13 @@ fn several_that_might_know_are_asked() {
     let mut net = Net::with([1]);
     assert_eq!(over(&mut net, unasked), Some(1), "nobody else");
     net.up(2);
-    assert_eq!(choose(&mut net, unasked), Choice::Ask);
+    assert_eq!(choose(&mut net, unasked), Choice::Probe);
     assert_eq!(over(&mut net, FIRST), Some(1), "they were");
     let again = Wish {
         asked: false,
         ..after(1, 3)
     };
-    assert_eq!(choose(&mut net, again), Choice::Ask);
+    assert_eq!(choose(&mut net, again), Choice::Probe);
 
     let until = now(30_000);
     net.parts().0.nobody(DST, until);
@@ -320,8 +320,11 @@ fn several_that_might_know_are_asked() {
     };
     let quiet = at(&mut net, now(29_999));
     assert!(matches!(quiet, Choice::Over(link) if link.id == LinkId(1)));
-    assert_eq!(at(&mut net, until), Choice::Ask);
-    assert_eq!(at(&mut net, until.plus(Span::from_millis(1))), Choice::Ask);
+    assert_eq!(at(&mut net, until), Choice::Probe);
+    assert_eq!(
+        at(&mut net, until.plus(Span::from_millis(1))),
+        Choice::Probe
+    );
 }
 
 /// What was said of one destination says nothing about another.

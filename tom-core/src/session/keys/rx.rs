@@ -11,7 +11,7 @@ use crate::time::Instant;
 
 /// Ahead keys are kept for every fourth epoch, so that any epoch in reach is at most three
 /// derivations away; on a small machine for every eighth.
-const STRIDE: u32 = if cfg!(feature = "alloc") { 4 } else { 8 };
+const STRIDE: u32 = if cfg!(feature = "heap") { 4 } else { 8 };
 
 /// Checkpoints within reach ahead.
 const CHECKPOINTS: usize = (MAX_AHEAD / STRIDE) as usize;
@@ -75,8 +75,7 @@ pub(crate) enum Seen {
 }
 
 /// The receiving chain with room for `P` epochs with gaps besides the newest two.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
+#[derive(Clone, Debug)]
 pub(crate) struct RxChain<const P: usize = 16> {
     /// The highest authenticated counter.
     pub(super) highest: Option<u32>,

@@ -12,7 +12,7 @@ fn the_same_offer_gets_the_same_answer_until_it_is_confirmed() {
     let (mut a, mut b) = (End::new(1), End::new(2));
     let sent = a.seal(NOW, &b.public(), b"hello").unwrap();
     let open = |b: &mut End| {
-        let opened = b.open_seal(NOW, &mut sent.bytes.clone()).unwrap();
+        let opened = b.decrypt_seal(NOW, &mut sent.bytes.clone()).unwrap();
         opened.answer
     };
     let sid = open(&mut b).unwrap();
@@ -55,7 +55,7 @@ fn a_session_of_our_own_is_not_taken_for_an_answer() {
     let sent = a.seal(NOW, &b.public(), b"hello").unwrap();
     let offered = a.tables().pending.iter().next().unwrap().1.sid;
     b.tables().session(ours).peer_sid = offered;
-    let opened = b.open_seal(NOW, &mut sent.bytes.clone()).unwrap();
+    let opened = b.decrypt_seal(NOW, &mut sent.bytes.clone()).unwrap();
     assert!(opened.answer.is_some_and(|sid| sid != ours));
 }
 
@@ -307,8 +307,8 @@ fn crossed(a: &mut End, b: &mut End, gap: Span, renew: bool) -> [bool; 2] {
         a.seal(NOW, &b.public(), b"hello").unwrap(),
         b.seal(NOW, &a.public(), b"hello").unwrap(),
     );
-    let at_b = b.open_seal(NOW, &mut from_a.bytes.clone()).unwrap();
-    let at_a = a.open_seal(NOW, &mut from_b.bytes.clone()).unwrap();
+    let at_b = b.decrypt_seal(NOW, &mut from_a.bytes.clone()).unwrap();
+    let at_a = a.decrypt_seal(NOW, &mut from_b.bytes.clone()).unwrap();
     let to_a = b.tables().session(at_b.answer.unwrap()).resp;
     let to_b = a.tables().session(at_a.answer.unwrap()).resp;
     for (end, contact) in [(&mut *a, at_a.contact), (&mut *b, at_b.contact)] {
@@ -352,7 +352,7 @@ fn of_two_sessions_of_one_initiator_the_newer_is_sent_in() {
         ];
         let later = NOW.plus(MINUTE);
         let resps = [(NOW, &two[0]), (later, &two[1])].map(|(now, sent)| {
-            let opened = b.open_seal(now, &mut sent.bytes.clone()).unwrap();
+            let opened = b.decrypt_seal(now, &mut sent.bytes.clone()).unwrap();
             b.tables().session(opened.answer.unwrap()).resp
         });
         for resp in &resps {

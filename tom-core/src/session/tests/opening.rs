@@ -67,7 +67,7 @@ fn a_one_shot_names_its_sender_and_gives_the_proof() {
         let (mut a, mut b) = (End::new(name), End::new(9));
         let sent = a.seal(NOW, &b.public(), b"hello").unwrap();
         let mut bytes = sent.bytes.clone();
-        let opened = b.open_seal(NOW, &mut bytes).unwrap();
+        let opened = b.decrypt_seal(NOW, &mut bytes).unwrap();
         assert_eq!(&bytes[opened.content], b"hello");
         assert_eq!(opened.secret, sent.kept.secret);
         let mut tables = b.tables();
@@ -85,7 +85,7 @@ fn a_one_shot_without_a_sid_is_opened_and_not_answered() {
     a.tables().contact(at).pending = 4;
     let sent = a.seal(NOW, &b.public(), b"hello").unwrap();
     let mut bytes = sent.bytes.clone();
-    let opened = b.open_seal(NOW, &mut bytes).unwrap();
+    let opened = b.decrypt_seal(NOW, &mut bytes).unwrap();
     assert_eq!(&bytes[opened.content], b"hello");
     assert_eq!(opened.answer, None);
     assert!(b.tables().sessions.is_empty());
@@ -101,7 +101,7 @@ fn a_changed_one_shot_leaves_no_state() {
     for at in fields {
         let mut bytes = sent.bytes.clone();
         bytes[at] ^= 1;
-        let reason = b.open_seal(NOW, &mut bytes).unwrap_err();
+        let reason = b.decrypt_seal(NOW, &mut bytes).unwrap_err();
         let expected = match at {
             _ if SEAL_COMMIT.contains(&at) => Drop::BadCommit,
             _ => Drop::BadSeal,
@@ -110,18 +110,18 @@ fn a_changed_one_shot_leaves_no_state() {
     }
     let mut weak = sent.bytes.clone();
     weak[24..56].fill(0);
-    assert_eq!(b.open_seal(NOW, &mut weak).unwrap_err(), Drop::WeakKey);
+    assert_eq!(b.decrypt_seal(NOW, &mut weak).unwrap_err(), Drop::WeakKey);
     for len in 0..24 + 96 {
         let mut cut = sent.bytes[..len].to_vec();
         let (mut tables, config, me) = b.parts();
         let reference = Reference([1; 8]);
         let opened =
-            tables.open_seal::<_, Tom1>(NOW, config, &me, &mut cut, &head, reference, &mut None);
+            tables.decrypt_seal::<_, Tom1>(NOW, config, &me, &mut cut, &head, reference, &mut None);
         assert_eq!(opened.unwrap_err(), Drop::Truncated, "{len}");
     }
     let tables = b.tables();
     assert!(tables.contacts.0.is_empty() && tables.sessions.is_empty());
-    assert!(b.open_seal(NOW, &mut sent.bytes.clone()).is_ok());
+    assert!(b.decrypt_seal(NOW, &mut sent.bytes.clone()).is_ok());
 }
 
 #[test]
@@ -129,12 +129,12 @@ fn a_one_shot_of_its_own_or_without_content_is_refused() {
     let mut a = End::new(1);
     let own = a.public();
     let sent = a.seal(NOW, &own, b"to myself").unwrap();
-    let opened = a.open_seal(NOW, &mut sent.bytes.clone());
+    let opened = a.decrypt_seal(NOW, &mut sent.bytes.clone());
     assert_eq!(opened.unwrap_err(), Drop::BadContent);
 
     let mut b = End::new(2);
     let empty = a.seal(NOW, &b.public(), b"").unwrap();
-    let opened = b.open_seal(NOW, &mut empty.bytes.clone());
+    let opened = b.decrypt_seal(NOW, &mut empty.bytes.clone());
     assert_eq!(opened.unwrap_err(), Drop::BadContent);
     assert!(b.tables().contacts.0.is_empty());
 }
@@ -147,7 +147,7 @@ fn a_stranger_is_refused_when_no_contact_can_leave() {
         tables.chosen(&key(name));
     }
     let sent = a.seal(NOW, &key(2), b"hello").unwrap();
-    let opened = b.open_seal(NOW, &mut sent.bytes.clone());
+    let opened = b.decrypt_seal(NOW, &mut sent.bytes.clone());
     assert_eq!(opened.unwrap_err(), Drop::ContactsFull);
 }
 
@@ -172,8 +172,9 @@ fn a_known_sender_costs_one_agreement_less() {
             let mut tables = b.heap.parts().session;
             keys.agreements.set(0);
             let reference = Reference([1; 8]);
-            let opened = tables
-                .open_seal::<_, Tom1>(NOW, &b.config, &me, &mut bytes, &head, reference, &mut None);
+            let opened = tables.decrypt_seal::<_, Tom1>(
+                NOW, &b.config, &me, &mut bytes, &head, reference, &mut None,
+            );
             assert!(opened.is_ok());
             keys.agreements.get()
         };
@@ -196,7 +197,7 @@ fn a_changed_session_message_changes_nothing() {
         for at in expiry.clone().chain(15..sealed.end) {
             let mut bytes = sent.bytes.clone();
             bytes[at] ^= 0x10;
-            let reason = dropped(b.open_data(NOW, &mut bytes, true));
+            let reason = dropped(b.decrypt_data(NOW, &mut bytes, true));
             let expected = match at {
                 // The high byte of the counter: 4,096 more.
                 20 => Drop::TooFarAhead,
@@ -224,7 +225,8 @@ fn a_session_message_is_cut_nowhere() {
     for len in 0..sent.bytes.len() {
         let mut cut = sent.bytes[..len].to_vec();
         let (mut tables, _, me) = b.parts();
-        let opened = tables.open_data::<_, Tom1>(NOW, &me, &mut cut, &head, sid, n16, commit, true);
+        let opened =
+            tables.decrypt_data::<_, Tom1>(NOW, &me, &mut cut, &head, sid, n16, commit, true);
         let reason = dropped(opened);
         if len < 29 + TAG_LEN {
             assert!(
@@ -258,7 +260,7 @@ fn a_session_message_without_commitment_gives_no_proof() {
     let (mut a, mut b) = met();
     let sent = crafted(&mut a, &b, b"hello", None);
     let mut bytes = sent.bytes.clone();
-    let opened = b.open_data(NOW, &mut bytes, true).unwrap();
+    let opened = b.decrypt_data(NOW, &mut bytes, true).unwrap();
     assert_eq!(&bytes[opened.content], b"hello");
     assert_eq!(opened.secret, None);
     assert_eq!(proof_again(b.read(NOW, &sent)), None);
@@ -273,7 +275,7 @@ fn a_copy_gives_the_same_proof() {
         assert!(b.read(NOW, sent).is_ok());
     }
     for sent in &sent {
-        let again = b.open_data(NOW, &mut sent.bytes.clone(), false);
+        let again = b.decrypt_data(NOW, &mut sent.bytes.clone(), false);
         assert_eq!(proof_again(again), Some(sent.kept.secret));
     }
 }
@@ -286,7 +288,7 @@ fn a_spent_counter_with_a_foreign_commitment_is_unknown() {
     assert!(b.read(NOW, &sent).is_ok());
     let mut foreign = sent.bytes.clone();
     foreign[21] ^= 1;
-    let reason = dropped(b.open_data(NOW, &mut foreign, true));
+    let reason = dropped(b.decrypt_data(NOW, &mut foreign, true));
     assert_eq!(reason, Drop::UnknownSession);
 }
 
@@ -294,7 +296,7 @@ fn a_spent_counter_with_a_foreign_commitment_is_unknown() {
 fn without_room_the_counter_is_not_spent() {
     let (mut a, mut b) = met();
     let sent = a.seal(NOW, &key(2), b"hello").unwrap();
-    let full = b.open_data(NOW, &mut sent.bytes.clone(), false);
+    let full = b.decrypt_data(NOW, &mut sent.bytes.clone(), false);
     assert_eq!(dropped(full), Drop::InboxFull);
     assert_eq!(b.read(NOW, &sent).unwrap(), b"hello");
 }
@@ -331,7 +333,7 @@ fn a_message_confirms_its_session_once() {
     let (mut a, mut b) = met();
     let sent = [(); 2].map(|()| a.seal(NOW, &key(2), b"hello").unwrap());
     let confirmed = sent.map(|sent| {
-        let opened = b.open_data(NOW, &mut sent.bytes.clone(), true).unwrap();
+        let opened = b.decrypt_data(NOW, &mut sent.bytes.clone(), true).unwrap();
         opened.confirmed
     });
     assert_eq!(confirmed, [true, false]);

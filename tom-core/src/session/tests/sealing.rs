@@ -25,7 +25,7 @@ fn met() -> (End, End, ContactRef) {
 /// What the sender reads in its own envelope.
 fn reopened(sent: &Sent, recipient: &PublicKey) -> Option<Vec<u8>> {
     let mut bytes = sent.bytes.clone();
-    let content = Tables::reopen::<Tom1>(&mut bytes, &sent.kept.recover, recipient)?;
+    let content = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.kept.recover, recipient)?;
     Some(bytes[content].to_vec())
 }
 
@@ -237,7 +237,7 @@ fn the_agreement_with_a_contact_is_computed_once() {
     // Not looked at again: with another one the recipient cannot open.
     a.tables().contact(at).ss = crate::identity::SharedSecret::new([1; 32]).ok();
     let sent = a.seal(NOW, &key(2), b"hello").unwrap();
-    let opened = End::new(2).open_seal(NOW, &mut sent.bytes.clone());
+    let opened = End::new(2).decrypt_seal(NOW, &mut sent.bytes.clone());
     assert_eq!(opened.err(), Some(Drop::BadSeal));
 }
 
@@ -317,14 +317,14 @@ fn a_sender_reads_its_own_envelopes_and_no_changed_ones() {
         for at in from..sent.bytes.len() {
             let mut bytes = sent.bytes.clone();
             bytes[at] ^= 1;
-            let read = Tables::reopen::<Tom1>(&mut bytes, &sent.kept.recover, &of);
+            let read = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.kept.recover, &of);
             // The counter is the sender's own; its copy in the header is not looked at.
             let own = sent.kept.recover.n().is_some() && (19..21).contains(&at);
             assert_eq!(read.is_some(), own, "{at}");
         }
         for len in 0..sent.bytes.len() {
             let mut bytes = sent.bytes[..len].to_vec();
-            let read = Tables::reopen::<Tom1>(&mut bytes, &sent.kept.recover, &of);
+            let read = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.kept.recover, &of);
             assert_eq!(read, None, "{len}");
         }
     }

@@ -1,0 +1,114 @@
+//! What every concern may use during one input: the time, the settings, the counters and the queues.
+
+mod own;
+mod receipts;
+
+pub(crate) use own::{CANDIDATES_LEN, Own};
+pub(crate) use receipts::{Arrival, Trace};
+
+use crate::bounded::Lent;
+use crate::clock::Clock;
+use crate::config::Config;
+use crate::egress::{Egress, LinkRef};
+use crate::error::{Drop, Full, Misuse, Refusal, TableName};
+use crate::identity::PublicKey;
+use crate::input::LinkId;
+use crate::output::Event;
+use crate::stats::Stats;
+use crate::time::{Instant, Span};
+use crate::wire::{Handle, Head, MessageId};
+
+/// The part of a node that belongs to no concern, borrowed for one input.
+pub(crate) struct Context<'a> {
+    pub(crate) now: Instant,
+    pub(crate) config: &'a Config,
+    /// This node's public key.
+    pub(crate) public: &'a PublicKey,
+    /// This node's handle.
+    pub(crate) me: Handle,
+    pub(crate) clock: &'a mut Clock,
+    pub(crate) stats: &'a mut Stats,
+    pub(crate) own: &'a mut Own,
+    pub(crate) out: Egress<'a>,
+    /// The buffer in which envelopes are sealed.
+    pub(crate) scratch: Lent<'a, u8>,
+}
+
+/// Entries worked off by one `Tick`.
+pub(crate) const WORK: u32 = 64;
+/// How often tables are purged of what has ended.
+pub(crate) const HOUSEKEEPING: Span = Span::from_secs(60);
+pub(crate) const BAD: Refusal = Refusal::Misuse(Misuse::BadRecord);
+
+/// What a step made of its input.
+pub(crate) type Step = Result<Option<MessageId>, Fault>;
+
+/// Why a step did not use its input.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Fault {
+    /// The caller's doing.
+    Refused(Refusal),
+    /// The network's.
+    Dropped(Drop),
+}
+
+impl From<Drop> for Fault {
+    fn from(reason: Drop) -> Self {
+        Self::Dropped(reason)
+    }
+}
+
+impl From<Refusal> for Fault {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refused(refusal)
+    }
+}
+
+pub(crate) fn full(table: TableName, capacity: u32) -> Fault {
+    Fault::Refused(Refusal::Full(Full { table, capacity }))
+}
+
+impl Context<'_> {
+    /// Counts a drop and goes on.
+    pub(crate) fn drop(&mut self, reason: Drop) -> Fault {
+        self.stats.count(reason);
+        Fault::Dropped(reason)
+    }
+
+    /// Wall time in seconds, if known.
+    pub(crate) fn unix(&self) -> Option<u64> {
+        self.clock.unix(self.now)
+    }
+
+    pub(crate) fn bug(&mut self, bug: crate::invariant::Bug) {
+        self.stats.bugs += 1;
+        self.out.notify(Event::Bug(crate::invariant::broken(bug)));
+    }
+
+    /// Nobody can make a message immortal, and nothing dead is carried on. Spec ENV-23, ENV-24.
+    pub(crate) fn check_life(&self, head: &Head, mine: bool) -> Result<(), Drop> {
+        let Some(unix) = self.unix() else {
+            return Ok(());
+        };
+        if self.is_over(unix, head.expiry, mine || head.kind.is_answer()) {
+            return Err(Drop::Expired);
+        }
+        let skew = self.config.skew.as_secs();
+        if u64::from(head.expiry) > unix + crate::config::MAX_LIFE.as_secs() + skew {
+            return Err(Drop::ExpiryTooFar);
+        }
+        Ok(())
+    }
+
+    /// Whether a life is over at this wall time; with `grace` clocks may differ. Spec ENV-24.
+    pub(crate) fn is_over(&self, unix: u64, expiry: u32, grace: bool) -> bool {
+        let skew = if grace { self.config.skew.as_secs() } else { 0 };
+        u64::from(expiry) + skew < unix && !planted!(ForgetExpiry)
+    }
+
+    pub(crate) fn known(&self, link: LinkId) -> Result<LinkRef, Refusal> {
+        self.out
+            .find(link)
+            .ok_or(Refusal::Misuse(Misuse::UnknownLink))
+    }
+}

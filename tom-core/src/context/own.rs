@@ -1,0 +1,85 @@
+//! The node's own small state, such as its addresses.
+
+use super::HOUSEKEEPING;
+use crate::time::Instant;
+use crate::wire::{Candidate, CandidateList, Candidates, Handle, MAX_CANDIDATES};
+
+/// The longest candidate list, in bytes.
+pub(crate) const CANDIDATES_LEN: usize = 1 + MAX_CANDIDATES * 20;
+
+/// The node's own small state that belongs to no concern.
+#[derive(Clone, Debug)]
+pub(crate) struct Own {
+    /// The largest frame this node takes, in bytes.
+    pub(crate) max_frame: u32,
+    pub(crate) housekeeping: Instant,
+    /// Numbers the envelopes handed on.
+    pub(crate) serial: u32,
+    /// Storage refused a record: it is offered again with the next housekeeping.
+    pub(crate) offer_again: bool,
+    /// When to look whether two nodes have one key, in seconds of the monotonic clock; 0: never.
+    #[cfg(feature = "open")]
+    pub(crate) twins: u32,
+    candidates: CandidateList,
+    /// Addresses neighbours see us at, and who said so first.
+    observed: heapless::Vec<(Candidate, Handle, bool), 4>,
+}
+
+impl Own {
+    pub(crate) fn new(max_frame: u32, now: Instant) -> Self {
+        Self {
+            max_frame,
+            housekeeping: now.plus(HOUSEKEEPING),
+            serial: 0,
+            offer_again: false,
+            #[cfg(feature = "open")]
+            twins: 0,
+            candidates: CandidateList::new(),
+            observed: heapless::Vec::new(),
+        }
+    }
+
+    pub(crate) fn set_candidates(&mut self, list: Candidates<'_>) {
+        self.candidates = list.to_list();
+    }
+
+    /// A neighbour's word about our address counts once a second neighbour says the same, since a
+    /// single one could send our peers dialling anywhere. Spec LNK-28.
+    pub(crate) fn observe(&mut self, peer: Handle, list: Candidates<'_>) {
+        for candidate in list.take(1) {
+            match self
+                .observed
+                .iter_mut()
+                .find(|(known, _, _)| *known == candidate)
+            {
+                Some((_, first, sure)) => *sure |= *first != peer,
+                None => {
+                    if self.observed.is_full() {
+                        self.observed.remove(0);
+                    }
+                    let _full = self.observed.push((candidate, peer, false));
+                }
+            }
+        }
+    }
+
+    /// Writes the addresses to tell others; `None` when there are none.
+    pub(crate) fn candidates(&self, out: &mut [u8]) -> Option<usize> {
+        let list = self.addresses();
+        if list.as_slice().is_empty() {
+            return None;
+        }
+        list.emit(out).ok()
+    }
+
+    /// The addresses to tell others.
+    pub(crate) fn addresses(&self) -> CandidateList {
+        let mut list = self.candidates.clone();
+        for (candidate, _, sure) in &self.observed {
+            if *sure && !list.as_slice().contains(candidate) && !list.push(*candidate) {
+                break;
+            }
+        }
+        list
+    }
+}

@@ -1,0 +1,163 @@
+//! The answers that every concern sends: TAKEN, ACK and NACK. Spec: link; envelope.
+
+use super::Context;
+use crate::egress::{Encoded, LinkJob, LinkRef, Queue};
+use crate::error::Drop;
+use crate::wire::{
+    AckWriter, ENVELOPE_AT, Head, Kind, MAX_PROOFS, MAX_TRACE_LEN, NackCode, Proof, Reference,
+    Secret, TakenWriter, Trailers, emit_nack, message_id, wrap_envelope,
+};
+
+/// The declared path that came with an envelope.
+pub(crate) type Trace = heapless::Vec<u8, MAX_TRACE_LEN>;
+
+/// An envelope's way in.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Arrival {
+    pub(crate) link: LinkRef,
+    pub(crate) head: Head,
+    pub(crate) reference: Reference,
+}
+
+impl Arrival {
+    pub(crate) fn new(link: LinkRef, head: Head, bytes: &[u8]) -> Result<Self, Drop> {
+        let reference = message_id(bytes).ok_or(Drop::Truncated)?.reference();
+        Ok(Self {
+            link,
+            head,
+            reference,
+        })
+    }
+}
+
+impl Context<'_> {
+    /// Tells the neighbour that its envelope is in good hands. Spec LNK-17, LNK-18.
+    pub(crate) fn send_taken(&mut self, link: LinkRef, reference: Reference) {
+        self.out
+            .push(link, Queue::Control, LinkJob::Taken(reference));
+    }
+
+    /// Tells the sender, by the way the envelope came, why it was not taken.
+    /// Spec ENV-17, ENV-18, RTE-34, SES-31.
+    pub(crate) fn nack(&mut self, arrival: Arrival, code: NackCode, arg: u32) {
+        let now = self.now;
+        let allowed = code != NackCode::NoKey
+            || self
+                .out
+                .link_mut(arrival.link)
+                .is_some_and(|link| link.nacks.take(now, 60));
+        if !allowed {
+            return;
+        }
+        let job = LinkJob::Nack {
+            reference: arrival.reference,
+            code: code.code(),
+            arg,
+            expiry: arrival.head.expiry,
+        };
+        self.out.push(arrival.link, Queue::Control, job);
+    }
+
+    /// Sends something back where an envelope first came from and where it last did: the attempt is
+    /// not authenticated, so a repeated copy must not draw answers away from the first.
+    pub(crate) fn send_both(&mut self, first: LinkRef, last: LinkRef, job: LinkJob) -> bool {
+        let to_first = first != last && self.out.push(first, Queue::Control, job);
+        self.out.push(last, Queue::Control, job) || to_first
+    }
+
+    /// Proves a copy of what was proven before, back the way it came: that proof may have been lost
+    /// on the direct link.
+    pub(crate) fn ack_copy(&mut self, arrival: Arrival, secret: Secret, expiry: u32) {
+        self.stats.duplicates += 1;
+        let job = LinkJob::Ack {
+            reference: arrival.reference,
+            secret,
+            expiry,
+        };
+        self.out.push(arrival.link, Queue::Control, job);
+    }
+
+    pub(crate) fn encode_taken(
+        &mut self,
+        at: LinkRef,
+        queue: Queue,
+        first: Reference,
+        space: &mut [u8],
+    ) -> Encoded {
+        let Ok(mut frame) = TakenWriter::start(space, first) else {
+            return Encoded::NoRoom;
+        };
+        self.out.pop(at, queue);
+        while let Some((Queue::Control, LinkJob::Taken(next))) = self.out.front(at) {
+            if !frame.push(next) {
+                break;
+            }
+            self.out.pop(at, Queue::Control);
+        }
+        Encoded::Part(frame.finish())
+    }
+
+    /// Proofs that are due together, in one ACK. Spec ENV-16.
+    pub(crate) fn encode_acks(
+        &mut self,
+        at: LinkRef,
+        queue: Queue,
+        first: Proof,
+        expiry: u32,
+        space: &mut [u8],
+    ) -> Encoded {
+        // All proofs of one envelope share its expiry, so only those that do are put together.
+        let head = Head::answer(Kind::Ack, expiry);
+        let mtu = space.len().min(1_200 + ENVELOPE_AT);
+        let Some(slot) = space.get_mut(ENVELOPE_AT..mtu) else {
+            return Encoded::NoRoom;
+        };
+        let Ok(mut acks) = AckWriter::start(slot, &head, first) else {
+            return Encoded::NoRoom;
+        };
+        self.out.pop(at, queue);
+        for _ in 1..MAX_PROOFS {
+            let Some((
+                Queue::Control,
+                LinkJob::Ack {
+                    reference,
+                    secret,
+                    expiry: other,
+                },
+            )) = self.out.front(at)
+            else {
+                break;
+            };
+            if other != expiry || !acks.push(Proof { reference, secret }) {
+                break;
+            }
+            self.out.pop(at, Queue::Control);
+        }
+        let len = acks.finish();
+        match wrap_envelope(space, len, &Trailers::NONE) {
+            Ok(made) => Encoded::Part(made),
+            Err(_) => Encoded::Gone,
+        }
+    }
+
+    pub(crate) fn encode_nack(
+        &self,
+        reference: Reference,
+        code: u8,
+        arg: u32,
+        expiry: u32,
+        space: &mut [u8],
+    ) -> Encoded {
+        let Some(code) = NackCode::from_code(code) else {
+            return Encoded::Gone;
+        };
+        let head = Head::answer(Kind::Nack, expiry);
+        let Some(slot) = space.get_mut(ENVELOPE_AT..) else {
+            return Encoded::NoRoom;
+        };
+        let Ok(len) = emit_nack(slot, &head, reference, code, arg) else {
+            return Encoded::NoRoom;
+        };
+        wrap_envelope(space, len, &Trailers::NONE).map_or(Encoded::NoRoom, Encoded::Done)
+    }
+}

@@ -1,0 +1,49 @@
+//! How delivery plugs into the node.
+
+use super::{Tables, record as messages};
+use crate::concern::Concern;
+use crate::context::Context;
+use crate::egress::{DeliveryJob, Encoded, LinkRef};
+use crate::entropy::Drbg;
+use crate::output::RecordKind;
+use crate::timer::{Deadlines, Timer};
+
+impl Concern for Tables<'_> {
+    type Job = DeliveryJob;
+
+    fn encode(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+        job: DeliveryJob,
+        space: &mut [u8],
+    ) -> Encoded {
+        self.encode_message(cx, at, job.idx, job.reference, space)
+    }
+
+    #[inline]
+    fn deadlines(&mut self, next: &mut Deadlines) {
+        next.add(Timer::Delivery, self.timers.next().map(|(at, _)| at));
+    }
+
+    fn streams(&mut self, _: &mut impl FnMut(&mut Drbg)) {}
+
+    fn on_link_down(&mut self, cx: &mut Context<'_>, at: LinkRef) {
+        self.retry_over(cx, at.id, true);
+    }
+
+    fn on_clock(&mut self, cx: &Context<'_>) {
+        self.reset_timers(cx);
+    }
+
+    fn housekeeping(&mut self, cx: &mut Context<'_>) {
+        self.purge_opened(cx);
+        self.purge_proofs(cx);
+    }
+
+    fn record_end(kind: RecordKind, bytes: &[u8]) -> Option<u64> {
+        let message = (kind == RecordKind::Outbox).then(|| messages::message_expiry(bytes));
+        let opened = (kind == RecordKind::Opened).then(|| messages::opened_expiry(bytes));
+        message.or(opened)?.map(u64::from)
+    }
+}

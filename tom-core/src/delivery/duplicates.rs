@@ -1,0 +1,99 @@
+//! Copies of a message that arrived before: acknowledged again, never delivered again. Spec DLV-17.
+
+use super::receive::Receipt;
+use super::{Again, Seen, Tables};
+use crate::bounded::Idx;
+use crate::context::{Arrival, Context};
+use crate::egress::{Queue, SessionJob};
+use crate::error::Drop;
+use crate::output::DeliveryId;
+use crate::session::ContactRef;
+use crate::wire::{NackCode, Secret};
+
+impl Tables<'_> {
+    /// A one-shot came again: its ACK goes again, unless the application does not have it yet.
+    /// Spec DLV-14, DLV-17.
+    pub(crate) fn acknowledge_again(
+        &mut self,
+        cx: &mut Context<'_>,
+        arrival: Arrival,
+        opened: Idx,
+    ) {
+        let Some(entry) = self.opened.get(opened) else {
+            return;
+        };
+        let (id, secret, expiry, answer) = (entry.id, entry.secret, entry.expiry, entry.answer);
+        let sender = entry.sender;
+        let link = arrival.link;
+        // The answer to its handshake says nothing of the message, so it need not wait.
+        if let Some(sid) = answer {
+            cx.out.push(link, Queue::Control, SessionJob { sid });
+        }
+        let key = DeliveryId {
+            sender,
+            reference: id,
+        }
+        .to_bytes();
+        if let Some(idx) = self.inbox.find(&key)
+            && let Some(waiting) = self.inbox.get_mut(idx)
+            && !waiting.acknowledged
+            && !planted!(AckWaiting)
+        {
+            waiting.came_again(arrival.reference, arrival.link);
+            return;
+        }
+        let Some(secret) = secret else { return };
+        cx.ack_copy(arrival, secret, expiry);
+    }
+
+    /// A counter came again. Only the envelope that spent it is proven by its secret, and only once its
+    /// message is safe: a sender that goes on from an old copy of its records spends counters twice.
+    /// Spec DLV-18.
+    pub(crate) fn data_again(
+        &mut self,
+        cx: &mut Context<'_>,
+        arrival: Arrival,
+        contact: ContactRef,
+        secret: Option<Secret>,
+    ) {
+        let Some(secret) = secret else { return };
+        let sender = contact.handle;
+        let carried = self.carried_by(sender, arrival.reference);
+        if carried.is_none() && self.seen(sender, arrival.reference) != Seen::Yes {
+            return cx.nack(arrival, NackCode::NoKey, 0);
+        }
+        cx.send_taken(arrival.link, arrival.reference);
+        if let Some(entry) = carried.and_then(|idx| self.inbox.get_mut(idx))
+            && !entry.acknowledged
+            && !planted!(AckWaiting)
+        {
+            entry.came_again(arrival.reference, arrival.link);
+            return;
+        }
+        cx.ack_copy(arrival, secret, arrival.head.expiry);
+    }
+
+    /// A second envelope of a message that waits for the application is acknowledged with it. A third
+    /// is not remembered: the next one may be. Spec DLV-17, DLV-19, DLV-26.
+    pub(crate) fn wait_together(&mut self, receipt: &Receipt) -> Result<(), Drop> {
+        let sender = receipt.contact.handle;
+        let reference = receipt.id;
+        let key = DeliveryId { sender, reference }.to_bytes();
+        let idx = self.inbox.find(&key);
+        let Some(entry) = idx.and_then(|idx| self.inbox.get_mut(idx)) else {
+            return Err(Drop::InboxFull);
+        };
+        if entry.again.is_some() {
+            return Err(Drop::RateLimited);
+        }
+        let Arrival {
+            reference, link, ..
+        } = receipt.arrival;
+        entry.again = receipt.secret.map(|secret| Again {
+            reference,
+            secret,
+            link,
+        });
+        Ok(())
+    }
+}

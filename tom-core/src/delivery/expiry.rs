@@ -1,0 +1,153 @@
+//! The end of a message's life, and of what is remembered about it. Spec: delivery, "States".
+
+use super::persist::{opened_key, outbox_key};
+use super::{Purpose, Tables, keep_until};
+use crate::bounded::Idx;
+use crate::config::MAX_LIFE;
+use crate::context::{Context, WORK};
+use crate::egress::LocalJob;
+use crate::output::{Event, State};
+use crate::session;
+use crate::time::Span;
+use crate::wire::{MAX_ATTEMPT, MessageId};
+
+impl Tables<'_> {
+    /// A message's life is over and no proof came. Spec DLV-3.
+    pub(crate) fn expire(
+        &mut self,
+        cx: &mut Context<'_>,
+        session: &mut session::Tables<'_>,
+        idx: Idx,
+    ) {
+        let Some(message) = self.end(idx, State::Expired, cx.now) else {
+            return;
+        };
+        cx.out.pool.free(message.envelope);
+        if let Some(sid) = message.session {
+            let _outdated = session.settled(sid, None, false);
+        }
+        if let Some(contact) = session.contacts.get_mut(message.contact) {
+            contact.held = contact.held.saturating_sub(1);
+        }
+        if message.purpose == Purpose::Application {
+            cx.stats.expired += 1;
+            cx.out.notify(Event::Message {
+                id: message.id,
+                state: State::Expired,
+            });
+        }
+        if cx.config.keeps_records() {
+            cx.out.push_local(LocalJob::Forget(outbox_key(message.id)));
+        }
+    }
+
+    /// Sets every message's timer again, after wall time was set or stepped.
+    pub(super) fn reset_timers(&mut self, cx: &Context<'_>) {
+        let mut next = self.outbox.oldest();
+        while let Some(idx) = next {
+            next = self.outbox.after(idx);
+            let due = self.timers.get(idx);
+            let wait = due.map_or(Span::ZERO, |at| at.since(cx.now));
+            self.wake_at(cx, idx, wait);
+        }
+    }
+
+    /// Forgets proofs that nobody can send any more. Bounded work.
+    pub(super) fn purge_proofs(&mut self, cx: &Context<'_>) {
+        let unix = cx.unix();
+        let Some(unix) = unix else { return };
+        for _ in 0..WORK * 16 {
+            let Some(idx) = self.proofs.oldest() else {
+                break;
+            };
+            if self
+                .proofs
+                .get(idx)
+                .is_some_and(|proof| proof.until >= unix)
+            {
+                break;
+            }
+            self.proofs.discard(idx);
+        }
+    }
+
+    /// One-shots end in any order, so the whole table is looked at. Without wall time each is kept
+    /// for the longest life there is. Spec MEM-7, SES-7.
+    pub(super) fn purge_opened(&mut self, cx: &mut Context<'_>) {
+        let (now, unix) = (cx.now, cx.unix());
+        let skew = cx.config.skew;
+        let mut next = self.opened.oldest();
+        while let Some(idx) = next {
+            next = self.opened.after(idx);
+            let Some(entry) = self.opened.get(idx) else {
+                continue;
+            };
+            // Whoever can move this node's time could otherwise have it forget, and open it again.
+            #[cfg(feature = "open")]
+            let unix = unix.filter(|_| cx.clock.went_on_since(entry.at));
+            let over = match unix {
+                Some(unix) => u64::from(entry.expiry) + skew.as_secs() < unix,
+                None => now.since(entry.at).as_secs() > MAX_LIFE.as_secs() + skew.as_secs(),
+            };
+            if !over {
+                continue;
+            }
+            let key = opened_key(entry.reference);
+            self.opened.discard(idx);
+            if cx.config.keeps_records() && cx.out.has_room() {
+                cx.out.push_local(LocalJob::Forget(key));
+            }
+        }
+    }
+
+    /// Wall time stepped: proofs are kept as long as before. Spec CON-16.
+    pub(crate) fn move_proof_ends(&mut self, by: i64) {
+        let mut next = self.proofs.oldest();
+        while let Some(idx) = next {
+            next = self.proofs.after(idx);
+            if let Some(proof) = self.proofs.get_mut(idx) {
+                proof.until = proof.until.saturating_add_signed(by);
+            }
+        }
+    }
+
+    pub(crate) fn move_end(
+        &mut self,
+        cx: &mut Context<'_>,
+        idx: Idx,
+        by: i64,
+    ) -> Option<MessageId> {
+        let keeps = cx.config.keeps_records();
+        let latest = cx.unix()? + cx.config.max_lifetime().as_secs();
+        let message = self.outbox.get_mut(idx)?;
+        let end = u64::from(message.expiry).saturating_add_signed(by);
+        message.expiry = u32::try_from(end.min(latest)).unwrap_or(u32::MAX);
+        if message.held {
+            // It has no envelope yet: its record alone is to change.
+            message.version = message.version.wrapping_add(1);
+            message.durable = !keeps;
+        } else {
+            message.attempt = MAX_ATTEMPT + 1;
+        }
+        // The copies that left did not fail.
+        message.sent = None;
+        message.taken = true;
+        message.asking = false;
+        if core::mem::take(&mut message.queued)
+            && let Some(link) = message.link
+        {
+            cx.out.withdraw(link, message.reference);
+        }
+        let id = message.id;
+        self.timers.set(idx, cx.now);
+        Some(id)
+    }
+}
+
+/// The wall time, in seconds, until which a proof of a message with this expiry is waited for.
+pub(crate) fn end_of(cx: &Context<'_>, expiry: u32) -> u64 {
+    if planted!(ForgetExpiry) {
+        return keep_until(expiry);
+    }
+    u64::from(expiry) + cx.config.skew.as_secs()
+}

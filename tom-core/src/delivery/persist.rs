@@ -1,0 +1,186 @@
+//! When the records of messages are written, and what waits for that. Spec: driver, "Records".
+
+use super::receive::ack;
+use super::transmit::attempts_spent;
+use super::{Found, InboxEntry, Tables, record as messages};
+use crate::bounded::Idx;
+use crate::context::Context;
+use crate::egress::{LocalJob, Prepared};
+use crate::output::{DeliveryId, RecordKey, RecordKind};
+use crate::time::Span;
+use crate::wire::{MessageId, Reference};
+use crate::{routing, session};
+
+/// A record that storage did not take is offered again after this long.
+pub(crate) const OFFER_AGAIN: Span = Span::from_secs(5);
+
+/// The record of a message of ours: it keeps its name however often the message is sealed again.
+/// Spec DRV-19.
+pub(crate) const fn outbox_key(id: MessageId) -> RecordKey {
+    RecordKey {
+        kind: RecordKind::Outbox,
+        id: id.0,
+    }
+}
+
+/// The record of an opened one-shot.
+pub(super) const fn opened_key(reference: Reference) -> RecordKey {
+    let [a, b, c, d, e, f, g, h] = reference.0;
+    RecordKey {
+        kind: RecordKind::Opened,
+        id: [a, b, c, d, e, f, g, h, 0, 0, 0, 0, 0, 0, 0, 0],
+    }
+}
+
+impl Tables<'_> {
+    pub(crate) fn message_record(
+        &mut self,
+        cx: &Context<'_>,
+        session: &session::Tables<'_>,
+        idx: Idx,
+        id: Reference,
+        buf: &mut [u8],
+    ) -> Option<Prepared> {
+        let message = self.outbox.get_mut(idx)?;
+        if message.reference != id {
+            return None;
+        }
+        let (version, name) = (message.version, message.id);
+        let message = self.outbox.get(idx)?;
+        let to = session.contacts.get(message.contact)?.key;
+        let len = messages::write_message(message, &to, &cx.out.pool, buf).ok()?;
+        Some(Prepared::Persist(outbox_key(name), version, len))
+    }
+
+    pub(crate) fn inbox_record(
+        &mut self,
+        cx: &Context<'_>,
+        session: &session::Tables<'_>,
+        idx: Idx,
+        id: DeliveryId,
+        buf: &mut [u8],
+    ) -> Option<Prepared> {
+        let entry = self
+            .inbox
+            .get_mut(idx)
+            .filter(|entry| entry.delivery_id() == id)?;
+        entry.version = entry.version.wrapping_add(1);
+        let version = entry.version;
+        let entry = self.inbox.get(idx)?;
+        let from = session.contacts.get(entry.contact)?.key;
+        let len = messages::write_inbox(entry, &from, &cx.out.pool, buf).ok()?;
+        let key = RecordKey {
+            kind: RecordKind::Inbox,
+            id: id.to_bytes(),
+        };
+        Some(Prepared::Persist(key, version, len))
+    }
+
+    pub(crate) fn opened_record(
+        &self,
+        idx: Idx,
+        id: Reference,
+        buf: &mut [u8],
+    ) -> Option<Prepared> {
+        let entry = self.opened.get(idx).filter(|e| e.reference == id)?;
+        let len = messages::write_opened(entry, buf).ok()?;
+        Some(Prepared::Persist(opened_key(id), 1, len))
+    }
+
+    /// Queues the record of an opened one-shot, if there is one under this reference.
+    pub(crate) fn persist_opened(&mut self, cx: &mut Context<'_>, reference: Reference) {
+        if cx.config.keeps_records()
+            && let Some(idx) = self.opened.find(&reference.0)
+        {
+            cx.out
+                .push_local(LocalJob::PersistOpened { idx, id: reference });
+        }
+    }
+
+    /// Storage answered for a message's record. Returns the message if it may leave now.
+    pub(crate) fn message_persisted(
+        &mut self,
+        cx: &Context<'_>,
+        id: MessageId,
+        version: u32,
+        ok: bool,
+    ) -> Option<Idx> {
+        let Found::Live(idx) = self.find_id(id)? else {
+            return None;
+        };
+        if !ok {
+            self.wake_at(cx, idx, OFFER_AGAIN);
+            return None;
+        }
+        let message = self.outbox.get_mut(idx)?;
+        if message.version != version || message.durable {
+            return None;
+        }
+        message.durable = true;
+        if attempts_spent(message.attempt) {
+            self.wake_at(cx, idx, Span::ZERO);
+            return None;
+        }
+        Some(idx)
+    }
+
+    /// A received message is durable: it can be acknowledged, whatever becomes of the application.
+    pub(crate) fn inbox_persisted(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        key: [u8; 16],
+        version: u32,
+        ok: bool,
+    ) {
+        let Some(idx) = self.inbox.find(&key) else {
+            return;
+        };
+        let Some(entry) = self.inbox.get_mut(idx) else {
+            return;
+        };
+        if !ok {
+            cx.own.offer_again = true;
+            return;
+        }
+        if entry.version != version || entry.acknowledged {
+            return;
+        }
+        entry.acknowledged = true;
+        let (contact, link, reference) = (entry.contact, entry.link, entry.reference);
+        let (secret, again, expiry) = (entry.secret, entry.again.take(), entry.expiry);
+        self.persist_opened(cx, reference);
+        if let Some(secret) = secret {
+            ack(cx, routing, contact, link, reference, secret, expiry);
+        }
+        if let Some(again) = again {
+            self.remember_envelope(contact.handle, again.reference);
+            self.persist_opened(cx, again.reference);
+            ack(
+                cx,
+                routing,
+                contact,
+                again.link,
+                again.reference,
+                again.secret,
+                expiry,
+            );
+        }
+    }
+
+    /// Queues the inbox records again that storage refused. Spec DRV-15.
+    pub(crate) fn offer_again(&mut self, cx: &mut Context<'_>) {
+        let mut next = self.inbox.oldest();
+        while let Some(idx) = next {
+            next = self.inbox.after(idx);
+            let entry = self.inbox.get(idx);
+            if let Some(id) = entry
+                .filter(|entry| !entry.acknowledged)
+                .map(InboxEntry::delivery_id)
+                && cx.out.has_room()
+            {
+                cx.out.push_local(LocalJob::PersistInbox { idx, id });
+            }
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! News of this node's messages short of a proof: TAKEN, PASSED and read receipts. Spec: delivery, "States".
+
+use super::{Found, Purpose, Tables};
+use crate::bounded::Idx;
+use crate::context::{Context, Step};
+use crate::egress::{LinkRef, LocalJob, Prepared};
+use crate::error::Drop;
+use crate::output::{Event, State};
+use crate::policy::backoff;
+use crate::routing;
+use crate::session::ContactRef;
+use crate::wire::{Reference, References};
+
+impl Tables<'_> {
+    /// The neighbour has these envelopes of ours. Spec LNK-21.
+    pub(crate) fn on_taken(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        at: LinkRef,
+        references: References<'_>,
+    ) -> Step {
+        let now = cx.now;
+        let peer = cx.out.link(at).map(|link| link.handle);
+        let mut fault = None;
+        for reference in references {
+            let Some(idx) = self.outbox.find(&reference.0) else {
+                // A relay's neighbour taking what we handed on, or one already settled.
+                continue;
+            };
+            let Some(message) = self.outbox.get_mut(idx) else {
+                continue;
+            };
+            if message.link.is_none_or(|last| last.id != at.id) || message.sends == 0 {
+                fault = Some(Drop::ReceiptUnknown);
+                continue;
+            }
+            if message.taken {
+                continue;
+            }
+            message.taken = true;
+            let (rounds, dst) = (u32::from(message.rounds), message.contact.handle);
+            let hastened = message.hastened;
+            let sent = message.sent.unwrap_or(now);
+            message.attempts.taken(now.since(sent));
+            cx.out.saw_rtt(at, sent, now);
+            if !cx.out.has_room() {
+                continue;
+            }
+            if peer != Some(dst) {
+                self.tell_state(cx, idx, State::Relayed);
+            }
+            // What is to come sooner than the schedule would have it is not put off (DLV-13).
+            if hastened {
+                continue;
+            }
+            let rtt = routing.rtt(dst, at.id).unwrap_or_default();
+            let first = cx.config.retry_first.max(rtt.times(3));
+            self.wake_at(cx, idx, backoff(first, cx.config.retry_max, rounds));
+        }
+        fault.map_or(Ok(None), |reason| Err(reason.into()))
+    }
+
+    /// A relay says that it gave one of our envelopes to the recipient. Spec LNK-21.
+    pub(crate) fn on_passed(&mut self, cx: &mut Context<'_>, link: LinkRef, idx: Idx) -> Step {
+        let now = cx.now;
+        let message = self.outbox.get_mut(idx).ok_or(Drop::ReceiptUnknown)?;
+        if message.link.is_none_or(|last| last.id != link.id) || message.sends == 0 {
+            return Err(Drop::ReceiptUnknown.into());
+        }
+        let sent = message.sent.unwrap_or(now);
+        message.attempts.passed(now.since(sent));
+        self.tell_state(cx, idx, State::Passed);
+        Ok(None)
+    }
+
+    /// The recipient says that a message of ours was read. Only its proof makes a message
+    /// delivered, so an unproven one stays as it is and shows as read once the proof is here.
+    /// Spec CNT-8.
+    pub(crate) fn on_read(
+        &mut self,
+        cx: &mut Context<'_>,
+        contact: ContactRef,
+        reference: Reference,
+    ) {
+        match self.find_named(reference) {
+            Some(Found::Live(idx)) => {
+                if let Some(message) = self.outbox.get_mut(idx)
+                    && message.contact == contact
+                {
+                    message.read = true;
+                }
+            }
+            Some(Found::Past(idx)) => {
+                let Some(proof) = self.proofs.get_mut(idx) else {
+                    return;
+                };
+                if proof.contact != contact || proof.end != Some(State::Delivered) {
+                    return;
+                }
+                proof.end = Some(State::Read);
+                let (id, purpose) = (proof.id, proof.purpose);
+                if purpose == Purpose::Application {
+                    cx.out.notify(Event::Message {
+                        id,
+                        state: State::Read,
+                    });
+                }
+            }
+            None => {}
+        }
+    }
+
+    /// Tells the application a message's state, once per drain however often it changes.
+    pub(super) fn tell_state(&mut self, cx: &mut Context<'_>, idx: Idx, state: State) {
+        let Some(message) = self.outbox.get_mut(idx) else {
+            return;
+        };
+        if Self::advance(message, state) && !message.telling {
+            let id = message.reference;
+            message.telling = cx.out.push_local(LocalJob::State { idx, id });
+        }
+    }
+
+    /// The event for a message whose state has changed.
+    pub(crate) fn prepare_state(&mut self, idx: Idx, id: Reference) -> Option<Prepared> {
+        let message = self.outbox.get_mut(idx)?;
+        if message.reference != id {
+            return None;
+        }
+        message.telling = false;
+        let (id, state) = (message.id, message.state);
+        Some(Prepared::Notify(Event::Message { id, state }))
+    }
+}

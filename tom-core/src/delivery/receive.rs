@@ -1,0 +1,233 @@
+//! A received message waits until the application confirms it. Then its ACK leaves.
+//! Spec: delivery, "Receiving".
+
+use super::{InboxEntry, Tables};
+use crate::bounded::Idx;
+use crate::context::{Arrival, Context, Step, Trace};
+use crate::egress::{LinkJob, LinkRef, LocalJob, Prepared};
+use crate::error::{Drop, Misuse, Refusal};
+use crate::output::{DeliveryId, RecordKey, RecordKind};
+use crate::session::ContactRef;
+use crate::wire::{NackCode, Reference, Secret};
+use crate::{routing, session};
+
+/// An authenticated message and what its acknowledgement needs. Spec CNT-4, CNT-6.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Receipt {
+    pub(crate) arrival: Arrival,
+    pub(crate) id: Reference,
+    pub(crate) contact: ContactRef,
+    /// `None`: it asked for no ACK.
+    pub(crate) secret: Option<Secret>,
+    pub(crate) in_session: bool,
+}
+
+impl Tables<'_> {
+    /// Room for one more message is seen to before anything is decrypted.
+    pub(crate) fn room_to_receive(
+        &mut self,
+        cx: &mut Context<'_>,
+        arrival: Arrival,
+        len: usize,
+    ) -> Result<(), Drop> {
+        if self.inbox.is_full() || !cx.out.pool.room_for(len) {
+            cx.nack(arrival, NackCode::Full, 0);
+            return Err(Drop::InboxFull);
+        }
+        Ok(())
+    }
+
+    /// Keeps a message, as it is, for the application. Spec CNT-7.
+    pub(crate) fn store_in_inbox(
+        &mut self,
+        cx: &mut Context<'_>,
+        session: &mut session::Tables<'_>,
+        receipt: &Receipt,
+        body: &[u8],
+        trace: &Trace,
+    ) -> Step {
+        let arrival = receipt.arrival;
+        let payload = cx.out.pool.store(&[body]).ok_or(Drop::InboxFull)?;
+        let entry = InboxEntry {
+            id: receipt.id,
+            reference: arrival.reference,
+            secret: receipt.secret,
+            again: None,
+            contact: receipt.contact,
+            payload,
+            path: trace.clone(),
+            link: arrival.link,
+            in_session: receipt.in_session,
+            class: arrival.head.flags.class(),
+            expiry: arrival.head.expiry,
+            acknowledged: false,
+            version: 0,
+        };
+        match self.inbox.insert(entry) {
+            Ok(idx) => {
+                if let Some(contact) = session.contacts.get_mut(receipt.contact) {
+                    contact.held += 1;
+                }
+                cx.stats.received += 1;
+                let id = DeliveryId {
+                    sender: receipt.contact.handle,
+                    reference: receipt.id,
+                };
+                if cx.config.keeps_records() {
+                    cx.out.push_local(LocalJob::PersistInbox { idx, id });
+                }
+                cx.out.push_local(LocalJob::Deliver { idx, id });
+                Ok(None)
+            }
+            Err(entry) => {
+                cx.out.pool.free(entry.payload);
+                Err(Drop::InboxFull.into())
+            }
+        }
+    }
+
+    /// Copies a message of the inbox out, for the application.
+    pub(crate) fn prepare_delivery(
+        &self,
+        cx: &Context<'_>,
+        session: &session::Tables<'_>,
+        idx: Idx,
+        id: DeliveryId,
+        buf: &mut [u8],
+    ) -> Option<Prepared> {
+        let entry = self
+            .inbox
+            .get(idx)
+            .filter(|entry| entry.delivery_id() == id)?;
+        let from = session.contacts.get(entry.contact)?.key;
+        let neighbour = cx.out.link(entry.link).map_or(from, |link| link.peer);
+        let len = cx.out.pool.copy_out(entry.payload, buf)?;
+        let path = buf.get_mut(len..len + entry.path.len())?;
+        path.copy_from_slice(&entry.path);
+        Some(Prepared::Deliver {
+            id,
+            from,
+            neighbour,
+            len,
+            path: entry.path.len(),
+            in_session: entry.in_session,
+            class: entry.class,
+        })
+    }
+
+    /// The application has a message safely: it is acknowledged now, if it was not yet.
+    #[inline(never)]
+    pub(crate) fn confirm(
+        &mut self,
+        cx: &mut Context<'_>,
+        session: &mut session::Tables<'_>,
+        routing: &routing::Tables<'_>,
+        id: DeliveryId,
+    ) -> Step {
+        let unknown = Refusal::Misuse(Misuse::UnknownId);
+        let idx = self.inbox.find(&id.to_bytes()).ok_or(unknown)?;
+        // Two proofs over two links, the windows' records and the end of this one.
+        if cx.out.jobs.free() < crate::egress::JOBS_PER_INPUT + 4 {
+            return Err(Refusal::Backpressure.into());
+        }
+        let entry = self.inbox.remove(idx).ok_or(unknown)?;
+        cx.out.pool.free(entry.payload);
+        if let Some(contact) = session.contacts.get_mut(entry.contact) {
+            contact.held = contact.held.saturating_sub(1);
+        }
+        if planted!(SkipDedup) {
+            let opened = self.opened.find(&entry.reference.0);
+            let _gone = opened.map(|idx| self.opened.discard(idx));
+        } else {
+            self.remember_delivered(entry.contact.handle, entry.id);
+            self.remember_envelope(entry.contact.handle, entry.reference);
+        }
+        if !entry.acknowledged
+            && let Some(secret) = entry.secret
+        {
+            ack(
+                cx,
+                routing,
+                entry.contact,
+                entry.link,
+                entry.reference,
+                secret,
+                entry.expiry,
+            );
+        }
+        if let Some(again) = entry.again {
+            self.remember_envelope(entry.contact.handle, again.reference);
+            ack(
+                cx,
+                routing,
+                entry.contact,
+                again.link,
+                again.reference,
+                again.secret,
+                entry.expiry,
+            );
+        }
+        if cx.config.keeps_records() {
+            if !entry.acknowledged {
+                self.persist_opened(cx, entry.reference);
+            }
+            // The windows that remember the message go first: records are durable in order.
+            session.persist_windows(cx, entry.contact);
+            let key = RecordKey {
+                kind: RecordKind::Inbox,
+                id: id.to_bytes(),
+            };
+            cx.out.push_local(LocalJob::Forget(key));
+        }
+        Ok(None)
+    }
+
+    pub(crate) fn protocol_done(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        receipt: &Receipt,
+    ) {
+        self.remember_delivered(receipt.contact.handle, receipt.id);
+        acknowledge(cx, routing, receipt);
+    }
+}
+
+/// Queues the proof for a message: straight to its sender where there is a link, and back the way
+/// the copy came. One that came another way says that its sender may not hear over that link.
+pub(super) fn ack(
+    cx: &mut Context<'_>,
+    routing: &routing::Tables<'_>,
+    contact: ContactRef,
+    from: LinkRef,
+    reference: Reference,
+    secret: Secret,
+    expiry: u32,
+) {
+    let job = LinkJob::Ack {
+        reference,
+        secret,
+        expiry,
+    };
+    let direct = routing.route(contact.handle).and_then(|route| route.direct);
+    cx.send_both(direct.unwrap_or(from), from, job);
+}
+
+/// Proves the envelope that came, whichever of its message it is. Spec DLV-19.
+pub(crate) fn acknowledge(cx: &mut Context<'_>, routing: &routing::Tables<'_>, receipt: &Receipt) {
+    let Some(secret) = receipt.secret else { return };
+    let Arrival {
+        link,
+        head,
+        reference,
+    } = receipt.arrival;
+    ack(
+        cx,
+        routing,
+        receipt.contact,
+        link,
+        reference,
+        secret,
+        head.expiry,
+    );
+}

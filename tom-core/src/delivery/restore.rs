@@ -1,0 +1,138 @@
+//! Messages that are read back after a restart. Spec: driver, "Records".
+
+use super::{InboxEntry, Message, OpenedEntry, Tables, record as messages};
+use crate::bounded::Idx;
+use crate::context::{BAD, Context, Step};
+use crate::egress::{LinkRef, LocalJob};
+use crate::input::LinkId;
+use crate::output::{DeliveryId, State};
+use crate::report::Transmissions;
+use crate::session;
+use crate::session::Recover;
+use crate::time::Span;
+use crate::wire::{MAX_ATTEMPT, message_id};
+
+/// No link: what was restored has none yet.
+const NOWHERE: LinkRef = LinkRef {
+    idx: Idx::NONE,
+    id: LinkId(u32::MAX),
+};
+
+impl Tables<'_> {
+    pub(crate) fn restore_message(
+        &mut self,
+        cx: &mut Context<'_>,
+        session: &mut session::Tables<'_>,
+        bytes: &[u8],
+        version: u32,
+    ) -> Step {
+        let restored = messages::read_message(bytes).ok_or(BAD)?;
+        let held = matches!(restored.recover, Recover::Plain);
+        let named = message_id(restored.envelope).map(|id| id.reference());
+        let fits = restored.envelope.len() <= cx.scratch.limit() as usize;
+        if !fits || (!held && named != Some(restored.reference)) {
+            return Err(BAD.into());
+        }
+        let contact = session.obtain_contact(cx, &restored.to, true)?;
+        let envelope = cx.out.pool.store(&[restored.envelope]).ok_or(BAD)?;
+        let message = Message {
+            id: restored.id,
+            reference: restored.reference,
+            contact,
+            purpose: restored.purpose,
+            state: State::Pending,
+            envelope,
+            secret: restored.secret,
+            recover: restored.recover,
+            session: restored.session,
+            class: restored.class,
+            trace: restored.trace,
+            expiry: restored.expiry,
+            // Relays may remember any of its attempts: it goes on under a new envelope.
+            attempt: if held { 0 } else { MAX_ATTEMPT + 1 },
+            sends: 0,
+            link: None,
+            sent: None,
+            taken: false,
+            asking: false,
+            hastened: false,
+            rounds: 0,
+            hurried: 0,
+            queued: false,
+            held: held && !planted!(RestoredHeld),
+            read: false,
+            telling: false,
+            durable: true,
+            version,
+            accepted: cx.now,
+            attempts: Transmissions::default(),
+        };
+        let idx = match self.outbox.insert(message) {
+            Ok(idx) => idx,
+            Err(message) => {
+                cx.out.pool.free(message.envelope);
+                return Err(BAD.into());
+            }
+        };
+        if let Some(contact) = session.contacts.get_mut(contact) {
+            contact.held += 1;
+        }
+        self.wake_at(cx, idx, Span::ZERO);
+
+        Ok(Some(restored.id))
+    }
+
+    pub(crate) fn restore_inbox(
+        &mut self,
+        cx: &mut Context<'_>,
+        session: &mut session::Tables<'_>,
+        bytes: &[u8],
+        version: u32,
+    ) -> Step {
+        let restored = messages::read_inbox(bytes).ok_or(BAD)?;
+        let contact = session.obtain_contact(cx, &restored.from, false)?;
+        let payload = cx.out.pool.store(&[restored.payload]).ok_or(BAD)?;
+        let at = contact;
+        let entry = InboxEntry {
+            id: restored.id,
+            reference: restored.reference,
+            secret: restored.secret,
+            again: None,
+            contact,
+            payload,
+            path: heapless::Vec::new(),
+            link: NOWHERE,
+            in_session: restored.in_session,
+            class: restored.class,
+            expiry: restored.expiry,
+            acknowledged: true,
+            version,
+        };
+        let idx = match self.inbox.insert(entry) {
+            Ok(idx) => idx,
+            Err(entry) => {
+                cx.out.pool.free(entry.payload);
+                return Err(BAD.into());
+            }
+        };
+        if let Some(contact) = session.contacts.get_mut(contact) {
+            contact.held += 1;
+        }
+        let id = DeliveryId {
+            sender: at.handle,
+            reference: restored.id,
+        };
+        cx.out.push_local(LocalJob::Deliver { idx, id });
+        Ok(None)
+    }
+
+    pub(crate) fn restore_opened(&mut self, cx: &Context<'_>, bytes: &[u8]) -> Step {
+        let entry: OpenedEntry = messages::read_opened(bytes, cx.now).ok_or(BAD)?;
+        let (sender, id, sealed_again) = (entry.sender, entry.id, entry.id != entry.reference);
+        self.opened.insert(entry).map_err(|_| BAD)?;
+        if sealed_again {
+            self.remember_delivered(sender, id);
+        }
+        Ok(None)
+    }
+}

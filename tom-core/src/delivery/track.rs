@@ -1,0 +1,232 @@
+//! The outbox entry of a message that is sealed, or sealed again. Spec: session, "Sealing again".
+
+use super::{Message, Proof, Purpose, Tables};
+use crate::bounded::Idx;
+use crate::context::{Context, Fault, full};
+use crate::crypto::Suite;
+use crate::egress::{LinkRef, LocalJob};
+use crate::error::TableName;
+use crate::output::State;
+use crate::report::Transmissions;
+use crate::session;
+use crate::session::{Recover, SealRequest, Sealed};
+use crate::time::{Instant, Span};
+use crate::wire::{ContentHead, MessageId};
+
+/// The most an envelope adds to a payload: a re-sealed one-shot.
+pub(crate) const SEAL_OVERHEAD: usize = 24 + 96 + 5 + 9;
+
+impl Tables<'_> {
+    /// Makes the outbox entry for the envelope in the scratch buffer.
+    pub(crate) fn track(
+        &mut self,
+        cx: &mut Context<'_>,
+        session: &mut session::Tables<'_>,
+        sealed: Sealed,
+        request: SealRequest,
+        purpose: Purpose,
+        before: Option<Carried>,
+    ) -> Result<Idx, Fault> {
+        let no_blocks = full(TableName::Blocks, cx.out.pool.capacity());
+        let bytes = cx.scratch.get(..sealed.len).ok_or(no_blocks)?;
+        let envelope = cx.out.pool.store(&[bytes]).ok_or(no_blocks)?;
+        if sealed.persist
+            && let Some(sid) = sealed.session
+        {
+            session.persist(cx, sid);
+        }
+        let held = matches!(sealed.recover, Recover::Plain);
+        let fresh = before.is_none();
+        let carried = before.unwrap_or(Carried::fresh(sealed.id, cx.now));
+        let message = Message {
+            id: carried.id,
+            reference: sealed.id.reference(),
+            contact: request.contact,
+            purpose,
+            state: carried.state,
+            envelope,
+            secret: sealed.secret,
+            recover: sealed.recover,
+            session: sealed.session,
+            class: request.class,
+            trace: request.trace,
+            expiry: request.expiry,
+            attempt: 0,
+            sends: carried.sends,
+            link: carried.link,
+            sent: carried.sent,
+            taken: false,
+            asking: false,
+            hastened: false,
+            rounds: carried.rounds,
+            hurried: 0,
+            queued: false,
+            held,
+            read: carried.read,
+            telling: false,
+            durable: !cx.config.keeps_records(),
+            version: carried.version,
+            accepted: carried.accepted,
+            attempts: carried.attempts,
+        };
+        match self.outbox.insert(message) {
+            Ok(idx) => {
+                if fresh && let Some(contact) = session.contacts.get_mut(request.contact) {
+                    contact.held += 1;
+                }
+                Ok(idx)
+            }
+            Err(message) => {
+                cx.out.pool.free(message.envelope);
+                Err(full(TableName::Outbox, self.outbox.capacity()))
+            }
+        }
+    }
+
+    /// Puts a message's content at the start of the scratch buffer once more, as it is sealed again.
+    pub(crate) fn content_again<C: Suite>(
+        &mut self,
+        cx: &mut Context<'_>,
+        session: &session::Tables<'_>,
+        idx: Idx,
+    ) -> Option<SealRequest> {
+        let message = self.outbox.get(idx)?;
+        let contact = message.contact;
+        let recipient = session.contacts.get(contact)?.key;
+        let len = message.envelope.len() as usize;
+        cx.scratch.complete();
+        let buf = cx.scratch.get_mut(..len)?;
+        cx.out.pool.copy_out(message.envelope, buf)?;
+        let content = session::Tables::decrypt_own::<C>(buf, &message.recover, &recipient)?;
+        let content_len = self.rewrap(cx, idx, content)?;
+        let message = self.outbox.get(idx)?;
+        Some(SealRequest {
+            contact,
+            content_len,
+            class: message.class,
+            trace: message.trace,
+            expiry: message.expiry,
+            wants_ack: true,
+            #[cfg(feature = "open")]
+            prekey: None,
+        })
+    }
+
+    /// Moves a message's content to the start of the scratch buffer with its `orig` in front.
+    /// Spec CNT-5.
+    fn rewrap(
+        &mut self,
+        cx: &mut Context<'_>,
+        idx: Idx,
+        content: core::ops::Range<usize>,
+    ) -> Option<usize> {
+        let id = self.outbox.get(idx)?.id;
+        let (head, rest) = ContentHead::parse(cx.scratch.get(content.clone())?).ok()?;
+        let body = content.end - rest.len()..content.end;
+        let head = ContentHead {
+            orig: Some(id.reference()),
+            ..head
+        };
+        let at = head.len();
+        let length = at + body.len();
+        if length > cx.scratch.len() {
+            return None;
+        }
+        cx.scratch.copy_within(body, at);
+        head.emit(&mut cx.scratch).ok()?;
+        Some(length)
+    }
+
+    pub(crate) fn replace(
+        &mut self,
+        cx: &mut Context<'_>,
+        session: &mut session::Tables<'_>,
+        idx: Idx,
+        sealed: Sealed,
+        request: SealRequest,
+    ) -> bool {
+        self.timers.clear(idx);
+        let Some(old) = self.outbox.get_mut(idx) else {
+            return false;
+        };
+        let carried = Carried {
+            id: old.id,
+            state: old.state,
+            sends: old.sends,
+            rounds: old.rounds,
+            link: old.link,
+            sent: old.sent,
+            read: old.read,
+            // One number per envelope: offering its record again says nothing new.
+            version: old.version.wrapping_add(1),
+            accepted: old.accepted,
+            attempts: core::mem::take(&mut old.attempts),
+        };
+        let proof = Proof::of(old, old.reference, old.secret);
+        let (contact, purpose, held) = (old.contact, old.purpose, old.held);
+        let (sid, envelope) = (old.session, old.envelope);
+        // Dropped in place, so that the keys in it are wiped where they lie.
+        self.outbox.discard(idx);
+        if let Some(sid) = sid {
+            let _outdated = session.settled(sid, None, false);
+        }
+        cx.out.pool.free(envelope);
+        // A message that was held had no envelope that a proof could be for.
+        if !held {
+            self.remember(proof);
+            cx.stats.resealed += 1;
+        }
+        match self.track(cx, session, sealed, request, purpose, Some(carried)) {
+            Ok(idx) => {
+                if cx.config.keeps_records()
+                    && let Some(message) = self.outbox.get(idx)
+                {
+                    cx.out.push_local(LocalJob::PersistOutbox {
+                        idx,
+                        id: message.reference,
+                    });
+                }
+                self.wake_at(cx, idx, Span::ZERO);
+                true
+            }
+            Err(_) => {
+                if let Some(contact) = session.contacts.get_mut(contact) {
+                    contact.held = contact.held.saturating_sub(1);
+                }
+                cx.bug(crate::invariant::Bug::RoomVanished);
+                false
+            }
+        }
+    }
+}
+
+/// What a message keeps when it is sealed again.
+pub(crate) struct Carried {
+    id: MessageId,
+    state: State,
+    sends: u32,
+    rounds: u8,
+    link: Option<LinkRef>,
+    sent: Option<Instant>,
+    read: bool,
+    version: u32,
+    accepted: Instant,
+    attempts: Transmissions,
+}
+
+impl Carried {
+    pub(super) fn fresh(id: MessageId, now: Instant) -> Self {
+        Self {
+            id,
+            state: State::Pending,
+            sends: 0,
+            rounds: 0,
+            link: None,
+            sent: None,
+            read: false,
+            version: 1,
+            accepted: now,
+            attempts: Transmissions::default(),
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! A message's way out: into a link's queue, then into a frame. Spec: delivery, "Sending".
+
+use super::{Message, Tables};
+use crate::bounded::Idx;
+use crate::context::Context;
+use crate::egress::{DeliveryJob, Encoded, LinkRef, queue};
+use crate::output::State;
+use crate::policy::backoff;
+use crate::routing;
+use crate::routing::{Choice, Wish};
+use crate::wire::{ENVELOPE_AT, MAX_ATTEMPT, Reference, Trailers, set_path, wrap_envelope};
+
+/// Frame and trailers around an envelope, at most.
+pub(crate) const FRAMING: usize = ENVELOPE_AT;
+
+/// The attempt number is used up: only a new envelope gets past the relays again.
+pub(crate) fn attempts_spent(attempt: u8) -> bool {
+    attempt > MAX_ATTEMPT
+}
+
+impl Tables<'_> {
+    pub(crate) fn enqueue(&mut self, cx: &mut Context<'_>, idx: Idx, link: LinkRef) {
+        let Some(message) = self.outbox.get_mut(idx) else {
+            return;
+        };
+        let job = DeliveryJob {
+            idx,
+            reference: message.reference,
+        };
+        if !cx.out.push(link, queue(message.class), job) {
+            self.wake_at(cx, idx, cx.config.taken_wait);
+            return;
+        }
+        message.queued = true;
+        message.asking = false;
+        message.taken = false;
+        message.link = Some(link);
+        let rounds = u32::from(message.rounds_then());
+        let rtt = cx
+            .out
+            .link(link)
+            .and_then(|link| link.rtt)
+            .unwrap_or_default();
+        let first = cx.config.taken_wait.max(rtt.times(3));
+        self.wake_at(cx, idx, backoff(first, cx.config.retry_max, rounds));
+    }
+
+    /// The link a message waits for takes nothing: another one may.
+    pub(crate) fn unstick(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        idx: Idx,
+    ) {
+        let Some(message) = self.outbox.get(idx) else {
+            return;
+        };
+        let blocked = message
+            .link
+            .and_then(|at| cx.out.link(at))
+            .is_none_or(|l| l.blocked);
+        let other = blocked.then(|| other_link(cx, routing, message)).flatten();
+        let Some(link) = other else {
+            self.wake_at(cx, idx, cx.config.taken_wait);
+            return;
+        };
+        if let Some(message) = self.outbox.get_mut(idx) {
+            message.queued = false;
+            if let Some(old) = message.link {
+                cx.out.withdraw(old, message.reference);
+            }
+        }
+        self.enqueue(cx, idx, link);
+    }
+
+    /// One of our own messages, with its attempt; notes that it left.
+    pub(super) fn encode_message(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+
+        idx: Idx,
+        reference: Reference,
+        space: &mut [u8],
+    ) -> Encoded {
+        let now = cx.now;
+        let peer = cx.out.link(at).map(|link| link.handle);
+        let Some(message) = self.outbox.get_mut(idx) else {
+            return Encoded::Gone;
+        };
+        let here = message.queued && message.link == Some(at) && message.reference == reference;
+        if !here {
+            return Encoded::Gone;
+        }
+        let attempt = message.attempt;
+        let Some(len) = space
+            .get_mut(ENVELOPE_AT..)
+            .and_then(|slot| cx.out.pool.copy_out(message.envelope, slot))
+        else {
+            return Encoded::NoRoom;
+        };
+        let Ok(made) = wrap_envelope(space, len, &Trailers::NONE) else {
+            return Encoded::NoRoom;
+        };
+        if let Some(envelope) = space.get_mut(ENVELOPE_AT..ENVELOPE_AT + len) {
+            set_path(envelope, attempt, crate::wire::MAX_HOPS);
+        }
+        cx.out.pop_front(at);
+        message.queued = false;
+        message.attempt = attempt.saturating_add(1);
+        if message.sends > 0 {
+            cx.stats.retries += 1;
+        }
+        message.count();
+        message.sent = Some(now);
+        let direct = peer == Some(message.contact.handle);
+        message.attempts.add(
+            peer.unwrap_or_default(),
+            direct,
+            now.since(message.accepted),
+        );
+        self.tell_state(cx, idx, State::Sent);
+        cx.out.carried(at, now);
+        Encoded::Part(made)
+    }
+}
+
+/// Another link than the one a message waits for, if one leads on.
+fn other_link(
+    cx: &Context<'_>,
+    routing: &routing::Tables<'_>,
+    message: &Message,
+) -> Option<LinkRef> {
+    let wish = Wish {
+        dst: message.contact.handle,
+        from: None,
+        last: message.link.map(|link| link.id),
+        attempt: message.attempt.max(2),
+        frame: message.envelope.len() as usize + FRAMING,
+        asked: true,
+    };
+    match routing.choose(&cx.out, cx.now, wish) {
+        Choice::Over(link) => Some(link).filter(|link| {
+            let open = cx.out.link(*link).is_some_and(|link| !link.blocked);
+            open && message.link != Some(*link)
+        }),
+        Choice::Probe | Choice::Nowhere => None,
+    }
+}

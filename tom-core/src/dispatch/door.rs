@@ -1,0 +1,122 @@
+//! The door to the open network: all that the rest of the node tells it or asks it.
+//!
+//! The default methods are the stand-in for builds without the feature `open`.
+
+use crate::bounded::Idx;
+use crate::context::{Arrival, BAD, Fault, Step};
+use crate::egress::{Link, LinkRef, Prepared};
+use crate::error::{Drop, Misuse, Refusal};
+use crate::identity::PublicKey;
+use crate::output::{Record, RecordKey};
+use crate::session::{Contact, ContactRef, Decrypted, SealRequest, Sealed};
+use crate::time::Instant;
+use crate::wire::open::GossipId;
+use crate::wire::{Handle, Hello, MessageId, NackCode, Ping, Proof, Reference};
+
+pub(super) const NOT_OPEN: Step = Err(Fault::Refused(Refusal::Misuse(Misuse::NotOpen)));
+
+#[cfg(not(feature = "open"))]
+impl<K, C> Door for super::World<'_, K, C> {}
+
+#[expect(unused_variables, reason = "the stand-in does nothing")]
+pub(super) trait Door {
+    /// The application looks for the nodes near a handle.
+    fn look_up(&mut self, handle: Handle) -> Step {
+        NOT_OPEN
+    }
+    /// The application sends a broadcast.
+    fn broadcast(&mut self, payload: &[u8]) -> Step {
+        NOT_OPEN
+    }
+    /// The application takes a message back. Spec CUS-13.
+    fn recall(&mut self, id: MessageId) -> Step {
+        NOT_OPEN
+    }
+
+    /// A frame of a type that the rest of the node does not know.
+    fn open_frame(&mut self, at: LinkRef, ftype: u8, body: &[u8]) -> Step {
+        Err(Drop::UnknownFrame.into())
+    }
+    fn open_tick(&mut self) {}
+    fn open_restored(&mut self, record: Record<'_>) -> Step {
+        Err(BAD.into())
+    }
+    fn open_persisted(&mut self, key: RecordKey) {}
+    fn prepare_visit(&mut self, handle: Handle, buf: &mut [u8]) -> Option<Prepared> {
+        None
+    }
+    fn prepare_heard(&mut self, id: GossipId, buf: &mut [u8]) -> Option<Prepared> {
+        None
+    }
+
+    /// The table of links is full, and another link has come up.
+    fn make_room_for_link(&mut self) {}
+    fn open_link_up(&mut self, at: LinkRef) {}
+    /// A link is gone. `successor` is another link to the same peer.
+    fn open_link_down(&mut self, gone: &Link, successor: Option<LinkRef>) {}
+    /// A link came up and found no room.
+    fn link_refused(&mut self, handle: Handle) {}
+    fn open_dial_failed(&mut self, peer: &PublicKey) {}
+    /// A peer has dialled again while its older link is up.
+    fn second_link(&mut self, peer: &PublicKey) {}
+    fn twins_deadline(&self) -> Option<Instant> {
+        None
+    }
+    /// The feature bits of this node's HELLO.
+    fn features(&self) -> u32 {
+        0
+    }
+    fn open_hello(&mut self, at: LinkRef, hello: &Hello, first: bool) {}
+    fn on_pong(&mut self, at: LinkRef, ping: Ping) {}
+    /// The driver has given this node's candidates.
+    fn candidates_set(&mut self) {}
+    /// A neighbour has said where it sees this node.
+    fn candidate_seen(&mut self) {}
+    /// The driver has given the time.
+    fn clock_fed(&mut self) {}
+    /// A neighbour has said the time.
+    fn clock_heard(&mut self, at: LinkRef, hello: &Hello) {}
+
+    /// Starts looking for a route if none is known. True while the search goes on. Spec OVL-22.
+    fn find_route(&mut self, dst: Handle) -> bool {
+        false
+    }
+    /// The same for a copy that came from a leaf, which cannot look by itself.
+    fn find_route_for(&mut self, from: LinkRef, dst: Handle) -> bool {
+        false
+    }
+    /// Whether a reachability probe is allowed. Spec OVL-24.
+    fn may_probe(&mut self, dst: Handle) -> bool {
+        true
+    }
+
+    /// The outbox has a new message.
+    fn message_accepted(&mut self) {}
+    fn message_settled(&mut self, id: MessageId) {}
+    /// A proof for none of this node's envelopes. True: custody knows it. Spec CUS-8.
+    fn custody_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, Drop> {
+        Ok(false)
+    }
+    /// A NACK. True: it was for an envelope in custody.
+    fn custody_nack(&mut self, link: LinkRef, reference: Reference, code: NackCode) -> bool {
+        false
+    }
+
+    /// Adds the recipient's prekey, if one is known. Spec PRE-5.
+    fn with_prekey(&mut self, request: SealRequest) -> SealRequest {
+        request
+    }
+    /// Tells the application if a prekey could not be used. Spec PRE-7.
+    fn note_sealed(&mut self, request: &SealRequest, sealed: &Sealed) {}
+    /// A contact could not decrypt a 0-RTT message. Spec PRE-6.
+    fn prekey_lost(&mut self, idx: Idx, at: ContactRef) {}
+    /// Decrypts a 0-RTT message. `None`: it names no prekey.
+    fn decrypt_by_prekey(
+        &mut self,
+        bytes: &mut [u8],
+        arrival: &Arrival,
+        evicted: &mut Option<Contact>,
+    ) -> Option<Result<Decrypted, Drop>> {
+        None
+    }
+}

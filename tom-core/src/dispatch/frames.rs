@@ -1,0 +1,174 @@
+//! From a datagram to the concern of each frame in it. Spec: link, "Frame".
+
+use super::World;
+use super::door::Door;
+use crate::context::{Arrival, Fault, Step, Trace};
+use crate::crypto::Suite;
+use crate::egress::LinkRef;
+use crate::error::Drop;
+use crate::identity::Keys;
+use crate::input::LinkId;
+use crate::neighbour;
+use crate::wire::{Body, Commit, ENVELOPE_AT, Envelope, Frame, FrameType, Frames, Head, Kind};
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// Reads a link datagram frame by frame. A bad frame costs itself; the others are used.
+    /// Spec LNK-3, DRP-4, DRV-8.
+    #[inline(never)]
+    pub(super) fn datagram(&mut self, link: LinkId, bytes: &mut [u8]) -> Step {
+        self.cx.stats.bytes_in = self.cx.stats.bytes_in.saturating_add(bytes.len() as u64);
+        let Some(link) = self.cx.out.find(link) else {
+            return Err(self.cx.drop(Drop::UnknownLink));
+        };
+        let mut first = None;
+        let mut at = 0;
+        // A link that greeted in another version is closed, and the rest is not for this one. Spec LNK-10.
+        while at < bytes.len() && self.cx.out.link(link).is_some() {
+            if !self.cx.out.has_room() {
+                first = first.or(Some(self.cx.drop(Drop::Backpressure)));
+                break;
+            }
+            let (step, used) = self.frame(link, bytes, at);
+            if let Err(fault) = step {
+                first = first.or(Some(fault));
+            }
+            at += used;
+        }
+        match first {
+            Some(fault) => Err(fault),
+            None => Ok(None),
+        }
+    }
+
+    /// Uses the frame at `at`; also says how many bytes it took. Spec LNK-6.
+    pub(crate) fn frame(&mut self, link: LinkRef, bytes: &mut [u8], at: usize) -> (Step, usize) {
+        let Some(rest) = bytes.get(at..) else {
+            return (Ok(None), usize::MAX);
+        };
+        let ftype = rest.first().copied().unwrap_or(0);
+        let mut frames = Frames::new(rest);
+        let parsed = frames.next();
+        let used = rest.len() - frames.rest().len();
+        if used > self.cx.own.max_frame as usize {
+            return (Err(self.cx.drop(Drop::TooBig)), used);
+        }
+        let frame = match parsed {
+            None => return (Ok(None), used.max(1)),
+            Some(Err(Drop::UnknownFrame)) => {
+                let body = rest
+                    .get(crate::wire::FRAME_HEAD_LEN..used)
+                    .unwrap_or_default();
+                let step = self.open_frame(link, ftype, body);
+                if let Err(Fault::Dropped(reason)) = step {
+                    self.cx.stats.count(reason);
+                }
+                return (step, used.max(1));
+            }
+            Some(Err(reason)) => {
+                if reason == Drop::BadVersion && ftype == FrameType::Hello.code() {
+                    let version = rest.get(3).copied().unwrap_or(0);
+                    self.incompatible(link, version);
+                }
+                return (Err(self.cx.drop(reason)), used.max(1));
+            }
+            Some(Ok(frame)) => frame,
+        };
+        let step = match frame {
+            Frame::Envelope {
+                bytes: envelope,
+                trailers,
+            } => {
+                let range = at + ENVELOPE_AT..at + ENVELOPE_AT + envelope.len();
+                let mut trace = Trace::new();
+                if let Some(declared) = trailers.trace {
+                    let _bounded = trace.extend_from_slice(declared.as_bytes());
+                }
+                match bytes.get_mut(range) {
+                    Some(envelope) => self.envelope(link, envelope, &trace),
+                    None => Err(Drop::Truncated.into()),
+                }
+            }
+            Frame::Hello(hello) => self.hello(link, hello),
+            Frame::Taken(references) => {
+                self.delivery
+                    .on_taken(&mut self.cx, &self.routing, link, references)
+            }
+            Frame::Passed(reference) => self.on_passed(link, reference),
+            Frame::ReachAsk(ask) => self.routing.on_probe_frame(&mut self.cx, link, ask),
+            Frame::ReachAnswer(answer) => self.on_probe_answer(link, answer),
+            Frame::Candidates(list) => self.on_observed(link, list),
+            Frame::Ping(ping) if ping.reply => {
+                self.on_pong(link, ping);
+                Ok(None)
+            }
+            Frame::Ping(ping) => neighbour::on_ping(&mut self.cx, link, ping),
+        };
+        if let Err(Fault::Dropped(reason)) = step {
+            self.cx.stats.count(reason);
+        }
+        (step, used.max(1))
+    }
+
+    /// To whom an envelope is: one of ours, an answer on its way, or for somebody else.
+    /// Spec ENV-25, RTE-8.
+    fn envelope(&mut self, link: LinkRef, bytes: &mut [u8], trace: &Trace) -> Step {
+        self.cx.out.carried(link, self.cx.now);
+        let envelope = Envelope::parse(bytes)?;
+        let head = envelope.head;
+        let mine = head.dst == self.me.handle;
+        // A proof is welcome however late; whether one for others is passed on is decided there.
+        if head.kind != Kind::Ack {
+            self.cx.check_life(&head, mine)?;
+        }
+        match envelope.body {
+            Body::Ack(acks) => self.on_acks(link, head.expiry, acks),
+            Body::Nack {
+                reference,
+                code,
+                arg,
+            } => self.on_nack(link, head.expiry, reference, code, arg),
+            Body::Resp {
+                reference,
+                sid,
+                noise,
+            } => {
+                let noise = *noise;
+                self.on_resp(link, bytes, &head, reference, sid, &noise)
+            }
+            Body::Seal { .. } | Body::Data { .. } if !mine => {
+                self.forward(link, bytes, &head, envelope.body.commit(), trace)
+            }
+            Body::Seal { .. } => {
+                let arrival = Arrival::new(link, head, bytes)?;
+                self.on_seal(arrival, bytes, trace)
+            }
+            Body::Data {
+                sid, n16, commit, ..
+            } => {
+                let arrival = Arrival::new(link, head, bytes)?;
+                self.on_data(arrival, bytes, sid, n16, commit, trace)
+            }
+        }
+    }
+
+    /// An envelope for another node. Spec RTE-5.
+    #[inline(never)]
+    fn forward(
+        &mut self,
+        link: LinkRef,
+        bytes: &mut [u8],
+        head: &Head,
+        commit: Option<Commit>,
+        trace: &Trace,
+    ) -> Step {
+        if !self.cx.config.forwards() {
+            return Err(Drop::NoRoute.into());
+        }
+        let copy = self
+            .routing
+            .admit(&mut self.cx, link, bytes, head, commit)?;
+        let sought = self.find_route_for(link, head.dst);
+        self.routing
+            .relay(&mut self.cx, copy, bytes, commit.is_some(), trace, sought)
+    }
+}

@@ -1,0 +1,102 @@
+//! Messages of the outbox go into custody: `session` seals them once more. Spec CUS-3.
+
+use crate::bounded::Idx;
+use crate::crypto::Suite;
+use crate::delivery::Found;
+use crate::dispatch::World;
+use crate::dispatch::door::Door;
+use crate::identity::Keys;
+use crate::open::custody;
+use crate::open::custody::{Deposit, Due, LATER};
+use crate::time::Instant;
+use crate::wire::{MessageId, Reference, Secret};
+use crate::{crypto, delivery};
+
+impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
+    #[inline]
+    fn custody(&mut self) -> Option<custody::Borrowed<'_, 'a>> {
+        let stores = self.open.0.as_mut()?;
+        let (custody, overlay) = (stores.custody.as_mut()?, stores.overlay.as_mut()?);
+        Some((
+            custody.view(),
+            &mut self.cx,
+            &mut self.routing,
+            overlay.view(),
+        ))
+    }
+
+    fn deposit_due(&mut self, seals: u32) -> u32 {
+        let now = self.cx.now;
+        let (mut left, mut made) = (seals, 0);
+        let mut deposit_at: Option<Instant> = None;
+        let mut next = self.delivery.outbox.oldest();
+        while let Some(idx) = next {
+            next = self.delivery.outbox.after(idx);
+            let both = self.open.custody().zip(self.delivery.outbox.get(idx));
+            let again =
+                match both.map_or(Due::Done, |(it, message)| it.deposit_due(&self.cx, message)) {
+                    Due::Done => None,
+                    Due::At(at) => Some(at),
+                    // The next tick goes on, unless this one came to nothing: then so would that.
+                    Due::Now if left == 0 && made == 0 => Some(now.plus(LATER)),
+                    Due::Now if left == 0 => Some(now),
+                    Due::Now => {
+                        left -= 1;
+                        let found_room = self.deposit(idx) != Deposit::NoRoom;
+                        made += u32::from(found_room);
+                        (!found_room).then(|| now.plus(LATER))
+                    }
+                };
+            deposit_at = deposit_at.into_iter().chain(again).min();
+        }
+        if let Some(custody) = self.open.custody() {
+            custody.state.deposit_at = deposit_at;
+        }
+        left
+    }
+
+    fn remember_own(&mut self, reference: Reference, (id, secret): (MessageId, Secret)) -> bool {
+        let Some(Found::Live(idx)) = self.delivery.find_id(id) else {
+            return false;
+        };
+        let message = self.delivery.outbox.get(idx);
+        let proof = message.map(|message| delivery::Proof::of(message, reference, secret));
+        proof.map(|proof| self.delivery.remember(proof)).is_some()
+    }
+}
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// Seals a message as a 0-RTT message, which needs no session, and gives that to custody.
+    fn deposit(&mut self, idx: Idx) -> Deposit {
+        let now = self.cx.now;
+        let Some(request) = self
+            .delivery
+            .content_again::<C>(&mut self.cx, &self.session, idx)
+        else {
+            return Deposit::Impossible;
+        };
+        let request = self.with_prekey(request);
+        let sealed = self.session.seal_for_custody::<K, C>(
+            now,
+            self.cx.config,
+            &self.me,
+            &mut self.cx.scratch,
+            request,
+        );
+        crypto::scrub();
+        let Some(sealed) = sealed else {
+            return Deposit::Impossible;
+        };
+        self.note_sealed(&request, &sealed);
+        let Some((mut custody, message)) = self.open.custody().zip(self.delivery.outbox.get(idx))
+        else {
+            return Deposit::Impossible;
+        };
+        let deposit = custody.deposit(&mut self.cx, message, &sealed);
+        if deposit == Deposit::Made {
+            let proof = delivery::Proof::of(message, sealed.id.reference(), sealed.secret);
+            self.delivery.remember(proof);
+        }
+        deposit
+    }
+}

@@ -1,0 +1,291 @@
+//! Behind the door: where the open network meets the rest of the node.
+
+mod clock;
+mod custody;
+mod overlay;
+mod prekeys;
+
+use crate::open::overlay as net;
+
+use crate::bounded::Idx;
+use crate::concern::Inputs;
+use crate::context::{Arrival, BAD, Context, Step};
+use crate::crypto::Suite;
+use crate::delivery::{Found, Settled};
+use crate::dispatch::World;
+use crate::dispatch::door::{Door, NOT_OPEN};
+use crate::egress::{Link, LinkRef, Prepared};
+use crate::error::{Drop, Misuse, Refusal};
+use crate::identity::{Keys, PublicKey};
+use crate::neighbour::{clocks, twins};
+use crate::open::Stores;
+use crate::open::custody::{Host as _, Proven};
+use crate::open::overlay::{DIAL_LIFE, FEATURE, Goal};
+use crate::output::{Event, Record, RecordKey, State};
+use crate::session::{Contact, ContactRef, Decrypted, Recover, SealRequest, Sealed};
+use crate::time::Instant;
+use crate::wire::open::GossipId;
+use crate::wire::{Handle, Hello, MessageId, NackCode, Ping, Proof, Reference};
+
+impl<'a, K, C> crate::open::Node<'a> for World<'a, K, C> {
+    fn network(&mut self) -> (Option<&mut Stores>, &mut Context<'a>) {
+        (self.open.0.as_deref_mut(), &mut self.cx)
+    }
+}
+
+impl<K: Keys, C: Suite> Door for World<'_, K, C> {
+    fn look_up(&mut self, handle: Handle) -> Step {
+        if self.open.0.is_none() {
+            return NOT_OPEN;
+        }
+        if !net::start_lookup(self, handle, Goal::Around) {
+            return Err(Refusal::Backpressure.into());
+        }
+        Ok(None)
+    }
+
+    fn broadcast(&mut self, payload: &[u8]) -> Step {
+        self.open
+            .gossip()
+            .map_or(NOT_OPEN, |mut it| it.broadcast(&mut self.cx, payload))
+    }
+
+    fn recall(&mut self, id: MessageId) -> Step {
+        if !self.cx.out.has_room() {
+            return Err(Refusal::Backpressure.into());
+        }
+        let found = self.delivery.find_id(id);
+        let Some(Found::Live(idx)) = found else {
+            return Err(Refusal::Misuse(Misuse::UnknownId).into());
+        };
+        // Its holders hear the secret of what they keep: from now on that proves nothing.
+        if let Some((reference, _)) = self.open.custody().and_then(|it| it.of_own(id)) {
+            self.delivery.forget_proof(reference);
+        }
+        self.message_settled(id);
+        self.delivery.expire(&mut self.cx, &mut self.session, idx);
+        Ok(None)
+    }
+
+    #[inline(never)]
+    fn open_frame(&mut self, at: LinkRef, ftype: u8, body: &[u8]) -> Step {
+        let step = self
+            .open
+            .0
+            .is_some()
+            .then(|| Stores::frame(self, at, ftype, body));
+        step.flatten().ok_or(Drop::UnknownFrame)?
+    }
+
+    fn open_tick(&mut self) {
+        Stores::tick(self);
+        twins::tick(&mut self.cx);
+    }
+
+    fn open_restored(&mut self, record: Record<'_>) -> Step {
+        Stores::restored(self, record).ok_or(BAD)?
+    }
+
+    fn open_persisted(&mut self, key: RecordKey) {
+        Stores::persisted(self, key);
+    }
+
+    fn prepare_visit(&mut self, handle: Handle, buf: &mut [u8]) -> Option<Prepared> {
+        self.open.overlay()?.prepare_dial(handle, buf)
+    }
+
+    fn prepare_heard(&mut self, id: GossipId, buf: &mut [u8]) -> Option<Prepared> {
+        let (neighbour, len) = self.open.gossip()?.heard(id, buf)?;
+        Some(Prepared::Heard(neighbour, len))
+    }
+
+    fn make_room_for_link(&mut self) {
+        if self.open.0.is_some()
+            && let Some(id) = net::idlest(&self.cx)
+        {
+            self.close(id);
+        }
+    }
+
+    fn open_link_up(&mut self, at: LinkRef) {
+        let Some(link) = self.cx.out.link(at) else {
+            return;
+        };
+        let now = self.cx.now;
+        let contact = self.session.contacts.find(&link.peer);
+        let intro = contact.and_then(|at| self.session.contacts.get(at));
+        let told = |told: Option<Instant>| told.is_some_and(|at| now.since(at) < DIAL_LIFE);
+        let introduced = intro.is_some_and(|it| it.intro.dialing || told(it.intro.told));
+        net::link_up(self, at, link.handle, introduced);
+    }
+
+    fn open_link_down(&mut self, gone: &Link, successor: Option<LinkRef>) {
+        net::link_down(self, gone, successor);
+    }
+
+    fn link_refused(&mut self, handle: Handle) {
+        net::dial_ended(self, handle);
+    }
+
+    fn open_dial_failed(&mut self, peer: &PublicKey) {
+        net::dial_failed(self, peer.handle());
+    }
+
+    fn second_link(&mut self, peer: &PublicKey) {
+        twins::second_link(&mut self.cx, peer);
+    }
+
+    fn twins_deadline(&self) -> Option<Instant> {
+        twins::deadline(&self.cx)
+    }
+
+    fn features(&self) -> u32 {
+        let member = if self.open.0.is_some() { FEATURE } else { 0 };
+        member | clocks::clock_bits(self.cx.clock)
+    }
+
+    fn open_hello(&mut self, at: LinkRef, hello: &Hello, first: bool) {
+        twins::on_hello(&mut self.cx, at, hello);
+        net::on_hello(self, at, hello, first);
+        if first
+            && let Some(mut custody) = self.open.custody()
+            && let Some(peer) = self.cx.out.link(at).map(|link| link.handle)
+        {
+            custody.on_route(&mut self.cx, peer, at);
+        }
+    }
+
+    fn on_pong(&mut self, at: LinkRef, ping: Ping) {
+        twins::on_pong(&mut self.cx, at);
+        if let Some(mut overlay) = self.open.overlay() {
+            overlay.on_pong(&mut self.cx, at, ping);
+        }
+    }
+
+    fn candidates_set(&mut self) {
+        if let Some(mut overlay) = self.open.overlay() {
+            overlay.moved(&self.cx);
+        }
+    }
+
+    fn candidate_seen(&mut self) {
+        net::changed(self);
+    }
+
+    fn clock_fed(&mut self) {
+        let lately = self.cx.clock.stepped_lately(self.cx.now);
+        if !self.check_clock() && lately {
+            // Whoever missed the last HELLO would go by another time for as long as the link is up.
+            clocks::greet_all(&mut self.cx);
+        }
+    }
+
+    fn clock_heard(&mut self, at: LinkRef, hello: &Hello) {
+        clocks::hear_own_clock(&mut self.cx, at, hello);
+        self.check_clock();
+    }
+
+    fn find_route(&mut self, dst: Handle) -> bool {
+        net::find_route(self, dst)
+    }
+
+    fn find_route_for(&mut self, from: LinkRef, dst: Handle) -> bool {
+        self.open.0.is_some()
+            && self
+                .cx
+                .out
+                .link(from)
+                .is_some_and(|link| link.greeted && !link.relays)
+            && self.find_route(dst)
+    }
+
+    fn may_probe(&mut self, dst: Handle) -> bool {
+        self.open.overlay().is_none_or(|mut it| {
+            self.routing.reaches(&self.cx, dst) || it.may_probe(dst, self.cx.now)
+        })
+    }
+
+    fn message_accepted(&mut self) {
+        if let Some(mut custody) = self.open.custody() {
+            custody.deposit_soon(&self.cx);
+        }
+    }
+
+    fn message_settled(&mut self, id: MessageId) {
+        if let Some((mut custody, cx, _, mut overlay)) = self.custody() {
+            custody.on_settled(cx, &mut overlay, id);
+        }
+    }
+
+    fn custody_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, Drop> {
+        let Some(mut custody) = self.open.custody() else {
+            return Ok(false);
+        };
+        let (place, dst, own) = match custody.check_proof::<C>(proof)? {
+            Proven::Nothing => return Ok(false),
+            Proven::Before => return Ok(true),
+            Proven::Held { place, dst, own } => (place, dst, own),
+        };
+        // A message of this node whose own entry for this proof had to make room.
+        if let Some(Found::Live(live)) = own.and_then(|id| self.delivery.find_id(id))
+            && let Some(settled) = self.delivery.settle(live, State::Delivered, self.cx.now)
+        {
+            let current = false;
+            self.on_settled(Settled { current, ..settled }, Some(link));
+        } else if let Some((mut custody, cx, _, mut overlay)) = self.custody() {
+            custody.accept_proof(cx, &mut overlay, link, proof, (place, dst));
+        }
+        Ok(true)
+    }
+
+    fn custody_nack(&mut self, link: LinkRef, reference: Reference, code: NackCode) -> bool {
+        self.custody().is_some_and(|(mut custody, cx, routing, _)| {
+            custody.on_nack(cx, routing, link, reference, code)
+        })
+    }
+
+    fn with_prekey(&mut self, request: SealRequest) -> SealRequest {
+        let prekey = self.prekey_for(request.contact, request.expiry);
+        SealRequest { prekey, ..request }
+    }
+
+    fn note_sealed(&mut self, request: &SealRequest, sealed: &Sealed) {
+        let at = request.contact;
+        if request.prekey.is_none()
+            && matches!(sealed.recover, Recover::Seal(_))
+            && self
+                .open
+                .prekeys()
+                .is_some_and(|mut it| it.is_news(at.handle))
+            && let Some(contact) = self.session.contacts.get(at)
+        {
+            let peer = contact.key;
+            self.cx.out.notify(Event::NoPrekey { peer });
+        }
+    }
+
+    fn prekey_lost(&mut self, idx: Idx, at: ContactRef) {
+        let message = self.delivery.outbox.get(idx);
+        let head = message.and_then(|message| self.cx.out.pool.parts(message.envelope).next());
+        let kid = head.and_then(|head| head.get(crate::wire::KID_AT));
+        if kid.is_none_or(|kid| *kid == 0) {
+            return;
+        }
+        if let Some(mut prekeys) = self.open.prekeys() {
+            prekeys.lost(at.handle);
+        }
+        if let Some(contact) = self.session.contacts.get_mut(at) {
+            contact.renewed = None;
+        }
+    }
+
+    fn decrypt_by_prekey(
+        &mut self,
+        bytes: &mut [u8],
+        arrival: &Arrival,
+        evicted: &mut Option<Contact>,
+    ) -> Option<Result<Decrypted, Drop>> {
+        let kid = *bytes.get(crate::wire::KID_AT)?;
+        (kid != 0).then(|| self.decrypt_with(kid, bytes, arrival, evicted))
+    }
+}

@@ -1,0 +1,99 @@
+//! Prekeys come with peer records, and `session` seals and decrypts with them. Spec: prekeys.
+
+use crate::context::Arrival;
+use crate::crypto::Suite;
+use crate::dispatch::World;
+use crate::error::Drop;
+use crate::identity::Keys;
+use crate::open::{overlay, prekeys};
+use crate::session::{Contact, ContactRef, Decrypted, Me, Recover};
+use crate::wire::Handle;
+use crate::wire::open::{Beat, Prekey};
+
+impl<'a, K: Keys, C: Suite> prekeys::Host<'a> for World<'a, K, C> {
+    type Suite = C;
+
+    fn prekey_ready(&mut self) {
+        overlay::changed(self);
+    }
+}
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// Remembers what a contact's beat tells. Spec PRE-4.
+    pub(super) fn remember_prekey(&mut self, handle: Handle, beat: &Beat<'_>) {
+        if let Some(prekey) = beat.prekey
+            && self.session.contacts.0.find(&beat.key).is_some()
+            && let Some(mut prekeys) = self.open.prekeys()
+            && prekeys.remember(handle, prekey, beat.head.time)
+        {
+            self.seal_to_prekey(handle);
+        }
+    }
+
+    /// What waits for a contact and has not left is sealed again, to the prekey it has told just now: who
+    /// looks a recipient up for its first message learns it after that was sealed. Spec PRE-5.
+    fn seal_to_prekey(&mut self, dst: Handle) {
+        // What is sealed again goes to the end, and is not to be met there once more.
+        let last = self.delivery.outbox.newest();
+        let mut next = self.delivery.outbox.oldest();
+        while let Some(idx) = next {
+            next = self.delivery.outbox.after(idx).filter(|_| next != last);
+            let message = self.delivery.outbox.get(idx);
+            let waits = message.is_some_and(|message| {
+                message.contact.handle == dst
+                    && message.sends == 0
+                    && matches!(message.recover, Recover::Seal(_))
+            });
+            if waits && !self.reseal(idx) {
+                return;
+            }
+        }
+    }
+
+    pub(super) fn prekey_for(&mut self, contact: ContactRef, expiry: u32) -> Option<Prekey> {
+        let handle = contact.handle;
+        let stores = self.open.0.as_mut()?;
+        let mut prekeys = stores.prekeys.as_mut()?.view();
+        // It may have become a contact after its beat came.
+        if let Some(overlay) = stores.overlay.as_mut().map(overlay::Store::view)
+            && let Some(peer) = overlay
+                .peers
+                .find(&handle.0)
+                .and_then(|idx| overlay.peers.get(idx))
+            && let Some(beat) = peer.beat()
+            && let Some(prekey) = beat.prekey
+        {
+            prekeys.remember(handle, prekey, beat.head.time);
+        }
+        prekeys.of(handle, u64::from(expiry) + self.cx.config.skew.as_secs())
+    }
+
+    /// Decrypts a 0-RTT message with the prekey it names. Spec PRE-6.
+    pub(super) fn decrypt_with(
+        &mut self,
+        kid: u8,
+        bytes: &mut [u8],
+        arrival: &Arrival,
+        evicted: &mut Option<Contact>,
+    ) -> Result<Decrypted, Drop> {
+        let (head, reference) = (&arrival.head, arrival.reference);
+        let prekeys = self.open.prekeys();
+        let own = prekeys.as_ref().and_then(|it| it.own(kid));
+        let (keys, x) = own.ok_or(Drop::UnknownKid)?.opener::<K, C>(self.me.keys);
+        let me = Me {
+            keys: &keys,
+            public: self.me.public,
+            handle: self.me.handle,
+            x,
+        };
+        self.session.decrypt_seal::<_, C>(
+            self.cx.now,
+            self.cx.config,
+            &me,
+            bytes,
+            head,
+            reference,
+            evicted,
+        )
+    }
+}

@@ -1,0 +1,140 @@
+//! From queued jobs to outputs: each job goes to the concern that encodes it. Spec: link, "Frame".
+
+use super::World;
+use super::door::Door;
+use crate::concern::Concern;
+use crate::crypto::Suite;
+use crate::egress::{Encoded, LinkJob, LinkRef, LocalJob, Prepared, Queue, emit};
+use crate::identity::Keys;
+use crate::invariant::Bug;
+use crate::neighbour;
+use crate::neighbour::TWIN;
+use crate::output::{Output, Transmit};
+use crate::wire::{Frame, Proof};
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// The next output, or `None` when drained.
+    pub(crate) fn poll<'b>(&mut self, buf: &'b mut [u8]) -> Option<Output<'b>> {
+        while let Some(job) = self.cx.out.pop_local() {
+            // The borrow of `buf` ends with each job that comes to nothing.
+            if let Some(made) = self.prepare(job, buf) {
+                return made.present(buf);
+            }
+        }
+        while let Some(at) = self.cx.out.pop_ready() {
+            let len = self.fill(at, buf);
+            self.cx.out.requeue(at);
+            if len > 0 {
+                self.cx.stats.bytes_out = self.cx.stats.bytes_out.saturating_add(len as u64);
+                let ticket = self.cx.out.ticket(at);
+                let bytes = buf.get(..len).unwrap_or_default();
+                return Some(Output::Transmit(Transmit {
+                    link: at.id,
+                    ticket,
+                    bytes,
+                }));
+            }
+        }
+        None
+    }
+
+    /// Fills a datagram for a link: at most its MTU, or one frame if that alone is longer.
+    fn fill(&mut self, at: LinkRef, buf: &mut [u8]) -> usize {
+        let Some(mtu) = self.cx.out.link(at).map(|link| link.mtu as usize) else {
+            return 0;
+        };
+        let mut len = 0;
+        while let Some((queue, job)) = self.cx.out.front(at) {
+            // The first frame may be longer than the MTU; the driver has a way for such.
+            let limit = if len == 0 {
+                buf.len()
+            } else {
+                mtu.min(buf.len())
+            };
+            let Some(space) = buf.get_mut(len..limit) else {
+                break;
+            };
+            match self.encode(at, queue, job, space) {
+                Encoded::Done(made) => {
+                    self.cx.out.pop(at, queue);
+                    len += made;
+                }
+                Encoded::Part(made) => len += made,
+                Encoded::Gone => {
+                    self.cx.out.pop(at, queue);
+                }
+                Encoded::NoRoom if len == 0 => {
+                    // It fits no buffer at all: it cannot leave by this link.
+                    self.cx.out.pop(at, queue);
+                    self.cx.bug(Bug::Encode);
+                }
+                Encoded::NoRoom => break,
+            }
+            if len >= mtu {
+                break;
+            }
+        }
+        len
+    }
+
+    /// Writes the bytes of an output for the driver or the application. `None`: its subject is gone.
+    fn prepare(&mut self, job: LocalJob, buf: &mut [u8]) -> Option<Prepared> {
+        match job {
+            LocalJob::Notify(event) => Some(Prepared::Notify(event)),
+            LocalJob::Close(link) => Some(Prepared::Close(link)),
+            LocalJob::Forget(key) => Some(Prepared::Forget(key)),
+            LocalJob::State { idx, id } => self.delivery.prepare_state(idx, id),
+            LocalJob::Deliver { idx, id } => {
+                self.delivery
+                    .prepare_delivery(&self.cx, &self.session, idx, id, buf)
+            }
+            LocalJob::Dial(at) => self.session.prepare_dial(&self.cx, at, buf),
+            LocalJob::Visit(handle) => self.prepare_visit(handle, buf),
+            LocalJob::Heard(id) => self.prepare_heard(id, buf),
+            LocalJob::Persist(key) => {
+                let (version, len) = self.open.write_record(key, buf)?;
+                Some(Prepared::Persist(key, version, len))
+            }
+            _ if cfg!(not(feature = "records")) => None,
+            LocalJob::PersistSession(sid) => self.session_record(sid, buf),
+            LocalJob::PersistOutbox { idx, id } => {
+                self.delivery
+                    .message_record(&self.cx, &self.session, idx, id, buf)
+            }
+            LocalJob::PersistInbox { idx, id } => {
+                self.delivery
+                    .inbox_record(&self.cx, &self.session, idx, id, buf)
+            }
+            LocalJob::PersistOpened { idx, id } => self.delivery.opened_record(idx, id, buf),
+        }
+    }
+
+    /// Encodes the job at the front of a link's queue.
+    fn encode(&mut self, at: LinkRef, queue: Queue, job: LinkJob, space: &mut [u8]) -> Encoded {
+        match job {
+            LinkJob::Hello => neighbour::encode_hello(&self.cx, self.features(), space),
+            LinkJob::Twin => neighbour::encode_hello(&self.cx, self.features() | TWIN, space),
+            LinkJob::Observed => neighbour::encode_observed(&self.cx, at, space),
+            LinkJob::Ping(ping) => emit(&Frame::Ping(ping), space),
+            LinkJob::Taken(first) => self.cx.encode_taken(at, queue, first, space),
+            LinkJob::Passed(reference) => emit(&Frame::Passed(reference), space),
+            LinkJob::Ack {
+                reference,
+                secret,
+                expiry,
+            } => self
+                .cx
+                .encode_acks(at, queue, Proof { reference, secret }, expiry, space),
+            LinkJob::Nack {
+                reference,
+                code,
+                arg,
+                expiry,
+            } => self.cx.encode_nack(reference, code, arg, expiry, space),
+            LinkJob::Session(job) => self.session.encode(&mut self.cx, at, job, space),
+            LinkJob::Delivery(job) => self.delivery.encode(&mut self.cx, at, job, space),
+            LinkJob::Routing(job) => self.routing.encode(&mut self.cx, at, job, space),
+            LinkJob::Open(job) => self.open.encode(&mut self.cx, at, job, space),
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! Records that were written or read back go to their concerns. Spec: driver, "Records".
+//!
+//! Records become durable in the order in which they are put out. Spec DRV-18.
+#![expect(
+    clippy::wildcard_enum_match_arm,
+    reason = "all other kinds of record are the open network's"
+)]
+
+use super::World;
+use super::door::Door;
+use crate::concern::Concern;
+use crate::config::MAX_SKEW;
+use crate::context::{BAD, Step};
+use crate::crypto::Suite;
+use crate::egress::Prepared;
+use crate::error::Refusal;
+use crate::identity::Keys;
+use crate::open::Network;
+use crate::output::{Record, RecordKey, RecordKind};
+use crate::session::{record as sessions, session_key};
+use crate::time::UnixTime;
+use crate::wire::{MessageId, Sid};
+use crate::{delivery, routing, session};
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// A session's record also holds the newest ids that were delivered from its contact.
+    pub(super) fn session_record(&mut self, sid: Sid, buf: &mut [u8]) -> Option<Prepared> {
+        let unix = self.cx.unix().unwrap_or(0);
+        let idx = self.session.sessions.find(&sid.0)?;
+        let sender = self.session.sessions.get(idx)?.contact.handle;
+        let known = self.delivery.newest_from(sender);
+        let (len, version) = (self.session).write_session(self.cx.now, unix, sid, &known, buf)?;
+        Some(Prepared::Persist(session_key(sid), version, len))
+    }
+
+    fn restore_session(&mut self, bytes: &[u8], version: u32) -> Step {
+        let unix = self.cx.unix().ok_or(Refusal::NoClock)?;
+        let restored = sessions::read::<C>(bytes, self.cx.now, unix).ok_or(BAD)?;
+        let contact = self
+            .session
+            .obtain_contact(&mut self.cx, &restored.peer, true)?;
+        let sid = restored.session.sid;
+        for id in restored.known.iter().rev() {
+            self.delivery.remember_delivered(contact.handle, *id);
+        }
+        if !self
+            .session
+            .restore_session(contact, restored.session, version)
+        {
+            return Err(BAD.into());
+        }
+        // The next block of counters has to be durable before the first of them is used.
+        self.session.persist(&mut self.cx, sid);
+        Ok(None)
+    }
+
+    /// A record is durable, or could not be made so. Spec DRV-14, DRV-15.
+    #[inline(never)]
+    pub(super) fn persisted(&mut self, key: RecordKey, version: u32, ok: bool) -> Step {
+        // What storage refused is offered again later, not at once: a full disk must not spin.
+        match key.kind {
+            RecordKind::Session => {
+                let [a, b, c, d, ..] = key.id;
+                let sid = Sid([a, b, c, d]);
+                if ok {
+                    self.session.session_persisted(sid, version);
+                    let idx = self.session.sessions.find(&sid.0);
+                    let contact = idx.and_then(|idx| self.session.sessions.get(idx));
+                    if let Some(contact) = contact.map(|session| session.contact) {
+                        self.delivery.session_ready(&self.cx, contact);
+                        self.tell_owed_candidates(contact);
+                    }
+                } else {
+                    self.cx.own.offer_again = true;
+                }
+            }
+            RecordKind::Outbox => {
+                if let Some(idx) =
+                    self.delivery
+                        .message_persisted(&self.cx, MessageId(key.id), version, ok)
+                {
+                    self.launch(idx);
+                }
+            }
+            RecordKind::Inbox => {
+                self.delivery
+                    .inbox_persisted(&mut self.cx, &self.routing, key.id, version, ok)
+            }
+            // Losing one costs a repeated delivery after a restart, never an acknowledgement.
+            RecordKind::Opened => {}
+            _ if ok => self.open_persisted(key),
+            _ => {}
+        }
+        Ok(None)
+    }
+
+    /// A record is read back, before any other input. Spec DRV-17, DRV-16.
+    #[inline(never)]
+    pub(super) fn restored(&mut self, record: Record<'_>) -> Step {
+        if !self.cx.out.has_room() {
+            return Err(Refusal::Backpressure.into());
+        }
+        match record.key.kind {
+            RecordKind::Session => self.restore_session(record.bytes, record.version),
+            RecordKind::Outbox => {
+                let id = self.delivery.restore_message(
+                    &mut self.cx,
+                    &mut self.session,
+                    record.bytes,
+                    record.version,
+                )?;
+                self.message_accepted();
+                Ok(id)
+            }
+            RecordKind::Inbox => self.delivery.restore_inbox(
+                &mut self.cx,
+                &mut self.session,
+                record.bytes,
+                record.version,
+            ),
+            RecordKind::Opened => self.delivery.restore_opened(&self.cx, record.bytes),
+            _ => self.open_restored(record),
+        }
+    }
+}
+
+impl Record<'_> {
+    /// The time from which nobody needs the record, whoever's clock is right. Storage may then remove it
+    /// unasked. `None`: it stays until it is forgotten. Spec DRV-29.
+    #[must_use]
+    pub fn end(&self) -> Option<UnixTime> {
+        let (kind, bytes) = (self.key.kind, self.bytes);
+        let end = session::Tables::record_end(kind, bytes)
+            .or_else(|| delivery::Tables::record_end(kind, bytes))
+            .or_else(|| routing::Tables::record_end(kind, bytes))
+            .or_else(|| Network::record_end(kind, bytes))?;
+        Some(UnixTime::from_secs(end.saturating_add(MAX_SKEW)))
+    }
+}

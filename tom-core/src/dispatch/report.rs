@@ -1,0 +1,66 @@
+//! Reports about this node's messages. Spec: delivery, "Path report".
+
+use super::World;
+use crate::crypto::Suite;
+use crate::delivery::{Found, Purpose};
+use crate::identity::Keys;
+use crate::report::{PathReport, Unsettled};
+use crate::time::UnixTime;
+use crate::wire::MessageId;
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    pub(crate) fn path(&mut self, id: MessageId) -> Option<PathReport> {
+        match self.delivery.find_id(id)? {
+            Found::Live(idx) => {
+                let message = self.delivery.outbox.get(idx)?;
+                Some(PathReport {
+                    id,
+                    reference: message.reference,
+                    state: message.state,
+                    age: self.cx.now.since(message.accepted),
+                    sends: message.sends,
+                    attempts: message.attempts.report(message.accepted),
+                    backups: self.routing.backups(&self.cx.out, message.contact.handle),
+                    next_attempt: self.delivery.timers.get(idx),
+                    in_session: message.session.is_some(),
+                    #[cfg(feature = "open")]
+                    holders: self.open.custody().map_or(0, |it| it.holders(id)),
+                })
+            }
+            Found::Past(idx) => {
+                let proof = self.delivery.proofs.get(idx)?;
+                Some(PathReport {
+                    id,
+                    reference: proof.reference,
+                    state: proof.end?,
+                    age: proof.took,
+                    sends: proof.sends,
+                    attempts: proof.attempts.report(proof.accepted),
+                    backups: heapless::Vec::new(),
+                    next_attempt: None,
+                    in_session: proof.in_session,
+                    #[cfg(feature = "open")]
+                    holders: 0,
+                })
+            }
+        }
+    }
+
+    #[cfg(feature = "open")]
+    pub(crate) fn unsettled(&mut self) -> alloc::vec::Vec<Unsettled> {
+        let own = self.delivery.outbox.iter().map(|(_, message)| message);
+        own.filter(|message| message.purpose == Purpose::Application)
+            .filter_map(|message| {
+                Some(Unsettled {
+                    id: message.id,
+                    to: self.session.contacts.get(message.contact)?.key,
+                    state: message.state,
+                    age: self.cx.now.since(message.accepted),
+                    end: UnixTime::from_secs(message.expiry.into()),
+                    len: message.envelope.len(),
+                    holders: self.open.custody().map_or(0, |it| it.holders(message.id)),
+                })
+            })
+            .collect()
+    }
+}

@@ -1,0 +1,84 @@
+//! What a job has become once the driver has given a buffer.
+
+use crate::output::{Delivery, DeliveryId, Event, Output, Record, RecordKey};
+use crate::wire::Frame;
+
+/// The result of encoding a link's job.
+pub(crate) enum Encoded {
+    /// A frame of this length. The job is done and is taken off its queue.
+    Done(usize),
+    /// A frame of this length. The queue is left alone: the job has more to send, or has removed itself.
+    Part(usize),
+    /// It does not fit behind what the datagram already holds.
+    NoRoom,
+    /// Its subject is gone.
+    Gone,
+}
+
+pub(crate) fn emit(frame: &Frame<'_>, space: &mut [u8]) -> Encoded {
+    frame.emit(space).map_or(Encoded::NoRoom, Encoded::Done)
+}
+
+/// What a local job made of the buffer.
+pub(crate) enum Prepared {
+    Notify(Event),
+    Close(crate::input::LinkId),
+    Forget(RecordKey),
+    Dial(crate::identity::PublicKey, usize),
+    Heard(crate::identity::PublicKey, usize),
+    Deliver {
+        id: DeliveryId,
+        from: crate::identity::PublicKey,
+        neighbour: crate::identity::PublicKey,
+        len: usize,
+        path: usize,
+        in_session: bool,
+        class: crate::wire::Class,
+    },
+    Persist(RecordKey, u32, usize),
+}
+
+impl Prepared {
+    /// The output, which borrows its bytes from the buffer.
+    #[inline]
+    pub(crate) fn present(self, buf: &[u8]) -> Option<Output<'_>> {
+        Some(match self {
+            Self::Notify(event) => Output::Notify(event),
+            Self::Close(link) => Output::Close(link),
+            Self::Forget(key) => Output::Forget(key),
+            Self::Dial(peer, len) => Output::Dial {
+                peer,
+                candidates: buf.get(..len)?,
+            },
+            Self::Heard(neighbour, len) => Output::Heard {
+                payload: buf.get(..len)?,
+                neighbour,
+            },
+            Self::Deliver {
+                id,
+                from,
+                neighbour,
+                len,
+                path,
+                in_session,
+                class,
+            } => {
+                let (payload, rest) = buf.split_at_checked(len)?;
+                Output::Deliver(Delivery {
+                    id,
+                    from,
+                    payload,
+                    in_session,
+                    class,
+                    neighbour,
+                    declared_path: rest.get(..path)?,
+                })
+            }
+            Self::Persist(key, version, len) => Output::Persist(Record {
+                key,
+                version,
+                bytes: buf.get(..len)?,
+            }),
+        })
+    }
+}

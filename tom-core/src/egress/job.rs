@@ -1,0 +1,192 @@
+//! The two kinds of job: a frame for a link, and an output for the driver or the application.
+
+use super::link::LinkRef;
+use crate::bounded::Idx;
+use crate::input::LinkId;
+use crate::output::{DeliveryId, Event, RecordKey};
+use crate::session::ContactRef;
+use crate::wire::open::{Attachment, GossipId};
+use crate::wire::{Handle, Ping, Reference, Secret, Sid};
+
+/// A frame that waits in a link's queue.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum LinkJob {
+    Hello,
+    /// HELLO again, to say that another node has the neighbour's key.
+    Twin,
+    Observed,
+    Ping(Ping),
+    Taken(Reference),
+    Passed(Reference),
+    Ack {
+        reference: Reference,
+        secret: Secret,
+        expiry: u32,
+    },
+    Nack {
+        reference: Reference,
+        code: u8,
+        arg: u32,
+        expiry: u32,
+    },
+    Session(SessionJob),
+    Delivery(DeliveryJob),
+    Routing(RoutingJob),
+    Open(OpenJob),
+}
+
+/// The answer to a handshake, stored in the session with this local id.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct SessionJob {
+    pub(crate) sid: Sid,
+}
+
+/// A message of the outbox.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct DeliveryJob {
+    pub(crate) idx: Idx,
+    pub(crate) reference: Reference,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum RoutingJob {
+    Probe {
+        handle: Handle,
+        nonce: u32,
+        ttl: u8,
+    },
+    Answer {
+        handle: Handle,
+        nonce: u32,
+        distance: u8,
+    },
+    Forward {
+        idx: Idx,
+        serial: u32,
+    },
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum OverlayJob {
+    Neighbour(Attachment),
+    /// Peer records, picked by `salt`.
+    Peers {
+        wanted: bool,
+        salt: u32,
+    },
+    Meet {
+        by: Handle,
+        who: Handle,
+    },
+    Find {
+        nonce: u32,
+        handle: Handle,
+    },
+    Found {
+        nonce: u32,
+        handle: Handle,
+    },
+    /// This node's peer record, for the neighbour to store.
+    Keep,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum GossipJob {
+    /// All broadcasts that the neighbour lacks.
+    Spread,
+    /// One that it asked for.
+    Gossip(GossipId),
+    Graft(GossipId),
+    Prune,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum CustodyJob {
+    /// Asks a holder about the envelopes of a place, starting at number `from`.
+    Check {
+        place: Handle,
+        from: u16,
+    },
+    Store {
+        nonce: u32,
+        reference: Reference,
+    },
+    Stored {
+        nonce: u32,
+        reference: Reference,
+    },
+    /// All envelopes of a place, for their recipient.
+    HandOver(Handle),
+}
+
+/// Lets a concern queue its own type of job.
+macro_rules! jobs {
+    ($($name:ident($job:ty)),*; open: $($open:ident($open_job:ty)),*) => {
+        /// A frame of the open network.
+        #[derive(Clone, Copy, Debug)]
+        pub(crate) enum OpenJob {
+            $($open($open_job)),*
+        }
+        $(impl From<$job> for LinkJob {
+            #[inline]
+            fn from(job: $job) -> Self {
+                Self::$name(job)
+            }
+        })*
+        $(impl From<$open_job> for LinkJob {
+            fn from(job: $open_job) -> Self {
+                Self::Open(OpenJob::$open(job))
+            }
+        })*
+    };
+}
+jobs! {
+    Session(SessionJob), Delivery(DeliveryJob), Routing(RoutingJob);
+    open: Overlay(OverlayJob), Gossip(GossipJob), Custody(CustodyJob)
+}
+
+/// An output that waits for the driver or the application.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum LocalJob {
+    /// Dials a contact after an introduction.
+    Dial(ContactRef),
+    /// Dials a node of the open network.
+    Visit(Handle),
+    Close(LinkId),
+    Deliver {
+        idx: Idx,
+        id: DeliveryId,
+    },
+    /// A broadcast for the application.
+    Heard(GossipId),
+    State {
+        idx: Idx,
+        id: Reference,
+    },
+    Notify(Event),
+    PersistSession(Sid),
+    PersistOutbox {
+        idx: Idx,
+        id: Reference,
+    },
+    PersistInbox {
+        idx: Idx,
+        id: DeliveryId,
+    },
+    PersistOpened {
+        idx: Idx,
+        id: Reference,
+    },
+    /// A record of the open network, which its concern finds by the key.
+    Persist(RecordKey),
+    Forget(RecordKey),
+}
+
+/// A cell of the slab that all queues share. Only `egress` looks inside.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Job {
+    /// A link that has something to send.
+    Ready(LinkRef),
+    Link(LinkJob),
+    Local(LocalJob),
+}

@@ -1,0 +1,136 @@
+//! A link to a neighbour, and what is known about it.
+
+use super::open_link::OpenLink;
+use crate::bounded::{Entry, Idx, List};
+use crate::config::CARRIED_BY_ALL;
+use crate::identity::PublicKey;
+use crate::input::LinkId;
+use crate::policy::Bucket;
+use crate::time::Span;
+use crate::wire::Handle;
+
+/// What a frame adds to an envelope: header, length and a full trace.
+pub(crate) const FRAME_EXTRA: usize = 5 + 50;
+/// The longest frame every node takes: an envelope all relays carry, framed and traced.
+/// Spec LNK-9, LNK-11.
+pub(crate) const FRAME_FLOOR: u32 = CARRIED_BY_ALL + FRAME_EXTRA as u32;
+
+/// A link to a neighbour, and what waits for it.
+#[derive(Clone, Debug)]
+pub(crate) struct Link {
+    pub(crate) id: LinkId,
+    pub(crate) peer: PublicKey,
+    pub(crate) handle: Handle,
+    pub(crate) mtu: u32,
+    /// The largest frame both ends carry.
+    pub(crate) max_frame: u32,
+    pub(crate) dialed: bool,
+    pub(crate) greeted: bool,
+    /// The peer forwards for others.
+    pub(crate) relays: bool,
+    pub(crate) blocked: bool,
+    /// Queued on the list of links with work.
+    pub(super) ready: bool,
+    pub(super) queues: [List; 3],
+    pub(super) queued: u32,
+    /// Copies of its envelopes that this node holds.
+    pub(crate) holding: u32,
+    /// Smoothed time from an envelope to its TAKEN.
+    pub(crate) rtt: Option<Span>,
+    pub(crate) asks: Bucket,
+    /// Questions this node may ask the peer.
+    pub(crate) questions: Bucket,
+    /// NACKs about unknown keys it gets.
+    pub(crate) nacks: Bucket,
+    pub(crate) seals: Bucket,
+    pub(crate) pings: Bucket,
+    /// What it said of the time.
+    pub(crate) told: Told,
+    /// The wall time it goes by, as that of the monotonic clock's zero: comparable between links.
+    pub(crate) epoch: u32,
+
+    /// The address the peer is seen at, for its own use (a candidate list).
+    pub(crate) observed: heapless::Vec<u8, 24>,
+    #[cfg(feature = "open")]
+    pub(crate) open: OpenLink,
+}
+
+/// What a neighbour said of the time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Told {
+    /// Nothing.
+    Nothing,
+    /// Which time it goes by: it may have no clock.
+    Time,
+    /// Also what its own clock shows.
+    Clock,
+    /// The same, and that its neighbours' clocks say that it is wrong.
+    Outvoted,
+}
+
+impl Entry for Link {
+    type Key = u32;
+    fn key(&self) -> u32 {
+        self.id.0
+    }
+}
+
+impl Link {
+    pub(crate) fn new(id: LinkId, peer: PublicKey, mtu: u32, max_frame: u32, dialed: bool) -> Self {
+        Self {
+            id,
+            handle: peer.handle(),
+            peer,
+            mtu,
+            max_frame,
+            dialed,
+            greeted: false,
+            relays: true,
+            blocked: false,
+            ready: false,
+            queues: [List::new(), List::new(), List::new()],
+            queued: 0,
+            holding: 0,
+            rtt: None,
+            asks: Bucket::full(8),
+            questions: Bucket::full(8),
+            nacks: Bucket::full(8),
+            seals: Bucket::full(64),
+            pings: Bucket::full(8),
+            told: Told::Nothing,
+            epoch: 0,
+
+            observed: heapless::Vec::new(),
+            #[cfg(feature = "open")]
+            open: OpenLink::new(),
+        }
+    }
+
+    /// The wall time its peer goes by, as that of the monotonic clock's zero, if it said any.
+    pub(crate) fn time(&self) -> Option<u32> {
+        (self.told != Told::Nothing).then_some(self.epoch)
+    }
+
+    /// Whether the link carries a frame of this length. Before the peer has said what it takes, only
+    /// what everybody takes. Spec LNK-6.
+    pub(crate) fn carries(&self, frame: usize) -> bool {
+        let limit = if self.greeted {
+            self.max_frame
+        } else {
+            self.max_frame.min(FRAME_FLOOR)
+        };
+        frame <= limit as usize
+    }
+
+    /// Learns from one more round trip.
+    pub(crate) fn saw_rtt(&mut self, sample: Span) {
+        self.rtt = Some(crate::policy::smooth(self.rtt, sample));
+    }
+}
+
+/// A link named so that a later link in the same slot is not mistaken for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct LinkRef {
+    pub(crate) idx: Idx,
+    pub(crate) id: LinkId,
+}

@@ -1,0 +1,297 @@
+//! What waits to leave the node: queues for each link, and one for the driver and the application.
+//!
+//! A job names what to send. It is encoded only when `poll` gives a buffer, so a datagram carries all
+//! that is due on its link by then. All jobs live in one slab of fixed size. A job that a table entry owns
+//! always finds room, because the slab is sized for one each. Control jobs beyond their share are refused.
+
+mod encoded;
+mod job;
+mod link;
+mod open_link;
+
+pub(crate) use encoded::{Encoded, Prepared, emit};
+pub(crate) use job::{
+    CustodyJob, DeliveryJob, GossipJob, LinkJob, LocalJob, OverlayJob, RoutingJob, SessionJob,
+};
+pub(crate) use job::{Job, OpenJob};
+pub(crate) use link::{FRAME_EXTRA, FRAME_FLOOR, Link, LinkRef, Told};
+pub(crate) use open_link::Twin;
+
+use crate::bounded::{List, Pool, Slab, Table};
+use crate::input::LinkId;
+use crate::output::{Event, Ticket};
+use crate::time::Instant;
+use crate::wire::{Class, Reference};
+
+/// Which of a link's queues: lower numbers leave first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Queue {
+    Control = 0,
+    Normal = 1,
+    Bulk = 2,
+}
+
+/// The queue a class leaves by; links' own control frames go before all of them.
+pub(crate) fn queue(class: Class) -> Queue {
+    match class {
+        Class::Control | Class::Interactive | Class::Normal => Queue::Normal,
+        Class::Bulk => Queue::Bulk,
+    }
+}
+
+/// The small state beside the tables.
+#[derive(Clone, Debug)]
+pub(crate) struct EgressState {
+    ready: List,
+    local: List,
+    next_ticket: u32,
+}
+
+impl EgressState {
+    /// Nothing waits.
+    pub(crate) const fn new() -> Self {
+        Self {
+            ready: List::new(),
+            local: List::new(),
+            next_ticket: 0,
+        }
+    }
+}
+
+/// Links, queues and payload blocks: what every concern may use.
+pub(crate) struct Egress<'a> {
+    pub(crate) links: Table<'a, Link>,
+    pub(crate) jobs: Slab<'a, Job>,
+    pub(crate) pool: Pool<'a>,
+    pub(crate) state: &'a mut EgressState,
+}
+
+/// Jobs one input may need beside those its entries own: room for these is checked first.
+pub(crate) const JOBS_PER_INPUT: u32 = 8;
+/// Jobs never taken by links that take nothing: room for an input after all else was drained.
+const KEPT_FREE: u32 = 2 * JOBS_PER_INPUT;
+
+impl Egress<'_> {
+    /// Whether the outputs of one more input are sure to fit. Spec MEM-6.
+    pub(crate) fn has_room(&self) -> bool {
+        self.jobs.free() >= JOBS_PER_INPUT
+    }
+
+    /// Whether a driver has something to take out, or nearly: a link's turn may come to nothing.
+    #[cfg(feature = "driver-check")]
+    pub(crate) const fn waits(&self) -> bool {
+        !(self.state.local.is_empty() && self.state.ready.is_empty())
+    }
+
+    /// The link behind a reference, unless it is gone.
+    pub(crate) fn link(&self, at: LinkRef) -> Option<&Link> {
+        self.links.get(at.idx).filter(|link| link.id == at.id)
+    }
+
+    /// The link behind a reference, to change it.
+    pub(crate) fn link_mut(&mut self, at: LinkRef) -> Option<&mut Link> {
+        self.links.get_mut(at.idx).filter(|link| link.id == at.id)
+    }
+
+    /// The link the driver calls `id`.
+    pub(crate) fn find(&self, id: LinkId) -> Option<LinkRef> {
+        self.links.find(&id.0).map(|idx| LinkRef { idx, id })
+    }
+
+    /// Queues a job for a link. False: the link is gone or over its share. Spec MEM-3.
+    #[inline]
+    pub(crate) fn push(&mut self, at: LinkRef, queue: Queue, job: impl Into<LinkJob>) -> bool {
+        self.push_job(at, queue, job.into())
+    }
+
+    fn push_job(&mut self, at: LinkRef, queue: Queue, job: LinkJob) -> bool {
+        let (free, capacity) = (self.jobs.free(), self.jobs.capacity());
+        let links = self.links.capacity().max(1);
+        let Some(link) = self.links.get_mut(at.idx).filter(|link| link.id == at.id) else {
+            return false;
+        };
+        // What waits for a link that takes nothing stays: all such links together must leave room
+        // for the next input, and enough for the others. Entries bound their own jobs.
+        let scarce = free < capacity / 4 * 3;
+        let share = match (link.blocked, queue) {
+            (true, Queue::Control) if scarce => (capacity / (4 * links)).max(2),
+            (true, Queue::Control | Queue::Normal | Queue::Bulk) | (false, _) => {
+                (capacity / 2).max(16)
+            }
+        };
+        let kept = if link.blocked { KEPT_FREE } else { 2 };
+        if link.queued >= share || free < kept {
+            return false;
+        }
+        self.append(at, queue, job)
+    }
+
+    fn append(&mut self, at: LinkRef, queue: Queue, job: LinkJob) -> bool {
+        let Some(link) = self.links.get_mut(at.idx).filter(|link| link.id == at.id) else {
+            return false;
+        };
+        let Some(list) = link.queues.get_mut(queue as usize) else {
+            return false;
+        };
+        if self.jobs.push_back(list, Job::Link(job)).is_err() {
+            return false;
+        }
+        link.queued += 1;
+        if !link.ready && !link.blocked {
+            link.ready = self
+                .jobs
+                .push_back(&mut self.state.ready, Job::Ready(at))
+                .is_ok();
+        }
+        true
+    }
+
+    /// The link takes nothing for now. Receipts that would crowd out everybody else are given up:
+    /// losing them costs time only.
+    pub(crate) fn block(&mut self, at: LinkRef) {
+        let Some(link) = self.link_mut(at) else {
+            return;
+        };
+        link.blocked = true;
+        for _ in 0..link.queued {
+            if self.jobs.free() >= KEPT_FREE {
+                return;
+            }
+            match self.front(at) {
+                Some((Queue::Control, job @ (LinkJob::Hello | LinkJob::Observed))) => {
+                    self.pop(at, Queue::Control);
+                    self.append(at, Queue::Control, job);
+                }
+                Some((Queue::Control, _)) => {
+                    self.pop(at, Queue::Control);
+                }
+                Some((Queue::Normal | Queue::Bulk, _)) | None => return,
+            }
+        }
+    }
+
+    /// Queues a job for the application side. False: no room.
+    pub(crate) fn push_local(&mut self, job: LocalJob) -> bool {
+        self.jobs
+            .push_back(&mut self.state.local, Job::Local(job))
+            .is_ok()
+    }
+
+    /// Takes one of our own messages off the queues of a link that it no longer waits for.
+    pub(crate) fn withdraw(&mut self, at: LinkRef, reference: Reference) {
+        let Some(link) = self.links.get_mut(at.idx).filter(|link| link.id == at.id) else {
+            return;
+        };
+        let before = self.jobs.free();
+        for list in &mut link.queues {
+            self.jobs.retain(
+                list,
+                |job| !matches!(job, Job::Link(LinkJob::Delivery(own)) if own.reference == reference),
+            );
+        }
+        let gone = self.jobs.free().saturating_sub(before);
+        link.queued = link.queued.saturating_sub(gone);
+    }
+
+    /// Tells the application a fact, if there is room to.
+    pub(crate) fn notify(&mut self, event: Event) {
+        self.push_local(LocalJob::Notify(event));
+    }
+
+    /// The next job for the application side.
+    pub(crate) fn pop_local(&mut self) -> Option<LocalJob> {
+        let Job::Local(job) = self.jobs.pop_front(&mut self.state.local)? else {
+            return None;
+        };
+        Some(job)
+    }
+
+    /// The next link with work that may send, taken off the list.
+    pub(crate) fn pop_ready(&mut self) -> Option<LinkRef> {
+        while let Some(job) = self.jobs.pop_front(&mut self.state.ready) {
+            let Job::Ready(at) = job else { continue };
+            let Some(link) = self.link_mut(at) else {
+                continue;
+            };
+            link.ready = false;
+            if !link.blocked && link.queued > 0 {
+                return Some(at);
+            }
+        }
+        None
+    }
+
+    /// Puts a link back on the list when work is left.
+    pub(crate) fn requeue(&mut self, at: LinkRef) {
+        let Some(link) = self.links.get_mut(at.idx).filter(|link| link.id == at.id) else {
+            return;
+        };
+        if !link.ready && !link.blocked && link.queued > 0 {
+            link.ready = self
+                .jobs
+                .push_back(&mut self.state.ready, Job::Ready(at))
+                .is_ok();
+        }
+    }
+
+    /// The first job due to a link and the queue it stands in.
+    pub(crate) fn front(&self, at: LinkRef) -> Option<(Queue, LinkJob)> {
+        let link = self.link(at)?;
+        for queue in [Queue::Control, Queue::Normal, Queue::Bulk] {
+            let job = link
+                .queues
+                .get(queue as usize)
+                .and_then(|list| self.jobs.peek_front(list));
+            if let Some(Job::Link(job)) = job {
+                return Some((queue, *job));
+            }
+        }
+        None
+    }
+
+    /// Takes the first job off one of a link's queues.
+    pub(crate) fn pop(&mut self, at: LinkRef, queue: Queue) -> Option<LinkJob> {
+        let link = self.links.get_mut(at.idx).filter(|link| link.id == at.id)?;
+        let list = link.queues.get_mut(queue as usize)?;
+        let Job::Link(job) = self.jobs.pop_front(list)? else {
+            return None;
+        };
+        link.queued = link.queued.saturating_sub(1);
+        Some(job)
+    }
+
+    /// A fresh ticket for a transmission over link `at`.
+    pub(crate) fn ticket(&mut self, at: LinkRef) -> Ticket {
+        self.state.next_ticket = self.state.next_ticket.wrapping_add(1);
+        Ticket {
+            link: at.id,
+            number: self.state.next_ticket,
+        }
+    }
+
+    /// A link carried an envelope: it is of use.
+    #[cfg_attr(
+        not(feature = "open"),
+        expect(unused_variables, reason = "only the overlay closes idle links")
+    )]
+    pub(crate) fn carried(&mut self, at: LinkRef, now: Instant) {
+        #[cfg(feature = "open")]
+        if let Some(link) = self.link_mut(at) {
+            link.open.used = Some(now);
+        }
+    }
+
+    /// Learns a round trip of a link.
+    pub(crate) fn saw_rtt(&mut self, at: LinkRef, sent: Instant, now: Instant) {
+        if let Some(link) = self.link_mut(at) {
+            link.saw_rtt(now.since(sent));
+        }
+    }
+
+    /// Takes the job off a link's queues that [`Self::front`] shows.
+    pub(crate) fn pop_front(&mut self, at: LinkRef) {
+        if let Some((queue, _)) = self.front(at) {
+            self.pop(at, queue);
+        }
+    }
+}

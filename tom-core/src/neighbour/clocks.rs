@@ -1,0 +1,100 @@
+//! How a node finds out that its wall clock is wrong. Spec: conventions, "A clock that is wrong".
+
+use super::voices;
+use crate::clock::Clock;
+use crate::context::Context;
+use crate::egress::{Egress, LinkJob, LinkRef, Queue, Told};
+use crate::wire::Hello;
+
+/// The bits of `features` that say how far the sender's own clock is ahead of `unix`: the upper ones of
+/// that number of seconds. Spec CON-17.
+const AHEAD: u32 = !0xff;
+/// The bit that says that its neighbours' clocks outvote it.
+const OUTVOTED: u32 = 2;
+
+/// What HELLO says of the driver's clock.
+pub(crate) const fn clock_bits(clock: &Clock) -> u32 {
+    let ahead = (clock.ahead() as u32).wrapping_add(128) & AHEAD;
+    if clock.outvoted() {
+        ahead | OUTVOTED
+    } else {
+        ahead
+    }
+}
+
+/// Notes what a neighbour's own clock shows. A leaf does not count: it often repeats what it heard.
+/// Spec CON-15.
+pub(crate) fn hear_own_clock(cx: &mut Context<'_>, at: LinkRef, hello: &Hello) {
+    let uptime = cx.now.as_secs() as u32;
+    if let Some(link) = cx.out.link_mut(at)
+        && let Some(unix) = hello.unix
+        && hello.profile.forwards()
+    {
+        let own = unix.wrapping_add(hello.features & AHEAD);
+        link.open.own_epoch = own.wrapping_sub(uptime);
+        link.told = if hello.features & OUTVOTED == 0 {
+            Told::Clock
+        } else {
+            Told::Outvoted
+        };
+    }
+}
+
+/// Compares this node's clock with its neighbours'. Returns the seconds by which its time has stepped.
+/// Spec CON-15, CON-16.
+pub(crate) fn compare_clocks(cx: &mut Context<'_>) -> Option<i64> {
+    let now = cx.now;
+    let slack = cx.config.skew.as_secs() / 2;
+    let uptime = now.as_secs() as u32;
+    if let Some(own) = cx.clock.own(now)
+        && let own = (own as u32).wrapping_sub(uptime)
+        && let Some((epoch, several)) = checked_epoch(&cx.out, own, slack as u32)
+    {
+        let said = u64::from(epoch.wrapping_add(uptime));
+        cx.clock.check(now, (said, several), slack);
+    }
+    cx.clock.stepped(now, slack)
+}
+
+pub(crate) fn greet_all(cx: &mut Context<'_>) {
+    let mut next = cx.out.links.oldest();
+    while let Some(idx) = next {
+        next = cx.out.links.after(idx);
+        if let Some(id) = cx.out.links.get(idx).map(|link| link.id) {
+            cx.out
+                .push(LinkRef { idx, id }, Queue::Control, LinkJob::Hello);
+        }
+    }
+}
+
+/// What neighbours say of the time to a node whose own clock says `own`: the time that most clocks show
+/// within `slack` seconds, its own among them. One that is outvoted where it is counts half, and where
+/// clocks do not decide, what neighbours go by does. A single neighbour is believed if this node chose it.
+/// Also says whether it is several who say so. Spec CON-15.
+fn checked_epoch(out: &Egress<'_>, own: u32, slack: u32) -> Option<(u32, bool)> {
+    let voices = voices(out, |link| {
+        (link.told >= Told::Clock).then_some(link.open.own_epoch)
+    });
+    if let [(only, _)] = voices.as_slice() {
+        let mut links = out.links.iter().map(|(_, link)| link);
+        let chosen = links.all(|link| link.handle != only.handle || link.dialed);
+        return Some((only.time().filter(|_| chosen)?, false));
+    }
+    let votes = |time: u32| {
+        let near = |said: u32| (said.wrapping_sub(time) as i32).unsigned_abs() <= slack;
+        let (mut clocks, mut goers) = if near(own) { (2, 1) } else { (0, 0) };
+        for (link, clock) in &voices {
+            clocks += u32::from(near(*clock)) * (2 - u32::from(link.told == Told::Outvoted));
+            goers += u32::from(link.time().is_some_and(near));
+        }
+        (clocks, goers)
+    };
+    let mut best = (votes(own), own);
+    for (_, clock) in &voices {
+        let votes = votes(*clock);
+        if votes > best.0 {
+            best = (votes, *clock);
+        }
+    }
+    Some((best.1, true)).filter(|_| !voices.is_empty())
+}

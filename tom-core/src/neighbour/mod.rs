@@ -1,0 +1,129 @@
+//! What two neighbours say about themselves and their link: HELLO, PING, addresses and time. Spec: link.
+//!
+//! All state for this is part of the link's entry, so there are no tables here.
+
+#[cfg(feature = "open")]
+pub(crate) mod clocks;
+#[cfg(feature = "open")]
+pub(crate) mod twins;
+
+use crate::config::Profile;
+use crate::context::{Context, Fault, Step};
+use crate::egress::{Egress, Encoded, FRAME_FLOOR, Link, LinkJob, LinkRef, Queue, Told, emit};
+use crate::error::Drop;
+use crate::output::Event;
+use crate::time::UnixTime;
+use crate::wire::{Candidates, Frame, Hello, Ping, Profile as WireProfile};
+
+/// The bit of HELLO's features that says: another node has your key.
+pub(crate) const TWIN: u32 = 4;
+/// Neighbours whose time counts, at most. Spec CON-14.
+const VOICES: usize = 15;
+
+/// Notes what a neighbour says of itself. True: it is the link's first HELLO. Spec LNK-12, LNK-8.
+pub(crate) fn on_hello(cx: &mut Context<'_>, at: LinkRef, hello: &Hello) -> Result<bool, Fault> {
+    let Some(link) = cx.out.link_mut(at) else {
+        return Err(Drop::UnknownLink.into());
+    };
+    link.max_frame = link.max_frame.min(hello.max_frame.max(FRAME_FLOOR));
+    link.relays = hello.profile.forwards();
+    let first = !link.greeted;
+    link.greeted = true;
+    let (id, peer) = (link.id, link.peer);
+    if first {
+        cx.out.notify(Event::Neighbour { link: id, peer });
+    }
+    Ok(first)
+}
+
+pub(crate) fn encode_hello(cx: &Context<'_>, features: u32, space: &mut [u8]) -> Encoded {
+    let unix = cx.unix().and_then(|unix| u32::try_from(unix).ok());
+    let profile = match cx.config.profile {
+        Profile::Leaf => WireProfile::LEAF,
+        Profile::Relay => WireProfile::RELAY,
+        Profile::Full => WireProfile::FULL,
+    };
+    emit(
+        &Frame::Hello(Hello::new(profile, cx.own.max_frame, unix, features)),
+        space,
+    )
+}
+
+/// Tells a neighbour the address it is seen at.
+pub(crate) fn encode_observed(cx: &Context<'_>, at: LinkRef, space: &mut [u8]) -> Encoded {
+    let Some(link) = cx.out.link(at) else {
+        return Encoded::Gone;
+    };
+    match Candidates::parse(&link.observed) {
+        Ok(list) => emit(&Frame::Candidates(list), space),
+        Err(_) => Encoded::Gone,
+    }
+}
+
+/// Answers a PING. Spec LNK-29.
+pub(crate) fn on_ping(cx: &mut Context<'_>, at: LinkRef, ping: Ping) -> Step {
+    let now = cx.now;
+    let allowed = cx
+        .out
+        .link_mut(at)
+        .is_some_and(|link| link.pings.take(now, 8));
+    if !allowed {
+        return Err(Drop::RateLimited.into());
+    }
+    cx.out.push(
+        at,
+        Queue::Control,
+        LinkJob::Ping(Ping {
+            reply: true,
+            ..ping
+        }),
+    );
+    Ok(None)
+}
+
+/// Notes a neighbour's wall time. True: this node has no clock, and follows the median. Spec CON-12, CON-14.
+pub(crate) fn hear_time(cx: &mut Context<'_>, at: LinkRef, unix: u32) -> bool {
+    let now = cx.now;
+    cx.clock.hint(now, UnixTime::from_secs(u64::from(unix)));
+    let uptime = now.as_secs() as u32;
+    if let Some(link) = cx.out.link_mut(at) {
+        link.epoch = unix.wrapping_sub(uptime);
+        link.told = link.told.max(Told::Time);
+    }
+    if cx.clock.listens()
+        && let Some(epoch) = median_epoch(&cx.out)
+    {
+        let unix = u64::from(epoch.wrapping_add(uptime));
+        cx.clock.agree(now, UnixTime::from_secs(unix));
+        return true;
+    }
+    false
+}
+
+/// What the neighbours that have been there longest say of the time, as that of the monotonic clock's
+/// zero: the median of three or more, of an even number the earlier of the two in the middle.
+/// Spec CON-14.
+fn median_epoch(out: &Egress<'_>) -> Option<u32> {
+    let said = voices(out, Link::time);
+    let earlier = |of: u32| said.iter().filter(|(_, epoch)| *epoch <= of).count();
+    let epochs = said.iter().map(|(_, epoch)| *epoch);
+    let upper = epochs.filter(|it| earlier(*it) * 2 >= said.len());
+    upper.min().filter(|_| said.len() >= 3)
+}
+
+/// One voice for each neighbour, however many links it has.
+fn voices<'o>(
+    out: &'o Egress<'_>,
+    said: impl Fn(&Link) -> Option<u32>,
+) -> heapless::Vec<(&'o Link, u32), VOICES> {
+    let mut voices = heapless::Vec::<(&Link, u32), VOICES>::new();
+    for (_, link) in out.links.iter() {
+        if let Some(epoch) = said(link)
+            && voices.iter().all(|(other, _)| other.handle != link.handle)
+            && voices.push((link, epoch)).is_err()
+        {
+            break;
+        }
+    }
+    voices
+}

@@ -1,0 +1,123 @@
+//! This node gives its unproven messages to holders. Spec CUS-3.
+
+use super::persist::{forgets, persist};
+use super::{New, Tables};
+use crate::context::Context;
+use crate::delivery::{Message, Purpose, SEAL_OVERHEAD};
+use crate::open::overlay;
+use crate::session::Sealed;
+use crate::time::{Instant, Span};
+use crate::wire::open::place_of;
+use crate::wire::{Class, Envelope, MessageId};
+
+/// A message that is not proven after this long is kept by others too. Spec CUS-3.
+const AFTER: Span = Span::from_secs(5);
+/// One that found no room is tried again after this long.
+pub(crate) const LATER: Span = Span::from_secs(30);
+
+/// When a message is to be deposited.
+pub(crate) enum Due {
+    /// It has been, or need not be.
+    Done,
+    At(Instant),
+    Now,
+}
+
+/// The result of depositing a message.
+#[derive(PartialEq, Eq)]
+pub(crate) enum Deposit {
+    Made,
+    /// It is tried again later.
+    NoRoom,
+    /// Its recipient accepts no 0-RTT message of this length.
+    Impossible,
+}
+
+impl Tables<'_> {
+    /// A message was accepted: if no proof comes, others are to keep it.
+    pub(crate) fn deposit_soon(&mut self, cx: &Context<'_>) {
+        let at = cx.now.plus(AFTER);
+        let deposit_at = &mut self.state.deposit_at;
+        *deposit_at = Some(deposit_at.map_or(at, |deposit_at| deposit_at.min(at)));
+    }
+
+    /// Whether it is time to give a message to holders. Spec CUS-3.
+    pub(crate) fn deposit_due(&self, cx: &Context<'_>, message: &Message) -> Due {
+        // Questions and addresses are of use to nobody who is away; read receipts are.
+        let fleeting = message.purpose == Purpose::Protocol && message.class == Class::Control;
+        let over = (cx.unix()).is_some_and(|unix| u64::from(message.expiry) <= unix);
+        if fleeting || over || self.keeps(message.id) {
+            return Due::Done;
+        }
+        let due = message.accepted.plus(AFTER);
+        let len = message.envelope.len().saturating_add(SEAL_OVERHEAD as u32);
+        if due > cx.now {
+            Due::At(due)
+        } else if !message.durable {
+            Due::At(cx.now.plus(AFTER))
+        } else if cx.unix().is_none() || !self.has_room(cx.me, len, true) {
+            Due::At(cx.now.plus(LATER))
+        } else {
+            Due::Now
+        }
+    }
+
+    /// Stores the envelope in the scratch buffer, which carries a message of this node. Spec CUS-3.
+    pub(crate) fn deposit(
+        &mut self,
+        cx: &mut Context<'_>,
+        message: &Message,
+        sealed: &Sealed,
+    ) -> Deposit {
+        let (dst, expiry) = (message.contact.handle, message.expiry);
+        let (id, reference) = (message.id, sealed.id.reference());
+        let Some(end) = cx.clock.when(u64::from(expiry)) else {
+            return Deposit::NoRoom;
+        };
+        let envelope = cx.scratch.get(..sealed.len).unwrap_or_default();
+        let Ok(Some(commit)) = Envelope::parse(envelope).map(|envelope| envelope.body.commit())
+        else {
+            return Deposit::Impossible;
+        };
+        let place = place_of(dst, expiry);
+        let new = New {
+            reference,
+            place,
+            dst,
+            expiry,
+            commit,
+            envelope,
+            source: cx.me,
+            own: Some((id, sealed.secret)),
+            end,
+        };
+        if !self.put(&new, forgets(cx.config, &mut cx.out)) {
+            return Deposit::NoRoom;
+        }
+        persist(cx, reference);
+        self.plan_turn(cx, place, Span::ZERO);
+        Deposit::Made
+    }
+
+    /// A message's end has moved: it is to be kept until then, under another envelope.
+    pub(crate) fn withdraw(&mut self, cx: &mut Context<'_>, id: MessageId) {
+        let kept = self.of_own(id).map(|(reference, _)| reference);
+        let item = kept.and_then(|reference| self.items.find(&reference.0));
+        let gone = item.and_then(|idx| self.forget(idx));
+        let mut forget = forgets(cx.config, &mut cx.out);
+        gone.into_iter().for_each(&mut forget);
+    }
+
+    /// A message of this node is settled: whoever keeps it may forget it.
+    pub(crate) fn on_settled(
+        &mut self,
+        cx: &mut Context<'_>,
+        overlay: &mut overlay::Tables<'_>,
+        id: MessageId,
+    ) {
+        let proof = self.of_own(id);
+        if let Some(place) = proof.and_then(|proof| self.mark_done(cx, proof)) {
+            self.tell_soon(cx, overlay, place);
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! What is left of an envelope whose recipient has it: the proof. Spec CUS-8.
+
+use super::Tables;
+use crate::bounded::{Entry, Idx};
+use crate::time::Instant;
+use crate::wire::{Handle, MessageId, Reference, Secret};
+
+/// An envelope whose recipient has it.
+#[derive(Clone, Debug)]
+pub(crate) struct Done {
+    pub(crate) reference: Reference,
+    pub(super) place: Handle,
+    pub(crate) expiry: u32,
+    pub(crate) secret: Secret,
+    /// The other holders know.
+    told: bool,
+}
+
+impl Entry for Done {
+    type Key = [u8; 8];
+    fn key(&self) -> [u8; 8] {
+        self.reference.0
+    }
+}
+
+impl Tables<'_> {
+    /// The recipient has it: only what proves that is kept, `until` nobody can ask for it. Says whose place is
+    /// to hear of it; `gone` is told which older proof made room.
+    pub(crate) fn finish(
+        &mut self,
+        (reference, secret): (Reference, Secret),
+        until: Instant,
+        gone: impl FnMut(Reference),
+    ) -> Option<Handle> {
+        let idx = self.items.find(&reference.0)?;
+        let item = self.items.get(idx)?;
+        let (place, expiry) = (item.place, item.expiry);
+        if let Some(place) = self.place(place) {
+            place.untold += 1;
+        }
+        self.forget(idx);
+        if self.done.is_full()
+            && let Some(oldest) = self.done.oldest()
+        {
+            self.drop_done(oldest).into_iter().for_each(gone);
+        }
+        let done = Done {
+            reference,
+            place,
+            expiry,
+            secret,
+            told: false,
+        };
+        self.add_done(done, until);
+        Some(place)
+    }
+
+    /// Takes up a proof that was read back. False: no room.
+    pub(crate) fn restore_done(
+        &mut self,
+        reference: Reference,
+        (place, expiry, secret): (Handle, u32, Secret),
+        until: Instant,
+    ) -> bool {
+        let done = Done {
+            reference,
+            place,
+            expiry,
+            secret,
+            told: true,
+        };
+        self.add_done(done, until)
+    }
+
+    fn add_done(&mut self, done: Done, until: Instant) -> bool {
+        let idx = self.done.insert(done);
+        idx.is_ok_and(|idx| self.done_ends.set(idx, until))
+    }
+
+    /// Forgets a proof: says of which envelope.
+    pub(crate) fn drop_done(&mut self, idx: Idx) -> Option<Reference> {
+        self.done_ends.clear(idx);
+        let done = self.done.remove(idx)?;
+        if !done.told {
+            self.heard(done.place);
+        }
+        Some(done.reference)
+    }
+
+    /// One proof less under a place that the other holders are to hear of.
+    fn heard(&mut self, place: Handle) {
+        if let Some(it) = self.place(place) {
+            it.untold = it.untold.saturating_sub(1);
+        }
+        self.close(place);
+    }
+
+    /// Another holder knows that this one is proven: nobody needs to be told.
+    pub(crate) fn known_elsewhere(&mut self, reference: Reference) {
+        let done = self.done.find(&reference.0);
+        if let Some(done) = done.and_then(|idx| self.done.get_mut(idx))
+            && !core::mem::replace(&mut done.told, true)
+        {
+            let place = done.place;
+            self.heard(place);
+        }
+    }
+
+    /// The proofs under a place that the other holders are to hear of, at most `N` at a time.
+    pub(crate) fn to_tell<const N: usize>(&self, place: Handle) -> heapless::Vec<Reference, N> {
+        let untold = self.place_at(place).map_or(0, |place| place.untold);
+        let mut due = heapless::Vec::new();
+        // They are told within seconds, so they are among the newest.
+        let mut next = self.done.newest();
+        while let Some(idx) = next.filter(|_| due.len() < N.min(untold as usize)) {
+            next = self.done.before(idx);
+            let done = self
+                .done
+                .get(idx)
+                .filter(|it| it.place == place && !it.told);
+            let _room = done.map(|done| due.push(done.reference));
+        }
+        due
+    }
+
+    /// What proves the envelope that others keep of a message of this node.
+    pub(crate) fn of_own(&self, id: MessageId) -> Option<(Reference, Secret)> {
+        let mine = self.mine.get(self.mine.find(&id.0)?)?;
+        Some((mine.reference, mine.secret))
+    }
+}

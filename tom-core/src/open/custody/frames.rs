@@ -1,0 +1,261 @@
+//! Answers CHECK, STORE and STORED, and the ACK or NACK of a held envelope. Spec: custody.
+
+use super::persist::{forgets, persist};
+use super::timers::TURN;
+use super::{New, Tables};
+use crate::config::MAX_LIFE;
+use crate::context::{Context, Step};
+use crate::crypto::Suite;
+use crate::egress::{CustodyJob, LinkRef, Queue};
+use crate::error::Drop;
+use crate::open::overlay;
+use crate::open::overlay::{distance, may_request};
+use crate::output::Event;
+use crate::wire::open::{Checked, STORED_ENVELOPE_AT, place_of, proof_of};
+use crate::wire::{Envelope, Handle, Kind, MessageId, NackCode, Proof, Reference, message_id};
+use crate::{crypto, routing};
+
+/// A node with so many others nearer to a place is not to keep what belongs there. Spec CUS-6.
+const NEARER: usize = 8;
+/// Envelopes to be kept that are looked at per neighbour and minute. Spec CUS-10.
+const STORES_PER_MINUTE: u32 = 600;
+/// Proofs of holding that are looked at per neighbour and minute. Spec CUS-10.
+const PROOFS_PER_MINUTE: u32 = 1_200;
+
+/// What a proof is for.
+pub(crate) enum Proven {
+    Nothing,
+    /// An envelope that was proven before.
+    Before,
+    /// An envelope that is held here. `own` is this node's message in it.
+    Held {
+        place: Handle,
+        dst: Handle,
+        own: Option<MessageId>,
+    },
+}
+
+impl Tables<'_> {
+    /// Somebody asks who has these envelopes. It sees to their place, so this node need not. Spec CUS-9.
+    pub(super) fn on_check(
+        &mut self,
+        cx: &mut Context<'_>,
+        overlay: &mut overlay::Tables<'_>,
+        at: LinkRef,
+        nonce: u32,
+        references: Checked<'_>,
+    ) -> Step {
+        may_request(cx, at)?;
+        let now = cx.now;
+        let wait = overlay.about(TURN);
+        for reference in references {
+            if self.tell_proof(cx, at, reference) {
+                continue;
+            }
+            if let Some(idx) = self.items.find(&reference.0)
+                && let Some(item) = self.items.get(idx)
+                && let Some(place) = self.places.find(&item.place.0)
+                && self.places.get(place).is_some_and(|it| it.tries == 0)
+            {
+                self.turns.set(place, now.plus(wait));
+            }
+            let job = CustodyJob::Stored { nonce, reference };
+            cx.out.push(at, Queue::Control, job);
+        }
+        Ok(None)
+    }
+
+    /// Somebody wants an envelope kept. Whether it is, the answer says. Spec CUS-6.
+    pub(super) fn on_store(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        overlay: &mut overlay::Tables<'_>,
+        at: LinkRef,
+        nonce: u32,
+        bytes: &[u8],
+    ) -> Step {
+        let now = cx.now;
+        let link = cx.out.link_mut(at).ok_or(Drop::UnknownLink)?;
+        if !link.open.stores.take(now, STORES_PER_MINUTE) {
+            return Err(Drop::RateLimited.into());
+        }
+        let (source, near) = (link.handle, link.open.active);
+        let envelope = Envelope::parse(bytes)?;
+        let head = envelope.head;
+        cx.check_life(&head, false)?;
+        let reference = message_id(bytes).ok_or(Drop::Truncated)?.reference();
+        if self.tell_proof(cx, at, reference) {
+            return Ok(None);
+        }
+        if self.items.find(&reference.0).is_some() {
+            let job = CustodyJob::Stored { nonce, reference };
+            cx.out.push(at, Queue::Control, job);
+            return Ok(None);
+        }
+        let place = place_of(head.dst, head.expiry);
+        let wanted = head.kind == Kind::Seal
+            && head.dst != cx.me
+            && (near || belongs_here(cx, overlay, place));
+        // Without wall time it ends after the longest life there is. Spec CUS-11.
+        let end = cx.clock.when(u64::from(head.expiry));
+        let end = end.unwrap_or(now.plus(MAX_LIFE)).min(now.plus(MAX_LIFE));
+        if let Some(commit) = envelope.body.commit().filter(|_| wanted) {
+            let new = New {
+                reference,
+                place,
+                dst: head.dst,
+                expiry: head.expiry,
+                commit,
+                envelope: bytes,
+                source,
+                own: None,
+                end,
+            };
+            if self.put(&new, forgets(cx.config, &mut cx.out)) {
+                persist(cx, reference);
+                let wait = overlay.about(TURN);
+                self.plan_turn(cx, place, wait);
+                if let Some(to) = routing.linked_to(cx, head.dst) {
+                    self.hand_over_more(cx, place, to);
+                }
+            }
+        }
+        let job = CustodyJob::Stored { nonce, reference };
+        cx.out.push(at, Queue::Control, job);
+        Ok(None)
+    }
+
+    /// Whether a node holds an envelope. Who has not got it gets it. Spec CUS-4, CUS-5.
+    pub(super) fn on_stored(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+        nonce: u32,
+        reference: Reference,
+        proof: [u8; 8],
+    ) -> Step {
+        let now = cx.now;
+        let from = cx.out.link(at).map(|link| link.handle);
+        let idx = self.items.find(&reference.0);
+        let idx = idx.ok_or(Drop::ReceiptUnknown)?;
+        let item = self.items.get(idx).ok_or(Drop::ReceiptUnknown)?;
+        let (place, envelope) = (item.place, item.envelope);
+        let place = self.place(place).ok_or(Drop::ReceiptUnknown)?;
+        let asked = place.asked.iter().position(|it| Some(*it) == from);
+        let asked = asked.filter(|_| place.nonce == nonce);
+        let bit = 1u8 << asked.ok_or(Drop::ReceiptUnknown)?;
+        let item = self.items.get_mut(idx).ok_or(Drop::ReceiptUnknown)?;
+        if proof == [0; 8] {
+            // It is given once in each turn: whoever has no room says so again.
+            let frame = STORED_ENVELOPE_AT + envelope.len() as usize;
+            let carried = cx.out.link(at).is_some_and(|link| link.carries(frame));
+            if item.given & bit == 0 && carried {
+                item.given |= bit;
+                let job = CustodyJob::Store { nonce, reference };
+                cx.out.push(at, Queue::Bulk, job);
+            }
+            return Ok(None);
+        }
+        if item.held & bit != 0 {
+            return Ok(None);
+        }
+        // Each costs a hash over the envelope.
+        let link = cx.out.link_mut(at).ok_or(Drop::UnknownLink)?;
+        if !link.open.proofs.take(now, PROOFS_PER_MINUTE) {
+            return Err(Drop::RateLimited.into());
+        }
+        if proof_of(nonce, self.pool.parts(envelope)) != proof {
+            return Err(Drop::BadProof.into());
+        }
+        item.held |= bit;
+        let name = item.place;
+        let holders = u8::try_from(item.held.count_ones()).unwrap_or(0);
+        if let Some(id) = item.own.filter(|_| holders > item.told) {
+            item.told = holders;
+            cx.out.notify(Event::Kept { id, holders });
+        }
+        if let Some(place) = self.place(name) {
+            place.holds |= bit;
+        }
+        Ok(None)
+    }
+
+    /// An envelope that was handed over here came to nothing: its recipient cannot open it, and then nobody
+    /// will, or a relay knows no way on. False: it is none of these. Spec PRE-6, CUS-7.
+    pub(crate) fn on_nack(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &mut routing::Tables<'_>,
+        link: LinkRef,
+        reference: Reference,
+        code: NackCode,
+    ) -> bool {
+        let from = cx.out.link(link).map(|link| link.handle);
+        let idx = self.items.find(&reference.0);
+        let Some(item) = idx.and_then(|idx| self.items.get(idx)) else {
+            return false;
+        };
+        let (place, dst, own) = (item.place, item.dst, item.own.is_some());
+        if own || self.place(place).and_then(|place| place.over) != Some(link) {
+            return false;
+        }
+        if from != Some(dst) {
+            let deaf = code == NackCode::NoRoute;
+            routing.failed(dst, link, deaf);
+        } else if code == NackCode::NoKey {
+            let gone = idx.and_then(|idx| self.forget(idx));
+            gone.into_iter().for_each(forgets(cx.config, &mut cx.out));
+        }
+        true
+    }
+
+    /// Checks a proof against the envelopes held here. Spec CUS-8.
+    pub(crate) fn check_proof<C: Suite>(&mut self, proof: Proof) -> Result<Proven, Drop> {
+        let Proof { reference, secret } = proof;
+        let idx = self.items.find(&reference.0);
+        let Some(item) = idx.and_then(|idx| self.items.get(idx)) else {
+            self.known_elsewhere(reference);
+            let done = self.done.find(&reference.0);
+            return Ok(done.map_or(Proven::Nothing, |_| Proven::Before));
+        };
+        let (dst, expiry, commit) = (item.dst, item.expiry, item.commit);
+        let (place, own) = (item.place, item.own);
+        if !crypto::verify_proof::<C>(&commit.0, expiry, &dst, &secret.0) {
+            return Err(Drop::BadProof);
+        }
+        Ok(Proven::Held { place, dst, own })
+    }
+
+    /// Replaces a held envelope by its checked proof. Spec CUS-8.
+    pub(crate) fn accept_proof(
+        &mut self,
+        cx: &mut Context<'_>,
+        overlay: &mut overlay::Tables<'_>,
+        link: LinkRef,
+        proof: Proof,
+        (place, dst): (Handle, Handle),
+    ) {
+        let from = cx.out.link(link).map(|link| link.handle);
+        let Proof { reference, secret } = proof;
+        let over = self.place(place).and_then(|it| it.over);
+        if let Some(place) = self.mark_done(cx, (reference, secret)) {
+            // Whoever handed it over tells the others, also where a relay brought the proof.
+            if from == Some(dst) || over == Some(link) {
+                self.tell_soon(cx, overlay, place);
+            } else {
+                // Whoever gave it tells the others too.
+                self.known_elsewhere(reference);
+            }
+        }
+    }
+}
+
+/// Whether this node is one of those nearest to a place, as far as it knows. Spec CUS-6.
+fn belongs_here(cx: &Context<'_>, overlay: &overlay::Tables<'_>, place: Handle) -> bool {
+    let nearest = overlay.nearest::<NEARER>(place, |peer| peer.serves);
+    let own = distance(place, cx.me);
+    let nearer = nearest.iter().filter_map(|idx| overlay.peers.get(*idx));
+    let nearer = nearer.filter(|peer| distance(place, peer.handle) < own);
+    nearer.count() < NEARER
+}

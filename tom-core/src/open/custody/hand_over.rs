@@ -1,0 +1,56 @@
+//! Held envelopes go to their recipient as soon as there is a route. Spec CUS-7.
+
+use super::Tables;
+use super::timers::TURN;
+use crate::context::Context;
+use crate::egress::{CustodyJob, LinkRef, Queue};
+use crate::policy::backoff;
+use crate::time::Span;
+use crate::wire::Handle;
+
+/// What was handed over without a proof goes again after this long at first. Spec CUS-7.
+const AGAIN: Span = Span::from_secs(2);
+
+impl Tables<'_> {
+    /// There is a link to a node, or a way to it: it gets what is kept for it. Spec CUS-7.
+    pub(crate) fn on_route(&mut self, cx: &mut Context<'_>, dst: Handle, at: LinkRef) {
+        let mut next = self.places.oldest();
+        let mut found: heapless::Vec<Handle, 2> = heapless::Vec::new();
+        while let Some(idx) = next {
+            next = self.places.after(idx);
+            if let Some(place) = self.places.get_mut(idx)
+                && place.dst == dst
+                && place.is_holder()
+            {
+                place.tries = 0;
+                let _two_days_at_most = found.push(place.place);
+            }
+        }
+        for place in found {
+            self.hand_over(cx, place, at);
+        }
+    }
+
+    /// One more is kept for a recipient that is here: it is given that, and not all the others again.
+    pub(super) fn hand_over_more(&mut self, cx: &mut Context<'_>, place: Handle, at: LinkRef) {
+        if self.place(place).and_then(|it| it.over) == Some(at) {
+            cx.out.push(at, Queue::Bulk, CustodyJob::HandOver(place));
+        } else {
+            self.hand_over(cx, place, at);
+        }
+    }
+
+    /// Hands what is kept under a place to its recipient, over this link; says after what time again.
+    pub(super) fn hand_over(&mut self, cx: &mut Context<'_>, place: Handle, at: LinkRef) -> Span {
+        let Some(it) = self.place(place) else {
+            return TURN;
+        };
+        it.over = Some(at);
+        it.round = it.round.wrapping_add(1);
+        it.tries = it.tries.saturating_add(1);
+        let wait = backoff(AGAIN, TURN, it.tries);
+        cx.out.push(at, Queue::Bulk, CustodyJob::HandOver(place));
+        self.plan_turn(cx, place, wait);
+        wait
+    }
+}

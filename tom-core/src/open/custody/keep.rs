@@ -1,0 +1,162 @@
+//! Envelopes come and go. Spec CUS-6, CUS-11.
+
+use super::chain::{Along, Ends, Knot};
+use super::{Item, Mine, Place, Tables};
+use crate::bounded::Idx;
+use crate::time::Instant;
+use crate::wire::{Commit, Handle, MessageId, PATH_AT, Reference, Secret};
+
+/// An envelope to be kept.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct New<'a> {
+    pub(crate) reference: Reference,
+    pub(crate) place: Handle,
+    pub(crate) dst: Handle,
+    pub(crate) expiry: u32,
+    pub(crate) commit: Commit,
+    /// Its bytes; of these `path` is kept as 0.
+    pub(crate) envelope: &'a [u8],
+    pub(crate) source: Handle,
+    /// The message of this node that it carries, and the secret that proves it.
+    pub(crate) own: Option<(MessageId, Secret)>,
+    /// When it ends by this node's clock.
+    pub(crate) end: Instant,
+}
+
+impl Place {
+    const fn new(place: Handle, dst: Handle) -> Self {
+        Self {
+            place,
+            dst,
+            all: Ends::NONE,
+            count: 0,
+            short: 0,
+            long: 0,
+            own: 0,
+            untold: 0,
+            nonce: 0,
+            asked: heapless::Vec::new(),
+            holds: 0,
+            turns: 0,
+            over: None,
+            round: 0,
+            tries: 0,
+        }
+    }
+}
+
+impl Tables<'_> {
+    /// Keeps an envelope; false when there is no room for it, and nothing changed. `gone` is told which
+    /// others made room. Spec CUS-10.
+    pub(crate) fn put(&mut self, new: &New<'_>, gone: impl FnMut(Reference)) -> bool {
+        if self.items.find(&new.reference.0).is_some() {
+            return true;
+        }
+        // What is proven does not come back.
+        if self.done.find(&new.reference.0).is_some() || !self.make_room(new, gone) {
+            return false;
+        }
+        // However it came: the path is no part of what is kept.
+        let Some((head, [_path, rest @ ..])) = new.envelope.split_at_checked(PATH_AT) else {
+            return false;
+        };
+        let Some(envelope) = self.pool.store(&[head, &[0], rest]) else {
+            return false;
+        };
+        let item = Item {
+            reference: new.reference,
+            place: new.place,
+            dst: new.dst,
+            expiry: new.expiry,
+            commit: new.commit,
+            envelope,
+            source: new.source,
+            own: new.own.map(|(id, _)| id),
+            held: 0,
+            given: 0,
+            told: 0,
+            handed: 0,
+            in_place: Knot::default(),
+            in_source: Knot::default(),
+        };
+        let Ok(idx) = self.items.insert(item) else {
+            self.pool.free(envelope);
+            return false;
+        };
+        self.ends.set(idx, new.end);
+        self.credit(idx, new);
+        if let Some((id, secret)) = new.own {
+            let reference = new.reference;
+            let _as_many_as_items = self.mine.insert(Mine {
+                id,
+                reference,
+                secret,
+            });
+        }
+        self.chain(idx, new);
+        true
+    }
+
+    /// Puts an item at the end of its place's chain; the place begins with its first.
+    fn chain(&mut self, idx: Idx, new: &New<'_>) {
+        let place = match self.places.find(&new.place.0) {
+            Some(place) => place,
+            None => match self.places.insert(Place::new(new.place, new.dst)) {
+                Ok(place) => place,
+                // As many places as items: never.
+                Err(_) => return,
+            },
+        };
+        if let Some(place) = self.places.get_mut(place) {
+            place.all.append(&mut self.items, Along::Place, idx);
+            place.count += 1;
+            place.own += u32::from(new.own.is_some());
+            let len = u32::try_from(new.envelope.len()).unwrap_or(0);
+            *place.like(len) += len;
+        }
+    }
+
+    /// Wipes an envelope and forgets it: says which it was. Spec CUS-11.
+    pub(crate) fn forget(&mut self, idx: Idx) -> Option<Reference> {
+        self.ends.clear(idx);
+        let item = self.items.remove(idx)?;
+        self.pool.free(item.envelope);
+        self.debit(idx, &item);
+        if let Some(id) = item.own
+            && let Some(mine) = self.mine.find(&id.0)
+        {
+            self.mine.discard(mine);
+        }
+        let place = self.places.find(&item.place.0);
+        if let Some(place) = place.and_then(|place| self.places.get_mut(place)) {
+            place
+                .all
+                .remove(&mut self.items, Along::Place, (idx, &item));
+            place.count = place.count.saturating_sub(1);
+            place.own = place.own.saturating_sub(u32::from(item.own.is_some()));
+            let len = item.envelope.len();
+            *place.like(len) -= len;
+        }
+        self.close(item.place);
+        Some(item.reference)
+    }
+
+    /// Has the places of this node's own messages seen to at once.
+    pub(crate) fn turn_own(&mut self, now: Instant) {
+        for (idx, place) in self.places.iter() {
+            if place.is_sender() {
+                self.turns.set(idx, now);
+            }
+        }
+    }
+
+    /// Forgets a place under which there is nothing to keep or tell.
+    pub(crate) fn close(&mut self, place: Handle) {
+        if let Some(idx) = self.places.find(&place.0)
+            && self.places.get(idx).is_some_and(Place::is_over)
+        {
+            self.turns.clear(idx);
+            self.places.discard(idx);
+        }
+    }
+}

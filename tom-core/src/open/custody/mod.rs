@@ -1,0 +1,330 @@
+//! Messages kept for those who are away. Spec: custody.
+//!
+//! *Theory.* An envelope that its recipient has not got is given to a few others. They need nothing from
+//! its sender any more: its bytes say for whom it is, when it ends, and how to tell a proof that it
+//! arrived. Each message has a *place* among the handles; the nodes nearest to it are the holders, and the
+//! recipient looks there when it comes back. The sender itself is the first holder, so that one way of
+//! asking, giving and repairing serves both.
+//!
+//! What is kept is chained by place: all of a place is asked about, handed over and mended together.
+//!
+//! This concern knows envelopes as bytes. Links and look-ups are `dispatch`'s.
+
+mod chain;
+mod concern;
+mod copies;
+mod deposit;
+mod done;
+mod encode;
+mod frames;
+mod hand_over;
+mod keep;
+mod persist;
+mod record;
+mod replicate;
+mod share;
+#[cfg(test)]
+mod tests;
+mod timers;
+
+pub(crate) use concern::{Borrowed, Host};
+pub(crate) use deposit::{Deposit, Due, LATER};
+pub(crate) use done::Done;
+pub(crate) use frames::Proven;
+pub(crate) use keep::New;
+pub(crate) use record::{Restored, custody_end, read as read_record};
+pub(crate) use share::Source;
+pub(crate) use timers::collect;
+
+use chain::{Along, Ends, Knot};
+
+use super::maker::Maker;
+use crate::bounded::{Chain, Entry, HeapPool, HeapTable, HeapTimers, Idx, Pool, Table, Timers};
+use crate::config::Open;
+use crate::egress::LinkRef;
+use crate::error::TableName;
+use crate::report::TableUse;
+use crate::time::Instant;
+use crate::wire::{Commit, Handle, MessageId, Reference, Secret};
+
+/// Nodes asked about a place at most: one bit each. Spec CUS-4.
+pub(crate) const ASKED: usize = 8;
+/// Payload blocks for each envelope there is room for: most are short.
+const BLOCKS_EACH: u32 = 2;
+
+/// An envelope that is kept.
+#[derive(Clone, Debug)]
+pub(crate) struct Item {
+    pub(crate) reference: Reference,
+    pub(crate) place: Handle,
+    pub(crate) dst: Handle,
+    pub(crate) expiry: u32,
+    pub(crate) commit: Commit,
+    /// Its bytes, with `path` 0.
+    pub(crate) envelope: Chain,
+    /// Who gave it; this node's own handle for its own.
+    source: Handle,
+    /// The message of this node that it carries.
+    pub(crate) own: Option<MessageId>,
+    /// Which of the nodes asked about the place have shown that they hold it, and which were given it.
+    pub(crate) held: u8,
+    pub(crate) given: u8,
+    /// How many holders the application was told of.
+    pub(crate) told: u8,
+    /// The last handing over of its place that it went with.
+    pub(crate) handed: u32,
+    /// Where it stands in the chains of its place and of its source.
+    in_place: Knot,
+    in_source: Knot,
+}
+
+impl Entry for Item {
+    type Key = [u8; 8];
+    fn key(&self) -> [u8; 8] {
+        self.reference.0
+    }
+}
+
+/// What is kept for one recipient and day.
+#[derive(Clone, Debug)]
+pub(crate) struct Place {
+    pub(crate) place: Handle,
+    pub(crate) dst: Handle,
+    all: Ends,
+    count: u32,
+    /// Bytes of those that every relay carries, and of longer ones: a letter is not in the way of a word.
+    short: u32,
+    long: u32,
+    /// Of these some are this node's own.
+    own: u32,
+    /// Proven ones that the other holders are to hear of.
+    untold: u32,
+    /// The question under way, and whom it was put to.
+    pub(crate) nonce: u32,
+    pub(crate) asked: heapless::Vec<Handle, ASKED>,
+    /// Which of them have shown that they hold some of it.
+    pub(crate) holds: u8,
+    /// How often the others were asked.
+    pub(crate) turns: u32,
+    /// The link over which it is being handed over, and which time that is.
+    pub(crate) over: Option<LinkRef>,
+    pub(crate) round: u32,
+    /// Handed over so often in a row without a proof.
+    pub(crate) tries: u32,
+}
+
+impl Entry for Place {
+    type Key = [u8; 8];
+    fn key(&self) -> [u8; 8] {
+        self.place.0
+    }
+}
+
+impl Item {
+    /// The next one under the same place.
+    pub(crate) const fn after(&self) -> Idx {
+        self.next(Along::Place)
+    }
+}
+
+impl Place {
+    /// Some of it is others': to be handed to its recipient from here.
+    pub(crate) const fn is_holder(&self) -> bool {
+        self.count > self.own
+    }
+
+    /// The other holders are to hear of proofs.
+    pub(crate) const fn has_news(&self) -> bool {
+        self.untold > 0
+    }
+
+    /// Some of it is this node's own.
+    pub(crate) const fn is_sender(&self) -> bool {
+        self.own > 0
+    }
+
+    const fn is_over(&self) -> bool {
+        self.count == 0 && self.untold == 0
+    }
+}
+
+/// A message of this node that others keep.
+#[derive(Clone, Debug)]
+pub(crate) struct Mine {
+    pub(crate) id: MessageId,
+    reference: Reference,
+    secret: Secret,
+}
+
+impl Entry for Mine {
+    type Key = [u8; 16];
+    fn key(&self) -> [u8; 16] {
+        self.id.0
+    }
+}
+
+/// The concern's small state.
+#[derive(Clone, Debug)]
+pub(crate) struct State {
+    /// When the own messages are to be looked at.
+    pub(crate) deposit_at: Option<Instant>,
+    /// The share of holders found alive: see [`copies`].
+    alive: u32,
+}
+
+/// The memory of this concern.
+#[derive(Clone, Debug)]
+pub(crate) struct Store {
+    items: HeapTable<Item>,
+    ends: HeapTimers,
+    places: HeapTable<Place>,
+    turns: HeapTimers,
+    done: HeapTable<Done>,
+    done_ends: HeapTimers,
+    mine: HeapTable<Mine>,
+    sources: HeapTable<Source>,
+    heaviest: HeapTimers,
+    pool: HeapPool,
+    state: State,
+}
+
+/// The concern's tables, lent by the storage for one input.
+pub(crate) struct Tables<'a> {
+    pub(crate) items: Table<'a, Item>,
+    /// When each item ends.
+    pub(crate) ends: Timers<'a>,
+    pub(crate) places: Table<'a, Place>,
+    /// When each place is to be seen to.
+    pub(crate) turns: Timers<'a>,
+    pub(crate) done: Table<'a, Done>,
+    /// When nobody can ask for each proof any more.
+    pub(crate) done_ends: Timers<'a>,
+    mine: Table<'a, Mine>,
+    sources: Table<'a, Source>,
+    /// Sources, whoever gave most first: a heap with other things than times in it.
+    heaviest: Timers<'a>,
+    pub(crate) pool: Pool<'a>,
+    pub(crate) state: &'a mut State,
+}
+
+impl Store {
+    /// Empty tables, unless the settings switch this concern off.
+    pub(crate) fn join(rules: Open, make: Maker, _: Instant) -> Option<Self> {
+        (rules.custody > 0).then(|| Self::new(rules.custody, make))
+    }
+
+    pub(crate) fn usage(&self) -> [TableUse; 1] {
+        [TableUse::of(
+            TableName::Custody,
+            self.items.meta(),
+            self.items.capacity(),
+        )]
+    }
+
+    fn new(capacity: u32, mut make: Maker) -> Self {
+        let blocks = capacity.saturating_mul(BLOCKS_EACH);
+        Self {
+            items: make.table(capacity),
+            ends: make.timers(capacity),
+            places: make.table(capacity),
+            turns: make.timers(capacity),
+            done: make.table(capacity),
+            done_ends: make.timers(capacity),
+            mine: make.table(capacity),
+            sources: make.table(capacity),
+            heaviest: make.timers(capacity),
+            pool: make.pool(blocks),
+            state: State {
+                deposit_at: None,
+                alive: copies::AT_FIRST,
+            },
+        }
+    }
+
+    pub(crate) fn view(&mut self) -> Tables<'_> {
+        Tables {
+            items: self.items.view(),
+            ends: self.ends.view(),
+            places: self.places.view(),
+            turns: self.turns.view(),
+            done: self.done.view(),
+            done_ends: self.done_ends.view(),
+            mine: self.mine.view(),
+            sources: self.sources.view(),
+            heaviest: self.heaviest.view(),
+            pool: self.pool.view(),
+            state: &mut self.state,
+        }
+    }
+
+    pub(crate) fn give_back(&mut self) {
+        self.items.give_back();
+        self.ends.give_back();
+        self.places.give_back();
+        self.turns.give_back();
+        self.done.give_back();
+        self.done_ends.give_back();
+        self.mine.give_back();
+        self.sources.give_back();
+        self.heaviest.give_back();
+        self.pool.give_back();
+    }
+}
+
+impl Tables<'_> {
+    /// When anything is due next.
+    pub(crate) fn wake(&self) -> Option<Instant> {
+        let timers = [self.ends.next(), self.done_ends.next(), self.turns.next()];
+        let due = timers.into_iter().flatten().map(|(at, _)| at);
+        due.chain(self.state.deposit_at).min()
+    }
+
+    /// The place with this name.
+    pub(crate) fn place(&mut self, place: Handle) -> Option<&mut Place> {
+        self.places.get_mut(self.places.find(&place.0)?)
+    }
+
+    /// Whether a message of this node is kept by others.
+    pub(crate) fn keeps(&self, id: MessageId) -> bool {
+        self.mine.find(&id.0).is_some()
+    }
+
+    /// How many others have shown that they hold a message of this node.
+    pub(crate) fn holders(&self, id: MessageId) -> u8 {
+        let mine = self.mine.find(&id.0).and_then(|idx| self.mine.get(idx));
+        let item = mine.and_then(|mine| self.items.find(&mine.reference.0));
+        item.and_then(|idx| self.items.get(idx)).map_or(0, |item| {
+            item.told
+                .max(u8::try_from(item.held.count_ones()).unwrap_or(0))
+        })
+    }
+
+    /// How many envelopes are kept for others, and their bytes.
+    pub(crate) fn for_others(&self) -> (u32, u64) {
+        let items = self.items.iter().map(|(_, item)| item);
+        let others = items.filter(|item| item.own.is_none());
+        others.fold((0, 0), |(count, bytes), item| {
+            (count + 1, bytes + u64::from(item.envelope.len()))
+        })
+    }
+
+    /// What is kept under a place, in the order in which it came.
+    pub(crate) fn of(&self, place: Handle) -> impl Iterator<Item = &Item> {
+        let mut next = self.first_of(place);
+        core::iter::from_fn(move || {
+            let item = self.items.get(next)?;
+            next = item.after();
+            Some(item)
+        })
+    }
+
+    /// The first that is kept under a place.
+    pub(crate) fn first_of(&self, place: Handle) -> Idx {
+        self.place_at(place)
+            .map_or(Idx::NONE, |place| place.all.first)
+    }
+
+    fn place_at(&self, place: Handle) -> Option<&Place> {
+        self.places.get(self.places.find(&place.0)?)
+    }
+}

@@ -1,0 +1,132 @@
+//! Held envelopes outlive a restart. Spec: driver, "Records".
+
+use super::concern::Host;
+use super::timers::TURN;
+use super::{New, Restored, Tables, read_record};
+use crate::config::{Config, MAX_LIFE};
+use crate::context::{BAD, Context, Step};
+use crate::delivery::keep_until;
+use crate::egress::{Egress, LocalJob};
+use crate::open::overlay;
+use crate::output::{Record, RecordKey, RecordKind};
+use crate::time::Instant;
+use crate::wire::open::place_of;
+use crate::wire::{Envelope, Handle, Reference, Secret, message_id};
+
+/// The record of an envelope in custody, and of the proof that takes its place.
+const fn custody_key(reference: Reference) -> RecordKey {
+    let [a, b, c, d, e, f, g, h] = reference.0;
+    RecordKey {
+        kind: RecordKind::Custody,
+        id: [a, b, c, d, e, f, g, h, 0, 0, 0, 0, 0, 0, 0, 0],
+    }
+}
+
+/// Removes the record of an envelope that is not kept any more.
+pub(super) fn forgets(config: &Config, out: &mut Egress<'_>) -> impl FnMut(Reference) {
+    let keeps = config.keeps_records();
+    move |reference| {
+        if keeps {
+            out.push_local(LocalJob::Forget(custody_key(reference)));
+        }
+    }
+}
+
+pub(super) const fn reference_of(key: RecordKey) -> Reference {
+    let [a, b, c, d, e, f, g, h, ..] = key.id;
+    Reference([a, b, c, d, e, f, g, h])
+}
+
+/// Reads an envelope or a proof back. It is forgotten if it has expired or is of no use to this node.
+pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step {
+    let reference = reference_of(record.key);
+    let (store, cx) = host.lend();
+    let useful = match read_record(record.bytes).ok_or(BAD)? {
+        Restored::Done {
+            place,
+            expiry,
+            secret,
+        } => {
+            let until = proof_end(cx, expiry);
+
+            store.is_some_and(|it| {
+                it.view()
+                    .restore_done(reference, (place, expiry, secret), until)
+            })
+        }
+        Restored::Held {
+            source,
+            own,
+            envelope,
+        } => {
+            let named = message_id(envelope).map(|id| id.reference());
+            let parsed = Envelope::parse(envelope).map_err(|_| BAD)?;
+            let commit = parsed.body.commit().filter(|_| named == Some(reference));
+            let (dst, expiry) = (parsed.head.dst, parsed.head.expiry);
+            let end = cx.clock.when(u64::from(expiry));
+            let new = New {
+                reference,
+                place: place_of(dst, expiry),
+                dst,
+                expiry,
+                commit: commit.ok_or(BAD)?,
+                envelope,
+                source,
+                own,
+                end: end.unwrap_or(cx.now.plus(MAX_LIFE)),
+            };
+            new.end > cx.now
+                && own.is_none_or(|own| host.remember_own(reference, own))
+                && host
+                    .custody()
+                    .is_some_and(|(mut custody, cx, _, mut overlay)| {
+                        custody.hold_again(cx, &mut overlay, &new)
+                    })
+        }
+    };
+    if !useful {
+        host.lend().1.out.push_local(LocalJob::Forget(record.key));
+    }
+    Ok(None)
+}
+
+impl Tables<'_> {
+    /// An envelope's recipient has it: its proof takes its place. Says whose place that is.
+    pub(super) fn mark_done(
+        &mut self,
+        cx: &mut Context<'_>,
+        proof: (Reference, Secret),
+    ) -> Option<Handle> {
+        let expiry = self.items.get(self.items.find(&proof.0.0)?)?.expiry;
+        let until = proof_end(cx, expiry);
+        let gone = forgets(cx.config, &mut cx.out);
+        let place = self.finish(proof, until, gone)?;
+        persist(cx, proof.0);
+        Some(place)
+    }
+
+    /// Stores an envelope again that was read back from its record.
+    fn hold_again(
+        &mut self,
+        cx: &mut Context<'_>,
+        overlay: &mut overlay::Tables<'_>,
+        new: &New<'_>,
+    ) -> bool {
+        let kept = self.put(new, forgets(cx.config, &mut cx.out));
+        let wait = overlay.about(TURN);
+        self.plan_turn(cx, new.place, wait);
+        kept
+    }
+}
+
+pub(crate) fn persist(cx: &mut Context<'_>, reference: Reference) {
+    if cx.config.keeps_records() {
+        cx.out.push_local(LocalJob::Persist(custody_key(reference)));
+    }
+}
+
+/// When nobody can ask any more for the proof of an envelope with this expiry. Spec CUS-8.
+fn proof_end(cx: &Context<'_>, expiry: u32) -> Instant {
+    let end = cx.clock.when(keep_until(expiry));
+    end.unwrap_or(cx.now.plus(MAX_LIFE).plus(MAX_LIFE))
+}

@@ -1,0 +1,89 @@
+//! What is kept, on durable storage. Spec: driver, "Records".
+
+use super::{Done, Item, Tables};
+use crate::config::MAX_LIFE;
+use crate::record::{RecordReader, RecordWriter};
+use crate::wire::{Envelope, Handle, MessageId, Reference, Secret, TooShort};
+
+/// What a record says of an envelope.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Restored<'a> {
+    /// It is kept; `own`: it carries this message of this node, and the secret proves it.
+    Held {
+        source: Handle,
+        own: Option<(MessageId, Secret)>,
+        envelope: &'a [u8],
+    },
+    /// Its recipient has it.
+    Done {
+        place: Handle,
+        expiry: u32,
+        secret: Secret,
+    },
+}
+
+impl Tables<'_> {
+    /// Writes the record of an envelope: its version and length; `None`: it is gone, or `out` is too short.
+    pub(crate) fn write(&self, reference: Reference, out: &mut [u8]) -> Option<(u32, usize)> {
+        let item = self.items.find(&reference.0);
+        if let Some(item) = item.and_then(|idx| self.items.get(idx)) {
+            return Some((1, self.write_item(item, out).ok()?));
+        }
+        let done = self.done.get(self.done.find(&reference.0)?)?;
+        Some((2, write_done(done, out).ok()?))
+    }
+
+    fn write_item(&self, item: &Item, out: &mut [u8]) -> Result<usize, TooShort> {
+        let mut w = RecordWriter::new(out)?;
+        let mine = item.own.and_then(|id| self.mine.find(&id.0));
+        match mine.and_then(|idx| self.mine.get(idx)) {
+            Some(mine) => w.put(&[1])?.put(&mine.id.0)?.put(&mine.secret.0)?,
+            None => w.put(&[0])?,
+        };
+        w.put(&item.source.0)?;
+        let len = self.pool.copy_out(item.envelope, w.remaining());
+        w.space(len.ok_or(TooShort)?)?;
+        Ok(w.finish())
+    }
+}
+
+fn write_done(done: &Done, out: &mut [u8]) -> Result<usize, TooShort> {
+    let mut w = RecordWriter::new(out)?;
+    w.put(&[2])?
+        .put(&done.place.0)?
+        .put(&done.expiry.to_le_bytes())?
+        .put(&done.secret.0)?;
+    Ok(w.finish())
+}
+
+/// When nobody needs a record of custody any more, in seconds since 1970: a proof may be asked for a day
+/// longer than its envelope lives. Spec CUS-8.
+pub(crate) fn custody_end(bytes: &[u8]) -> Option<u64> {
+    match read(bytes)? {
+        Restored::Done { expiry, .. } => Some(u64::from(expiry).saturating_add(MAX_LIFE.as_secs())),
+        Restored::Held { envelope, .. } => Some(Envelope::parse(envelope).ok()?.head.expiry.into()),
+    }
+}
+
+/// Reads a record of custody; `None`: it is none.
+pub(crate) fn read(bytes: &[u8]) -> Option<Restored<'_>> {
+    let mut r = RecordReader::new(bytes)?;
+    let own = match r.u8()? {
+        0 => None,
+        1 => Some((MessageId(r.array()?), Secret(r.array()?))),
+        2 => {
+            let done = Restored::Done {
+                place: Handle(r.array()?),
+                expiry: r.u32()?,
+                secret: Secret(r.array()?),
+            };
+            return r.rest().is_empty().then_some(done);
+        }
+        _ => return None,
+    };
+    Some(Restored::Held {
+        source: Handle(r.array()?),
+        own,
+        envelope: r.rest(),
+    })
+}

@@ -1,0 +1,171 @@
+//! Who takes how much of the room for custody. Spec CUS-10.
+
+use super::chain::{Along, Ends};
+use super::{BLOCKS_EACH, Item, New, Place, Tables};
+use crate::bounded::{Entry, Idx};
+use crate::config::CARRIED_BY_ALL;
+use crate::time::Instant;
+use crate::wire::{Handle, Reference};
+
+/// The most for one recipient.
+const PER_RECIPIENT: u32 = 256;
+const SHORT_PER_RECIPIENT: u32 = 65_536;
+const LONG_PER_RECIPIENT: u32 = 131_072;
+/// Of the room for all one in so many is for what one node gave.
+const SHARES: u32 = 8;
+
+/// What one node gave.
+#[derive(Clone, Debug)]
+pub(crate) struct Source {
+    handle: Handle,
+    all: Ends,
+    count: u32,
+    blocks: u32,
+}
+
+impl Entry for Source {
+    type Key = [u8; 8];
+    fn key(&self) -> [u8; 8] {
+        self.handle.0
+    }
+}
+
+impl Place {
+    /// The bytes of all envelopes that are long like one of this length, or short like it.
+    pub(super) const fn like(&mut self, len: u32) -> &mut u32 {
+        if len > CARRIED_BY_ALL {
+            &mut self.long
+        } else {
+            &mut self.short
+        }
+    }
+
+    /// Whether its recipient has room left for one more.
+    const fn takes(&self, len: u32) -> bool {
+        let fits = if len > CARRIED_BY_ALL {
+            self.long + len <= LONG_PER_RECIPIENT
+        } else {
+            self.short + len <= SHORT_PER_RECIPIENT
+        };
+        fits && self.count < PER_RECIPIENT
+    }
+}
+
+const fn blocks(len: u32) -> u32 {
+    len.div_ceil(crate::bounded::BLOCK as u32)
+}
+
+/// What so many envelopes of so many blocks take of the room: the larger of their parts of all entries and
+/// of all blocks, counted in blocks.
+const fn share(count: u32, blocks: u32) -> u32 {
+    let entries = count * BLOCKS_EACH;
+    if entries > blocks { entries } else { blocks }
+}
+
+impl Source {
+    pub(super) const fn share(&self) -> u32 {
+        share(self.count, self.blocks)
+    }
+
+    /// Where it stands in the heap: the more it takes the earlier.
+    const fn weight(&self) -> Instant {
+        Instant::from_millis((u32::MAX - self.share()) as u64)
+    }
+}
+
+impl Tables<'_> {
+    /// Notes that a node gave an item.
+    pub(super) fn credit(&mut self, idx: Idx, new: &New<'_>) {
+        let source = match self.sources.find(&new.source.0) {
+            Some(source) => source,
+            None => match self.sources.insert(Source {
+                handle: new.source,
+                all: Ends::NONE,
+                count: 0,
+                blocks: 0,
+            }) {
+                Ok(source) => source,
+                // As many sources as items: never.
+                Err(_) => return,
+            },
+        };
+        if let Some(it) = self.sources.get_mut(source) {
+            it.all.append(&mut self.items, Along::Source, idx);
+            it.count += 1;
+            it.blocks += blocks(new.envelope.len() as u32);
+            // What is this node's own makes room for nobody.
+            if new.own.is_none() {
+                self.heaviest.set(source, it.weight());
+            }
+        }
+    }
+
+    /// Notes that an item is gone, which has been taken out of the table.
+    pub(super) fn debit(&mut self, idx: Idx, item: &Item) {
+        let Some(source) = self.sources.find(&item.source.0) else {
+            return;
+        };
+        let Some(it) = self.sources.get_mut(source) else {
+            return;
+        };
+        it.all.remove(&mut self.items, Along::Source, (idx, item));
+        it.count = it.count.saturating_sub(1);
+        it.blocks = it.blocks.saturating_sub(blocks(item.envelope.len()));
+        if it.count == 0 {
+            self.heaviest.clear(source);
+            self.sources.discard(source);
+        } else if item.own.is_none() {
+            self.heaviest.set(source, it.weight());
+        }
+    }
+
+    /// Whether an envelope of this length by this node, which may be the own one, finds room now.
+    pub(crate) fn has_room(&self, source: Handle, len: u32, own: bool) -> bool {
+        let share = self.share_with(source, len, own);
+        share.is_some_and(|share| !self.lacks(len) || self.of_heaviest(share).is_some())
+    }
+
+    /// Sees to it that an envelope finds room, if it may have any.
+    pub(super) fn make_room(&mut self, new: &New<'_>, mut gone: impl FnMut(Reference)) -> bool {
+        let len = new.envelope.len() as u32;
+        let Some(share) = self.share_with(new.source, len, new.own.is_some()) else {
+            return false;
+        };
+        if new.own.is_none() && self.place_at(new.place).is_some_and(|it| !it.takes(len)) {
+            return false;
+        }
+        while self.lacks(len) {
+            // Ends: each round frees an item or is the last.
+            let Some(idx) = self.of_heaviest(share) else {
+                return false;
+            };
+            self.forget(idx).into_iter().for_each(&mut gone);
+        }
+        true
+    }
+
+    /// What a node would take of the room with one more envelope; `None`: more than it may.
+    fn share_with(&self, source: Handle, len: u32, own: bool) -> Option<u32> {
+        let source = self.sources.find(&source.0);
+        let source = source.and_then(|idx| self.sources.get(idx));
+        let (count, used) = source.map_or((0, 0), |it| (it.count, it.blocks));
+        let need = blocks(len);
+        // This node's own may take half of it all.
+        let shares = if own { 2 } else { SHARES };
+        let fits = count < (self.items.capacity() / shares).max(1)
+            && used + need <= (self.pool.capacity() / shares).max(need);
+        fits.then(|| share(count + 1, used + need))
+    }
+
+    /// Whether others have to go before an envelope of this length finds room.
+    fn lacks(&self, len: u32) -> bool {
+        self.items.is_full() || self.pool.free_blocks() < blocks(len)
+    }
+
+    /// The oldest envelope of the node that takes most room, if that is more than `share`.
+    fn of_heaviest(&self, share: u32) -> Option<Idx> {
+        let (_, source) = self.heaviest.next()?;
+        let most = self.sources.get(source)?;
+        (most.share() > share).then_some(most.all.first)
+    }
+}

@@ -1,0 +1,380 @@
+//! One says it, everybody hears it. Spec: gossip.
+//!
+//! *Theory.* The links between neighbours have many loops. A broadcast goes over all of them once; a
+//! link on which it comes a second time is *lazy* from then on and carries ids only. What stays *eager*
+//! is a tree, and the next broadcast costs one copy a node. Where the tree is broken an id comes without
+//! its broadcast: it is fetched from who named it, and that link is eager again.
+//!
+//! Each broadcast cached here has a serial number, and each neighbour's [`LinkState`] knows up to which of them
+//! it was served. So one job a link is enough, however much there is to say.
+//!
+//! This concern knows broadcasts and links. Who is a neighbour is `overlay`'s to say.
+
+mod concern;
+mod frames;
+mod link_state;
+mod spread;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use link_state::{LinkState, Meter};
+
+use super::maker::Maker;
+use crate::bounded::{Entry, HeapTable, HeapTimers, Idx, Table, Timers};
+use crate::config::Open;
+use crate::egress::LinkRef;
+use crate::error::Drop;
+use crate::error::TableName;
+use crate::identity::PublicKey;
+use crate::input::LinkId;
+use crate::report::TableUse;
+use crate::time::{Instant, Span};
+use crate::wire::open::{GossipId, MAX_GOSSIP};
+
+/// The life of a broadcast. Spec GSP-3.
+pub(crate) const LIFE: Span = Span::from_secs(90);
+/// Ids wait this long for others to go with them. Spec GSP-6.
+pub(crate) const BATCH: Span = Span::from_millis(50);
+/// The wait for a broadcast whose id has come, least and most. Spec GSP-7.
+const GRAFT_MIN: Span = Span::from_millis(80);
+const GRAFT_MAX: Span = Span::from_millis(500);
+/// A way that is shorter by so many nodes is worth a change of the tree. Spec GSP-8.
+const SHORTER: u8 = 7;
+/// Of so many ids remembered one has its broadcast cached.
+const IDS_PER_CACHED: u32 = 32;
+/// Ids that came without their broadcast.
+const AWAITED: u32 = 256;
+/// Neighbours, those just asked included.
+const LINKS: u32 = 128;
+/// Neighbours remembered that named the same id, and how often each is asked for it.
+const NAMERS: usize = 4;
+const ASKS: usize = 3;
+
+/// A broadcast that came or was made here: never again before its end. Spec GSP-3.
+#[derive(Clone, Debug)]
+pub(crate) struct Known {
+    id: GossipId,
+    expiry: u32,
+    /// The link it came by; `None`: it was made here.
+    pub(crate) from: Option<LinkId>,
+}
+
+impl Entry for Known {
+    type Key = [u8; 8];
+    fn key(&self) -> [u8; 8] {
+        self.id.0
+    }
+}
+
+/// A broadcast with what it says, to hand on and for those that ask.
+#[derive(Clone, Debug)]
+pub(crate) struct Cached {
+    pub(crate) id: GossipId,
+    pub(crate) serial: u64,
+    /// How many nodes handed it on before this one.
+    pub(crate) round: u8,
+    pub(crate) expiry: u32,
+    /// Where it came from; `None`: it was made here.
+    pub(crate) from: Option<(LinkId, PublicKey)>,
+    /// The application has yet to hear it.
+    pub(crate) unheard: bool,
+    pub(crate) payload: heapless::Vec<u8, MAX_GOSSIP>,
+}
+
+impl Entry for Cached {
+    type Key = [u8; 8];
+    fn key(&self) -> [u8; 8] {
+        self.id.0
+    }
+}
+
+/// An id that came without its broadcast.
+#[derive(Clone, Debug)]
+pub(crate) struct Awaited {
+    id: GossipId,
+    /// Who named it, and the round it would come with.
+    namers: heapless::Vec<(LinkRef, u8), NAMERS>,
+    asked: usize,
+}
+
+impl Entry for Awaited {
+    type Key = [u8; 8];
+    fn key(&self) -> [u8; 8] {
+        self.id.0
+    }
+}
+
+impl Awaited {
+    /// Somebody whose way is so much shorter than one of `round` that the tree is to change.
+    /// Spec GSP-8.
+    pub(crate) fn nearer(&self, round: u8) -> Option<LinkRef> {
+        let best = self.namers.iter().min_by_key(|(_, round)| *round)?;
+        (best.1.saturating_add(SHORTER) <= round).then_some(best.0)
+    }
+}
+
+/// The concern's small state.
+#[derive(Clone, Debug)]
+pub(crate) struct State {
+    /// The number of the next broadcast.
+    pub(crate) serial: u64,
+    /// When the ids that wait are due.
+    pub(crate) flush: Option<Instant>,
+    /// What was made here, within the bounds that neighbours set.
+    pub(crate) own: Meter,
+}
+
+/// The memory of this concern.
+#[derive(Clone, Debug)]
+pub(crate) struct Store {
+    known: HeapTable<Known>,
+    cached: HeapTable<Cached>,
+    awaited: HeapTable<Awaited>,
+    timers: HeapTimers,
+    links: HeapTable<LinkState>,
+    state: State,
+}
+
+/// The concern's tables, lent by the storage for one input.
+pub(crate) struct Tables<'a> {
+    pub(crate) known: Table<'a, Known>,
+    pub(crate) cached: Table<'a, Cached>,
+    pub(crate) awaited: Table<'a, Awaited>,
+    pub(crate) timers: Timers<'a>,
+    pub(crate) links: Table<'a, LinkState>,
+    pub(crate) state: &'a mut State,
+}
+
+/// A broadcast on its way in.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Message<'a> {
+    pub(crate) id: GossipId,
+    /// How many nodes handed it on before this one.
+    pub(crate) round: u8,
+    pub(crate) expiry: u32,
+    pub(crate) payload: &'a [u8],
+}
+
+/// Wall time, and how far clocks may differ, in seconds.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Clock {
+    pub(crate) unix: u64,
+    pub(crate) skew: u64,
+}
+
+impl Clock {
+    /// Whether a broadcast is over on every clock.
+    pub(crate) fn is_over(self, expiry: u32) -> bool {
+        u64::from(expiry) + self.skew < self.unix
+    }
+
+    /// Whether it ends later than any clock lets it. Spec GSP-3.
+    pub(crate) fn is_beyond(self, expiry: u32) -> bool {
+        u64::from(expiry) > self.unix + LIFE.as_secs() + self.skew
+    }
+}
+
+impl Store {
+    /// Empty tables, unless the settings switch this concern off.
+    pub(crate) fn join(rules: Open, make: Maker, _: Instant) -> Option<Self> {
+        Some(Self::new(rules, make))
+    }
+
+    pub(crate) fn usage(&self) -> [TableUse; 1] {
+        [TableUse::of(
+            TableName::Heard,
+            self.known.meta(),
+            self.known.capacity(),
+        )]
+    }
+
+    fn new(rules: Open, mut make: Maker) -> Self {
+        Self {
+            known: make.table(rules.heard),
+            cached: make.table((rules.heard / IDS_PER_CACHED).max(16)),
+            awaited: make.table(AWAITED),
+            timers: make.timers(AWAITED),
+            links: make.table(LINKS),
+            state: State {
+                serial: 0,
+                flush: None,
+                own: Meter::new(),
+            },
+        }
+    }
+
+    pub(crate) fn view(&mut self) -> Tables<'_> {
+        Tables {
+            known: self.known.view(),
+            cached: self.cached.view(),
+            awaited: self.awaited.view(),
+            timers: self.timers.view(),
+            links: self.links.view(),
+            state: &mut self.state,
+        }
+    }
+
+    pub(crate) fn give_back(&mut self) {
+        self.known.give_back();
+        self.cached.give_back();
+        self.awaited.give_back();
+        self.timers.give_back();
+        self.links.give_back();
+    }
+}
+
+/// How long a broadcast is waited for whose id came over a link of this round trip. Spec GSP-7.
+pub(crate) fn patience(rtt: Option<Span>) -> Span {
+    rtt.map_or(GRAFT_MAX, |rtt| rtt.times(2).max(GRAFT_MIN).min(GRAFT_MAX))
+}
+
+impl Tables<'_> {
+    /// When anything is due next.
+    pub(crate) fn wake(&self) -> Option<Instant> {
+        let asks = self.timers.next().map(|(at, _)| at);
+        asks.into_iter().chain(self.state.flush).min()
+    }
+
+    /// A broadcast that came before.
+    pub(crate) fn known(&self, id: GossipId) -> Option<&Known> {
+        self.known.get(self.known.find(&id.0)?)
+    }
+
+    pub(crate) fn cached(&self, id: GossipId) -> Option<&Cached> {
+        self.cached.get(self.cached.find(&id.0)?)
+    }
+
+    pub(crate) fn link_state(&mut self, link: LinkId) -> Option<&mut LinkState> {
+        self.links.get_mut(self.links.find(&link.0)?)
+    }
+
+    /// A neighbour has a broadcast known here: it needs no word of it.
+    pub(crate) fn has(&mut self, link: LinkId, id: GossipId) {
+        if let Some(serial) = self.cached(id).map(|cached| cached.serial)
+            && let Some(link_state) = self.link_state(link)
+        {
+            link_state.has(serial);
+        }
+    }
+
+    /// Remembers a new broadcast and keeps what it says; the oldest that everybody here has heard makes
+    /// room. `from`: `None` for one made here. Nothing changed when it is refused. Spec GSP-4, GSP-9.
+    pub(crate) fn keep(
+        &mut self,
+        message: Message<'_>,
+        from: Option<(LinkId, PublicKey)>,
+        clock: Clock,
+    ) -> Result<(), Drop> {
+        if self.known.is_full() {
+            self.purge(clock);
+            if self.known.is_full() {
+                return Err(Drop::RateLimited);
+            }
+        }
+        let payload = heapless::Vec::from_slice(message.payload).map_err(|_| Drop::TooBig)?;
+        if self.cached.is_full() {
+            let heard = self.cached.iter().find(|(_, cached)| !cached.unheard);
+            let idx = heard.map(|(idx, _)| idx).ok_or(Drop::Backpressure)?;
+            self.cached.discard(idx);
+        }
+        let serial = self.state.serial;
+        self.state.serial = serial.saturating_add(1);
+        let cached = Cached {
+            id: message.id,
+            serial,
+            round: message.round,
+            expiry: message.expiry,
+            from,
+            unheard: from.is_some(),
+            payload,
+        };
+        let known = Known {
+            id: message.id,
+            expiry: message.expiry,
+            from: from.map(|(link, _)| link),
+        };
+        let _room = (
+            self.cached.insert(cached).is_ok(),
+            self.known.insert(known).is_ok(),
+        );
+        if let Some(link_state) = from.and_then(|(link, _)| self.link_state(link)) {
+            link_state.has(serial);
+        }
+        Ok(())
+    }
+
+    /// Forgets what is over: ids when that is so on every clock, the broadcasts themselves when it is on
+    /// this one. Spec GSP-4.
+    pub(crate) fn purge(&mut self, clock: Clock) {
+        let mut next = self.known.oldest();
+        while let Some(idx) = next {
+            next = self.known.after(idx);
+            if self
+                .known
+                .get(idx)
+                .is_some_and(|known| clock.is_over(known.expiry))
+            {
+                self.known.discard(idx);
+            }
+        }
+        let mut next = self.cached.oldest();
+        while let Some(idx) = next {
+            next = self.cached.after(idx);
+            let gone = |cached: &Cached| u64::from(cached.expiry) < clock.unix && !cached.unheard;
+            if self.cached.get(idx).is_some_and(gone) {
+                self.cached.discard(idx);
+            }
+        }
+    }
+
+    /// An id came over a link. Its broadcast is asked for unless it comes by itself within `wait`.
+    /// `false`: there is no room to remember it. Spec GSP-7.
+    pub(crate) fn named(&mut self, id: GossipId, by: (LinkRef, u8), wait: Instant) -> bool {
+        if let Some(idx) = self.awaited.find(&id.0) {
+            if let Some(awaited) = self.awaited.get_mut(idx)
+                && awaited.namers.iter().all(|(at, _)| *at != by.0)
+            {
+                let _enough_are_known = awaited.namers.push(by);
+            }
+            return true;
+        }
+        let awaited = Awaited {
+            id,
+            namers: [by].into_iter().collect(),
+            asked: 0,
+        };
+        match self.awaited.insert(awaited) {
+            Ok(idx) => self.timers.set(idx, wait),
+            Err(_) => false,
+        }
+    }
+
+    /// Whether an id is waited for.
+    pub(crate) fn awaits(&self, id: GossipId) -> bool {
+        self.awaited.find(&id.0).is_some()
+    }
+
+    /// A broadcast came, or is given up.
+    pub(crate) fn settled(&mut self, id: GossipId) -> Option<Awaited> {
+        let idx = self.awaited.find(&id.0)?;
+        self.timers.clear(idx);
+        self.awaited.remove(idx)
+    }
+
+    /// Whom to ask for a broadcast that did not come: each who named it in turn, three times. `None`:
+    /// it is given up. Spec GSP-7.
+    pub(crate) fn whom_to_ask(&mut self, idx: Idx) -> Option<(GossipId, LinkRef)> {
+        let awaited = self.awaited.get_mut(idx)?;
+        let (id, turn) = (awaited.id, awaited.asked);
+        awaited.asked += 1;
+        let count = awaited.namers.len();
+        let at = turn
+            .checked_rem(count)
+            .and_then(|at| awaited.namers.get(at));
+        let next = at.filter(|_| turn < ASKS * count).map(|(at, _)| (id, *at));
+        if next.is_none() {
+            self.settled(id);
+        }
+        next
+    }
+}

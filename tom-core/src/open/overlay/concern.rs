@@ -1,0 +1,148 @@
+//! How the overlay plugs into the node: its frames, its timers, and what it needs from others.
+
+use super::active::on_neighbour;
+use super::exchange::{learn, on_meet, on_peers};
+use super::links::{may_request, tidy};
+use super::publish::{publish, sign};
+use super::search::{advance_due, on_found};
+use super::{Chore, Lookup, Store, Tables};
+use crate::concern::{Concern, Inputs};
+use crate::context::{Context, Step};
+use crate::crypto::Suite;
+use crate::egress::{Encoded, LinkRef, OverlayJob, Queue};
+use crate::entropy::Drbg;
+use crate::error::Drop;
+use crate::identity::Keys;
+use crate::input::LinkId;
+use crate::routing;
+use crate::time::Span;
+use crate::timer::{Deadlines, Timer};
+use crate::wire::Handle;
+use crate::wire::open::{Beat, OpenFrame, Prekey};
+
+/// The node around the overlay. These calls may come back into the overlay, so its tables are borrowed
+/// again after each.
+pub(crate) trait Host<'a> {
+    type Keys: Keys + 'a;
+    type Suite: Suite;
+
+    /// `None`: the node takes no part in the open network.
+    fn overlay(&mut self) -> Option<(Tables<'_>, &mut Context<'a>, &routing::Tables<'a>)>;
+    /// The keys that sign this node's peer record, and the prekey to name in it.
+    fn signer(&mut self) -> (&'a Self::Keys, Option<Prekey>);
+    /// The active neighbours may have changed.
+    fn neighbours_changed(&mut self);
+    /// A peer record has arrived.
+    fn learnt(&mut self, handle: Handle, beat: &Beat<'_>);
+    /// The neighbour on this link relays to `dst`.
+    fn route_found(&mut self, dst: Handle, at: LinkRef);
+    /// The search for a route has failed.
+    fn no_route(&mut self, dst: Handle);
+    /// A lookup for the holders of a place has ended.
+    fn holders_found(&mut self, lookup: &Lookup);
+    /// It is time to collect what holders have for this node.
+    fn collect(&mut self);
+    /// It is time to forget what has expired.
+    fn tidy(&mut self);
+    fn close_link(&mut self, id: LinkId);
+}
+
+impl Concern for Tables<'_> {
+    type Job = OverlayJob;
+
+    fn encode(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+        job: OverlayJob,
+        space: &mut [u8],
+    ) -> Encoded {
+        self.encode_frame(cx, at, job, space)
+    }
+
+    fn deadlines(&mut self, next: &mut Deadlines) {
+        next.add(Timer::Overlay, self.wake());
+    }
+
+    fn streams(&mut self, visit: &mut impl FnMut(&mut Drbg)) {
+        visit(&mut self.state.rng);
+    }
+}
+
+impl<'a, H: Host<'a>> Inputs<H> for Store {
+    fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Option<Step> {
+        match OpenFrame::parse(ftype, body) {
+            Ok(frame) => Some(on_frame(host, at, frame)),
+            Err(Drop::UnknownFrame) => None,
+            Err(reason) => Some(Err(reason.into())),
+        }
+    }
+
+    fn tick(host: &mut H) {
+        for _ in Chore::ALL {
+            let Some((mut overlay, cx, routing)) = host.overlay() else {
+                return;
+            };
+            if !cx.out.has_room() {
+                return;
+            }
+            match overlay.due(cx.now) {
+                Some(Chore::Seek) => overlay.seek(cx, routing),
+                Some(Chore::Shuffle) => overlay.shuffle(cx),
+                Some(Chore::Feel) => overlay.dial_at_random(cx, routing),
+                Some(Chore::Sign) => sign(host),
+                Some(Chore::Publish) => publish(host),
+                Some(Chore::Tidy) => tidy(host),
+                Some(Chore::Collect) => collect(host),
+                None => break,
+            }
+        }
+        advance_due(host);
+    }
+}
+
+/// Answers a frame of the overlay. Spec OVL-2.
+fn on_frame<'a>(host: &mut impl Host<'a>, at: LinkRef, frame: OpenFrame<'_>) -> Step {
+    let (_, cx, _) = host.overlay().ok_or(Drop::UnknownFrame)?;
+    match frame {
+        OpenFrame::Neighbour(what) => on_neighbour(host, at, what),
+        OpenFrame::Peers { wanted, beats } => {
+            may_request(cx, at)?;
+            on_peers(host, at, wanted, beats)
+        }
+        OpenFrame::Meet { by, beat } => {
+            may_request(cx, at)?;
+            on_meet(host, at, by, &beat)
+        }
+        OpenFrame::Find { nonce, handle } => {
+            may_request(cx, at)?;
+            let job = OverlayJob::Found { nonce, handle };
+            cx.out.push(at, Queue::Control, job);
+            Ok(None)
+        }
+        OpenFrame::Found {
+            nonce,
+            beats,
+            contacts,
+        } => on_found(host, at, nonce, beats, contacts),
+        OpenFrame::Keep(beat) => {
+            may_request(cx, at)?;
+            learn(host, at, &beat)?;
+            Ok(None)
+        }
+    }
+}
+
+/// A node looks what others keep for it this long after it has company, and again. Spec CUS-12.
+pub(super) const COLLECT: Span = Span::from_secs(1);
+const COLLECT_AGAIN: Span = Span::from_secs(60);
+
+fn collect<'a>(host: &mut impl Host<'a>) {
+    let Some((mut overlay, cx, _)) = host.overlay() else {
+        return;
+    };
+    if !core::mem::replace(&mut overlay.state.collected, true) {
+        overlay.soon(Chore::Collect, cx.now.plus(COLLECT_AGAIN));
+    }
+    host.collect();
+}

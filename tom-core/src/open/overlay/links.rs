@@ -1,0 +1,224 @@
+//! Links of the open network: they come up, greet, fall idle and go. Spec: overlay, "Neighbours".
+
+use super::concern::Host;
+use super::dials::{DIAL_LIFE, dial_ended};
+use super::publish::{SETTLE, changed, sign};
+use super::{Chore, Tables};
+use crate::context::Context;
+use crate::egress::{Link, LinkJob, LinkRef, Queue};
+use crate::error::Drop;
+use crate::input::LinkId;
+use crate::time::Span;
+use crate::wire::{Handle, Hello, Ping};
+
+/// The bit of HELLO's features that says: this node takes part. Spec OVL-1.
+pub(crate) const FEATURE: u32 = 1;
+/// Links of a purpose that has ended are closed after this long without an envelope; those that
+/// carried one stay longer. Spec OVL-15.
+const IDLE: Span = Span::from_secs(15);
+const IDLE_USED: Span = Span::from_secs(300);
+/// A HELLO that may be lost is repeated this often. Spec OVL-1.
+const GREET_AGAIN: Span = Span::from_secs(2);
+/// Time enough to greet and to hear of others.
+const GREETED: Span = Span::from_secs(1);
+/// Questions and requests answered per neighbour and minute. Spec OVL-8.
+const REQUESTS_PER_MINUTE: u32 = 120;
+
+/// A link has come up. With `introduced`, both ends dialled at once, which shows nothing about NATs.
+pub(crate) fn link_up<'a>(host: &mut impl Host<'a>, at: LinkRef, handle: Handle, introduced: bool) {
+    let Some((mut overlay, cx, _)) = host.overlay() else {
+        return;
+    };
+    overlay.note_link(cx, at, introduced);
+    let Some(dial) = overlay.forget_dial(handle) else {
+        return;
+    };
+    overlay.ask_dialled(cx, at, handle);
+    for dst in dial.reach.into_iter().filter(|dst| *dst != handle) {
+        host.route_found(dst, at);
+    }
+}
+
+/// A link is gone. A `successor` to the same peer takes over its role.
+pub(crate) fn link_down<'a>(host: &mut impl Host<'a>, gone: &Link, successor: Option<LinkRef>) {
+    if successor.is_none() && !gone.greeted {
+        dial_ended(host, gone.handle);
+    }
+    let Some((mut overlay, cx, _)) = host.overlay() else {
+        return;
+    };
+    overlay.meet(gone.handle, cx.now);
+    if let Some(link) = successor.and_then(|at| cx.out.link_mut(at)) {
+        link.open.active |= gone.open.active;
+    } else if gone.open.active {
+        overlay.state.lonely = 0;
+        overlay.state.rest = None;
+        overlay.seek_soon(cx);
+        return changed(host);
+    }
+    host.neighbours_changed();
+}
+
+/// A neighbour has said HELLO, for the first time or again. Spec OVL-1.
+pub(crate) fn on_hello<'a>(host: &mut impl Host<'a>, at: LinkRef, hello: &Hello, first: bool) {
+    let Some((mut overlay, cx, _)) = host.overlay() else {
+        return;
+    };
+    if hello.features & FEATURE == 0 {
+        return;
+    }
+    overlay.greeted(cx, at, first);
+    if !first {
+        return;
+    }
+    if overlay.state.own.is_empty() {
+        // The first neighbour gets this node's peer record at once.
+        sign(host);
+    }
+    let Some((mut overlay, cx, _)) = host.overlay() else {
+        return;
+    };
+    overlay.invite(cx, at);
+    // A node that the driver dialled by itself may know another part of the network.
+    let stranger = |link: &Link| link.dialed && !link.open.ours && link.open.asked.is_none();
+    if cx.out.link(at).is_some_and(stranger) {
+        overlay.tell_peers(cx, at, true);
+    }
+}
+
+/// Closes idle links, repeats HELLO where none came, and forgets what has expired. Spec OVL-15.
+pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
+    let Some((_, cx, _)) = host.overlay() else {
+        return;
+    };
+    let crowded = cx.out.links.len() > cx.out.links.capacity() / 4 * 3;
+    let mut soon = Span::from_secs(10);
+    let mut next = cx.out.links.oldest();
+    while let Some(idx) = next {
+        let Some((_, cx, _)) = host.overlay() else {
+            return;
+        };
+        next = cx.out.links.after(idx);
+        let Some(link) = cx.out.links.get(idx) else {
+            continue;
+        };
+        let at = LinkRef { idx, id: link.id };
+        if !link.greeted {
+            soon = GREET_AGAIN;
+            cx.out.push(at, Queue::Control, LinkJob::Hello);
+        } else if is_spent(cx, link, crowded) {
+            host.close_link(at.id);
+        }
+    }
+    host.tidy();
+    let Some((mut overlay, cx, _)) = host.overlay() else {
+        return;
+    };
+    overlay.soon(Chore::Tidy, cx.now.plus(soon));
+    overlay.purge_expired(cx);
+}
+
+impl Tables<'_> {
+    /// Notes a new link. A dial from a stranger shows that this node can be dialled. Spec OVL-12.
+    fn note_link(&mut self, cx: &mut Context<'_>, at: LinkRef, introduced: bool) {
+        let now = cx.now;
+        let Some(link) = cx.out.link_mut(at) else {
+            return;
+        };
+        link.open.since = now;
+        let handle = link.handle;
+        let asked = self.dials.find(&handle.0).is_some();
+        if link.dialed {
+            link.open.ours = asked;
+            link.open.visit = asked;
+        } else if !asked && !introduced && self.is_stranger(handle, now) {
+            let served = self.serves(now);
+            self.state.reached = Some(now);
+            if !served {
+                self.soon(Chore::Sign, now.plus(SETTLE));
+            }
+        }
+        self.meet(handle, now);
+        self.soon(Chore::Tidy, now.plus(GREET_AGAIN));
+    }
+
+    /// Notes the HELLO of a member of the open network, and measures the round trip after the first.
+    fn greeted(&mut self, cx: &mut Context<'_>, at: LinkRef, first: bool) {
+        let now = cx.now;
+        let Some(link) = cx.out.link_mut(at) else {
+            return;
+        };
+        link.open.member = true;
+        if !first {
+            // It greets again since it has no greeting of ours.
+            let again = link.open.greeted_again;
+            if again.is_none_or(|last| now.since(last) >= GREET_AGAIN) {
+                link.open.greeted_again = Some(now);
+                cx.out.push(at, Queue::Control, LinkJob::Hello);
+            }
+            return;
+        }
+        let nonce = self.state.rng.next_u64() as u32;
+        link.open.pinged = Some((nonce, now));
+        cx.out.push(
+            at,
+            Queue::Control,
+            LinkJob::Ping(Ping {
+                nonce,
+                reply: false,
+            }),
+        );
+    }
+
+    /// Forgets peer records and dials that have expired.
+    fn purge_expired(&mut self, cx: &Context<'_>) {
+        let now = cx.now;
+        let (unix, skew) = (cx.unix(), cx.config.skew);
+        if let Some(unix) = unix {
+            self.purge(unix, skew);
+        }
+        let mut next = self.dials.oldest();
+        while let Some(idx) = next {
+            next = self.dials.after(idx);
+            let over = |dial: &super::Dial| now.since(dial.at) >= DIAL_LIFE;
+            if self.dials.get(idx).is_some_and(over) {
+                self.dials.discard(idx);
+            }
+        }
+    }
+}
+
+/// Whether a link has served its purpose and is to be closed. Spec OVL-15.
+fn is_spent(cx: &Context<'_>, link: &Link, crowded: bool) -> bool {
+    let now = cx.now;
+    let open = &link.open;
+    let idle = match open.used {
+        Some(used) => now.since(used) >= IDLE_USED || crowded && now.since(used) >= IDLE,
+        None => now.since(open.since) >= IDLE,
+    };
+    let ends = open.visit || crowded && !link.dialed;
+    ends && idle && !open.active && open.asked.is_none() && cx.out.has_room()
+}
+
+/// The link to close so that a stranger can come: the one that has been idle longest. Spec OVL-15.
+pub(crate) fn idlest(cx: &Context<'_>) -> Option<LinkId> {
+    let now = cx.now;
+    let links = cx.out.links.iter();
+    let idle = links.filter(|(_, link)| {
+        let quiet = link.open.used.is_none_or(|used| now.since(used) >= IDLE);
+        quiet && !link.open.active && now.since(link.open.since) >= GREETED
+    });
+    idle.min_by_key(|(_, link)| (link.open.used.unwrap_or(link.open.since), link.id))
+        .map(|(_, link)| link.id)
+}
+
+/// Takes one of what a neighbour may ask for in a minute. Spec OVL-8.
+pub(crate) fn may_request(cx: &mut Context<'_>, at: LinkRef) -> Result<(), Drop> {
+    let now = cx.now;
+    let link = cx.out.link_mut(at).ok_or(Drop::UnknownLink)?;
+    if link.open.requests.take(now, REQUESTS_PER_MINUTE) {
+        Ok(())
+    } else {
+        Err(Drop::RateLimited)
+    }
+}

@@ -1,0 +1,226 @@
+//! The table of beats: which are kept, and which of them is wanted.
+
+use super::Tables;
+use crate::bounded::{Entry, Idx};
+use crate::error::Drop;
+use crate::identity::PublicKey;
+use crate::time::{Instant, Span};
+use crate::wire::open::{Beat, MAX_BEAT, is_fresh};
+use crate::wire::{Candidate, Handle};
+
+/// Beats of one address block in one part of the handles. Spec OVL-9.
+const PER_BLOCK: usize = 2;
+/// A peer that could not be dialled is left alone for this long.
+const TRY_AGAIN: Span = Span::from_secs(60);
+
+/// Somebody whose beat is kept.
+#[derive(Clone, Debug)]
+pub(crate) struct Peer {
+    pub(crate) handle: Handle,
+    pub(crate) key: PublicKey,
+    /// When the beat was signed, in seconds since 1970.
+    pub(crate) time: u32,
+    pub(crate) serves: bool,
+    /// When a dial last failed.
+    pub(crate) failed: Option<Instant>,
+    /// The block its first public address is in; 0 for none.
+    block: u64,
+    pub(crate) beat: heapless::Vec<u8, MAX_BEAT>,
+}
+
+impl Entry for Peer {
+    type Key = [u8; 8];
+    fn key(&self) -> [u8; 8] {
+        self.handle.0
+    }
+}
+
+impl Peer {
+    pub(crate) fn beat(&self) -> Option<Beat<'_>> {
+        Beat::parse(&self.beat).ok()
+    }
+
+    /// Whether a dial is worth trying.
+    pub(crate) fn is_worth_a_dial(&self, now: Instant) -> bool {
+        self.failed.is_none_or(|at| now.since(at) >= TRY_AGAIN)
+    }
+}
+
+/// How far two handles are apart: the smaller, the nearer. Spec OVL-16.
+pub(crate) const fn distance(a: Handle, b: Handle) -> u64 {
+    u64::from_be_bytes(a.0) ^ u64::from_be_bytes(b.0)
+}
+
+/// The block of addresses that one hand is likely to hold: /24 of IPv4, /48 of IPv6. Addresses for
+/// private use are everybody's. Spec OVL-9.
+fn block(candidates: impl Iterator<Item = Candidate>) -> u64 {
+    for candidate in candidates {
+        match candidate {
+            Candidate::V4 { address, .. } => {
+                let [a, b, c, _] = address;
+                let private = matches!((a, b), (0 | 10 | 127, _) | (169, 254) | (192, 168))
+                    || (a == 172 && b & 0xf0 == 16)
+                    || (a == 100 && b & 0xc0 == 64);
+                if !private {
+                    return u64::from_be_bytes([4, 0, 0, 0, 0, a, b, c]);
+                }
+            }
+            Candidate::V6 { address, .. } => {
+                let [a, b, c, d, e, f, ..] = address;
+                // Global unicast is 2000::/3.
+                if a & 0xe0 == 0x20 {
+                    return u64::from_be_bytes([6, 0, a, b, c, d, e, f]);
+                }
+            }
+        }
+    }
+    0
+}
+
+impl Tables<'_> {
+    /// Whether a beat is neither over nor from the future. Spec OVL-7.
+    pub(crate) fn is_fresh(&self, time: u32, unix: u64, skew: Span) -> bool {
+        is_fresh(time, unix, self.rules.epoch, skew)
+    }
+
+    /// Keeps a beat if it is news. `me` is this node's handle. Spec OVL-6, OVL-7.
+    pub(crate) fn put(
+        &mut self,
+        beat: &Beat<'_>,
+        (me, unix, skew): (Handle, u64, Span),
+        verify: impl FnOnce(&Beat<'_>) -> Result<PublicKey, Drop>,
+    ) -> Result<Option<Handle>, Drop> {
+        if !self.is_fresh(beat.head.time, unix, skew) {
+            return Err(Drop::StaleBeat);
+        }
+        let handle = crate::identity::handle_of(&beat.key);
+        if handle == me {
+            return Ok(None);
+        }
+        if let Some(idx) = self.peers.find(&handle.0) {
+            let Some(peer) = self.peers.get_mut(idx) else {
+                return Ok(None);
+            };
+            if peer.time >= beat.head.time || *peer.key.as_bytes() != beat.key {
+                return Ok(Some(handle));
+            }
+            verify(beat)?;
+            peer.time = beat.head.time;
+            peer.serves = beat.head.serves;
+            peer.failed = None;
+            peer.block = block(beat.addresses.into_iter().flatten());
+            peer.beat.clear();
+            let _bounded = peer.beat.extend_from_slice(beat.as_bytes());
+            self.peers.touch(idx);
+            return Ok(Some(handle));
+        }
+        let key = verify(beat)?;
+        let block = block(beat.addresses.into_iter().flatten());
+        if !self.make_room(me, handle, block) {
+            return Ok(None);
+        }
+        let mut peer = Peer {
+            handle,
+            key,
+            time: beat.head.time,
+            serves: beat.head.serves,
+            failed: None,
+            block,
+            beat: heapless::Vec::new(),
+        };
+        let _bounded = peer.beat.extend_from_slice(beat.as_bytes());
+        let _full = self.peers.insert(peer);
+        Ok(Some(handle))
+    }
+
+    /// Frees a place for `new`. The part of the handles that has most gives it, and there the beat
+    /// heard longest ago goes; so near handles stay, of which there are few. One address block gets
+    /// two places in each part. Spec OVL-9.
+    fn make_room(&mut self, me: Handle, new: Handle, block: u64) -> bool {
+        let part = |handle: Handle| distance(me, handle).leading_zeros() as usize;
+        let mut sizes = [0u32; 65];
+        let (mut of_block, mut first) = (0, None);
+        for (idx, peer) in self.peers.iter() {
+            let at = part(peer.handle);
+            if let Some(size) = sizes.get_mut(at) {
+                *size += 1;
+            }
+            if block != 0 && peer.block == block && at == part(new) {
+                of_block += 1;
+                first = first.or(Some(idx));
+            }
+        }
+        if of_block >= PER_BLOCK {
+            return first.is_some_and(|idx| self.peers.discard(idx));
+        }
+        if !self.peers.is_full() {
+            return true;
+        }
+        // The first of equals is the farthest.
+        let (mut fullest, mut most) = (0, 0);
+        for (at, size) in sizes.into_iter().enumerate() {
+            if size > most {
+                (fullest, most) = (at, size);
+            }
+        }
+        let oldest = self
+            .peers
+            .iter()
+            .find(|(_, peer)| part(peer.handle) == fullest)
+            .map(|(idx, _)| idx);
+        oldest.is_some_and(|idx| self.peers.discard(idx))
+    }
+
+    /// The `N` peers nearest to `target` of those `which` picks, nearest first.
+    pub(crate) fn nearest<const N: usize>(
+        &self,
+        target: Handle,
+        mut which: impl FnMut(&Peer) -> bool,
+    ) -> heapless::Vec<Idx, N> {
+        let mut best: heapless::Vec<(u64, Idx), N> = heapless::Vec::new();
+        for (idx, peer) in self.peers.iter() {
+            let away = distance(target, peer.handle);
+            if best.is_full() && best.last().is_none_or(|(last, _)| *last <= away) {
+                continue;
+            }
+            if !which(peer) {
+                continue;
+            }
+            let at = best.partition_point(|(before, _)| *before < away);
+            if best.is_full() {
+                best.pop();
+            }
+            let _room = best.insert(at, (away, idx));
+        }
+        best.into_iter().map(|(_, idx)| idx).collect()
+    }
+
+    /// The peer nearest to a handle drawn from `salt`: over many salts, anybody.
+    pub(crate) fn pick(&self, salt: u64, which: impl FnMut(&Peer) -> bool) -> Option<Idx> {
+        let target = Handle(scatter(salt).to_be_bytes());
+        self.nearest::<1>(target, which).first().copied()
+    }
+
+    /// Forgets beats that are over. Spec OVL-7.
+    pub(crate) fn purge(&mut self, unix: u64, skew: Span) {
+        let mut next = self.peers.oldest();
+        while let Some(idx) = next {
+            next = self.peers.after(idx);
+            let over = self
+                .peers
+                .get(idx)
+                .is_some_and(|peer| !self.is_fresh(peer.time, unix, skew));
+            if over {
+                self.peers.discard(idx);
+            }
+        }
+    }
+}
+
+/// Spreads neighbouring numbers over all of them (the finaliser of SplitMix64).
+pub(crate) const fn scatter(n: u64) -> u64 {
+    let n = n.wrapping_add(0x9E37_79B9_7F4A_7C15);
+    let n = (n ^ n >> 30).wrapping_mul(0xBF58_476D_1CE4_E5B9);
+    let n = (n ^ n >> 27).wrapping_mul(0x94D0_49BB_1331_11EB);
+    n ^ n >> 31
+}

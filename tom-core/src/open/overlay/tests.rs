@@ -1,0 +1,170 @@
+use std::vec::Vec;
+
+use super::peers::distance;
+use super::*;
+use crate::error::Drop;
+use crate::identity::{Keys, SoftKeys};
+use crate::wire::open::{Beat, BeatHead, BeatWriter};
+use crate::wire::{Candidate, Handle};
+
+const NOW: u64 = 1_800_000_000;
+const SKEW: Span = Span::from_secs(300);
+
+fn store(peers: u32) -> Store {
+    let rules = Open {
+        peers,
+        ..Open::default()
+    };
+    Store::new(
+        rules,
+        crate::open::maker::Maker::new(&crate::entropy::Seed::new([1; 32]), "overlay", false),
+        Instant::ZERO,
+    )
+}
+
+fn keys(n: u32) -> SoftKeys {
+    let mut seed = [7; 32];
+    seed[..4].copy_from_slice(&n.to_le_bytes());
+    SoftKeys::from_seed(seed)
+}
+
+fn beat(keys: &SoftKeys, time: u64, address: [u8; 4]) -> Vec<u8> {
+    let head = BeatHead {
+        time: time as u32,
+        service: 3,
+        serves: true,
+    };
+    let mut out = [0; MAX_BEAT];
+    let mut beat = BeatWriter::start(&mut out, keys.public(), head).unwrap();
+    let packed = Candidate::V4 { address, port: 1 };
+    beat.addresses([packed].into_iter()).unwrap();
+    let len = beat.sign(keys).unwrap();
+    out[..len].to_vec()
+}
+
+fn put(tables: &mut Tables<'_>, me: Handle, bytes: &[u8]) -> Result<Option<Handle>, Drop> {
+    let beat = Beat::parse(bytes).unwrap();
+    tables.put(&beat, (me, NOW, SKEW), |beat| {
+        beat.verify::<crate::crypto::Tom1>()
+    })
+}
+
+#[test]
+fn a_beat_is_good_for_two_epochs() {
+    let (mut store, me, other) = (store(16), keys(0).public().handle(), keys(1));
+    let mut tables = store.view();
+    let mut at = |time| put(&mut tables, me, &beat(&other, time, [10, 0, 0, 1]));
+    assert_eq!(at(NOW + 301), Err(Drop::StaleBeat));
+    assert_eq!(at(NOW - 1_200 - 301), Err(Drop::StaleBeat));
+    assert_eq!(at(NOW - 1_200 - 300), Ok(Some(other.public().handle())));
+    assert_eq!(at(NOW + 300), Ok(Some(other.public().handle())));
+    let peer = tables.peers.iter().next().unwrap().1;
+    assert_eq!(u64::from(peer.time), NOW + 300, "the newest counts");
+    tables.purge(NOW + 1_800, SKEW);
+    assert_eq!(tables.peers.len(), 1);
+    tables.purge(NOW + 1_801, SKEW);
+    assert_eq!(tables.peers.len(), 0);
+}
+
+#[test]
+fn a_beat_that_its_key_did_not_sign_is_no_news() {
+    let (mut store, me) = (store(16), keys(0).public().handle());
+    let mut tables = store.view();
+    let mut forged = beat(&keys(1), NOW, [10, 0, 0, 1]);
+    forged[..32].copy_from_slice(keys(2).public().as_bytes());
+    assert_eq!(put(&mut tables, me, &forged), Err(Drop::BadBeat));
+    assert_eq!(tables.peers.len(), 0);
+}
+
+#[test]
+fn a_full_table_keeps_the_near_and_some_of_everybody() {
+    let (mut store, me) = (store(32), keys(0).public().handle());
+    let mut tables = store.view();
+    let mut all: Vec<Handle> = Vec::new();
+    for n in 1..=300 {
+        let keys = keys(n);
+        all.push(keys.public().handle());
+        let _ = put(&mut tables, me, &beat(&keys, NOW, [10, 0, 0, 1])).unwrap();
+    }
+    assert_eq!(tables.peers.len(), 32);
+    all.sort_by_key(|handle| distance(me, *handle));
+    for near in &all[..8] {
+        assert!(tables.peers.find(&near.0).is_some(), "{near} is near");
+    }
+    let half = |handle: Handle| distance(me, handle).leading_zeros() == 0;
+    let far = tables.peers.iter().filter(|(_, peer)| half(peer.handle));
+    assert!(far.count() >= 3, "the far half is not forgotten");
+    let (size, _) = tables.size(me);
+    assert!((100..900).contains(&size), "some 300 there are: {size}");
+}
+
+#[test]
+fn one_block_of_addresses_gets_two_places_in_each_part() {
+    let (mut store, me) = (store(64), keys(0).public().handle());
+    let mut tables = store.view();
+    for n in 1..=200 {
+        let _ = put(
+            &mut tables,
+            me,
+            &beat(&keys(n), NOW, [198, 51, 100, n as u8]),
+        )
+        .unwrap();
+    }
+    let far = tables
+        .peers
+        .iter()
+        .filter(|(_, peer)| distance(me, peer.handle).leading_zeros() == 0);
+    assert_eq!(far.count(), 2);
+    assert!(tables.peers.len() <= 16);
+    for n in 201..=260 {
+        let _ = put(
+            &mut tables,
+            me,
+            &beat(&keys(n), NOW, [192, 168, 0, n as u8]),
+        )
+        .unwrap();
+    }
+    assert!(tables.peers.len() > 40, "private addresses are everybody's");
+}
+
+#[test]
+fn a_look_up_asks_nobody_twice_and_ends() {
+    let mut store = store(64);
+    let mut tables = store.view();
+    let me = keys(0).public().handle();
+    for n in 1..=20 {
+        let _ = put(&mut tables, me, &beat(&keys(n), NOW, [10, 0, 0, 1])).unwrap();
+    }
+    let target = keys(99).public().handle();
+    let idx = tables.begin(target, Goal::Find, Instant::ZERO).unwrap();
+    let lookup = tables.lookups.get_mut(idx).unwrap();
+    let mut asked: Vec<Handle> = Vec::new();
+    let mut next = 100;
+    for _round in 0..100 {
+        let mut any = false;
+        for path in 0..PATHS {
+            let Some(at) = lookup.next(path) else {
+                continue;
+            };
+            any = true;
+            let handle = lookup.hops[at].handle;
+            assert!(!asked.contains(&handle), "twice");
+            asked.push(handle);
+            lookup.hops[at].state = HopState::Asked(Instant::ZERO);
+            assert_eq!(lookup.next(path), None, "one at a time");
+            lookup.hops[at].state = HopState::Answered;
+            for _ in 0..3 {
+                next += 1;
+                let key = *keys(next).public().as_bytes();
+                lookup.add(key, core::iter::empty(), path);
+            }
+        }
+        if !any {
+            break;
+        }
+    }
+    assert!(asked.len() >= 9 && asked.len() <= 60, "{}", asked.len());
+    assert!(!lookup.waits());
+    let answered = lookup.answered();
+    assert!(answered.is_sorted_by_key(|handle| distance(target, *handle)));
+}

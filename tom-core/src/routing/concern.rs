@@ -1,0 +1,132 @@
+//! How routing plugs into the node.
+
+use super::{Choice, PROBES_PER_MINUTE, Tables, Wish};
+use crate::concern::Concern;
+use crate::context::{Context, Step, WORK};
+use crate::egress::{Encoded, FRAME_FLOOR, LinkRef, Queue, RoutingJob, emit};
+use crate::entropy::Drbg;
+use crate::error::Drop;
+use crate::time::Span;
+use crate::timer::{Deadlines, Timer};
+use crate::wire::{Frame, Handle, REACH_UNKNOWN, ReachAnswer, ReachAsk};
+
+/// Return entries and routes unused for this long are of no more use. Spec RTE-9.
+const RETURN_LIFE: Span = Span::from_secs(24 * 3600);
+const ROUTE_LIFE: Span = Span::from_secs(6 * 3600);
+
+impl Concern for Tables<'_> {
+    type Job = RoutingJob;
+
+    fn encode(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+        job: RoutingJob,
+        space: &mut [u8],
+    ) -> Encoded {
+        let frame = match job {
+            RoutingJob::Forward { idx, serial } => {
+                return self.encode_forward(cx, at, idx, serial, space);
+            }
+            RoutingJob::Probe { handle, nonce, ttl } => {
+                Frame::ReachAsk(ReachAsk { handle, nonce, ttl })
+            }
+            RoutingJob::Answer {
+                handle,
+                nonce,
+                distance,
+            } => Frame::ReachAnswer(ReachAnswer {
+                handle,
+                nonce,
+                distance,
+            }),
+        };
+        emit(&frame, space)
+    }
+
+    #[inline]
+    fn deadlines(&mut self, next: &mut Deadlines) {
+        next.add(Timer::Probe, self.probe_timers.next().map(|(at, _)| at));
+        next.add(Timer::Forward, self.forward_timers.next().map(|(at, _)| at));
+    }
+
+    fn streams(&mut self, visit: &mut impl FnMut(&mut Drbg)) {
+        visit(&mut self.state.rng);
+    }
+
+    fn on_link_down(&mut self, cx: &mut Context<'_>, at: LinkRef) {
+        self.link_down(at.id);
+        self.drain_link(cx, at);
+    }
+
+    fn housekeeping(&mut self, cx: &mut Context<'_>) {
+        self.purge_returns(cx.now, RETURN_LIFE, WORK * 16);
+        self.purge_routes(cx.now, ROUTE_LIFE, WORK);
+    }
+}
+
+impl Tables<'_> {
+    /// A neighbour asks who reaches a destination. A question passed on ends before the asker's own
+    /// wait does. Spec RTE-17.
+    pub(crate) fn on_probe_frame(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+        ask: ReachAsk,
+    ) -> Step {
+        let now = cx.now;
+        let allowed = cx
+            .out
+            .link_mut(at)
+            .is_some_and(|link| link.asks.take(now, PROBES_PER_MINUTE));
+        if !allowed {
+            return Err(Drop::RateLimited.into());
+        }
+        let me = cx.me;
+        if !cx.config.forwards() {
+            // Vouching for others would attract envelopes that are not carried on.
+            let (handle, nonce) = (ask.handle, ask.nonce);
+            let distance = if handle == me { 0 } else { REACH_UNKNOWN };
+            let answer = RoutingJob::Answer {
+                handle,
+                nonce,
+                distance,
+            };
+            cx.out.push(at, Queue::Control, answer);
+            return Ok(None);
+        }
+        let wait = cx.config.ask_wait.times(3).as_millis() / 4;
+        let wait = Span::from_millis(wait);
+        let question = (ask.handle, ask.nonce, ask.ttl);
+        self.on_probe(&mut cx.out, now, wait, me, at, question);
+        Ok(None)
+    }
+
+    /// The link to a node, if there is one.
+    pub(crate) fn linked_to(&self, cx: &Context<'_>, handle: Handle) -> Option<LinkRef> {
+        let direct = self.route(handle)?.direct?;
+        cx.out.link(direct).map(|_| direct)
+    }
+
+    /// Whether anything is known to lead to a destination. Spec OVL-22.
+    pub(crate) fn reaches(&self, cx: &Context<'_>, dst: Handle) -> bool {
+        self.linked_to(cx, dst).is_some() || self.has_route(&cx.out, dst)
+    }
+
+    /// The neighbour that leads to a destination, if one is known to.
+    pub(crate) fn known_hop(&self, cx: &Context<'_>, dst: Handle) -> Option<LinkRef> {
+        let wish = Wish {
+            dst,
+            from: None,
+            last: None,
+            attempt: 0,
+            frame: FRAME_FLOOR as usize,
+            asked: true,
+        };
+        let known = self.has_route(&cx.out, dst);
+        match self.choose(&cx.out, cx.now, wish) {
+            Choice::Over(at) if known => Some(at),
+            Choice::Over(_) | Choice::Probe | Choice::Nowhere => None,
+        }
+    }
+}

@@ -1,0 +1,329 @@
+//! Relaying: from an envelope for another node to a frame for the next hop. Spec: routing, "Forwarding".
+
+use super::{Asker, Choice, Copy, Forward, Return, Tables, Wish};
+use crate::bounded::Idx;
+use crate::config::CARRIED_BY_ALL;
+use crate::context::{Arrival, Context, Fault, Step, Trace};
+use crate::egress::{Encoded, LinkJob, LinkRef, Queue, RoutingJob, queue};
+use crate::error::Drop;
+use crate::wire::{
+    Commit, ENVELOPE_AT, Flags, Head, MAX_TRACE_LEN, NackCode, Trace as Declared, Trailers,
+    set_path, wrap_envelope,
+};
+
+impl Tables<'_> {
+    /// Accepts an envelope for another node, once per attempt, and notes its return route. Spec RTE-5.
+    pub(crate) fn admit(
+        &mut self,
+        cx: &mut Context<'_>,
+        link: LinkRef,
+        bytes: &mut [u8],
+        head: &Head,
+        commit: Option<Commit>,
+    ) -> Result<(Arrival, Wish), Drop> {
+        if head.hop == 0 {
+            return Err(Drop::NoHops);
+        }
+        let arrival = Arrival::new(link, *head, bytes)?;
+        let reference = arrival.reference;
+        // No neighbour may fill the queue for all others.
+        let share = (self.forwards.capacity() / 4 * 3).max(1);
+        let room = cx.out.pool.room_for(bytes.len() + MAX_TRACE_LEN)
+            && !self.forwards.is_full()
+            && cx.out.link(link).is_some_and(|link| link.holding < share);
+        if !room {
+            cx.nack(arrival, NackCode::Full, 0);
+            return Err(Drop::ForwardFull);
+        }
+        let entry = Return {
+            reference,
+            commit,
+            dst: head.dst,
+            expiry: head.expiry,
+            first: link,
+            from: link,
+            to: None,
+            at: cx.now,
+            attempts: 0,
+            proofs: 0,
+            answers: 0,
+            nacks: 0,
+            passed: false,
+        };
+        let last = match self.note_copy(entry, head.attempt) {
+            Copy::Fresh(last) => last,
+            Copy::Seen => {
+                cx.send_taken(link, reference);
+                return Err(Drop::Duplicate);
+            }
+        };
+        set_path(bytes, head.attempt, head.hop - 1);
+        let wish = Wish {
+            dst: head.dst,
+            from: Some(link.id),
+            last: last.map(|last| last.id),
+            attempt: head.attempt,
+            frame: bytes.len() + ENVELOPE_AT + if head.flags.wants_trace() { 50 } else { 0 },
+            asked: false,
+        };
+        // Another attempt of the sender says that the one before brought no proof.
+        if let Some(last) = last {
+            self.failed(head.dst, last, false);
+        }
+        Ok((arrival, wish))
+    }
+
+    /// Forwards an admitted copy, or holds it while a route is `sought`. Tells the neighbour if it was taken.
+    pub(crate) fn relay(
+        &mut self,
+        cx: &mut Context<'_>,
+        (arrival, wish): (Arrival, Wish),
+        bytes: &[u8],
+        tell: bool,
+        trace: &Trace,
+        sought: bool,
+    ) -> Step {
+        let Arrival {
+            link,
+            head,
+            reference,
+        } = arrival;
+        let step = if sought {
+            let held = self.hold(cx, arrival, bytes, tell, trace, None);
+            held.map(|_| None).map_err(Fault::from)
+        } else {
+            self.forward_by(cx, arrival, bytes, tell, trace, wish)
+        };
+        if step.is_err() {
+            self.unnote_copy(reference, head.attempt);
+        } else {
+            cx.send_taken(link, reference);
+        }
+        step
+    }
+
+    /// Chooses the next hop of a copy. If there is none, its sender gets a NACK. Spec ENV-8.
+    fn forward_by(
+        &mut self,
+        cx: &mut Context<'_>,
+        arrival: Arrival,
+        bytes: &[u8],
+        tell: bool,
+        trace: &Trace,
+        wish: Wish,
+    ) -> Step {
+        let mut choice = self.choose(&cx.out, cx.now, wish);
+        if choice == Choice::Probe {
+            let until = cx.now.plus(cx.config.ask_wait);
+            let asked = self.is_probing(wish.dst)
+                || self.probe(&mut cx.out, cx.now, wish.dst, Asker::Here, 2, until);
+            if asked {
+                self.hold(cx, arrival, bytes, tell, trace, None)?;
+                return Ok(None);
+            }
+            choice = self.choose(
+                &cx.out,
+                cx.now,
+                Wish {
+                    asked: true,
+                    ..wish
+                },
+            );
+        }
+        match choice {
+            Choice::Over(to) if self.is_jammed(cx, to) => {
+                cx.nack(arrival, NackCode::Full, 0);
+                Err(Drop::ForwardFull.into())
+            }
+            Choice::Over(to) => {
+                let idx = self.hold(cx, arrival, bytes, tell, trace, Some(to))?;
+                self.send_on(cx, idx, to, arrival.head.flags)
+            }
+            Choice::Probe | Choice::Nowhere => {
+                if bytes.len() > CARRIED_BY_ALL as usize {
+                    cx.nack(arrival, NackCode::TooBig, CARRIED_BY_ALL);
+                    return Err(Drop::TooBig.into());
+                }
+                cx.nack(arrival, NackCode::NoRoute, 0);
+                Err(Drop::NoRoute.into())
+            }
+        }
+    }
+
+    /// Makes the forward entry; it holds the payload until the frame is out.
+    pub(super) fn hold(
+        &mut self,
+        cx: &mut Context<'_>,
+        arrival: Arrival,
+        bytes: &[u8],
+        tell: bool,
+        trace: &Trace,
+        to: Option<LinkRef>,
+    ) -> Result<Idx, Drop> {
+        let Arrival {
+            link,
+            head,
+            reference,
+        } = arrival;
+        let mut extended = [0; MAX_TRACE_LEN];
+        let declared = if head.flags.wants_trace() {
+            let before = Declared::parse(trace).ok();
+            Declared::extended(before, cx.me, 0, &mut extended).as_bytes()
+        } else {
+            &[]
+        };
+        let chain = cx
+            .out
+            .pool
+            .store(&[bytes, declared])
+            .ok_or(Drop::ForwardFull)?;
+        cx.own.serial = cx.own.serial.wrapping_add(1);
+        let forward = Forward {
+            serial: cx.own.serial,
+            reference,
+            dst: head.dst,
+            from: link,
+            attempt: head.attempt,
+            expiry: head.expiry,
+            flags: head.flags,
+            bytes: chain,
+            envelope_len: bytes.len() as u32,
+            at: cx.now,
+            to,
+            direct: false,
+            tell,
+        };
+        match self.forwards.insert(forward) {
+            Ok(idx) => {
+                if let Some(link) = cx.out.link_mut(link) {
+                    link.holding += 1;
+                }
+                // What waits for a route is held a short time; what has one is out with the next
+                // drain, or falls under the limit of a blocked link.
+                let waits = to.is_none_or(|to| cx.out.link(to).is_some_and(|l| l.blocked));
+                if waits && !(planted!(HoldBlocked) && to.is_some()) {
+                    let until = cx.now.plus(cx.config.hold_max);
+                    self.forward_timers.set(idx, until);
+                }
+                Ok(idx)
+            }
+            Err(forward) => {
+                cx.out.pool.free(forward.bytes);
+                Err(Drop::ForwardFull)
+            }
+        }
+    }
+
+    /// Queues a held envelope for a link; when that has no room it is given up.
+    pub(super) fn send_on(
+        &mut self,
+        cx: &mut Context<'_>,
+        idx: Idx,
+        to: LinkRef,
+        flags: Flags,
+    ) -> Step {
+        let Some(forward) = self.forwards.get_mut(idx) else {
+            return Ok(None);
+        };
+        let serial = forward.serial;
+        let (reference, dst) = (forward.reference, forward.dst);
+        let job = RoutingJob::Forward { idx, serial };
+        let blocked = cx.out.link(to).is_some_and(|link| link.blocked);
+        if !cx.out.push(to, queue(flags.class()), job) {
+            self.release(cx, idx);
+            return Err(Drop::ForwardFull.into());
+        }
+        let Some(forward) = self.forwards.get_mut(idx) else {
+            return Ok(None);
+        };
+        forward.to = Some(to);
+        if blocked && !planted!(HoldBlocked) && self.forward_timers.get(idx).is_none() {
+            let end = cx.now.plus(cx.config.hold_max);
+            self.forward_timers.set(idx, end);
+        }
+        forward.direct = cx.out.link(to).is_some_and(|link| link.handle == dst);
+        if let Some(entry) = self.returning_mut(reference) {
+            entry.to = Some(to);
+            entry.at = cx.now;
+        }
+        Ok(None)
+    }
+
+    /// A link that takes nothing holds a quarter of the forwards at most: the rest is for others.
+    pub(super) fn is_jammed(&self, cx: &Context<'_>, to: LinkRef) -> bool {
+        let share = (self.forwards.capacity() / 4).max(1);
+        cx.out.link(to).is_some_and(|link| link.blocked) && self.forwards_to(to.id, share) >= share
+    }
+
+    /// Somebody else's envelope; nothing of it stays here. Spec LNK-14, LNK-16, DLV-22, LNK-19.
+    pub(super) fn encode_forward(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+
+        idx: Idx,
+        serial: u32,
+        space: &mut [u8],
+    ) -> Encoded {
+        if cfg!(not(feature = "relay")) {
+            return Encoded::Gone;
+        }
+        // Given up meanwhile, and the place perhaps taken by another one.
+        let held = self.forwards.get(idx);
+        let Some(forward) = held.filter(|held| held.to == Some(at)) else {
+            return Encoded::Gone;
+        };
+        if forward.serial != serial {
+            return Encoded::Gone;
+        }
+        // What waited here may be dead by now. Spec ENV-24.
+        let (expiry, answer) = (forward.expiry, forward.dst.is_none());
+        let unix = cx.unix();
+        if unix.is_some_and(|unix| cx.is_over(unix, expiry, answer)) {
+            cx.stats.count(Drop::Expired);
+            self.release(cx, idx);
+            return Encoded::Gone;
+        }
+        let Some(total) = space
+            .get_mut(ENVELOPE_AT..)
+            .and_then(|slot| cx.out.pool.copy_out(forward.bytes, slot))
+        else {
+            return Encoded::NoRoom;
+        };
+        let len = (forward.envelope_len as usize).min(total);
+        let mut declared = [0; 48];
+        let declared = declared.get_mut(..total - len).unwrap_or_default();
+        if let Some(from) = space.get(ENVELOPE_AT + len..ENVELOPE_AT + total) {
+            declared.copy_from_slice(from);
+        }
+        // The last entry is ours, unless there were eight before: how long the copy stayed here.
+        if let Some((front, ms)) = declared.split_last_chunk_mut::<2>()
+            && front.ends_with(&cx.me.head())
+        {
+            let stayed = cx.now.since(forward.at).as_millis();
+            *ms = u16::try_from(stayed).unwrap_or(u16::MAX).to_le_bytes();
+        }
+        let trailers = Trailers {
+            trace: Declared::parse(declared).ok(),
+            stamp: None,
+        };
+        let Ok(made) = wrap_envelope(space, len, &trailers) else {
+            return Encoded::NoRoom;
+        };
+        let (direct, tell, from, reference) = (
+            forward.direct,
+            forward.tell,
+            forward.from,
+            forward.reference,
+        );
+        cx.out.pop_front(at);
+        self.release(cx, idx);
+        cx.stats.forwarded += 1;
+        if direct && tell {
+            cx.out
+                .push(from, Queue::Control, LinkJob::Passed(reference));
+        }
+        cx.out.carried(at, cx.now);
+        Encoded::Part(made)
+    }
+}

@@ -1,0 +1,182 @@
+//! Answers that a relay passes back: ACK, NACK, RESP and PASSED. Spec: routing, "Return routes".
+
+use super::Tables;
+use crate::context::{Arrival, Context, Step, Trace};
+use crate::crypto;
+use crate::crypto::Suite;
+use crate::egress::{LinkJob, LinkRef, Queue, RoutingJob};
+use crate::error::Drop;
+use crate::wire::{Head, NackCode, Proof, Reference, set_path};
+
+impl Tables<'_> {
+    /// A proof for an envelope we handed on goes back the way the envelope came.
+    /// Spec ENV-21, RTE-11, RTE-13.
+    pub(crate) fn pass_proof<C: Suite>(
+        &mut self,
+        cx: &mut Context<'_>,
+        link: LinkRef,
+        expiry: u32,
+        proof: Proof,
+    ) -> Result<(), Drop> {
+        if !cx.config.forwards() {
+            return Err(Drop::AckUnknown);
+        }
+        let now = cx.now;
+        let skew = cx.config.skew.as_secs();
+        let unix = cx.unix();
+        let entry = self
+            .returning_mut(proof.reference)
+            .ok_or(Drop::AckUnknown)?;
+        if unix.is_some_and(|unix| u64::from(entry.expiry) + skew < unix) {
+            return Err(Drop::Expired);
+        }
+        if let Some(commit) = entry.commit
+            && !crypto::verify_proof::<C>(&commit.0, entry.expiry, &entry.dst, &proof.secret.0)
+        {
+            return Err(Drop::BadProof);
+        }
+        let repeat = u32::from(entry.proofs) >= entry.attempts.count_ones();
+        if !repeat {
+            entry.proofs += 1;
+        }
+        let committed = entry.commit.is_some();
+        let (dst, first, from, at) = (entry.dst, entry.first, entry.from, entry.at);
+        // A second copy or proof would not say what was waited for.
+        let once = entry.proofs == 1 && entry.attempts.is_power_of_two();
+        let came_back = entry.to.is_some_and(|to| to.id == link.id);
+        let reference = proof.reference;
+        // A repeat too says that the recipient has it.
+        if committed {
+            self.drop_proven(cx, reference);
+        }
+        if repeat {
+            return Err(Drop::AckRepeat);
+        }
+        let job = LinkJob::Ack {
+            reference,
+            secret: proof.secret,
+            expiry,
+        };
+        if !cx.send_both(first, from, job) {
+            if let Some(entry) = self.returning_mut(reference) {
+                entry.proofs = entry.proofs.saturating_sub(1);
+            }
+            return Err(Drop::NoRoute);
+        }
+        cx.stats.acks_passed += 1;
+        if committed && came_back {
+            self.proven(dst, link, once.then(|| now.since(at)), now);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn pass_nack(
+        &mut self,
+        cx: &mut Context<'_>,
+        link: LinkRef,
+        expiry: u32,
+        reference: Reference,
+        code: NackCode,
+        arg: u32,
+    ) -> Step {
+        if !cx.config.forwards() {
+            return Err(Drop::NackUnknown.into());
+        }
+        let entry = self.returning_mut(reference).ok_or(Drop::NackUnknown)?;
+        if entry.to.is_none_or(|to| to.id != link.id) {
+            return Err(Drop::BadNack.into());
+        }
+        // One per copy: NACKs start anew at each hop, so nothing else ends a ring of them.
+        if u32::from(entry.nacks) >= entry.attempts.count_ones() {
+            return Err(Drop::NackLimited.into());
+        }
+        entry.nacks += 1;
+        let (first, from, dst) = (entry.first, entry.from, entry.dst);
+        let job = LinkJob::Nack {
+            reference,
+            code: code.code(),
+            arg,
+            expiry,
+        };
+        cx.send_both(first, from, job);
+        if code == NackCode::NoRoute {
+            self.failed(dst, link, true);
+        }
+        Ok(None)
+    }
+
+    /// The answer to a handshake goes back the way its one-shot came.
+    pub(crate) fn pass_resp(
+        &mut self,
+        cx: &mut Context<'_>,
+        link: LinkRef,
+        bytes: &mut [u8],
+        head: &Head,
+        reference: Reference,
+    ) -> Step {
+        if !cx.config.forwards() {
+            return Err(Drop::RespUnknown.into());
+        }
+        let entry = self.returning_mut(reference).ok_or(Drop::RespUnknown)?;
+        if entry.expiry != head.expiry {
+            return Err(Drop::RespMismatch.into());
+        }
+        if entry.to.is_none_or(|to| to.id != link.id) {
+            return Err(Drop::WrongLink.into());
+        }
+        if u32::from(entry.answers) >= entry.attempts.count_ones() {
+            return Err(Drop::AckRepeat.into());
+        }
+        if head.hop == 0 {
+            return Err(Drop::NoHops.into());
+        }
+        entry.answers += 1;
+        // As with proofs: whoever repeats a one-shot must not draw its answer away.
+        let (first, from) = (entry.first, entry.from);
+        set_path(bytes, head.attempt, head.hop - 1);
+        let arrival = Arrival {
+            link,
+            head: *head,
+            reference,
+        };
+        let mut step = Err(Drop::NoRoute.into());
+        for back in [Some(from), Some(first).filter(|first| *first != from)] {
+            let Some(back) = back.filter(|back| !self.is_jammed(cx, *back)) else {
+                continue;
+            };
+            let Ok(idx) = self.hold(cx, arrival, bytes, false, &Trace::new(), Some(back)) else {
+                continue;
+            };
+            let serial = cx.own.serial;
+            if cx
+                .out
+                .push(back, Queue::Control, RoutingJob::Forward { idx, serial })
+            {
+                step = Ok(None);
+            } else {
+                self.release(cx, idx);
+            }
+        }
+        step
+    }
+
+    /// Sends PASSED back along the return route. Spec LNK-20.
+    pub(crate) fn pass_passed(
+        &mut self,
+        cx: &mut Context<'_>,
+        link: LinkRef,
+        reference: Reference,
+    ) -> Step {
+        if !cx.config.forwards() {
+            return Err(Drop::ReceiptUnknown.into());
+        }
+        let entry = self.returning_mut(reference).ok_or(Drop::ReceiptUnknown)?;
+        if entry.passed || entry.to.is_none_or(|to| to.id != link.id) {
+            return Err(Drop::ReceiptUnknown.into());
+        }
+        entry.passed = true;
+        let (first, from) = (entry.first, entry.from);
+        cx.send_both(first, from, LinkJob::Passed(reference));
+        Ok(None)
+    }
+}

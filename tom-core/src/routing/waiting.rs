@@ -1,0 +1,158 @@
+//! Copies that wait at a relay, for a route or for a blocked link. Spec: routing, "Forwarding".
+
+use super::{Choice, Tables, Wish};
+use crate::bounded::Idx;
+use crate::context::Context;
+use crate::egress::{LinkJob, LinkRef, Queue, RoutingJob};
+use crate::error::Drop;
+use crate::wire::{ENVELOPE_AT, Handle, NackCode, Reference};
+
+impl Tables<'_> {
+    /// A link takes nothing for now: what waits for it is held a short time only. What is handed to
+    /// a link that does take is out with the next drain and needs no timer.
+    pub(crate) fn limit_holds(&mut self, cx: &Context<'_>, to: LinkRef) {
+        let end = cx.now.plus(cx.config.hold_max);
+        let mut next = self.forwards.oldest();
+        while let Some(idx) = next {
+            next = self.forwards.after(idx);
+            let waits = self
+                .forwards
+                .get(idx)
+                .is_some_and(|held| held.to == Some(to));
+            if waits && self.forward_timers.get(idx).is_none() {
+                self.forward_timers.set(idx, end);
+            }
+        }
+    }
+
+    /// Ends a held envelope and wipes it. Spec DLV-22.
+    pub(super) fn release(&mut self, cx: &mut Context<'_>, idx: Idx) {
+        self.forward_timers.clear(idx);
+        if let Some(forward) = self.forwards.remove(idx) {
+            cx.out.pool.free(forward.bytes);
+            if let Some(link) = cx.out.link_mut(forward.from) {
+                link.holding = link.holding.saturating_sub(1);
+            }
+        }
+    }
+
+    /// The recipient has it: what is still held of it goes nowhere. Spec DLV-23.
+    pub(super) fn drop_proven(&mut self, cx: &mut Context<'_>, reference: Reference) {
+        let mut next = self.forwards.oldest();
+        while let Some(idx) = next {
+            next = self.forwards.after(idx);
+            let held = self.forwards.get(idx);
+            if held.is_some_and(|it| it.reference == reference && !it.dst.is_none()) {
+                self.release(cx, idx);
+            }
+        }
+    }
+
+    /// A route was found, or was not: what waits for it goes, or goes back. Spec RTE-7.
+    pub(crate) fn forward_waiting(&mut self, cx: &mut Context<'_>, dst: Handle) {
+        if cfg!(not(feature = "relay")) {
+            return;
+        }
+        let mut next = self.forwards.oldest();
+        while let Some(idx) = next {
+            next = self.forwards.after(idx);
+            let Some(forward) = self.forwards.get(idx) else {
+                continue;
+            };
+            if forward.dst != dst || forward.to.is_some() {
+                continue;
+            }
+            // What neighbours answered now is newer than what the attempt before came to.
+            let wish = Wish {
+                dst,
+                from: Some(forward.from.id),
+                last: None,
+                attempt: forward.attempt,
+                frame: forward.bytes.len() as usize + ENVELOPE_AT + 2,
+                asked: true,
+            };
+            let (reference, attempt, from) = (forward.reference, forward.attempt, forward.from);
+            let (flags, expiry) = (forward.flags, forward.expiry);
+            let sent = match self.choose(&cx.out, cx.now, wish) {
+                Choice::Over(to) if self.is_jammed(cx, to) => {
+                    self.release(cx, idx);
+                    false
+                }
+                Choice::Over(to) => self.send_on(cx, idx, to, flags).is_ok(),
+                Choice::Probe | Choice::Nowhere => {
+                    self.give_up(cx, idx);
+                    true
+                }
+            };
+            if !sent {
+                self.not_forwarded(cx, reference, attempt, from, expiry, NackCode::Full);
+            }
+        }
+    }
+
+    /// Gives up the copies that are queued for a link, and empties its queues.
+    pub(super) fn drain_link(&mut self, cx: &mut Context<'_>, at: LinkRef) {
+        while let Some((queue, _)) = cx.out.front(at) {
+            if let Some(LinkJob::Routing(RoutingJob::Forward { idx, serial })) =
+                cx.out.pop(at, queue)
+                && let Some(held) = self.forwards.get_mut(idx)
+                && held.serial == serial
+            {
+                // It waits for no link any more. Spec RTE-6.
+                held.to = None;
+                self.give_up(cx, idx);
+            }
+        }
+    }
+
+    /// A copy found no next hop in time, or its next hop's link took nothing.
+    pub(crate) fn give_up(&mut self, cx: &mut Context<'_>, idx: Idx) {
+        if cfg!(not(feature = "relay")) {
+            return;
+        }
+        let Some(forward) = self.forwards.get(idx) else {
+            return;
+        };
+        let (reference, attempt, from) = (forward.reference, forward.attempt, forward.from);
+        let (expiry, queued) = (forward.expiry, forward.to.is_some());
+        let answer = forward.dst.is_none();
+        self.release(cx, idx);
+        if answer {
+            return;
+        }
+        let code = if queued {
+            NackCode::Full
+        } else {
+            NackCode::NoRoute
+        };
+        self.not_forwarded(cx, reference, attempt, from, expiry, code);
+    }
+
+    /// The attempt was not handed on after all: its sender may know, and may give it again.
+    fn not_forwarded(
+        &mut self,
+        cx: &mut Context<'_>,
+        reference: Reference,
+        attempt: u8,
+        from: LinkRef,
+        expiry: u32,
+        code: NackCode,
+    ) {
+        let reason = if code == NackCode::Full {
+            Drop::ForwardFull
+        } else {
+            Drop::NoRoute
+        };
+        cx.stats.count(reason);
+        self.unnote_copy(reference, attempt);
+        let code = code.code();
+        let arg = 0;
+        let job = LinkJob::Nack {
+            reference,
+            code,
+            arg,
+            expiry,
+        };
+        cx.out.push(from, Queue::Control, job);
+    }
+}

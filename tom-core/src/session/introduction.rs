@@ -1,0 +1,102 @@
+//! A contact's candidates, and the dials made to them. Spec: routing, "Introduction".
+
+use super::{ContactRef, Tables};
+use crate::context::Context;
+use crate::egress::{LocalJob, Prepared};
+use crate::identity::PublicKey;
+use crate::time::Span;
+
+/// Our candidates are told at most this often.
+pub(crate) const TELL_EVERY: Span = Span::from_secs(60);
+/// First and longest wait before a failed dial is tried again.
+const DIAL_FIRST: Span = Span::from_secs(10);
+const DIAL_MAX: Span = Span::from_secs(600);
+
+impl Tables<'_> {
+    /// Stores the candidates that a contact sent. False: they came too soon. Spec RTE-30, RTE-31.
+    pub(crate) fn note_candidates(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: ContactRef,
+        list: &[u8],
+    ) -> bool {
+        let now = cx.now;
+        let Some(contact) = self.contacts.get_mut(at) else {
+            return false;
+        };
+        // One list a minute, and a failed dial's wait stands: nobody makes us dial at will.
+        let heard = contact.intro.heard;
+        if heard.is_some_and(|last| now.since(last) < TELL_EVERY) {
+            return false;
+        }
+        contact.intro.heard = Some(now);
+        if let Some(old) = contact.intro.theirs.take() {
+            cx.out.pool.free(old);
+        }
+        // Addresses are a convenience: they never take the room messages need.
+        let spare = cx.out.pool.free_blocks() > cx.out.pool.capacity() / 2;
+        contact.intro.theirs = if spare {
+            cx.out.pool.store(&[list])
+        } else {
+            None
+        };
+        true
+    }
+
+    /// Asks the driver to dial a contact, if its candidates are known and a dial is due.
+    pub(crate) fn dial(&mut self, cx: &mut Context<'_>, at: ContactRef) {
+        let now = cx.now;
+        let Some(contact) = self.contacts.get_mut(at) else {
+            return;
+        };
+        let due = contact.intro.next_dial.is_none_or(|next| next <= now);
+        if contact.intro.dialing || contact.intro.theirs.is_none() || !due {
+            return;
+        }
+        contact.intro.dialing = cx.out.push_local(LocalJob::Dial(at));
+    }
+
+    /// Copies a contact's candidates out, for the driver to dial.
+    pub(crate) fn prepare_dial(
+        &mut self,
+        cx: &Context<'_>,
+        at: ContactRef,
+        buf: &mut [u8],
+    ) -> Option<Prepared> {
+        let contact = self.contacts.get_mut(at)?;
+        let copied = contact
+            .intro
+            .theirs
+            .and_then(|list| cx.out.pool.copy_out(list, buf));
+        // Nothing to dial at any more: a later list may try again.
+        contact.intro.dialing = copied.is_some();
+        Some(Prepared::Dial(contact.key, copied?))
+    }
+
+    pub(crate) fn dial_failed(&mut self, cx: &Context<'_>, peer: &PublicKey) {
+        let now = cx.now;
+        let Some(at) = self.contacts.find(peer) else {
+            return;
+        };
+        let Some(contact) = self.contacts.get_mut(at) else {
+            return;
+        };
+        let intro = &mut contact.intro;
+        intro.dialing = false;
+        intro.wait = intro.wait.times(2).max(DIAL_FIRST).min(DIAL_MAX);
+        intro.next_dial = Some(now.plus(intro.wait));
+    }
+
+    /// There is a link to this peer, so its introduction is over.
+    pub(crate) fn on_direct_link(&mut self, cx: &mut Context<'_>, peer: PublicKey) {
+        if let Some(contact) = self.contacts.find(&peer)
+            && let Some(contact) = self.contacts.get_mut(contact)
+        {
+            contact.intro.dialing = false;
+            if let Some(chain) = contact.intro.theirs.take() {
+                cx.out.pool.free(chain);
+            }
+            contact.intro.wait = Span::ZERO;
+        }
+    }
+}
