@@ -97,7 +97,7 @@ def citations(found):
 
 def drops():
     code = (ROOT / "tom-core/src/error.rs").read_text()
-    body = code[code.index("pub enum Drop {"):]
+    body = code[code.index("pub enum DropReason {"):]
     body = body[:body.index("\n}\n")]
     in_code = {int(n): name for name, n in re.findall(r"^\s+(\w+) = (\d+),", body, re.M)}
     in_spec = {int(n): name for n, name in re.findall(r"^\| (\d+) \| `(\w+)`", (SPEC / "src/drops.md").read_text(), re.M)}

@@ -16,10 +16,10 @@
 //! Anything else goes through `dispatch`: as a return value, or through a `Host` trait that the concern
 //! declares and `dispatch` implements.
 
+use crate::api::{Record, RecordKey, RecordKind};
 use crate::context::{Context, Step};
 use crate::egress::{Encoded, LinkRef};
 use crate::entropy::Drbg;
-use crate::output::{Record, RecordKey, RecordKind};
 use crate::timer::Deadlines;
 
 /// What a concern does with its own tables alone. A method has no default if forgetting it would go unnoticed.

@@ -1,11 +1,16 @@
 //! What a node is told about itself before it starts. Spec: memory, "Profiles".
 
 use crate::error::{ConfigError, TableName};
+#[allow(deprecated, reason = "the path of release 0.1")]
+pub use crate::legacy::config::Config;
+#[cfg(feature = "open")]
+#[allow(deprecated, reason = "the path of release 0.1")]
+pub use crate::legacy::config::Open;
 use crate::time::Span;
 
 /// The longest life of any message: 24 hours.
 pub const MAX_LIFE: Span = Span::from_secs(24 * 3600);
-/// The most that clocks may differ by, in seconds: see [`Config::skew`].
+/// The most that clocks may differ by, in seconds: see [`Settings::skew`].
 pub(crate) const MAX_SKEW: u64 = 3_600;
 /// What every relay carries: envelopes of up to 1,200 bytes. Spec ENV-7.
 pub const CARRIED_BY_ALL: u32 = 1_200;
@@ -77,7 +82,8 @@ impl core::fmt::Debug for Name {
 /// How a node takes part in an open network, in which nodes find each other. Spec: overlay.
 #[cfg(feature = "open")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Open {
+#[non_exhaustive]
+pub struct NetworkSettings {
     /// Neighbours it wants, 1 to 32.
     pub wanted: u8,
     /// Neighbours it takes, `wanted` to 64.
@@ -101,7 +107,7 @@ pub struct Open {
 }
 
 #[cfg(feature = "open")]
-impl Default for Open {
+impl Default for NetworkSettings {
     fn default() -> Self {
         Self {
             wanted: 5,
@@ -118,7 +124,19 @@ impl Default for Open {
 }
 
 #[cfg(feature = "open")]
-impl Open {
+impl NetworkSettings {
+    setters! {
+        wanted: u8,
+        most: u8,
+        peers: u32,
+        heard: u32,
+        custody: u32,
+        prekeys: bool,
+        epoch: Span,
+        service: u8,
+        name: Option<Name>,
+    }
+
     fn check(&self) -> Result<(), ConfigError> {
         let neighbours = (1..=32).contains(&self.wanted) && (self.wanted..=64).contains(&self.most);
         if !neighbours {
@@ -140,9 +158,10 @@ impl Open {
     }
 }
 
-/// A node's settings. `Config::default()` suits a computer; every field has a stated range.
+/// A node's settings. `Settings::default()` suits a computer; every field has a stated range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Config {
+#[non_exhaustive]
+pub struct Settings {
     /// What the node takes part in.
     pub profile: Profile,
     /// How far clocks may differ: 1 s to 1 h; 5 min on IP, 30 min on radio.
@@ -166,14 +185,14 @@ pub struct Config {
     /// Whether and how it takes part in an open network. `None`: it knows the neighbours its driver
     /// gives it, and no others.
     #[cfg(feature = "open")]
-    pub open: Option<Open>,
+    pub open: Option<NetworkSettings>,
     /// Others may also be told the addresses that two neighbours saw this node at. False: none but those
     /// its driver names. Spec LNK-32.
     #[cfg(feature = "open")]
     pub tell_seen: bool,
 }
 
-impl Default for Config {
+impl Default for Settings {
     fn default() -> Self {
         Self {
             profile: Profile::Full,
@@ -194,7 +213,22 @@ impl Default for Config {
     }
 }
 
-impl Config {
+impl Settings {
+    setters! {
+        profile: Profile,
+        skew: Span,
+        max_envelope: u32,
+        durable: bool,
+        seal_opens_per_second: u32,
+        retry_first: Span,
+        retry_max: Span,
+        taken_wait: Span,
+        ask_wait: Span,
+        hold_max: Span,
+        #[cfg(feature = "open")] open: Option<NetworkSettings>,
+        #[cfg(feature = "open")] tell_seen: bool,
+    }
+
     /// Settings for a microcontroller that only sends and receives.
     #[must_use]
     pub fn leaf() -> Self {

@@ -2,184 +2,123 @@
 //!
 //! * [`ConfigError`]: the configuration is wrong; nothing was built.
 //! * [`Refusal`]: the caller's command was refused; no state changed.
-//! * [`Drop`]: a peer or the network sent something that was not used; counted, never fatal.
+//! * [`DropReason`]: a peer or the network sent something that was not used; counted, never fatal.
 
 mod text;
 
-/// Why an input from the network was not used. The number is part of the protocol's test surface:
-/// it never changes meaning. Unless a variant says otherwise, no state changed except its counter.
-/// Spec DRP-2, DRP-3.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-#[non_exhaustive]
-pub enum Drop {
-    /// A datagram, frame or envelope ended before its fixed part was complete.
-    Truncated = 1,
-    /// A length field disagrees with the bytes present, or bytes trail behind the last field.
-    BadLength = 2,
-    /// The frame type is unknown or reserved; the frame was skipped, the rest of the datagram was read.
-    UnknownFrame = 3,
-    /// A control body did not re-encode to the bytes received.
-    NotCanonical = 4,
-    /// The version nibble or the HELLO version is not 1.
-    BadVersion = 5,
-    /// A reserved flag bit is set, or flags stand on an envelope that has none.
-    BadFlags = 6,
-    /// The envelope kind is unknown or reserved.
-    BadKind = 7,
-    /// More bytes than this node or link carries.
-    TooBig = 8,
-    /// A count field is zero or over its bound.
-    BadCount = 9,
-    /// The remaining-hops field is over 8.
-    BadHop = 10,
-    /// An RESP, ACK or NACK names a destination, or a SEAL or DATA names none.
-    BadDst = 11,
-    /// The plaintext of an authenticated envelope is not valid content. The counter it used is spent.
-    BadContent = 12,
+/// The name of [`DropReason`] in release 0.1. It shadows the standard trait, so prefer the new one.
+pub use DropReason as Drop;
 
-    /// The envelope's expiry has passed.
-    Expired = 20,
-    /// The envelope's expiry is further away than 24 h plus the clock skew.
-    ExpiryTooFar = 21,
-    /// The envelope needs another hop and has none left.
-    NoHops = 22,
-    /// This copy (same envelope, same attempt) was already forwarded or is being handled.
-    Duplicate = 23,
-    /// No way towards the destination is known and none was found by asking.
-    NoRoute = 24,
-    /// The forward queue or its payload blocks are full.
-    ForwardFull = 25,
-    /// Outputs were not drained; nothing was changed.
-    Backpressure = 26,
-    /// The link is not known to the core.
-    UnknownLink = 27,
-    /// The frame came from a link whose peer may not send it.
-    WrongLink = 28,
-    /// The bytes asked for more work than the peer's share allows now (REACH?, PING, HELLO).
-    RateLimited = 29,
+numbered! {
+    /// Why an input from the network was not used. The number is part of the protocol's test surface:
+    /// it never changes meaning. Unless a variant says otherwise, no state changed except its counter.
+    /// Spec DRP-2, DRP-3.
+    pub enum DropReason {
+        /// A datagram, frame or envelope ended before its fixed part was complete.
+        Truncated = 1,
+        /// A length field disagrees with the bytes present, or bytes trail behind the last field.
+        BadLength = 2,
+        /// The frame type is unknown or reserved; the frame was skipped, the rest of the datagram was read.
+        UnknownFrame = 3,
+        /// A control body did not re-encode to the bytes received.
+        NotCanonical = 4,
+        /// The version nibble or the HELLO version is not 1.
+        BadVersion = 5,
+        /// A reserved flag bit is set, or flags stand on an envelope that has none.
+        BadFlags = 6,
+        /// The envelope kind is unknown or reserved.
+        BadKind = 7,
+        /// More bytes than this node or link carries.
+        TooBig = 8,
+        /// A count field is zero or over its bound.
+        BadCount = 9,
+        /// The remaining-hops field is over 8.
+        BadHop = 10,
+        /// An RESP, ACK or NACK names a destination, or a SEAL or DATA names none.
+        BadDst = 11,
+        /// The plaintext of an authenticated envelope is not valid content. The counter it used is spent.
+        BadContent = 12,
 
-    /// The handshake of a SEAL did not authenticate.
-    BadSeal = 40,
-    /// The commitment in the header is not the one the content's keys give.
-    BadCommit = 41,
-    /// The DATA envelope did not authenticate.
-    BadTag = 42,
-    /// The session id is unknown here; a NACK NO_KEY was queued when allowed.
-    UnknownSession = 43,
-    /// This counter was already used. If it asked for an ACK, the ACK was queued again.
-    Replay = 44,
-    /// The counter's epoch is gone.
-    TooOld = 45,
-    /// The counter is too many epochs ahead.
-    TooFarAhead = 46,
-    /// The budget for opening one-shots is used up; nothing was decrypted.
-    SealBudget = 47,
-    /// The table of opened one-shots, or the sender's share of it, is full.
-    OpenedFull = 48,
-    /// No room for the sender's contact or session.
-    ContactsFull = 49,
-    /// No room to hold the message for the application.
-    InboxFull = 50,
-    /// The one-shot is sealed to a prekey this node does not have.
-    UnknownKid = 51,
-    /// A key in the handshake is of small order or does not decompress.
-    WeakKey = 52,
-    /// The one-shot was opened before; its ACK was queued again.
-    AlreadyOpened = 53,
-    /// The message was delivered before under another envelope; its ACK was queued again.
-    AlreadyDelivered = 54,
-    /// The content type is unknown here.
-    UnknownContent = 55,
+        /// The envelope's expiry has passed.
+        Expired = 20,
+        /// The envelope's expiry is further away than 24 h plus the clock skew.
+        ExpiryTooFar = 21,
+        /// The envelope needs another hop and has none left.
+        NoHops = 22,
+        /// This copy (same envelope, same attempt) was already forwarded or is being handled.
+        Duplicate = 23,
+        /// No way towards the destination is known and none was found by asking.
+        NoRoute = 24,
+        /// The forward queue or its payload blocks are full.
+        ForwardFull = 25,
+        /// Outputs were not drained; nothing was changed.
+        Backpressure = 26,
+        /// The link is not known to the core.
+        UnknownLink = 27,
+        /// The frame came from a link whose peer may not send it.
+        WrongLink = 28,
+        /// The bytes asked for more work than the peer's share allows now (REACH?, PING, HELLO).
+        RateLimited = 29,
 
-    /// A RESP for a handshake this node has not pending.
-    RespUnknown = 60,
-    /// A RESP whose session id or expiry is not the pending one's.
-    RespMismatch = 61,
-    /// A RESP that did not authenticate.
-    BadResp = 62,
-    /// An ACK for a reference that is neither ours nor one we forwarded.
-    AckUnknown = 63,
-    /// An ACK whose secret does not open the commitment.
-    BadProof = 64,
-    /// An ACK that was already passed on once per forwarded copy, or already settled.
-    AckRepeat = 65,
-    /// A NACK for a reference that is neither ours nor one we forwarded.
-    NackUnknown = 66,
-    /// A NACK from a link the envelope was not sent over, or with an unknown code.
-    BadNack = 67,
-    /// A NACK that asked for a renewal too soon after the last one.
-    NackLimited = 68,
-    /// A TAKEN or PASSED for a reference not under way on that link.
-    ReceiptUnknown = 69,
-    /// A REACH! or FOUND that answers no question of ours.
-    ReachUnknown = 70,
-    /// A beat whose signature or key does not hold.
-    BadBeat = 71,
-    /// A beat that is over, or from the future.
-    StaleBeat = 72,
-}
+        /// The handshake of a SEAL did not authenticate.
+        BadSeal = 40,
+        /// The commitment in the header is not the one the content's keys give.
+        BadCommit = 41,
+        /// The DATA envelope did not authenticate.
+        BadTag = 42,
+        /// The session id is unknown here; a NACK NO_KEY was queued when allowed.
+        UnknownSession = 43,
+        /// This counter was already used. If it asked for an ACK, the ACK was queued again.
+        Replay = 44,
+        /// The counter's epoch is gone.
+        TooOld = 45,
+        /// The counter is too many epochs ahead.
+        TooFarAhead = 46,
+        /// The budget for opening one-shots is used up; nothing was decrypted.
+        SealBudget = 47,
+        /// The table of opened one-shots, or the sender's share of it, is full.
+        OpenedFull = 48,
+        /// No room for the sender's contact or session.
+        ContactsFull = 49,
+        /// No room to hold the message for the application.
+        InboxFull = 50,
+        /// The one-shot is sealed to a prekey this node does not have.
+        UnknownKid = 51,
+        /// A key in the handshake is of small order or does not decompress.
+        WeakKey = 52,
+        /// The one-shot was opened before; its ACK was queued again.
+        AlreadyOpened = 53,
+        /// The message was delivered before under another envelope; its ACK was queued again.
+        AlreadyDelivered = 54,
+        /// The content type is unknown here.
+        UnknownContent = 55,
 
-impl Drop {
-    /// Every reason, in the order of its number.
-    pub const ALL: &'static [Self] = &[
-        Self::Truncated,
-        Self::BadLength,
-        Self::UnknownFrame,
-        Self::NotCanonical,
-        Self::BadVersion,
-        Self::BadFlags,
-        Self::BadKind,
-        Self::TooBig,
-        Self::BadCount,
-        Self::BadHop,
-        Self::BadDst,
-        Self::BadContent,
-        Self::Expired,
-        Self::ExpiryTooFar,
-        Self::NoHops,
-        Self::Duplicate,
-        Self::NoRoute,
-        Self::ForwardFull,
-        Self::Backpressure,
-        Self::UnknownLink,
-        Self::WrongLink,
-        Self::RateLimited,
-        Self::BadSeal,
-        Self::BadCommit,
-        Self::BadTag,
-        Self::UnknownSession,
-        Self::Replay,
-        Self::TooOld,
-        Self::TooFarAhead,
-        Self::SealBudget,
-        Self::OpenedFull,
-        Self::ContactsFull,
-        Self::InboxFull,
-        Self::UnknownKid,
-        Self::WeakKey,
-        Self::AlreadyOpened,
-        Self::AlreadyDelivered,
-        Self::UnknownContent,
-        Self::RespUnknown,
-        Self::RespMismatch,
-        Self::BadResp,
-        Self::AckUnknown,
-        Self::BadProof,
-        Self::AckRepeat,
-        Self::NackUnknown,
-        Self::BadNack,
-        Self::NackLimited,
-        Self::ReceiptUnknown,
-        Self::ReachUnknown,
-        Self::BadBeat,
-        Self::StaleBeat,
-    ];
-
-    /// The reason's number in the spec.
-    #[must_use]
-    pub const fn code(self) -> u8 {
-        self as u8
+        /// A RESP for a handshake this node has not pending.
+        RespUnknown = 60,
+        /// A RESP whose session id or expiry is not the pending one's.
+        RespMismatch = 61,
+        /// A RESP that did not authenticate.
+        BadResp = 62,
+        /// An ACK for a reference that is neither ours nor one we forwarded.
+        AckUnknown = 63,
+        /// An ACK whose secret does not open the commitment.
+        BadProof = 64,
+        /// An ACK that was already passed on once per forwarded copy, or already settled.
+        AckRepeat = 65,
+        /// A NACK for a reference that is neither ours nor one we forwarded.
+        NackUnknown = 66,
+        /// A NACK from a link the envelope was not sent over, or with an unknown code.
+        BadNack = 67,
+        /// A NACK that asked for a renewal too soon after the last one.
+        NackLimited = 68,
+        /// A TAKEN or PASSED for a reference not under way on that link.
+        ReceiptUnknown = 69,
+        /// A REACH! or FOUND that answers no question of ours.
+        ReachUnknown = 70,
+        /// A beat whose signature or key does not hold.
+        BadBeat = 71,
+        /// A beat that is over, or from the future.
+        StaleBeat = 72,
     }
 }
 
@@ -195,6 +134,11 @@ pub enum Refusal {
     Backpressure,
     /// The node has no wall time yet, so it cannot say when a message ends. Feed `Input::Clock`.
     NoClock,
+}
+
+variant_codes! {
+    Refusal:
+    Misuse = 1, Full = 2, Backpressure = 3, NoClock = 4,
 }
 
 /// What the caller got wrong.
@@ -222,6 +166,12 @@ pub enum Misuse {
     NotOpen,
 }
 
+variant_codes! {
+    Misuse:
+    TooLong = 1, Lifetime = 2, ToSelf = 3, UnknownId = 4, UnknownLink = 5, Candidates = 6,
+    BadRecord = 7, NotOpen = 8,
+}
+
 /// A bounded table that had no room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Full {
@@ -231,46 +181,46 @@ pub struct Full {
     pub capacity: u32,
 }
 
-/// The names of the core's bounded tables. Spec: memory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum TableName {
-    /// Links to neighbours.
-    Links,
-    /// People this node knows the keys of.
-    Contacts,
-    /// End-to-end sessions.
-    Sessions,
-    /// Handshakes waiting for their answer.
-    Pending,
-    /// Messages of this node that are not settled.
-    Outbox,
-    /// References and secrets of envelopes that may still be proven.
-    Proofs,
-    /// Messages waiting for the application.
-    Inbox,
-    /// One-shots opened, until they expire.
-    Opened,
-    /// References of messages delivered, newest first.
-    Delivered,
-    /// Envelopes being forwarded.
-    Forwards,
-    /// Envelopes forwarded: the way back.
-    Returns,
-    /// Ways towards destinations.
-    Routes,
-    /// Questions under way.
-    Asks,
-    /// Outputs waiting for `poll`.
-    Jobs,
-    /// Payload blocks.
-    Blocks,
-    /// Others of an open network.
-    Peers,
-    /// Broadcasts of an open network.
-    Heard,
-    /// Envelopes kept for those who are away.
-    Custody,
+numbered! {
+    /// The names of the core's bounded tables. Spec: memory.
+    pub enum TableName {
+        /// Links to neighbours.
+        Links = 0,
+        /// People this node knows the keys of.
+        Contacts = 1,
+        /// End-to-end sessions.
+        Sessions = 2,
+        /// Handshakes waiting for their answer.
+        Pending = 3,
+        /// Messages of this node that are not settled.
+        Outbox = 4,
+        /// References and secrets of envelopes that may still be proven.
+        Proofs = 5,
+        /// Messages waiting for the application.
+        Inbox = 6,
+        /// One-shots opened, until they expire.
+        Opened = 7,
+        /// References of messages delivered, newest first.
+        Delivered = 8,
+        /// Envelopes being forwarded.
+        Forwards = 9,
+        /// Envelopes forwarded: the way back.
+        Returns = 10,
+        /// Ways towards destinations.
+        Routes = 11,
+        /// Questions under way.
+        Asks = 12,
+        /// Outputs waiting for `poll`.
+        Jobs = 13,
+        /// Payload blocks.
+        Blocks = 14,
+        /// Others of an open network.
+        Peers = 15,
+        /// Broadcasts of an open network.
+        Heard = 16,
+        /// Envelopes kept for those who are away.
+        Custody = 17,
+    }
 }
 
 /// Why a node could not be built.

@@ -2,7 +2,7 @@
 //! the crate's promises.
 
 use crate::crypto::{Key, Tom1};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::session::keys::{RxChain, TxChain};
 use crate::time::Instant;
 
@@ -21,7 +21,7 @@ impl Receiver {
     ///
     /// # Errors
     /// Why the counter cannot be received.
-    pub fn locate(&mut self, n16: u16) -> Result<(u32, [u8; 32]), Drop> {
+    pub fn locate(&mut self, n16: u16) -> Result<(u32, [u8; 32]), DropReason> {
         match self.0.locate::<Tom1>(n16) {
             Ok(located) => Ok((located.n, *located.key.as_bytes())),
             Err(unusable) => Err(unusable.reason()),

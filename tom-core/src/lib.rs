@@ -12,7 +12,7 @@
 //!
 //! ```
 //! use std::{io, net::UdpSocket, time};
-//! use tom_core::{Node, input::LinkId, output::Event, output::Output, storage::Storage, time::Instant};
+//! use tom_core::{Node, api::LinkId, api::Event, api::Output, storage::Storage, time::Instant};
 //! fn drive(node: &mut Node<impl Storage>, link: LinkId, socket: &UdpSocket,
 //!          done: fn(Event) -> bool) -> io::Result<()> {
 //!     let start = time::Instant::now();
@@ -20,20 +20,20 @@
 //!     let (mut out, mut datagram) = (vec![0; node.max_output()], vec![0; 65_535]);
 //!     loop {
 //!         // Do what the node asks for, until it asks for nothing more.
-//!         while let Some(output) = node.poll(&mut out).map_err(io::Error::other)? {
+//!         while let Some(output) = node.poll_output(&mut out).map_err(io::Error::other)? {
 //!             match output {
 //!                 Output::Transmit(transmit) => drop(socket.send(transmit.bytes)?),
 //!                 Output::Deliver(delivery) => {
 //!                     println!("{}: {:?}", delivery.from, delivery.payload);
 //!                     let id = delivery.id; // it is acknowledged once you say that you have it
-//!                     node.taken(now(), id).map_err(io::Error::other)?;
+//!                     node.confirm(now(), id).map_err(io::Error::other)?;
 //!                 }
 //!                 Output::Notify(event) if done(event) => return Ok(()),
 //!                 _ => {} // other links to dial or close, records to keep
 //!             }
 //!         }
 //!         // Sleep until bytes come, or until the node wants to be woken; say which it was.
-//!         let wait = node.deadline().map(|wake| wake.at.since(now()).as_millis().max(1));
+//!         let wait = node.next_deadline().map(|wake| wake.at.since(now()).as_millis().max(1));
 //!         socket.set_read_timeout(wait.map(time::Duration::from_millis))?;
 //!         match socket.recv(&mut datagram) {
 //!             Ok(len) => drop(node.datagram(now(), link, &mut datagram[..len])),
@@ -42,11 +42,11 @@
 //!     }
 //! }
 //! # use tom_core::identity::{Keys, PublicKey, SoftKeys};
-//! # use tom_core::{Config, entropy::Seed, input::Send, output::State, storage::{Heap, Limits}};
+//! # use tom_core::{Settings, entropy::Seed, api::Outgoing, api::MessageState, storage::{Heap, Capacities}};
 //! # fn node(n: u8, peer: PublicKey) -> Node<Heap> {
-//! #     let (tables, keys) = (Heap::new(Limits::desktop()), SoftKeys::from_seed([n; 32]));
+//! #     let (tables, keys) = (Heap::with_capacities(Capacities::desktop()), SoftKeys::from_seed([n; 32]));
 //! #     let (seed, now) = (Seed::new([n + 9; 32]), Instant::ZERO);
-//! #     let mut node = Node::new(tables, keys, Config::default(), seed, now).unwrap();
+//! #     let mut node = Node::with_settings(tables, keys, Settings::default(), seed, now).unwrap();
 //! #     node.clock(now, tom_core::time::UnixTime::from_secs(1_800_000_000));
 //! #     node.link_up(now, LinkId(1), peer, n == 1).unwrap();
 //! #     node
@@ -59,12 +59,12 @@
 //! # at_a.connect(to_b).unwrap();
 //! # at_b.connect(to_a).unwrap();
 //! # std::thread::spawn(move || drive(&mut bob, LinkId(1), &at_b, |_| false));
-//! # alice.send(Instant::ZERO, Send::new(b, b"hello")).unwrap();
-//! # let delivered = |event| matches!(event, Event::Message { state: State::Delivered, .. });
+//! # alice.send_message(Instant::ZERO, Outgoing::new(b, b"hello")).unwrap();
+//! # let delivered = |event| matches!(event, Event::Message { state: MessageState::Delivered, .. });
 //! # drive(&mut alice, LinkId(1), &at_a, delivered).unwrap();
 //! ```
 //!
-//! [`Node::handle`] takes every [`Input`](input::Input); the typed calls above each build one. Runnable:
+//! [`Node::handle_input`] takes every [`Input`](api::Input); the typed calls above each build one. Runnable:
 //! `examples/two_nodes.rs` without any I/O, `examples/custom_io.rs` over pipes, `examples/firmware` on a
 //! Cortex-M4 without an allocator. Ready drivers: `tom-quinn` (QUIC), `tom` (the node for computers).
 //! Yours can be checked: `driver_check`, behind the feature `driver-check`, names the rule it breaks.
@@ -91,8 +91,8 @@
 //! |---|---|---|
 //! | [`ConfigError`](error::ConfigError) | the configuration's | nothing was built |
 //! | [`Refusal`](error::Refusal) | the caller's, or there is no room yet | nothing changed |
-//! | [`Drop`](error::Drop) | the network's | counted under its number; each says what changed |
-//! | [`Event::Bug`](output::Event::Bug) | ours | the input was dropped; tests panic instead |
+//! | [`DropReason`](error::DropReason) | the network's | counted under its number; each says what changed |
+//! | [`Event::Bug`](api::Event::Bug) | ours | the input was dropped; tests panic instead |
 //!
 //! Bytes from the network never make `handle` fail.
 //!
@@ -100,7 +100,7 @@
 //!
 //! | module | what is in it |
 //! |---|---|
-//! | [`node`], [`input`], [`output`] | the state machine, what goes in, what comes out |
+//! | [`node`], [`api`] | the state machine, what goes in, what comes out |
 //! | [`config`], [`storage`] | its settings; its memory, in arrays or on the heap, sized once |
 //! | [`identity`] | keys, addresses `tom1...` |
 //! | [`time`], [`entropy`] | moments and seeds, both given by the driver |
@@ -143,7 +143,10 @@ macro_rules! planted {
     };
 }
 
-mod api;
+#[macro_use]
+mod macros;
+
+pub mod api;
 pub mod bounded;
 pub mod config;
 pub mod crypto;
@@ -155,11 +158,9 @@ pub mod error;
 #[doc(hidden)]
 pub mod fuzzing;
 pub mod identity;
-pub mod input;
 pub mod invariant;
 pub mod link;
 pub mod node;
-pub mod output;
 #[cfg(tom_planted)]
 pub mod planted;
 pub mod report;
@@ -176,6 +177,7 @@ mod context;
 mod delivery;
 mod dispatch;
 mod egress;
+mod legacy;
 mod neighbour;
 #[cfg_attr(not(feature = "open"), path = "open/stand_in.rs")]
 mod open;
@@ -187,5 +189,7 @@ mod session;
 mod testing;
 mod timer;
 
-pub use config::Config;
+pub use config::Settings;
+#[allow(deprecated, reason = "the path of release 0.1")]
+pub use legacy::{config::Config, input, output};
 pub use node::Node;

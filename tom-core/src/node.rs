@@ -2,23 +2,22 @@
 
 use core::marker::PhantomData;
 
+use crate::api::{Deadline, DeliveryId, Input, Output, ShortBuffer, Verdict};
 use crate::clock::Clock;
-use crate::config::Config;
+use crate::config::Settings;
 use crate::context::{Context, Fault, HOUSEKEEPING, Own};
 use crate::crypto::{Suite, Tom1};
 use crate::dispatch::World;
 use crate::egress::FRAME_EXTRA;
 use crate::entropy::Seed;
-use crate::error::{ConfigError, Drop};
+use crate::error::{ConfigError, DropReason};
 use crate::identity::{Keys, PublicKey, SoftKeys, XPublic};
-use crate::input::Input;
-use crate::output::{Deadline, DeliveryId, Output, ShortBuffer, Verdict};
-use crate::report::PathReport;
+use crate::report::MessagePath;
 #[cfg(feature = "open")]
-use crate::report::Unsettled;
+use crate::report::UnsettledMessage;
 use crate::session::Me;
 use crate::stats::Stats;
-use crate::storage::{Storage, TableUse};
+use crate::storage::{Storage, TableUsage};
 use crate::time::{Instant, Span, UnixTime};
 use crate::wire::{Handle, MAX_FRAMED_ENVELOPE, MessageId};
 
@@ -37,7 +36,10 @@ pub struct Node<S: Storage, K: Keys = SoftKeys, C: Suite = Tom1> {
     public: PublicKey,
     handle: Handle,
     x: XPublic,
-    config: Config,
+    config: Settings,
+    /// A copy for the deprecated `Node::config`, which returns a reference.
+    #[expect(deprecated, reason = "a type of release 0.1")]
+    pub(crate) legacy_config: crate::Config,
     now: Instant,
     clock: Clock,
     stats: Stats,
@@ -53,14 +55,14 @@ impl<S: Storage, K: Keys> Node<S, K, Tom1> {
     ///
     /// # Errors
     /// The configuration or the storage's capacities break a rule; nothing was built.
-    pub fn new(
+    pub fn with_settings(
         storage: S,
         keys: K,
-        config: Config,
+        config: Settings,
         seed: Seed,
         now: Instant,
     ) -> Result<Self, ConfigError> {
-        Self::with_suite(storage, keys, config, seed, now)
+        Self::build(storage, keys, config, seed, now)
     }
 }
 
@@ -69,15 +71,15 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     ///
     /// # Errors
     /// The configuration or the storage's capacities break a rule; nothing was built.
-    pub fn with_suite(
+    pub fn build(
         mut storage: S,
         keys: K,
-        config: Config,
+        config: Settings,
         seed: Seed,
         now: Instant,
     ) -> Result<Self, ConfigError> {
         config.check()?;
-        storage.limits().check(&config)?;
+        storage.capacities().check(&config)?;
         storage.seed(&seed, config.seal_opens_per_second);
         #[cfg(feature = "open")]
         if let Some(open) = config.open
@@ -86,7 +88,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
             return Err(ConfigError::NotBuilt);
         }
         let public = *keys.public();
-        let frame = storage.limits().scratch as usize + FRAME_EXTRA;
+        let frame = storage.capacities().scratch as usize + FRAME_EXTRA;
         let max_frame = u32::try_from(frame.min(MAX_FRAMED_ENVELOPE + 5)).unwrap_or(u32::MAX);
         Ok(Self {
             #[cfg(feature = "driver-check")]
@@ -97,6 +99,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
             storage,
             keys,
             config,
+            legacy_config: config.into(),
             now,
             clock: Clock::default(),
             stats: Stats::default(),
@@ -137,7 +140,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// Tells the node what happened. The only way anything changes.
     ///
     /// `now` earlier than the last one counts as the last one.
-    pub fn handle(&mut self, now: Instant, input: Input<'_>) -> Verdict {
+    pub fn handle_input(&mut self, now: Instant, input: Input<'_>) -> Verdict {
         #[cfg(feature = "driver-check")]
         if let Some(verdict) = self.slot.enter(now, &input) {
             return verdict;
@@ -169,7 +172,10 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     ///
     /// # Errors
     /// `buf` is shorter than [`Node::max_output`]; nothing was taken out.
-    pub fn poll<'b>(&mut self, buf: &'b mut [u8]) -> Result<Option<Output<'b>>, ShortBuffer> {
+    pub fn poll_output<'b>(
+        &mut self,
+        buf: &'b mut [u8],
+    ) -> Result<Option<Output<'b>>, ShortBuffer> {
         let need = self.max_output();
         if buf.len() < need {
             #[cfg(feature = "driver-check")]
@@ -193,12 +199,12 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// The buffer length that suffices for every output, in bytes.
     #[must_use]
     pub fn max_output(&self) -> usize {
-        self.storage.limits().max_output()
+        self.storage.capacities().max_output()
     }
 
     /// When to feed [`Input::Tick`], and who asked; `None`: not until something else happens.
     #[must_use]
-    pub fn deadline(&self) -> Option<Deadline> {
+    pub fn next_deadline(&self) -> Option<Deadline> {
         #[cfg(feature = "driver-check")]
         return self.slot.told(self.deadline);
         #[cfg(not(feature = "driver-check"))]
@@ -217,8 +223,8 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     }
 
     /// How full each table is and was at most.
-    pub fn tables(&self) -> impl Iterator<Item = TableUse> {
-        let tables = self.storage.usage().into_iter();
+    pub fn table_usage(&self) -> impl Iterator<Item = TableUsage> {
+        let tables = self.storage.table_usage().into_iter();
         #[cfg(feature = "open")]
         let tables = tables.chain(self.storage.open_usage());
         tables
@@ -232,7 +238,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
 
     /// The settings it was built with.
     #[must_use]
-    pub const fn config(&self) -> &Config {
+    pub const fn settings(&self) -> &Settings {
         &self.config
     }
 
@@ -252,12 +258,12 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
 
     /// What is known about the way of one of this node's messages; `None` when it is forgotten.
     #[must_use]
-    pub fn path(&mut self, id: MessageId) -> Option<PathReport> {
+    pub fn message_path(&mut self, id: MessageId) -> Option<MessagePath> {
         self.world().path(id)
     }
 
     /// When the life of a message ends that was delivered here and not taken yet, by its sender's clock.
-    /// Most live for [`Config::max_lifetime`], so that this tells when they were written.
+    /// Most live for [`Settings::max_lifetime`], so that this tells when they were written.
     #[must_use]
     pub fn end_of(&mut self, id: DeliveryId) -> Option<UnixTime> {
         let inbox = self.storage.parts().delivery.inbox;
@@ -268,21 +274,21 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// The messages of this node's application that are not settled, oldest first.
     #[cfg(feature = "open")]
     #[must_use]
-    pub fn outbox(&mut self) -> alloc::vec::Vec<Unsettled> {
+    pub fn unsettled(&mut self) -> alloc::vec::Vec<UnsettledMessage> {
         self.world().unsettled()
     }
 
     /// Everybody of the open network whose word is known here, longest known first. Spec OVL-9.
     #[cfg(feature = "open")]
     #[must_use]
-    pub fn peers(&mut self) -> alloc::vec::Vec<crate::open::overlay::PeerView> {
+    pub fn known_peers(&mut self) -> alloc::vec::Vec<crate::open::overlay::PeerInfo> {
         self.world().peers()
     }
 
     /// How the open network looks from here; all zero for a node that takes no part.
     #[cfg(feature = "open")]
     #[must_use]
-    pub fn vitals(&mut self) -> crate::open::overlay::Vitals {
+    pub fn network_status(&mut self) -> crate::open::overlay::NetworkStatus {
         self.world().vitals()
     }
 
@@ -318,8 +324,8 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     }
 }
 
-impl From<Drop> for Verdict {
-    fn from(reason: Drop) -> Self {
+impl From<DropReason> for Verdict {
+    fn from(reason: DropReason) -> Self {
         Self::Dropped(reason)
     }
 }

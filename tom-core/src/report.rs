@@ -1,11 +1,16 @@
 //! The path report of a message, on demand. Spec: delivery, "Path report".
 
+#[allow(deprecated, reason = "the path of release 0.1")]
+pub use crate::legacy::report::{Attempt, Attempts, PathReport, Unsettled};
 #[cfg(feature = "open")]
-pub use crate::open::overlay::{PeerView, Vitals};
+#[allow(deprecated, reason = "the path of release 0.1")]
+pub use crate::legacy::report::{PeerView, Vitals};
+#[cfg(feature = "open")]
+pub use crate::open::overlay::{NetworkStatus, PeerInfo};
 
+use crate::api::MessageState;
 use crate::error::TableName;
 use crate::identity::PublicKey;
-use crate::output::State;
 use crate::time::{Instant, Short, Span, UnixTime};
 use crate::wire::{Handle, MessageId, Reference};
 
@@ -15,7 +20,8 @@ pub const ATTEMPTS_KEPT: usize = 4;
 
 /// One transmission of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Attempt {
+#[non_exhaustive]
+pub struct SendAttempt {
     /// The neighbour it went to.
     pub neighbour: Handle,
     /// The neighbour is the recipient itself.
@@ -28,26 +34,22 @@ pub struct Attempt {
     pub passed: Option<Span>,
 }
 
-/// The attempts of a message, oldest first.
-pub type Attempts = heapless::Vec<Attempt, ATTEMPTS_KEPT>;
-
 /// What is known about the way of one message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PathReport {
+#[non_exhaustive]
+pub struct MessagePath {
     /// Which message.
     pub id: MessageId,
     /// How receipts name the envelope now under way; after the end the last one's.
     pub reference: Reference,
     /// Where it stands.
-    pub state: State,
+    pub state: MessageState,
     /// How long since it was accepted, or how long it took to settle.
     pub age: Span,
     /// Transmissions made.
     pub sends: u32,
-    /// The first attempt and the latest ones.
-    pub attempts: Attempts,
-    /// Neighbours that could take another attempt now, best first.
-    pub backups: heapless::Vec<Handle, 4>,
+    pub(crate) attempts: heapless::Vec<SendAttempt, ATTEMPTS_KEPT>,
+    pub(crate) backups: heapless::Vec<Handle, 4>,
     /// When the next attempt is due; `None` when none is planned.
     pub next_attempt: Option<Instant>,
     /// It goes in a session, not as a one-shot.
@@ -57,15 +59,30 @@ pub struct PathReport {
     pub holders: u8,
 }
 
+impl MessagePath {
+    /// The first attempt and the latest ones, oldest first.
+    #[must_use]
+    pub fn attempts(&self) -> &[SendAttempt] {
+        &self.attempts
+    }
+
+    /// The neighbours that could take another attempt now, best first.
+    #[must_use]
+    pub fn backups(&self) -> &[Handle] {
+        &self.backups
+    }
+}
+
 /// A message of this node that is under way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Unsettled {
+#[non_exhaustive]
+pub struct UnsettledMessage {
     /// Which message.
     pub id: MessageId,
     /// Who is to get it.
     pub to: PublicKey,
     /// Where it stands.
-    pub state: State,
+    pub state: MessageState,
     /// How long since it was accepted, or read back after a restart.
     pub age: Span,
     /// When its life ends.
@@ -128,8 +145,8 @@ impl Transmissions {
     }
 
     /// As they are reported.
-    pub(crate) fn report(&self, accepted: Instant) -> Attempts {
-        let whole = |kept: &Transmission| Attempt {
+    pub(crate) fn report(&self, accepted: Instant) -> heapless::Vec<SendAttempt, ATTEMPTS_KEPT> {
+        let whole = |kept: &Transmission| SendAttempt {
             neighbour: kept.neighbour,
             direct: kept.direct,
             sent: accepted.plus(kept.sent.span()),
@@ -142,7 +159,8 @@ impl Transmissions {
 
 /// How full a table is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TableUse {
+#[non_exhaustive]
+pub struct TableUsage {
     /// Which table.
     pub table: TableName,
     /// Entries now.
@@ -153,7 +171,7 @@ pub struct TableUse {
     pub capacity: u32,
 }
 
-impl TableUse {
+impl TableUsage {
     pub(crate) const fn of(table: TableName, meta: &crate::bounded::Meta, capacity: u32) -> Self {
         Self::counted(table, meta.len(), meta.high_water(), capacity)
     }

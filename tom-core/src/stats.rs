@@ -1,6 +1,6 @@
 //! What a node counts. All counters saturate; none influences a decision.
 
-use crate::error::Drop;
+use crate::error::DropReason;
 
 /// Half as wide where memory is short: there are many of them.
 #[cfg(feature = "heap")]
@@ -83,7 +83,7 @@ impl Default for Stats {
 impl Stats {
     /// How often `reason` was counted.
     #[must_use]
-    pub fn drops(&self, reason: Drop) -> u64 {
+    pub fn drops(&self, reason: DropReason) -> u64 {
         self.drops
             .get(usize::from(reason.code()))
             .map_or(0, |n| wide(*n))
@@ -97,7 +97,7 @@ impl Stats {
             .fold(0, |sum, n| sum.saturating_add(wide(*n)))
     }
 
-    pub(crate) fn count(&mut self, reason: Drop) {
+    pub(crate) fn count(&mut self, reason: DropReason) {
         if let Some(n) = self.drops.get_mut(usize::from(reason.code())) {
             *n = n.saturating_add(1);
         }

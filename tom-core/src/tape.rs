@@ -6,19 +6,24 @@
 
 use alloc::vec::Vec;
 
+use crate::api::{
+    Command, DeliveryId, Input, LinkEvent, LinkId, Outgoing, Record, RecordKey, SendResult, Ticket,
+    Verdict,
+};
 use crate::crypto::Suite;
 use crate::entropy::Seed;
 use crate::identity::{Keys, PublicKey};
-use crate::input::{Command, Input, LinkEvent, LinkId, Send, SendResult};
+#[allow(deprecated, reason = "the path of release 0.1")]
+pub use crate::legacy::tape::Owned;
 use crate::node::Node;
-use crate::output::{DeliveryId, Record, RecordKey, Ticket, Verdict};
 use crate::storage::Storage;
 use crate::time::{Instant, Span, UnixTime};
 use crate::wire::{Class, Handle, MessageId};
 
 /// An input that owns its bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Owned {
+#[non_exhaustive]
+pub enum OwnedInput {
     /// [`Input::Tick`].
     Tick,
     /// [`LinkEvent::Up`].
@@ -85,7 +90,7 @@ pub enum Owned {
     Reseed([u8; 32]),
 }
 
-impl Owned {
+impl OwnedInput {
     /// A copy of an input; `None` for fresh entropy, which cannot be read.
     #[must_use]
     pub fn of(input: &Input<'_>) -> Option<Self> {
@@ -147,13 +152,12 @@ impl Owned {
         node: &mut Node<S, K, C>,
         now: Instant,
     ) -> Verdict {
-        // A datagram is decrypted in place; the tape keeps its own copy.
-        let mut copy = if let Self::Datagram(_, bytes) = self {
-            bytes.clone()
-        } else {
-            Vec::new()
-        };
-        let input = match self {
+        node.handle_input(now, self.as_input(&mut Vec::new()))
+    }
+
+    /// Borrows it as an input. A datagram is copied to `copy`, because nodes decrypt in place.
+    pub fn as_input<'a>(&'a self, copy: &'a mut Vec<u8>) -> Input<'a> {
+        match *self {
             Self::Tick => Input::Tick,
             Self::Up {
                 link,
@@ -161,69 +165,55 @@ impl Owned {
                 mtu,
                 max_frame,
                 dialed,
-                observed,
+                ref observed,
             } => Input::Link(LinkEvent::Up {
-                link: *link,
-                peer: *peer,
-                mtu: *mtu,
-                max_frame: *max_frame,
-                dialed: *dialed,
+                link,
+                peer,
+                mtu,
+                max_frame,
+                dialed,
                 observed,
             }),
-            Self::Down(link) => Input::Link(LinkEvent::Down { link: *link }),
-            Self::Changed(link, mtu) => Input::Link(LinkEvent::Changed {
-                link: *link,
-                mtu: *mtu,
-            }),
-            Self::Blocked(link) => Input::Link(LinkEvent::Blocked { link: *link }),
-            Self::Writable(link) => Input::Link(LinkEvent::Writable { link: *link }),
-            Self::DialFailed(peer) => Input::Link(LinkEvent::DialFailed { peer: *peer }),
-            Self::Datagram(link, _) => Input::Datagram {
-                link: *link,
-                bytes: &mut copy,
-            },
+            Self::Down(link) => Input::Link(LinkEvent::Down { link }),
+            Self::Changed(link, mtu) => Input::Link(LinkEvent::Changed { link, mtu }),
+            Self::Blocked(link) => Input::Link(LinkEvent::Blocked { link }),
+            Self::Writable(link) => Input::Link(LinkEvent::Writable { link }),
+            Self::DialFailed(peer) => Input::Link(LinkEvent::DialFailed { peer }),
+            Self::Datagram(link, ref bytes) => {
+                copy.clone_from(bytes);
+                Input::Datagram { link, bytes: copy }
+            }
             Self::Send {
+                to,
+                ref payload,
+                lifetime,
+                class,
+                trace,
+            } => Input::Command(Command::Send(Outgoing {
                 to,
                 payload,
                 lifetime,
                 class,
                 trace,
-            } => Input::Command(Command::Send(Send {
-                to: *to,
-                payload,
-                lifetime: *lifetime,
-                class: *class,
-                trace: *trace,
             })),
-            Self::Read(from, id) => Input::Command(Command::Read {
-                from: *from,
-                id: *id,
-            }),
-            Self::Candidates(list) => Input::Command(Command::Candidates(list)),
-            Self::LookUp(handle) => Input::Command(Command::LookUp(*handle)),
-            Self::Gossip(payload) => Input::Command(Command::Gossip(payload)),
-            Self::Recall(id) => Input::Command(Command::Recall(*id)),
-            Self::Sent(ticket, result) => Input::Sent {
-                ticket: *ticket,
-                result: *result,
-            },
+            Self::Read(from, id) => Input::Command(Command::Read { from, id }),
+            Self::Candidates(ref list) => Input::Command(Command::Candidates(list)),
+            Self::LookUp(handle) => Input::Command(Command::LookUp(handle)),
+            Self::Gossip(ref payload) => Input::Command(Command::Gossip(payload)),
+            Self::Recall(id) => Input::Command(Command::Recall(id)),
+            Self::Sent(ticket, result) => Input::Sent { ticket, result },
             Self::Clock(unix) => Input::Clock {
-                unix: UnixTime::from_secs(*unix),
+                unix: UnixTime::from_secs(unix),
                 error: Span::ZERO,
             },
-            Self::Taken(id) => Input::Taken(*id),
-            Self::Restored(key, version, bytes) => Input::Restored(Record {
-                key: *key,
-                version: *version,
+            Self::Taken(id) => Input::Taken(id),
+            Self::Restored(key, version, ref bytes) => Input::Restored(Record {
+                key,
+                version,
                 bytes,
             }),
-            Self::Persisted(key, version, ok) => Input::Persisted {
-                key: *key,
-                version: *version,
-                ok: *ok,
-            },
-            Self::Reseed(seed) => Input::Reseed(Seed::new(*seed)),
-        };
-        node.handle(now, input)
+            Self::Persisted(key, version, ok) => Input::Persisted { key, version, ok },
+            Self::Reseed(seed) => Input::Reseed(Seed::new(seed)),
+        }
     }
 }

@@ -1,8 +1,8 @@
 //! What tests of several concerns build entries from.
 
+use crate::api::LinkId;
 use crate::bounded::Idx;
 use crate::egress::LinkRef;
-use crate::input::LinkId;
 use crate::time::Instant;
 
 pub(crate) const fn now(ms: u64) -> Instant {

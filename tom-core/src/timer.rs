@@ -1,7 +1,45 @@
 //! The node's timers. The earliest one is its deadline.
 
-use crate::output::{Deadline, Wake};
 use crate::time::Instant;
+
+/// When to feed `Input::Tick`, and who asked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Deadline {
+    /// The moment.
+    pub at: Instant,
+    /// The first concern that wants it.
+    pub why: WakeReason,
+}
+
+impl Deadline {
+    /// The earlier of two optional deadlines. `None` means none, never "now".
+    #[must_use]
+    pub fn sooner(a: Option<Self>, b: Option<Self>) -> Option<Self> {
+        match (a, b) {
+            (Some(x), Some(y)) => Some(if y.at < x.at { y } else { x }),
+            (Some(x), None) => Some(x),
+            (None, y) => y,
+        }
+    }
+}
+
+numbered! {
+    /// Why the node wants to be woken.
+    pub enum WakeReason {
+        /// A message wants another attempt, or ends.
+        Delivery = 0,
+        /// A question for a route runs out.
+        Ask = 1,
+        /// A held envelope runs out.
+        Forward = 2,
+        /// Tables are to be purged of what has ended.
+        Housekeeping = 3,
+        /// The open network wants something done.
+        Overlay = 4,
+        /// Something kept for somebody ends, or is to be seen to.
+        Custody = 5,
+    }
+}
 
 /// What a deadline is for. If two fall together, the driver is told the one listed first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,14 +63,14 @@ pub(crate) enum Timer {
 }
 
 impl Timer {
-    const fn reason(self) -> Wake {
+    const fn reason(self) -> WakeReason {
         match self {
-            Self::Delivery => Wake::Delivery,
-            Self::Probe => Wake::Ask,
-            Self::Forward => Wake::Forward,
-            Self::Housekeeping | Self::Twins => Wake::Housekeeping,
-            Self::Overlay | Self::Gossip => Wake::Overlay,
-            Self::Custody => Wake::Custody,
+            Self::Delivery => WakeReason::Delivery,
+            Self::Probe => WakeReason::Ask,
+            Self::Forward => WakeReason::Forward,
+            Self::Housekeeping | Self::Twins => WakeReason::Housekeeping,
+            Self::Overlay | Self::Gossip => WakeReason::Overlay,
+            Self::Custody => WakeReason::Custody,
         }
     }
 }

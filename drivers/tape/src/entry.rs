@@ -23,7 +23,7 @@ pub struct Header {
 
 /// A node's settings; times in milliseconds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(missing_docs, reason = "named as in `tom_core::Config`")]
+#[expect(missing_docs, reason = "named as in `tom_core::Settings`")]
 pub struct Config {
     pub skew: u64,
     pub max_envelope: u32,

@@ -7,6 +7,7 @@
 //! in a bounded file, [`read`] gives a tape back.
 
 mod entry;
+mod legacy;
 mod recorder;
 mod ring;
 #[cfg(feature = "transcripts")]

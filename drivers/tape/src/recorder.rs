@@ -2,15 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use tom_core::config::{Config, Profile};
+use tom_core::api::{Command, DeliveryId, Event, Input, LinkEvent, Output, SendResult, Verdict};
+use tom_core::config::{Profile, Settings};
 use tom_core::identity::PublicKey;
-use tom_core::input::{Command, Input, LinkEvent, SendResult};
-use tom_core::output::{DeliveryId, Event, Output, Verdict};
-use tom_core::storage;
+use tom_core::storage::Capacities;
 use tom_core::time::{Instant, UnixTime};
 use tom_core::wire::{Candidates, FrameType, Head, MessageId};
 
-use crate::entry::{Config as Settings, Entry, Frame, Header, Limits, What};
+use crate::entry::{self, Entry, Frame, Header, Limits, What};
 
 /// Names that are remembered: beyond, the oldest is forgotten and gets a new number if it comes again.
 const NAMES: usize = 65_536;
@@ -71,7 +70,7 @@ impl Recorder {
 
     /// The first line of a tape of a node with these settings.
     #[must_use]
-    pub fn header(config: &Config, limits: &storage::Limits, started: UnixTime) -> Header {
+    pub fn header_for(config: &Settings, limits: &Capacities, started: UnixTime) -> Header {
         let profile = match config.profile {
             Profile::Leaf => "leaf",
             Profile::Relay => "relay",
@@ -100,7 +99,7 @@ impl Recorder {
                 blocks: limits.blocks,
                 scratch: limits.scratch,
             },
-            config: Settings {
+            config: entry::Config {
                 skew: config.skew.as_millis(),
                 max_envelope: config.max_envelope,
                 durable: config.durable,
@@ -116,7 +115,7 @@ impl Recorder {
         }
     }
 
-    fn at(&self, now: Instant, what: What) -> Entry {
+    pub(crate) fn at(&self, now: Instant, what: What) -> Entry {
         Entry {
             ms: now.since(self.started).as_millis(),
             what,
@@ -124,7 +123,7 @@ impl Recorder {
     }
 
     /// The entry of an input; take it before the node decrypts in place.
-    pub fn input(&mut self, now: Instant, input: &Input<'_>) -> Entry {
+    pub fn input_entry(&mut self, now: Instant, input: &Input<'_>) -> Entry {
         let what = match input {
             Input::Tick => What::Tick,
             Input::Link(event) => self.link(event),
@@ -166,14 +165,17 @@ impl Recorder {
                 delivery: self.deliveries.get(*id),
             },
             Input::Restored(record) => What::Restored {
-                kind: record.key.kind as u8,
+                kind: record.key.kind.code(),
                 len: length(record.bytes),
             },
             Input::Persisted { key, ok, .. } => What::Persisted {
-                kind: key.kind as u8,
+                kind: key.kind.code(),
                 ok: *ok,
             },
             Input::Reseed(_) => What::Reseed,
+            // Of an input that this format lacks, only the time is recorded.
+            Input::Command(_) => What::Tick,
+            _ => What::Tick,
         };
         self.at(now, what)
     }
@@ -188,7 +190,7 @@ impl Recorder {
     }
 
     /// The entry of an output, if it is one by which runs are compared.
-    pub fn output(&mut self, now: Instant, output: &Output<'_>) -> Option<Entry> {
+    pub fn output_entry(&mut self, now: Instant, output: &Output<'_>) -> Option<Entry> {
         let what = match output {
             Output::Deliver(delivery) => What::Deliver {
                 delivery: self.deliveries.get(delivery.id),
@@ -197,7 +199,7 @@ impl Recorder {
             },
             Output::Notify(Event::Message { id, state }) => What::State {
                 message: self.messages.get(*id),
-                state: *state as u8,
+                state: state.code(),
             },
             Output::Close(link) => What::Close { link: link.0 },
             Output::Notify(_)
@@ -206,6 +208,7 @@ impl Recorder {
             | Output::Dial { .. }
             | Output::Persist(_)
             | Output::Forget(_) => return None,
+            _ => return None,
         };
         Some(self.at(now, what))
     }
@@ -241,11 +244,11 @@ impl Recorder {
     }
 }
 
-fn name(limits: &storage::Limits) -> &'static str {
+fn name(limits: &Capacities) -> &'static str {
     match *limits {
-        of if of == storage::Limits::desktop() => "desktop",
-        of if of == storage::Limits::server() => "server",
-        of if of == storage::Limits::minimum() => "minimum",
+        of if of == Capacities::desktop() => "desktop",
+        of if of == Capacities::server() => "server",
+        of if of == Capacities::minimum() => "minimum",
         _ => "other",
     }
 }

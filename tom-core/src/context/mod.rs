@@ -6,14 +6,13 @@ mod receipts;
 pub(crate) use own::{CANDIDATES_LEN, Own};
 pub(crate) use receipts::{Arrival, Trace};
 
+use crate::api::{Event, LinkId};
 use crate::bounded::Lent;
 use crate::clock::Clock;
-use crate::config::Config;
+use crate::config::Settings;
 use crate::egress::{Egress, LinkRef};
-use crate::error::{Drop, Full, Misuse, Refusal, TableName};
+use crate::error::{DropReason, Full, Misuse, Refusal, TableName};
 use crate::identity::PublicKey;
-use crate::input::LinkId;
-use crate::output::Event;
 use crate::stats::Stats;
 use crate::time::{Instant, Span};
 use crate::wire::{Handle, Head, MessageId};
@@ -21,7 +20,7 @@ use crate::wire::{Handle, Head, MessageId};
 /// The part of a node that belongs to no concern, borrowed for one input.
 pub(crate) struct Context<'a> {
     pub(crate) now: Instant,
-    pub(crate) config: &'a Config,
+    pub(crate) config: &'a Settings,
     /// This node's public key.
     pub(crate) public: &'a PublicKey,
     /// This node's handle.
@@ -49,11 +48,11 @@ pub(crate) enum Fault {
     /// The caller's doing.
     Refused(Refusal),
     /// The network's.
-    Dropped(Drop),
+    Dropped(DropReason),
 }
 
-impl From<Drop> for Fault {
-    fn from(reason: Drop) -> Self {
+impl From<DropReason> for Fault {
+    fn from(reason: DropReason) -> Self {
         Self::Dropped(reason)
     }
 }
@@ -70,7 +69,7 @@ pub(crate) fn full(table: TableName, capacity: u32) -> Fault {
 
 impl Context<'_> {
     /// Counts a drop and goes on.
-    pub(crate) fn drop(&mut self, reason: Drop) -> Fault {
+    pub(crate) fn drop(&mut self, reason: DropReason) -> Fault {
         self.stats.count(reason);
         Fault::Dropped(reason)
     }
@@ -86,16 +85,16 @@ impl Context<'_> {
     }
 
     /// Nobody can make a message immortal, and nothing dead is carried on. Spec ENV-23, ENV-24.
-    pub(crate) fn check_life(&self, head: &Head, mine: bool) -> Result<(), Drop> {
+    pub(crate) fn check_life(&self, head: &Head, mine: bool) -> Result<(), DropReason> {
         let Some(unix) = self.unix() else {
             return Ok(());
         };
         if self.is_over(unix, head.expiry, mine || head.kind.is_answer()) {
-            return Err(Drop::Expired);
+            return Err(DropReason::Expired);
         }
         let skew = self.config.skew.as_secs();
         if u64::from(head.expiry) > unix + crate::config::MAX_LIFE.as_secs() + skew {
-            return Err(Drop::ExpiryTooFar);
+            return Err(DropReason::ExpiryTooFar);
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use super::Context;
 use crate::egress::{Encoded, LinkJob, LinkRef, Queue};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::{
     AckWriter, ENVELOPE_AT, Head, Kind, MAX_PROOFS, MAX_TRACE_LEN, NackCode, Proof, Reference,
     Secret, TakenWriter, Trailers, emit_nack, message_id, wrap_envelope,
@@ -20,8 +20,8 @@ pub(crate) struct Arrival {
 }
 
 impl Arrival {
-    pub(crate) fn new(link: LinkRef, head: Head, bytes: &[u8]) -> Result<Self, Drop> {
-        let reference = message_id(bytes).ok_or(Drop::Truncated)?.reference();
+    pub(crate) fn new(link: LinkRef, head: Head, bytes: &[u8]) -> Result<Self, DropReason> {
+        let reference = message_id(bytes).ok_or(DropReason::Truncated)?.reference();
         Ok(Self {
             link,
             head,

@@ -1,11 +1,11 @@
 //! How delivery plugs into the node.
 
 use super::{Tables, record as messages};
+use crate::api::RecordKind;
 use crate::concern::Concern;
 use crate::context::Context;
 use crate::egress::{DeliveryJob, Encoded, LinkRef};
 use crate::entropy::Drbg;
-use crate::output::RecordKind;
 use crate::timer::{Deadlines, Timer};
 
 impl Concern for Tables<'_> {

@@ -2,11 +2,11 @@
 
 use super::receive::Receipt;
 use super::{Again, Seen, Tables};
+use crate::api::DeliveryId;
 use crate::bounded::Idx;
 use crate::context::{Arrival, Context};
 use crate::egress::{Queue, SessionJob};
-use crate::error::Drop;
-use crate::output::DeliveryId;
+use crate::error::DropReason;
 use crate::session::ContactRef;
 use crate::wire::{NackCode, Secret};
 
@@ -75,16 +75,16 @@ impl Tables<'_> {
 
     /// A second envelope of a message that waits for the application is acknowledged with it. A third
     /// is not remembered: the next one may be. Spec DLV-17, DLV-19, DLV-26.
-    pub(crate) fn wait_together(&mut self, receipt: &Receipt) -> Result<(), Drop> {
+    pub(crate) fn wait_together(&mut self, receipt: &Receipt) -> Result<(), DropReason> {
         let sender = receipt.contact.handle;
         let reference = receipt.id;
         let key = DeliveryId { sender, reference }.to_bytes();
         let idx = self.inbox.find(&key);
         let Some(entry) = idx.and_then(|idx| self.inbox.get_mut(idx)) else {
-            return Err(Drop::InboxFull);
+            return Err(DropReason::InboxFull);
         };
         if entry.again.is_some() {
-            return Err(Drop::RateLimited);
+            return Err(DropReason::RateLimited);
         }
         let Arrival {
             reference, link, ..

@@ -2,11 +2,11 @@
 
 use super::persist::{opened_key, outbox_key};
 use super::{Purpose, Tables, keep_until};
+use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, WORK};
 use crate::egress::LocalJob;
-use crate::output::{Event, State};
 use crate::session;
 use crate::time::Span;
 use crate::wire::{MAX_ATTEMPT, MessageId};
@@ -19,7 +19,7 @@ impl Tables<'_> {
         session: &mut session::Tables<'_>,
         idx: Idx,
     ) {
-        let Some(message) = self.end(idx, State::Expired, cx.now) else {
+        let Some(message) = self.end(idx, MessageState::Expired, cx.now) else {
             return;
         };
         cx.out.pool.free(message.envelope);
@@ -33,7 +33,7 @@ impl Tables<'_> {
             cx.stats.expired += 1;
             cx.out.notify(Event::Message {
                 id: message.id,
-                state: State::Expired,
+                state: MessageState::Expired,
             });
         }
         if cx.config.keeps_records() {

@@ -1,9 +1,9 @@
 //! Messages received: delivered once, acknowledged as often as asked. Spec: delivery, "Receiving".
 
 use super::Tables;
+use crate::api::DeliveryId;
 use crate::bounded::{Chain, Entry, Idx};
 use crate::egress::LinkRef;
-use crate::output::DeliveryId;
 use crate::session::ContactRef;
 use crate::session::record::Known;
 use crate::time::Instant;

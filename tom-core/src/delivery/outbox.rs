@@ -1,9 +1,9 @@
 //! Messages of this node, from acceptance to proof. Spec: delivery, "States".
 
 use super::Tables;
+use crate::api::MessageState;
 use crate::bounded::{Chain, Entry, Idx};
 use crate::egress::LinkRef;
-use crate::output::State;
 use crate::report::Transmissions;
 use crate::session::{ContactRef, Recover};
 use crate::time::{Instant, Span};
@@ -27,7 +27,7 @@ pub(crate) struct Message {
     pub(crate) reference: Reference,
     pub(crate) contact: ContactRef,
     pub(crate) purpose: Purpose,
-    pub(crate) state: State,
+    pub(crate) state: MessageState,
     /// The envelope, attempt and hops at their start; the bare content while `held`.
     pub(crate) envelope: Chain,
     pub(crate) secret: Secret,
@@ -102,7 +102,7 @@ pub(crate) struct Proof {
     pub(crate) contact: ContactRef,
     pub(crate) purpose: Purpose,
     /// `None`: the message goes on under another envelope.
-    pub(crate) end: Option<State>,
+    pub(crate) end: Option<MessageState>,
     /// Unix seconds: kept until then, room permitting.
     pub(crate) until: u64,
     pub(crate) took: Span,
@@ -204,7 +204,7 @@ impl Tables<'_> {
     /// Moves a message to a later state; a later state is never taken back.
     ///
     /// True when the application is to be told.
-    pub(crate) fn advance(message: &mut Message, state: State) -> bool {
+    pub(crate) fn advance(message: &mut Message, state: MessageState) -> bool {
         if state <= message.state {
             return false;
         }
@@ -213,7 +213,7 @@ impl Tables<'_> {
     }
 
     /// Ends a message: a proof entry stays, its keys are wiped, and the caller frees the payload.
-    pub(crate) fn end(&mut self, idx: Idx, state: State, now: Instant) -> Option<Ended> {
+    pub(crate) fn end(&mut self, idx: Idx, state: MessageState, now: Instant) -> Option<Ended> {
         self.timers.clear(idx);
         let message = self.outbox.get_mut(idx)?;
         let ended = Ended {
@@ -284,7 +284,7 @@ impl Tables<'_> {
                 if !bool::from(message.secret.0.ct_eq(&secret.0)) && !planted!(StaleAck) {
                     return Err(NotProven::Wrong);
                 }
-                self.settle(idx, State::Delivered, now)
+                self.settle(idx, MessageState::Delivered, now)
                     .ok_or(NotProven::Repeat)
             }
             Found::Past(idx) => {
@@ -295,7 +295,7 @@ impl Tables<'_> {
                 // Any of a message's envelopes proves the message, whatever it goes under now.
                 match self.find_id(proof.id).ok_or(NotProven::Repeat)? {
                     Found::Live(live) => self
-                        .settle(live, State::Delivered, now)
+                        .settle(live, MessageState::Delivered, now)
                         .map(|settled| Settled {
                             current: false,
                             ..settled
@@ -303,7 +303,7 @@ impl Tables<'_> {
                         .ok_or(NotProven::Repeat),
                     Found::Past(_) if planted!(StaleAck) => {
                         let next = self.outbox.oldest().ok_or(NotProven::Repeat)?;
-                        self.settle(next, State::Delivered, now)
+                        self.settle(next, MessageState::Delivered, now)
                             .ok_or(NotProven::Repeat)
                     }
                     Found::Past(last) => self.settle_late(last).ok_or(NotProven::Repeat),
@@ -315,10 +315,10 @@ impl Tables<'_> {
     /// A proof came for a message that had been reported as expired.
     fn settle_late(&mut self, idx: Idx) -> Option<Settled> {
         let proof = self.proofs.get_mut(idx)?;
-        if proof.end != Some(State::Expired) {
+        if proof.end != Some(MessageState::Expired) {
             return None;
         }
-        proof.end = Some(State::Delivered);
+        proof.end = Some(MessageState::Delivered);
         Some(Settled {
             id: proof.id,
             contact: proof.contact,
@@ -334,7 +334,12 @@ impl Tables<'_> {
     }
 
     /// Settles a live message as delivered or read.
-    pub(crate) fn settle(&mut self, idx: Idx, state: State, now: Instant) -> Option<Settled> {
+    pub(crate) fn settle(
+        &mut self,
+        idx: Idx,
+        state: MessageState,
+        now: Instant,
+    ) -> Option<Settled> {
         let ended = self.end(idx, state, now)?;
         Some(Settled {
             id: ended.id,

@@ -3,10 +3,10 @@
 use super::receive::ack;
 use super::transmit::attempts_spent;
 use super::{Found, InboxEntry, Tables, record as messages};
+use crate::api::{DeliveryId, RecordKey, RecordKind};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{LocalJob, Prepared};
-use crate::output::{DeliveryId, RecordKey, RecordKind};
 use crate::time::Span;
 use crate::wire::{MessageId, Reference};
 use crate::{routing, session};

@@ -1,11 +1,11 @@
 //! News of this node's messages short of a proof: TAKEN, PASSED and read receipts. Spec: delivery, "States".
 
 use super::{Found, Purpose, Tables};
+use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, LocalJob, Prepared};
-use crate::error::Drop;
-use crate::output::{Event, State};
+use crate::error::DropReason;
 use crate::policy::backoff;
 use crate::routing;
 use crate::session::ContactRef;
@@ -32,7 +32,7 @@ impl Tables<'_> {
                 continue;
             };
             if message.link.is_none_or(|last| last.id != at.id) || message.sends == 0 {
-                fault = Some(Drop::ReceiptUnknown);
+                fault = Some(DropReason::ReceiptUnknown);
                 continue;
             }
             if message.taken {
@@ -48,7 +48,7 @@ impl Tables<'_> {
                 continue;
             }
             if peer != Some(dst) {
-                self.tell_state(cx, idx, State::Relayed);
+                self.tell_state(cx, idx, MessageState::Relayed);
             }
             // What is to come sooner than the schedule would have it is not put off (DLV-13).
             if hastened {
@@ -64,13 +64,13 @@ impl Tables<'_> {
     /// A relay says that it gave one of our envelopes to the recipient. Spec LNK-21.
     pub(crate) fn on_passed(&mut self, cx: &mut Context<'_>, link: LinkRef, idx: Idx) -> Step {
         let now = cx.now;
-        let message = self.outbox.get_mut(idx).ok_or(Drop::ReceiptUnknown)?;
+        let message = self.outbox.get_mut(idx).ok_or(DropReason::ReceiptUnknown)?;
         if message.link.is_none_or(|last| last.id != link.id) || message.sends == 0 {
-            return Err(Drop::ReceiptUnknown.into());
+            return Err(DropReason::ReceiptUnknown.into());
         }
         let sent = message.sent.unwrap_or(now);
         message.attempts.passed(now.since(sent));
-        self.tell_state(cx, idx, State::Passed);
+        self.tell_state(cx, idx, MessageState::Passed);
         Ok(None)
     }
 
@@ -95,15 +95,15 @@ impl Tables<'_> {
                 let Some(proof) = self.proofs.get_mut(idx) else {
                     return;
                 };
-                if proof.contact != contact || proof.end != Some(State::Delivered) {
+                if proof.contact != contact || proof.end != Some(MessageState::Delivered) {
                     return;
                 }
-                proof.end = Some(State::Read);
+                proof.end = Some(MessageState::Read);
                 let (id, purpose) = (proof.id, proof.purpose);
                 if purpose == Purpose::Application {
                     cx.out.notify(Event::Message {
                         id,
-                        state: State::Read,
+                        state: MessageState::Read,
                     });
                 }
             }
@@ -112,7 +112,7 @@ impl Tables<'_> {
     }
 
     /// Tells the application a message's state, once per drain however often it changes.
-    pub(super) fn tell_state(&mut self, cx: &mut Context<'_>, idx: Idx, state: State) {
+    pub(super) fn tell_state(&mut self, cx: &mut Context<'_>, idx: Idx, state: MessageState) {
         let Some(message) = self.outbox.get_mut(idx) else {
             return;
         };

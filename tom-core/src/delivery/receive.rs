@@ -2,11 +2,11 @@
 //! Spec: delivery, "Receiving".
 
 use super::{InboxEntry, Tables};
+use crate::api::{DeliveryId, RecordKey, RecordKind};
 use crate::bounded::Idx;
 use crate::context::{Arrival, Context, Step, Trace};
 use crate::egress::{LinkJob, LinkRef, LocalJob, Prepared};
-use crate::error::{Drop, Misuse, Refusal};
-use crate::output::{DeliveryId, RecordKey, RecordKind};
+use crate::error::{DropReason, Misuse, Refusal};
 use crate::session::ContactRef;
 use crate::wire::{NackCode, Reference, Secret};
 use crate::{routing, session};
@@ -29,10 +29,10 @@ impl Tables<'_> {
         cx: &mut Context<'_>,
         arrival: Arrival,
         len: usize,
-    ) -> Result<(), Drop> {
+    ) -> Result<(), DropReason> {
         if self.inbox.is_full() || !cx.out.pool.room_for(len) {
             cx.nack(arrival, NackCode::Full, 0);
-            return Err(Drop::InboxFull);
+            return Err(DropReason::InboxFull);
         }
         Ok(())
     }
@@ -47,7 +47,7 @@ impl Tables<'_> {
         trace: &Trace,
     ) -> Step {
         let arrival = receipt.arrival;
-        let payload = cx.out.pool.store(&[body]).ok_or(Drop::InboxFull)?;
+        let payload = cx.out.pool.store(&[body]).ok_or(DropReason::InboxFull)?;
         let entry = InboxEntry {
             id: receipt.id,
             reference: arrival.reference,
@@ -81,7 +81,7 @@ impl Tables<'_> {
             }
             Err(entry) => {
                 cx.out.pool.free(entry.payload);
-                Err(Drop::InboxFull.into())
+                Err(DropReason::InboxFull.into())
             }
         }
     }

@@ -1,11 +1,10 @@
 //! Messages that are read back after a restart. Spec: driver, "Records".
 
 use super::{InboxEntry, Message, OpenedEntry, Tables, record as messages};
+use crate::api::{DeliveryId, LinkId, MessageState};
 use crate::bounded::Idx;
 use crate::context::{BAD, Context, Step};
 use crate::egress::{LinkRef, LocalJob};
-use crate::input::LinkId;
-use crate::output::{DeliveryId, State};
 use crate::report::Transmissions;
 use crate::session;
 use crate::session::Recover;
@@ -40,7 +39,7 @@ impl Tables<'_> {
             reference: restored.reference,
             contact,
             purpose: restored.purpose,
-            state: State::Pending,
+            state: MessageState::Pending,
             envelope,
             secret: restored.secret,
             recover: restored.recover,

@@ -3,10 +3,10 @@
 
 use super::expiry::end_of;
 use super::{Message, Tables};
+use crate::api::LinkId;
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{Egress, Link};
-use crate::input::LinkId;
 use crate::session::ContactRef;
 use crate::time::Span;
 use crate::wire::Handle;

@@ -1,23 +1,23 @@
 //! Entries and tables for the tests of this concern.
 
 use super::{Again, InboxEntry, Message, OpenedEntry, Purpose};
+use crate::api::MessageState;
 use crate::bounded::{Chain, Idx};
 use crate::identity::{Keys, PublicKey, SoftKeys};
-use crate::output::State;
 use crate::report::Transmissions;
 use crate::session::{ContactRef, Recover};
-use crate::storage::{Heap, Limits};
+use crate::storage::{Capacities, Heap};
 pub(super) use crate::testing::{link, now};
 use crate::wire::{Class, Handle, MessageId, Reference, Secret};
 
 /// Tables small enough to be filled.
 pub(super) fn small() -> Heap {
-    Heap::new(Limits {
+    Heap::with_capacities(Capacities {
         outbox: 4,
         proofs: 4,
         opened: 16,
         delivered: 4,
-        ..Limits::minimum()
+        ..Capacities::minimum()
     })
 }
 
@@ -50,7 +50,7 @@ pub(super) fn message(n: u8) -> Message {
         reference: Reference([n; 8]),
         contact: contact(200),
         purpose: Purpose::Application,
-        state: State::Pending,
+        state: MessageState::Pending,
         envelope: Chain::EMPTY,
         secret: secret(n),
         recover: Recover::Plain,

@@ -1,12 +1,12 @@
 //! The outbox entry of a message that is sealed, or sealed again. Spec: session, "Sealing again".
 
 use super::{Message, Proof, Purpose, Tables};
+use crate::api::MessageState;
 use crate::bounded::Idx;
 use crate::context::{Context, Fault, full};
 use crate::crypto::Suite;
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::TableName;
-use crate::output::State;
 use crate::report::Transmissions;
 use crate::session;
 use crate::session::{Recover, SealRequest, Sealed};
@@ -203,7 +203,7 @@ impl Tables<'_> {
 /// What a message keeps when it is sealed again.
 pub(crate) struct Carried {
     id: MessageId,
-    state: State,
+    state: MessageState,
     sends: u32,
     rounds: u8,
     link: Option<LinkRef>,
@@ -218,7 +218,7 @@ impl Carried {
     pub(super) fn fresh(id: MessageId, now: Instant) -> Self {
         Self {
             id,
-            state: State::Pending,
+            state: MessageState::Pending,
             sends: 0,
             rounds: 0,
             link: None,

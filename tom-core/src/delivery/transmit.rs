@@ -1,10 +1,10 @@
 //! A message's way out: into a link's queue, then into a frame. Spec: delivery, "Sending".
 
 use super::{Message, Tables};
+use crate::api::MessageState;
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{DeliveryJob, Encoded, LinkRef, queue};
-use crate::output::State;
 use crate::policy::backoff;
 use crate::routing;
 use crate::routing::{Choice, Wish};
@@ -119,7 +119,7 @@ impl Tables<'_> {
             direct,
             now.since(message.accepted),
         );
-        self.tell_state(cx, idx, State::Sent);
+        self.tell_state(cx, idx, MessageState::Sent);
         cx.out.carried(at, now);
         Encoded::Part(made)
     }

@@ -3,14 +3,14 @@
 
 use super::World;
 use super::door::Door;
+use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
 use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::{Found, NotProven, Purpose, Settled, outbox_key};
 use crate::egress::{LinkRef, LocalJob};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::Keys;
-use crate::output::{Event, State};
 use crate::session::ContactRef;
 use crate::time::Span;
 use crate::wire::{Acks, Head, NOISE2_LEN, NackCode, Proof, Reference, Sid};
@@ -25,7 +25,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let mut first = None;
         for proof in acks {
             if !self.cx.out.has_room() {
-                first = first.or(Some(Drop::Backpressure.into()));
+                first = first.or(Some(DropReason::Backpressure.into()));
                 break;
             }
             if let Err(reason) = self.on_proof(link, expiry, proof) {
@@ -40,22 +40,22 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         first.map_or(Ok(None), Err)
     }
 
-    fn on_proof(&mut self, link: LinkRef, expiry: u32, proof: Proof) -> Result<(), Drop> {
+    fn on_proof(&mut self, link: LinkRef, expiry: u32, proof: Proof) -> Result<(), DropReason> {
         if let Some(found) = self.delivery.find(proof.reference) {
             return match self.delivery.prove(&found, &proof.secret, self.cx.now) {
                 Ok(settled) => {
                     self.on_settled(settled, Some(link));
                     Ok(())
                 }
-                Err(NotProven::Wrong) => Err(Drop::BadProof),
-                Err(NotProven::Repeat) => Err(Drop::AckRepeat),
+                Err(NotProven::Wrong) => Err(DropReason::BadProof),
+                Err(NotProven::Repeat) => Err(DropReason::AckRepeat),
             };
         }
         let kept = self.custody_proof(link, proof)?;
         let step = self
             .routing
             .pass_proof::<C>(&mut self.cx, link, expiry, proof);
-        if kept && step == Err(Drop::AckUnknown) {
+        if kept && step == Err(DropReason::AckUnknown) {
             return Ok(());
         }
         step
@@ -95,7 +95,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             self.cx.out.notify(Event::Message {
                 id: settled.id,
-                state: State::Delivered,
+                state: MessageState::Delivered,
             });
         }
         if settled.read {
@@ -165,11 +165,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .pass_nack(&mut self.cx, link, expiry, reference, code, arg);
         };
         let Found::Live(idx) = found else {
-            return Err(Drop::BadNack.into());
+            return Err(DropReason::BadNack.into());
         };
-        let message = self.delivery.outbox.get(idx).ok_or(Drop::BadNack)?;
+        let message = self.delivery.outbox.get(idx).ok_or(DropReason::BadNack)?;
         if message.sends == 0 || message.link.is_none_or(|last| last.id != link.id) {
-            return Err(Drop::BadNack.into());
+            return Err(DropReason::BadNack.into());
         }
         let (contact, dst) = (message.contact, message.contact.handle);
         let in_session = message.session.is_some();
@@ -207,14 +207,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .outbox
             .get(idx)
             .is_some_and(|m| m.session.is_some());
-        let contact = self.session.contacts.get_mut(at).ok_or(Drop::BadNack)?;
+        let contact = self
+            .session
+            .contacts
+            .get_mut(at)
+            .ok_or(DropReason::BadNack)?;
         let fresh = contact
             .renewed
             .is_some_and(|last| now.since(last) < RENEW_EVERY);
         // So soon after a renewal, messages of the lost session still follow it, but no new
         // handshake is started for a mere claim.
         if fresh && !in_session {
-            return Err(Drop::NackLimited.into());
+            return Err(DropReason::NackLimited.into());
         }
         if !fresh {
             contact.renewed = Some(now);
@@ -222,10 +226,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         let session = self.delivery.outbox.get(idx).and_then(|m| m.session);
         if fresh && !contact.renew && contact.send.is_some() && contact.send == session {
-            return Err(Drop::NackLimited.into());
+            return Err(DropReason::NackLimited.into());
         }
         if !self.reseal(idx) {
-            return Err(Drop::NackLimited.into());
+            return Err(DropReason::NackLimited.into());
         }
         Ok(None)
     }

@@ -2,12 +2,12 @@
 //!
 //! The default methods are the stand-in for builds without the feature `open`.
 
+use crate::api::{Record, RecordKey};
 use crate::bounded::Idx;
 use crate::context::{Arrival, BAD, Fault, Step};
 use crate::egress::{Link, LinkRef, Prepared};
-use crate::error::{Drop, Misuse, Refusal};
+use crate::error::{DropReason, Misuse, Refusal};
 use crate::identity::PublicKey;
-use crate::output::{Record, RecordKey};
 use crate::session::{Contact, ContactRef, Decrypted, SealRequest, Sealed};
 use crate::time::Instant;
 use crate::wire::open::GossipId;
@@ -35,7 +35,7 @@ pub(super) trait Door {
 
     /// A frame of a type that the rest of the node does not know.
     fn open_frame(&mut self, at: LinkRef, ftype: u8, body: &[u8]) -> Step {
-        Err(Drop::UnknownFrame.into())
+        Err(DropReason::UnknownFrame.into())
     }
     fn open_tick(&mut self) {}
     fn open_restored(&mut self, record: Record<'_>) -> Step {
@@ -94,7 +94,7 @@ pub(super) trait Door {
     fn message_accepted(&mut self) {}
     fn message_settled(&mut self, id: MessageId) {}
     /// A proof for none of this node's envelopes. True: custody knows it. Spec CUS-8.
-    fn custody_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, Drop> {
+    fn custody_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, DropReason> {
         Ok(false)
     }
     /// A NACK. True: it was for an envelope in custody.
@@ -116,7 +116,7 @@ pub(super) trait Door {
         bytes: &mut [u8],
         arrival: &Arrival,
         evicted: &mut Option<Contact>,
-    ) -> Option<Result<Decrypted, Drop>> {
+    ) -> Option<Result<Decrypted, DropReason>> {
         None
     }
 }

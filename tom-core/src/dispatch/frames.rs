@@ -2,12 +2,12 @@
 
 use super::World;
 use super::door::Door;
+use crate::api::LinkId;
 use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::Suite;
 use crate::egress::LinkRef;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::Keys;
-use crate::input::LinkId;
 use crate::neighbour;
 use crate::wire::{Body, Commit, ENVELOPE_AT, Envelope, Frame, FrameType, Frames, Head, Kind};
 
@@ -18,14 +18,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(super) fn datagram(&mut self, link: LinkId, bytes: &mut [u8]) -> Step {
         self.cx.stats.bytes_in = self.cx.stats.bytes_in.saturating_add(bytes.len() as u64);
         let Some(link) = self.cx.out.find(link) else {
-            return Err(self.cx.drop(Drop::UnknownLink));
+            return Err(self.cx.drop(DropReason::UnknownLink));
         };
         let mut first = None;
         let mut at = 0;
         // A link that greeted in another version is closed, and the rest is not for this one. Spec LNK-10.
         while at < bytes.len() && self.cx.out.link(link).is_some() {
             if !self.cx.out.has_room() {
-                first = first.or(Some(self.cx.drop(Drop::Backpressure)));
+                first = first.or(Some(self.cx.drop(DropReason::Backpressure)));
                 break;
             }
             let (step, used) = self.frame(link, bytes, at);
@@ -50,11 +50,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let parsed = frames.next();
         let used = rest.len() - frames.rest().len();
         if used > self.cx.own.max_frame as usize {
-            return (Err(self.cx.drop(Drop::TooBig)), used);
+            return (Err(self.cx.drop(DropReason::TooBig)), used);
         }
         let frame = match parsed {
             None => return (Ok(None), used.max(1)),
-            Some(Err(Drop::UnknownFrame)) => {
+            Some(Err(DropReason::UnknownFrame)) => {
                 let body = rest
                     .get(crate::wire::FRAME_HEAD_LEN..used)
                     .unwrap_or_default();
@@ -65,7 +65,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 return (step, used.max(1));
             }
             Some(Err(reason)) => {
-                if reason == Drop::BadVersion && ftype == FrameType::Hello.code() {
+                if reason == DropReason::BadVersion && ftype == FrameType::Hello.code() {
                     let version = rest.get(3).copied().unwrap_or(0);
                     self.incompatible(link, version);
                 }
@@ -85,7 +85,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 }
                 match bytes.get_mut(range) {
                     Some(envelope) => self.envelope(link, envelope, &trace),
-                    None => Err(Drop::Truncated.into()),
+                    None => Err(DropReason::Truncated.into()),
                 }
             }
             Frame::Hello(hello) => self.hello(link, hello),
@@ -162,7 +162,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         trace: &Trace,
     ) -> Step {
         if !self.cx.config.forwards() {
-            return Err(Drop::NoRoute.into());
+            return Err(DropReason::NoRoute.into());
         }
         let copy = self
             .routing

@@ -9,7 +9,7 @@ use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::{FRAMING, OFFER_AGAIN, Purpose, Why, attempts_spent, end_of};
 use crate::egress::{LinkRef, LocalJob};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::routing::{Asker, Choice, Outcome, Wish};
 use crate::session::ContactRef;
@@ -219,7 +219,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let outcome = self
             .routing
             .on_answer(&mut self.cx.out, self.cx.now, at, answer)
-            .ok_or(Drop::ReachUnknown)?;
+            .ok_or(DropReason::ReachUnknown)?;
         self.probe_ended(outcome);
         Ok(None)
     }

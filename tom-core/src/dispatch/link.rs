@@ -2,6 +2,7 @@
 
 use super::door::Door;
 use super::{World, each_concern};
+use crate::api::{Event, LinkEvent, LinkId};
 use crate::concern::Concern;
 use crate::context::Step;
 use crate::crypto::Suite;
@@ -9,9 +10,7 @@ use crate::delivery::Why;
 use crate::egress::{Link, LinkJob, LinkRef, LocalJob, Queue};
 use crate::error::{Full, Misuse, Refusal, TableName};
 use crate::identity::{Keys, PublicKey};
-use crate::input::{LinkEvent, LinkId};
 use crate::neighbour;
-use crate::output::Event;
 use crate::wire::{Candidates, Handle, Hello};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {

@@ -18,6 +18,7 @@ mod report;
 mod send;
 mod tick;
 
+use crate::api::{Command, Input, SendResult, Verdict};
 use crate::concern::Concern;
 use crate::context::{Context, Fault, HOUSEKEEPING, Step};
 use crate::crypto::Suite;
@@ -25,9 +26,7 @@ use crate::egress::LocalJob;
 use crate::entropy::Drbg;
 use crate::error::{Misuse, Refusal};
 use crate::identity::Keys;
-use crate::input::{Command, Input, SendResult};
 use crate::open::Network;
-use crate::output::Verdict;
 use crate::session::{Me, session_key};
 use crate::{delivery, routing, session};
 use core::marker::PhantomData;

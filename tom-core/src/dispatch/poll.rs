@@ -2,6 +2,7 @@
 
 use super::World;
 use super::door::Door;
+use crate::api::{Output, Transmit};
 use crate::concern::Concern;
 use crate::crypto::Suite;
 use crate::egress::{Encoded, LinkJob, LinkRef, LocalJob, Prepared, Queue, emit};
@@ -9,7 +10,6 @@ use crate::identity::Keys;
 use crate::invariant::Bug;
 use crate::neighbour;
 use crate::neighbour::TWIN;
-use crate::output::{Output, Transmit};
 use crate::wire::{Frame, Proof};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {

@@ -7,7 +7,7 @@ use crate::crypto;
 use crate::crypto::Suite;
 use crate::delivery::{OpenedEntry, Receipt, Seen, acknowledge};
 use crate::egress::{Queue, SessionJob};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::session::{DataRefused, Decrypted};
 use crate::wire::{Commit, Content, ContentBody, NackCode, Reference, Sid};
@@ -23,13 +23,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if let Some(idx) = self.delivery.opened.find(&arrival.reference.0) {
             self.cx.send_taken(arrival.link, arrival.reference);
             self.delivery.acknowledge_again(&mut self.cx, arrival, idx);
-            return Err(Drop::AlreadyOpened.into());
+            return Err(DropReason::AlreadyOpened.into());
         }
         self.delivery
             .room_to_receive(&mut self.cx, arrival, bytes.len())?;
         if !self.delivery.opened_room(None) {
             self.cx.nack(arrival, NackCode::Full, 0);
-            return Err(Drop::OpenedFull.into());
+            return Err(DropReason::OpenedFull.into());
         }
         self.session.seal_budget(&mut self.cx, arrival.link)?;
         let mut evicted = None;
@@ -51,9 +51,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Ok(decrypted) => decrypted,
             Err(reason) => {
                 // A number may have been given twice. Spec PRE-8.
-                let other_key = reason == Drop::BadSeal
+                let other_key = reason == DropReason::BadSeal
                     && bytes.get(crate::wire::KID_AT).is_some_and(|kid| *kid != 0);
-                if reason == Drop::UnknownKid || other_key {
+                if reason == DropReason::UnknownKid || other_key {
                     self.cx.nack(arrival, NackCode::NoKey, 0);
                 }
                 return Err(reason.into());
@@ -84,7 +84,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             // Refused, not remembered: its next copy may find room. The answer lets the sender go on
             // in session, which needs none.
             self.cx.nack(arrival, NackCode::Full, 0);
-            return Err(Drop::OpenedFull.into());
+            return Err(DropReason::OpenedFull.into());
         }
         let content = self.content(bytes, &decrypted.content);
         let parsed = content.as_ref().ok().copied();
@@ -105,12 +105,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Err(reason) => Err(reason.into()),
         };
         // Not remembered: its next copy may be used.
-        if step == Err(Drop::InboxFull.into()) || step == Err(Drop::RateLimited.into()) {
+        if step == Err(DropReason::InboxFull.into()) || step == Err(DropReason::RateLimited.into())
+        {
             return step;
         }
         // Opened once, whatever became of it; acknowledged again only if it was used. Its record goes
         // out behind the message's own, so that a crash between them loses neither.
-        let used = step.is_ok() || step == Err(Drop::AlreadyDelivered.into());
+        let used = step.is_ok() || step == Err(DropReason::AlreadyDelivered.into());
         // While the message waits it is the inbox record that knows it; this one follows when the
         // message is safe, so that no crash and no full disk makes it look safe before.
         let waits = self.delivery.seen(sender, receipt.id) == Seen::Waiting;
@@ -161,14 +162,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Err(DataRefused::Again { contact, secret }) => {
                 self.delivery
                     .data_again(&mut self.cx, arrival, contact, secret);
-                return Err(Drop::Replay.into());
+                return Err(DropReason::Replay.into());
             }
             Err(DataRefused::Drop(reason)) => {
                 // One of the two may go on from an old copy of its records. Spec SES-36.
-                let lost = matches!(reason, Drop::TooOld | Drop::TooFarAhead);
-                if lost || reason == Drop::UnknownSession {
+                let lost = matches!(reason, DropReason::TooOld | DropReason::TooFarAhead);
+                if lost || reason == DropReason::UnknownSession {
                     self.cx.nack(arrival, NackCode::NoKey, 0);
-                } else if reason == Drop::InboxFull {
+                } else if reason == DropReason::InboxFull {
                     self.cx.nack(arrival, NackCode::Full, 0);
                 }
                 return Err(reason.into());
@@ -186,7 +187,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         // A fresh counter is not a fresh message: it may have come sealed again, before or after.
         let seen = self.delivery.seen(receipt.contact.handle, receipt.id);
         let step = self.receive(&receipt, seen, bytes, decrypted.content, trace);
-        if step.is_ok() || step == Err(Drop::AlreadyDelivered.into()) {
+        if step.is_ok() || step == Err(DropReason::AlreadyDelivered.into()) {
             self.cx.send_taken(arrival.link, arrival.reference);
         }
         step
@@ -209,18 +210,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 self.delivery
                     .remember_envelope(receipt.contact.handle, receipt.arrival.reference);
                 acknowledge(&mut self.cx, &self.routing, receipt);
-                Err(Drop::AlreadyDelivered.into())
+                Err(DropReason::AlreadyDelivered.into())
             }
             Seen::Waiting => {
                 self.delivery.wait_together(receipt)?;
-                Err(Drop::AlreadyDelivered.into())
+                Err(DropReason::AlreadyDelivered.into())
             }
         }
     }
 
     /// What an authenticated content says of itself.
-    fn content(&self, bytes: &[u8], range: &Range<usize>) -> Result<Parsed, Drop> {
-        let content = bytes.get(range.clone()).ok_or(Drop::BadContent)?;
+    fn content(&self, bytes: &[u8], range: &Range<usize>) -> Result<Parsed, DropReason> {
+        let content = bytes.get(range.clone()).ok_or(DropReason::BadContent)?;
         let Content { asks_ack, orig, .. } = Content::parse(content)?;
         Ok(Parsed { asks_ack, orig })
     }
@@ -233,7 +234,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         content: Range<usize>,
         trace: &Trace,
     ) -> Step {
-        let content = bytes.get(content).ok_or(Drop::BadContent)?;
+        let content = bytes.get(content).ok_or(DropReason::BadContent)?;
         let parsed = Content::parse(content)?;
         match parsed.body {
             ContentBody::Bytes(body) => {

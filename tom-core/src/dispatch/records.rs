@@ -8,6 +8,7 @@
 
 use super::World;
 use super::door::Door;
+use crate::api::{Record, RecordKey, RecordKind};
 use crate::concern::Concern;
 use crate::config::MAX_SKEW;
 use crate::context::{BAD, Step};
@@ -16,7 +17,6 @@ use crate::egress::Prepared;
 use crate::error::Refusal;
 use crate::identity::Keys;
 use crate::open::Network;
-use crate::output::{Record, RecordKey, RecordKind};
 use crate::session::{record as sessions, session_key};
 use crate::time::UnixTime;
 use crate::wire::{MessageId, Sid};

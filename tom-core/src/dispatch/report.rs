@@ -4,16 +4,16 @@ use super::World;
 use crate::crypto::Suite;
 use crate::delivery::{Found, Purpose};
 use crate::identity::Keys;
-use crate::report::{PathReport, Unsettled};
+use crate::report::{MessagePath, UnsettledMessage};
 use crate::time::UnixTime;
 use crate::wire::MessageId;
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    pub(crate) fn path(&mut self, id: MessageId) -> Option<PathReport> {
+    pub(crate) fn path(&mut self, id: MessageId) -> Option<MessagePath> {
         match self.delivery.find_id(id)? {
             Found::Live(idx) => {
                 let message = self.delivery.outbox.get(idx)?;
-                Some(PathReport {
+                Some(MessagePath {
                     id,
                     reference: message.reference,
                     state: message.state,
@@ -29,7 +29,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             Found::Past(idx) => {
                 let proof = self.delivery.proofs.get(idx)?;
-                Some(PathReport {
+                Some(MessagePath {
                     id,
                     reference: proof.reference,
                     state: proof.end?,
@@ -47,11 +47,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     #[cfg(feature = "open")]
-    pub(crate) fn unsettled(&mut self) -> alloc::vec::Vec<Unsettled> {
+    pub(crate) fn unsettled(&mut self) -> alloc::vec::Vec<UnsettledMessage> {
         let own = self.delivery.outbox.iter().map(|(_, message)| message);
         own.filter(|message| message.purpose == Purpose::Application)
             .filter_map(|message| {
-                Some(Unsettled {
+                Some(UnsettledMessage {
                     id: message.id,
                     to: self.session.contacts.get(message.contact)?.key,
                     state: message.state,

@@ -2,6 +2,7 @@
 
 use super::World;
 use super::door::Door;
+use crate::api::Outgoing;
 use crate::bounded::{BLOCK, Idx};
 use crate::context::{Fault, Step, full};
 use crate::crypto;
@@ -10,14 +11,13 @@ use crate::delivery::{Purpose, SEAL_OVERHEAD};
 use crate::egress::LocalJob;
 use crate::error::{Misuse, Refusal, TableName};
 use crate::identity::{Keys, PublicKey};
-use crate::input::Send;
 use crate::session::{Recover, SealRequest, Sealed};
 use crate::time::Span;
 use crate::wire::{Class, ContentHead, ContentKind, MessageId, Reference};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Takes a message of the application, if its life and length can be. Spec ENV-22, DLV-27.
-    pub(super) fn send(&mut self, send: Send<'_>) -> Result<MessageId, Fault> {
+    pub(super) fn send(&mut self, send: Outgoing<'_>) -> Result<MessageId, Fault> {
         let lifetime = send.lifetime.unwrap_or(self.cx.config.max_lifetime());
         // Whole seconds count: at least one, and what is over them makes no life too long. One of less
         // than a second wraps round and is too long as well.

@@ -2,11 +2,11 @@
 
 use super::door::Door;
 use super::{World, each_concern};
+use crate::api::Deadline;
 use crate::concern::Concern;
 use crate::context::{HOUSEKEEPING, Step, WORK};
 use crate::crypto::Suite;
 use crate::identity::Keys;
-use crate::output::Deadline;
 use crate::session::ContactRef;
 use crate::time::Span;
 use crate::timer::{Deadlines, Timer};

@@ -3,10 +3,11 @@
 use std::vec::Vec;
 
 use super::book::{ANSWER, Book, Offer, Watched, Wire, print};
-use crate::error::{Drop, Refusal};
+use crate::api::{
+    Command, Deadline, Event, Input, LinkEvent, MessageState, Output, SendResult, Transmit, Verdict,
+};
+use crate::error::{DropReason, Refusal};
 use crate::identity::{Keys, PublicKey, SoftKeys};
-use crate::input::{Command, Input, LinkEvent, SendResult};
-use crate::output::{Deadline, Event, Output, State, Transmit, Verdict};
 use crate::time::{Instant, Span};
 use crate::wire::{Candidate, CandidateList};
 
@@ -31,7 +32,7 @@ impl Book {
         if waits && self.refuses(offer) {
             self.provoked.refused += 1;
             let verdict = if matches!(offer, Offer::Datagram(_)) {
-                Verdict::Dropped(Drop::Backpressure)
+                Verdict::Dropped(DropReason::Backpressure)
             } else {
                 Verdict::Refused(Refusal::Backpressure)
             };
@@ -393,7 +394,7 @@ impl Book {
                 node.put_out.insert(hash);
             }
             Some(Output::Notify(Event::Message { id, state })) => {
-                if matches!(state, State::Delivered | State::Read) {
+                if matches!(state, MessageState::Delivered | MessageState::Read) {
                     node.proven.extend(node.sent.get(id).copied());
                 }
             }

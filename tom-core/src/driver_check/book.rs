@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::vec::Vec;
 
 use super::{Breach, Clause, Phase, Plan, Provoked};
+use crate::api::{DeliveryId, RecordKey, Ticket};
 use crate::identity::PublicKey;
-use crate::output::{DeliveryId, RecordKey, Ticket};
 use crate::time::{Instant, Span};
 use crate::wire::MessageId;
 

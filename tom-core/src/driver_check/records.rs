@@ -1,8 +1,8 @@
 //! Records and restarts. Spec: driver, "Records".
 
 use super::book::{Book, Kept, Stored, print};
+use crate::api::{Record, RecordKey};
 use crate::identity::PublicKey;
-use crate::output::{Record, RecordKey};
 
 impl Book {
     pub(super) fn persist(&mut self, who: &PublicKey, record: &Record<'_>) {

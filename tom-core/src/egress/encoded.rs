@@ -1,6 +1,6 @@
 //! What a job has become once the driver has given a buffer.
 
-use crate::output::{Delivery, DeliveryId, Event, Output, Record, RecordKey};
+use crate::api::{DeliveryId, Event, Incoming, Output, Record, RecordKey};
 use crate::wire::Frame;
 
 /// The result of encoding a link's job.
@@ -22,7 +22,7 @@ pub(crate) fn emit(frame: &Frame<'_>, space: &mut [u8]) -> Encoded {
 /// What a local job made of the buffer.
 pub(crate) enum Prepared {
     Notify(Event),
-    Close(crate::input::LinkId),
+    Close(crate::api::LinkId),
     Forget(RecordKey),
     Dial(crate::identity::PublicKey, usize),
     Heard(crate::identity::PublicKey, usize),
@@ -64,7 +64,7 @@ impl Prepared {
                 class,
             } => {
                 let (payload, rest) = buf.split_at_checked(len)?;
-                Output::Deliver(Delivery {
+                Output::Deliver(Incoming {
                     id,
                     from,
                     payload,

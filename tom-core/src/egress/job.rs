@@ -1,9 +1,8 @@
 //! The two kinds of job: a frame for a link, and an output for the driver or the application.
 
 use super::link::LinkRef;
+use crate::api::{DeliveryId, Event, LinkId, RecordKey};
 use crate::bounded::Idx;
-use crate::input::LinkId;
-use crate::output::{DeliveryId, Event, RecordKey};
 use crate::session::ContactRef;
 use crate::wire::open::{Attachment, GossipId};
 use crate::wire::{Handle, Ping, Reference, Secret, Sid};

@@ -1,10 +1,10 @@
 //! A link to a neighbour, and what is known about it.
 
 use super::open_link::OpenLink;
+use crate::api::LinkId;
 use crate::bounded::{Entry, Idx, List};
 use crate::config::CARRIED_BY_ALL;
 use crate::identity::PublicKey;
-use crate::input::LinkId;
 use crate::policy::Bucket;
 use crate::time::Span;
 use crate::wire::Handle;

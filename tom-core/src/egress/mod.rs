@@ -17,9 +17,8 @@ pub(crate) use job::{Job, OpenJob};
 pub(crate) use link::{FRAME_EXTRA, FRAME_FLOOR, Link, LinkRef, Told};
 pub(crate) use open_link::Twin;
 
+use crate::api::{Event, LinkId, Ticket};
 use crate::bounded::{List, Pool, Slab, Table};
-use crate::input::LinkId;
-use crate::output::{Event, Ticket};
 use crate::time::Instant;
 use crate::wire::{Class, Reference};
 

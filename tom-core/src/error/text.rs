@@ -4,7 +4,7 @@ use core::error::Error;
 use core::fmt::{Display, Formatter, Result};
 
 use super::{ConfigError, Full, Misuse, Refusal};
-use crate::output::ShortBuffer;
+use crate::api::ShortBuffer;
 
 impl Display for Refusal {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
@@ -37,7 +37,8 @@ impl Display for Full {
         let Self { table, capacity } = self;
         write!(
             f,
-            "all {capacity} entries of the table {table:?} are in use"
+            "all {capacity} entries of the table {} are in use",
+            table.name()
         )
     }
 }
@@ -45,7 +46,9 @@ impl Display for Full {
 impl Display for ConfigError {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         match self {
-            Self::Capacity(table) => write!(f, "the capacity of the table {table:?} is wrong"),
+            Self::Capacity(table) => {
+                write!(f, "the capacity of the table {} is wrong", table.name())
+            }
             Self::MaxFrame => f.write_str("the longest envelope is out of its range"),
             Self::Time => f.write_str("a time is zero or out of its range"),
             Self::NotBuilt => f.write_str(

@@ -1,7 +1,7 @@
 //! Why a packet of the Noise link was not used.
 
 /// Why a packet was not used. Counted by the driver, never fatal; nothing changed. The numbers
-/// follow those of [`Drop`](crate::error::Drop) and never change meaning.
+/// follow those of [`Drop`](crate::error::DropReason) and never change meaning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 #[non_exhaustive]

@@ -7,11 +7,11 @@ pub(crate) mod clocks;
 #[cfg(feature = "open")]
 pub(crate) mod twins;
 
+use crate::api::Event;
 use crate::config::Profile;
 use crate::context::{Context, Fault, Step};
 use crate::egress::{Egress, Encoded, FRAME_FLOOR, Link, LinkJob, LinkRef, Queue, Told, emit};
-use crate::error::Drop;
-use crate::output::Event;
+use crate::error::DropReason;
 use crate::time::UnixTime;
 use crate::wire::{Candidates, Frame, Hello, Ping, Profile as WireProfile};
 
@@ -23,7 +23,7 @@ const VOICES: usize = 15;
 /// Notes what a neighbour says of itself. True: it is the link's first HELLO. Spec LNK-12, LNK-8.
 pub(crate) fn on_hello(cx: &mut Context<'_>, at: LinkRef, hello: &Hello) -> Result<bool, Fault> {
     let Some(link) = cx.out.link_mut(at) else {
-        return Err(Drop::UnknownLink.into());
+        return Err(DropReason::UnknownLink.into());
     };
     link.max_frame = link.max_frame.min(hello.max_frame.max(FRAME_FLOOR));
     link.relays = hello.profile.forwards();
@@ -68,7 +68,7 @@ pub(crate) fn on_ping(cx: &mut Context<'_>, at: LinkRef, ping: Ping) -> Step {
         .link_mut(at)
         .is_some_and(|link| link.pings.take(now, 8));
     if !allowed {
-        return Err(Drop::RateLimited.into());
+        return Err(DropReason::RateLimited.into());
     }
     cx.out.push(
         at,

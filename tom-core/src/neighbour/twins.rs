@@ -2,10 +2,10 @@
 //! that both answer, and tells them. Spec: link, "Twins".
 
 use super::TWIN;
+use crate::api::Event;
 use crate::context::Context;
 use crate::egress::{Link, LinkJob, LinkRef, Queue, Twin};
 use crate::identity::PublicKey;
-use crate::output::Event;
 use crate::time::{Instant, Span};
 use crate::wire::{Hello, Ping};
 

@@ -1,12 +1,12 @@
 //! All concerns of the open network as one.
 
+use crate::api::{Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend};
-use crate::config::Open;
+use crate::config::NetworkSettings;
 use crate::context::{Context, Step};
 use crate::egress::{Encoded, LinkRef, OpenJob};
 use crate::entropy::{Drbg, Seed};
-use crate::output::{Record, RecordKey, RecordKind};
-use crate::storage::TableUse;
+use crate::storage::TableUsage;
 use crate::time::Instant;
 use crate::timer::Deadlines;
 
@@ -30,7 +30,7 @@ macro_rules! network {
 
         impl Stores {
             /// Empty tables. With `lazy`, their memory is taken as it is used.
-            pub(crate) fn new(rules: Open, seed: &Seed, now: Instant, lazy: bool) -> Self {
+            pub(crate) fn new(rules: NetworkSettings, seed: &Seed, now: Instant, lazy: bool) -> Self {
                 let make = |label| super::maker::Maker::new(seed, label, lazy);
                 Self {
                     $($name: super::$name::Store::join(rules, make(stringify!($name)), now)),*
@@ -41,7 +41,7 @@ macro_rules! network {
                 $(self.$name.iter_mut().for_each(super::$name::Store::give_back);)*
             }
 
-            pub(crate) fn usage(&self) -> impl Iterator<Item = TableUse> {
+            pub(crate) fn usage(&self) -> impl Iterator<Item = TableUsage> {
                 core::iter::empty()$(.chain(self.$name.iter().flat_map(super::$name::Store::usage)))*
             }
         }

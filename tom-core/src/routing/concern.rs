@@ -5,7 +5,7 @@ use crate::concern::Concern;
 use crate::context::{Context, Step, WORK};
 use crate::egress::{Encoded, FRAME_FLOOR, LinkRef, Queue, RoutingJob, emit};
 use crate::entropy::Drbg;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::time::Span;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::{Frame, Handle, REACH_UNKNOWN, ReachAnswer, ReachAsk};
@@ -80,7 +80,7 @@ impl Tables<'_> {
             .link_mut(at)
             .is_some_and(|link| link.asks.take(now, PROBES_PER_MINUTE));
         if !allowed {
-            return Err(Drop::RateLimited.into());
+            return Err(DropReason::RateLimited.into());
         }
         let me = cx.me;
         if !cx.config.forwards() {

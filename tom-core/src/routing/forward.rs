@@ -2,9 +2,9 @@
 //! Spec: routing, "Forwarding" and "Return routes".
 
 use super::Tables;
+use crate::api::LinkId;
 use crate::bounded::{Chain, Entry};
 use crate::egress::LinkRef;
-use crate::input::LinkId;
 use crate::time::{Instant, Span};
 use crate::wire::{Commit, Flags, Handle, Reference};
 

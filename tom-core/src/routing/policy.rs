@@ -2,9 +2,9 @@
 
 use super::Tables;
 use super::routes::{RANK_FAILED, Source};
+use crate::api::LinkId;
 use crate::bounded::Idx;
 use crate::egress::{Egress, LinkRef};
-use crate::input::LinkId;
 use crate::time::Instant;
 use crate::wire::Handle;
 

@@ -1,10 +1,10 @@
 //! Asking neighbours who reaches a destination, and answering. Spec: routing, "Asking".
 
 use super::{Source, Tables};
+use crate::api::LinkId;
 use crate::bounded::{Entry, Idx};
 use crate::egress::{Egress, LinkRef, Queue, RoutingJob};
 use crate::entropy::Draw;
-use crate::input::LinkId;
 use crate::time::{Instant, Span};
 use crate::wire::{Handle, MAX_REACH_TTL, REACH_UNKNOWN};
 

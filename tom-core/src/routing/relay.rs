@@ -5,7 +5,7 @@ use crate::bounded::Idx;
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Arrival, Context, Fault, Step, Trace};
 use crate::egress::{Encoded, LinkJob, LinkRef, Queue, RoutingJob, queue};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::{
     Commit, ENVELOPE_AT, Flags, Head, MAX_TRACE_LEN, NackCode, Trace as Declared, Trailers,
     set_path, wrap_envelope,
@@ -20,9 +20,9 @@ impl Tables<'_> {
         bytes: &mut [u8],
         head: &Head,
         commit: Option<Commit>,
-    ) -> Result<(Arrival, Wish), Drop> {
+    ) -> Result<(Arrival, Wish), DropReason> {
         if head.hop == 0 {
-            return Err(Drop::NoHops);
+            return Err(DropReason::NoHops);
         }
         let arrival = Arrival::new(link, *head, bytes)?;
         let reference = arrival.reference;
@@ -33,7 +33,7 @@ impl Tables<'_> {
             && cx.out.link(link).is_some_and(|link| link.holding < share);
         if !room {
             cx.nack(arrival, NackCode::Full, 0);
-            return Err(Drop::ForwardFull);
+            return Err(DropReason::ForwardFull);
         }
         let entry = Return {
             reference,
@@ -54,7 +54,7 @@ impl Tables<'_> {
             Copy::Fresh(last) => last,
             Copy::Seen => {
                 cx.send_taken(link, reference);
-                return Err(Drop::Duplicate);
+                return Err(DropReason::Duplicate);
             }
         };
         set_path(bytes, head.attempt, head.hop - 1);
@@ -133,7 +133,7 @@ impl Tables<'_> {
         match choice {
             Choice::Over(to) if self.is_jammed(cx, to) => {
                 cx.nack(arrival, NackCode::Full, 0);
-                Err(Drop::ForwardFull.into())
+                Err(DropReason::ForwardFull.into())
             }
             Choice::Over(to) => {
                 let idx = self.hold(cx, arrival, bytes, tell, trace, Some(to))?;
@@ -142,10 +142,10 @@ impl Tables<'_> {
             Choice::Probe | Choice::Nowhere => {
                 if bytes.len() > CARRIED_BY_ALL as usize {
                     cx.nack(arrival, NackCode::TooBig, CARRIED_BY_ALL);
-                    return Err(Drop::TooBig.into());
+                    return Err(DropReason::TooBig.into());
                 }
                 cx.nack(arrival, NackCode::NoRoute, 0);
-                Err(Drop::NoRoute.into())
+                Err(DropReason::NoRoute.into())
             }
         }
     }
@@ -159,7 +159,7 @@ impl Tables<'_> {
         tell: bool,
         trace: &Trace,
         to: Option<LinkRef>,
-    ) -> Result<Idx, Drop> {
+    ) -> Result<Idx, DropReason> {
         let Arrival {
             link,
             head,
@@ -176,7 +176,7 @@ impl Tables<'_> {
             .out
             .pool
             .store(&[bytes, declared])
-            .ok_or(Drop::ForwardFull)?;
+            .ok_or(DropReason::ForwardFull)?;
         cx.own.serial = cx.own.serial.wrapping_add(1);
         let forward = Forward {
             serial: cx.own.serial,
@@ -209,7 +209,7 @@ impl Tables<'_> {
             }
             Err(forward) => {
                 cx.out.pool.free(forward.bytes);
-                Err(Drop::ForwardFull)
+                Err(DropReason::ForwardFull)
             }
         }
     }
@@ -231,7 +231,7 @@ impl Tables<'_> {
         let blocked = cx.out.link(to).is_some_and(|link| link.blocked);
         if !cx.out.push(to, queue(flags.class()), job) {
             self.release(cx, idx);
-            return Err(Drop::ForwardFull.into());
+            return Err(DropReason::ForwardFull.into());
         }
         let Some(forward) = self.forwards.get_mut(idx) else {
             return Ok(None);
@@ -280,7 +280,7 @@ impl Tables<'_> {
         let (expiry, answer) = (forward.expiry, forward.dst.is_none());
         let unix = cx.unix();
         if unix.is_some_and(|unix| cx.is_over(unix, expiry, answer)) {
-            cx.stats.count(Drop::Expired);
+            cx.stats.count(DropReason::Expired);
             self.release(cx, idx);
             return Encoded::Gone;
         }

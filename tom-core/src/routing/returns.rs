@@ -5,7 +5,7 @@ use crate::context::{Arrival, Context, Step, Trace};
 use crate::crypto;
 use crate::crypto::Suite;
 use crate::egress::{LinkJob, LinkRef, Queue, RoutingJob};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::{Head, NackCode, Proof, Reference, set_path};
 
 impl Tables<'_> {
@@ -17,23 +17,23 @@ impl Tables<'_> {
         link: LinkRef,
         expiry: u32,
         proof: Proof,
-    ) -> Result<(), Drop> {
+    ) -> Result<(), DropReason> {
         if !cx.config.forwards() {
-            return Err(Drop::AckUnknown);
+            return Err(DropReason::AckUnknown);
         }
         let now = cx.now;
         let skew = cx.config.skew.as_secs();
         let unix = cx.unix();
         let entry = self
             .returning_mut(proof.reference)
-            .ok_or(Drop::AckUnknown)?;
+            .ok_or(DropReason::AckUnknown)?;
         if unix.is_some_and(|unix| u64::from(entry.expiry) + skew < unix) {
-            return Err(Drop::Expired);
+            return Err(DropReason::Expired);
         }
         if let Some(commit) = entry.commit
             && !crypto::verify_proof::<C>(&commit.0, entry.expiry, &entry.dst, &proof.secret.0)
         {
-            return Err(Drop::BadProof);
+            return Err(DropReason::BadProof);
         }
         let repeat = u32::from(entry.proofs) >= entry.attempts.count_ones();
         if !repeat {
@@ -50,7 +50,7 @@ impl Tables<'_> {
             self.drop_proven(cx, reference);
         }
         if repeat {
-            return Err(Drop::AckRepeat);
+            return Err(DropReason::AckRepeat);
         }
         let job = LinkJob::Ack {
             reference,
@@ -61,7 +61,7 @@ impl Tables<'_> {
             if let Some(entry) = self.returning_mut(reference) {
                 entry.proofs = entry.proofs.saturating_sub(1);
             }
-            return Err(Drop::NoRoute);
+            return Err(DropReason::NoRoute);
         }
         cx.stats.acks_passed += 1;
         if committed && came_back {
@@ -80,15 +80,17 @@ impl Tables<'_> {
         arg: u32,
     ) -> Step {
         if !cx.config.forwards() {
-            return Err(Drop::NackUnknown.into());
+            return Err(DropReason::NackUnknown.into());
         }
-        let entry = self.returning_mut(reference).ok_or(Drop::NackUnknown)?;
+        let entry = self
+            .returning_mut(reference)
+            .ok_or(DropReason::NackUnknown)?;
         if entry.to.is_none_or(|to| to.id != link.id) {
-            return Err(Drop::BadNack.into());
+            return Err(DropReason::BadNack.into());
         }
         // One per copy: NACKs start anew at each hop, so nothing else ends a ring of them.
         if u32::from(entry.nacks) >= entry.attempts.count_ones() {
-            return Err(Drop::NackLimited.into());
+            return Err(DropReason::NackLimited.into());
         }
         entry.nacks += 1;
         let (first, from, dst) = (entry.first, entry.from, entry.dst);
@@ -115,20 +117,22 @@ impl Tables<'_> {
         reference: Reference,
     ) -> Step {
         if !cx.config.forwards() {
-            return Err(Drop::RespUnknown.into());
+            return Err(DropReason::RespUnknown.into());
         }
-        let entry = self.returning_mut(reference).ok_or(Drop::RespUnknown)?;
+        let entry = self
+            .returning_mut(reference)
+            .ok_or(DropReason::RespUnknown)?;
         if entry.expiry != head.expiry {
-            return Err(Drop::RespMismatch.into());
+            return Err(DropReason::RespMismatch.into());
         }
         if entry.to.is_none_or(|to| to.id != link.id) {
-            return Err(Drop::WrongLink.into());
+            return Err(DropReason::WrongLink.into());
         }
         if u32::from(entry.answers) >= entry.attempts.count_ones() {
-            return Err(Drop::AckRepeat.into());
+            return Err(DropReason::AckRepeat.into());
         }
         if head.hop == 0 {
-            return Err(Drop::NoHops.into());
+            return Err(DropReason::NoHops.into());
         }
         entry.answers += 1;
         // As with proofs: whoever repeats a one-shot must not draw its answer away.
@@ -139,7 +143,7 @@ impl Tables<'_> {
             head: *head,
             reference,
         };
-        let mut step = Err(Drop::NoRoute.into());
+        let mut step = Err(DropReason::NoRoute.into());
         for back in [Some(from), Some(first).filter(|first| *first != from)] {
             let Some(back) = back.filter(|back| !self.is_jammed(cx, *back)) else {
                 continue;
@@ -168,11 +172,13 @@ impl Tables<'_> {
         reference: Reference,
     ) -> Step {
         if !cx.config.forwards() {
-            return Err(Drop::ReceiptUnknown.into());
+            return Err(DropReason::ReceiptUnknown.into());
         }
-        let entry = self.returning_mut(reference).ok_or(Drop::ReceiptUnknown)?;
+        let entry = self
+            .returning_mut(reference)
+            .ok_or(DropReason::ReceiptUnknown)?;
         if entry.passed || entry.to.is_none_or(|to| to.id != link.id) {
-            return Err(Drop::ReceiptUnknown.into());
+            return Err(DropReason::ReceiptUnknown.into());
         }
         entry.passed = true;
         let (first, from) = (entry.first, entry.from);

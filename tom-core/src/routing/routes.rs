@@ -1,9 +1,9 @@
 //! What is known about reaching a destination.
 
 use super::Tables;
+use crate::api::LinkId;
 use crate::bounded::Entry;
 use crate::egress::LinkRef;
-use crate::input::LinkId;
 use crate::policy::smooth;
 use crate::time::{Instant, Short, Span};
 use crate::wire::Handle;

@@ -1,10 +1,10 @@
 //! Neighbours, entries and tables for the tests of this concern.
 
+use crate::api::LinkId;
 use crate::egress::{Egress, Link, LinkJob, LinkRef, RoutingJob};
 use crate::identity::{Keys, SoftKeys};
-use crate::input::LinkId;
 use crate::routing::Tables;
-use crate::storage::{Heap, Limits, Parts, Storage};
+use crate::storage::{Capacities, Heap, Parts, Storage};
 pub(super) use crate::testing::{link, now};
 use crate::wire::Handle;
 
@@ -18,13 +18,13 @@ pub(super) struct Net(Heap);
 
 impl Net {
     pub(super) fn new() -> Self {
-        let mut heap = Heap::new(Limits {
+        let mut heap = Heap::with_capacities(Capacities {
             links: 24,
             asks: 4,
             routes: 8,
             returns: 8,
             jobs: 512,
-            ..Limits::minimum()
+            ..Capacities::minimum()
         });
         heap.seed(&crate::entropy::Seed::new([3; 32]), 1);
         Self(heap)

@@ -4,7 +4,7 @@ use super::{Choice, Tables, Wish};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{LinkJob, LinkRef, Queue, RoutingJob};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::{ENVELOPE_AT, Handle, NackCode, Reference};
 
 impl Tables<'_> {
@@ -139,9 +139,9 @@ impl Tables<'_> {
         code: NackCode,
     ) {
         let reason = if code == NackCode::Full {
-            Drop::ForwardFull
+            DropReason::ForwardFull
         } else {
-            Drop::NoRoute
+            DropReason::NoRoute
         };
         cx.stats.count(reason);
         self.unnote_copy(reference, attempt);

@@ -1,13 +1,13 @@
 //! How sessions plug into the node.
 
 use super::{ContactRef, DecryptedData, Tables, record as sessions};
+use crate::api::{Event, RecordKind};
 use crate::concern::Concern;
 use crate::context::{Context, Fault};
 use crate::egress::{Encoded, LinkRef, SessionJob};
 use crate::entropy::Drbg;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::PublicKey;
-use crate::output::{Event, RecordKind};
 use crate::session;
 use crate::timer::Deadlines;
 use crate::wire::{ENVELOPE_AT, Head, Kind, Sid, Trailers, emit_resp_head, wrap_envelope};
@@ -97,7 +97,11 @@ impl Tables<'_> {
 
     /// One-shots cost public-key operations: a neighbour's share first, then the node's.
     /// Spec SES-9.
-    pub(crate) fn seal_budget(&mut self, cx: &mut Context<'_>, link: LinkRef) -> Result<(), Drop> {
+    pub(crate) fn seal_budget(
+        &mut self,
+        cx: &mut Context<'_>,
+        link: LinkRef,
+    ) -> Result<(), DropReason> {
         let per_minute = cx.config.seal_opens_per_second.saturating_mul(60);
         let now = cx.now;
         let share = cx
@@ -107,7 +111,7 @@ impl Tables<'_> {
         if share && self.state.opens.take(now, per_minute) {
             return Ok(());
         }
-        Err(Drop::SealBudget)
+        Err(DropReason::SealBudget)
     }
 
     pub(crate) fn on_confirmed(&mut self, cx: &mut Context<'_>, decrypted: &DecryptedData) {

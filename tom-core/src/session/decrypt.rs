@@ -6,10 +6,10 @@ use core::ops::Range;
 
 use super::keys::{Located, Unusable};
 use super::{Contact, ContactRef, Me, Tables};
-use crate::config::Config;
+use crate::config::Settings;
 use crate::crypto::noise::{NoiseError, PAYLOAD1_AT, Read1};
 use crate::crypto::{self, Suite, TAG_LEN};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
 use crate::time::Instant;
 use crate::wire::{
@@ -41,7 +41,7 @@ pub(crate) struct DecryptedData {
 /// Why a session message gave no plaintext.
 #[derive(Debug)]
 pub(crate) enum DataRefused {
-    Drop(Drop),
+    Drop(DropReason),
     /// The counter was spent before, by this envelope or by another one. `secret`: what would prove it.
     Again {
         contact: ContactRef,
@@ -49,8 +49,8 @@ pub(crate) enum DataRefused {
     },
 }
 
-impl From<Drop> for DataRefused {
-    fn from(reason: Drop) -> Self {
+impl From<DropReason> for DataRefused {
+    fn from(reason: DropReason) -> Self {
         Self::Drop(reason)
     }
 }
@@ -67,19 +67,19 @@ impl Tables<'_> {
     pub(crate) fn decrypt_seal<K: Keys, C: Suite>(
         &mut self,
         now: Instant,
-        config: &Config,
+        config: &Settings,
         me: &Me<'_, K>,
         bytes: &mut [u8],
         head: &Head,
         reference: Reference,
         evicted: &mut Option<Contact>,
-    ) -> Result<Decrypted, Drop> {
+    ) -> Result<Decrypted, DropReason> {
         let noise_at = seal_noise_at(head.flags);
-        let kid = *bytes.get(KID_AT).ok_or(Drop::Truncated)?;
+        let kid = *bytes.get(KID_AT).ok_or(DropReason::Truncated)?;
         // Else the caller has found the key of this number: `me` agrees by it.
         #[cfg(not(feature = "open"))]
         if kid != 0 {
-            return Err(Drop::UnknownKid);
+            return Err(DropReason::UnknownKid);
         }
         let commit = seal_commit(bytes, head);
         let prologue = crypto::seal_prologue(
@@ -89,7 +89,7 @@ impl Tables<'_> {
             kid,
             me.public,
         );
-        let buf = bytes.get_mut(noise_at..).ok_or(Drop::Truncated)?;
+        let buf = bytes.get_mut(noise_at..).ok_or(DropReason::Truncated)?;
         let first = Read1::start::<C>(me.keys, me.x, &prologue, buf).map_err(noise_drop)?;
         let sender_x = *first.sender_x();
         // One curve operation for all that follows. No key: refused once the tag says whose fault.
@@ -102,30 +102,33 @@ impl Tables<'_> {
             .and_then(|c| c.ss.clone())
         {
             Some(ss) => ss,
-            None => me.keys.agree(&sender_x).map_err(|_| Drop::WeakKey)?,
+            None => me.keys.agree(&sender_x).map_err(|_| DropReason::WeakKey)?,
         };
         let responder = first.finish::<C>(&ss, buf).map_err(noise_drop)?;
         let secret = crypto::ack_secret_seal::<C>(responder.ck());
         if let Some(Commit(commit)) = commit
             && !crypto::verify_proof::<C>(&commit, head.expiry, &me.handle, &secret)
         {
-            return Err(Drop::BadCommit);
+            return Err(DropReason::BadCommit);
         }
 
         let payload_at = noise_at + PAYLOAD1_AT;
-        let end = bytes.len().checked_sub(TAG_LEN).ok_or(Drop::Truncated)?;
-        let inner = bytes.get(payload_at..end).ok_or(Drop::BadContent)?;
+        let end = bytes
+            .len()
+            .checked_sub(TAG_LEN)
+            .ok_or(DropReason::Truncated)?;
+        let inner = bytes.get(payload_at..end).ok_or(DropReason::BadContent)?;
         let payload = SealPayload::parse(inner)?;
         let (sign, offered, terms) = (payload.sign, payload.sid, payload.terms);
         let content_at = payload_at + payload.head_len();
-        let sender = claimed.ok_or(Drop::WeakKey)?.with_sign(sign);
+        let sender = claimed.ok_or(DropReason::WeakKey)?.with_sign(sign);
         if sender == *me.public {
-            return Err(Drop::BadContent);
+            return Err(DropReason::BadContent);
         }
         let contact = self
             .contacts
             .obtain(&sender, Some(sender_x), false, evicted)
-            .map_err(|_| Drop::ContactsFull)?;
+            .map_err(|_| DropReason::ContactsFull)?;
         if let Some(entry) = self.contacts.get_mut(contact).filter(|_| kid == 0) {
             entry.ss.get_or_insert(ss);
         }
@@ -176,8 +179,14 @@ impl Tables<'_> {
         commit: Option<Commit>,
         room: bool,
     ) -> Result<DecryptedData, DataRefused> {
-        let idx = self.sessions.find(&sid.0).ok_or(Drop::UnknownSession)?;
-        let session = self.sessions.get_mut(idx).ok_or(Drop::UnknownSession)?;
+        let idx = self
+            .sessions
+            .find(&sid.0)
+            .ok_or(DropReason::UnknownSession)?;
+        let session = self
+            .sessions
+            .get_mut(idx)
+            .ok_or(DropReason::UnknownSession)?;
         let dir = session.dir_in();
         let root = session.ack_root.as_bytes();
         // Whether it is of this session: its sender may have answered our one-shot twice, with a restart
@@ -193,7 +202,7 @@ impl Tables<'_> {
                 let secret = crypto::ack_secret_data::<C>(root, dir, n);
                 let proven = proven(&secret);
                 if commit.is_some() && !proven {
-                    return Err(Drop::UnknownSession.into());
+                    return Err(DropReason::UnknownSession.into());
                 }
                 return Err(DataRefused::Again {
                     contact: session.contact,
@@ -203,10 +212,13 @@ impl Tables<'_> {
             Err(unusable) => return Err(unusable.reason().into()),
         };
         if !room {
-            return Err(Drop::InboxFull.into());
+            return Err(DropReason::InboxFull.into());
         }
         let at = data_sealed_at(head.flags);
-        let end = bytes.len().checked_sub(TAG_LEN).ok_or(Drop::Truncated)?;
+        let end = bytes
+            .len()
+            .checked_sub(TAG_LEN)
+            .ok_or(DropReason::Truncated)?;
         let aad = crypto::data_aad(
             Kind::Data.vt(),
             head.flags.byte(),
@@ -216,25 +228,27 @@ impl Tables<'_> {
             n,
             commit.as_ref().map(|commit| &commit.0),
         );
-        let (front, tag) = bytes.split_at_mut_checked(end).ok_or(Drop::Truncated)?;
-        let tag: &[u8; TAG_LEN] = (&*tag).try_into().map_err(|_| Drop::Truncated)?;
-        let body = front.get_mut(at..).ok_or(Drop::Truncated)?;
+        let (front, tag) = bytes
+            .split_at_mut_checked(end)
+            .ok_or(DropReason::Truncated)?;
+        let tag: &[u8; TAG_LEN] = (&*tag).try_into().map_err(|_| DropReason::Truncated)?;
+        let body = front.get_mut(at..).ok_or(DropReason::Truncated)?;
         let value = crypto::ack_secret_data::<C>(root, dir, n);
         let foreign = commit.is_some() && !proven(&value);
         let unused = session.rx.highest().is_none();
         C::aead_open(key.as_bytes(), u64::from(n), aad.as_bytes(), body, tag).map_err(|_| {
             if unused || foreign {
-                Drop::UnknownSession
+                DropReason::UnknownSession
             } else {
-                Drop::BadTag
+                DropReason::BadTag
             }
         })?;
         if foreign {
-            return Err(Drop::BadCommit.into());
+            return Err(DropReason::BadCommit.into());
         }
         let secret = commit.map(|_| Secret(value));
         if !session.rx.commit::<C>(n, now) {
-            return Err(Drop::Replay.into());
+            return Err(DropReason::Replay.into());
         }
         let confirmed = !session.confirmed;
         session.confirmed = true;
@@ -254,10 +268,10 @@ fn seal_commit(bytes: &[u8], head: &Head) -> Option<Commit> {
     head.flags.has_commit().then_some(Commit(commit))
 }
 
-fn noise_drop(error: NoiseError) -> Drop {
+fn noise_drop(error: NoiseError) -> DropReason {
     match error {
-        NoiseError::Short => Drop::Truncated,
-        NoiseError::WeakKey => Drop::WeakKey,
-        NoiseError::BadTag => Drop::BadSeal,
+        NoiseError::Short => DropReason::Truncated,
+        NoiseError::WeakKey => DropReason::WeakKey,
+        NoiseError::BadTag => DropReason::BadSeal,
     }
 }

@@ -2,11 +2,11 @@
 
 use super::keys::{RxChain, TxChain};
 use super::{CROSSED, CachedResp, ContactRef, Me, Session, Tables, own_terms};
-use crate::config::Config;
+use crate::config::Settings;
 use crate::crypto::Suite;
 use crate::crypto::noise::{PAYLOAD2_AT, Responder, Split};
 use crate::entropy::Draw;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
 use crate::time::{Instant, Span};
 use crate::wire::{NOISE2_LEN, Reference, RespPayload, Sid, Terms};
@@ -36,7 +36,7 @@ impl Tables<'_> {
         &mut self,
         own: &PublicKey,
         now: Instant,
-        config: &Config,
+        config: &Settings,
         at: ContactRef,
         responder: &Responder,
         offer: Offer,
@@ -105,33 +105,36 @@ impl Tables<'_> {
     pub(crate) fn on_resp<K: Keys, C: Suite>(
         &mut self,
         now: Instant,
-        config: &Config,
+        config: &Settings,
         me: &Me<'_, K>,
         expiry: u32,
         reference: Reference,
         sid: Sid,
         noise: &[u8; NOISE2_LEN],
-    ) -> Result<Answered, Drop> {
-        let idx = self.pending.find(&reference.0).ok_or(Drop::RespUnknown)?;
-        let pending = self.pending.get(idx).ok_or(Drop::RespUnknown)?;
+    ) -> Result<Answered, DropReason> {
+        let idx = self
+            .pending
+            .find(&reference.0)
+            .ok_or(DropReason::RespUnknown)?;
+        let pending = self.pending.get(idx).ok_or(DropReason::RespUnknown)?;
         if pending.sid != sid || pending.expiry != expiry {
-            return Err(Drop::RespMismatch);
+            return Err(DropReason::RespMismatch);
         }
         let mut buf = *noise;
         let split = pending
             .initiator
             .read2::<C>(me.keys, &mut buf)
-            .map_err(|_| Drop::BadResp)?;
+            .map_err(|_| DropReason::BadResp)?;
         crate::crypto::scrub();
         let inner = buf
             .get(PAYLOAD2_AT..PAYLOAD2_AT + RespPayload::LEN)
-            .ok_or(Drop::BadResp)?;
+            .ok_or(DropReason::BadResp)?;
         let RespPayload {
             sid: peer_sid,
             terms: peer,
         } = RespPayload::parse(inner)?;
         let at = pending.contact;
-        self.make_room(at).ok_or(Drop::ContactsFull)?;
+        self.make_room(at).ok_or(DropReason::ContactsFull)?;
         self.pending.discard(idx);
         if let Some(contact) = self.contacts.get_mut(at) {
             contact.pending = contact.pending.saturating_sub(1);
@@ -148,7 +151,7 @@ impl Tables<'_> {
             &split,
             CachedResp::NONE,
         )
-        .ok_or(Drop::ContactsFull)?;
+        .ok_or(DropReason::ContactsFull)?;
         Ok(Answered { contact: at, sid })
     }
 
@@ -184,7 +187,7 @@ impl Tables<'_> {
         &mut self,
         own: &PublicKey,
         now: Instant,
-        config: &Config,
+        config: &Settings,
         at: ContactRef,
         initiator: bool,
         sid: Sid,

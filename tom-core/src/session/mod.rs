@@ -26,7 +26,7 @@ pub(crate) use persist::session_key;
 pub(crate) use seal::{Recover, SealRequest, Sealed};
 
 use crate::bounded::{Entry, Idx, Table};
-use crate::config::{Config, MAX_ENVELOPE, Profile};
+use crate::config::{MAX_ENVELOPE, Profile, Settings};
 use crate::crypto::Key;
 use crate::crypto::noise::Initiator;
 use crate::entropy::{Draw, Drbg};
@@ -166,7 +166,7 @@ impl Entry for Pending {
 }
 
 /// What this node says of itself in a handshake.
-pub(crate) fn own_terms(config: &Config) -> Terms {
+pub(crate) fn own_terms(config: &Settings) -> Terms {
     Terms {
         persists: config.keeps_records(),
         window: match config.profile {
@@ -234,7 +234,7 @@ impl Tables<'_> {
     pub(crate) fn sending(
         &self,
         now: Instant,
-        config: &Config,
+        config: &Settings,
         at: ContactRef,
     ) -> Option<&Session> {
         let contact = self.contacts.get(at).filter(|contact| !contact.renew)?;

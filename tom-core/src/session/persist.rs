@@ -1,9 +1,9 @@
 //! When the records of sessions are written. Spec: driver, "Records".
 
 use super::{ContactRef, Tables};
+use crate::api::{RecordKey, RecordKind};
 use crate::context::Context;
 use crate::egress::LocalJob;
-use crate::output::{RecordKey, RecordKind};
 use crate::wire::Sid;
 
 /// The record of a session.

@@ -1,7 +1,7 @@
 //! Plaintext into envelopes. Spec: session, "One-shot" and "Transport".
 
 use super::{ContactRef, Me, Pending, RESERVE, Tables, own_terms};
-use crate::config::{CARRIED_BY_ALL, Config};
+use crate::config::{CARRIED_BY_ALL, Settings};
 use crate::crypto::noise::{self, Reopen};
 use crate::crypto::{self, Key, Suite, TAG_LEN};
 use crate::entropy::Draw;
@@ -79,7 +79,7 @@ impl Tables<'_> {
     pub(crate) fn seal<K: Keys, C: Suite>(
         &mut self,
         now: Instant,
-        config: &Config,
+        config: &Settings,
         me: &Me<'_, K>,
         scratch: &mut [u8],
         request: SealRequest,
@@ -108,7 +108,7 @@ impl Tables<'_> {
     pub(crate) fn seal_for_custody<K: Keys, C: Suite>(
         &mut self,
         now: Instant,
-        config: &Config,
+        config: &Settings,
         me: &Me<'_, K>,
         scratch: &mut [u8],
         request: SealRequest,
@@ -122,7 +122,7 @@ impl Tables<'_> {
     }
 
     /// The session this message may go in: young, known to be durable, its window open, large enough.
-    fn sendable(&mut self, now: Instant, config: &Config, request: &SealRequest) -> Option<Sid> {
+    fn sendable(&mut self, now: Instant, config: &Settings, request: &SealRequest) -> Option<Sid> {
         self.carries(now, config, request.contact, request.content_len)
     }
 
@@ -130,7 +130,7 @@ impl Tables<'_> {
     pub(crate) fn carries(
         &self,
         now: Instant,
-        config: &Config,
+        config: &Settings,
         at: ContactRef,
         content_len: usize,
     ) -> Option<Sid> {
@@ -160,7 +160,7 @@ impl Tables<'_> {
         scratch: &mut [u8],
         request: SealRequest,
         sid: Sid,
-        config: &Config,
+        config: &Settings,
     ) -> Result<Sealed, Refusal> {
         let gone = Refusal::Misuse(Misuse::UnknownId);
         let contact = self.contacts.get(request.contact).ok_or(gone)?;
@@ -228,7 +228,7 @@ impl Tables<'_> {
     fn seal_one_shot<K: Keys, C: Suite>(
         &mut self,
         now: Instant,
-        config: &Config,
+        config: &Settings,
         me: &Me<'_, K>,
         scratch: &mut [u8],
         request: SealRequest,
@@ -308,7 +308,7 @@ impl Tables<'_> {
     }
 
     /// The longest envelope the contact said it opens, if it ever said, and no longer than ours.
-    pub(crate) fn accepts(&self, at: ContactRef, config: &Config) -> Option<usize> {
+    pub(crate) fn accepts(&self, at: ContactRef, config: &Settings) -> Option<usize> {
         let sid = self.contacts.get(at)?.send?;
         let session = self.sessions.get(self.sessions.find(&sid.0)?)?;
         Some((session.peer.max_envelope.bytes()).min(config.max_envelope) as usize)
@@ -316,7 +316,7 @@ impl Tables<'_> {
 
     /// Whether a one-shot may offer a session: few handshakes per peer are under way at once.
     /// Spec SES-11.
-    pub(crate) fn may_offer(&self, config: &Config, contact: ContactRef) -> bool {
+    pub(crate) fn may_offer(&self, config: &Settings, contact: ContactRef) -> bool {
         let most = match config.profile {
             crate::config::Profile::Leaf | crate::config::Profile::Relay => 1,
             crate::config::Profile::Full => 4,

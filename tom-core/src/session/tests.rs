@@ -16,9 +16,9 @@ use super::handshake::Answered;
 use super::*;
 use crate::crypto::Tom1;
 use crate::entropy::Seed;
-use crate::error::{Drop, Refusal};
+use crate::error::{DropReason, Refusal};
 use crate::identity::{Keys, SoftKeys};
-use crate::storage::{Heap, Limits, Storage};
+use crate::storage::{Capacities, Heap, Storage};
 use crate::wire::{Body, Class, Envelope};
 
 const NOW: Instant = Instant::from_millis(1_000_000_000);
@@ -30,7 +30,7 @@ struct End {
     heap: Heap,
     keys: SoftKeys,
     x: XPublic,
-    config: Config,
+    config: Settings,
 }
 
 /// An envelope that left, and what its sender keeps of it.
@@ -117,12 +117,12 @@ impl Tables<'_> {
 
 impl End {
     fn new(name: u8) -> Self {
-        Self::with(name, Config::default())
+        Self::with(name, Settings::default())
     }
 
-    fn with(name: u8, config: Config) -> Self {
+    fn with(name: u8, config: Settings) -> Self {
         let keys = SoftKeys::from_seed([name; 32]);
-        let mut heap = Heap::new(Limits::minimum());
+        let mut heap = Heap::with_capacities(Capacities::minimum());
         heap.seed(&Seed::new([name; 32]), 1_000);
         Self {
             heap,
@@ -141,7 +141,7 @@ impl End {
     }
 
     /// The tables beside what else a function wants of a node.
-    fn parts(&mut self) -> (Tables<'_>, &Config, Me<'_, SoftKeys>) {
+    fn parts(&mut self) -> (Tables<'_>, &Settings, Me<'_, SoftKeys>) {
         let me = Me {
             keys: &self.keys,
             public: self.keys.public(),
@@ -173,7 +173,7 @@ impl End {
     }
 
     /// Opens a one-shot in place.
-    fn decrypt_seal(&mut self, now: Instant, bytes: &mut [u8]) -> Result<Decrypted, Drop> {
+    fn decrypt_seal(&mut self, now: Instant, bytes: &mut [u8]) -> Result<Decrypted, DropReason> {
         let head = Envelope::parse(bytes)?.head;
         let reference = crate::wire::message_id(bytes).unwrap().reference();
         let (mut tables, config, me) = self.parts();
@@ -206,7 +206,7 @@ impl End {
         Ok(bytes[opened.content].to_vec())
     }
 
-    fn on_resp(&mut self, now: Instant, resp: &CachedResp) -> Result<Answered, Drop> {
+    fn on_resp(&mut self, now: Instant, resp: &CachedResp) -> Result<Answered, DropReason> {
         let (mut tables, config, me) = self.parts();
         tables.on_resp::<_, Tom1>(
             now,

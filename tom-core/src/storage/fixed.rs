@@ -1,6 +1,6 @@
 //! Tables in arrays: no allocator, the size known at compile time.
 
-use super::{Limits, Parts, States, Storage, TableUse, sealed, table_seed};
+use super::{Capacities, Parts, States, Storage, TableUsage, sealed, table_seed};
 use crate::bounded::{FixedPool, FixedSlab, FixedTable, FixedTimers, Lent};
 use crate::delivery::{DeliveredEntry, InboxEntry, Message, OpenedEntry, Proof};
 use crate::egress::{Egress, Job, Link};
@@ -10,7 +10,7 @@ use crate::routing::{Forward, Probe, Return, Route};
 use crate::session::{Contact, Contacts, Pending, Session};
 use crate::{delivery, routing, session};
 
-/// A node's tables as arrays. The parameters are the capacities of [`Limits`], in its order.
+/// A node's tables as arrays. The parameters are the capacities of [`Capacities`], in its order.
 #[derive(Debug)]
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Fixed<
@@ -85,8 +85,13 @@ macro_rules! each_capacity {
 macro_rules! implement {
     ($($n:ident),*) => {
         impl<$(const $n: usize),*> Fixed<$($n),*> {
+            /// See [`Self::CAPACITIES`].
+            #[deprecated = "use `CAPACITIES`"]
+            #[allow(deprecated, reason = "a constant of release 0.1")]
+            pub const LIMITS: super::Limits = super::Limits::of(Self::CAPACITIES);
+
             /// The capacities.
-            pub const LIMITS: Limits = Limits {
+            pub const CAPACITIES: Capacities = Capacities {
                 links: LINKS as u32,
                 contacts: CONTACTS as u32,
                 sessions: SESSIONS as u32,
@@ -109,7 +114,7 @@ macro_rules! implement {
             /// the compiler allows, so that in a static it takes no room in flash.
             #[must_use]
             pub const fn new() -> Self {
-                const { assert!(Self::LIMITS.broken().is_none(), "capacities break a relation") };
+                const { assert!(Self::CAPACITIES.broken().is_none(), "capacities break a relation") };
                 Self {
                     states: States::unseeded(),
                     links: FixedTable::new(),
@@ -145,8 +150,8 @@ macro_rules! implement {
         impl<$(const $n: usize),*> sealed::Sealed for Fixed<$($n),*> {}
 
         impl<$(const $n: usize),*> Storage for Fixed<$($n),*> {
-            fn limits(&self) -> Limits {
-                Self::LIMITS
+            fn capacities(&self) -> Capacities {
+                Self::CAPACITIES
             }
 
             super::storage_methods!(Lent::whole, super::no_network);

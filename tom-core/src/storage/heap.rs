@@ -1,8 +1,8 @@
-//! Tables on the heap: capacities once, from [`Limits`], and never changed.
+//! Tables on the heap: capacities once, from [`Capacities`], and never changed.
 
 use alloc::boxed::Box;
 
-use super::{Limits, Parts, States, Storage, TableUse, sealed, table_seed};
+use super::{Capacities, Parts, States, Storage, TableUsage, sealed, table_seed};
 use crate::bounded::{Grown, HeapPool, HeapSlab, HeapTable, HeapTimers, Lent};
 use crate::delivery::{DeliveredEntry, InboxEntry, Message, OpenedEntry, Proof};
 use crate::egress::{Egress, Job, Link};
@@ -23,7 +23,7 @@ type Joined = ();
 #[derive(Debug)]
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Heap {
-    limits: Limits,
+    limits: Capacities,
     /// Memory is taken as entries are first used.
     lazy: bool,
     states: States,
@@ -71,7 +71,7 @@ impl Heap {
     /// Empty tables of these capacities; the relations between them are checked by the node. All memory
     /// is taken here, none afterwards.
     #[must_use]
-    pub fn new(limits: Limits) -> Self {
+    pub fn with_capacities(limits: Capacities) -> Self {
         Self {
             limits,
             lazy: false,
@@ -110,7 +110,7 @@ impl Heap {
     /// leaves copies of keys and payloads in memory that was given back, and takes memory when there
     /// may be none.
     #[must_use]
-    pub fn lazy(limits: Limits) -> Self {
+    pub fn on_demand(limits: Capacities) -> Self {
         Self {
             limits,
             lazy: true,
@@ -152,12 +152,12 @@ use super::no_network as lend_open;
 impl sealed::Sealed for Heap {}
 
 impl Storage for Heap {
-    fn limits(&self) -> Limits {
+    fn capacities(&self) -> Capacities {
         self.limits
     }
 
     #[cfg(feature = "open")]
-    fn join(&mut self, rules: crate::config::Open, seed: &Seed, now: Instant) -> bool {
+    fn join(&mut self, rules: crate::config::NetworkSettings, seed: &Seed, now: Instant) -> bool {
         self.open = Some(Box::new(crate::open::Stores::new(
             rules, seed, now, self.lazy,
         )));
@@ -165,7 +165,7 @@ impl Storage for Heap {
     }
 
     #[cfg(feature = "open")]
-    fn open_usage(&self) -> alloc::vec::Vec<TableUse> {
+    fn open_usage(&self) -> alloc::vec::Vec<TableUsage> {
         self.open.iter().flat_map(|it| it.usage()).collect()
     }
 

@@ -1,12 +1,13 @@
 //! Capacities and the relations between them.
 
-use crate::config::{CARRIED_BY_ALL, Config, Profile};
+use crate::config::{CARRIED_BY_ALL, Profile, Settings};
 use crate::egress::JOBS_PER_INPUT;
 use crate::error::{ConfigError, TableName};
 
 /// How many entries each table has. Spec MEM-1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Limits {
+#[non_exhaustive]
+pub struct Capacities {
     /// Links to neighbours.
     pub links: u32,
     /// People this node knows.
@@ -41,7 +42,26 @@ pub struct Limits {
     pub scratch: u32,
 }
 
-impl Limits {
+impl Capacities {
+    setters! {
+        links: u32,
+        contacts: u32,
+        sessions: u32,
+        pending: u32,
+        outbox: u32,
+        proofs: u32,
+        inbox: u32,
+        opened: u32,
+        delivered: u32,
+        forwards: u32,
+        returns: u32,
+        routes: u32,
+        asks: u32,
+        jobs: u32,
+        blocks: u32,
+        scratch: u32,
+    }
+
     /// A computer that takes part fully: about 7 MB.
     #[must_use]
     pub const fn desktop() -> Self {
@@ -111,7 +131,7 @@ impl Limits {
         }
     }
 
-    /// A full node of a simulator: at most 16 KB while it is idle on `Heap::lazy`.
+    /// A full node of a simulator: at most 16 KB while it is idle on `Heap::on_demand`.
     #[must_use]
     pub const fn sim_full() -> Self {
         Self {
@@ -134,7 +154,7 @@ impl Limits {
         }
     }
 
-    /// One of very many nodes of a simulator: at most 8 KB while it is idle on `Heap::lazy`.
+    /// One of very many nodes of a simulator: at most 8 KB while it is idle on `Heap::on_demand`.
     #[must_use]
     pub const fn sim_light() -> Self {
         Self {
@@ -249,7 +269,7 @@ impl Limits {
         None
     }
 
-    pub(crate) fn check(&self, config: &Config) -> Result<(), ConfigError> {
+    pub(crate) fn check(&self, config: &Settings) -> Result<(), ConfigError> {
         if let Some(table) = self.broken() {
             return Err(ConfigError::Capacity(table));
         }

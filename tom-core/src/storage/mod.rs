@@ -1,7 +1,7 @@
 //! Where a node's tables live. Spec: memory.
 //!
 //! [`Fixed`] is arrays sized at compile time, for firmware; `Heap` (feature `alloc`) takes its
-//! capacities from [`Limits`]. Both lend the same type-erased views, so the protocol is compiled once.
+//! capacities from [`Capacities`]. Both lend the same type-erased views, so the protocol is compiled once.
 
 /// The methods both storages share word for word: they differ in who owns the slots only, and in how
 /// the scratch buffer is lent.
@@ -62,35 +62,35 @@ macro_rules! storage_methods {
             self.asks.set_seed(next());
         }
 
-        fn usage(&self) -> heapless::Vec<TableUse, 15> {
-            let limits = self.limits();
+        fn table_usage(&self) -> [TableUsage; 15] {
+            let limits = self.capacities();
             let (jobs, pool) = (self.jobs.meta(), self.pool.meta());
-            heapless::Vec::from_array([
-                TableUse::of(TableName::Links, self.links.meta(), limits.links),
-                TableUse::of(TableName::Contacts, self.contacts.meta(), limits.contacts),
-                TableUse::of(TableName::Sessions, self.sessions.meta(), limits.sessions),
-                TableUse::of(TableName::Pending, self.pending.meta(), limits.pending),
-                TableUse::of(TableName::Outbox, self.outbox.meta(), limits.outbox),
-                TableUse::of(TableName::Proofs, self.proofs.meta(), limits.proofs),
-                TableUse::of(TableName::Inbox, self.inbox.meta(), limits.inbox),
-                TableUse::of(TableName::Opened, self.opened.meta(), limits.opened),
-                TableUse::of(
+            [
+                TableUsage::of(TableName::Links, self.links.meta(), limits.links),
+                TableUsage::of(TableName::Contacts, self.contacts.meta(), limits.contacts),
+                TableUsage::of(TableName::Sessions, self.sessions.meta(), limits.sessions),
+                TableUsage::of(TableName::Pending, self.pending.meta(), limits.pending),
+                TableUsage::of(TableName::Outbox, self.outbox.meta(), limits.outbox),
+                TableUsage::of(TableName::Proofs, self.proofs.meta(), limits.proofs),
+                TableUsage::of(TableName::Inbox, self.inbox.meta(), limits.inbox),
+                TableUsage::of(TableName::Opened, self.opened.meta(), limits.opened),
+                TableUsage::of(
                     TableName::Delivered,
                     self.delivered.meta(),
                     limits.delivered,
                 ),
-                TableUse::of(TableName::Forwards, self.forwards.meta(), limits.forwards),
-                TableUse::of(TableName::Returns, self.returns.meta(), limits.returns),
-                TableUse::of(TableName::Routes, self.routes.meta(), limits.routes),
-                TableUse::of(TableName::Asks, self.asks.meta(), limits.asks),
-                TableUse::counted(TableName::Jobs, jobs.used(), jobs.high_water(), limits.jobs),
-                TableUse::counted(
+                TableUsage::of(TableName::Forwards, self.forwards.meta(), limits.forwards),
+                TableUsage::of(TableName::Returns, self.returns.meta(), limits.returns),
+                TableUsage::of(TableName::Routes, self.routes.meta(), limits.routes),
+                TableUsage::of(TableName::Asks, self.asks.meta(), limits.asks),
+                TableUsage::counted(TableName::Jobs, jobs.used(), jobs.high_water(), limits.jobs),
+                TableUsage::counted(
                     TableName::Blocks,
                     pool.used(),
                     pool.high_water(),
                     limits.blocks,
                 ),
-            ])
+            ]
         }
     };
 }
@@ -104,11 +104,13 @@ mod limits;
 #[cfg(test)]
 mod tests;
 
-pub use crate::report::TableUse;
+#[allow(deprecated, reason = "the path of release 0.1")]
+pub use crate::legacy::{report::TableUse, storage::Limits};
+pub use crate::report::TableUsage;
 pub use fixed::{Fixed, Leaf, RelayMcu};
 #[cfg(feature = "heap")]
 pub use heap::Heap;
-pub use limits::Limits;
+pub use limits::Capacities;
 
 use crate::bounded::{Lent, Seed2};
 use crate::entropy::{Drbg, Seed};
@@ -155,7 +157,7 @@ pub trait Storage: sealed::Sealed {
     #[doc(hidden)]
     fn join(
         &mut self,
-        _rules: crate::config::Open,
+        _rules: crate::config::NetworkSettings,
         _seed: &Seed,
         _now: crate::time::Instant,
     ) -> bool {
@@ -164,7 +166,7 @@ pub trait Storage: sealed::Sealed {
     /// How full the tables of the open network are.
     #[cfg(feature = "open")]
     #[doc(hidden)]
-    fn open_usage(&self) -> alloc::vec::Vec<TableUse> {
+    fn open_usage(&self) -> alloc::vec::Vec<TableUsage> {
         alloc::vec::Vec::new()
     }
 
@@ -173,9 +175,27 @@ pub trait Storage: sealed::Sealed {
     #[doc(hidden)]
     fn give_back(&mut self) {}
     /// The capacities.
-    fn limits(&self) -> Limits;
+    fn capacities(&self) -> Capacities;
     /// How full each table is and was at most.
-    fn usage(&self) -> heapless::Vec<TableUse, 15>;
+    #[doc(hidden)]
+    fn table_usage(&self) -> [TableUsage; 15];
+
+    /// See [`Self::capacities`].
+    #[deprecated = "use `capacities`"]
+    #[expect(deprecated, reason = "a signature of release 0.1")]
+    fn limits(&self) -> Limits {
+        self.capacities().into()
+    }
+    /// See [`Node::table_usage`](crate::Node::table_usage).
+    #[deprecated = "use `Node::table_usage`"]
+    #[expect(deprecated, reason = "a signature of release 0.1")]
+    fn usage(&self) -> heapless::Vec<TableUse, 15> {
+        self.table_usage()
+            .into_iter()
+            .take(15)
+            .map(Into::into)
+            .collect()
+    }
 }
 
 impl<S: Storage> sealed::Sealed for &mut S {}
@@ -191,12 +211,17 @@ impl<S: Storage> Storage for &mut S {
     }
 
     #[cfg(feature = "open")]
-    fn open_usage(&self) -> alloc::vec::Vec<TableUse> {
+    fn open_usage(&self) -> alloc::vec::Vec<TableUsage> {
         (**self).open_usage()
     }
 
     #[cfg(feature = "open")]
-    fn join(&mut self, rules: crate::config::Open, seed: &Seed, now: crate::time::Instant) -> bool {
+    fn join(
+        &mut self,
+        rules: crate::config::NetworkSettings,
+        seed: &Seed,
+        now: crate::time::Instant,
+    ) -> bool {
         (**self).join(rules, seed, now)
     }
 
@@ -205,12 +230,12 @@ impl<S: Storage> Storage for &mut S {
         (**self).give_back();
     }
 
-    fn limits(&self) -> Limits {
-        (**self).limits()
+    fn capacities(&self) -> Capacities {
+        (**self).capacities()
     }
 
-    fn usage(&self) -> heapless::Vec<TableUse, 15> {
-        (**self).usage()
+    fn table_usage(&self) -> [TableUsage; 15] {
+        (**self).table_usage()
     }
 }
 

@@ -3,7 +3,7 @@ use std::string::String;
 use std::{env, format, fs, println};
 
 use super::fixed::{LEAF_BUDGET, RELAY_MCU_BUDGET};
-use super::{Leaf, Limits, RelayMcu, Storage};
+use super::{Capacities, Leaf, RelayMcu, Storage};
 use crate::bounded::{Block, Bucket, Cell, Slot, TimerCell};
 use crate::delivery::{DeliveredEntry, InboxEntry, Message, OpenedEntry, Proof};
 use crate::egress::{Job, Link};
@@ -15,7 +15,7 @@ const BEGIN: &str = "<!-- generated: memory-table begin -->\n";
 const END: &str = "<!-- generated: memory-table end -->";
 
 /// Bytes of one entry of each table, all its bookkeeping included, and how many there are.
-fn tables(limits: &Limits) -> [(&'static str, usize, u32); 15] {
+fn tables(limits: &Capacities) -> [(&'static str, usize, u32); 15] {
     const fn entry<T>() -> usize {
         size_of::<Slot<T>>() + size_of::<Bucket>()
     }
@@ -41,13 +41,13 @@ fn tables(limits: &Limits) -> [(&'static str, usize, u32); 15] {
 
 fn page_table() -> String {
     let sizes = [
-        ("leaf", Leaf::new().limits()),
-        ("relay-mcu", RelayMcu::new().limits()),
-        ("sim-light", Limits::sim_light()),
-        ("sim-full", Limits::sim_full()),
-        ("phone", Limits::phone()),
-        ("desktop", Limits::desktop()),
-        ("server", Limits::server()),
+        ("leaf", Leaf::new().capacities()),
+        ("relay-mcu", RelayMcu::new().capacities()),
+        ("sim-light", Capacities::sim_light()),
+        ("sim-full", Capacities::sim_full()),
+        ("phone", Capacities::phone()),
+        ("desktop", Capacities::desktop()),
+        ("server", Capacities::server()),
     ];
     let mut text = String::from(
         "Entries per named size, and bytes per entry with all bookkeeping, on a 64-bit machine with \
@@ -59,7 +59,7 @@ fn page_table() -> String {
         line.push_str("---:|");
     }
     text.push_str(&line);
-    for (at, (name, bytes, _)) in tables(&Limits::desktop()).iter().enumerate() {
+    for (at, (name, bytes, _)) in tables(&Capacities::desktop()).iter().enumerate() {
         let _ = write!(text, "\n| {name} | {bytes} |");
         for (_, limits) in &sizes {
             let _ = write!(text, " {} |", tables(limits)[at].2);

@@ -2,7 +2,7 @@
 
 use core::fmt;
 
-use crate::error::Drop;
+use crate::error::DropReason;
 
 /// The buffer, or a length field of the format, is too short for what was to be written.
 ///
@@ -29,29 +29,32 @@ impl<'a> Reader<'a> {
         Self { rest: bytes }
     }
 
-    /// The next `N` bytes, or [`Drop::Truncated`].
-    pub(super) fn array<const N: usize>(&mut self) -> Result<[u8; N], Drop> {
-        let (head, rest) = self.rest.split_first_chunk().ok_or(Drop::Truncated)?;
+    /// The next `N` bytes, or [`DropReason::Truncated`].
+    pub(super) fn array<const N: usize>(&mut self) -> Result<[u8; N], DropReason> {
+        let (head, rest) = self.rest.split_first_chunk().ok_or(DropReason::Truncated)?;
         self.rest = rest;
         Ok(*head)
     }
 
-    pub(super) fn u8(&mut self) -> Result<u8, Drop> {
+    pub(super) fn u8(&mut self) -> Result<u8, DropReason> {
         let [byte] = self.array()?;
         Ok(byte)
     }
 
-    pub(super) fn u16(&mut self) -> Result<u16, Drop> {
+    pub(super) fn u16(&mut self) -> Result<u16, DropReason> {
         Ok(u16::from_le_bytes(self.array()?))
     }
 
-    pub(super) fn u32(&mut self) -> Result<u32, Drop> {
+    pub(super) fn u32(&mut self) -> Result<u32, DropReason> {
         Ok(u32::from_le_bytes(self.array()?))
     }
 
-    /// The next `len` bytes that a length field announced, or [`Drop::BadLength`].
-    pub(super) fn announced(&mut self, len: usize) -> Result<&'a [u8], Drop> {
-        let (head, rest) = self.rest.split_at_checked(len).ok_or(Drop::BadLength)?;
+    /// The next `len` bytes that a length field announced, or [`DropReason::BadLength`].
+    pub(super) fn announced(&mut self, len: usize) -> Result<&'a [u8], DropReason> {
+        let (head, rest) = self
+            .rest
+            .split_at_checked(len)
+            .ok_or(DropReason::BadLength)?;
         self.rest = rest;
         Ok(head)
     }
@@ -65,11 +68,11 @@ impl<'a> Reader<'a> {
     }
 
     /// Refuses bytes behind the last field. Spec CON-5.
-    pub(super) const fn end(self) -> Result<(), Drop> {
+    pub(super) const fn end(self) -> Result<(), DropReason> {
         if self.rest.is_empty() {
             Ok(())
         } else {
-            Err(Drop::BadLength)
+            Err(DropReason::BadLength)
         }
     }
 }

@@ -8,7 +8,7 @@ use core::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use heapless::Vec;
 
 use super::bytes::{Reader, TooShort, Writer};
-use crate::error::Drop;
+use crate::error::DropReason;
 
 /// The most entries a list has.
 pub const MAX_CANDIDATES: usize = 8;
@@ -75,7 +75,7 @@ impl<'a> Candidates<'a> {
     /// # Errors
     /// `Truncated` when an entry's head is cut off, `BadCount` over 8, `BadLength` when an entry's
     /// length leaves the list or is not its kind's, or when bytes trail.
-    pub fn parse(bytes: &'a [u8]) -> Result<Self, Drop> {
+    pub fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         let mut reader = Reader::new(bytes);
         let list = Self::read(&mut reader)?;
         reader.end()?;
@@ -83,10 +83,10 @@ impl<'a> Candidates<'a> {
     }
 
     /// Reads a list that other bytes may follow.
-    pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, Drop> {
+    pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, DropReason> {
         let count = reader.u8()?;
         if usize::from(count) > MAX_CANDIDATES {
-            return Err(Drop::BadCount);
+            return Err(DropReason::BadCount);
         }
         let entries = *reader;
         for _ in 0..count {
@@ -138,7 +138,7 @@ impl Iterator for Candidates<'_> {
 }
 
 /// Reads one entry; `None` for a kind that is not known. Spec LNK-27.
-fn entry(reader: &mut Reader<'_>) -> Result<Option<Candidate>, Drop> {
+fn entry(reader: &mut Reader<'_>) -> Result<Option<Candidate>, DropReason> {
     let kind = reader.u8()?;
     let len = reader.u8()?;
     let mut value = Reader::new(reader.announced(usize::from(len))?);
@@ -151,7 +151,7 @@ fn entry(reader: &mut Reader<'_>) -> Result<Option<Candidate>, Drop> {
             address: value.array()?,
             port: value.u16()?,
         })),
-        (KIND_V4 | KIND_V6, _) => Err(Drop::BadLength),
+        (KIND_V4 | KIND_V6, _) => Err(DropReason::BadLength),
         (_, _) => Ok(None),
     }
 }

@@ -6,7 +6,7 @@ mod tests;
 use super::bytes::{TooShort, Writer};
 use super::candidates::{self, Candidates};
 use super::ids::Reference;
-use crate::error::Drop;
+use crate::error::DropReason;
 
 pub(super) const ASKS_ACK: u8 = 0x80;
 pub(super) const HAS_ORIG: u8 = 0x40;
@@ -103,12 +103,12 @@ impl ContentHead {
     ///
     /// # Errors
     /// `BadContent` when it is cut off, `UnknownContent` for an unknown type.
-    pub fn parse(bytes: &[u8]) -> Result<(Self, &[u8]), Drop> {
-        let (&byte, mut rest) = bytes.split_first().ok_or(Drop::BadContent)?;
-        let kind = ContentKind::from_code(byte & KIND).ok_or(Drop::UnknownContent)?;
+    pub fn parse(bytes: &[u8]) -> Result<(Self, &[u8]), DropReason> {
+        let (&byte, mut rest) = bytes.split_first().ok_or(DropReason::BadContent)?;
+        let kind = ContentKind::from_code(byte & KIND).ok_or(DropReason::UnknownContent)?;
         let mut orig = None;
         if byte & HAS_ORIG != 0 {
-            let (reference, behind) = rest.split_first_chunk().ok_or(Drop::BadContent)?;
+            let (reference, behind) = rest.split_first_chunk().ok_or(DropReason::BadContent)?;
             orig = Some(Reference(*reference));
             rest = behind;
         }
@@ -153,17 +153,17 @@ impl<'a> Content<'a> {
     ///
     /// # Errors
     /// `UnknownContent` for an unknown type, `BadContent` for whatever else is wrong.
-    pub fn parse(bytes: &'a [u8]) -> Result<Self, Drop> {
+    pub fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         let (head, rest) = ContentHead::parse(bytes)?;
         let body = match head.kind {
             ContentKind::Pad => ContentBody::Pad(rest),
             ContentKind::Bytes => ContentBody::Bytes(rest),
             ContentKind::Read => {
-                ContentBody::Read(References::exactly(rest).ok_or(Drop::BadContent)?)
+                ContentBody::Read(References::exactly(rest).ok_or(DropReason::BadContent)?)
             }
-            ContentKind::Candidates => {
-                ContentBody::Candidates(Candidates::parse(rest).map_err(|_| Drop::BadContent)?)
-            }
+            ContentKind::Candidates => ContentBody::Candidates(
+                Candidates::parse(rest).map_err(|_| DropReason::BadContent)?,
+            ),
         };
         Ok(Self {
             asks_ack: head.asks_ack,

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::bytes::{TooShort, Writer};
 use super::flags::VERSION;
 use super::ids::Handle;
-use crate::error::Drop;
+use crate::error::DropReason;
 
 /// The most hops a question for a route travels.
 pub const MAX_REACH_TTL: u8 = 2;
@@ -70,12 +70,12 @@ impl Hello {
         }
     }
 
-    pub(super) fn parse(body: &[u8]) -> Result<Self, Drop> {
+    pub(super) fn parse(body: &[u8]) -> Result<Self, DropReason> {
         // Another version may have another layout, so its number is looked at first.
         match body.first() {
             Some(&VERSION) => canonical(body),
-            Some(_) => Err(Drop::BadVersion),
-            None => Err(Drop::Truncated),
+            Some(_) => Err(DropReason::BadVersion),
+            None => Err(DropReason::Truncated),
         }
     }
 }
@@ -95,10 +95,10 @@ pub struct ReachAsk {
 struct ReachAskWire([u8; 8], u32, u8);
 
 impl ReachAsk {
-    pub(super) fn parse(body: &[u8]) -> Result<Self, Drop> {
+    pub(super) fn parse(body: &[u8]) -> Result<Self, DropReason> {
         let ReachAskWire(handle, nonce, ttl) = canonical(body)?;
         if ttl > MAX_REACH_TTL {
-            return Err(Drop::BadHop);
+            return Err(DropReason::BadHop);
         }
         Ok(Self {
             handle: Handle(handle),
@@ -123,7 +123,7 @@ pub struct ReachAnswer {
 struct ReachAnswerWire([u8; 8], u32, u8);
 
 impl ReachAnswer {
-    pub(super) fn parse(body: &[u8]) -> Result<Self, Drop> {
+    pub(super) fn parse(body: &[u8]) -> Result<Self, DropReason> {
         let ReachAnswerWire(handle, nonce, distance) = canonical(body)?;
         Ok(Self {
             handle: Handle(handle),
@@ -143,28 +143,28 @@ pub struct Ping {
 }
 
 impl Ping {
-    pub(super) fn parse(body: &[u8]) -> Result<Self, Drop> {
+    pub(super) fn parse(body: &[u8]) -> Result<Self, DropReason> {
         canonical(body)
     }
 }
 
 /// Reads a body and refuses every form but the one `T` is written in. Spec LNK-7, CON-5.
-fn canonical<T: Serialize + DeserializeOwned>(body: &[u8]) -> Result<T, Drop> {
+fn canonical<T: Serialize + DeserializeOwned>(body: &[u8]) -> Result<T, DropReason> {
     let (value, rest) = postcard::take_from_bytes::<T>(body).map_err(|error| {
         if error == Error::DeserializeUnexpectedEnd {
-            Drop::Truncated
+            DropReason::Truncated
         } else {
-            Drop::NotCanonical
+            DropReason::NotCanonical
         }
     })?;
-    let read = body.strip_suffix(rest).ok_or(Drop::BadLength)?;
+    let read = body.strip_suffix(rest).ok_or(DropReason::BadLength)?;
     let mut again = [0; MAX_BODY];
-    let again = postcard::to_slice(&value, &mut again).map_err(|_| Drop::NotCanonical)?;
+    let again = postcard::to_slice(&value, &mut again).map_err(|_| DropReason::NotCanonical)?;
     if again != read {
-        return Err(Drop::NotCanonical);
+        return Err(DropReason::NotCanonical);
     }
     if !rest.is_empty() {
-        return Err(Drop::BadLength);
+        return Err(DropReason::BadLength);
     }
     Ok(value)
 }

@@ -2,7 +2,7 @@
 //!
 //! Parsing checks a slice once and lends a view of it; writing goes into the caller's buffer.
 //! Nothing is copied or allocated on the way, everything multi-byte is little endian, and what was
-//! parsed is written back as exactly the same bytes. A refusal is a numbered [`crate::error::Drop`].
+//! parsed is written back as exactly the same bytes. A refusal is a numbered [`crate::error::DropReason`].
 
 mod bytes;
 mod candidates;

@@ -6,7 +6,7 @@ mod tests;
 
 use super::bytes::{Reader, TooShort, Writer};
 use super::ids::Sid;
-use crate::error::Drop;
+use crate::error::DropReason;
 
 const SIGN: u8 = 0x01;
 const SID: u8 = 0x02;
@@ -133,18 +133,18 @@ impl<'a> SealPayload<'a> {
     ///
     /// # Errors
     /// `BadContent` when a reserved bit is set, it is cut off, or there is no content.
-    pub fn parse(bytes: &'a [u8]) -> Result<Self, Drop> {
+    pub fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         let mut reader = Reader::new(bytes);
-        let byte = reader.u8().map_err(|_| Drop::BadContent)?;
+        let byte = reader.u8().map_err(|_| DropReason::BadContent)?;
         if byte & RESERVED != 0 {
-            return Err(Drop::BadContent);
+            return Err(DropReason::BadContent);
         }
         let mut sid = None;
         if byte & SID != 0 {
-            sid = Some(Sid(reader.array().map_err(|_| Drop::BadContent)?));
+            sid = Some(Sid(reader.array().map_err(|_| DropReason::BadContent)?));
         }
         if reader.is_empty() {
-            return Err(Drop::BadContent);
+            return Err(DropReason::BadContent);
         }
         Ok(Self {
             sign: byte & SIGN != 0,
@@ -209,10 +209,12 @@ impl RespPayload {
     ///
     /// # Errors
     /// `BadContent` when it is not 5 bytes or a bit is set that a RESP has not.
-    pub fn parse(bytes: &[u8]) -> Result<Self, Drop> {
-        let &[flags, ref sid @ ..] = bytes.as_array::<{ Self::LEN }>().ok_or(Drop::BadContent)?;
+    pub fn parse(bytes: &[u8]) -> Result<Self, DropReason> {
+        let &[flags, ref sid @ ..] = bytes
+            .as_array::<{ Self::LEN }>()
+            .ok_or(DropReason::BadContent)?;
         if flags & (RESERVED | SIGN | SID) != 0 {
-            return Err(Drop::BadContent);
+            return Err(DropReason::BadContent);
         }
         Ok(Self {
             sid: Sid(*sid),

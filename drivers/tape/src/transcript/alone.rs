@@ -1,10 +1,10 @@
 //! An engine without a driver, and what comes of its inputs.
 
 use tom_core::Node;
+use tom_core::api::{DeliveryId, Event, MessageState, Output};
 use tom_core::identity::Keys;
-use tom_core::output::{DeliveryId, Event, Output, State};
 use tom_core::storage::Heap;
-use tom_core::tape::Owned;
+use tom_core::tape::OwnedInput;
 use tom_core::time::Instant;
 
 /// What came out of a node.
@@ -39,7 +39,7 @@ pub struct Alone<K: Keys> {
 
 impl<K: Keys> Alone<K> {
     /// Feeds an input, and time as long as something is due at its moment.
-    pub fn feed(&mut self, now: Instant, input: &Owned) {
+    pub fn play(&mut self, now: Instant, input: &OwnedInput) {
         input.feed(&mut self.node, now);
         self.drain(now);
         self.wake(now);
@@ -47,7 +47,7 @@ impl<K: Keys> Alone<K> {
 
     /// Wakes it at each of its deadlines up to a moment.
     pub fn wake(&mut self, until: Instant) {
-        while let Some(due) = self.node.deadline().filter(|due| due.at <= until) {
+        while let Some(due) = self.node.next_deadline().filter(|due| due.at <= until) {
             self.node.tick(due.at);
             self.drain(due.at);
         }
@@ -55,12 +55,12 @@ impl<K: Keys> Alone<K> {
 
     fn drain(&mut self, now: Instant) {
         let mut buf = vec![0; self.node.max_output()];
-        while let Ok(Some(output)) = self.node.poll(&mut buf) {
+        while let Ok(Some(output)) = self.node.poll_output(&mut buf) {
             match output {
                 Output::Transmit(it) => self.came.datagram(now, it.bytes),
                 Output::Deliver(it) => self.came.messages.push((it.id, it.payload.to_vec())),
                 Output::Notify(Event::Message { state, .. }) => {
-                    self.came.proven += usize::from(state == State::Delivered);
+                    self.came.proven += usize::from(state == MessageState::Delivered);
                 }
                 // Nothing a neighbour or an application sees.
                 Output::Notify(_)
@@ -69,6 +69,7 @@ impl<K: Keys> Alone<K> {
                 | Output::Close(_)
                 | Output::Persist(_)
                 | Output::Forget(_) => {}
+                _ => {}
             }
         }
     }

@@ -5,11 +5,10 @@ use std::path::Path;
 use std::{fs, io};
 
 use serde::Deserialize;
+use tom_core::api::{DeliveryId, LinkId};
 use tom_core::entropy::Named;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::input::LinkId;
-use tom_core::output::DeliveryId;
-use tom_core::tape::Owned;
+use tom_core::tape::OwnedInput;
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::{Class, Reference};
 
@@ -44,7 +43,16 @@ impl Story {
 pub struct Step {
     pub now: Instant,
     pub draws: Named,
-    pub input: Owned,
+    #[expect(deprecated, reason = "a field of release 0.1")]
+    pub input: tom_core::tape::Owned,
+}
+
+impl Step {
+    /// The input as the engine's current type.
+    #[must_use]
+    pub fn to_input(&self) -> OwnedInput {
+        self.input.clone().into()
+    }
 }
 
 #[derive(Deserialize)]
@@ -136,12 +144,12 @@ fn story(name: String, text: &str) -> Option<(Story, PublicKey)> {
         Some(Step {
             now: Instant::from_millis(line.now),
             draws: draws(&line.entropy)?,
-            input: input(line.input)?,
+            input: input(line.input)?.try_into().ok()?,
         })
     });
     let steps: Vec<Step> = steps.collect::<Option<_>>()?;
     let mut peers = steps.iter().filter_map(|step| {
-        if let Owned::Up { peer, .. } = step.input {
+        if let OwnedInput::Up { peer, .. } = step.to_input() {
             Some(peer)
         } else {
             None
@@ -161,16 +169,16 @@ fn story(name: String, text: &str) -> Option<(Story, PublicKey)> {
     Some((story, peer))
 }
 
-fn input(input: In) -> Option<Owned> {
+fn input(input: In) -> Option<OwnedInput> {
     Some(match input {
-        In::Tick => Owned::Tick,
+        In::Tick => OwnedInput::Tick,
         In::Up {
             link,
             pk,
             mtu,
             max_frame,
             dialed,
-        } => Owned::Up {
+        } => OwnedInput::Up {
             link: LinkId(link),
             peer: key(&pk)?,
             mtu,
@@ -178,13 +186,13 @@ fn input(input: In) -> Option<Owned> {
             dialed,
             observed: Vec::new(),
         },
-        In::Datagram { link, bytes } => Owned::Datagram(LinkId(link), bytes_of(&bytes)?),
+        In::Datagram { link, bytes } => OwnedInput::Datagram(LinkId(link), bytes_of(&bytes)?),
         In::Send {
             to,
             payload,
             lifetime,
             class,
-        } => Owned::Send {
+        } => OwnedInput::Send {
             to: key(&to)?,
             payload: bytes_of(&payload)?,
             lifetime: lifetime.map(Span::from_millis),
@@ -197,7 +205,7 @@ fn input(input: In) -> Option<Owned> {
             .get(usize::from(class))?,
             trace: false,
         },
-        In::Taken { from, message } => Owned::Taken(DeliveryId {
+        In::Taken { from, message } => OwnedInput::Taken(DeliveryId {
             sender: key(&from)?.handle(),
             reference: Reference(array(&message)?),
         }),

@@ -15,7 +15,7 @@ fn insert(tables: &mut Tables<'_>, message: Message) -> Idx {
 }
 
 /// What is kept of an envelope of this message.
-fn proof(reference: u8, message: u8, end: Option<State>) -> Proof {
+fn proof(reference: u8, message: u8, end: Option<MessageState>) -> Proof {
     Proof {
         reference: Reference([reference; 8]),
         secret: secret(reference),
@@ -114,9 +114,9 @@ fn a_message_is_found_by_its_id_under_any_envelope() {
 fn an_ended_message_is_found_where_it_ended() {
     let mut heap = small();
     let mut tables = tables(&mut heap);
-    tables.remember(proof(9, 9, Some(State::Expired)));
+    tables.remember(proof(9, 9, Some(MessageState::Expired)));
     tables.remember(proof(1, 1, None));
-    tables.remember(proof(2, 1, Some(State::Expired)));
+    tables.remember(proof(2, 1, Some(MessageState::Expired)));
     let last = past(tables.find(Reference([2; 8])));
     assert!(last.is_some());
     assert_eq!(past(tables.find_named(Reference([1; 8]))), last);
@@ -143,7 +143,7 @@ fn the_first_half_of_an_id_names_a_message() {
     let mut heap = small();
     let mut tables = tables(&mut heap);
     insert(&mut tables, message(1));
-    tables.remember(proof(2, 2, Some(State::Delivered)));
+    tables.remember(proof(2, 2, Some(MessageState::Delivered)));
     for n in [1, 2] {
         let mut other = id(n);
         other.0[15] ^= 1;
@@ -156,8 +156,8 @@ fn the_first_half_of_an_id_names_a_message() {
 /// No state is taken back, and the application hears of its own messages alone.
 #[test]
 fn states_only_advance() {
-    for from in State::ALL {
-        for to in State::ALL {
+    for from in MessageState::ALL.iter().copied() {
+        for to in MessageState::ALL.iter().copied() {
             for purpose in [Purpose::Application, Purpose::Protocol] {
                 let mut message = message(1);
                 (message.state, message.purpose) = (from, purpose);
@@ -197,18 +197,20 @@ fn what_ends_leaves_its_proof_entry() {
     let mut message = sent(1, 2);
     message.attempts.add(Handle([6; 8]), true, Span::ZERO);
     let idx = insert(&mut tables, message);
-    let ended = tables.end(idx, State::Expired, now(1_100)).expect("live");
+    let ended = tables
+        .end(idx, MessageState::Expired, now(1_100))
+        .expect("live");
     assert_eq!((ended.id, ended.n), (id(1), Some(77)));
     assert_eq!(ended.contact, contact(8));
     assert_eq!((ended.purpose, ended.read), (Purpose::Protocol, true));
     assert_eq!((ended.sends, ended.sent), (2, Some(now(500))));
     assert!(tables.outbox.is_empty());
-    assert!(tables.end(idx, State::Expired, now(1_100)).is_none());
+    assert!(tables.end(idx, MessageState::Expired, now(1_100)).is_none());
 
     let kept = past(tables.find(Reference([1; 8]))).expect("an entry");
     let kept = tables.proofs.get(kept).expect("an entry");
     assert_eq!((kept.secret, kept.id), (secret(1), id(1)));
-    assert_eq!((kept.end, kept.sends), (Some(State::Expired), 2));
+    assert_eq!((kept.end, kept.sends), (Some(MessageState::Expired), 2));
     assert_eq!(
         (kept.contact, kept.purpose),
         (contact(8), Purpose::Protocol)
@@ -239,11 +241,11 @@ fn the_oldest_proof_makes_room() {
     assert!(!kept(&tables, 0));
     assert!((1..=room as u8).all(|n| kept(&tables, n)));
 
-    tables.remember(proof(2, 2, Some(State::Expired)));
+    tables.remember(proof(2, 2, Some(MessageState::Expired)));
     assert!((1..=room as u8).all(|n| kept(&tables, n)), "none had to go");
     let again = past(tables.find(Reference([2; 8]))).expect("an entry");
     let again = tables.proofs.get(again).expect("an entry");
-    assert_eq!(again.end, Some(State::Expired));
+    assert_eq!(again.end, Some(MessageState::Expired));
 }
 
 /// DLV-1: a proof settles a message, once, and says what it was for.
@@ -263,7 +265,7 @@ fn a_proof_settles_the_message_under_way() {
     let end = past(tables.find_id(id(1))).expect("an entry");
     assert_eq!(
         tables.proofs.get(end).expect("one").end,
-        Some(State::Delivered)
+        Some(MessageState::Delivered)
     );
     assert_eq!(prove(&mut tables, 1, 1).err(), Some(NotProven::Repeat));
 }
@@ -284,7 +286,7 @@ fn a_wrong_secret_settles_nothing() {
     let mut heap = small();
     let mut tables = tables(&mut heap);
     insert(&mut tables, message(1));
-    tables.remember(proof(2, 2, Some(State::Expired)));
+    tables.remember(proof(2, 2, Some(MessageState::Expired)));
     for reference in [1, 2] {
         let refused = prove(&mut tables, reference, 9).err();
         assert_eq!(refused, Some(NotProven::Wrong));
@@ -323,7 +325,7 @@ fn a_late_proof_tells_the_truth_once() {
         let mut heap = small();
         let mut tables = tables(&mut heap);
         tables.remember(proof(1, 1, None));
-        tables.remember(proof(2, 1, Some(State::Expired)));
+        tables.remember(proof(2, 1, Some(MessageState::Expired)));
         let settled = prove(&mut tables, first, first).expect("late");
         assert!(settled.late && !settled.current && !settled.read);
         assert_eq!((settled.id, settled.contact), (id(1), contact(200)));
@@ -336,7 +338,7 @@ fn a_late_proof_tells_the_truth_once() {
     }
     let mut heap = small();
     let mut tables = tables(&mut heap);
-    for (n, end) in [(1, State::Delivered), (2, State::Read)] {
+    for (n, end) in [(1, MessageState::Delivered), (2, MessageState::Read)] {
         tables.remember(proof(n, n, Some(end)));
         assert_eq!(prove(&mut tables, n, n).err(), Some(NotProven::Repeat));
         let kept = past(tables.find(Reference([n; 8]))).expect("an entry");

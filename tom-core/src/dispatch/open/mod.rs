@@ -7,6 +7,7 @@ mod prekeys;
 
 use crate::open::overlay as net;
 
+use crate::api::{Event, MessageState, Record, RecordKey};
 use crate::bounded::Idx;
 use crate::concern::Inputs;
 use crate::context::{Arrival, BAD, Context, Step};
@@ -15,13 +16,12 @@ use crate::delivery::{Found, Settled};
 use crate::dispatch::World;
 use crate::dispatch::door::{Door, NOT_OPEN};
 use crate::egress::{Link, LinkRef, Prepared};
-use crate::error::{Drop, Misuse, Refusal};
+use crate::error::{DropReason, Misuse, Refusal};
 use crate::identity::{Keys, PublicKey};
 use crate::neighbour::{clocks, twins};
 use crate::open::Stores;
 use crate::open::custody::{Host as _, Proven};
 use crate::open::overlay::{DIAL_LIFE, FEATURE, Goal};
-use crate::output::{Event, Record, RecordKey, State};
 use crate::session::{Contact, ContactRef, Decrypted, Recover, SealRequest, Sealed};
 use crate::time::Instant;
 use crate::wire::open::GossipId;
@@ -74,7 +74,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
             .0
             .is_some()
             .then(|| Stores::frame(self, at, ftype, body));
-        step.flatten().ok_or(Drop::UnknownFrame)?
+        step.flatten().ok_or(DropReason::UnknownFrame)?
     }
 
     fn open_tick(&mut self) {
@@ -217,7 +217,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         }
     }
 
-    fn custody_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, Drop> {
+    fn custody_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, DropReason> {
         let Some(mut custody) = self.open.custody() else {
             return Ok(false);
         };
@@ -228,7 +228,9 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         };
         // A message of this node whose own entry for this proof had to make room.
         if let Some(Found::Live(live)) = own.and_then(|id| self.delivery.find_id(id))
-            && let Some(settled) = self.delivery.settle(live, State::Delivered, self.cx.now)
+            && let Some(settled) = self
+                .delivery
+                .settle(live, MessageState::Delivered, self.cx.now)
         {
             let current = false;
             self.on_settled(Settled { current, ..settled }, Some(link));
@@ -284,7 +286,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         bytes: &mut [u8],
         arrival: &Arrival,
         evicted: &mut Option<Contact>,
-    ) -> Option<Result<Decrypted, Drop>> {
+    ) -> Option<Result<Decrypted, DropReason>> {
         let kid = *bytes.get(crate::wire::KID_AT)?;
         (kid != 0).then(|| self.decrypt_with(kid, bytes, arrival, evicted))
     }

@@ -1,5 +1,6 @@
 //! Tells the other concerns what the overlay has found.
 
+use crate::api::LinkId;
 use crate::concern::Concern;
 use crate::context::Context;
 use crate::crypto::Suite;
@@ -7,9 +8,8 @@ use crate::delivery::Why;
 use crate::dispatch::{World, each_concern};
 use crate::egress::LinkRef;
 use crate::identity::Keys;
-use crate::input::LinkId;
 use crate::open::custody::Host as _;
-use crate::open::overlay::{Lookup, PeerView, Vitals};
+use crate::open::overlay::{Lookup, NetworkStatus, PeerInfo};
 use crate::open::{custody, overlay};
 use crate::routing;
 use crate::routing::Outcome;
@@ -84,7 +84,7 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Everybody whose beat is known here.
-    pub(crate) fn peers(&mut self) -> alloc::vec::Vec<PeerView> {
+    pub(crate) fn peers(&mut self) -> alloc::vec::Vec<PeerInfo> {
         let Some(overlay) = self.open.overlay() else {
             return alloc::vec::Vec::new();
         };
@@ -102,10 +102,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// How the open network looks from here.
-    pub(crate) fn vitals(&mut self) -> Vitals {
+    pub(crate) fn vitals(&mut self) -> NetworkStatus {
         let (kept, kept_bytes) = self.open.custody().map_or((0, 0), |it| it.for_others());
         let Some(overlay) = self.open.overlay() else {
-            return Vitals::default();
+            return NetworkStatus::default();
         };
         let (size, size_error) = overlay.size(self.me.handle);
         let near = self
@@ -115,7 +115,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .iter()
             .filter(|(_, link)| link.open.active);
 
-        Vitals {
+        NetworkStatus {
             neighbours: u32::try_from(near.count()).unwrap_or(u32::MAX),
             peers: overlay.peers.len(),
             serves: overlay.serves(self.cx.now),

@@ -3,7 +3,7 @@
 use crate::context::Arrival;
 use crate::crypto::Suite;
 use crate::dispatch::World;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::open::{overlay, prekeys};
 use crate::session::{Contact, ContactRef, Decrypted, Me, Recover};
@@ -75,11 +75,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         bytes: &mut [u8],
         arrival: &Arrival,
         evicted: &mut Option<Contact>,
-    ) -> Result<Decrypted, Drop> {
+    ) -> Result<Decrypted, DropReason> {
         let (head, reference) = (&arrival.head, arrival.reference);
         let prekeys = self.open.prekeys();
         let own = prekeys.as_ref().and_then(|it| it.own(kid));
-        let (keys, x) = own.ok_or(Drop::UnknownKid)?.opener::<K, C>(self.me.keys);
+        let (keys, x) = own
+            .ok_or(DropReason::UnknownKid)?
+            .opener::<K, C>(self.me.keys);
         let me = Me {
             keys: &keys,
             public: self.me.public,

@@ -3,12 +3,12 @@
 use super::persist::{reference_of, restore};
 use super::timers::run_timers;
 use super::{Store, Tables};
+use crate::api::{Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend};
 use crate::context::{Context, Step};
 use crate::egress::{CustodyJob, Encoded, LinkRef};
 use crate::entropy::Drbg;
 use crate::open::overlay;
-use crate::output::{Record, RecordKey, RecordKind};
 use crate::routing;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::open::{CustodyFrame, CustodyFrameType};

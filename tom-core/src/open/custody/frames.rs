@@ -3,14 +3,14 @@
 use super::persist::{forgets, persist};
 use super::timers::TURN;
 use super::{New, Tables};
+use crate::api::Event;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, Step};
 use crate::crypto::Suite;
 use crate::egress::{CustodyJob, LinkRef, Queue};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::open::overlay;
 use crate::open::overlay::{distance, may_request};
-use crate::output::Event;
 use crate::wire::open::{Checked, STORED_ENVELOPE_AT, place_of, proof_of};
 use crate::wire::{Envelope, Handle, Kind, MessageId, NackCode, Proof, Reference, message_id};
 use crate::{crypto, routing};
@@ -76,15 +76,15 @@ impl Tables<'_> {
         bytes: &[u8],
     ) -> Step {
         let now = cx.now;
-        let link = cx.out.link_mut(at).ok_or(Drop::UnknownLink)?;
+        let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
         if !link.open.stores.take(now, STORES_PER_MINUTE) {
-            return Err(Drop::RateLimited.into());
+            return Err(DropReason::RateLimited.into());
         }
         let (source, near) = (link.handle, link.open.active);
         let envelope = Envelope::parse(bytes)?;
         let head = envelope.head;
         cx.check_life(&head, false)?;
-        let reference = message_id(bytes).ok_or(Drop::Truncated)?.reference();
+        let reference = message_id(bytes).ok_or(DropReason::Truncated)?.reference();
         if self.tell_proof(cx, at, reference) {
             return Ok(None);
         }
@@ -138,14 +138,14 @@ impl Tables<'_> {
         let now = cx.now;
         let from = cx.out.link(at).map(|link| link.handle);
         let idx = self.items.find(&reference.0);
-        let idx = idx.ok_or(Drop::ReceiptUnknown)?;
-        let item = self.items.get(idx).ok_or(Drop::ReceiptUnknown)?;
+        let idx = idx.ok_or(DropReason::ReceiptUnknown)?;
+        let item = self.items.get(idx).ok_or(DropReason::ReceiptUnknown)?;
         let (place, envelope) = (item.place, item.envelope);
-        let place = self.place(place).ok_or(Drop::ReceiptUnknown)?;
+        let place = self.place(place).ok_or(DropReason::ReceiptUnknown)?;
         let asked = place.asked.iter().position(|it| Some(*it) == from);
         let asked = asked.filter(|_| place.nonce == nonce);
-        let bit = 1u8 << asked.ok_or(Drop::ReceiptUnknown)?;
-        let item = self.items.get_mut(idx).ok_or(Drop::ReceiptUnknown)?;
+        let bit = 1u8 << asked.ok_or(DropReason::ReceiptUnknown)?;
+        let item = self.items.get_mut(idx).ok_or(DropReason::ReceiptUnknown)?;
         if proof == [0; 8] {
             // It is given once in each turn: whoever has no room says so again.
             let frame = STORED_ENVELOPE_AT + envelope.len() as usize;
@@ -161,12 +161,12 @@ impl Tables<'_> {
             return Ok(None);
         }
         // Each costs a hash over the envelope.
-        let link = cx.out.link_mut(at).ok_or(Drop::UnknownLink)?;
+        let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
         if !link.open.proofs.take(now, PROOFS_PER_MINUTE) {
-            return Err(Drop::RateLimited.into());
+            return Err(DropReason::RateLimited.into());
         }
         if proof_of(nonce, self.pool.parts(envelope)) != proof {
-            return Err(Drop::BadProof.into());
+            return Err(DropReason::BadProof.into());
         }
         item.held |= bit;
         let name = item.place;
@@ -211,7 +211,7 @@ impl Tables<'_> {
     }
 
     /// Checks a proof against the envelopes held here. Spec CUS-8.
-    pub(crate) fn check_proof<C: Suite>(&mut self, proof: Proof) -> Result<Proven, Drop> {
+    pub(crate) fn check_proof<C: Suite>(&mut self, proof: Proof) -> Result<Proven, DropReason> {
         let Proof { reference, secret } = proof;
         let idx = self.items.find(&reference.0);
         let Some(item) = idx.and_then(|idx| self.items.get(idx)) else {
@@ -222,7 +222,7 @@ impl Tables<'_> {
         let (dst, expiry, commit) = (item.dst, item.expiry, item.commit);
         let (place, own) = (item.place, item.own);
         if !crypto::verify_proof::<C>(&commit.0, expiry, &dst, &secret.0) {
-            return Err(Drop::BadProof);
+            return Err(DropReason::BadProof);
         }
         Ok(Proven::Held { place, dst, own })
     }

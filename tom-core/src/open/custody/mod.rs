@@ -40,10 +40,10 @@ use chain::{Along, Ends, Knot};
 
 use super::maker::Maker;
 use crate::bounded::{Chain, Entry, HeapPool, HeapTable, HeapTimers, Idx, Pool, Table, Timers};
-use crate::config::Open;
+use crate::config::NetworkSettings;
 use crate::egress::LinkRef;
 use crate::error::TableName;
-use crate::report::TableUse;
+use crate::report::TableUsage;
 use crate::time::Instant;
 use crate::wire::{Commit, Handle, MessageId, Reference, Secret};
 
@@ -209,12 +209,12 @@ pub(crate) struct Tables<'a> {
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(rules: Open, make: Maker, _: Instant) -> Option<Self> {
+    pub(crate) fn join(rules: NetworkSettings, make: Maker, _: Instant) -> Option<Self> {
         (rules.custody > 0).then(|| Self::new(rules.custody, make))
     }
 
-    pub(crate) fn usage(&self) -> [TableUse; 1] {
-        [TableUse::of(
+    pub(crate) fn usage(&self) -> [TableUsage; 1] {
+        [TableUsage::of(
             TableName::Custody,
             self.items.meta(),
             self.items.capacity(),

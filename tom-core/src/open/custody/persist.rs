@@ -3,12 +3,12 @@
 use super::concern::Host;
 use super::timers::TURN;
 use super::{New, Restored, Tables, read_record};
-use crate::config::{Config, MAX_LIFE};
+use crate::api::{Record, RecordKey, RecordKind};
+use crate::config::{MAX_LIFE, Settings};
 use crate::context::{BAD, Context, Step};
 use crate::delivery::keep_until;
 use crate::egress::{Egress, LocalJob};
 use crate::open::overlay;
-use crate::output::{Record, RecordKey, RecordKind};
 use crate::time::Instant;
 use crate::wire::open::place_of;
 use crate::wire::{Envelope, Handle, Reference, Secret, message_id};
@@ -23,7 +23,7 @@ const fn custody_key(reference: Reference) -> RecordKey {
 }
 
 /// Removes the record of an envelope that is not kept any more.
-pub(super) fn forgets(config: &Config, out: &mut Egress<'_>) -> impl FnMut(Reference) {
+pub(super) fn forgets(config: &Settings, out: &mut Egress<'_>) -> impl FnMut(Reference) {
     let keeps = config.keeps_records();
     move |reference| {
         if keeps {

@@ -5,7 +5,7 @@ use crate::concern::{Concern, Inputs, Lend};
 use crate::context::{Context, Step};
 use crate::egress::{Encoded, GossipJob, LinkRef};
 use crate::entropy::Drbg;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::open::overlay;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::open::{GossipFrame, GossipFrameType};
@@ -52,7 +52,7 @@ impl<'a, H: Lend<'a, Store> + overlay::Host<'a>> Inputs<H> for Store {
             overlay::require_active(host, at)?;
             let (store, cx) = host.lend();
             store
-                .ok_or(Drop::UnknownFrame)?
+                .ok_or(DropReason::UnknownFrame)?
                 .view()
                 .on_frame(cx, at, frame)
         })

@@ -4,7 +4,7 @@ use super::spread::wall_clock;
 use super::{LinkState, Message, Tables, patience};
 use crate::context::{Context, Step};
 use crate::egress::{GossipJob, LinkRef, LocalJob, Queue};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::PublicKey;
 use crate::wire::open::{GossipFrame, GossipId, Haves};
 
@@ -32,13 +32,13 @@ impl Tables<'_> {
     }
 
     /// The tie of a neighbour, if that may say one word more. Spec GSP-10.
-    fn charge(&mut self, cx: &Context<'_>, at: LinkRef) -> Result<&mut LinkState, Drop> {
+    fn charge(&mut self, cx: &Context<'_>, at: LinkRef) -> Result<&mut LinkState, DropReason> {
         let now = cx.now;
-        let link_state = self.link_state(at.id).ok_or(Drop::WrongLink)?;
+        let link_state = self.link_state(at.id).ok_or(DropReason::WrongLink)?;
         if link_state.word(now) {
             Ok(link_state)
         } else {
-            Err(Drop::RateLimited)
+            Err(DropReason::RateLimited)
         }
     }
 
@@ -54,17 +54,17 @@ impl Tables<'_> {
     ) -> Step {
         let now = cx.now;
         // Without wall time nothing would ever end.
-        let clock = wall_clock(cx).ok_or(Drop::Expired)?;
+        let clock = wall_clock(cx).ok_or(DropReason::Expired)?;
         let peer = cx.out.link(at).map(|link| link.peer);
-        let link_state = self.link_state(at.id).ok_or(Drop::WrongLink)?;
+        let link_state = self.link_state(at.id).ok_or(DropReason::WrongLink)?;
         if !link_state.meter.take(now, payload.len()) {
-            return Err(Drop::RateLimited.into());
+            return Err(DropReason::RateLimited.into());
         }
         if clock.is_over(expiry) {
-            return Err(Drop::Expired.into());
+            return Err(DropReason::Expired.into());
         }
         if clock.is_beyond(expiry) {
-            return Err(Drop::ExpiryTooFar.into());
+            return Err(DropReason::ExpiryTooFar.into());
         }
         let id = GossipId::of(expiry, payload);
         if let Some(known) = self.known(id) {
@@ -74,7 +74,7 @@ impl Tables<'_> {
             if !again {
                 self.prune(cx, at);
             }
-            return Err(Drop::Duplicate.into());
+            return Err(DropReason::Duplicate.into());
         }
         let message = Message {
             id,
@@ -111,7 +111,7 @@ impl Tables<'_> {
                 self.charge(cx, at)?;
             }
             if !self.named(id, (at, round), wait) {
-                return Err(Drop::RateLimited.into());
+                return Err(DropReason::RateLimited.into());
             }
         }
         Ok(None)

@@ -20,14 +20,14 @@ mod tests;
 pub(crate) use link_state::{LinkState, Meter};
 
 use super::maker::Maker;
+use crate::api::LinkId;
 use crate::bounded::{Entry, HeapTable, HeapTimers, Idx, Table, Timers};
-use crate::config::Open;
+use crate::config::NetworkSettings;
 use crate::egress::LinkRef;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::error::TableName;
 use crate::identity::PublicKey;
-use crate::input::LinkId;
-use crate::report::TableUse;
+use crate::report::TableUsage;
 use crate::time::{Instant, Span};
 use crate::wire::open::{GossipId, MAX_GOSSIP};
 
@@ -176,19 +176,19 @@ impl Clock {
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(rules: Open, make: Maker, _: Instant) -> Option<Self> {
+    pub(crate) fn join(rules: NetworkSettings, make: Maker, _: Instant) -> Option<Self> {
         Some(Self::new(rules, make))
     }
 
-    pub(crate) fn usage(&self) -> [TableUse; 1] {
-        [TableUse::of(
+    pub(crate) fn usage(&self) -> [TableUsage; 1] {
+        [TableUsage::of(
             TableName::Heard,
             self.known.meta(),
             self.known.capacity(),
         )]
     }
 
-    fn new(rules: Open, mut make: Maker) -> Self {
+    fn new(rules: NetworkSettings, mut make: Maker) -> Self {
         Self {
             known: make.table(rules.heard),
             cached: make.table((rules.heard / IDS_PER_CACHED).max(16)),
@@ -264,17 +264,17 @@ impl Tables<'_> {
         message: Message<'_>,
         from: Option<(LinkId, PublicKey)>,
         clock: Clock,
-    ) -> Result<(), Drop> {
+    ) -> Result<(), DropReason> {
         if self.known.is_full() {
             self.purge(clock);
             if self.known.is_full() {
-                return Err(Drop::RateLimited);
+                return Err(DropReason::RateLimited);
             }
         }
-        let payload = heapless::Vec::from_slice(message.payload).map_err(|_| Drop::TooBig)?;
+        let payload = heapless::Vec::from_slice(message.payload).map_err(|_| DropReason::TooBig)?;
         if self.cached.is_full() {
             let heard = self.cached.iter().find(|(_, cached)| !cached.unheard);
-            let idx = heard.map(|(idx, _)| idx).ok_or(Drop::Backpressure)?;
+            let idx = heard.map(|(idx, _)| idx).ok_or(DropReason::Backpressure)?;
             self.cached.discard(idx);
         }
         let serial = self.state.serial;

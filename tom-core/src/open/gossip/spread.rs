@@ -3,7 +3,7 @@
 use super::{BATCH, Cached, Clock, LIFE, LinkState, Message, Tables, patience};
 use crate::context::{Context, Step, WORK};
 use crate::egress::{Encoded, GossipJob, LinkRef, Queue};
-use crate::error::{Drop, Full, Misuse, Refusal, TableName};
+use crate::error::{DropReason, Full, Misuse, Refusal, TableName};
 use crate::wire::open::{GossipFrame, GossipId, HaveWriter, MAX_GOSSIP};
 
 pub(super) fn wall_clock(cx: &Context<'_>) -> Option<Clock> {
@@ -46,7 +46,7 @@ impl Tables<'_> {
         };
         match self.keep(message, None, clock) {
             Ok(()) => {}
-            Err(Drop::Backpressure) => return Err(Refusal::Backpressure.into()),
+            Err(DropReason::Backpressure) => return Err(Refusal::Backpressure.into()),
             Err(_) => return Err(Refusal::Full(full).into()),
         }
         self.settled(id);

@@ -3,9 +3,9 @@ use crate::identity::{Keys, SoftKeys};
 use crate::testing::{link, now};
 
 fn store(heard: u32) -> Store {
-    let rules = Open {
+    let rules = NetworkSettings {
         heard,
-        ..Open::default()
+        ..NetworkSettings::default()
     };
     Store::new(
         rules,
@@ -14,7 +14,13 @@ fn store(heard: u32) -> Store {
 }
 
 /// Keeps a broadcast that ends at `expiry`, as one of a neighbour's or an own one.
-fn keep(tables: &mut Tables<'_>, n: u32, expiry: u32, from: bool, now: u32) -> Result<(), Drop> {
+fn keep(
+    tables: &mut Tables<'_>,
+    n: u32,
+    expiry: u32,
+    from: bool,
+    now: u32,
+) -> Result<(), DropReason> {
     let payload = n.to_le_bytes();
     let message = Message {
         id: GossipId::of(expiry, &payload),
@@ -41,7 +47,7 @@ fn full_of_ids_a_node_takes_no_more_until_one_is_over() {
     let before = tables.state.serial;
     assert_eq!(
         keep(&mut tables, 64, 200, false, 100),
-        Err(Drop::RateLimited)
+        Err(DropReason::RateLimited)
     );
     assert_eq!((tables.state.serial, tables.known.len()), (before, 64));
     assert_eq!(keep(&mut tables, 64, 200, false, 103), Ok(()));
@@ -61,7 +67,7 @@ fn what_was_heard_longest_ago_makes_room_and_nothing_else_does() {
     assert!(tables.cached(own).is_none() && tables.known(own).is_some());
     assert_eq!(
         keep(&mut tables, 17, 100, true, 50),
-        Err(Drop::Backpressure)
+        Err(DropReason::Backpressure)
     );
     let refused = GossipId::of(100, &17u32.to_le_bytes());
     assert!(tables.known(refused).is_none(), "it may come again");

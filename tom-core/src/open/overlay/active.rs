@@ -10,18 +10,18 @@ use super::seek::CHOSEN;
 use super::{Chore, Tables};
 use crate::context::{Context, Step};
 use crate::egress::{Link, LinkRef, OverlayJob, Queue};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::time::{Instant, Span};
 use crate::wire::Handle;
 use crate::wire::open::Attachment;
 
 /// A NEIGHBOUR frame. Spec OVL-10.
 pub(super) fn on_neighbour<'a>(host: &mut impl Host<'a>, at: LinkRef, what: Attachment) -> Step {
-    let (mut overlay, cx, _) = host.overlay().ok_or(Drop::UnknownFrame)?;
+    let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     may_request(cx, at)?;
     let most = usize::from(overlay.rules.most);
     let near = count_active(cx, false);
-    let link = cx.out.link_mut(at).ok_or(Drop::UnknownLink)?;
+    let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
     link.open.member = true;
     match what {
         Attachment::Ask | Attachment::Need if link.open.active => say(cx, at, Attachment::Yes),
@@ -36,13 +36,13 @@ pub(super) fn on_neighbour<'a>(host: &mut impl Host<'a>, at: LinkRef, what: Atta
                 deactivate(host, last);
             }
             activate(host, at);
-            let (_, cx, _) = host.overlay().ok_or(Drop::UnknownFrame)?;
+            let (_, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
             say(cx, at, Attachment::Yes);
         }
         Attachment::Yes if link.open.asked.is_some() => {
             let instead = core::mem::take(&mut link.open.instead);
             activate(host, at);
-            let (mut overlay, cx, _) = host.overlay().ok_or(Drop::UnknownFrame)?;
+            let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
             overlay.tell_peers(cx, at, true);
             if instead && let Some((worst, _)) = overlay.worst_choice(cx) {
                 deactivate(host, worst);
@@ -69,15 +69,15 @@ pub(super) fn on_neighbour<'a>(host: &mut impl Host<'a>, at: LinkRef, what: Atta
 
 /// Admits a frame that only an active neighbour may send. Spec GSP-2.
 pub(crate) fn require_active<'a>(host: &mut impl Host<'a>, at: LinkRef) -> Step {
-    let (_, cx, _) = host.overlay().ok_or(Drop::UnknownFrame)?;
-    let link = cx.out.link(at).ok_or(Drop::UnknownLink)?;
+    let (_, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
+    let link = cx.out.link(at).ok_or(DropReason::UnknownLink)?;
     if link.open.asked.is_some() && !link.open.active {
         // Its YES was lost or is late.
         on_neighbour(host, at, Attachment::Yes)?;
     } else if !link.open.active {
         may_request(cx, at)?;
         say(cx, at, Attachment::Bye);
-        return Err(Drop::WrongLink.into());
+        return Err(DropReason::WrongLink.into());
     }
     Ok(None)
 }

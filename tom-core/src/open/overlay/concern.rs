@@ -6,14 +6,14 @@ use super::links::{may_request, tidy};
 use super::publish::{publish, sign};
 use super::search::{advance_due, on_found};
 use super::{Chore, Lookup, Store, Tables};
+use crate::api::LinkId;
 use crate::concern::{Concern, Inputs};
 use crate::context::{Context, Step};
 use crate::crypto::Suite;
 use crate::egress::{Encoded, LinkRef, OverlayJob, Queue};
 use crate::entropy::Drbg;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::Keys;
-use crate::input::LinkId;
 use crate::routing;
 use crate::time::Span;
 use crate::timer::{Deadlines, Timer};
@@ -73,7 +73,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Option<Step> {
         match OpenFrame::parse(ftype, body) {
             Ok(frame) => Some(on_frame(host, at, frame)),
-            Err(Drop::UnknownFrame) => None,
+            Err(DropReason::UnknownFrame) => None,
             Err(reason) => Some(Err(reason.into())),
         }
     }
@@ -103,7 +103,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
 
 /// Answers a frame of the overlay. Spec OVL-2.
 fn on_frame<'a>(host: &mut impl Host<'a>, at: LinkRef, frame: OpenFrame<'_>) -> Step {
-    let (_, cx, _) = host.overlay().ok_or(Drop::UnknownFrame)?;
+    let (_, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     match frame {
         OpenFrame::Neighbour(what) => on_neighbour(host, at, what),
         OpenFrame::Peers { wanted, beats } => {

@@ -5,7 +5,7 @@ use super::concern::Host;
 use super::{Chore, Tables};
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, OverlayJob, Queue};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::time::Span;
 use crate::wire::Handle;
 use crate::wire::open::{Beat, Beats};
@@ -20,15 +20,15 @@ pub(super) fn learn<'a, H: Host<'a>>(
     host: &mut H,
     at: LinkRef,
     beat: &Beat<'_>,
-) -> Result<Option<Handle>, Drop> {
-    let (mut overlay, cx, _) = host.overlay().ok_or(Drop::UnknownFrame)?;
+) -> Result<Option<Handle>, DropReason> {
+    let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     let (now, me, skew) = (cx.now, cx.me, cx.config.skew);
     let Some(unix) = cx.unix() else {
         return Ok(None);
     };
-    let link = cx.out.link_mut(at).ok_or(Drop::UnknownLink)?;
+    let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
     if !link.open.beats.take(now, BEATS_PER_MINUTE) {
-        return Err(Drop::RateLimited);
+        return Err(DropReason::RateLimited);
     }
     let learnt = overlay.put(beat, (me, unix, skew), |beat| beat.verify::<H::Suite>())?;
     if let Some(handle) = learnt {
@@ -42,7 +42,7 @@ pub(super) fn learn_all<'a>(
     host: &mut impl Host<'a>,
     at: LinkRef,
     beats: Beats<'_>,
-) -> Result<(), Drop> {
+) -> Result<(), DropReason> {
     let mut first = Ok(());
     for beat in beats {
         if let Err(reason) = learn(host, at, &beat) {
@@ -59,7 +59,7 @@ pub(super) fn on_peers<'a>(
     beats: Beats<'_>,
 ) -> Step {
     let learnt = learn_all(host, at, beats);
-    let (mut overlay, cx, _) = host.overlay().ok_or(Drop::UnknownFrame)?;
+    let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     if wanted {
         overlay.tell_peers(cx, at, false);
     }
@@ -80,7 +80,7 @@ pub(super) fn on_meet<'a>(
     let Some(who) = learn(host, at, beat)? else {
         return Ok(None);
     };
-    let (mut overlay, cx, routing) = host.overlay().ok_or(Drop::UnknownFrame)?;
+    let (mut overlay, cx, routing) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     if by == cx.me {
         overlay.visit(cx, routing, who, None);
         return Ok(None);
@@ -88,7 +88,7 @@ pub(super) fn on_meet<'a>(
     let from = cx.out.link(at).map(|link| link.handle);
     if !by.is_none() || from != Some(who) {
         // It is passed on once, and for the neighbour it~
-        return Err(Drop::WrongLink.into());
+        return Err(DropReason::WrongLink.into());
     }
     if let Some((to, by)) = overlay.any_neighbour(cx, Some(who)) {
         cx.out

@@ -4,10 +4,10 @@ use super::concern::Host;
 use super::dials::{DIAL_LIFE, dial_ended};
 use super::publish::{SETTLE, changed, sign};
 use super::{Chore, Tables};
+use crate::api::LinkId;
 use crate::context::Context;
 use crate::egress::{Link, LinkJob, LinkRef, Queue};
-use crate::error::Drop;
-use crate::input::LinkId;
+use crate::error::DropReason;
 use crate::time::Span;
 use crate::wire::{Handle, Hello, Ping};
 
@@ -213,12 +213,12 @@ pub(crate) fn idlest(cx: &Context<'_>) -> Option<LinkId> {
 }
 
 /// Takes one of what a neighbour may ask for in a minute. Spec OVL-8.
-pub(crate) fn may_request(cx: &mut Context<'_>, at: LinkRef) -> Result<(), Drop> {
+pub(crate) fn may_request(cx: &mut Context<'_>, at: LinkRef) -> Result<(), DropReason> {
     let now = cx.now;
-    let link = cx.out.link_mut(at).ok_or(Drop::UnknownLink)?;
+    let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
     if link.open.requests.take(now, REQUESTS_PER_MINUTE) {
         Ok(())
     } else {
-        Err(Drop::RateLimited)
+        Err(DropReason::RateLimited)
     }
 }

@@ -35,15 +35,15 @@ pub(crate) use peers::{Peer, distance, scatter};
 pub(crate) use publish::changed;
 pub(crate) use routes::find_route;
 pub(crate) use search::start_lookup;
-pub use view::{PeerView, Vitals};
+pub use view::{NetworkStatus, PeerInfo};
 
 use super::maker::Maker;
 use crate::bounded::{Entry, HeapTable, Table};
-use crate::config::Open;
+use crate::config::NetworkSettings;
 use crate::entropy::{Draw, Drbg};
 use crate::error::TableName;
 use crate::identity::PublicKey;
-use crate::report::TableUse;
+use crate::report::TableUsage;
 use crate::time::{Instant, Span};
 use crate::wire::Handle;
 use crate::wire::open::MAX_BEAT;
@@ -169,7 +169,7 @@ pub(crate) struct Store {
     lookups: HeapTable<Lookup>,
     dials: HeapTable<Dial>,
     state: State,
-    rules: Open,
+    rules: NetworkSettings,
 }
 
 /// The concern's tables, lent by the storage for one input.
@@ -178,24 +178,24 @@ pub(crate) struct Tables<'a> {
     pub(crate) lookups: Table<'a, Lookup>,
     pub(crate) dials: Table<'a, Dial>,
     pub(crate) state: &'a mut State,
-    pub(crate) rules: Open,
+    pub(crate) rules: NetworkSettings,
 }
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(rules: Open, make: Maker, now: Instant) -> Option<Self> {
+    pub(crate) fn join(rules: NetworkSettings, make: Maker, now: Instant) -> Option<Self> {
         Some(Self::new(rules, make, now))
     }
 
-    pub(crate) fn usage(&self) -> [TableUse; 1] {
-        [TableUse::of(
+    pub(crate) fn usage(&self) -> [TableUsage; 1] {
+        [TableUsage::of(
             TableName::Peers,
             self.peers.meta(),
             self.peers.capacity(),
         )]
     }
 
-    fn new(rules: Open, mut make: Maker, now: Instant) -> Self {
+    fn new(rules: NetworkSettings, mut make: Maker, now: Instant) -> Self {
         Self {
             peers: make.table(rules.peers),
             lookups: make.table(LOOKUPS),

@@ -2,7 +2,7 @@
 
 use super::Tables;
 use crate::bounded::{Entry, Idx};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::PublicKey;
 use crate::time::{Instant, Span};
 use crate::wire::open::{Beat, MAX_BEAT, is_fresh};
@@ -88,10 +88,10 @@ impl Tables<'_> {
         &mut self,
         beat: &Beat<'_>,
         (me, unix, skew): (Handle, u64, Span),
-        verify: impl FnOnce(&Beat<'_>) -> Result<PublicKey, Drop>,
-    ) -> Result<Option<Handle>, Drop> {
+        verify: impl FnOnce(&Beat<'_>) -> Result<PublicKey, DropReason>,
+    ) -> Result<Option<Handle>, DropReason> {
         if !self.is_fresh(beat.head.time, unix, skew) {
-            return Err(Drop::StaleBeat);
+            return Err(DropReason::StaleBeat);
         }
         let handle = crate::identity::handle_of(&beat.key);
         if handle == me {

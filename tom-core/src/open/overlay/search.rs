@@ -7,7 +7,7 @@ use super::{Goal, HopState, Lookup, PATHS, Tables};
 use crate::bounded::Idx;
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, OverlayJob, Queue};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::PublicKey;
 use crate::routing;
 use crate::time::Instant;
@@ -84,10 +84,10 @@ pub(super) fn on_found<'a>(
     beats: Beats<'_>,
     contacts: Contacts<'_>,
 ) -> Step {
-    let (mut overlay, cx, _) = host.overlay().ok_or(Drop::UnknownFrame)?;
+    let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     let (idx, target) = overlay.note_found(cx, at, nonce, contacts)?;
     let learnt = learn_all(host, at, beats);
-    let (mut overlay, _, _) = host.overlay().ok_or(Drop::UnknownFrame)?;
+    let (mut overlay, _, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     let news = |lookup: &Lookup| overlay.time_of(target) > lookup.known;
     let found = overlay
         .lookups
@@ -240,15 +240,15 @@ impl Tables<'_> {
         at: LinkRef,
         nonce: u32,
         contacts: Contacts<'_>,
-    ) -> Result<(Idx, Handle), Drop> {
+    ) -> Result<(Idx, Handle), DropReason> {
         let from = cx.out.link(at).map(|link| link.handle);
-        let idx = self.lookups.find(&nonce).ok_or(Drop::ReachUnknown)?;
-        let lookup = self.lookups.get_mut(idx).ok_or(Drop::ReachUnknown)?;
+        let idx = self.lookups.find(&nonce).ok_or(DropReason::ReachUnknown)?;
+        let lookup = self.lookups.get_mut(idx).ok_or(DropReason::ReachUnknown)?;
         let asked = |state: HopState| matches!(state, HopState::Asked(_));
         let mut hops = lookup.hops.iter_mut();
         let hop = hops
             .find(|hop| Some(hop.handle) == from && asked(hop.state))
-            .ok_or(Drop::ReachUnknown)?;
+            .ok_or(DropReason::ReachUnknown)?;
         hop.state = HopState::Answered;
         let path = hop.path;
         let me = cx.public.as_bytes();

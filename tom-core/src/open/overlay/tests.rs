@@ -2,7 +2,7 @@ use std::vec::Vec;
 
 use super::peers::distance;
 use super::*;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::{Keys, SoftKeys};
 use crate::wire::open::{Beat, BeatHead, BeatWriter};
 use crate::wire::{Candidate, Handle};
@@ -11,9 +11,9 @@ const NOW: u64 = 1_800_000_000;
 const SKEW: Span = Span::from_secs(300);
 
 fn store(peers: u32) -> Store {
-    let rules = Open {
+    let rules = NetworkSettings {
         peers,
-        ..Open::default()
+        ..NetworkSettings::default()
     };
     Store::new(
         rules,
@@ -42,7 +42,7 @@ fn beat(keys: &SoftKeys, time: u64, address: [u8; 4]) -> Vec<u8> {
     out[..len].to_vec()
 }
 
-fn put(tables: &mut Tables<'_>, me: Handle, bytes: &[u8]) -> Result<Option<Handle>, Drop> {
+fn put(tables: &mut Tables<'_>, me: Handle, bytes: &[u8]) -> Result<Option<Handle>, DropReason> {
     let beat = Beat::parse(bytes).unwrap();
     tables.put(&beat, (me, NOW, SKEW), |beat| {
         beat.verify::<crate::crypto::Tom1>()
@@ -54,8 +54,8 @@ fn a_beat_is_good_for_two_epochs() {
     let (mut store, me, other) = (store(16), keys(0).public().handle(), keys(1));
     let mut tables = store.view();
     let mut at = |time| put(&mut tables, me, &beat(&other, time, [10, 0, 0, 1]));
-    assert_eq!(at(NOW + 301), Err(Drop::StaleBeat));
-    assert_eq!(at(NOW - 1_200 - 301), Err(Drop::StaleBeat));
+    assert_eq!(at(NOW + 301), Err(DropReason::StaleBeat));
+    assert_eq!(at(NOW - 1_200 - 301), Err(DropReason::StaleBeat));
     assert_eq!(at(NOW - 1_200 - 300), Ok(Some(other.public().handle())));
     assert_eq!(at(NOW + 300), Ok(Some(other.public().handle())));
     let peer = tables.peers.iter().next().unwrap().1;
@@ -72,7 +72,7 @@ fn a_beat_that_its_key_did_not_sign_is_no_news() {
     let mut tables = store.view();
     let mut forged = beat(&keys(1), NOW, [10, 0, 0, 1]);
     forged[..32].copy_from_slice(keys(2).public().as_bytes());
-    assert_eq!(put(&mut tables, me, &forged), Err(Drop::BadBeat));
+    assert_eq!(put(&mut tables, me, &forged), Err(DropReason::BadBeat));
     assert_eq!(tables.peers.len(), 0);
 }
 

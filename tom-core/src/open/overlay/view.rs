@@ -4,7 +4,7 @@ use super::Tables;
 use super::peers::distance;
 use crate::bounded::Idx;
 use crate::identity::PublicKey;
-use crate::wire::open::{Beat, MAX_NAME};
+use crate::wire::open::Beat;
 use crate::wire::{CandidateList, Handle};
 
 /// Handles the estimate of the network's size is made from.
@@ -12,11 +12,12 @@ const SAMPLE: usize = 16;
 
 /// Somebody whose beat is known here.
 #[derive(Clone, Debug)]
-pub struct PeerView {
+#[non_exhaustive]
+pub struct PeerInfo {
     /// Who.
     pub key: PublicKey,
     /// What it calls itself. Anybody may claim any name.
-    pub name: Option<heapless::String<MAX_NAME>>,
+    pub name: Option<alloc::string::String>,
     /// When it last said something of itself, in seconds since 1970.
     pub time: u32,
     /// What it can do for others, 0 to 4. Spec OVL-4.
@@ -31,7 +32,8 @@ pub struct PeerView {
 
 /// How the open network looks from here.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Vitals {
+#[non_exhaustive]
+pub struct NetworkStatus {
     /// Neighbours: links that both ends keep.
     pub neighbours: u32,
     /// Nodes whose beats are known here.
@@ -60,12 +62,12 @@ impl Tables<'_> {
     }
 
     /// One peer, as an application may see it.
-    pub(crate) fn show(&self, idx: Idx, near: bool) -> Option<PeerView> {
+    pub(crate) fn show(&self, idx: Idx, near: bool) -> Option<PeerInfo> {
         let peer = self.peers.get(idx)?;
         let beat = peer.beat()?;
-        Some(PeerView {
+        Some(PeerInfo {
             key: peer.key,
-            name: beat.name.and_then(|name| name.try_into().ok()),
+            name: beat.name.map(Into::into),
             time: peer.time,
             service: beat.head.service,
             serves: peer.serves,

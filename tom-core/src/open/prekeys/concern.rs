@@ -2,13 +2,13 @@
 //! whenever the peer record is signed.
 
 use super::{Store, Tables};
+use crate::api::{Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend};
 use crate::context::{BAD, Context, Step};
 use crate::crypto::Suite;
 use crate::egress::{Encoded, LinkRef, LocalJob};
 use crate::entropy::Drbg;
 use crate::error::Refusal;
-use crate::output::{Record, RecordKey, RecordKind};
 use crate::timer::Deadlines;
 
 /// The node around the prekeys.

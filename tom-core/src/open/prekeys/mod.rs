@@ -14,11 +14,11 @@ pub(crate) use record::{prekey_end, read as read_record};
 
 use super::maker::Maker;
 use crate::bounded::{Entry, HeapTable, Idx, Table};
-use crate::config::Open;
+use crate::config::NetworkSettings;
 use crate::crypto::{Key, Suite};
 use crate::entropy::{Draw, Drbg};
 use crate::identity::{Keys, PublicKey, SharedSecret, Signature, WeakKey, XPublic};
-use crate::report::TableUse;
+use crate::report::TableUsage;
 use crate::time::Instant;
 use crate::wire::Handle;
 use crate::wire::open::Prekey;
@@ -87,11 +87,11 @@ pub(crate) struct Tables<'a> {
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(rules: Open, make: Maker, _: Instant) -> Option<Self> {
+    pub(crate) fn join(rules: NetworkSettings, make: Maker, _: Instant) -> Option<Self> {
         rules.prekeys.then(|| Self::new(rules.peers, make))
     }
 
-    pub(crate) fn usage(&self) -> [TableUse; 0] {
+    pub(crate) fn usage(&self) -> [TableUsage; 0] {
         []
     }
 

@@ -1,7 +1,7 @@
 use std::vec::Vec;
 
 use super::{RANK_FAILED, RANK_MAX, Source, VIAS};
-use crate::input::LinkId;
+use crate::api::LinkId;
 use crate::routing::Tables;
 use crate::routing::testing::{DST, Net, link, now};
 use crate::time::Span;

@@ -6,7 +6,7 @@
 
 use super::{EPOCH_LEN, GAP_LIFE, MAX_AHEAD, MAX_BEHIND, RENEW_AT};
 use crate::crypto::{Key, Suite};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::time::Instant;
 
 /// Ahead keys are kept for every fourth epoch, so that any epoch in reach is at most three
@@ -52,11 +52,11 @@ pub(crate) enum Unusable {
 
 impl Unusable {
     /// The numbered reason.
-    pub(crate) const fn reason(self) -> Drop {
+    pub(crate) const fn reason(self) -> DropReason {
         match self {
-            Self::Replay(_) => Drop::Replay,
-            Self::TooOld(_) => Drop::TooOld,
-            Self::TooFarAhead(_) => Drop::TooFarAhead,
+            Self::Replay(_) => DropReason::Replay,
+            Self::TooOld(_) => DropReason::TooOld,
+            Self::TooFarAhead(_) => DropReason::TooFarAhead,
         }
     }
 }

@@ -235,7 +235,7 @@ fn too_far_ahead_is_refused_at_the_exact_epoch() {
     assert_eq!(rx.locate::<Tom1>(last).unwrap().n, u32::from(last));
     let error = rx.locate::<Tom1>(last + 1).unwrap_err();
     assert_eq!(error, Unusable::TooFarAhead(u32::from(last) + 1));
-    assert_eq!(error.reason(), crate::error::Drop::TooFarAhead);
+    assert_eq!(error.reason(), crate::error::DropReason::TooFarAhead);
     assert!(!rx.commit::<Tom1>(u32::from(last) + 1, NOW));
     assert!(rx.commit::<Tom1>(last.into(), NOW));
     // Every epoch that was jumped over can still be received, up to what is parked.

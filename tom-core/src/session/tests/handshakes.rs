@@ -105,21 +105,31 @@ fn an_answer_that_does_not_fit_leaves_the_handshake_pending() {
         reference: Reference([9; 8]),
         ..resp
     };
-    assert_eq!(a.on_resp(NOW, &other).unwrap_err(), Drop::RespUnknown);
+    assert_eq!(a.on_resp(NOW, &other).unwrap_err(), DropReason::RespUnknown);
     let other = CachedResp {
         sid: Sid([9; 4]),
         ..resp
     };
-    assert_eq!(a.on_resp(NOW, &other).unwrap_err(), Drop::RespMismatch);
+    assert_eq!(
+        a.on_resp(NOW, &other).unwrap_err(),
+        DropReason::RespMismatch
+    );
     let other = CachedResp {
         expiry: EXPIRY + 1,
         ..resp
     };
-    assert_eq!(a.on_resp(NOW, &other).unwrap_err(), Drop::RespMismatch);
+    assert_eq!(
+        a.on_resp(NOW, &other).unwrap_err(),
+        DropReason::RespMismatch
+    );
     for at in 0..resp.noise.len() {
         let mut other = resp;
         other.noise[at] ^= 1;
-        assert_eq!(a.on_resp(NOW, &other).unwrap_err(), Drop::BadResp, "{at}");
+        assert_eq!(
+            a.on_resp(NOW, &other).unwrap_err(),
+            DropReason::BadResp,
+            "{at}"
+        );
     }
     assert!(a.tables().sessions.is_empty());
     let at = a.tables().chosen(&b.public());
@@ -129,7 +139,7 @@ fn an_answer_that_does_not_fit_leaves_the_handshake_pending() {
     assert_eq!((answered.contact, answered.sid), (at, resp.sid));
     assert_eq!(a.tables().contact(at).pending, 0);
     assert!(a.tables().pending.is_empty());
-    assert_eq!(a.on_resp(NOW, &resp).unwrap_err(), Drop::RespUnknown);
+    assert_eq!(a.on_resp(NOW, &resp).unwrap_err(), DropReason::RespUnknown);
 }
 
 /// SES-27, SES-28: the new session takes over what was asked of it, and ends the renewal.
@@ -158,9 +168,9 @@ fn a_new_session_ends_the_renewal() {
 #[test]
 fn a_new_session_of_a_node_with_records_waits_for_its_first() {
     for (durable, reserved) in [(true, 0), (false, u32::MAX)] {
-        let config = Config {
+        let config = Settings {
             durable,
-            ..Config::default()
+            ..Settings::default()
         };
         let (mut a, mut b) = (End::with(1, config), End::with(2, config));
         let (ours, theirs) = meet(&mut a, &mut b, NOW);
@@ -282,7 +292,7 @@ fn an_answer_for_which_there_is_no_room_may_come_again() {
     let resp = offer(&mut a, &mut b, NOW).unwrap();
     let mut tables = a.tables();
     let crowd = crowd(&mut tables);
-    assert_eq!(a.on_resp(NOW, &resp).unwrap_err(), Drop::ContactsFull);
+    assert_eq!(a.on_resp(NOW, &resp).unwrap_err(), DropReason::ContactsFull);
     assert_eq!(a.tables().pending.len(), 1);
     a.tables().contact(crowd[0]).send = None;
     assert!(a.on_resp(NOW, &resp).is_ok());
@@ -296,7 +306,7 @@ fn an_answer_for_a_contact_that_left_makes_no_session() {
     let mut tables = a.tables();
     let at = tables.chosen(&b.public());
     tables.contacts.0.remove(at.idx);
-    assert_eq!(a.on_resp(NOW, &resp).unwrap_err(), Drop::ContactsFull);
+    assert_eq!(a.on_resp(NOW, &resp).unwrap_err(), DropReason::ContactsFull);
     assert!(a.tables().sessions.is_empty());
 }
 

@@ -46,7 +46,7 @@ fn crafted(a: &mut End, b: &End, content: &[u8], commit: Option<[u8; 8]>) -> Sen
     sent
 }
 
-fn dropped<T: core::fmt::Debug>(result: Result<T, DataRefused>) -> Drop {
+fn dropped<T: core::fmt::Debug>(result: Result<T, DataRefused>) -> DropReason {
     match result.unwrap_err() {
         DataRefused::Drop(reason) => reason,
         DataRefused::Again { .. } => panic!("known"),
@@ -103,21 +103,24 @@ fn a_changed_one_shot_leaves_no_state() {
         bytes[at] ^= 1;
         let reason = b.decrypt_seal(NOW, &mut bytes).unwrap_err();
         let expected = match at {
-            _ if SEAL_COMMIT.contains(&at) => Drop::BadCommit,
-            _ => Drop::BadSeal,
+            _ if SEAL_COMMIT.contains(&at) => DropReason::BadCommit,
+            _ => DropReason::BadSeal,
         };
         assert_eq!(reason, expected, "{at}");
     }
     let mut weak = sent.bytes.clone();
     weak[24..56].fill(0);
-    assert_eq!(b.decrypt_seal(NOW, &mut weak).unwrap_err(), Drop::WeakKey);
+    assert_eq!(
+        b.decrypt_seal(NOW, &mut weak).unwrap_err(),
+        DropReason::WeakKey
+    );
     for len in 0..24 + 96 {
         let mut cut = sent.bytes[..len].to_vec();
         let (mut tables, config, me) = b.parts();
         let reference = Reference([1; 8]);
         let opened =
             tables.decrypt_seal::<_, Tom1>(NOW, config, &me, &mut cut, &head, reference, &mut None);
-        assert_eq!(opened.unwrap_err(), Drop::Truncated, "{len}");
+        assert_eq!(opened.unwrap_err(), DropReason::Truncated, "{len}");
     }
     let tables = b.tables();
     assert!(tables.contacts.0.is_empty() && tables.sessions.is_empty());
@@ -130,12 +133,12 @@ fn a_one_shot_of_its_own_or_without_content_is_refused() {
     let own = a.public();
     let sent = a.seal(NOW, &own, b"to myself").unwrap();
     let opened = a.decrypt_seal(NOW, &mut sent.bytes.clone());
-    assert_eq!(opened.unwrap_err(), Drop::BadContent);
+    assert_eq!(opened.unwrap_err(), DropReason::BadContent);
 
     let mut b = End::new(2);
     let empty = a.seal(NOW, &b.public(), b"").unwrap();
     let opened = b.decrypt_seal(NOW, &mut empty.bytes.clone());
-    assert_eq!(opened.unwrap_err(), Drop::BadContent);
+    assert_eq!(opened.unwrap_err(), DropReason::BadContent);
     assert!(b.tables().contacts.0.is_empty());
 }
 
@@ -148,7 +151,7 @@ fn a_stranger_is_refused_when_no_contact_can_leave() {
     }
     let sent = a.seal(NOW, &key(2), b"hello").unwrap();
     let opened = b.decrypt_seal(NOW, &mut sent.bytes.clone());
-    assert_eq!(opened.unwrap_err(), Drop::ContactsFull);
+    assert_eq!(opened.unwrap_err(), DropReason::ContactsFull);
 }
 
 /// The agreement of both static keys costs as much as all the rest.
@@ -200,9 +203,9 @@ fn a_changed_session_message_changes_nothing() {
             let reason = dropped(b.decrypt_data(NOW, &mut bytes, true));
             let expected = match at {
                 // The high byte of the counter: 4,096 more.
-                20 => Drop::TooFarAhead,
-                _ if sealed.contains(&at) && !unused => Drop::BadTag,
-                _ => Drop::UnknownSession,
+                20 => DropReason::TooFarAhead,
+                _ if sealed.contains(&at) && !unused => DropReason::BadTag,
+                _ => DropReason::UnknownSession,
             };
             assert_eq!(reason, expected, "{at}");
         }
@@ -230,11 +233,11 @@ fn a_session_message_is_cut_nowhere() {
         let reason = dropped(opened);
         if len < 29 + TAG_LEN {
             assert!(
-                matches!(reason, Drop::Truncated | Drop::UnknownSession),
+                matches!(reason, DropReason::Truncated | DropReason::UnknownSession),
                 "{len}"
             );
         } else {
-            assert_eq!(reason, Drop::UnknownSession, "{len}");
+            assert_eq!(reason, DropReason::UnknownSession, "{len}");
         }
     }
     assert!(b.read(NOW, &sent).is_ok());
@@ -245,7 +248,7 @@ fn a_session_message_is_cut_nowhere() {
 fn a_commitment_that_does_not_fit_spends_no_counter() {
     let (mut a, mut b) = met();
     let wrong = crafted(&mut a, &b, b"hello", Some([7; 8]));
-    assert_eq!(dropped(b.read(NOW, &wrong)), Drop::BadCommit);
+    assert_eq!(dropped(b.read(NOW, &wrong)), DropReason::BadCommit);
     let Recover::Data { n, .. } = wrong.kept.recover else {
         panic!("not in session");
     };
@@ -289,7 +292,7 @@ fn a_spent_counter_with_a_foreign_commitment_is_unknown() {
     let mut foreign = sent.bytes.clone();
     foreign[21] ^= 1;
     let reason = dropped(b.decrypt_data(NOW, &mut foreign, true));
-    assert_eq!(reason, Drop::UnknownSession);
+    assert_eq!(reason, DropReason::UnknownSession);
 }
 
 #[test]
@@ -297,7 +300,7 @@ fn without_room_the_counter_is_not_spent() {
     let (mut a, mut b) = met();
     let sent = a.seal(NOW, &key(2), b"hello").unwrap();
     let full = b.decrypt_data(NOW, &mut sent.bytes.clone(), false);
-    assert_eq!(dropped(full), Drop::InboxFull);
+    assert_eq!(dropped(full), DropReason::InboxFull);
     assert_eq!(b.read(NOW, &sent).unwrap(), b"hello");
 }
 
@@ -315,7 +318,7 @@ fn counters_out_of_reach_are_named() {
     skip(&mut a, 16 * 64);
     skip(&mut a, 17 * 64);
     let far = a.seal(NOW, &key(2), b"far").unwrap();
-    assert_eq!(dropped(b.read(NOW, &far)), Drop::TooFarAhead);
+    assert_eq!(dropped(b.read(NOW, &far)), DropReason::TooFarAhead);
     let theirs = b.tables().sids()[0];
     for n in [16 * 64, 17 * 64 - 1] {
         assert!(b.tables().session(theirs).rx.commit::<Tom1>(n, NOW));
@@ -325,7 +328,7 @@ fn counters_out_of_reach_are_named() {
         .session(theirs)
         .rx
         .expire(NOW.plus(keys::GAP_LIFE));
-    assert_eq!(dropped(b.read(NOW, &early)), Drop::TooOld);
+    assert_eq!(dropped(b.read(NOW, &early)), DropReason::TooOld);
 }
 
 #[test]
@@ -348,5 +351,5 @@ fn a_session_that_is_gone_is_unknown() {
     let mut tables = b.tables();
     let idx = tables.session_of(key(1).handle()).unwrap();
     tables.drop_session(idx);
-    assert_eq!(dropped(b.read(NOW, &sent)), Drop::UnknownSession);
+    assert_eq!(dropped(b.read(NOW, &sent)), DropReason::UnknownSession);
 }

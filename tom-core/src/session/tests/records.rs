@@ -15,10 +15,10 @@ const CREATED_AT: usize = 107;
 const RESERVED_AT: usize = 115;
 const NEXT_AT: usize = 123;
 
-fn durable() -> Config {
-    Config {
+fn durable() -> Settings {
+    Settings {
         durable: true,
-        ..Config::default()
+        ..Settings::default()
     }
 }
 

@@ -122,7 +122,7 @@ fn a_session_message_fills_the_buffer_to_the_last_byte() {
 #[test]
 fn a_session_carries_what_the_peer_opens() {
     let (mut a, _b, at) = met();
-    let config = Config::default();
+    let config = Settings::default();
     let sid = a.tables().contact(at).send.unwrap();
     for (said, bytes) in [
         (MaxEnvelope::B1200, 1_200),
@@ -140,9 +140,9 @@ fn a_session_carries_what_the_peer_opens() {
 #[test]
 fn a_contact_accepts_the_lesser_of_both_bounds() {
     let (mut a, _b, at) = met();
-    let config = |max_envelope| Config {
+    let config = |max_envelope| Settings {
         max_envelope,
-        ..Config::default()
+        ..Settings::default()
     };
     let mut tables = a.tables();
     let sid = tables.contact(at).send.unwrap();
@@ -159,9 +159,9 @@ fn a_contact_accepts_the_lesser_of_both_bounds() {
 #[test]
 fn few_handshakes_per_peer_are_under_way() {
     for (profile, most) in [(Profile::Leaf, 1), (Profile::Relay, 1), (Profile::Full, 4)] {
-        let config = Config {
+        let config = Settings {
             profile,
-            ..Config::default()
+            ..Settings::default()
         };
         let mut a = End::with(1, config);
         let at = a.tables().chosen(&key(2));
@@ -238,7 +238,7 @@ fn the_agreement_with_a_contact_is_computed_once() {
     a.tables().contact(at).ss = crate::identity::SharedSecret::new([1; 32]).ok();
     let sent = a.seal(NOW, &key(2), b"hello").unwrap();
     let opened = End::new(2).decrypt_seal(NOW, &mut sent.bytes.clone());
-    assert_eq!(opened.err(), Some(Drop::BadSeal));
+    assert_eq!(opened.err(), Some(DropReason::BadSeal));
 }
 
 #[test]

@@ -1,12 +1,12 @@
 use super::*;
 use crate::wire::{MaxEnvelope, Window};
 
-fn config(profile: Profile, durable: bool, max_envelope: u32) -> Config {
-    Config {
+fn config(profile: Profile, durable: bool, max_envelope: u32) -> Settings {
+    Settings {
         profile,
         durable,
         max_envelope,
-        ..Config::default()
+        ..Settings::default()
     }
 }
 

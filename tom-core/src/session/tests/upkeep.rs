@@ -1,5 +1,5 @@
 use super::*;
-use crate::config::Config;
+use crate::config::Settings;
 use crate::crypto::noise::Initiator;
 
 fn pending(reference: u8, contact: ContactRef) -> Pending {
@@ -13,15 +13,15 @@ fn pending(reference: u8, contact: ContactRef) -> Pending {
     }
 }
 
-fn durable() -> Config {
-    Config {
+fn durable() -> Settings {
+    Settings {
         durable: true,
-        ..Config::default()
+        ..Settings::default()
     }
 }
 
 /// Whether a session changed like this carries one more message of a node with these settings.
-fn carries(config: &Config, now: Instant, change: impl FnOnce(&mut Session)) -> bool {
+fn carries(config: &Settings, now: Instant, change: impl FnOnce(&mut Session)) -> bool {
     let mut end = End::new(1);
     let mut tables = end.tables();
     let at = tables.chosen(&key(2));
@@ -34,7 +34,7 @@ fn carries(config: &Config, now: Instant, change: impl FnOnce(&mut Session)) -> 
 /// SES-27: not in one that is 24 h old.
 #[test]
 fn a_session_sends_for_a_day() {
-    let config = Config::default();
+    let config = Settings::default();
     let day = NOW.plus(Span::from_secs(86_400));
     assert!(carries(&config, NOW, |_| {}));
     assert!(carries(
@@ -49,7 +49,7 @@ fn a_session_sends_for_a_day() {
 /// SES-21: fewer than W unsettled, and less than W beyond what was proven.
 #[test]
 fn a_session_sends_within_the_peers_window() {
-    let config = Config::default();
+    let config = Settings::default();
     for (window, most) in [(Window::Narrow, 128), (Window::Wide, 1_024)] {
         let at = |unacked: u32, n: u32, floor: u32| {
             carries(&config, NOW, |s| {
@@ -75,7 +75,7 @@ fn a_session_sends_within_the_peers_window() {
 /// SES-20: only a node that keeps its sessions waits for the reservation.
 #[test]
 fn a_counter_leaves_only_when_its_reservation_is_durable() {
-    for (config, waits) in [(durable(), true), (Config::default(), false)] {
+    for (config, waits) in [(durable(), true), (Settings::default(), false)] {
         let at = |n: u32, reserved: u32| {
             carries(&config, NOW, |s| {
                 assert!(s.tx.skip_to::<Tom1>(n));
@@ -93,7 +93,7 @@ fn a_counter_leaves_only_when_its_reservation_is_durable() {
 #[test]
 fn a_worn_session_does_not_send() {
     let at = |n: u32| {
-        carries(&Config::default(), NOW, |s| {
+        carries(&Settings::default(), NOW, |s| {
             let mut bytes = [7; TxChain::EXPORT_LEN];
             bytes[..4].copy_from_slice(&n.to_le_bytes());
             s.tx = TxChain::import(&bytes);
@@ -108,7 +108,7 @@ fn a_worn_session_does_not_send() {
 fn nothing_is_sent_without_a_sending_session_or_while_it_is_renewed() {
     let mut end = End::new(1);
     let mut tables = end.tables();
-    let config = Config::default();
+    let config = Settings::default();
     let (at, other) = (tables.chosen(&key(2)), tables.chosen(&key(3)));
     tables.enter(session(1, at));
     assert_eq!(tables.sending(NOW, &config, at).unwrap().sid, Sid([1; 4]));

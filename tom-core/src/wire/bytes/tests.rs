@@ -13,7 +13,7 @@ fn fields_are_read_one_behind_the_other() {
     assert_eq!(reader.announced(0), Ok(&[][..]));
     assert_eq!(reader.announced(2), Ok(&[10, 11][..]));
     assert!(!reader.is_empty());
-    assert_eq!(reader.end(), Err(Drop::BadLength), "one byte is left");
+    assert_eq!(reader.end(), Err(DropReason::BadLength), "one byte is left");
     assert_eq!(reader.rest(), [12]);
     assert_eq!(reader.u8(), Ok(12));
     assert!(reader.is_empty());
@@ -25,13 +25,13 @@ fn fields_are_read_one_behind_the_other() {
 #[test]
 fn what_is_not_there_is_not_read() {
     let mut reader = Reader::new(&[1, 2, 3]);
-    assert_eq!(reader.u32(), Err(Drop::Truncated));
-    assert_eq!(reader.array::<4>(), Err(Drop::Truncated));
-    assert_eq!(reader.announced(4), Err(Drop::BadLength));
+    assert_eq!(reader.u32(), Err(DropReason::Truncated));
+    assert_eq!(reader.array::<4>(), Err(DropReason::Truncated));
+    assert_eq!(reader.announced(4), Err(DropReason::BadLength));
     assert_eq!(reader.rest(), [1, 2, 3]);
     assert_eq!(reader.announced(3), Ok(&[1, 2, 3][..]));
-    assert_eq!(reader.u8(), Err(Drop::Truncated));
-    assert_eq!(reader.u16(), Err(Drop::Truncated));
+    assert_eq!(reader.u8(), Err(DropReason::Truncated));
+    assert_eq!(reader.u16(), Err(DropReason::Truncated));
 }
 
 #[test]

@@ -48,15 +48,15 @@ fn socket_addresses_come_back() {
 #[test]
 fn counts_and_lengths_are_checked() {
     for (bytes, drop) in [
-        (&b""[..], Drop::Truncated),
-        (b"\x01", Drop::Truncated),
-        (b"\x01\x04", Drop::Truncated),
-        (b"\x01\x04\x06abcde", Drop::BadLength),
-        (b"\x01\x04\x05abcde", Drop::BadLength),
-        (b"\x01\x06\x06abcdef", Drop::BadLength),
-        (b"\x00\x00", Drop::BadLength),
-        (b"\x09", Drop::BadCount),
-        (b"\xff", Drop::BadCount),
+        (&b""[..], DropReason::Truncated),
+        (b"\x01", DropReason::Truncated),
+        (b"\x01\x04", DropReason::Truncated),
+        (b"\x01\x04\x06abcde", DropReason::BadLength),
+        (b"\x01\x04\x05abcde", DropReason::BadLength),
+        (b"\x01\x06\x06abcdef", DropReason::BadLength),
+        (b"\x00\x00", DropReason::BadLength),
+        (b"\x09", DropReason::BadCount),
+        (b"\xff", DropReason::BadCount),
     ] {
         assert_eq!(Candidates::parse(bytes), Err(drop), "{bytes:?}");
     }

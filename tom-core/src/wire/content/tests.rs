@@ -90,8 +90,8 @@ fn every_type_byte_is_known_or_refused() {
         let expected = match byte & 0x3F {
             0..=2 => None,
             // A list that says it is empty with bytes behind it.
-            3 => Some(Drop::BadContent),
-            _ => Some(Drop::UnknownContent),
+            3 => Some(DropReason::BadContent),
+            _ => Some(DropReason::UnknownContent),
         };
         assert_eq!(Content::parse(&bytes).err(), expected, "{byte:02x}");
     }
@@ -100,10 +100,10 @@ fn every_type_byte_is_known_or_refused() {
 /// CNT-1: a content has the layout of its type.
 #[test]
 fn whatever_is_cut_off_is_bad_content() {
-    assert_eq!(Content::parse(&[]), Err(Drop::BadContent));
+    assert_eq!(Content::parse(&[]), Err(DropReason::BadContent));
     for len in 0..8 {
         let bytes = [&[0x41][..], &[1; 8][..len]].concat();
-        assert_eq!(Content::parse(&bytes), Err(Drop::BadContent), "{len}");
+        assert_eq!(Content::parse(&bytes), Err(DropReason::BadContent), "{len}");
     }
     for len in 0..=24 {
         let bytes = [&[2][..], &[1; 24][..len]].concat();

@@ -31,32 +31,35 @@ fn a_number_has_one_form() {
         b"\x80\x80\x80\x00\x01",
         b"\x80\x80\x80\x80\x00\x01",
     ] {
-        assert_eq!(Ping::parse(long), Err(Drop::NotCanonical), "{long:?}");
+        assert_eq!(Ping::parse(long), Err(DropReason::NotCanonical), "{long:?}");
     }
     // Six bytes, and five that do not fit 32 bits.
     assert_eq!(
         Ping::parse(b"\x80\x80\x80\x80\x80\x00\x01"),
-        Err(Drop::NotCanonical)
+        Err(DropReason::NotCanonical)
     );
     assert_eq!(
         Ping::parse(b"\xff\xff\xff\xff\x10\x01"),
-        Err(Drop::NotCanonical)
+        Err(DropReason::NotCanonical)
     );
 }
 
 #[test]
 fn an_overlong_number_is_named_before_bytes_behind_it() {
-    assert_eq!(Ping::parse(b"\x80\x00\x01\x00"), Err(Drop::NotCanonical));
-    assert_eq!(Ping::parse(b"\x00\x01\x00"), Err(Drop::BadLength));
+    assert_eq!(
+        Ping::parse(b"\x80\x00\x01\x00"),
+        Err(DropReason::NotCanonical)
+    );
+    assert_eq!(Ping::parse(b"\x00\x01\x00"), Err(DropReason::BadLength));
 }
 
 /// LNK-10: the version is looked at before the rest.
 #[test]
 fn another_version_is_refused_for_that_alone() {
     for version in (0..=255).filter(|&version| version != 1) {
-        assert_eq!(Hello::parse(&[version, 0xFF]), Err(Drop::BadVersion));
+        assert_eq!(Hello::parse(&[version, 0xFF]), Err(DropReason::BadVersion));
     }
-    assert_eq!(Hello::parse(&[]), Err(Drop::Truncated));
+    assert_eq!(Hello::parse(&[]), Err(DropReason::Truncated));
 }
 
 /// LNK-23: the ttl has a bound.
@@ -65,7 +68,7 @@ fn a_question_travels_two_hops_at_most() {
     for ttl in 0..=255 {
         let mut bytes = [0; 10];
         bytes[9] = ttl;
-        let expected = (ttl > 2).then_some(Drop::BadHop);
+        let expected = (ttl > 2).then_some(DropReason::BadHop);
         assert_eq!(ReachAsk::parse(&bytes).err(), expected);
     }
     let ask = ReachAsk {

@@ -2,7 +2,7 @@
 
 use super::walk::{Walk, Walked, little_endian};
 use super::{Value, content, envelope, report};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::control::MAX_REACH_TTL;
 use crate::wire::envelope::Envelope;
 use crate::wire::flags::VERSION;
@@ -19,12 +19,12 @@ pub(super) fn walk_all(w: &mut Walk<'_, '_>) {
 }
 
 /// Walks one frame; `Err` ends the datagram.
-fn walk_one(w: &mut Walk<'_, '_>) -> Result<(), (Drop, core::ops::Range<usize>)> {
+fn walk_one(w: &mut Walk<'_, '_>) -> Result<(), (DropReason, core::ops::Range<usize>)> {
     let start = w.at();
     if w.left() < FRAME_HEAD_LEN {
-        return Err((Drop::Truncated, w.missing()));
+        return Err((DropReason::Truncated, w.missing()));
     }
-    let truncated = |place| (Drop::Truncated, place);
+    let truncated = |place| (DropReason::Truncated, place);
     let (type_place, ftype) = w.take(1).map_err(truncated)?;
     let ftype = ftype.first().copied().unwrap_or_default();
     let (len_place, len) = w.take(2).map_err(truncated)?;
@@ -35,7 +35,7 @@ fn walk_one(w: &mut Walk<'_, '_>) -> Result<(), (Drop, core::ops::Range<usize>)>
     w.tell("ftype", type_place.clone(), Value::Int(u64::from(ftype)));
     w.tell("len", len_place.clone(), Value::Int(len as u64));
     if len > w.left() {
-        return Err((Drop::BadLength, len_place));
+        return Err((DropReason::BadLength, len_place));
     }
     let mut part = w.part(len);
     let drop = Frame::parse(ftype, part.slice()).err();

@@ -12,7 +12,7 @@ mod walk;
 
 use core::ops::Range;
 
-use crate::error::Drop;
+use crate::error::DropReason;
 use walk::Walk;
 
 use super::content::Content;
@@ -29,7 +29,7 @@ pub enum Value<'a> {
     Bytes(&'a [u8]),
     /// The first bad place, and the drop that whoever receives these bytes counts. The range is
     /// empty when bytes are missing there.
-    Bad(Drop),
+    Bad(DropReason),
 }
 
 /// Who is told: the field's name, where it stands, what it holds.
@@ -55,7 +55,7 @@ pub fn describe_content(bytes: &[u8], visit: &mut Visit<'_>) {
 }
 
 /// Tells the drop the codec gave, at the place the walk noticed.
-fn report(walk: &mut Walk<'_, '_>, drop: Option<Drop>, noticed: walk::Walked) {
+fn report(walk: &mut Walk<'_, '_>, drop: Option<DropReason>, noticed: walk::Walked) {
     if let Some(drop) = drop {
         // The walk stops wherever the codec refuses; the whole range is only a safeguard.
         let place = noticed.err().unwrap_or(walk.all());

@@ -8,7 +8,7 @@ use crate::wire::frame::{Frame, Frames};
 use crate::wire::testing::{content, damaged, envelope, frame};
 
 /// What a description told: name, place, what it held when that is a number, and the drop.
-type Told = Vec<(String, Range<usize>, Option<u64>, Option<Drop>)>;
+type Told = Vec<(String, Range<usize>, Option<u64>, Option<DropReason>)>;
 
 fn told(describe: fn(&[u8], &mut Visit<'_>), bytes: &[u8]) -> Told {
     let mut told = Told::new();
@@ -28,7 +28,7 @@ fn told(describe: fn(&[u8], &mut Visit<'_>), bytes: &[u8]) -> Told {
     told
 }
 
-fn drops(told: &Told) -> Vec<Drop> {
+fn drops(told: &Told) -> Vec<DropReason> {
     told.iter().filter_map(|field| field.3).collect()
 }
 
@@ -62,7 +62,7 @@ fn a_bad_hop_is_shown_where_it_stands() {
         ("flags", 1..2, Some(0), None),
         ("attempt", 2..3, Some(3), None),
         ("hop", 2..3, Some(9), None),
-        ("bad", 2..3, None, Some(Drop::BadHop)),
+        ("bad", 2..3, None, Some(DropReason::BadHop)),
     ];
     let expected = expected.map(|(name, at, number, drop)| (name.into(), at, number, drop));
     assert_eq!(told, expected);
@@ -75,7 +75,10 @@ fn a_count_out_of_range_is_shown_where_it_stands() {
         (bytes[0], bytes[15]) = (0x14, count);
         let told = told(describe_envelope, &bytes);
         let last = told.last().unwrap();
-        assert_eq!((last.1.clone(), last.3), (15..16, Some(Drop::BadCount)));
+        assert_eq!(
+            (last.1.clone(), last.3),
+            (15..16, Some(DropReason::BadCount))
+        );
     }
 }
 
@@ -111,14 +114,20 @@ fn a_bad_length_is_shown_where_it_stands() {
 fn missing_bytes_are_shown_at_the_end() {
     let told = told(describe_envelope, &[0x13, 0, 8]);
     let last = told.last().unwrap();
-    assert_eq!((last.1.clone(), last.3), (3..3, Some(Drop::Truncated)));
+    assert_eq!(
+        (last.1.clone(), last.3),
+        (3..3, Some(DropReason::Truncated))
+    );
 }
 
 #[test]
 fn an_overlong_number_is_shown_where_it_stands() {
     let told = told(describe_datagram, b"\x08\x03\x00\x80\x00\x01");
     let last = told.last().unwrap();
-    assert_eq!((last.1.clone(), last.3), (3..5, Some(Drop::NotCanonical)));
+    assert_eq!(
+        (last.1.clone(), last.3),
+        (3..5, Some(DropReason::NotCanonical))
+    );
 }
 
 #[test]
@@ -127,7 +136,7 @@ fn fields_of_a_wrapped_envelope_are_counted_from_the_datagram() {
     assert_eq!(told[0].0, "ENVELOPE");
     let hop = told.iter().find(|field| field.0 == "hop").unwrap();
     assert_eq!((hop.1.clone(), hop.2), (7..8, Some(9)));
-    assert_eq!(drops(&told), [Drop::Truncated]);
+    assert_eq!(drops(&told), [DropReason::Truncated]);
 }
 
 proptest! {

@@ -1,7 +1,7 @@
 //! The 15 bytes every envelope begins with. Spec: envelope, "Header".
 
 use super::{HEAD_LEN, MAX_ATTEMPT, MAX_HOPS};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::flags::{Flags, Kind, VERSION};
 use crate::wire::ids::Handle;
 
@@ -43,26 +43,26 @@ impl Head {
     ///
     /// # Errors
     /// `Truncated`, `BadVersion`, `BadKind`, `BadFlags`, `BadHop`, `BadDst`.
-    pub fn parse(bytes: &[u8]) -> Result<(Self, &[u8]), Drop> {
+    pub fn parse(bytes: &[u8]) -> Result<(Self, &[u8]), DropReason> {
         let (fixed, rest) = bytes
             .split_first_chunk::<HEAD_LEN>()
-            .ok_or(Drop::Truncated)?;
+            .ok_or(DropReason::Truncated)?;
         let [vt, flags, path, e0, e1, e2, e3, dst @ ..] = *fixed;
         if vt >> 4 != VERSION {
-            return Err(Drop::BadVersion);
+            return Err(DropReason::BadVersion);
         }
-        let kind = Kind::from_code(vt & 0x0F).ok_or(Drop::BadKind)?;
-        let flags = Flags::from_byte(flags).ok_or(Drop::BadFlags)?;
+        let kind = Kind::from_code(vt & 0x0F).ok_or(DropReason::BadKind)?;
+        let flags = Flags::from_byte(flags).ok_or(DropReason::BadFlags)?;
         if kind.is_answer() && flags != Flags::NONE {
-            return Err(Drop::BadFlags);
+            return Err(DropReason::BadFlags);
         }
         let (attempt, hop) = (path >> 4, path & 0x0F);
         if hop > MAX_HOPS {
-            return Err(Drop::BadHop);
+            return Err(DropReason::BadHop);
         }
         let dst = Handle(dst);
         if kind.is_answer() != dst.is_none() {
-            return Err(Drop::BadDst);
+            return Err(DropReason::BadDst);
         }
         let head = Self {
             kind,

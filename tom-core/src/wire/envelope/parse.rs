@@ -4,7 +4,7 @@ use super::{
     Acks, Body, Envelope, Head, MAX_ENVELOPE, MAX_PROOFS, NOISE1_OVERHEAD, NackCode, PROOF_LEN,
     TAG_LEN,
 };
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::bytes::Reader;
 use crate::wire::flags::{Flags, Kind};
 use crate::wire::ids::{Commit, Reference, Sid};
@@ -21,9 +21,9 @@ impl<'a> Envelope<'a> {
     /// `TooBig` over 65,535 bytes; the header's drops; `Truncated` when a field is cut off;
     /// `BadLength` when bytes trail or an ACK's count does not match; `BadCount` for an ACK of none
     /// or more than 49; `BadNack` for an unknown code.
-    pub fn parse(bytes: &'a [u8]) -> Result<Self, Drop> {
+    pub fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         if bytes.len() > MAX_ENVELOPE {
-            return Err(Drop::TooBig);
+            return Err(DropReason::TooBig);
         }
         let (head, rest) = Head::parse(bytes)?;
         let rest = Reader::new(rest);
@@ -38,7 +38,7 @@ impl<'a> Envelope<'a> {
     }
 }
 
-fn commit(flags: Flags, bytes: &mut Reader<'_>) -> Result<Option<Commit>, Drop> {
+fn commit(flags: Flags, bytes: &mut Reader<'_>) -> Result<Option<Commit>, DropReason> {
     if flags.has_commit() {
         Ok(Some(Commit(bytes.array()?)))
     } else {
@@ -47,21 +47,24 @@ fn commit(flags: Flags, bytes: &mut Reader<'_>) -> Result<Option<Commit>, Drop> 
 }
 
 /// A SEAL holds at least a payload of two bytes. Spec ENV-11.
-fn seal<'a>(flags: Flags, mut bytes: Reader<'a>) -> Result<Body<'a>, Drop> {
+fn seal<'a>(flags: Flags, mut bytes: Reader<'a>) -> Result<Body<'a>, DropReason> {
     let kid = bytes.u8()?;
     let commit = commit(flags, &mut bytes)?;
     let noise = bytes.rest();
     if noise.len() < MIN_NOISE1 {
-        return Err(Drop::Truncated);
+        return Err(DropReason::Truncated);
     }
     Ok(Body::Seal { kid, commit, noise })
 }
 
 /// A RESP has one length. Spec ENV-13.
-fn resp(mut bytes: Reader<'_>) -> Result<Body<'_>, Drop> {
+fn resp(mut bytes: Reader<'_>) -> Result<Body<'_>, DropReason> {
     let reference = Reference(bytes.array()?);
     let sid = Sid(bytes.array()?);
-    let (noise, rest) = bytes.rest().split_first_chunk().ok_or(Drop::Truncated)?;
+    let (noise, rest) = bytes
+        .rest()
+        .split_first_chunk()
+        .ok_or(DropReason::Truncated)?;
     Reader::new(rest).end()?;
     Ok(Body::Resp {
         reference,
@@ -71,13 +74,13 @@ fn resp(mut bytes: Reader<'_>) -> Result<Body<'_>, Drop> {
 }
 
 /// A DATA holds at least one sealed byte. Spec ENV-14.
-fn data<'a>(flags: Flags, mut bytes: Reader<'a>) -> Result<Body<'a>, Drop> {
+fn data<'a>(flags: Flags, mut bytes: Reader<'a>) -> Result<Body<'a>, DropReason> {
     let sid = Sid(bytes.array()?);
     let n16 = bytes.u16()?;
     let commit = commit(flags, &mut bytes)?;
     let sealed = bytes.rest();
     if sealed.len() < MIN_SEALED {
-        return Err(Drop::Truncated);
+        return Err(DropReason::Truncated);
     }
     Ok(Body::Data {
         sid,
@@ -88,25 +91,25 @@ fn data<'a>(flags: Flags, mut bytes: Reader<'a>) -> Result<Body<'a>, Drop> {
 }
 
 /// An ACK says how many proofs it has. Spec ENV-15.
-fn ack(mut bytes: Reader<'_>) -> Result<Body<'_>, Drop> {
+fn ack(mut bytes: Reader<'_>) -> Result<Body<'_>, DropReason> {
     let count = usize::from(bytes.u8()?);
     if count == 0 || count > MAX_PROOFS {
-        return Err(Drop::BadCount);
+        return Err(DropReason::BadCount);
     }
     let (entries, rest) = bytes.rest().as_chunks::<PROOF_LEN>();
     if entries.len() != count || !rest.is_empty() {
-        return Err(Drop::BadLength);
+        return Err(DropReason::BadLength);
     }
     Ok(Body::Ack(Acks { entries }))
 }
 
 /// A NACK has one length and a known code. Spec ENV-17, ENV-9.
-fn nack(mut bytes: Reader<'_>) -> Result<Body<'_>, Drop> {
+fn nack(mut bytes: Reader<'_>) -> Result<Body<'_>, DropReason> {
     let reference = Reference(bytes.array()?);
     let code = bytes.u8()?;
     let arg = bytes.u32()?;
     bytes.end()?;
-    let code = NackCode::from_code(code).ok_or(Drop::BadNack)?;
+    let code = NackCode::from_code(code).ok_or(DropReason::BadNack)?;
     Ok(Body::Nack {
         reference,
         code,

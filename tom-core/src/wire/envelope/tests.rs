@@ -4,7 +4,7 @@ use std::vec::Vec;
 use proptest::prelude::*;
 
 use super::*;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::bytes::TooShort;
 use crate::wire::flags::Class;
 use crate::wire::ids::Handle;
@@ -87,7 +87,7 @@ fn extremes() -> Vec<Vec<u8>> {
     all
 }
 
-fn drop_of(bytes: &[u8]) -> Option<Drop> {
+fn drop_of(bytes: &[u8]) -> Option<DropReason> {
     Envelope::parse(bytes).err()
 }
 
@@ -121,9 +121,9 @@ fn every_truncation_is_refused_down_to_no_bytes() {
         };
         for len in 0..end {
             let expected = if view.head.kind == Kind::Ack && len > HEAD_LEN {
-                Drop::BadLength
+                DropReason::BadLength
             } else {
-                Drop::Truncated
+                DropReason::Truncated
             };
             assert_eq!(drop_of(&bytes[..len]), Some(expected), "{len}");
         }
@@ -138,9 +138,9 @@ fn trailing_bytes_and_oversize_are_refused() {
         let longest = bytes.len() == MAX_ENVELOPE;
         bytes.push(0);
         let expected = match (free, longest) {
-            (true, true) => Some(Drop::TooBig),
+            (true, true) => Some(DropReason::TooBig),
             (true, false) => None,
-            (false, _) => Some(Drop::BadLength),
+            (false, _) => Some(DropReason::BadLength),
         };
         assert_eq!(drop_of(&bytes), expected);
     }
@@ -159,30 +159,34 @@ fn each_header_field_is_refused_by_its_own_number() {
         for version in (0..16).filter(|&version| version != 1) {
             assert_eq!(
                 with(0, version << 4 | bytes[0] & 15),
-                Some(Drop::BadVersion)
+                Some(DropReason::BadVersion)
             );
         }
         for kind in [0, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15] {
-            assert_eq!(with(0, 0x10 | kind), Some(Drop::BadKind));
+            assert_eq!(with(0, 0x10 | kind), Some(DropReason::BadKind));
         }
         for bit in 0..8 {
             let reserved = Flags::RESERVED & 1 << bit != 0;
             if reserved || answer {
-                assert_eq!(with(1, bytes[1] ^ 1 << bit), Some(Drop::BadFlags), "{bit}");
+                assert_eq!(
+                    with(1, bytes[1] ^ 1 << bit),
+                    Some(DropReason::BadFlags),
+                    "{bit}"
+                );
             }
         }
         for hop in 0..16 {
-            let expected = (hop > 8).then_some(Drop::BadHop);
+            let expected = (hop > 8).then_some(DropReason::BadHop);
             assert_eq!(with(2, 0xF0 | hop), expected, "{hop}");
         }
         if answer {
             for at in 7..15 {
-                assert_eq!(with(at, 1), Some(Drop::BadDst));
+                assert_eq!(with(at, 1), Some(DropReason::BadDst));
             }
         } else {
             let mut bytes = bytes.clone();
             bytes[7..15].fill(0);
-            assert_eq!(drop_of(&bytes), Some(Drop::BadDst));
+            assert_eq!(drop_of(&bytes), Some(DropReason::BadDst));
         }
     }
 }
@@ -196,8 +200,8 @@ fn an_ack_says_how_many_it_has() {
         bytes[HEAD_LEN] = count;
         let expected = match count {
             2 => None,
-            1..=49 => Some(Drop::BadLength),
-            _ => Some(Drop::BadCount),
+            1..=49 => Some(DropReason::BadLength),
+            _ => Some(DropReason::BadCount),
         };
         assert_eq!(drop_of(&bytes), expected, "{count}");
     }

@@ -1,7 +1,7 @@
 //! Reading frames.
 
 use super::{FRAME_HEAD_LEN, Frame, FrameType, Trailers};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::bytes::Reader;
 use crate::wire::candidates::Candidates;
 use crate::wire::content::References;
@@ -32,7 +32,7 @@ impl<'a> Frames<'a> {
 }
 
 impl<'a> Iterator for Frames<'a> {
-    type Item = Result<Frame<'a>, Drop>;
+    type Item = Result<Frame<'a>, DropReason>;
 
     fn next(&mut self) -> Option<Self::Item> {
         if self.rest.is_empty() {
@@ -40,11 +40,11 @@ impl<'a> Iterator for Frames<'a> {
         }
         let bytes = core::mem::take(&mut self.rest);
         let Some((&[ftype, l0, l1], behind)) = bytes.split_first_chunk::<FRAME_HEAD_LEN>() else {
-            return Some(Err(Drop::Truncated));
+            return Some(Err(DropReason::Truncated));
         };
         let len = usize::from(u16::from_le_bytes([l0, l1]));
         let Some((body, rest)) = behind.split_at_checked(len) else {
-            return Some(Err(Drop::BadLength));
+            return Some(Err(DropReason::BadLength));
         };
         self.rest = rest;
         Some(Frame::parse(ftype, body))
@@ -58,8 +58,8 @@ impl<'a> Frame<'a> {
     /// # Errors
     /// `UnknownFrame` for unknown and reserved types; `Truncated`, `BadLength`, `BadCount`,
     /// `BadVersion`, `BadHop` or `NotCanonical` for a bad body.
-    pub fn parse(ftype: u8, body: &'a [u8]) -> Result<Self, Drop> {
-        match FrameType::from_code(ftype).ok_or(Drop::UnknownFrame)? {
+    pub fn parse(ftype: u8, body: &'a [u8]) -> Result<Self, DropReason> {
+        match FrameType::from_code(ftype).ok_or(DropReason::UnknownFrame)? {
             FrameType::Envelope => envelope(body),
             FrameType::Taken => taken(body),
             FrameType::Passed => passed(body),
@@ -72,7 +72,7 @@ impl<'a> Frame<'a> {
     }
 }
 
-fn envelope(body: &[u8]) -> Result<Frame<'_>, Drop> {
+fn envelope(body: &[u8]) -> Result<Frame<'_>, DropReason> {
     let mut reader = Reader::new(body);
     let len = reader.u16()?;
     let bytes = reader.announced(usize::from(len))?;
@@ -81,20 +81,20 @@ fn envelope(body: &[u8]) -> Result<Frame<'_>, Drop> {
 }
 
 /// A TAKEN says how many references it has. Spec LNK-22.
-fn taken(body: &[u8]) -> Result<Frame<'_>, Drop> {
+fn taken(body: &[u8]) -> Result<Frame<'_>, DropReason> {
     let mut reader = Reader::new(body);
     let count = usize::from(reader.u8()?);
     if count == 0 {
-        return Err(Drop::BadCount);
+        return Err(DropReason::BadCount);
     }
-    let references = References::exactly(reader.rest()).ok_or(Drop::BadLength)?;
+    let references = References::exactly(reader.rest()).ok_or(DropReason::BadLength)?;
     if references.len() != count {
-        return Err(Drop::BadLength);
+        return Err(DropReason::BadLength);
     }
     Ok(Frame::Taken(references))
 }
 
-fn passed(body: &[u8]) -> Result<Frame<'_>, Drop> {
+fn passed(body: &[u8]) -> Result<Frame<'_>, DropReason> {
     let mut reader = Reader::new(body);
     let reference = Reference(reader.array()?);
     reader.end()?;

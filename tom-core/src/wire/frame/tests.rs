@@ -4,7 +4,7 @@ use std::vec::Vec;
 use proptest::prelude::*;
 
 use super::*;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::bytes::TooShort;
 use crate::wire::control::Profile;
 use crate::wire::ids::{Handle, Stamp};
@@ -14,7 +14,7 @@ mod bounds;
 
 const REF: Reference = Reference([9; 8]);
 
-fn one(bytes: &[u8]) -> Result<Frame<'_>, Drop> {
+fn one(bytes: &[u8]) -> Result<Frame<'_>, DropReason> {
     let mut frames = Frames::new(bytes);
     let first = frames.next().unwrap();
     assert!(frames.next().is_none());
@@ -122,7 +122,7 @@ fn every_truncation_of_a_body_is_refused() {
             } else {
                 let drop = result.unwrap_err();
                 assert!(
-                    matches!(drop, Drop::Truncated | Drop::BadLength),
+                    matches!(drop, DropReason::Truncated | DropReason::BadLength),
                     "{drop:?} at {len}"
                 );
             }
@@ -136,9 +136,9 @@ fn every_truncation_of_a_datagram_is_refused() {
     for bytes in all_kinds() {
         for len in 1..bytes.len() {
             let expected = if len < 3 {
-                Drop::Truncated
+                DropReason::Truncated
             } else {
-                Drop::BadLength
+                DropReason::BadLength
             };
             assert_eq!(one(&bytes[..len]), Err(expected));
         }
@@ -151,9 +151,9 @@ fn trailing_bytes_in_a_body_are_refused() {
         let mut body = bytes[3..].to_vec();
         body.push(0);
         let expected = if bytes[0] == 2 {
-            Drop::Truncated
+            DropReason::Truncated
         } else {
-            Drop::BadLength
+            DropReason::BadLength
         };
         assert_eq!(one(&framed(bytes[0], &body)), Err(expected), "{}", bytes[0]);
     }
@@ -166,7 +166,10 @@ fn unknown_types_are_skipped_and_the_rest_is_read() {
         let mut bytes = framed(ftype, b"whatever");
         bytes.extend(framed(4, &REF.0));
         let frames: Vec<_> = Frames::new(&bytes).collect();
-        assert_eq!(frames, [Err(Drop::UnknownFrame), Ok(Frame::Passed(REF))]);
+        assert_eq!(
+            frames,
+            [Err(DropReason::UnknownFrame), Ok(Frame::Passed(REF))]
+        );
     }
 }
 
@@ -225,9 +228,9 @@ fn taken_says_how_many_it_has() {
     for count in 0..=255_u8 {
         let body = [&[count][..], &REF.0, &REF.0].concat();
         let expected = match count {
-            0 => Some(Drop::BadCount),
+            0 => Some(DropReason::BadCount),
             2 => None,
-            _ => Some(Drop::BadLength),
+            _ => Some(DropReason::BadLength),
         };
         assert_eq!(one(&framed(3, &body)).err(), expected, "{count}");
     }
@@ -263,7 +266,7 @@ fn trailers_have_one_order() {
         [&stamp[..], stamp].concat(),
         b"\x05\x00\x05\x00".to_vec(),
     ] {
-        assert_eq!(Trailers::parse(&bytes), Err(Drop::NotCanonical));
+        assert_eq!(Trailers::parse(&bytes), Err(DropReason::NotCanonical));
     }
 }
 
@@ -287,7 +290,7 @@ proptest! {
     fn valid_frames_are_read_and_their_known_part_is_written_again(bytes in frame()) {
         match one(&bytes) {
             Ok(frame) => prop_assert_eq!(written(|out| frame.emit(out)), known_part(&bytes)),
-            Err(drop) => prop_assert_eq!((drop, bytes[0] > 8), (Drop::UnknownFrame, true)),
+            Err(drop) => prop_assert_eq!((drop, bytes[0] > 8), (DropReason::UnknownFrame, true)),
         }
     }
 

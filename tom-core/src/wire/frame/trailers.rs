@@ -5,7 +5,7 @@
 //! tags are skipped and not forwarded: what a frame writes again is the bytes received without the
 //! trailers of unknown tags.
 
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::ids::{Handle, Stamp};
 
@@ -40,7 +40,7 @@ impl<'a> Trailers<'a> {
     /// `Truncated` when a tag has no length, `BadLength` when a length leaves the frame or is not
     /// its tag's, `BadCount` for a trace of none or more than 8, `NotCanonical` when tags do not
     /// ascend.
-    pub fn parse(bytes: &'a [u8]) -> Result<Self, Drop> {
+    pub fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         let mut reader = Reader::new(bytes);
         let mut trailers = Self::NONE;
         let mut last = None;
@@ -49,13 +49,13 @@ impl<'a> Trailers<'a> {
             let len = reader.u8()?;
             let value = reader.announced(usize::from(len))?;
             if last.is_some_and(|last| last >= tag) {
-                return Err(Drop::NotCanonical);
+                return Err(DropReason::NotCanonical);
             }
             last = Some(tag);
             match tag {
                 TAG_TRACE => trailers.trace = Some(Trace::parse(value)?),
                 TAG_STAMP => {
-                    let nonce = value.as_array().ok_or(Drop::BadLength)?;
+                    let nonce = value.as_array().ok_or(DropReason::BadLength)?;
                     trailers.stamp = Some(Stamp(*nonce));
                 }
                 _ => {}
@@ -99,13 +99,13 @@ impl<'a> Trace<'a> {
     ///
     /// # Errors
     /// `BadLength` when an entry is cut off, `BadCount` for none or more than 8.
-    pub const fn parse(bytes: &'a [u8]) -> Result<Self, Drop> {
+    pub const fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         let (entries, rest) = bytes.as_chunks();
         if !rest.is_empty() {
-            return Err(Drop::BadLength);
+            return Err(DropReason::BadLength);
         }
         if entries.is_empty() || entries.len() > MAX_TRACE {
-            return Err(Drop::BadCount);
+            return Err(DropReason::BadCount);
         }
         Ok(Self { entries })
     }

@@ -6,7 +6,7 @@
 
 use super::contact::{Contacts, ContactsWriter};
 use crate::crypto::Suite;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey, Signature};
 use crate::time::Span;
 use crate::wire::bytes::{Reader, TooShort, Writer};
@@ -94,7 +94,7 @@ impl<'a> Beat<'a> {
     /// # Errors
     /// `Truncated`, `BadLength`, `BadCount`, `BadFlags` or `NotCanonical`, by the first fault from
     /// left to right.
-    pub fn parse(bytes: &'a [u8]) -> Result<Self, Drop> {
+    pub fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         let mut reader = Reader::new(bytes);
         let beat = Self::read(&mut reader)?;
         reader.end()?;
@@ -102,17 +102,17 @@ impl<'a> Beat<'a> {
     }
 
     /// Reads a beat that other bytes may follow.
-    pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, Drop> {
+    pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, DropReason> {
         let start = reader.rest();
         let key = reader.array()?;
         let time = reader.u32()?;
         let service = reader.u8()?;
         if service & !(SERVICE_BITS | SERVES) != 0 || service & SERVICE_BITS > MAX_SERVICE {
-            return Err(Drop::BadFlags);
+            return Err(DropReason::BadFlags);
         }
         let len = usize::from(reader.u16()?);
         if len > MAX_FIELDS {
-            return Err(Drop::TooBig);
+            return Err(DropReason::TooBig);
         }
         let mut beat = Self {
             bytes: start,
@@ -131,18 +131,18 @@ impl<'a> Beat<'a> {
         let _signature: [u8; SIGNATURE_LEN] = reader.array()?;
         beat.bytes = start
             .get(..BEAT_HEAD_LEN + len + SIGNATURE_LEN)
-            .ok_or(Drop::Truncated)?;
+            .ok_or(DropReason::Truncated)?;
         Ok(beat)
     }
 
-    fn fields(&mut self, fields: &'a [u8]) -> Result<(), Drop> {
+    fn fields(&mut self, fields: &'a [u8]) -> Result<(), DropReason> {
         let mut reader = Reader::new(fields);
         let mut last = None;
         while !reader.is_empty() {
             let tag = reader.u8()?;
             let len = reader.u8()?;
             if last.is_some_and(|last| last >= tag) {
-                return Err(Drop::NotCanonical);
+                return Err(DropReason::NotCanonical);
             }
             last = Some(tag);
             let mut value = Reader::new(reader.announced(usize::from(len))?);
@@ -150,7 +150,7 @@ impl<'a> Beat<'a> {
                 TAG_ADDRESSES => {
                     let count = value.rest().first().copied().unwrap_or_default();
                     if usize::from(count) > MAX_ADDRESSES {
-                        return Err(Drop::BadCount);
+                        return Err(DropReason::BadCount);
                     }
                     self.addresses = Some(Candidates::read(&mut value)?);
                 }
@@ -183,30 +183,30 @@ impl<'a> Beat<'a> {
     ///
     /// # Errors
     /// `BadBeat`.
-    pub fn verify<C: Suite>(&self) -> Result<PublicKey, Drop> {
-        let key = PublicKey::from_bytes(self.key).map_err(|_| Drop::BadBeat)?;
+    pub fn verify<C: Suite>(&self) -> Result<PublicKey, DropReason> {
+        let key = PublicKey::from_bytes(self.key).map_err(|_| DropReason::BadBeat)?;
         let (said, signature) = self
             .bytes
             .split_last_chunk::<SIGNATURE_LEN>()
-            .ok_or(Drop::BadBeat)?;
+            .ok_or(DropReason::BadBeat)?;
         let mut signed = [0; LABEL.len() + BEAT_HEAD_LEN + MAX_FIELDS];
-        let signed = labelled(&mut signed, said).ok_or(Drop::BadBeat)?;
+        let signed = labelled(&mut signed, said).ok_or(DropReason::BadBeat)?;
         if C::is_signed(&key, signed, &Signature(*signature)) {
             Ok(key)
         } else {
-            Err(Drop::BadBeat)
+            Err(DropReason::BadBeat)
         }
     }
 }
 
 /// A display name: UTF-8 without control characters, of 1 to 32 bytes.
-fn name(bytes: &[u8]) -> Result<&str, Drop> {
+fn name(bytes: &[u8]) -> Result<&str, DropReason> {
     if bytes.is_empty() || bytes.len() > MAX_NAME {
-        return Err(Drop::BadLength);
+        return Err(DropReason::BadLength);
     }
-    let text = core::str::from_utf8(bytes).map_err(|_| Drop::NotCanonical)?;
+    let text = core::str::from_utf8(bytes).map_err(|_| DropReason::NotCanonical)?;
     if text.chars().any(char::is_control) {
-        return Err(Drop::NotCanonical);
+        return Err(DropReason::NotCanonical);
     }
     Ok(text)
 }

@@ -1,7 +1,7 @@
 //! Somebody who can be dialled: a key and where it may be. Nothing in it is signed: the key is proven
 //! by the link that a dial gives.
 
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::candidates::{self, Candidate, Candidates};
 
@@ -26,10 +26,10 @@ pub struct Contacts<'a> {
 
 impl<'a> Contacts<'a> {
     /// Reads a list that other bytes may follow. Spec OVL-5.
-    pub(super) fn read(reader: &mut Reader<'a>, most: usize) -> Result<Self, Drop> {
+    pub(super) fn read(reader: &mut Reader<'a>, most: usize) -> Result<Self, DropReason> {
         let count = reader.u8()?;
         if usize::from(count) > most {
-            return Err(Drop::BadCount);
+            return Err(DropReason::BadCount);
         }
         let entries = *reader;
         for _ in 0..count {
@@ -51,7 +51,7 @@ impl<'a> Iterator for Contacts<'a> {
     }
 }
 
-fn entry<'a>(reader: &mut Reader<'a>) -> Result<Contact<'a>, Drop> {
+fn entry<'a>(reader: &mut Reader<'a>) -> Result<Contact<'a>, DropReason> {
     let key = reader.array()?;
     let candidates = Candidates::read(reader)?;
     Ok(Contact { key, candidates })

@@ -2,7 +2,7 @@
 
 use sha2::{Digest, Sha256};
 
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::frame::FRAME_HEAD_LEN;
 use crate::wire::ids::{Handle, Reference};
@@ -87,10 +87,10 @@ pub struct Checked<'a> {
 }
 
 impl<'a> Checked<'a> {
-    fn read(reader: &mut Reader<'a>) -> Result<Self, Drop> {
+    fn read(reader: &mut Reader<'a>) -> Result<Self, DropReason> {
         let count = reader.u8()?;
         if count == 0 || usize::from(count) > MAX_CHECKED {
-            return Err(Drop::BadCount);
+            return Err(DropReason::BadCount);
         }
         let entries = *reader;
         for _ in 0..count {
@@ -145,7 +145,7 @@ impl<'a> CustodyFrame<'a> {
     ///
     /// # Errors
     /// What is wrong with it.
-    pub fn parse(kind: CustodyFrameType, body: &'a [u8]) -> Result<Self, Drop> {
+    pub fn parse(kind: CustodyFrameType, body: &'a [u8]) -> Result<Self, DropReason> {
         let mut reader = Reader::new(body);
         let nonce = reader.u32()?;
         let frame = match kind {

@@ -2,7 +2,7 @@
 
 use super::beat::Beat;
 use super::contact::{Contacts, ContactsWriter, MAX_CONTACTS};
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::frame::FRAME_HEAD_LEN;
 use crate::wire::ids::Handle;
@@ -87,10 +87,10 @@ pub struct Beats<'a> {
 }
 
 impl<'a> Beats<'a> {
-    fn read(reader: &mut Reader<'a>) -> Result<Self, Drop> {
+    fn read(reader: &mut Reader<'a>) -> Result<Self, DropReason> {
         let count = reader.u8()?;
         if usize::from(count) > MAX_BEATS {
-            return Err(Drop::BadCount);
+            return Err(DropReason::BadCount);
         }
         let entries = *reader;
         for _ in 0..count {
@@ -156,18 +156,18 @@ impl<'a> OpenFrame<'a> {
     ///
     /// # Errors
     /// `UnknownFrame` when it is none of the open network's; else what is wrong with the body.
-    pub fn parse(ftype: u8, body: &'a [u8]) -> Result<Self, Drop> {
-        let kind = OpenFrameType::from_code(ftype).ok_or(Drop::UnknownFrame)?;
+    pub fn parse(ftype: u8, body: &'a [u8]) -> Result<Self, DropReason> {
+        let kind = OpenFrameType::from_code(ftype).ok_or(DropReason::UnknownFrame)?;
         let mut reader = Reader::new(body);
         let frame = match kind {
             OpenFrameType::Neighbour => {
                 let what = reader.u8()?;
-                Self::Neighbour(Attachment::from_code(what).ok_or(Drop::BadFlags)?)
+                Self::Neighbour(Attachment::from_code(what).ok_or(DropReason::BadFlags)?)
             }
             OpenFrameType::Peers => {
                 let flags = reader.u8()?;
                 if flags > 1 {
-                    return Err(Drop::BadFlags);
+                    return Err(DropReason::BadFlags);
                 }
                 Self::Peers {
                     wanted: flags == 1,

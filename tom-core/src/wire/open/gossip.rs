@@ -2,7 +2,7 @@
 
 use sha2::{Digest, Sha256};
 
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::frame::FRAME_HEAD_LEN;
 
@@ -78,10 +78,10 @@ pub struct Haves<'a> {
 }
 
 impl<'a> Haves<'a> {
-    fn read(reader: &mut Reader<'a>) -> Result<Self, Drop> {
+    fn read(reader: &mut Reader<'a>) -> Result<Self, DropReason> {
         let count = reader.u8()?;
         if count == 0 || usize::from(count) > MAX_HAVES {
-            return Err(Drop::BadCount);
+            return Err(DropReason::BadCount);
         }
         let entries = *reader;
         for _ in 0..count {
@@ -129,14 +129,14 @@ impl<'a> GossipFrame<'a> {
     ///
     /// # Errors
     /// What is wrong with it.
-    pub fn parse(kind: GossipFrameType, body: &'a [u8]) -> Result<Self, Drop> {
+    pub fn parse(kind: GossipFrameType, body: &'a [u8]) -> Result<Self, DropReason> {
         let mut reader = Reader::new(body);
         let frame = match kind {
             GossipFrameType::Gossip => {
                 let (round, expiry) = (reader.u8()?, reader.u32()?);
                 let payload = reader.rest();
                 if payload.len() > MAX_GOSSIP {
-                    return Err(Drop::TooBig);
+                    return Err(DropReason::TooBig);
                 }
                 return Ok(Self::Gossip {
                     round,

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::crypto::Tom1;
-use crate::error::Drop;
+use crate::error::DropReason;
 use crate::identity::{Keys, SoftKeys};
 use crate::wire::{Candidate, Handle};
 
@@ -79,27 +79,36 @@ fn each_fault_of_a_beat_has_its_reason() {
         change(&mut bytes);
         Beat::parse(&bytes).err()
     };
-    assert_eq!(with(&|b| b.truncate(38)), Some(Drop::Truncated));
-    assert_eq!(with(&|b| b.truncate(60)), Some(Drop::BadLength));
-    assert_eq!(with(&|b| b.truncate(b.len() - 1)), Some(Drop::Truncated));
-    assert_eq!(with(&|b| b.push(0)), Some(Drop::BadLength));
-    assert_eq!(with(&|b| b[36] = 0x13), Some(Drop::BadFlags));
-    assert_eq!(with(&|b| b[36] = 5), Some(Drop::BadFlags));
-    assert_eq!(with(&|b| b[38] = 2), Some(Drop::TooBig));
+    assert_eq!(with(&|b| b.truncate(38)), Some(DropReason::Truncated));
+    assert_eq!(with(&|b| b.truncate(60)), Some(DropReason::BadLength));
+    assert_eq!(
+        with(&|b| b.truncate(b.len() - 1)),
+        Some(DropReason::Truncated)
+    );
+    assert_eq!(with(&|b| b.push(0)), Some(DropReason::BadLength));
+    assert_eq!(with(&|b| b[36] = 0x13), Some(DropReason::BadFlags));
+    assert_eq!(with(&|b| b[36] = 5), Some(DropReason::BadFlags));
+    assert_eq!(with(&|b| b[38] = 2), Some(DropReason::TooBig));
     // The first field is said to be the fourth: the next one does not ascend.
-    assert_eq!(with(&|b| b[BEAT_HEAD_LEN] = 9), Some(Drop::NotCanonical));
-    assert_eq!(with(&|b| b[BEAT_HEAD_LEN + 2] = 9), Some(Drop::BadCount));
+    assert_eq!(
+        with(&|b| b[BEAT_HEAD_LEN] = 9),
+        Some(DropReason::NotCanonical)
+    );
+    assert_eq!(
+        with(&|b| b[BEAT_HEAD_LEN + 2] = 9),
+        Some(DropReason::BadCount)
+    );
     // Of two faults the first one counts.
     let both: &dyn Fn(&mut Vec<u8>) = &|b| (b[36], b[38]) = (5, 2);
-    assert_eq!(with(both), Some(Drop::BadFlags));
+    assert_eq!(with(both), Some(DropReason::BadFlags));
     let cut: &dyn Fn(&mut Vec<u8>) = &|b| {
         b[BEAT_HEAD_LEN + 2] = 9;
         b.truncate(b.len() - 1);
     };
-    assert_eq!(with(cut), Some(Drop::BadCount));
+    assert_eq!(with(cut), Some(DropReason::BadCount));
     let name = BEAT_HEAD_LEN + 2 + 1 + 8 + 20 + 2;
-    assert_eq!(with(&|b| b[name] = b'\n'), Some(Drop::NotCanonical));
-    assert_eq!(with(&|b| b[name] = 0xFF), Some(Drop::NotCanonical));
+    assert_eq!(with(&|b| b[name] = b'\n'), Some(DropReason::NotCanonical));
+    assert_eq!(with(&|b| b[name] = 0xFF), Some(DropReason::NotCanonical));
 }
 
 #[test]
@@ -175,13 +184,16 @@ fn a_list_of_beats_ends_where_the_buffer_does() {
 #[test]
 fn frames_of_other_networks_are_unknown() {
     for ftype in (0..=10).chain(17..=255) {
-        assert_eq!(OpenFrame::parse(ftype, &[0; 64]), Err(Drop::UnknownFrame));
+        assert_eq!(
+            OpenFrame::parse(ftype, &[0; 64]),
+            Err(DropReason::UnknownFrame)
+        );
     }
-    assert_eq!(OpenFrame::parse(11, &[6]), Err(Drop::BadFlags));
-    assert_eq!(OpenFrame::parse(12, &[2, 0]), Err(Drop::BadFlags));
-    assert_eq!(OpenFrame::parse(12, &[0, 9]), Err(Drop::BadCount));
-    assert_eq!(OpenFrame::parse(14, &[0; 11]), Err(Drop::Truncated));
-    assert_eq!(OpenFrame::parse(14, &[0; 13]), Err(Drop::BadLength));
+    assert_eq!(OpenFrame::parse(11, &[6]), Err(DropReason::BadFlags));
+    assert_eq!(OpenFrame::parse(12, &[2, 0]), Err(DropReason::BadFlags));
+    assert_eq!(OpenFrame::parse(12, &[0, 9]), Err(DropReason::BadCount));
+    assert_eq!(OpenFrame::parse(14, &[0; 11]), Err(DropReason::Truncated));
+    assert_eq!(OpenFrame::parse(14, &[0; 13]), Err(DropReason::BadLength));
 }
 
 proptest! {

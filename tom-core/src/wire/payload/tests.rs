@@ -17,7 +17,7 @@ fn every_flags_byte_is_read_back_or_refused() {
                 let head = written(|out| payload.emit_head(out));
                 assert_eq!(head, bytes[..payload.head_len()]);
             }
-            Err(drop) => assert_eq!((drop, byte & 0xC0 != 0), (Drop::BadContent, true)),
+            Err(drop) => assert_eq!((drop, byte & 0xC0 != 0), (DropReason::BadContent, true)),
         }
         let bytes = [byte, 1, 2, 3, 4];
         match RespPayload::parse(&bytes) {
@@ -25,7 +25,7 @@ fn every_flags_byte_is_read_back_or_refused() {
                 assert_eq!(byte & 0xC3, 0);
                 assert_eq!(payload.bytes(), bytes);
             }
-            Err(drop) => assert_eq!((drop, byte & 0xC3 != 0), (Drop::BadContent, true)),
+            Err(drop) => assert_eq!((drop, byte & 0xC3 != 0), (DropReason::BadContent, true)),
         }
     }
 }
@@ -34,10 +34,16 @@ fn every_flags_byte_is_read_back_or_refused() {
 fn lengths_are_checked() {
     for len in 0..6 {
         let bytes = [SID, 1, 2, 3, 4, 5];
-        assert_eq!(SealPayload::parse(&bytes[..len]), Err(Drop::BadContent));
+        assert_eq!(
+            SealPayload::parse(&bytes[..len]),
+            Err(DropReason::BadContent)
+        );
     }
     for len in (0..9).filter(|&len| len != RespPayload::LEN) {
-        assert_eq!(RespPayload::parse(&[0; 9][..len]), Err(Drop::BadContent));
+        assert_eq!(
+            RespPayload::parse(&[0; 9][..len]),
+            Err(DropReason::BadContent)
+        );
     }
 }
 

@@ -156,7 +156,7 @@ fn every_nack_code_is_known_or_refused() {
         );
         let mut bytes = extremes().pop().unwrap();
         bytes[23] = code;
-        let expected = known.is_none().then_some(Drop::BadNack);
+        let expected = known.is_none().then_some(DropReason::BadNack);
         assert_eq!(drop_of(&bytes), expected, "{code}");
     }
 }

@@ -24,29 +24,35 @@ fn trailers_are_checked_one_by_one() {
     };
     let cases = [
         (vec![], None),
-        (vec![TAG_TRACE], Some(Drop::Truncated)),
-        (vec![TAG_STAMP], Some(Drop::Truncated)),
-        (vec![77], Some(Drop::Truncated)),
-        (trace(0), Some(Drop::BadCount)),
+        (vec![TAG_TRACE], Some(DropReason::Truncated)),
+        (vec![TAG_STAMP], Some(DropReason::Truncated)),
+        (vec![77], Some(DropReason::Truncated)),
+        (trace(0), Some(DropReason::BadCount)),
         (trace(1), None),
         (trace(8), None),
-        (trace(9), Some(Drop::BadCount)),
-        (vec![TAG_TRACE, 5, 1, 2, 3, 4, 5], Some(Drop::BadLength)),
+        (trace(9), Some(DropReason::BadCount)),
+        (
+            vec![TAG_TRACE, 5, 1, 2, 3, 4, 5],
+            Some(DropReason::BadLength),
+        ),
         (
             vec![TAG_TRACE, 7, 1, 2, 3, 4, 5, 6, 7],
-            Some(Drop::BadLength),
+            Some(DropReason::BadLength),
         ),
-        (vec![TAG_TRACE, 6, 1, 2, 3, 4, 5], Some(Drop::BadLength)),
+        (
+            vec![TAG_TRACE, 6, 1, 2, 3, 4, 5],
+            Some(DropReason::BadLength),
+        ),
         (
             [&[TAG_STAMP, 7][..], &[0; 7]].concat(),
-            Some(Drop::BadLength),
+            Some(DropReason::BadLength),
         ),
         ([&[TAG_STAMP, 8][..], &[0; 8]].concat(), None),
         (
             [&[TAG_STAMP, 9][..], &[0; 9]].concat(),
-            Some(Drop::BadLength),
+            Some(DropReason::BadLength),
         ),
-        (vec![77, 2, 0], Some(Drop::BadLength)),
+        (vec![77, 2, 0], Some(DropReason::BadLength)),
         (vec![77, 1, 0], None),
     ];
     for (bytes, expected) in cases {

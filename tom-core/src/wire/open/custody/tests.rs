@@ -4,7 +4,7 @@ use proptest::prelude::*;
 
 use super::*;
 
-fn parse(frame: &[u8]) -> Result<CustodyFrame<'_>, Drop> {
+fn parse(frame: &[u8]) -> Result<CustodyFrame<'_>, DropReason> {
     let kind = CustodyFrameType::from_code(frame[0]).unwrap();
     let len = u16::from_le_bytes([frame[1], frame[2]]);
     assert_eq!(usize::from(len) + 3, frame.len());
@@ -16,15 +16,15 @@ fn each_fault_has_its_reason() {
     let [check, store, stored] = [21, 22, 23]
         .map(|code| CustodyFrameType::from_code(code).unwrap())
         .map(|kind| move |body: &[u8]| CustodyFrame::parse(kind, body).err());
-    assert_eq!(check(&[0; 4]), Some(Drop::Truncated));
-    assert_eq!(check(&[0; 5]), Some(Drop::BadCount));
-    assert_eq!(check(&[17; 5 + 17 * 8]), Some(Drop::BadCount));
-    assert_eq!(check(&[1; 12]), Some(Drop::Truncated));
-    assert_eq!(check(&[1; 14]), Some(Drop::BadLength));
-    assert_eq!(store(&[0; 3]), Some(Drop::Truncated));
+    assert_eq!(check(&[0; 4]), Some(DropReason::Truncated));
+    assert_eq!(check(&[0; 5]), Some(DropReason::BadCount));
+    assert_eq!(check(&[17; 5 + 17 * 8]), Some(DropReason::BadCount));
+    assert_eq!(check(&[1; 12]), Some(DropReason::Truncated));
+    assert_eq!(check(&[1; 14]), Some(DropReason::BadLength));
+    assert_eq!(store(&[0; 3]), Some(DropReason::Truncated));
     assert_eq!(store(&[0; 4]), None);
-    assert_eq!(stored(&[0; 19]), Some(Drop::Truncated));
-    assert_eq!(stored(&[0; 21]), Some(Drop::BadLength));
+    assert_eq!(stored(&[0; 19]), Some(DropReason::Truncated));
+    assert_eq!(stored(&[0; 21]), Some(DropReason::BadLength));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 
 use super::*;
 
-fn parse(frame: &[u8]) -> Result<GossipFrame<'_>, Drop> {
+fn parse(frame: &[u8]) -> Result<GossipFrame<'_>, DropReason> {
     let kind = GossipFrameType::from_code(frame[0]).unwrap();
     let len = u16::from_le_bytes([frame[1], frame[2]]);
     assert_eq!(usize::from(len) + 3, frame.len());
@@ -16,17 +16,17 @@ fn each_fault_has_its_reason() {
     let [gossip, have, graft, prune] = [17, 18, 19, 20]
         .map(|code| GossipFrameType::from_code(code).unwrap())
         .map(|kind| move |body: &[u8]| GossipFrame::parse(kind, body).err());
-    assert_eq!(gossip(&[0; 4]), Some(Drop::Truncated));
+    assert_eq!(gossip(&[0; 4]), Some(DropReason::Truncated));
     assert_eq!(gossip(&[0; 5 + MAX_GOSSIP]), None);
-    assert_eq!(gossip(&[0; 6 + MAX_GOSSIP]), Some(Drop::TooBig));
-    assert_eq!(have(&[]), Some(Drop::Truncated));
-    assert_eq!(have(&[0]), Some(Drop::BadCount));
-    assert_eq!(have(&[65; 1 + 65 * 9]), Some(Drop::BadCount));
-    assert_eq!(have(&[1; 9]), Some(Drop::Truncated));
-    assert_eq!(have(&[1; 11]), Some(Drop::BadLength));
-    assert_eq!(graft(&[0; 7]), Some(Drop::Truncated));
-    assert_eq!(graft(&[0; 9]), Some(Drop::BadLength));
-    assert_eq!(prune(&[0]), Some(Drop::BadLength));
+    assert_eq!(gossip(&[0; 6 + MAX_GOSSIP]), Some(DropReason::TooBig));
+    assert_eq!(have(&[]), Some(DropReason::Truncated));
+    assert_eq!(have(&[0]), Some(DropReason::BadCount));
+    assert_eq!(have(&[65; 1 + 65 * 9]), Some(DropReason::BadCount));
+    assert_eq!(have(&[1; 9]), Some(DropReason::Truncated));
+    assert_eq!(have(&[1; 11]), Some(DropReason::BadLength));
+    assert_eq!(graft(&[0; 7]), Some(DropReason::Truncated));
+    assert_eq!(graft(&[0; 9]), Some(DropReason::BadLength));
+    assert_eq!(prune(&[0]), Some(DropReason::BadLength));
     assert_eq!(prune(&[]), None);
 }
 

@@ -1,8 +1,8 @@
 //! Everything that can happen to a node. Spec: driver, "Inputs".
 
+use crate::api::{DeliveryId, RecordKey, Ticket};
 use crate::entropy::Seed;
 use crate::identity::PublicKey;
-use crate::output::{DeliveryId, RecordKey, Ticket};
 use crate::time::{Span, UnixTime};
 use crate::wire::{Class, Handle, MessageId};
 
@@ -10,8 +10,9 @@ use crate::wire::{Class, Handle, MessageId};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LinkId(pub u32);
 
-/// One thing that happened. [`crate::Node::handle`] is the only way it reaches the node.
+/// One thing that happened. [`crate::Node::handle_input`] is the only way it reaches the node.
 #[derive(Debug)]
+#[non_exhaustive]
 pub enum Input<'a> {
     /// Time passed: the deadline came, or just to be sure.
     Tick,
@@ -43,7 +44,7 @@ pub enum Input<'a> {
     /// The application has a delivered message safely; its ACK may leave.
     Taken(DeliveryId),
     /// A record read back from storage, before anything else happens.
-    Restored(crate::output::Record<'a>),
+    Restored(crate::api::Record<'a>),
     /// A record is durable, or could not be made so.
     Persisted {
         /// Which record.
@@ -55,6 +56,12 @@ pub enum Input<'a> {
     },
     /// Fresh entropy, mixed in; never replaces what is there.
     Reseed(Seed),
+}
+
+variant_codes! {
+    Input<'_>:
+    Tick = 1, Link = 2, Datagram = 3, Command = 4, Sent = 5, Clock = 6, Taken = 7, Restored = 8,
+    Persisted = 9, Reseed = 10,
 }
 
 /// What happened to a link.
@@ -115,9 +122,10 @@ pub enum SendResult {
 
 /// What an application can ask for.
 #[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
 pub enum Command<'a> {
     /// Send bytes to somebody.
-    Send(Send<'a>),
+    Send(Outgoing<'a>),
     /// Tell the sender of a received message that it was read.
     Read {
         /// Who sent it.
@@ -135,9 +143,15 @@ pub enum Command<'a> {
     Recall(MessageId),
 }
 
+variant_codes! {
+    Command<'_>:
+    Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6,
+}
+
 /// One message to send.
 #[derive(Clone, Copy, Debug)]
-pub struct Send<'a> {
+#[non_exhaustive]
+pub struct Outgoing<'a> {
     /// The recipient's identity.
     pub to: PublicKey,
     /// The bytes; length bounded by [`crate::Node::max_payload`].
@@ -150,7 +164,13 @@ pub struct Send<'a> {
     pub trace: bool,
 }
 
-impl<'a> Send<'a> {
+impl<'a> Outgoing<'a> {
+    setters! {
+        lifetime: Option<Span>,
+        class: Class,
+        trace: bool,
+    }
+
     /// A message of normal priority with the longest life.
     #[must_use]
     pub fn new(to: PublicKey, payload: &'a [u8]) -> Self {

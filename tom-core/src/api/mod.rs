@@ -1,0 +1,21 @@
+//! What goes into a [`Node`](crate::Node) and what comes out. Spec: driver.
+//!
+//! Later releases may add variants and fields to the types marked `non_exhaustive`. A driver may
+//! ignore an output or event that it does not know. It must store records of every kind.
+//!
+//! For bindings to other languages and for logs, `code()` and `name()` identify a variant.
+//! Neither ever changes, whereas `Debug` output may.
+
+mod calls;
+mod event;
+mod input;
+mod output;
+mod record;
+#[cfg(test)]
+mod tests;
+
+pub use crate::timer::{Deadline, WakeReason};
+pub use event::{Event, MessageState};
+pub use input::{Command, Input, LinkEvent, LinkId, Outgoing, SendResult};
+pub use output::{DeliveryId, Incoming, Output, ShortBuffer, Ticket, Transmit, Verdict};
+pub use record::{Record, RecordKey, RecordKind};
