@@ -1,5 +1,5 @@
-//! Where random bytes come from: one seed per start of the node, one labelled stream per concern,
-//! so that a new draw in one concern shifts no other. Spec: entropy.
+//! The node's random numbers. Each start takes one seed, and each concern gets its own labelled
+//! stream, so a new draw in one concern does not shift the others. Spec: entropy.
 //!
 //! A stream is a fast-key-erasure generator, specified byte for byte:
 //!
@@ -9,7 +9,7 @@
 //!   A longer draw is several draws, all but the last of 65536 bytes.
 //! * reseed: `key = HMAC-SHA256(key, "tom-reseed" | seed)`
 //!
-//! So neither a stolen state nor a bad later seed reveals bytes drawn before.
+//! So neither a stolen state nor a bad later seed reveals earlier output.
 
 use core::fmt;
 
@@ -24,11 +24,11 @@ mod named;
 #[cfg(feature = "named-draws")]
 pub use named::Named;
 
-/// The longest draw that is one piece of keystream, in bytes.
+/// The most bytes drawn under one key.
 const DRAW_MAX: usize = 65_536;
 
-/// 32 bytes from the platform's generator. A restart demands a fresh one: never keep a seed.
-/// Spec ENT-1.
+/// 32 bytes from the platform's random generator. Use a fresh seed for every start, and never store
+/// one. Spec ENT-1.
 pub struct Seed([u8; 32]);
 
 impl Drop for Seed {
@@ -40,13 +40,13 @@ impl Drop for Seed {
 impl ZeroizeOnDrop for Seed {}
 
 impl Seed {
-    /// Takes 32 bytes that nobody can predict.
+    /// Wraps 32 unpredictable bytes.
     #[must_use]
     pub const fn new(bytes: [u8; 32]) -> Self {
         Self(bytes)
     }
 
-    /// Tells seeds apart without saying anything about them.
+    /// A fingerprint that tells seeds apart without revealing them.
     #[cfg(feature = "driver-check")]
     pub(crate) fn print(&self) -> u64 {
         let [a, b, c, d, e, f, g, h, ..] = Tom1::hmac(&self.0, &[b"tom-driver-check"]);
@@ -67,22 +67,23 @@ pub enum Draw {
     Ephemeral,
     /// A session id, 4 bytes.
     Sid,
-    /// The id of a message that is held, 16 bytes.
+    /// The id of a message that waits for a session, 16 bytes.
     Id,
-    /// The nonce of a question, 4 bytes.
+    /// The nonce of a reachability probe, 4 bytes.
     Nonce,
-    /// The nonce of a look-up, 4 bytes.
+    /// The nonce of a lookup, 4 bytes.
     Find,
     /// The secret of a prekey, 32 bytes.
     Prekey,
 }
 
-/// One stream of random bytes. Not `Clone`: a copy would draw the same secrets twice. The simulator
-/// wants just that of its snapshots, hence its feature.
+/// One stream of random bytes. A clone would draw the same secrets again, so it is `Clone` only
+/// with the simulator's feature, for snapshots.
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Drbg {
     key: [u8; 32],
-    // Boxed: features of a workspace add up, and nodes that name nothing are weighed too.
+    // Boxed to keep nodes small. Cargo unifies features, so nodes that never use this field may
+    // still have it.
     #[cfg(feature = "named-draws")]
     named: Option<alloc::boxed::Box<Named>>,
 }
@@ -107,7 +108,8 @@ impl Drbg {
         }
     }
 
-    /// A stream to be replaced before anything is drawn: all zero, so that a static takes no flash.
+    /// A placeholder that must be replaced before the first draw. It is all zero, so a static takes
+    /// no flash.
     pub(crate) const fn unseeded() -> Self {
         Self {
             key: [0; 32],
@@ -116,7 +118,7 @@ impl Drbg {
         }
     }
 
-    /// Mixes fresh entropy in; what was there stays mixed in too. Spec ENT-2.
+    /// Mixes fresh entropy into the existing state. Spec ENT-2.
     pub fn reseed(&mut self, seed: &Seed) {
         self.key = Tom1::hmac(&self.key, &[b"tom-reseed", &seed.0]);
     }
@@ -132,7 +134,7 @@ impl Drbg {
         }
     }
 
-    /// Fills `out` for a purpose. Whoever replays a case gives the values himself.
+    /// Fills `out` for the given purpose. A conformance case may supply the value instead.
     #[inline]
     pub(crate) fn draw(&mut self, what: Draw, out: &mut [u8]) {
         #[cfg(feature = "named-draws")]
@@ -161,7 +163,8 @@ impl Drbg {
 
     /// A random number below `bound`; 0 when `bound` is 0.
     ///
-    /// The high half of a 64 by 64 bit product: one draw always, and a bias under `bound / 2^64`.
+    /// Takes the high half of a 64 by 64 bit product. This always needs one draw, and its bias is
+    /// below `bound / 2^64`.
     #[must_use]
     pub fn below(&mut self, bound: u64) -> u64 {
         let product = u128::from(self.next_u64()) * u128::from(bound);

@@ -1,5 +1,4 @@
-//! Who somebody is: one Ed25519 key, its short handle, its X25519 form and its address as text.
-//! Spec: identity.
+//! Identities: an Ed25519 key, its handle, its X25519 form and its text address. Spec: identity.
 
 use core::fmt;
 use core::str::FromStr;
@@ -30,8 +29,8 @@ pub struct PublicKey([u8; 32]);
 
 pub use crate::wire::Handle;
 
-/// An X25519 public key: the Montgomery form of an identity, or an ephemeral from the wire.
-/// Any 32 bytes; key agreement refuses the weak ones.
+/// An X25519 public key: the Montgomery form of an identity, or an ephemeral key from the wire. It
+/// can hold any 32 bytes. Key agreement rejects weak keys.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct XPublic(pub [u8; 32]);
 
@@ -55,7 +54,7 @@ impl ZeroizeOnDrop for SharedSecret {}
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WeakKey;
 
-/// A signature that does not verify by the strict rules.
+/// A signature that fails strict verification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BadSignature;
 
@@ -63,19 +62,20 @@ pub struct BadSignature;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum AddressError {
-    /// Not bech32m, or a typing error: the checksum does not fit.
+    /// The checksum does not match: the text has a typo or is not bech32m.
     Checksum,
-    /// Valid bech32m with another prefix than "tom".
+    /// Valid bech32m with a prefix other than "tom".
     Prefix,
     /// An address version this software does not know.
     Version(u8),
-    /// The wrong number of characters, or stray bits behind the key.
+    /// The wrong number of characters, or stray bits after the key.
     Length,
-    /// The key inside must not be used.
+    /// The address holds a weak key.
     Key(WeakKey),
 }
 
-/// An identity's secret half. Blocking and deterministic, so that it may live in a secure element.
+/// An identity's private key. The operations are blocking and deterministic, so a secure element
+/// can implement them.
 pub trait Keys {
     /// The identity these keys belong to.
     fn public(&self) -> &PublicKey;
@@ -90,8 +90,9 @@ pub trait Keys {
     fn agree(&self, their: &XPublic) -> Result<SharedSecret, WeakKey>;
 }
 
-/// Keys held in memory; wiped when dropped, and not `Clone` but for the simulator's snapshots. The signing key is made anew for each signature: signing
-/// is rare, and small machines never do it.
+/// Keys held in memory and wiped when dropped. They are `Clone` only for the simulator's snapshots.
+/// The signing key is derived again for each signature, because signing is rare and small devices
+/// never sign.
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct SoftKeys {
     seed: Key,
@@ -106,7 +107,7 @@ fn is_canonical(bytes: &[u8; 32]) -> bool {
 }
 
 impl PublicKey {
-    /// Checks 32 bytes from outside. Spec IDN-1.
+    /// Validates 32 untrusted bytes as a key. Spec IDN-1.
     ///
     /// # Errors
     /// [`WeakKey`] when the bytes are not a canonical point, or one of small order.
@@ -124,7 +125,7 @@ impl PublicKey {
     /// # Errors
     /// [`WeakKey`] when `x` is not canonical, belongs to no Ed25519 key, or is of small order.
     pub fn from_x(x: &XPublic, sign: bool) -> Result<Self, WeakKey> {
-        // One identity, one encoding: otherwise a sender could appear under several keys.
+        // Accept only the canonical encoding. Otherwise one sender could appear under several keys.
         let [.., high] = x.0;
         if high & 0x80 != 0 || !is_canonical(&x.0) {
             return Err(WeakKey);
@@ -151,8 +152,8 @@ impl PublicKey {
         high & 0x80 != 0
     }
 
-    /// The identity with this X25519 form and the other sign, or the same: the X25519 form of both is
-    /// one, and both are good keys when one is.
+    /// The identity with the same X25519 form and the given sign. If the key of one sign is valid,
+    /// so is the other.
     #[must_use]
     pub(crate) const fn with_sign(mut self, sign: bool) -> Self {
         let [.., high] = &mut self.0;
@@ -160,7 +161,7 @@ impl PublicKey {
         self
     }
 
-    /// The X25519 form. Costs a field inversion: keep it where it is needed often.
+    /// The X25519 form. This costs a field inversion, so cache it if you need it often.
     #[must_use]
     pub fn to_x(&self) -> XPublic {
         match CompressedEdwardsY(self.0).decompress() {
@@ -188,11 +189,10 @@ impl PublicKey {
         text
     }
 
-    /// Verifies a signature by the strict rules: canonical, no small-order points, no cofactor.
-    /// Spec IDN-4.
+    /// Verifies a signature strictly: canonical, no small-order points, no cofactor. Spec IDN-4.
     ///
     /// # Errors
-    /// [`BadSignature`] when it does not hold.
+    /// [`BadSignature`] if the signature is invalid.
     pub fn verify(&self, message: &[u8], signature: &Signature) -> Result<(), BadSignature> {
         VerifyingKey::from_bytes(&self.0)
             .and_then(|key| key.verify_strict(message, &signature.0.into()))
@@ -200,7 +200,7 @@ impl PublicKey {
     }
 }
 
-/// The handle of a key that may not be a good one.
+/// The handle of a key that has not been validated.
 pub(crate) fn handle_of(key: &[u8; 32]) -> Handle {
     let hash: [u8; 32] = Sha256::new()
         .chain_update(b"tom-hdl")
@@ -233,7 +233,7 @@ impl FromStr for PublicKey {
             *slot = bytes.next().ok_or(AddressError::Length)?;
         }
         let key = Self::from_bytes(key).map_err(AddressError::Key)?;
-        // The last character carries one bit too many; only the zero one is ours.
+        // The last character has one padding bit, which must be zero.
         if !key.to_address().eq_ignore_ascii_case(text) {
             return Err(AddressError::Length);
         }
@@ -242,8 +242,7 @@ impl FromStr for PublicKey {
 }
 
 impl SharedSecret {
-    /// Takes the output of a key agreement; the check takes the same time for every value.
-    /// Spec IDN-3.
+    /// Wraps the output of a key agreement. The check for zero runs in constant time. Spec IDN-3.
     ///
     /// # Errors
     /// [`WeakKey`] when it is all zero.
@@ -299,7 +298,7 @@ impl Keys for SoftKeys {
     }
 }
 
-/// Keys that the node shares, with its links for example.
+/// Lets a node share its keys, for example with its links.
 impl<K: Keys + ?Sized> Keys for &K {
     fn public(&self) -> &PublicKey {
         (**self).public()

@@ -1,4 +1,5 @@
-//! What handshakes and session messages are bound to. Spec: session, "Handshake" and "Transport".
+//! The Noise prologue and the associated data, which bind a ciphertext to its header. Spec:
+//! session, "Handshake" and "Transport".
 
 use crate::identity::PublicKey;
 

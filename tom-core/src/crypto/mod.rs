@@ -1,7 +1,7 @@
-//! The cryptography of ToM: one suite, the Noise IK handshake and the values derived around it.
+//! ToM's cryptography: one cipher suite, the Noise IK handshake, and the values derived from it.
 //!
-//! Every secret a function needs is an argument, ephemerals included: nothing here draws
-//! randomness, so every output can be reproduced from a vector. Spec: session, "Handshake"; conventions, "Functions".
+//! Nothing here draws randomness. Every secret is an argument, including ephemeral keys, so a test
+//! vector can reproduce every output. Spec: session, "Handshake"; conventions, "Functions".
 
 use zeroize::{Zeroize, ZeroizeOnDrop};
 
@@ -21,21 +21,21 @@ pub use tom1::Tom1;
 #[cfg(feature = "sim-suites")]
 pub use sealed::Sealed;
 
-/// Whether suites without secrecy can be built in: a program that talks to people asserts that it is
-/// false. Features of a workspace's members add up when they are built together.
+/// Whether this build allows the simulator's insecure suites. A program that carries real messages
+/// should assert that this is false, because Cargo unifies features across a workspace.
 pub const SIM_SUITES: bool = cfg!(feature = "sim-suites");
 
 /// Bytes an AEAD adds to its plaintext.
 pub const TAG_LEN: usize = 16;
 
 pub(crate) mod sealed {
-    /// Keeps foreign suites out: two suites would be two incompatible networks.
+    /// Prevents other crates from adding suites. A second suite would split the network.
     pub trait Sealed {}
 }
 
 /// The primitives of one cipher suite. All functions are total and deterministic.
 ///
-/// Sealed; [`Tom1`] is the one suite of the protocol. Spec: conventions, "Functions".
+/// This trait is sealed. [`Tom1`] is the protocol's only suite. Spec: conventions, "Functions".
 pub trait Suite: sealed::Sealed + Copy + 'static {
     /// X25519 of a secret scalar (clamped here) and a public u coordinate; all zero for a weak key.
     fn x25519(secret: &[u8; 32], public: &[u8; 32]) -> [u8; 32];
@@ -49,7 +49,7 @@ pub trait Suite: sealed::Sealed + Copy + 'static {
     /// Decrypts `buf` in place.
     ///
     /// # Errors
-    /// [`BadTag`] when the tag does not fit; `buf` is then unchanged.
+    /// [`BadTag`] if the tag does not match. `buf` is then unchanged.
     fn aead_open(
         key: &[u8; 32],
         n: u64,
@@ -64,7 +64,7 @@ pub trait Suite: sealed::Sealed + Copy + 'static {
     /// HMAC with the suite's hash over the concatenation of `parts`.
     fn hmac(key: &[u8; 32], parts: &[&[u8]]) -> [u8; 32];
 
-    /// Whether `signature` is that of `key` over `message`, by the strict rules. Spec IDN-4.
+    /// Whether `key` signed `message`, under strict verification. Spec IDN-4.
     fn is_signed(key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
         key.verify(message, signature).is_ok()
     }
@@ -74,8 +74,8 @@ pub trait Suite: sealed::Sealed + Copy + 'static {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BadTag;
 
-/// Overwrites a secret. One function for all of them, since a copy of it stands at every end of a
-/// key's life otherwise. Spec CON-9.
+/// Overwrites a secret. All secrets share this function, so that its code is not repeated wherever
+/// a key is dropped. Spec CON-9.
 #[inline(never)]
 pub(crate) fn wipe(secret: &mut [u8]) {
     secret.zeroize();
@@ -112,7 +112,7 @@ impl Key {
         &self.0
     }
 
-    /// The same, to be filled.
+    /// The raw key bytes, for writing.
     pub(crate) const fn as_mut_bytes(&mut self) -> &mut [u8; 32] {
         &mut self.0
     }

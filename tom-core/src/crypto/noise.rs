@@ -1,7 +1,8 @@
 //! `Noise_IK_25519_ChaChaPoly_SHA256`, in place and without an allocator. Spec: session, "Handshake".
 //!
-//! Written here rather than taken from a crate because the protocol needs the chaining key after
-//! the first message (the ACK secret), a cached static-static agreement, and buffers in place.
+//! The handshake is implemented here because the protocol needs three things that existing crates
+//! lack: the chaining key after the first message (for the ACK secret), a cached static-static
+//! agreement, and in-place buffers.
 //!
 //! ```text
 //! message 1: e 32 | enc(s) 32+16 | enc(payload)+16        -> e, es, s, ss
@@ -13,7 +14,7 @@ use zeroize::{Zeroize, ZeroizeOnDrop};
 use super::{BadTag, Key, Suite, TAG_LEN, wipe};
 use crate::identity::{Keys, SharedSecret, WeakKey, XPublic};
 
-/// The protocol's Noise name: 32 bytes, so it is the first hash as it stands.
+/// The Noise protocol name. It is exactly 32 bytes long, so it serves as the initial hash.
 const NAME: &[u8; 32] = b"Noise_IK_25519_ChaChaPoly_SHA256";
 
 /// Where the payload of message 1 begins.
@@ -28,8 +29,8 @@ pub const OVERHEAD1: usize = PAYLOAD1_AT + TAG_LEN;
 /// Bytes message 2 adds to its payload.
 pub const OVERHEAD2: usize = PAYLOAD2_AT + TAG_LEN;
 
-/// Why a handshake message was not read or written. No state changed; the buffer is as it was,
-/// except that a failed write may have overwritten the room in front of the payload.
+/// Why a handshake message could not be read or written. The state is unchanged. So is the buffer,
+/// except that a failed write may overwrite the bytes before the payload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoiseError {
     /// The buffer is too short for the message.
@@ -75,7 +76,8 @@ impl Zeroize for Symmetric {
 }
 
 impl Symmetric {
-    /// The pattern's beginning: name, prologue, the key known beforehand. Spec SES-1.
+    /// Initialises the state with the protocol name, the prologue and the responder's key. Spec
+    /// SES-1.
     fn start<C: Suite>(prologue: &[u8], responder: &XPublic) -> Self {
         let mut state = Self {
             ck: *NAME,
@@ -97,7 +99,8 @@ impl Symmetric {
         k
     }
 
-    /// Encrypts `part[..part.len() - 16]` in place, tag behind it; returns false when too short.
+    /// Encrypts `part[..part.len() - 16]` in place and writes the tag after it. Fails if `part` is
+    /// shorter than a tag.
     fn seal<C: Suite>(&mut self, k: &Key, part: &mut [u8]) -> Result<(), NoiseError> {
         let (text, tag) = part
             .split_last_chunk_mut::<TAG_LEN>()
@@ -107,7 +110,7 @@ impl Symmetric {
         Ok(())
     }
 
-    /// Decrypts `part` in place; its plaintext stands before the last 16 bytes.
+    /// Decrypts `part` in place. The plaintext is all but its last 16 bytes.
     fn open<C: Suite>(&mut self, k: &Key, part: &mut [u8]) -> Result<(), NoiseError> {
         // The hash covers the ciphertext, which the decryption replaces.
         let h = C::sha256(&[&self.h, part]);
@@ -152,7 +155,8 @@ pub struct Split {
     pub k_r2i: Key,
     /// The root of the DATA envelopes' ACK secrets.
     pub ack_root: Key,
-    /// The final handshake hash; crossed handshakes send on the smaller one. Public.
+    /// The final handshake hash, which is not secret. If two handshakes of a Noise link cross, the
+    /// smaller hash wins.
     pub h: [u8; 32],
 }
 
@@ -173,27 +177,27 @@ pub struct Responder {
     s_public: XPublic,
 }
 
-/// Opens the payload of a message 1 again at its sender, who cannot do so with the handshake
-/// state. Wiped when dropped.
+/// Lets the sender decrypt the payload of its own message 1, which the handshake state cannot do.
+/// Wiped when dropped.
 #[derive(Clone, ZeroizeOnDrop)]
 pub struct Reopen {
     k: Key,
     h: [u8; 32],
 }
 
-/// A message 1 that was written.
+/// The state left after writing message 1.
 #[derive(Clone, Debug)]
 pub struct Written1 {
-    /// What reads message 2.
+    /// Reads message 2.
     pub initiator: Initiator,
-    /// What opens the payload again.
+    /// Decrypts the payload again.
     pub reopen: Reopen,
 }
 
-/// Writes message 1 over `buf`, whose payload lies in place at `buf[80..buf.len() - 16]`.
+/// Writes message 1 into `buf`. The payload must already be at `buf[80..buf.len() - 16]`.
 ///
-/// `e` is the ephemeral secret, fresh for every message; `s_public` our X25519 key, `ss` the
-/// agreement of our key with `rs`, the recipient's.
+/// `e` is the ephemeral secret, which must be fresh for every message. `s_public` is our X25519
+/// key, `rs` is the recipient's, and `ss` is their agreement.
 ///
 /// # Errors
 /// [`NoiseError::Short`] below 96 bytes, [`NoiseError::WeakKey`] when `rs` is of small order.
@@ -229,7 +233,7 @@ pub fn write1<C: Suite>(
     })
 }
 
-/// Message 1 as its head of 80 bytes and its sealed payload of at least 16.
+/// Splits message 1 into its 80-byte head and its sealed payload of at least 16 bytes.
 fn split1(buf: &mut [u8]) -> Result<(&mut [u8; PAYLOAD1_AT], &mut [u8]), NoiseError> {
     let (head, payload) = buf
         .split_first_chunk_mut::<PAYLOAD1_AT>()
@@ -240,8 +244,8 @@ fn split1(buf: &mut [u8]) -> Result<(&mut [u8; PAYLOAD1_AT], &mut [u8]), NoiseEr
     Ok((head, payload))
 }
 
-/// A message 1 whose sender is known and not yet authenticated: the point where a cached
-/// static-static agreement saves the second Diffie-Hellman. Wiped when dropped.
+/// A half-read message 1, whose sender is known but not yet authenticated. Here a cached
+/// static-static agreement can save the second Diffie-Hellman. Wiped when dropped.
 pub struct Read1 {
     state: Symmetric,
     e_public: [u8; 32],
@@ -249,11 +253,11 @@ pub struct Read1 {
 }
 
 impl Read1 {
-    /// Reads the ephemeral and the sender's key; one Diffie-Hellman. `rs` is our own X25519 key.
-    /// `buf` is not changed.
+    /// Reads the ephemeral key and the sender's key, at the cost of one Diffie-Hellman. `rs` is our
+    /// own X25519 key. `buf` is not changed.
     ///
     /// # Errors
-    /// [`NoiseError`]; the message was not for this key, was changed, or is no handshake.
+    /// [`NoiseError`] if the message is for another key, was altered, or is not a handshake.
     pub fn start<C: Suite>(
         keys: &impl Keys,
         rs: &XPublic,
@@ -315,8 +319,8 @@ impl Responder {
         &self.state.ck
     }
 
-    /// Writes message 2 over `buf`, whose payload lies in place at `buf[32..buf.len() - 16]`.
-    /// `e` is the ephemeral secret, fresh for every message.
+    /// Writes message 2 into `buf`. The payload must already be at `buf[32..buf.len() - 16]`. `e`
+    /// is the ephemeral secret, which must be fresh for every message.
     ///
     /// # Errors
     /// [`NoiseError::Short`] below 48 bytes, [`NoiseError::WeakKey`] for a weak initiator key.
@@ -331,7 +335,7 @@ impl Responder {
     }
 }
 
-/// Message 2 as its ephemeral key and its sealed payload of at least 16.
+/// Splits message 2 into its ephemeral key and its sealed payload of at least 16 bytes.
 fn split2(buf: &mut [u8]) -> Result<(&mut [u8; 32], &mut [u8]), NoiseError> {
     let (e_public, payload) = buf
         .split_first_chunk_mut::<PAYLOAD2_AT>()
@@ -343,7 +347,7 @@ fn split2(buf: &mut [u8]) -> Result<(&mut [u8; 32], &mut [u8]), NoiseError> {
 }
 
 impl Symmetric {
-    /// The steps `e, ee, se` that both ends take alike.
+    /// The steps `e, ee, se`, which are the same at both ends.
     fn second<C: Suite>(
         &self,
         e_public: &[u8; 32],
@@ -352,7 +356,7 @@ impl Symmetric {
     ) -> (Self, Key) {
         let mut state = self.clone();
         state.mix_hash::<C>(e_public);
-        // `ee` changes the chain; the key it would give is replaced by `se` before any use.
+        // `ee` only advances the chaining key. `se` replaces its cipher key before any use.
         let _unused = state.mix_key::<C>(ee);
         let k = state.mix_key::<C>(se);
         (state, k)
@@ -383,7 +387,7 @@ impl Initiator {
         Ok(state.split::<C>())
     }
 
-    /// Writes the state to keep it: `ck 32 | h 32 | e 32`. Secret.
+    /// Serialises the state as `ck 32 | h 32 | e 32`. The output is secret.
     pub fn export(&self, out: &mut [u8; Self::EXPORT_LEN]) {
         let fields = self.state.ck.iter().chain(&self.state.h).chain(&self.e);
         out.iter_mut()
@@ -426,7 +430,7 @@ impl Reopen {
         Ok(C::aead_open(self.k.as_bytes(), 0, &self.h, text, tag)?)
     }
 
-    /// Writes the state to keep it: `k 32 | h 32`. Secret.
+    /// Serialises the state as `k 32 | h 32`. The output is secret.
     pub fn export(&self, out: &mut [u8; Self::EXPORT_LEN]) {
         let fields = self.k.as_bytes().iter().chain(&self.h);
         out.iter_mut()

@@ -1,5 +1,6 @@
-//! Proof of delivery: a secret only the two ends can derive, and the commitment to it that stands
-//! in the header. Who shows the secret proves that the message was opened. Spec: session, "One-shot" and "Transport".
+//! Proof of delivery. Only the two ends can derive an envelope's ACK secret, and the header holds a
+//! commitment to it. Revealing the secret proves that the message was decrypted. Spec: session,
+//! "One-shot" and "Transport".
 
 use subtle::ConstantTimeEq;
 
@@ -18,7 +19,7 @@ pub fn ack_secret_data<C: Suite>(ack_root: &[u8; 32], dir: u8, n: u32) -> [u8; 1
     first(&C::hmac(ack_root, &[&[dir], &n.to_le_bytes()]))
 }
 
-/// The commitment to `secret` for a message to `recipient` that ends at `expiry` (Unix seconds).
+/// The commitment to `secret` for a message to `recipient` that expires at `expiry` (Unix seconds).
 #[must_use]
 pub fn commit<C: Suite>(expiry: u32, recipient: &Handle, secret: &[u8; 16]) -> [u8; 8] {
     first(&C::sha256(&[
@@ -29,7 +30,7 @@ pub fn commit<C: Suite>(expiry: u32, recipient: &Handle, secret: &[u8; 16]) -> [
     ]))
 }
 
-/// Whether `secret` opens `commitment`; takes the same time for every secret. Spec ENV-21, CON-8.
+/// Whether `secret` matches `commitment`. Runs in constant time. Spec ENV-21, CON-8.
 #[must_use]
 pub fn verify_proof<C: Suite>(
     commitment: &[u8; 8],

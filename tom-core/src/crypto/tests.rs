@@ -126,7 +126,7 @@ fn handshake_known_answer() {
     }
     assert_eq!(here.ack_root.as_bytes(), there.ack_root.as_bytes());
 
-    // One message of the second epoch, the same layout as today but for the content type.
+    // A message of the second epoch. The vector has no content type.
     let aad = data_aad(
         0x13,
         0,
@@ -332,7 +332,7 @@ fn proof_opens_only_its_own_commitment() {
     }
 }
 
-/// A handshake message is never shorter than what stands around its payload, and may have none.
+/// The shortest handshake message has an empty payload.
 #[test]
 fn messages_without_payload_are_the_shortest_there_are() {
     assert_eq!(

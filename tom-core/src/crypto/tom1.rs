@@ -33,7 +33,7 @@ impl Suite for Tom1 {
         let cipher = ChaCha20Poly1305::new(key.into());
         match cipher.encrypt_inout_detached(&nonce(n).into(), ad, (&mut *buf).into()) {
             Ok(tag) => tag.into(),
-            // Over 256 GB only. Plaintext must not leave under any tag, so none of it stays.
+            // This fails only above 256 GB. Wipe the buffer so that no plaintext can be sent.
             Err(_) => {
                 buf.fill(0);
                 [0; TAG_LEN]

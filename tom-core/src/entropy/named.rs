@@ -1,4 +1,4 @@
-//! Random values given one by one: what a conformance case says a node draws. Spec CNF-4.
+//! The values that a conformance case supplies in place of random draws. Spec CNF-4.
 
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -6,18 +6,18 @@ use alloc::vec::Vec;
 
 use super::{Draw, Drbg};
 
-/// Values to be drawn, each list from its front.
+/// The supplied values. Each list is used from the front.
 #[derive(Clone, Debug, Default)]
 pub struct Named {
     /// Secrets of ephemeral keys.
     pub e: VecDeque<[u8; 32]>,
     /// Session ids.
     pub sid: VecDeque<[u8; 4]>,
-    /// Ids of messages that are held.
+    /// Ids of messages that wait for a session.
     pub id: VecDeque<[u8; 16]>,
-    /// Nonces of questions.
+    /// Nonces of reachability probes.
     pub nonce: VecDeque<[u8; 4]>,
-    /// Nonces of look-ups.
+    /// Nonces of lookups.
     pub find: VecDeque<[u8; 4]>,
     /// Secrets of prekeys.
     pub prekey: VecDeque<[u8; 32]>,
@@ -26,7 +26,7 @@ pub struct Named {
 }
 
 impl Named {
-    /// The value due; `false` when there is none, which is remembered.
+    /// Writes the next value to `out`. If there is none, records that and returns `false`.
     pub(super) fn take(&mut self, what: Draw, out: &mut [u8]) -> bool {
         let Some(value) = self.next(what) else {
             self.starved.push(what);
@@ -48,7 +48,7 @@ impl Named {
         }
     }
 
-    /// What was drawn beyond what was given.
+    /// The first draw for which no value was supplied.
     #[must_use]
     pub fn starved(&self) -> Option<Draw> {
         self.starved.first().copied()
@@ -56,7 +56,7 @@ impl Named {
 }
 
 impl Named {
-    /// What was drawn of what was given, in order.
+    /// The draws that used a supplied value, in order.
     #[must_use]
     pub fn drawn(&self) -> &[Draw] {
         &self.drawn
@@ -64,17 +64,17 @@ impl Named {
 }
 
 impl Drbg {
-    /// What was drawn of what was given.
+    /// The draws that used a supplied value, in order.
     pub(crate) fn drawn(&self) -> &[Draw] {
         self.named.as_deref().map_or(&[], Named::drawn)
     }
 
-    /// From here on values come from these lists, until others are given.
+    /// Draws from these lists from now on.
     pub(crate) fn name(&mut self, named: Named) {
         self.named = Some(Box::new(named));
     }
 
-    /// What was drawn beyond what was given.
+    /// The first draw for which no value was supplied.
     pub(crate) fn starved(&self) -> Option<Draw> {
         self.named.as_deref().and_then(Named::starved)
     }

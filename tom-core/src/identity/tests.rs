@@ -193,7 +193,7 @@ proptest! {
         }
     }
 
-    /// Asking for the other sign costs no second curve operation, and gives what that would give.
+    /// Flipping the sign gives the same key as a second curve operation would.
     #[test]
     fn other_sign_is_the_other_key_of_one_x(x: [u8; 32], one: bool, other: bool) {
         let (one, two) = (PublicKey::from_x(&XPublic(x), one), PublicKey::from_x(&XPublic(x), other));

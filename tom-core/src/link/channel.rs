@@ -20,20 +20,20 @@ use crate::time::Instant;
 /// Whose handshakes a link answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Accept {
-    /// Nobody's: the link only dials.
+    /// None: the link only dials.
     Nobody,
-    /// This peer's.
+    /// Only this peer's.
     Only(PublicKey),
-    /// Anybody's: whoever completes a handshake last has the link.
+    /// Anyone's. The link belongs to the peer that completed the latest handshake.
     Anybody,
 }
 
-/// What a packet led to. Spec LNK-1.
+/// The result of handling a packet. Spec LNK-1.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Heard<'b> {
-    /// A step of a handshake, or a packet that only says that the peer is there.
+    /// A handshake packet or a keepalive.
     Nothing,
-    /// A datagram of the peer: link frames for the core, decrypted in place.
+    /// A datagram from the peer, decrypted in place. It holds link frames for the core.
     Datagram(&'b mut [u8]),
 }
 
@@ -42,24 +42,24 @@ pub enum Heard<'b> {
 pub enum LinkOutput<'b> {
     /// Send this packet to the peer.
     Send(&'b [u8]),
-    /// The link can carry datagrams, to this authenticated peer.
+    /// The link can now carry datagrams to this authenticated peer.
     Up(PublicKey),
-    /// It no longer can.
+    /// The link can no longer carry datagrams.
     Down,
 }
 
-/// Why a datagram was not sealed; nothing changed.
+/// Why a datagram was not sealed. The link is unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SealError {
     /// There is no session. Wait for [`LinkOutput::Up`].
     Down,
-    /// The session's counters are used up and the next one is not there yet.
+    /// The session's counters are used up, and the next session is not ready.
     Spent,
-    /// The buffer does not hold the datagram and the 25 bytes added to it.
+    /// The buffer is too short for the datagram plus 25 bytes of overhead.
     Short,
 }
 
-/// Where the outgoing handshake stands.
+/// The state of the outgoing handshake.
 #[derive(Debug)]
 #[expect(
     clippy::large_enum_variant,
@@ -67,7 +67,7 @@ pub enum SealError {
 )]
 enum Dialling {
     Idle,
-    /// It begins at this time.
+    /// The handshake starts at this time.
     Waiting(Instant),
     Flying(Dial),
 }
@@ -80,22 +80,23 @@ struct Answered {
     since: Instant,
 }
 
-/// The channel to one peer: handshakes both ways, the session in use and the one before. Spec NLK-24.
+/// The channel to one peer. It holds a handshake in each direction, the current session and the
+/// previous one. Spec NLK-24.
 ///
-/// The identity's secret half is an argument of the calls that need it, so that it can be shared
-/// with the node and live where it likes.
+/// The link does not own the private key. Calls that need it take it as an argument, so the node
+/// and its links can share it.
 #[derive(Debug)]
 pub struct NoiseLink<C: Suite = Tom1> {
     own: PublicKey,
     own_x: XPublic,
     accept: Accept,
-    /// Whom this end dials: the peer it was told to, or the last one that had a session. Of a peer
-    /// known beforehand the static-static agreement is computed once.
+    /// The peer to dial: the one the driver named, or the last one that had a session. Caches the
+    /// static-static agreement of a peer known in advance.
     remote: Option<Remote>,
-    /// Whether it dials whenever the link is down.
+    /// Whether to dial whenever the link is down.
     keep: bool,
     drbg: Drbg,
-    /// Wall time in milliseconds at a moment.
+    /// An instant, and the wall time in milliseconds at that instant.
     clock: Option<(Instant, u64)>,
     now: Instant,
     dialling: Dialling,
@@ -108,7 +109,7 @@ pub struct NoiseLink<C: Suite = Tom1> {
     previous: Option<Session>,
     /// The newest handshake time seen, and whose it was. Spec NLK-11.
     newest: Option<(PublicKey, u64)>,
-    /// The peer the driver was told is up.
+    /// The peer last reported to the driver as up.
     reported: Option<PublicKey>,
     send_resp: bool,
     send_init: bool,
@@ -117,8 +118,8 @@ pub struct NoiseLink<C: Suite = Tom1> {
 }
 
 impl<C: Suite> NoiseLink<C> {
-    /// A link of the identity `own`, down. The seed's label is "link"; every link needs a seed of
-    /// its own, since two with the same one would draw the same ephemeral keys.
+    /// Creates a link for the identity `own`. It starts down, and draws from the stream "link".
+    /// Every link needs its own seed: two links with one seed would draw the same ephemeral keys.
     #[must_use]
     pub fn new(own: &PublicKey, accept: Accept, seed: &Seed, now: Instant) -> Self {
         Self {
@@ -148,8 +149,8 @@ impl<C: Suite> NoiseLink<C> {
         }
     }
 
-    /// Keeps the link up towards `peer` from now on: the next tick begins a handshake. A session
-    /// with another peer ends.
+    /// Dials `peer` at the next tick, and again whenever the link goes down. Ends any session with
+    /// another peer.
     pub fn dial(&mut self, now: Instant, peer: &PublicKey) {
         self.pass_time(now);
         self.keep = true;
@@ -173,7 +174,8 @@ impl<C: Suite> NoiseLink<C> {
         }
     }
 
-    /// Ends everything: no session, no handshake, no dialling. The peer notices by silence.
+    /// Ends all sessions and handshakes, and stops dialling. Nothing is sent, so the peer notices
+    /// by a timeout.
     pub fn hang_up(&mut self) {
         self.keep = false;
         self.dialling = Dialling::Idle;
@@ -181,8 +183,8 @@ impl<C: Suite> NoiseLink<C> {
         self.drop_sessions();
     }
 
-    /// Tells the link the wall time in milliseconds, which protects its handshakes from being
-    /// replayed. Without it the link works all the same.
+    /// Sets the wall time in milliseconds, which protects the link's handshakes against replay. The
+    /// link also works without it.
     pub fn clock(&mut self, now: Instant, unix_ms: u64) {
         self.clock = Some((now, unix_ms));
     }
@@ -198,20 +200,20 @@ impl<C: Suite> NoiseLink<C> {
         self.current.as_ref().map(|session| &session.peer)
     }
 
-    /// The name of the session in use at this end, and whether this end began it.
+    /// This end's id for the current session, and whether this end initiated it.
     #[must_use]
     pub fn in_use(&self) -> Option<(LinkSid, bool)> {
         let session = self.current.as_ref()?;
         Some((session.ours, session.role == Role::Initiator))
     }
 
-    /// What both ends of the session in use have in common and no other session has.
+    /// A value that is unique to the current session and the same at both ends.
     #[cfg(test)]
     pub(super) fn session_id(&self) -> Option<[u8; 32]> {
         self.current.as_ref().map(Session::id)
     }
 
-    /// Whether a packet to this name may be for this link.
+    /// Whether one of this link's sessions or handshakes uses this id.
     #[must_use]
     pub fn owns(&self, sid: LinkSid) -> bool {
         let sessions = [
@@ -227,7 +229,7 @@ impl<C: Suite> NoiseLink<C> {
                 .any(|session| session.ours == sid)
     }
 
-    /// Takes a packet that passed the [`Gate`](super::Gate). On an error nothing has changed.
+    /// Handles a packet that passed the [`Gate`](super::Gate). An error leaves the link unchanged.
     ///
     /// # Errors
     /// [`Reject`]: why the packet was not used.
@@ -261,11 +263,12 @@ impl<C: Suite> NoiseLink<C> {
         Ok(Heard::Nothing)
     }
 
-    /// Makes a DATA packet of the `len` bytes at `buf[DATA_HEAD..]`, in place; returns its length.
-    /// `buf` must hold [`DATA_OVERHEAD`](super::packet::DATA_OVERHEAD) bytes more than `len`.
+    /// Seals the `len` bytes at `buf[DATA_HEAD..]` in place as a DATA packet, and returns its
+    /// length. `buf` must be at least [`DATA_OVERHEAD`](super::packet::DATA_OVERHEAD) bytes longer
+    /// than `len`.
     ///
     /// # Errors
-    /// [`SealError`]; nothing changed.
+    /// [`SealError`]. The link is then unchanged.
     pub fn seal(&mut self, now: Instant, buf: &mut [u8], len: usize) -> Result<usize, SealError> {
         let now = self.pass_time(now);
         let session = self.current.as_mut().ok_or(SealError::Down)?;
@@ -295,7 +298,7 @@ impl<C: Suite> NoiseLink<C> {
             && answered.session.ours == to
         {
             let opened = answered.session.open::<C>(now, n, bytes)?;
-            // NLK-12: only now is it certain that the peer is there and has the session.
+            // NLK-12: the first DATA proves that the peer is live and has the session.
             if let Some(answered) = self.answered.take() {
                 self.send_resp = false;
                 self.install(now, answered.session);
@@ -309,7 +312,8 @@ impl<C: Suite> NoiseLink<C> {
         Ok(datagram)
     }
 
-    /// Makes a session the one in use, or the one before if it crossed with a better one.
+    /// Installs a session as the current one, or as the previous one if it lost to a crossed
+    /// session.
     fn install(&mut self, now: Instant, mut session: Session) {
         session.born = now;
         let same = self
@@ -335,8 +339,8 @@ impl<C: Suite> NoiseLink<C> {
             self.current = Some(session);
             return;
         };
-        // NLK-21: both ends see the same two sessions and choose alike. Once the peer has used one, a
-        // handshake of its own means that it lost that one, by a restart.
+        // NLK-21: both ends see the same two sessions and choose the same one. If the peer has
+        // already used the current session, its new handshake means that it restarted.
         let crossed = !current.confirmed
             && current.role != session.role
             && now.since(current.born) <= rules::CROSSED;
@@ -345,7 +349,7 @@ impl<C: Suite> NoiseLink<C> {
         } else {
             (session, current)
         };
-        // What is on its way in it was sent before the other end knew.
+        // Packets of the replaced session may still be in flight.
         kept.heard = now;
         self.current = Some(used);
         self.previous = Some(kept);
@@ -357,7 +361,7 @@ impl<C: Suite> NoiseLink<C> {
         self.send_empty = false;
     }
 
-    /// A name no other session or handshake of this link has.
+    /// Draws an id that no session or handshake of this link uses.
     fn draw_sid(&mut self) -> LinkSid {
         let mut sid = LinkSid(self.drbg.array());
         // At most four are in use.

@@ -17,7 +17,7 @@ pub(super) struct Tx {
 pub(super) enum TxError {
     /// Every counter of the session is used.
     Spent,
-    /// The buffer does not hold the datagram and what is added to it.
+    /// The buffer is too short for the datagram and its overhead.
     Short,
 }
 
@@ -59,18 +59,19 @@ impl Tx {
     }
 }
 
-/// The receiving direction. Nothing but a key derived ahead changes before a packet authenticated.
-/// Spec NLK-15, NLK-16.
+/// The receiving direction. Until a packet authenticates, nothing changes except that the next key
+/// may be cached. Spec NLK-15, NLK-16.
 #[derive(Debug)]
 pub(super) struct Rx {
-    /// The key before the current one, while the window reaches back to it.
+    /// The previous key, while the replay window still covers its packets.
     previous: Option<Key>,
     current: Key,
-    /// Derived once when a packet first claims to be under it, so that forgeries cost no more.
+    /// Derived when a packet first claims to use it, then cached so that forgeries cause no further
+    /// derivations.
     next: Option<Key>,
     /// `n / KEY_PACKETS` of the current key.
     epoch: u32,
-    /// One above the newest counter received; 0 when none was.
+    /// The highest counter received plus one, or 0 if there is none.
     upto: u32,
     /// Bit i: the counter `upto - 1 - i` was received.
     seen: u64,
@@ -88,12 +89,12 @@ impl Rx {
         }
     }
 
-    /// One above the newest counter received.
+    /// The highest counter received plus one.
     pub(super) const fn count(&self) -> u32 {
         self.upto
     }
 
-    /// Opens a DATA packet in place and returns its datagram; the counter is spent with it.
+    /// Decrypts a DATA packet in place, marks its counter as used, and returns its datagram.
     pub(super) fn open<'b, C: Suite>(
         &mut self,
         n: u32,
@@ -134,7 +135,7 @@ impl Rx {
         } else if epoch > self.epoch {
             Err(Reject::TooFar)
         } else {
-            // Only the window lets an older counter come here, and it keeps the key alive.
+            // An older counter gets here only if it is in the window, so its key still exists.
             self.previous.as_ref().ok_or(Reject::Replay)
         }
     }
@@ -143,7 +144,7 @@ impl Rx {
         match self.upto.checked_sub(n) {
             Some(back) if back > 0 => self.seen |= 1u64.checked_shl(back - 1).unwrap_or(0),
             _ => {
-                // 0 for the counter that was due, more when some are missing.
+                // The number of counters skipped.
                 let ahead = n - self.upto;
                 self.seen = self.seen.checked_shl(ahead + 1).unwrap_or(0) | 1;
                 self.upto = n + 1;

@@ -1,5 +1,5 @@
-//! The outgoing handshake: INIT, its repetitions and what a busy responder asks for.
-//! Spec NLK-3, NLK-9, NLK-19.
+//! The outgoing handshake: INIT, its retransmissions, and the cookie and stamp for a busy
+//! responder. Spec NLK-3, NLK-9, NLK-19.
 
 use super::gate::{mac_key, mac1};
 use super::packet::{
@@ -13,12 +13,12 @@ use crate::crypto::noise::{self, Initiator, NoiseError, OVERHEAD1, PAYLOAD1_AT};
 use crate::identity::{PublicKey, SharedSecret, XPublic};
 use crate::time::Instant;
 
-/// The peer a link dials, with what is computed once.
+/// The peer that a link dials, with cached key material.
 #[derive(Debug)]
 pub(super) struct Remote {
     pub(super) public: PublicKey,
     pub(super) x: XPublic,
-    /// The agreement of our key and the peer's, once it was needed.
+    /// The agreement of our key and the peer's, computed on first use.
     pub(super) ss: Option<SharedSecret>,
 }
 
@@ -32,14 +32,14 @@ impl Remote {
     }
 }
 
-/// What goes out with the handshake.
+/// The cookie and stamp to send with the handshake.
 #[derive(Debug)]
 enum Proof {
-    /// Nothing was asked for: INIT.
+    /// None was requested, so send INIT.
     None,
-    /// A COOKIE came; its stamp is looked for and nothing goes out.
+    /// A COOKIE arrived. Send nothing until a stamp is found.
     Searching(Search, Instant),
-    /// INIT2.
+    /// Send INIT2.
     Found { cookie: [u8; 16], stamp: [u8; 8] },
 }
 
@@ -52,9 +52,9 @@ pub(super) struct Dial {
     init: [u8; INIT_LEN],
     proof: Proof,
     cookies: u8,
-    /// How often it was sent.
+    /// How many times it was sent.
     pub(super) sends: u8,
-    /// When it is sent again.
+    /// When to send it again.
     pub(super) next: Instant,
 }
 
@@ -69,7 +69,7 @@ pub(super) struct Fresh<'a> {
     pub(super) t_ms: u64,
 }
 
-/// What both ends of a handshake are bound to. Spec NLK-3.
+/// The Noise prologue of a link's handshake. Spec NLK-3.
 pub(super) fn prologue(from: LinkSid, responder: &PublicKey) -> [u8; 45] {
     let mut out = [0; 45];
     put(&mut out, &[b"ToM1-link", &from.0, responder.as_bytes()]);
@@ -115,7 +115,7 @@ impl Dial {
         })
     }
 
-    /// Takes a COOKIE. Spec NLK-9.
+    /// Handles a COOKIE. Spec NLK-9.
     pub(super) fn take_cookie(
         &mut self,
         now: Instant,
@@ -135,7 +135,7 @@ impl Dial {
         Ok(())
     }
 
-    /// Looks for the stamp asked for, if any; whether INIT2 became ready.
+    /// Continues the search for a stamp, if any. Returns whether INIT2 became ready.
     pub(super) fn work<C: Suite>(&mut self) -> bool {
         let Proof::Searching(search, _) = &mut self.proof else {
             return false;
@@ -150,7 +150,7 @@ impl Dial {
         true
     }
 
-    /// Since when a stamp is looked for.
+    /// When the current search for a stamp began.
     pub(super) const fn searching(&self) -> Option<Instant> {
         match &self.proof {
             Proof::Searching(_, since) => Some(*since),
@@ -158,7 +158,7 @@ impl Dial {
         }
     }
 
-    /// Writes INIT or INIT2; returns its length, or `None` while a stamp is looked for.
+    /// Writes INIT or INIT2 and returns its length. Returns `None` during the search for a stamp.
     pub(super) fn emit(&self, out: &mut [u8; POLL_MAX]) -> Option<usize> {
         match &self.proof {
             Proof::None => {

@@ -1,8 +1,10 @@
-//! What is checked before a packet may cost a key agreement. Spec NLK-5 to NLK-10, NLK-23.
+//! The checks that a packet must pass before it may cost a key agreement. Spec NLK-5 to NLK-10,
+//! NLK-23.
 //!
-//! For nothing but its form: every packet. For one hash: the first MAC, which only somebody who
-//! knows whom it talks to can make. Beyond a budget of handshakes the gate answers COOKIE alone, and
-//! lets through who comes back with the cookie (its address is real) and a stamp (it worked).
+//! The gate checks every packet's format. For a handshake it also checks the first MAC, which costs
+//! one hash and shows that the sender knows the receiver's key. Once the handshake budget is used
+//! up, the gate answers only with COOKIE. The sender must then return the cookie, which validates
+//! its address, and a stamp, which is a proof of work.
 
 use core::marker::PhantomData;
 
@@ -17,15 +19,15 @@ use crate::entropy::{Drbg, Seed};
 use crate::identity::XPublic;
 use crate::time::{Instant, Span};
 
-/// How many validated handshakes are remembered, to let each through once.
+/// How many validated handshakes are remembered, so that each passes only once.
 const RECENT: usize = 32;
 
-/// How many handshakes a node reads.
+/// A node's rate limit for handshakes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GateConfig {
-    /// Handshakes read in one go before cookies are asked for.
+    /// The largest burst of handshakes accepted without cookies.
     pub burst: u16,
-    /// Handshakes read per second in the long run; each costs four key agreements.
+    /// The sustained rate of handshakes per second. Each costs four key agreements.
     pub per_second: u16,
 }
 
@@ -42,7 +44,7 @@ impl GateConfig {
     };
 }
 
-/// Tokens that come back with time.
+/// A token bucket.
 #[derive(Debug)]
 struct Bucket {
     /// Thousandths of a token.
@@ -71,7 +73,7 @@ impl Bucket {
     }
 }
 
-/// The front door of a node's Noise links.
+/// Filters incoming packets for all of a node's Noise links.
 #[derive(Debug)]
 pub struct Gate<C: Suite = Tom1> {
     config: GateConfig,
@@ -81,12 +83,13 @@ pub struct Gate<C: Suite = Tom1> {
     secret: Key,
     secret_before: Key,
     secret_since: Instant,
-    /// Handshakes from addresses nobody vouched for.
+    /// The budget for handshakes from unvalidated addresses.
     open: Bucket,
-    /// Handshakes with cookie and stamp: a flood of the others does not touch their budget.
+    /// The budget for handshakes with cookie and stamp. A flood of other handshakes cannot drain
+    /// it.
     validated: Bucket,
     difficulty: u8,
-    /// Whether `validated` ran out since the difficulty was last looked at.
+    /// Whether `validated` ran out since the difficulty was last adjusted.
     starved: bool,
     stepped: Instant,
     recent: [Option<Mac1>; RECENT],
@@ -94,15 +97,15 @@ pub struct Gate<C: Suite = Tom1> {
     suite: PhantomData<C>,
 }
 
-/// What becomes of a packet.
+/// The gate's verdict on a packet.
 #[derive(Debug)]
 #[must_use]
 pub enum Admit<'b> {
-    /// It may go on to its link: [`NoiseLink::handle`](super::NoiseLink::handle).
+    /// Pass it to [`NoiseLink::handle`](super::NoiseLink::handle).
     Pass(Admitted<'b>),
-    /// Send this COOKIE back to where the packet came from; it is shorter than the packet (NLK-23).
+    /// Send this COOKIE to the packet's source. It is shorter than the packet (NLK-23).
     Reply([u8; COOKIE_LEN]),
-    /// It is not used.
+    /// Drop it.
     Drop(Reject),
 }
 
@@ -114,14 +117,14 @@ pub struct Admitted<'b> {
 }
 
 impl Admitted<'_> {
-    /// The clear parts, by which a driver with many links finds the one meant.
+    /// The cleartext fields. A driver with many links uses them to find the right one.
     #[must_use]
     pub const fn packet(&self) -> &Packet {
         &self.packet
     }
 }
 
-/// The key of the first MAC towards the end whose X25519 key is `receiver`. Spec NLK-5.
+/// The key of the first MAC for packets to `receiver`. Spec NLK-5.
 pub(super) fn mac_key<C: Suite>(receiver: &XPublic) -> Key {
     Key::new(C::sha256(&[b"tom-mac1", &receiver.0]))
 }
@@ -133,7 +136,8 @@ pub(super) fn mac1<C: Suite>(key: &Key, parts: &[&[u8]]) -> Mac1 {
 }
 
 impl<C: Suite> Gate<C> {
-    /// The door of the node whose X25519 key is `own`. The seed's label is "link-gate".
+    /// Creates the gate of the node whose X25519 key is `own`. It draws from the stream
+    /// "link-gate".
     #[must_use]
     pub fn new(own: &XPublic, config: GateConfig, seed: &Seed, now: Instant) -> Self {
         let mut drbg = Drbg::new(seed, "link-gate");
@@ -159,8 +163,8 @@ impl<C: Suite> Gate<C> {
         }
     }
 
-    /// Checks a packet from `source`, the sender's address as the driver knows it: any bytes that
-    /// are the same for each packet of one sender, empty on a medium with only one.
+    /// Checks a packet. `source` is the sender's address in any encoding, as long as it is the same
+    /// for all of that sender's packets. It may be empty if the medium has only one sender.
     pub fn admit<'b>(&mut self, now: Instant, source: &[u8], bytes: &'b mut [u8]) -> Admit<'b> {
         let packet = match Packet::parse(bytes) {
             Ok(packet) => packet,
@@ -188,8 +192,8 @@ impl<C: Suite> Gate<C> {
         }
     }
 
-    /// NLK-5, NLK-6: one hash, and a forged packet is gone. `whole` is the length with the MAC of an
-    /// INIT or RESP; what an INIT2 has behind is not covered.
+    /// NLK-5, NLK-6: rejects a forged packet at the cost of one hash. `whole` is the length of an
+    /// INIT or RESP including its MAC. The MAC does not cover the extra fields of INIT2.
     fn check_mac(&self, bytes: &[u8], whole: usize, mac: Mac1) -> Result<(), Reject> {
         let covered = bytes.get(1..whole - MAC_LEN).ok_or(Reject::BadLength)?;
         // The INIT inside an INIT2 keeps the MAC it was first sent with.
@@ -220,7 +224,8 @@ impl<C: Suite> Gate<C> {
         Ok(self.reply(source, packet))
     }
 
-    /// NLK-7, NLK-10: an INIT2 passes when it shows cookie and stamp, once, or while there is no load.
+    /// NLK-7, NLK-10: an INIT2 with a valid cookie and stamp passes once. Without a valid cookie it
+    /// is treated as an INIT.
     fn second(
         &mut self,
         now: Instant,
@@ -285,7 +290,7 @@ impl<C: Suite> Gate<C> {
 
         let age = now.since(self.secret_since);
         if age >= COOKIE_SECRET_LIFE {
-            // After a long pause the secret before is as old as the pause: nobody may use it.
+            // After a long idle time the outgoing secret is too old to accept, so replace both.
             let fresh = Key::new(self.drbg.array());
             self.secret_before = if age >= COOKIE_SECRET_LIFE.times(2) {
                 Key::new(self.drbg.array())
@@ -296,7 +301,8 @@ impl<C: Suite> Gate<C> {
             self.secret_since = now;
         }
 
-        // The price follows demand: up while even those who pay are too many, down afterwards.
+        // Raise the difficulty while validated handshakes exceed their budget, and lower it
+        // otherwise.
         let seconds = now.since(self.stepped).as_secs();
         if seconds > 0 {
             let down = u8::try_from(seconds).unwrap_or(u8::MAX);

@@ -1,8 +1,8 @@
-//! The link that every port can speak: Noise IK over anything that carries packets.
-//! Spec: link-noise.
+//! An authenticated link over any packet medium, using Noise IK. It is simple enough for every port
+//! to implement. Spec: link-noise.
 //!
-//! A sans-I/O piece beside the node: it turns link datagrams (link frames of the core) into packets
-//! for UDP, a serial line or any other medium, and back. It knows nothing of what is inside.
+//! This module is sans-I/O and independent of the node. It turns the core's datagrams into packets
+//! for UDP, a serial line or another medium, and back. It does not inspect the datagrams.
 //!
 //! ```text
 //! packets from the medium -> Gate::admit -> NoiseLink::handle -> datagrams for the core
@@ -10,14 +10,14 @@
 //!                            NoiseLink::tick, poll ------------> handshakes, keepalives, Up, Down
 //! ```
 //!
-//! * [`Gate`]: what is checked before a packet may cost anything: its form, its first MAC, and under
-//!   load the proof that the sender's address is real and that it did some work. One per node.
-//! * [`NoiseLink`]: the channel to one peer: at most one handshake each way, the session in use and
-//!   the one before it. A driver for many peers keeps one per peer and finds it by
-//!   [`owns`](NoiseLink::owns); nothing here grows with traffic.
+//! * [`Gate`] filters packets before they cost anything. It checks their format and first MAC, and
+//!   under load demands address validation and a proof of work. A node has one gate.
+//! * [`NoiseLink`] is the channel to one peer. It holds at most one handshake in each direction,
+//!   the current session and the previous one. A driver has one per peer, and finds the right one
+//!   with [`owns`](NoiseLink::owns). Nothing here grows with traffic.
 //!
-//! The driver's loop: feed packets and ticks, drain [`poll`](NoiseLink::poll) after each, sleep until
-//! [`deadline`](NoiseLink::deadline).
+//! The driver feeds packets and ticks, drains [`poll`](NoiseLink::poll) after each, and sleeps
+//! until [`deadline`](NoiseLink::deadline).
 
 mod channel;
 mod cipher;

@@ -1,4 +1,4 @@
-//! The packets on the medium, fixed layouts, little endian. Spec NLK-1, NLK-2.
+//! The link's packets. They have fixed layouts, and integers are little endian. Spec NLK-1, NLK-2.
 //!
 //! ```text
 //! INIT   0xA1 | sid_i 4 | noise message 1: 96 + flags 1, t_ms 7 | mac1 8       117 B
@@ -37,68 +37,68 @@ pub const DATA_HEAD: usize = 1 + 4 + 4;
 pub const DATA_OVERHEAD: usize = DATA_HEAD + 16;
 /// The length of the first MAC in bytes.
 pub const MAC_LEN: usize = 8;
-/// The longest packet the link itself makes, DATA with content excepted: what `poll` needs.
+/// The buffer size that `poll` needs: the longest packet other than DATA with content.
 pub const POLL_MAX: usize = INIT2_LEN;
 
-/// Where Noise message 1 stands in INIT and INIT2.
+/// The offset of Noise message 1 in INIT and INIT2.
 pub(super) const NOISE1_AT: usize = 5;
-/// Where Noise message 2 stands in RESP.
+/// The offset of Noise message 2 in RESP.
 pub(super) const NOISE2_AT: usize = 9;
 
-/// The name an end gives to its side of a session or handshake. Not the `sid` of an end-to-end
-/// session.
+/// The id that one end chooses for a link session or handshake. It is unrelated to the `sid` of an
+/// end-to-end session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LinkSid(pub [u8; 4]);
 
-/// The first MAC of an INIT: names this very packet to the end that received it.
+/// The first MAC of an INIT. The receiver also uses it to recognise repeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mac1(pub [u8; MAC_LEN]);
 
-/// What stands in the clear in a packet of correct length.
+/// The cleartext fields of a packet whose length is valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Packet {
-    /// A handshake begins.
+    /// Starts a handshake.
     Init {
-        /// The initiator's name for it.
+        /// The initiator's id for the handshake.
         from: LinkSid,
         /// The packet's first MAC.
         mac1: Mac1,
     },
-    /// A handshake is answered.
+    /// Answers a handshake.
     Resp {
-        /// The responder's name for the session.
+        /// The responder's id for the session.
         from: LinkSid,
-        /// The initiator's name for it.
+        /// The initiator's id for the handshake.
         to: LinkSid,
         /// The packet's first MAC.
         mac1: Mac1,
     },
     /// A datagram in a session.
     Data {
-        /// The receiver's name for the session.
+        /// The receiver's id for the session.
         to: LinkSid,
         /// The packet's counter.
         n: u32,
     },
-    /// The responder is busy: come back with this.
+    /// The responder is busy, and asks for a retry with a cookie and a stamp.
     Cookie {
-        /// The initiator's name for its handshake.
+        /// The initiator's id for the handshake.
         to: LinkSid,
-        /// What to show.
+        /// The cookie to send back.
         cookie: [u8; 16],
-        /// Leading zero bits of the stamp asked for.
+        /// How many leading zero bits the stamp's hash needs.
         difficulty: u8,
     },
-    /// A handshake begins again, with what the COOKIE asked for.
+    /// Repeats an INIT with the cookie and the stamp.
     Init2 {
-        /// The initiator's name for it.
+        /// The initiator's id for the handshake.
         from: LinkSid,
         /// The first MAC of the INIT inside.
         mac1: Mac1,
-        /// The cookie shown.
+        /// The responder's cookie.
         cookie: [u8; 16],
-        /// The work shown.
+        /// The proof of work.
         stamp: [u8; 8],
     },
 }
@@ -120,10 +120,10 @@ impl Fields<'_> {
 }
 
 impl Packet {
-    /// Reads the clear parts.
+    /// Parses the cleartext fields.
     ///
     /// # Errors
-    /// [`Reject::UnknownPacket`] or [`Reject::BadLength`]; every other packet is one of the five.
+    /// [`Reject::UnknownPacket`] or [`Reject::BadLength`].
     pub fn parse(bytes: &[u8]) -> Result<Self, Reject> {
         let (kind, rest) = bytes.split_first().ok_or(Reject::BadLength)?;
         let mut fields = Fields(rest);
@@ -183,8 +183,7 @@ impl Packet {
         }
     }
 
-    /// The receiver's name for the session or handshake a packet belongs to; `None` for a packet
-    /// that begins one.
+    /// The receiver's id for the packet's session or handshake, or `None` if the packet starts one.
     #[must_use]
     pub const fn to(&self) -> Option<LinkSid> {
         match self {
@@ -202,7 +201,7 @@ pub(super) fn cookie(to: LinkSid, cookie: &[u8; 16], difficulty: u8) -> [u8; COO
     out
 }
 
-/// Writes `parts` one after another over the start of `out`; what does not fit is left out.
+/// Concatenates `parts` at the start of `out`, and cuts off what does not fit.
 pub(super) fn put(out: &mut [u8], parts: &[&[u8]]) {
     let bytes = parts.iter().flat_map(|part| part.iter());
     out.iter_mut().zip(bytes).for_each(|(to, from)| *to = *from);

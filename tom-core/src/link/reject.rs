@@ -1,22 +1,22 @@
-//! Why a packet of the Noise link was not used.
+//! Why the Noise link dropped a packet.
 
-/// Why a packet was not used. Counted by the driver, never fatal; nothing changed. The numbers
-/// follow those of [`Drop`](crate::error::DropReason) and never change meaning.
+/// Why a packet was dropped. This is never fatal and changes no state; the driver counts it. The
+/// numbers come after those of [`DropReason`](crate::error::DropReason) and never change meaning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 #[non_exhaustive]
 pub enum Reject {
-    /// The first byte names no packet of the link.
+    /// The first byte is not a known packet type.
     UnknownPacket = 80,
-    /// The packet's length is not the one its type has.
+    /// The length is wrong for the packet's type.
     BadLength = 81,
-    /// The first MAC does not fit: the sender does not know whom it talks to.
+    /// The first MAC is wrong: the sender does not know the receiver's key.
     BadMac = 82,
-    /// Too many handshakes at once; this one showed a valid cookie and stamp and has to wait.
+    /// There are too many handshakes. This one has a valid cookie and stamp, but must be retried.
     Overloaded = 83,
-    /// A handshake with a cookie that was let through a moment ago.
+    /// This handshake and cookie were already admitted recently.
     Repeated = 84,
-    /// The packet names a session or handshake that is not, or no longer, here.
+    /// The packet's session or handshake is unknown.
     UnknownSid = 85,
     /// The packet does not authenticate.
     BadTag = 86,
@@ -32,7 +32,7 @@ pub enum Reject {
     BadFlags = 91,
     /// The handshake is not newer than one this peer made before.
     Stale = 92,
-    /// Both ends dialled at once, and this end's handshake is the one that counts.
+    /// Both ends dialled at once, and this end's handshake wins.
     Crossed = 93,
     /// A COOKIE asks for more work than allowed, or comes too often for one handshake.
     BadCookie = 94,

@@ -1,57 +1,59 @@
-//! The numbers of the Noise link. Spec: link-noise, "Drops of the link".
+//! The limits and timeouts of the Noise link. Spec: link-noise, "Drops of the link".
 
 use crate::time::Span;
 
-/// Data packets one direction of a session carries at most. Spec NLK-17.
+/// The most DATA packets in one direction of a session. Spec NLK-17.
 pub const LIFE_PACKETS: u32 = 1 << 20;
-/// How long a session lives at most. Spec NLK-17.
+/// The maximum lifetime of a session. Spec NLK-17.
 pub const LIFE: Span = Span::from_secs(24 * 3_600);
 /// Data packets under one key. Spec NLK-14.
 pub const KEY_PACKETS: u32 = 1 << 16;
-/// Counters behind the newest that are still accepted, once each. Spec NLK-15.
+/// The size of the replay window, in counters. Spec NLK-15.
 pub const WINDOW: u32 = 64;
 
-/// When the initiator of a session makes the next one: three quarters of its life. Spec NLK-18.
+/// The age at which the initiator renews a session: three quarters of its lifetime. Spec NLK-18.
 pub const RENEW: Span = Span::from_secs(18 * 3_600);
-/// The same in packets of either direction. Spec NLK-18.
+/// The packet count, in either direction, at which the initiator renews. Spec NLK-18.
 pub const RENEW_PACKETS: u32 = LIFE_PACKETS / 4 * 3;
-/// When the responder does, should the initiator have not: seven eighths. Spec NLK-18.
+/// The age at which the responder renews if the initiator has not: seven eighths of the lifetime.
+/// Spec NLK-18.
 pub const RENEW_LATE: Span = Span::from_secs(21 * 3_600);
-/// The same in packets of either direction. Spec NLK-18.
+/// The packet count, in either direction, at which the responder renews. Spec NLK-18.
 pub const RENEW_LATE_PACKETS: u32 = LIFE_PACKETS / 8 * 7;
 
 /// The first wait for an answer to INIT; it doubles each time. Spec NLK-19.
 pub const RETRY_FIRST: Span = Span::from_secs(1);
 /// The longest wait for an answer to INIT. Spec NLK-19.
 pub const RETRY_LAST: Span = Span::from_secs(32);
-/// How often one INIT is sent before the next handshake begins. Spec NLK-19.
+/// How many times an INIT is sent before a new handshake starts. Spec NLK-19.
 pub const SENDS_PER_HANDSHAKE: u8 = 4;
 
 /// How long an answered handshake waits for its first DATA. Spec NLK-12.
 pub const ANSWERED_LIFE: Span = Span::from_secs(60);
 /// Two sessions that began within this time in opposite directions are crossed. Spec NLK-21.
 pub const CROSSED: Span = Span::from_secs(10);
-/// How long the replaced session is still received on after its last packet. Spec NLK-21.
+/// How long a replaced session still accepts packets after its last one. Spec NLK-21.
 pub const PREVIOUS_LIFE: Span = Span::from_secs(30);
 
-/// How long after receiving something an end that sent nothing says that it is there. Spec NLK-22.
+/// How long after receiving a datagram an otherwise silent end sends a keepalive. Spec NLK-22.
 pub const KEEPALIVE: Span = Span::from_secs(10);
 /// How long the initiator waits for any answer before it makes a new handshake. Spec NLK-22.
 pub const SILENCE: Span = Span::from_secs(15);
-/// The same for the responder, later so that the two rarely cross. Spec NLK-22.
+/// How long the responder waits before it does so. It waits longer, so that handshakes rarely
+/// cross. Spec NLK-22.
 pub const SILENCE_LATE: Span = Span::from_secs(22);
 /// How long without an answer until the link is down. Spec NLK-22.
 pub const DEAD: Span = Span::from_secs(60);
 
 /// How long one cookie secret is used; the one before it is accepted too. Spec NLK-8.
 pub const COOKIE_SECRET_LIFE: Span = Span::from_secs(120);
-/// The hardest stamp that may be asked for, in leading zero bits. Spec NLK-10.
+/// The highest difficulty of a stamp, in leading zero bits. Spec NLK-10.
 pub const DIFFICULTY_MAX: u8 = 20;
-/// How far a stamp may be below what is asked for now. Spec NLK-10.
+/// How many bits a stamp may fall short of the current difficulty. Spec NLK-10.
 pub const DIFFICULTY_SLACK: u8 = 4;
-/// How many COOKIEs count for one handshake. Spec NLK-9.
+/// The most COOKIEs that one handshake accepts. Spec NLK-9.
 pub const COOKIES_PER_HANDSHAKE: u8 = 2;
-/// Stamps tried in one tick: the bound on the work of one call.
+/// How many stamps one tick tries. This bounds the work per call.
 pub const TRIES_PER_TICK: u32 = 1_024;
 /// The pause between two ticks that look for a stamp.
 pub const WORK_PAUSE: Span = Span::from_millis(1);

@@ -1,4 +1,4 @@
-//! One session of the link: two directions between two names.
+//! One session of the link, with its two directions and its timers.
 
 use super::cipher::{Rx, Tx, TxError};
 use super::packet::{LinkSid, Mac1};
@@ -19,14 +19,14 @@ pub(super) enum Role {
     Responder,
 }
 
-/// A session and what its end remembers about it.
+/// One end's state of a session.
 #[derive(Debug)]
 pub(super) struct Session {
     pub(super) role: Role,
     pub(super) ours: LinkSid,
     theirs: LinkSid,
     pub(super) peer: PublicKey,
-    /// The INIT it came from: its copies are recognised without a key agreement.
+    /// The MAC of the INIT that started it, to recognise repeats without a key agreement.
     pub(super) init: Mac1,
     h: [u8; 32],
     tx: Tx,
@@ -34,17 +34,17 @@ pub(super) struct Session {
     pub(super) born: Instant,
     /// When the last packet authenticated.
     pub(super) heard: Instant,
-    /// Whether any packet did: the other end has the session too.
+    /// Whether any packet has authenticated, which shows that the peer has the session.
     pub(super) confirmed: bool,
-    /// Since when packets that call for an answer went without one.
+    /// When we sent the oldest packet that still needs an answer.
     unanswered: Option<Instant>,
-    /// Since when received datagrams went without anything sent back.
+    /// When we received the oldest datagram that we have not answered.
     owing: Option<Instant>,
-    /// When the initiator says again that it has the session, and the pause after that.
+    /// When the initiator repeats its confirmation, and the delay before the next repeat.
     confirm: Option<(Instant, Span)>,
 }
 
-/// The parts a handshake gives.
+/// The results of a handshake.
 pub(super) struct Parts {
     pub(super) role: Role,
     pub(super) ours: LinkSid,
@@ -54,7 +54,7 @@ pub(super) struct Parts {
     pub(super) split: Split,
 }
 
-/// A datagram received, and what the session wants sent because of it.
+/// A decrypted datagram, and whether it needs an answer.
 pub(super) struct Opened<'b> {
     pub(super) datagram: &'b mut [u8],
     /// Whether an empty DATA is due at once. Spec NLK-12, NLK-22.
@@ -86,14 +86,14 @@ impl Session {
             born: now,
             heard: now,
             confirmed: false,
-            // NLK-12: the initiator's first packet tells the responder, and calls for an answer.
+            // NLK-12: the initiator's first packet confirms the session and needs an answer.
             unanswered: initiator.then_some(now),
             owing: None,
             confirm: initiator.then_some((now, rules::RETRY_FIRST)),
         }
     }
 
-    /// Of two crossed sessions both ends use the one that comes first here. Spec NLK-21.
+    /// Whether this session wins over a crossed one. Both ends get the same result. Spec NLK-21.
     pub(super) fn before(&self, other: &Self) -> bool {
         self.h < other.h
     }
@@ -118,7 +118,7 @@ impl Session {
         Ok(whole)
     }
 
-    /// Opens a DATA packet in place.
+    /// Decrypts a DATA packet in place.
     pub(super) fn open<'b, C: Suite>(
         &mut self,
         now: Instant,
@@ -138,17 +138,17 @@ impl Session {
         Ok(Opened { datagram, answer })
     }
 
-    /// Whether the session's life is over. Spec NLK-17.
+    /// Whether the session has expired. Spec NLK-17.
     pub(super) fn is_over(&self, now: Instant) -> bool {
         now >= self.over_at()
     }
 
-    /// Whether the peer has been silent for so long that it is gone. Spec NLK-22.
+    /// Whether the peer has timed out. Spec NLK-22.
     pub(super) fn is_dead(&self, now: Instant) -> bool {
         self.dead_at().is_some_and(|at| now >= at)
     }
 
-    /// Whether this end should make the next session. Spec NLK-18, NLK-22.
+    /// Whether this end should renew the session. Spec NLK-18, NLK-22.
     pub(super) fn wants_next(&self, now: Instant) -> bool {
         let packets = match self.role {
             Role::Initiator => rules::RENEW_PACKETS,
@@ -169,7 +169,7 @@ impl Session {
             .owing
             .is_some_and(|since| now >= since.plus(rules::KEEPALIVE));
         if keepalive {
-            // Also when the counters are used up and nothing can go out: it is due once.
+            // Clear this even if the counters are used up, so that the timer fires only once.
             self.owing = None;
         }
         keepalive
@@ -193,7 +193,7 @@ impl Session {
             .map_or(renew, |since| since.plus(silence).min(renew))
     }
 
-    /// When the session in use next wants a tick; `next` when this end could make the next session.
+    /// When the session next needs a tick. `next` says whether this end is free to renew it.
     pub(super) fn deadline(&self, next: bool) -> Option<Instant> {
         let renew = next.then(|| self.next_at());
         let confirm = self.confirm.map(|(at, _)| at);

@@ -1,8 +1,8 @@
-//! The work a busy responder asks for. Spec NLK-10.
+//! The proof of work that a busy responder demands. Spec NLK-10.
 //!
-//! `stamp` is any 8 bytes with which `SHA-256("tom-pow" | cookie | mac1 | stamp)` begins with as many
-//! zero bits as the COOKIE asked for. It is one block of the hash, bound to the sender's address by
-//! the cookie and to this very handshake by its first MAC.
+//! A stamp is any 8 bytes for which `SHA-256("tom-pow" | cookie | mac1 | stamp)` starts with as
+//! many zero bits as the COOKIE demands. The input fits one hash block. The cookie binds the stamp
+//! to the sender's address, and the first MAC binds it to one handshake.
 
 use super::packet::Mac1;
 use crate::crypto::Suite;
@@ -21,7 +21,7 @@ pub(super) fn bits<C: Suite>(cookie: &[u8; 16], mac1: Mac1, stamp: &[u8; 8]) -> 
     u8::try_from(bits).unwrap_or(u8::MAX)
 }
 
-/// A search for a stamp that can be left and taken up again.
+/// A resumable search for a stamp.
 #[derive(Clone, Debug)]
 pub(super) struct Search {
     pub(super) cookie: [u8; 16],

@@ -61,17 +61,16 @@ impl End {
         *self.keys.public()
     }
 
-    /// Everything about the link that can be printed, but the time: equal before and after what
-    /// changes nothing.
+    /// The link's debug output without the time, to check that an input changed nothing.
     fn print(&self) -> String {
         let text = format!("{:?}", self.link);
         let (before, rest) = text.split_once("now: Instant(").unwrap();
         let (_time, after) = rest.split_once(')').unwrap();
-        // A key derived ahead is no secret of the sender's and costs the next packet nothing.
+        // Ignore the cached next key, which has no effect on behaviour.
         format!("{before}{after}").replace("next: Some(Key(..))", "next: None")
     }
 
-    /// Feeds a packet; the answer of the gate, if any.
+    /// Feeds a packet and returns the gate's reply, if any.
     fn feed(&mut self, now: Instant, packet: &[u8]) -> Option<Vec<u8>> {
         self.received += packet.len();
         let mut bytes = packet.to_vec();
@@ -94,7 +93,7 @@ impl End {
         None
     }
 
-    /// Everything that waits to go out.
+    /// Collects all packets waiting to be sent.
     fn drain(&mut self) -> Vec<Vec<u8>> {
         let mut buf = [0; POLL_MAX];
         let mut out = Vec::new();
@@ -137,9 +136,9 @@ struct World {
     /// Arrival (time, order sent) to (receiver, packet).
     medium: BTreeMap<(Instant, u64), (usize, Vec<u8>)>,
     order: u64,
-    /// For the next packets; afterwards all arrive.
+    /// The fates of the next packets. All later ones arrive.
     fates: VecDeque<Fate>,
-    /// Every packet ever sent, by receiver: what a wire-tap has.
+    /// Every packet sent, with its receiver, as an eavesdropper would record it.
     tape: Vec<(usize, Vec<u8>)>,
 }
 
@@ -228,7 +227,7 @@ impl World {
         );
     }
 
-    /// Lets `span` pass, waking the ends at their deadlines alone.
+    /// Advances time by `span`, and wakes the ends only at their deadlines.
     fn run(&mut self, span: Span) {
         let end = self.now.plus(span);
         loop {

@@ -2,7 +2,7 @@
 
 use crate::time::Instant;
 
-/// The sooner of two optional deadlines. `Option::min` would lose one: `None` is the smallest there.
+/// The earlier of two optional deadlines. `Option::min` would be wrong, because it prefers `None`.
 pub(super) fn sooner(a: Option<Instant>, b: Option<Instant>) -> Option<Instant> {
     match (a, b) {
         (Some(a), Some(b)) => Some(a.min(b)),

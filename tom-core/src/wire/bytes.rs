@@ -1,12 +1,13 @@
-//! Reading from a borrowed slice and writing into the caller's: the two cursors every codec uses.
+//! The two cursors that every codec uses: one reads a borrowed slice, the other writes to the
+//! caller's buffer.
 
 use core::fmt;
 
 use crate::error::DropReason;
 
-/// The buffer, or a length field of the format, is too short for what was to be written.
+/// The data does not fit the buffer, or a length field of the format.
 ///
-/// What the buffer holds afterwards is unspecified and must not be sent.
+/// The buffer's contents are then unspecified and must not be sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TooShort;
 
@@ -18,7 +19,7 @@ impl fmt::Display for TooShort {
 
 impl core::error::Error for TooShort {}
 
-/// What is left to read. Integers are little endian. Spec CON-3.
+/// A cursor over unread bytes. Integers are little endian. Spec CON-3.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Reader<'a> {
     rest: &'a [u8],
@@ -67,7 +68,7 @@ impl<'a> Reader<'a> {
         self.rest
     }
 
-    /// Refuses bytes behind the last field. Spec CON-5.
+    /// Rejects trailing bytes. Spec CON-5.
     pub(super) const fn end(self) -> Result<(), DropReason> {
         if self.rest.is_empty() {
             Ok(())
@@ -141,7 +142,7 @@ impl<'a> Writer<'a> {
         self.buffer.get(..self.at).unwrap_or_default()
     }
 
-    /// Takes back what was written behind `len` bytes.
+    /// Truncates the output to `len` bytes.
     pub(super) fn back_to(&mut self, len: usize) {
         self.at = self.at.min(len);
     }

@@ -10,7 +10,7 @@ use heapless::Vec;
 use super::bytes::{Reader, TooShort, Writer};
 use crate::error::DropReason;
 
-/// The most entries a list has.
+/// The maximum number of candidates in a list.
 pub const MAX_CANDIDATES: usize = 8;
 
 pub(super) const KIND_V4: u8 = 4;
@@ -18,7 +18,7 @@ pub(super) const KIND_V6: u8 = 6;
 const LEN_V4: u8 = 6;
 const LEN_V6: u8 = 18;
 
-/// One network address. Scope and flow label of IPv6 do not travel.
+/// One network address. An IPv6 scope or flow label is not transmitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Candidate {
     /// An IPv4 address and port.
@@ -62,7 +62,7 @@ impl From<Candidate> for SocketAddr {
     }
 }
 
-/// A checked list as it was received. Iterates over the kinds known here and skips the others.
+/// A validated view of a received list. Iteration skips unknown kinds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Candidates<'a> {
     entries: Reader<'a>,
@@ -70,11 +70,11 @@ pub struct Candidates<'a> {
 }
 
 impl<'a> Candidates<'a> {
-    /// Checks a list: count, lengths, and nothing behind it. Spec LNK-26.
+    /// Parses a list. Checks its count and lengths, and rejects trailing bytes. Spec LNK-26.
     ///
     /// # Errors
-    /// `Truncated` when an entry's head is cut off, `BadCount` over 8, `BadLength` when an entry's
-    /// length leaves the list or is not its kind's, or when bytes trail.
+    /// `Truncated` if an entry's header is cut off. `BadCount` for more than 8 entries. `BadLength`
+    /// if an entry overruns the list or has the wrong length for its kind, or for trailing bytes.
     pub fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         let mut reader = Reader::new(bytes);
         let list = Self::read(&mut reader)?;
@@ -110,8 +110,8 @@ impl<'a> Candidates<'a> {
         self.left == 0
     }
 
-    /// The entries of known kinds as a list of its own. What that writes is the received bytes
-    /// without the entries of unknown kinds.
+    /// Copies the entries of known kinds into an owned list. It encodes as the received bytes
+    /// without the unknown entries.
     #[must_use]
     pub fn to_list(self) -> CandidateList {
         let mut list = CandidateList::new();
@@ -186,7 +186,7 @@ impl CandidateList {
     /// Writes the list and returns its length.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn emit(&self, out: &mut [u8]) -> Result<usize, TooShort> {
         let mut w = Writer::new(out);
         emit(&mut w, self.entries.iter().copied())?;

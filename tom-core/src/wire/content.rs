@@ -12,13 +12,13 @@ pub(super) const ASKS_ACK: u8 = 0x80;
 pub(super) const HAS_ORIG: u8 = 0x40;
 pub(super) const KIND: u8 = 0x3F;
 
-/// What a content is. Numbers 4 (PREKEY) and 5 (ACKMAP) are reserved.
+/// The type of a content. Numbers 4 (PREKEY) and 5 (ACKMAP) are reserved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum ContentKind {
-    /// Nothing; any bytes, for length alone.
+    /// Padding. Its bytes are ignored.
     Pad = 0,
-    /// Bytes of the application.
+    /// Application data.
     Bytes = 1,
     /// References of messages the application has read.
     Read = 2,
@@ -46,10 +46,10 @@ impl ContentKind {
     }
 }
 
-/// What stands before a content's body.
+/// The header before a content's body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ContentHead {
-    /// What the body is.
+    /// The type of the body.
     pub kind: ContentKind,
     /// Whether the recipient is asked for an ACK.
     pub asks_ack: bool,
@@ -68,16 +68,16 @@ impl ContentHead {
         }
     }
 
-    /// Never: a head has at least its type byte.
+    /// Always `false`: a header has at least its type byte.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         false
     }
 
-    /// Writes the head and returns its length; the body follows there.
+    /// Writes the header and returns its length, which is the offset of the body.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn emit(&self, out: &mut [u8]) -> Result<usize, TooShort> {
         let mut w = Writer::new(out);
         self.write(&mut w)?;
@@ -99,7 +99,7 @@ impl ContentHead {
         }
     }
 
-    /// Reads a head and returns the body behind it.
+    /// Parses a header, and returns it with the body that follows.
     ///
     /// # Errors
     /// `BadContent` when it is cut off, `UnknownContent` for an unknown type.
@@ -138,9 +138,9 @@ pub struct Content<'a> {
 /// A content's body, by kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ContentBody<'a> {
-    /// Nothing; any bytes, for length alone.
+    /// Padding. Its bytes are ignored.
     Pad(&'a [u8]),
-    /// Bytes of the application, possibly none.
+    /// Application data, which may be empty.
     Bytes(&'a [u8]),
     /// Messages the application has read, at least one.
     Read(References<'a>),
@@ -149,10 +149,10 @@ pub enum ContentBody<'a> {
 }
 
 impl<'a> Content<'a> {
-    /// Checks a plaintext and lends a view of it. Spec CNT-1, CNT-2.
+    /// Checks a plaintext and returns a view of it. Spec CNT-1, CNT-2.
     ///
     /// # Errors
-    /// `UnknownContent` for an unknown type, `BadContent` for whatever else is wrong.
+    /// `UnknownContent` for an unknown type, `BadContent` for any other fault.
     pub fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         let (head, rest) = ContentHead::parse(bytes)?;
         let body = match head.kind {
@@ -172,7 +172,7 @@ impl<'a> Content<'a> {
         })
     }
 
-    /// What stands before the body.
+    /// The header before a content's body.
     #[must_use]
     pub const fn head(&self) -> ContentHead {
         ContentHead {
@@ -190,7 +190,7 @@ impl<'a> Content<'a> {
     /// Writes the content and returns its length. Candidates of unknown kinds are left out.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn emit(&self, out: &mut [u8]) -> Result<usize, TooShort> {
         let mut w = Writer::new(out);
         self.head().write(&mut w)?;
@@ -203,7 +203,7 @@ impl<'a> Content<'a> {
     }
 }
 
-/// One or more references in the order they stand on the wire.
+/// One or more references, in wire order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct References<'a> {
     entries: &'a [[u8; Reference::LEN]],

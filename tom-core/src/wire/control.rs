@@ -1,7 +1,7 @@
-//! The control bodies between neighbours, in postcard. Spec: link, "Frame".
+//! The bodies of control frames, encoded with postcard. Spec: link, "Frame".
 //!
-//! Postcard reads integers that are longer than they need to be; a body is refused unless it
-//! encodes again to the very bytes received, so that one meaning has one form.
+//! Postcard accepts overlong integers. So a body is rejected unless it re-encodes to exactly the
+//! bytes received. This gives each value one encoding.
 
 #[cfg(test)]
 mod tests;
@@ -15,16 +15,16 @@ use super::flags::VERSION;
 use super::ids::Handle;
 use crate::error::DropReason;
 
-/// The most hops a question for a route travels.
+/// The most hops that a reachability probe travels.
 pub const MAX_REACH_TTL: u8 = 2;
-/// The distance in a REACH! that stands for "no way known".
+/// The distance in a REACH! that means "no route known".
 pub const REACH_UNKNOWN: u8 = 255;
 
-/// Longer than any control body: 18 bytes is the longest HELLO.
+/// An upper bound on a control body. The longest is a HELLO of 18 bytes.
 const MAX_BODY: usize = 24;
 
-/// What a node is to its neighbours. Numbers not known here are kept: a neighbour of an unknown
-/// profile is still a neighbour.
+/// The services that a node offers its neighbours. Unknown numbers are preserved, and such a node
+/// is still a neighbour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Profile(pub u8);
 
@@ -47,13 +47,13 @@ impl Profile {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hello {
     version: u8,
-    /// What the node is.
+    /// The node's profile.
     pub profile: Profile,
-    /// The longest frame it takes, in bytes.
+    /// The longest frame it accepts, in bytes.
     pub max_frame: u32,
     /// Its wall time in seconds of Unix time, if it has any.
     pub unix: Option<u32>,
-    /// Features by bit; unknown ones are not looked at.
+    /// Feature bits. Unknown bits are ignored.
     pub features: u32,
 }
 
@@ -71,7 +71,7 @@ impl Hello {
     }
 
     pub(super) fn parse(body: &[u8]) -> Result<Self, DropReason> {
-        // Another version may have another layout, so its number is looked at first.
+        // Check the version first, because another version may have another layout.
         match body.first() {
             Some(&VERSION) => canonical(body),
             Some(_) => Err(DropReason::BadVersion),
@@ -80,12 +80,12 @@ impl Hello {
     }
 }
 
-/// A question: how far is this handle from you? Spec LNK-23.
+/// A reachability probe (REACH?), which asks a neighbour for its distance to a handle. Spec LNK-23.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReachAsk {
-    /// Who is looked for.
+    /// The destination.
     pub handle: Handle,
-    /// The asker's number for the question.
+    /// Matches the answer to the probe.
     pub nonce: u32,
     /// How many more times it may be passed on, 0..=2.
     pub ttl: u8,
@@ -111,11 +111,12 @@ impl ReachAsk {
 /// The answer to a [`ReachAsk`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReachAnswer {
-    /// Who was looked for.
+    /// The destination.
     pub handle: Handle,
-    /// The asker's number for the question.
+    /// Matches the answer to the probe.
     pub nonce: u32,
-    /// 0 it is me, 1 my neighbour, and so on; 255 no way known.
+    /// 0 for the answering node itself, 1 for its neighbour, and so on. 255 means that no route is
+    /// known.
     pub distance: u8,
 }
 
@@ -133,10 +134,10 @@ impl ReachAnswer {
     }
 }
 
-/// A sign of life.
+/// A liveness check, or its reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ping {
-    /// The asker's number, sent back in the reply.
+    /// Chosen by the sender and echoed in the reply.
     pub nonce: u32,
     /// Whether this is the reply.
     pub reply: bool,
@@ -148,7 +149,7 @@ impl Ping {
     }
 }
 
-/// Reads a body and refuses every form but the one `T` is written in. Spec LNK-7, CON-5.
+/// Parses a body, and rejects any encoding other than the canonical one. Spec LNK-7, CON-5.
 fn canonical<T: Serialize + DeserializeOwned>(body: &[u8]) -> Result<T, DropReason> {
     let (value, rest) = postcard::take_from_bytes::<T>(body).map_err(|error| {
         if error == Error::DeserializeUnexpectedEnd {

@@ -10,7 +10,7 @@ pub const VERSION: u8 = 1;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Kind {
-    /// A message sealed to a public key, readable with no session.
+    /// A 0-RTT message, which is sealed to a public key and needs no session.
     Seal = 1,
     /// The answer to a SEAL that offered a session.
     Resp = 2,
@@ -48,7 +48,7 @@ impl Kind {
         (VERSION << 4) | self.code()
     }
 
-    /// Whether it travels back by a reference, so that it names no destination and has no flags.
+    /// Whether this kind follows a return route. Such an envelope has no destination and no flags.
     #[must_use]
     pub const fn is_answer(self) -> bool {
         match self {
@@ -58,18 +58,18 @@ impl Kind {
     }
 }
 
-/// How urgent an envelope is to those who queue it; smaller goes first.
+/// An envelope's priority in queues. Lower numbers go first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Class {
-    /// What keeps the network working.
+    /// Traffic that keeps the network working.
     #[default]
     Control = 0,
-    /// Somebody is waiting for it.
+    /// Traffic that a person is waiting for.
     Interactive = 1,
     /// Ordinary messages.
     Normal = 2,
-    /// Whatever can wait.
+    /// Traffic that can wait.
     Bulk = 3,
 }
 
@@ -91,7 +91,7 @@ impl Class {
 pub struct Flags(u8);
 
 impl Flags {
-    /// What RESP, ACK and NACK carry.
+    /// The flags of RESP, ACK and NACK.
     pub const NONE: Self = Self(0);
 
     const COMMIT: u8 = 0x02;

@@ -17,7 +17,7 @@ macro_rules! name {
             /// How many bytes it takes on the wire.
             pub const LEN: usize = $len;
 
-            /// The bytes as they stand on the wire.
+            /// The bytes as they appear on the wire.
             #[must_use]
             pub const fn as_bytes(&self) -> &[u8; $len] {
                 &self.0
@@ -43,8 +43,8 @@ macro_rules! shown_in_hex {
 }
 
 name! {
-    /// The 8-byte name of an identity that envelopes are addressed to: the head of a hash of its
-    /// public key. All zero on the wire means "none".
+    /// Names a node as a destination: the first 8 bytes of a hash of its public key. On the wire,
+    /// all zero means "none".
     Handle, 8
 }
 name! {
@@ -52,7 +52,7 @@ name! {
     Reference, 8
 }
 name! {
-    /// The id under which the receiver of an envelope keeps a session; chosen by that receiver.
+    /// A session id, chosen by the node that receives envelopes under it.
     Sid, 4
 }
 name! {
@@ -103,7 +103,7 @@ impl MessageId {
 }
 
 impl fmt::Debug for Secret {
-    /// Shows that there is a secret, never which.
+    /// Hides the secret's bytes.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Secret(..)")
     }

@@ -1,8 +1,8 @@
-//! The bytes: codecs of envelopes, contents and link frames.
+//! The wire format: codecs for envelopes, contents and link frames.
 //!
-//! Parsing checks a slice once and lends a view of it; writing goes into the caller's buffer.
-//! Nothing is copied or allocated on the way, everything multi-byte is little endian, and what was
-//! parsed is written back as exactly the same bytes. A refusal is a numbered [`crate::error::DropReason`].
+//! A parser checks a slice once and returns a view of it. A writer fills the caller's buffer.
+//! Neither copies or allocates. Integers are little endian, and a parsed value encodes to the same
+//! bytes again. Bad input gives a numbered [`crate::error::DropReason`].
 
 mod bytes;
 mod candidates;

@@ -1,5 +1,5 @@
-//! The plaintext inside handshake messages: what each side offers its session. Spec: envelope,
-//! sections "SEAL" and "RESP".
+//! The plaintext inside handshake messages, which holds each side's session parameters. Spec:
+//! envelope, sections "SEAL" and "RESP".
 
 #[cfg(test)]
 mod tests;
@@ -36,7 +36,7 @@ impl Window {
     }
 }
 
-/// The longest envelope a side takes.
+/// The longest envelope that a side accepts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum MaxEnvelope {
     /// 1,200 bytes: what every relay carries.
@@ -81,14 +81,14 @@ impl MaxEnvelope {
     }
 }
 
-/// What a side says about its end of a session.
+/// One side's session parameters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Terms {
     /// Whether its sessions survive a restart, so that a message for custody may be DATA.
     pub persists: bool,
     /// How many unacknowledged messages it accepts.
     pub window: Window,
-    /// The longest envelope it takes.
+    /// The longest envelope it accepts.
     pub max_envelope: MaxEnvelope,
 }
 
@@ -118,18 +118,18 @@ impl Terms {
 /// The payload of a SEAL's handshake message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SealPayload<'a> {
-    /// The sign bit of the sender's Ed25519 public key, which the handshake's key has not.
+    /// The sign bit of the sender's Ed25519 key, which the handshake's X25519 key lacks.
     pub sign: bool,
-    /// The id under which the sender would keep a session.
+    /// The sender's session id, if it offers a session.
     pub sid: Option<Sid>,
-    /// The sender's end of that session.
+    /// The sender's session parameters.
     pub terms: Terms,
     /// The content, at least one byte.
     pub content: &'a [u8],
 }
 
 impl<'a> SealPayload<'a> {
-    /// Checks a payload and lends a view of it. The content is not looked at. Spec ENV-12.
+    /// Parses a payload and returns a view of it. It does not parse the content. Spec ENV-12.
     ///
     /// # Errors
     /// `BadContent` when a reserved bit is set, it is cut off, or there is no content.
@@ -154,16 +154,16 @@ impl<'a> SealPayload<'a> {
         })
     }
 
-    /// How many bytes stand before the content: 1 or 5.
+    /// The number of bytes before the content: 1 or 5.
     #[must_use]
     pub const fn head_len(&self) -> usize {
         if self.sid.is_some() { 1 + Sid::LEN } else { 1 }
     }
 
-    /// Writes what stands before the content and returns its length; the content follows there.
+    /// Writes the header and returns its length, which is the offset of the content.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn emit_head(&self, out: &mut [u8]) -> Result<usize, TooShort> {
         let mut w = Writer::new(out);
         self.write_head(&mut w)?;
@@ -173,7 +173,7 @@ impl<'a> SealPayload<'a> {
     /// Writes the payload and returns its length.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn emit(&self, out: &mut [u8]) -> Result<usize, TooShort> {
         let mut w = Writer::new(out);
         self.write_head(&mut w)?;
@@ -195,9 +195,9 @@ impl<'a> SealPayload<'a> {
 /// The payload of a RESP's handshake message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RespPayload {
-    /// The id under which the responder keeps the session.
+    /// The responder's session id.
     pub sid: Sid,
-    /// The responder's end of it.
+    /// The responder's session parameters.
     pub terms: Terms,
 }
 
@@ -208,7 +208,7 @@ impl RespPayload {
     /// Reads a payload. Spec ENV-12.
     ///
     /// # Errors
-    /// `BadContent` when it is not 5 bytes or a bit is set that a RESP has not.
+    /// `BadContent` if it is not 5 bytes long, or sets a bit that a RESP may not set.
     pub fn parse(bytes: &[u8]) -> Result<Self, DropReason> {
         let &[flags, ref sid @ ..] = bytes
             .as_array::<{ Self::LEN }>()

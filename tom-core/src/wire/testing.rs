@@ -1,4 +1,4 @@
-//! What the codecs' property tests share: bytes that are nearly right.
+//! Shared strategies for the codecs' property tests, which produce valid and nearly valid bytes.
 
 use std::vec;
 use std::vec::Vec;
@@ -12,7 +12,7 @@ use super::{
     emit_resp_head, emit_seal_head, set_commit,
 };
 
-/// The bytes as they are, with a bit pattern flipped somewhere (mostly in front), cut, or extended.
+/// The bytes unchanged, with some bits flipped (mostly near the start), truncated, or extended.
 pub(super) fn damaged(
     whole: impl Strategy<Value = Vec<u8>> + 'static,
 ) -> impl Strategy<Value = Vec<u8>> {
@@ -31,7 +31,7 @@ pub(super) fn damaged(
     })
 }
 
-/// What `emit` writes, in a buffer that was not zero before.
+/// Runs `emit` on a buffer of non-zero bytes and returns its output.
 pub(super) fn written(emit: impl FnOnce(&mut [u8]) -> Result<usize, TooShort>) -> Vec<u8> {
     let mut out = vec![0xEE; 70_000];
     let len = emit(&mut out).expect("a large buffer");
@@ -173,7 +173,7 @@ fn number() -> impl Strategy<Value = Vec<u8>> {
     prop_oneof![0..300_u32, any::<u32>()].prop_map(varint)
 }
 
-/// A frame of any type, in places with trailers of unknown tags.
+/// A frame of any type, sometimes with unknown trailers.
 pub(super) fn frame() -> impl Strategy<Value = Vec<u8>> {
     let bytes = |range| prop::collection::vec(any::<u8>(), range);
     let trailers = (

@@ -1,4 +1,4 @@
-//! Handshakes: answering, being answered, being asked for a cookie.
+//! Handling of incoming INIT, RESP and COOKIE packets.
 
 use zeroize::Zeroizing;
 
@@ -18,7 +18,7 @@ use crate::time::Instant;
 /// The payload of an INIT, authenticated.
 struct Hello {
     sign: bool,
-    /// Milliseconds of wall time; 0: the initiator has none.
+    /// Wall time in milliseconds, or 0 if the initiator gives none.
     t_ms: u64,
 }
 
@@ -41,7 +41,7 @@ impl Hello {
     }
 }
 
-/// The responder's name for a session: the first bytes of its ephemeral key. Spec NLK-3.
+/// The responder's session id: the first bytes of its ephemeral key. Spec NLK-3.
 fn sid_r(noise2: &[u8]) -> Option<LinkSid> {
     noise2.first_chunk().map(|bytes| LinkSid(*bytes))
 }
@@ -65,7 +65,7 @@ impl<C: Suite> NoiseLink<C> {
         init: Mac1,
         bytes: &mut [u8],
     ) -> Result<(), Reject> {
-        // NLK-11: a copy of the handshake answered last gets the same answer, without any work.
+        // NLK-11: a repeat of the last answered INIT gets the stored answer.
         if self
             .answered
             .as_ref()
@@ -104,7 +104,7 @@ impl<C: Suite> NoiseLink<C> {
             return Err(Reject::WrongPeer);
         }
         self.check_newer(&peer, hello.t_ms)?;
-        // Only of the peer itself: who merely names it learns nothing of this end's handshake.
+        // Checked after authentication, so an impostor learns nothing about our own handshake.
         if known_before && self.insists(&x) {
             return Err(Reject::Crossed);
         }
@@ -116,10 +116,10 @@ impl<C: Suite> NoiseLink<C> {
         let (head, noise2) = covered.split_at_mut(NOISE2_AT);
         let e = Zeroizing::new(self.drbg.array());
         let split = responder.write2::<C>(&e, noise2).map_err(reject)?;
-        // NLK-3: a name that the handshake itself authenticates.
+        // NLK-3: the handshake itself authenticates this id.
         let ours = sid_r(noise2).ok_or(Reject::BadLength)?;
         if self.owns(ours) {
-            // One in a thousand million; the repeated INIT gets another one.
+            // This happens once in a billion. The repeated INIT will get another id.
             return Err(Reject::Overloaded);
         }
         put(head, &[&[RESP], &ours.0, &from.0]);
@@ -148,12 +148,12 @@ impl<C: Suite> NoiseLink<C> {
         Ok(())
     }
 
-    /// NLK-20: whether this end's own handshake counts and the peer's does not.
+    /// NLK-20: whether our handshake wins over the peer's.
     fn insists(&self, peer: &XPublic) -> bool {
         matches!(&self.dialling, Dialling::Flying(dial) if dial.sends > 0) && self.own_x.0 > peer.0
     }
 
-    /// NLK-11: a handshake with a time must be newer than the newest of that peer.
+    /// NLK-11: a handshake's timestamp, if any, must be later than that peer's last one.
     fn check_newer(&self, peer: &PublicKey, t_ms: u64) -> Result<(), Reject> {
         match &self.newest {
             Some((who, newest)) if t_ms != 0 && who == peer && t_ms <= *newest => {
@@ -163,7 +163,7 @@ impl<C: Suite> NoiseLink<C> {
         }
     }
 
-    /// The answer to our handshake: two key agreements.
+    /// Handles the answer to our handshake, at the cost of two key agreements.
     pub(super) fn on_resp<K: Keys>(
         &mut self,
         now: Instant,
@@ -199,7 +199,7 @@ impl<C: Suite> NoiseLink<C> {
         Ok(())
     }
 
-    /// NLK-9: a COOKIE counts for the handshake under way alone.
+    /// NLK-9: a COOKIE applies only to the pending handshake.
     pub(super) fn on_cookie(
         &mut self,
         now: Instant,

@@ -1,4 +1,4 @@
-//! What happens by itself: repetitions, renewal, keepalives, the end; and what waits to go out.
+//! The link's timers (retransmission, renewal, keepalive, expiry) and its outputs.
 
 use zeroize::Zeroizing;
 
@@ -12,8 +12,8 @@ use crate::link::timers::sooner;
 use crate::time::{Instant, Span};
 
 impl<C: Suite> NoiseLink<C> {
-    /// Does what is due at `now`. Bounded: at most one handshake is begun and a fixed number of
-    /// stamps tried.
+    /// Does what is due at `now`. One call starts at most one handshake and tries a fixed number of
+    /// stamps.
     pub fn tick<K: Keys>(&mut self, now: Instant, keys: &K) {
         let now = self.pass_time(now);
         self.end_sessions(now);
@@ -22,7 +22,7 @@ impl<C: Suite> NoiseLink<C> {
         self.confirm(now);
     }
 
-    /// When the next tick is due; `None` while nothing is.
+    /// When the next tick is due, or `None` if no timer is running.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         let (idle, dial) = match &self.dialling {
@@ -48,12 +48,12 @@ impl<C: Suite> NoiseLink<C> {
         sooner(sooner(dial, current), sooner(previous, answered))
     }
 
-    /// The next thing the driver must do; `None` when there is nothing. Call until then after every
-    /// packet and tick.
+    /// The next thing the driver must do. After every packet and tick, call this until it returns
+    /// `None`.
     pub fn poll<'b>(&mut self, buf: &'b mut [u8; POLL_MAX]) -> Option<LinkOutput<'b>> {
         let peer = self.current.as_ref().map(|session| session.peer);
         if peer != self.reported {
-            // With another peer the link goes down first; the next poll says who it is now.
+            // If the peer changed, report Down first. The next poll reports the new peer.
             self.reported = if self.reported.is_none() { peer } else { None };
             return Some(self.reported.map_or(LinkOutput::Down, LinkOutput::Up));
         }
@@ -83,7 +83,7 @@ impl<C: Suite> NoiseLink<C> {
         None
     }
 
-    /// The link's own time: never backwards.
+    /// Advances the link's time, which never goes backwards.
     pub(super) fn pass_time(&mut self, now: Instant) -> Instant {
         self.now = self.now.max(now);
         self.now
@@ -96,7 +96,7 @@ impl<C: Suite> NoiseLink<C> {
         }
     }
 
-    /// NLK-18, NLK-22: the next session is made before this one ends, or when nobody answers.
+    /// NLK-18, NLK-22: starts a new handshake if the session is near its end or the peer is silent.
     pub(super) fn look_ahead(&mut self, now: Instant) {
         if self
             .current
@@ -107,7 +107,7 @@ impl<C: Suite> NoiseLink<C> {
         }
     }
 
-    /// NLK-12, NLK-22: an empty DATA when the session asks for one.
+    /// NLK-12, NLK-22: queues an empty DATA if the session needs one.
     pub(super) fn confirm(&mut self, now: Instant) {
         if let Some(session) = &mut self.current {
             self.send_empty |= session.wants_empty(now);
@@ -150,7 +150,7 @@ impl<C: Suite> NoiseLink<C> {
             Dialling::Idle => false,
             Dialling::Waiting(at) => now >= *at,
             Dialling::Flying(dial) => match dial.searching() {
-                // A cookie older than its secret is worth nothing.
+                // Start again once the cookie's secret has expired.
                 Some(since) => now >= since.plus(rules::COOKIE_SECRET_LIFE),
                 None => now >= dial.next && dial.sends >= rules::SENDS_PER_HANDSHAKE,
             },
@@ -167,7 +167,7 @@ impl<C: Suite> NoiseLink<C> {
         }
     }
 
-    /// Looks for a stamp; once it is there the handshake goes out again.
+    /// Searches for a stamp, and resends the handshake once it is found.
     pub(super) fn work(&mut self, now: Instant) {
         if let Dialling::Flying(dial) = &mut self.dialling
             && dial.work::<C>()
@@ -176,7 +176,7 @@ impl<C: Suite> NoiseLink<C> {
         }
     }
 
-    /// Sends the handshake and sets when it is sent again. Spec NLK-19.
+    /// Sends the handshake and schedules its retransmission. Spec NLK-19.
     fn send(&mut self, now: Instant) {
         let pause = self.pause();
         if let Dialling::Flying(dial) = &mut self.dialling {
@@ -187,7 +187,8 @@ impl<C: Suite> NoiseLink<C> {
         }
     }
 
-    /// Doubles from one second to 32, plus up to an eighth so that many nodes do not fall in step.
+    /// The retransmission delay. It doubles from 1 s to 32 s, plus up to an eighth of jitter so
+    /// that nodes do not synchronise.
     fn pause(&mut self) -> Span {
         let factor = 1u64.checked_shl(self.sends.min(16)).unwrap_or(u64::MAX);
         let pause = rules::RETRY_FIRST
@@ -231,8 +232,8 @@ impl<C: Suite> NoiseLink<C> {
             remote.ss = Some(ss);
             dial
         });
-        // A peer key that no agreement works with was refused when it was made a `PublicKey`; should
-        // the key store refuse nevertheless, the next try is not at once.
+        // `PublicKey` already rejects keys that fail every agreement. If the key store fails
+        // anyway, wait before the next try.
         self.dialling = dial.map_or(
             Dialling::Waiting(now.plus(rules::RETRY_LAST)),
             Dialling::Flying,

@@ -115,7 +115,8 @@ fn a_buffer_too_short_is_refused_and_spends_no_counter() {
 }
 
 proptest! {
-    /// The window against a set: accepted exactly if new and at most 64 behind the newest.
+    /// Compares the window with a set. A counter is accepted exactly if it is new and at most 64
+    /// behind the newest.
     #[test]
     fn the_window_is_a_set(order in prop::collection::vec(0u32..300, 1..200)) {
         let packets: Vec<_> = {

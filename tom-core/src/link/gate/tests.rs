@@ -22,7 +22,7 @@ fn gate() -> Gate<Tom1> {
     Gate::new(&OWN, CONFIG, &Seed::new([3; 32]), Instant::ZERO)
 }
 
-/// An INIT with a correct first MAC and nothing true behind it: all a blind attacker can make.
+/// An INIT with a valid first MAC and no real handshake, which is the best a blind attacker can do.
 fn init(tag: u32) -> Vec<u8> {
     let mut out = [0; INIT_LEN];
     put(&mut out, &[&[INIT], &tag.to_le_bytes()]);
@@ -85,7 +85,7 @@ fn under_load_an_init_is_answered_with_a_cookie_alone() {
             Seen::Cookie(_, 0)
         ));
     }
-    // A token a second comes back.
+    // The bucket gains one token per second.
     assert_eq!(admit(&mut gate, 1_000, b"flood", &init(7)), Seen::Pass);
     assert!(matches!(
         admit(&mut gate, 1_000, b"flood", &init(8)),

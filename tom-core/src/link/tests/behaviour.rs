@@ -63,7 +63,7 @@ fn an_idle_link_stays_up_and_quiet() {
     world.send(0, b"still there").unwrap();
     world.run(Span::from_secs(60));
     assert_eq!(world.datagrams(1), [b"still there"]);
-    // The datagram was answered by one keepalive; nobody was thought silent.
+    // One keepalive answered the datagram, and neither end timed out.
     assert_eq!(world.tape.len(), before + 2);
     assert!(world.is_joined());
 }
@@ -186,7 +186,7 @@ fn of_two_handshakes_under_way_one_is_answered() {
     world.dial(1);
     world.run(Span::from_secs(1));
     assert!(world.is_joined());
-    // The end with the larger key insists: here the second.
+    // The end with the larger key wins. Here that is the second.
     assert!(world.ends[1].public().to_x().0 > world.ends[0].public().to_x().0);
     assert_eq!(world.ends[1].rejects, [Reject::Crossed]);
     assert_eq!(world.ends[0].rejects, []);
@@ -203,7 +203,7 @@ fn of_two_sessions_that_crossed_both_ends_use_the_same() {
         Accept::Only(*keys(2).public()),
         Accept::Only(*keys(1).public()),
     );
-    // The answer to the first handshake is late, so that the second is answered before it is there.
+    // Delay the answer to the first handshake, so that the second is answered before it arrives.
     world.fates = [Fate::Deliver(10), Fate::Deliver(30)].into();
     world.dial(0);
     world.run(Span::from_millis(10));
@@ -270,7 +270,7 @@ fn a_busy_responder_is_reached_through_its_cookie() {
             per_second: 0,
         },
     );
-    // Somebody else used up what is read without a cookie.
+    // Another node uses up the budget for handshakes without a cookie.
     let mut other = World::connected();
     let first = other.tape.remove(0).1;
     world.ends[1].feed(world.now, &first);
@@ -284,7 +284,7 @@ fn a_busy_responder_is_reached_through_its_cookie() {
 
 #[test]
 fn deadlines_are_complete() {
-    // Waking at deadlines alone gives the same packets as waking every 5 ms.
+    // Waking only at deadlines gives the same packets as waking every 5 ms.
     let run = |dense: bool| {
         let mut world = World::new(Accept::Nobody, Accept::Anybody);
         world.fates = [

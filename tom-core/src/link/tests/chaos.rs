@@ -1,4 +1,4 @@
-//! Whatever the medium does for a while, afterwards there is one session.
+//! After any period of loss, delay and restarts, both ends agree on one session.
 
 use proptest::prelude::*;
 
@@ -13,7 +13,7 @@ fn fate() -> impl Strategy<Value = Fate> {
     ]
 }
 
-/// What happens between two stretches of time.
+/// One step of a random run.
 #[derive(Clone, Copy, Debug)]
 enum Step {
     Dial(usize),

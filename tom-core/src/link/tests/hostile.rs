@@ -1,4 +1,4 @@
-//! What an attacker with a wire-tap can make the link do: next to nothing.
+//! An attacker who can read and inject packets has almost no effect on the link.
 
 use proptest::prelude::*;
 
@@ -9,7 +9,7 @@ use crate::link::packet::{
 };
 use crate::link::rules;
 
-/// Makes the first MAC right again after a change, as anybody can who knows the receiver.
+/// Recomputes the first MAC after a change. Anyone who knows the receiver's key can do this.
 fn remac(packet: &mut [u8], receiver: &PublicKey) {
     let whole = match packet[0] {
         INIT | INIT2 => INIT_LEN,
@@ -50,7 +50,7 @@ proptest! {
         if let Some(first) = packet.first_mut() {
             *first = kind;
         }
-        // Names that are in use, as a wire-tap knows them.
+        // Use live ids, which an eavesdropper knows.
         if known && len > 9 {
             let (_, tapped) = world.tape.iter().rev().find(|(end, _)| *end == to)
                 .unwrap_or(&world.tape[0]);
@@ -65,7 +65,7 @@ proptest! {
         let now = world.now;
         let answer = world.ends[to].feed(now, &packet);
         prop_assert!(answer.is_none());
-        // A COOKIE for a live handshake is the one thing that counts without a key.
+        // A COOKIE for a pending handshake is the only packet accepted without a key.
         let cookie = packet.first() == Some(&COOKIE) && world.ends[to].rejects.is_empty();
         if !cookie {
             prop_assert_eq!(world.ends[to].rejects.len(), 1);
@@ -86,7 +86,7 @@ proptest! {
         let mut world = World::new(Accept::Nobody, Accept::Anybody);
         world.dial(0);
         for _ in 0..4 {
-            // Until the packet meant is under way.
+            // Run until the chosen packet has been sent.
             if world.tape.len() > which {
                 break;
             }
@@ -191,7 +191,7 @@ fn a_flood_with_true_macs_costs_no_more_agreements_than_the_budget() {
         remac(&mut forged, &receiver);
         world.ends[1].feed(now, &forged);
     }
-    // One agreement shows that an INIT is none.
+    // One key agreement is enough to expose a fake INIT.
     let burst = u32::from(GateConfig::MCU.burst);
     assert_eq!(world.ends[1].keys.agreements.get(), burst);
 }
@@ -263,7 +263,7 @@ fn an_old_handshake_with_a_time_is_stale_and_a_reserved_flag_refused() {
     world.dial(0);
     world.run(Span::from_secs(1));
     let old = world.tape[0].1.clone();
-    // Two renewals later nobody remembers the copy itself.
+    // After two renewals the link no longer remembers this INIT.
     for _ in 0..2 {
         world.run(rules::RENEW);
         world.run(Span::from_secs(120));
@@ -294,12 +294,12 @@ fn a_copy_of_an_init_costs_no_key_agreement() {
     world.run(Span::from_millis(15));
     let init = world.tape[0].1.clone();
     let cost = world.ends[1].keys.agreements.get();
-    // While it is answered and not confirmed: the same answer.
+    // Before the session is confirmed, a repeat gets the same answer.
     let answers = world.tape.iter().filter(|(to, _)| *to == 0).count();
     world.deliver(1, &init);
     assert_eq!(world.tape.len(), answers + 2);
     assert_eq!(world.tape.last(), world.tape.get(1));
-    // Once the session is there: nothing.
+    // After that, it gets none.
     world.run(Span::from_secs(1));
     assert!(world.is_joined());
     world.deliver(1, &init);

@@ -20,8 +20,7 @@ fn fields_are_read_one_behind_the_other() {
     assert_eq!(reader.end(), Ok(()));
 }
 
-/// A field that is cut off and one that is longer than announced are different faults, and neither
-/// takes anything.
+/// A truncated field and a bad length are different errors. Neither consumes any input.
 #[test]
 fn what_is_not_there_is_not_read() {
     let mut reader = Reader::new(&[1, 2, 3]);
@@ -66,7 +65,7 @@ fn no_length_is_too_long_to_be_refused() {
     assert_eq!(w.patch(usize::MAX, &[1]), Err(TooShort));
 }
 
-/// Only what was written before is overwritten, whatever room there is behind.
+/// A patch can overwrite only written bytes, even if the buffer has more room.
 #[test]
 fn patches_stay_within_what_was_written() {
     let mut out = [0; 8];

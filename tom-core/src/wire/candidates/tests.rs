@@ -62,7 +62,7 @@ fn counts_and_lengths_are_checked() {
     }
 }
 
-/// LNK-27: what is not known here is passed over by its length.
+/// LNK-27: entries of unknown kinds are skipped by their length.
 #[test]
 fn unknown_kinds_are_skipped() {
     let bytes = b"\x03\x07\x00\x04\x06\xc0\x00\x02\x01\x34\x12\xff\x03abc";

@@ -26,7 +26,7 @@ fn the_head_is_one_byte_or_nine_with_orig() {
     fits_exactly(9, |out| again.emit(out));
 }
 
-/// Each type in its layout, and what is behind the head in its place.
+/// Each type parses in its own layout, with the body after the header.
 #[test]
 fn each_type_is_told_by_its_number() {
     let bodies = [
@@ -89,7 +89,7 @@ fn every_type_byte_is_known_or_refused() {
         bytes.extend([0; 16]);
         let expected = match byte & 0x3F {
             0..=2 => None,
-            // A list that says it is empty with bytes behind it.
+            // An empty list with trailing bytes.
             3 => Some(DropReason::BadContent),
             _ => Some(DropReason::UnknownContent),
         };

@@ -20,7 +20,7 @@ fn the_longest_body_fits_its_buffer() {
     assert_eq!(Hello::parse(&bytes), Ok(hello));
 }
 
-/// LNK-7: what does not encode again to the same bytes is refused.
+/// LNK-7: a body that does not re-encode to the same bytes is rejected.
 #[test]
 fn a_number_has_one_form() {
     // The nonce 0 in one byte, then in two to five.
@@ -53,7 +53,7 @@ fn an_overlong_number_is_named_before_bytes_behind_it() {
     assert_eq!(Ping::parse(b"\x00\x01\x00"), Err(DropReason::BadLength));
 }
 
-/// LNK-10: the version is looked at before the rest.
+/// LNK-10: the version is checked first.
 #[test]
 fn another_version_is_refused_for_that_alone() {
     for version in (0..=255).filter(|&version| version != 1) {

@@ -24,7 +24,7 @@ pub(super) fn walk(w: &mut Walk<'_, '_>) -> Walked {
 }
 
 fn head(w: &mut Walk<'_, '_>) -> Walked<(Kind, Flags)> {
-    // A header that is cut off is refused for that, whatever its first fields say.
+    // A truncated header is reported as truncated, even if its first fields are bad too.
     let cut = w.left() < HEAD_LEN;
     let (place, vt) = w.take(1)?;
     let vt = vt.first().copied().unwrap_or_default();
@@ -69,7 +69,7 @@ fn seal(w: &mut Walk<'_, '_>, flags: Flags) -> Walked {
     commit(w, flags)?;
     w.bytes("e", 32)?;
     w.bytes("sealed_s", 48)?;
-    // Everything but the tag, and that is at least the payload's flags and a content type.
+    // The payload runs up to the tag. It holds at least the flags and a content type.
     if w.left() < NOISE1_OVERHEAD + 2 - 80 {
         return Err(w.missing());
     }

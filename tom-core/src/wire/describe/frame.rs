@@ -92,7 +92,8 @@ fn wrapped(w: &mut Walk<'_, '_>) -> Walked {
     if len > w.left() {
         return Err(place);
     }
-    // Behind a bad trailer nobody looks at the envelope, so that no drop of its own is counted.
+    // A node does not parse the envelope if a trailer is bad, so report no drop for the envelope
+    // then.
     let frame_used = Frame::parse(FrameType::Envelope.code(), w.slice()).is_ok();
     let mut part = w.part(len);
     let noticed = envelope::walk(&mut part);
@@ -176,8 +177,8 @@ fn reach_ask(w: &mut Walk<'_, '_>) -> Walked {
     Ok(())
 }
 
-/// A number in postcard's form. `Err` when it is cut off or does not fit 32 bits; the place when it
-/// is longer than it needs to be, which is refused only after the other fields could be read.
+/// Walks a postcard varint. Returns `Err` if it is truncated or exceeds 32 bits. Returns its range
+/// if it is overlong, which is reported only after the other fields were read.
 fn varint(w: &mut Walk<'_, '_>, name: &'static str) -> Walked<Option<core::ops::Range<usize>>> {
     let start = w.at();
     let mut number = 0_u64;
@@ -198,7 +199,7 @@ fn varint(w: &mut Walk<'_, '_>, name: &'static str) -> Walked<Option<core::ops::
     Err(start..w.at())
 }
 
-/// A byte that says yes or no.
+/// Walks a boolean byte.
 fn one_or_zero(w: &mut Walk<'_, '_>, name: &'static str) -> Walked<bool> {
     let (value, place) = w.int(name, 1)?;
     if value > 1 {
@@ -207,7 +208,7 @@ fn one_or_zero(w: &mut Walk<'_, '_>, name: &'static str) -> Walked<bool> {
     Ok(value == 1)
 }
 
-/// The end of a postcard body: the first number that was too long, else bytes left over.
+/// Ends a postcard body. Reports the first overlong number, or else any trailing bytes.
 fn finish<const N: usize>(
     w: &Walk<'_, '_>,
     overlong: [Option<core::ops::Range<usize>>; N],

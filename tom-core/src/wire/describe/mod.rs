@@ -1,7 +1,7 @@
-//! Bytes told field by field, for tools: `tom decode`, traces, error reports.
+//! Describes bytes field by field, for tools such as `tom decode`, traces and error reports.
 //!
-//! The fields are walked in the order of the bytes up to the first bad one. Which drop that is says
-//! the codec itself, so that a tool and a node never disagree.
+//! Fields are visited in order, up to the first bad one. The drop reason comes from the real codec,
+//! so a tool and a node never disagree.
 
 mod content;
 mod envelope;
@@ -21,40 +21,40 @@ use super::envelope::Envelope;
 /// What a field holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Value<'a> {
-    /// Nothing of its own: a heading over the fields that follow in its range.
+    /// A heading for the fields within its range.
     Part,
     /// A number.
     Int(u64),
-    /// Bytes as they are.
+    /// Raw bytes.
     Bytes(&'a [u8]),
-    /// The first bad place, and the drop that whoever receives these bytes counts. The range is
-    /// empty when bytes are missing there.
+    /// The first bad range, with the drop that a receiver would count. The range is empty if bytes
+    /// are missing.
     Bad(DropReason),
 }
 
-/// Who is told: the field's name, where it stands, what it holds.
+/// A callback that receives each field's name, range and value.
 pub type Visit<'v> = dyn FnMut(&'static str, Range<usize>, Value<'_>) + 'v;
 
-/// Tells the fields of an envelope.
+/// Visits the fields of an envelope.
 pub fn describe_envelope(bytes: &[u8], visit: &mut Visit<'_>) {
     let mut walk = Walk::new(bytes, visit);
     let noticed = envelope::walk(&mut walk);
     report(&mut walk, Envelope::parse(bytes).err(), noticed);
 }
 
-/// Tells the fields of the frames of a datagram. A bad frame does not end it.
+/// Visits the fields of all frames in a datagram. It continues after a bad frame.
 pub fn describe_datagram(bytes: &[u8], visit: &mut Visit<'_>) {
     frame::walk_all(&mut Walk::new(bytes, visit));
 }
 
-/// Tells the fields of the plaintext of a SEAL or DATA envelope.
+/// Visits the fields of the plaintext of a SEAL or DATA envelope.
 pub fn describe_content(bytes: &[u8], visit: &mut Visit<'_>) {
     let mut walk = Walk::new(bytes, visit);
     let noticed = content::walk(&mut walk);
     report(&mut walk, Content::parse(bytes).err(), noticed);
 }
 
-/// Tells the drop the codec gave, at the place the walk noticed.
+/// Reports the codec's drop reason at the range where the walk stopped.
 fn report(walk: &mut Walk<'_, '_>, drop: Option<DropReason>, noticed: walk::Walked) {
     if let Some(drop) = drop {
         // The walk stops wherever the codec refuses; the whole range is only a safeguard.

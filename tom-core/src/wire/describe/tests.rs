@@ -7,7 +7,7 @@ use super::*;
 use crate::wire::frame::{Frame, Frames};
 use crate::wire::testing::{content, damaged, envelope, frame};
 
-/// What a description told: name, place, what it held when that is a number, and the drop.
+/// The visited fields: name, range, value if it is a number, and drop reason.
 type Told = Vec<(String, Range<usize>, Option<u64>, Option<DropReason>)>;
 
 fn told(describe: fn(&[u8], &mut Visit<'_>), bytes: &[u8]) -> Told {

@@ -1,10 +1,10 @@
-//! The cursor that reads a field, tells it and says where something is wrong.
+//! A cursor that reads fields, reports them to the visitor, and locates errors.
 
 use core::ops::Range;
 
 use super::{Value, Visit};
 
-/// `Err` is the first bad place.
+/// `Err` holds the first bad range.
 pub(super) type Walked<T = ()> = Result<T, Range<usize>>;
 
 pub(super) struct Walk<'a, 'v> {
@@ -26,8 +26,8 @@ impl<'a, 'v> Walk<'a, 'v> {
         }
     }
 
-    /// A walk over the next `len` bytes alone, with positions counted as here; this one goes on
-    /// behind them.
+    /// Splits off a walk over the next `len` bytes, with the same offsets. This walk continues
+    /// after them.
     pub(super) fn part(&mut self, len: usize) -> Walk<'_, 'v> {
         let start = self.at;
         self.at = self.end.min(start.saturating_add(len));
@@ -64,19 +64,19 @@ impl<'a, 'v> Walk<'a, 'v> {
         self.bytes.get(self.start..self.end).unwrap_or_default()
     }
 
-    /// The place where bytes are missing.
+    /// The empty range at the end, which marks missing bytes.
     pub(super) const fn missing(&self) -> Range<usize> {
         self.end..self.end
     }
 
-    /// The next `len` bytes, told as bytes.
+    /// Reports the next `len` bytes as raw bytes.
     pub(super) fn bytes(&mut self, name: &'static str, len: usize) -> Walked<Range<usize>> {
         let (place, value) = self.take(len)?;
         self.tell(name, place.clone(), Value::Bytes(value));
         Ok(place)
     }
 
-    /// The next `len` bytes, at most 8, told as a little-endian number.
+    /// Reports the next `len` bytes, at most 8, as a little-endian number.
     pub(super) fn int(&mut self, name: &'static str, len: usize) -> Walked<(u64, Range<usize>)> {
         let (place, value) = self.take(len)?;
         let number = little_endian(value);
@@ -84,7 +84,7 @@ impl<'a, 'v> Walk<'a, 'v> {
         Ok((number, place))
     }
 
-    /// Nothing may be left.
+    /// Fails if any bytes are left.
     pub(super) fn end(&self) -> Walked {
         if self.left() == 0 {
             Ok(())
@@ -93,7 +93,7 @@ impl<'a, 'v> Walk<'a, 'v> {
         }
     }
 
-    /// Takes bytes without telling them.
+    /// Reads bytes without reporting them.
     pub(super) fn take(&mut self, len: usize) -> Walked<(Range<usize>, &'a [u8])> {
         let place = self.at..self.at.saturating_add(len);
         if place.end > self.end {

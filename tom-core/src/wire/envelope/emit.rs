@@ -1,8 +1,7 @@
 //! Writing envelopes into the caller's buffer.
 //!
-//! The kind, the commit flag and an answer's empty fields follow from the function called, not
-//! from the [`Head`] passed: what these functions write parses, as long as a SEAL or DATA names its
-//! destination.
+//! Each function sets the kind, the commit flag and an answer's empty fields itself, whatever the
+//! [`Head`] says. So the output always parses, provided that a SEAL or DATA has a destination.
 
 use super::head::path_byte;
 use super::{Acks, Body, DATA_COMMIT_AT, Envelope, Head, MAX_PROOFS, NackCode, PATH_AT};
@@ -15,7 +14,7 @@ impl Envelope<'_> {
     /// Writes the whole envelope and returns its length.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn emit(&self, out: &mut [u8]) -> Result<usize, TooShort> {
         let head = &self.head;
         match self.body {
@@ -76,11 +75,11 @@ fn answer_head(head: &Head, kind: Kind) -> [u8; HEAD_LEN] {
 
 /// Writes the header of a SEAL up to the handshake message and returns where that begins.
 ///
-/// With the commit flag set the commit is written as zeros: it is known only once the handshake
-/// message is, and [`set_commit`] then fills it in.
+/// If the commit flag is set, the commit is written as zeros. It depends on the handshake message,
+/// so [`set_commit`] fills it in afterwards.
 ///
 /// # Errors
-/// [`TooShort`] when `out` does not hold it.
+/// [`TooShort`] when `out` is too short.
 pub fn emit_seal_head(out: &mut [u8], head: &Head, kid: u8) -> Result<usize, TooShort> {
     let kind = Kind::Seal;
     let mut w = Writer::new(out);
@@ -95,7 +94,7 @@ pub fn emit_seal_head(out: &mut [u8], head: &Head, kid: u8) -> Result<usize, Too
 /// Writes the header of a RESP up to the handshake message and returns where that begins.
 ///
 /// # Errors
-/// [`TooShort`] when `out` does not hold it.
+/// [`TooShort`] when `out` is too short.
 pub fn emit_resp_head(
     out: &mut [u8],
     head: &Head,
@@ -113,7 +112,7 @@ pub fn emit_resp_head(
 /// commit flag is set exactly when there is a commit.
 ///
 /// # Errors
-/// [`TooShort`] when `out` does not hold it.
+/// [`TooShort`] when `out` is too short.
 pub fn emit_data_head(
     out: &mut [u8],
     head: &Head,
@@ -139,7 +138,7 @@ pub fn emit_data_head(
 /// Writes a NACK and returns its length, 28.
 ///
 /// # Errors
-/// [`TooShort`] when `out` does not hold it.
+/// [`TooShort`] when `out` is too short.
 pub fn emit_nack(
     out: &mut [u8],
     head: &Head,
@@ -156,7 +155,7 @@ pub fn emit_nack(
 }
 
 fn emit_acks(out: &mut [u8], head: &Head, mut acks: Acks<'_>) -> Result<usize, TooShort> {
-    // A view that was iterated to its end has nothing left to say.
+    // An exhausted view has no proofs to write.
     let first = acks.next().ok_or(TooShort)?;
     let mut w = AckWriter::start(out, head, first)?;
     for proof in acks {
@@ -190,7 +189,7 @@ impl<'a> AckWriter<'a> {
         }
     }
 
-    /// Adds a proof; `false`, and nothing changed, when the ACK or the buffer is full.
+    /// Adds a proof. Returns `false` and changes nothing if the ACK or the buffer is full.
     #[must_use]
     pub fn push(&mut self, proof: Proof) -> bool {
         if usize::from(self.count) >= MAX_PROOFS {
@@ -204,7 +203,7 @@ impl<'a> AckWriter<'a> {
             return false;
         }
         self.count += 1;
-        // The count byte was written by `start`, so that this always succeeds.
+        // This cannot fail, because `start` wrote the count byte.
         self.out.patch(HEAD_LEN, &[self.count]).is_ok()
     }
 
@@ -215,8 +214,8 @@ impl<'a> AckWriter<'a> {
     }
 }
 
-/// Overwrites the path byte; values over their range become the highest allowed. A slice that
-/// ends before it is left alone.
+/// Overwrites the path byte, clamping both values to their maximum. Does nothing if the slice is
+/// too short.
 pub fn set_path(envelope: &mut [u8], attempt: u8, hop: u8) {
     if let Some(byte) = envelope.get_mut(PATH_AT) {
         *byte = path_byte(attempt, hop);

@@ -16,9 +16,10 @@ pub struct Head {
     pub attempt: u8,
     /// How many more times it may be forwarded, 0..=8.
     pub hop: u8,
-    /// When it ends, in seconds of Unix time.
+    /// When it expires, in Unix seconds.
     pub expiry: u32,
-    /// Whom it is for; [`Handle::NONE`] for RESP, ACK and NACK, which go back by their reference.
+    /// The recipient. It is [`Handle::NONE`] for RESP, ACK and NACK, which follow the return route
+    /// of their reference.
     pub dst: Handle,
 }
 
@@ -37,9 +38,9 @@ impl Head {
         }
     }
 
-    /// Reads and checks a header, the way [`super::Envelope::parse`] does, and returns the bytes
-    /// behind it. The checks run in the order of the fields; the first that fails names the drop.
-    /// Spec ENV-1, ENV-2, ENV-4, ENV-5.
+    /// Parses a header as [`super::Envelope::parse`] does, and returns it with the remaining bytes.
+    /// Fields are checked in order, and the first failure gives the drop reason. Spec ENV-1, ENV-2,
+    /// ENV-4, ENV-5.
     ///
     /// # Errors
     /// `Truncated`, `BadVersion`, `BadKind`, `BadFlags`, `BadHop`, `BadDst`.
@@ -101,7 +102,7 @@ impl Head {
     }
 }
 
-/// The path byte; values over their range become the highest allowed.
+/// Builds the path byte, clamping both values to their maximum.
 pub(super) fn path_byte(attempt: u8, hop: u8) -> u8 {
     (attempt.min(MAX_ATTEMPT) << 4) | hop.min(MAX_HOPS)
 }

@@ -1,9 +1,9 @@
-//! The envelope: what travels end to end, byte for byte. Spec: envelope.
+//! The envelope, which is the unit that travels from sender to recipient. Spec: envelope.
 //!
-//! [`Envelope::parse`] checks every field once and lends a view; nothing is copied. Encryption
-//! works in place: an `emit_*_head` function writes the header and says where the ciphertext
-//! begins, and [`seal_noise_at`], [`RESP_NOISE_AT`] and [`data_sealed_at`] say the same of an
-//! envelope that was received.
+//! [`Envelope::parse`] checks every field once and returns a view, without copying. Encryption
+//! works in place. Each `emit_*_head` function writes a header and returns the offset of the
+//! ciphertext. For a received envelope, [`seal_noise_at`], [`RESP_NOISE_AT`] and [`data_sealed_at`]
+//! give that offset.
 
 mod emit;
 mod head;
@@ -23,7 +23,7 @@ use super::ids::{Commit, MessageId, Reference, Secret, Sid};
 
 /// The header's length in bytes; the body begins here.
 pub const HEAD_LEN: usize = 15;
-/// Where the path byte stands: the only byte a relay changes.
+/// The offset of the path byte, the only byte that a relay changes.
 pub const PATH_AT: usize = 2;
 /// The most hops an envelope may have left.
 pub const MAX_HOPS: u8 = 8;
@@ -49,7 +49,7 @@ pub const TAG_LEN: usize = 16;
 /// Where the handshake message begins in a RESP.
 pub const RESP_NOISE_AT: usize = 27;
 
-/// Where the number of the key stands that a SEAL is sealed to.
+/// The offset of `kid`, the number of the key that a SEAL is sealed to.
 pub(crate) const KID_AT: usize = 15;
 const SEAL_COMMIT_AT: usize = 16;
 const DATA_COMMIT_AT: usize = 21;
@@ -75,8 +75,8 @@ pub const fn data_sealed_at(flags: Flags) -> usize {
     }
 }
 
-/// The identity of an envelope: a hash of all its bytes but the path. `None` when there is no
-/// complete header. Spec ENV-3, ENV-19, CON-6.
+/// The id of an envelope: a hash of all its bytes except the path byte. Returns `None` if the
+/// header is incomplete. Spec ENV-3, ENV-19, CON-6.
 #[must_use]
 pub fn message_id(envelope: &[u8]) -> Option<MessageId> {
     if envelope.len() < HEAD_LEN {
@@ -98,25 +98,25 @@ pub fn message_id(envelope: &[u8]) -> Option<MessageId> {
 pub struct Envelope<'a> {
     /// The header.
     pub head: Head,
-    /// What stands behind it.
+    /// The body.
     pub body: Body<'a>,
 }
 
-/// What stands behind the header, by kind.
+/// An envelope's body, by kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Body<'a> {
-    /// A message sealed to a public key.
+    /// A 0-RTT message, which is sealed to a public key and needs no session.
     Seal {
         /// Which of the recipient's keys it is sealed to; 0 is the identity key.
         kid: u8,
-        /// What the ACK secret hashes to, when the header says so.
+        /// The commitment to the ACK secret, if the commit flag is set.
         commit: Option<Commit>,
         /// The first handshake message with its payload, at least 98 bytes.
         noise: &'a [u8],
     },
     /// The answer to a SEAL that offered a session.
     Resp {
-        /// The SEAL.
+        /// The SEAL being answered.
         reference: Reference,
         /// The session id the SEAL offered.
         sid: Sid,
@@ -125,11 +125,11 @@ pub enum Body<'a> {
     },
     /// A message in a session.
     Data {
-        /// The session, by the recipient's id for it.
+        /// The recipient's id for the session.
         sid: Sid,
         /// The low half of the message counter.
         n16: u16,
-        /// What the ACK secret hashes to, when the header says so.
+        /// The commitment to the ACK secret, if the commit flag is set.
         commit: Option<Commit>,
         /// The ciphertext with its tag, at least 17 bytes.
         sealed: &'a [u8],
@@ -138,12 +138,12 @@ pub enum Body<'a> {
     Ack(Acks<'a>),
     /// A hint that an envelope got no further.
     Nack {
-        /// That envelope.
+        /// The envelope that got no further.
         reference: Reference,
-        /// Why.
+        /// The reason.
         code: NackCode,
-        /// For [`NackCode::TooBig`] the longest envelope that fits, in bytes; else sent as zero
-        /// and not looked at.
+        /// For [`NackCode::TooBig`], the longest envelope that fits, in bytes. Otherwise it is sent
+        /// as zero and ignored.
         arg: u32,
     },
 }
@@ -181,7 +181,7 @@ pub enum NackCode {
     TooBig = 2,
     /// There was no room.
     Full = 3,
-    /// No way towards the destination is known.
+    /// No route to the destination is known.
     NoRoute = 4,
 }
 
@@ -210,11 +210,11 @@ impl NackCode {
 pub struct Proof {
     /// The envelope that was delivered.
     pub reference: Reference,
-    /// What its commit is the hash of.
+    /// The secret that matches the envelope's commit.
     pub secret: Secret,
 }
 
-/// The proofs of one ACK, in the order they stand there; 1..=49 of them to begin with.
+/// An iterator over the 1..=49 proofs of an ACK, in wire order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Acks<'a> {
     entries: &'a [[u8; PROOF_LEN]],

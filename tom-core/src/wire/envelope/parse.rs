@@ -9,13 +9,13 @@ use crate::wire::bytes::Reader;
 use crate::wire::flags::{Flags, Kind};
 use crate::wire::ids::{Commit, Reference, Sid};
 
-/// Flags of the payload and the content type: the shortest payload a SEAL can hold.
+/// The shortest handshake message of a SEAL. Its payload has only the flags and a content type.
 const MIN_NOISE1: usize = NOISE1_OVERHEAD + 2;
-/// The content type: the shortest plaintext DATA can hold.
+/// The shortest ciphertext of a DATA. Its plaintext has only a content type.
 const MIN_SEALED: usize = TAG_LEN + 1;
 
 impl<'a> Envelope<'a> {
-    /// Checks an envelope and lends a view of it.
+    /// Checks an envelope and returns a view of it.
     ///
     /// # Errors
     /// `TooBig` over 65,535 bytes; the header's drops; `Truncated` when a field is cut off;
@@ -57,7 +57,7 @@ fn seal<'a>(flags: Flags, mut bytes: Reader<'a>) -> Result<Body<'a>, DropReason>
     Ok(Body::Seal { kid, commit, noise })
 }
 
-/// A RESP has one length. Spec ENV-13.
+/// A RESP has a fixed length. Spec ENV-13.
 fn resp(mut bytes: Reader<'_>) -> Result<Body<'_>, DropReason> {
     let reference = Reference(bytes.array()?);
     let sid = Sid(bytes.array()?);
@@ -90,7 +90,7 @@ fn data<'a>(flags: Flags, mut bytes: Reader<'a>) -> Result<Body<'a>, DropReason>
     })
 }
 
-/// An ACK says how many proofs it has. Spec ENV-15.
+/// An ACK's count must match its length. Spec ENV-15.
 fn ack(mut bytes: Reader<'_>) -> Result<Body<'_>, DropReason> {
     let count = usize::from(bytes.u8()?);
     if count == 0 || count > MAX_PROOFS {
@@ -103,7 +103,7 @@ fn ack(mut bytes: Reader<'_>) -> Result<Body<'_>, DropReason> {
     Ok(Body::Ack(Acks { entries }))
 }
 
-/// A NACK has one length and a known code. Spec ENV-17, ENV-9.
+/// A NACK has a fixed length and a known code. Spec ENV-17, ENV-9.
 fn nack(mut bytes: Reader<'_>) -> Result<Body<'_>, DropReason> {
     let reference = Reference(bytes.array()?);
     let code = bytes.u8()?;

@@ -114,7 +114,7 @@ fn every_truncation_is_refused_down_to_no_bytes() {
     for bytes in extremes().iter().filter(|bytes| bytes.len() < 200) {
         let view = Envelope::parse(bytes).unwrap();
         let end = match view.head.kind {
-            // Those with a free length are cut below their least.
+            // Cut the variable-length kinds below their minimum.
             Kind::Seal => seal_noise_at(view.head.flags) + 98,
             Kind::Data => data_sealed_at(view.head.flags) + 17,
             Kind::Resp | Kind::Ack | Kind::Nack => bytes.len(),
@@ -273,7 +273,7 @@ fn offsets_agree_with_the_views() {
             Body::Ack(_) | Body::Nack { .. } => continue,
         };
         assert_eq!(&bytes[at..], tail);
-        // In session with a commit: 46 bytes over a payload behind its type byte.
+        // In a session and with a commit, the overhead is 46 bytes, including the content type.
         if view.head.kind == Kind::Data && flags.has_commit() {
             assert_eq!(at + 1 + TAG_LEN, 46);
         }

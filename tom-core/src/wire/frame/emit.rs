@@ -11,7 +11,7 @@ impl Frame<'_> {
     /// out.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it, or the body is longer than 65,535 bytes.
+    /// [`TooShort`] when `out` is too short, or the body is longer than 65,535 bytes.
     pub fn emit(&self, out: &mut [u8]) -> Result<usize, TooShort> {
         let mut w = open(out, self.frame_type())?;
         match self {
@@ -49,13 +49,12 @@ fn close(mut w: Writer<'_>) -> Result<usize, TooShort> {
     Ok(w.len())
 }
 
-/// Makes a frame around an envelope that already stands at `out[5..][..len]` (see
-/// [`super::ENVELOPE_AT`]), and returns
-/// the frame's length. So an envelope is built, or copied out of a queue, in the buffer that is
-/// sent.
+/// Builds a frame around the envelope at `out[5..][..len]` (see [`super::ENVELOPE_AT`]), and
+/// returns the frame's length. This lets the caller build or copy the envelope directly in the send
+/// buffer.
 ///
 /// # Errors
-/// [`TooShort`] when `out` does not hold it, or the body is longer than 65,535 bytes.
+/// [`TooShort`] when `out` is too short, or the body is longer than 65,535 bytes.
 pub fn wrap_envelope(
     out: &mut [u8],
     len: usize,
@@ -90,7 +89,7 @@ impl<'a> TakenWriter<'a> {
         }
     }
 
-    /// Adds a reference; `false`, and nothing changed, when the frame or the buffer is full.
+    /// Adds a reference. Returns `false` and changes nothing if the frame or the buffer is full.
     #[must_use]
     pub fn push(&mut self, reference: Reference) -> bool {
         let Some(count) = self.count.checked_add(1) else {
@@ -100,7 +99,7 @@ impl<'a> TakenWriter<'a> {
             return false;
         }
         self.count = count;
-        // The header was written by `start`, so that this always succeeds.
+        // This cannot fail, because `start` wrote the header.
         let body = 1 + Reference::LEN as u16 * u16::from(count);
         let [l0, l1] = body.to_le_bytes();
         self.out.patch(1, &[l0, l1, count]).is_ok()

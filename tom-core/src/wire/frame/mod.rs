@@ -1,7 +1,7 @@
-//! What neighbours exchange: frames, one behind the other in a datagram. Spec: link, "Frame".
+//! The frames that neighbours exchange. A datagram is a sequence of frames. Spec: link, "Frame".
 //!
-//! `ftype 1 | len u16 | body`. ENVELOPE, TAKEN and PASSED are fixed layouts, since every message
-//! passes through them; the control bodies are postcard.
+//! A frame is `ftype 1 | len u16 | body`. ENVELOPE, TAKEN and PASSED have fixed layouts, because
+//! every message uses them. Control frames use postcard.
 
 mod emit;
 mod parse;
@@ -36,17 +36,17 @@ pub enum FrameType {
     Hello = 1,
     /// An envelope with optional trailers.
     Envelope = 2,
-    /// Envelopes the neighbour takes care of from now on.
+    /// Envelopes that the neighbour has accepted.
     Taken = 3,
     /// An envelope the neighbour handed to the recipient's link.
     Passed = 4,
-    /// A question for a route.
+    /// A reachability probe.
     ReachAsk = 5,
-    /// The answer to one.
+    /// The answer to a reachability probe.
     ReachAnswer = 6,
     /// The receiver's own addresses as the sender sees them.
     Candidates = 7,
-    /// A sign of life.
+    /// A liveness check, or its reply.
     Ping = 8,
 }
 
@@ -83,20 +83,20 @@ pub enum Frame<'a> {
     Envelope {
         /// The envelope's bytes, for [`super::Envelope::parse`].
         bytes: &'a [u8],
-        /// What stands behind it.
+        /// The trailers after the envelope.
         trailers: Trailers<'a>,
     },
-    /// Envelopes the neighbour takes care of from now on, 1..=255.
+    /// Envelopes that the neighbour has accepted, 1..=255.
     Taken(References<'a>),
     /// An envelope the neighbour handed to the recipient's link.
     Passed(Reference),
-    /// A question for a route.
+    /// A reachability probe.
     ReachAsk(ReachAsk),
-    /// The answer to one.
+    /// The answer to a reachability probe.
     ReachAnswer(ReachAnswer),
     /// The receiver's own addresses as the sender sees them.
     Candidates(Candidates<'a>),
-    /// A sign of life.
+    /// A liveness check, or its reply.
     Ping(Ping),
 }
 

@@ -10,8 +10,8 @@ use crate::wire::ids::Reference;
 
 /// The frames of a datagram, in order. Spec LNK-3, LNK-4.
 ///
-/// A frame that is not used is an `Err` in its place and the reading goes on behind it; only a
-/// header that is cut off, or a length that leaves the datagram, ends the reading.
+/// A bad frame yields an `Err`, and iteration continues with the next frame. It stops early only at
+/// a truncated header, or a length that overruns the datagram.
 #[derive(Clone, Copy, Debug)]
 pub struct Frames<'a> {
     rest: &'a [u8],
@@ -52,8 +52,8 @@ impl<'a> Iterator for Frames<'a> {
 }
 
 impl<'a> Frame<'a> {
-    /// Checks the body of a frame of type `ftype`. The envelope inside an ENVELOPE frame is not
-    /// looked at. Spec LNK-5.
+    /// Parses the body of a frame of type `ftype`. It does not parse the envelope inside an
+    /// ENVELOPE frame. Spec LNK-5.
     ///
     /// # Errors
     /// `UnknownFrame` for unknown and reserved types; `Truncated`, `BadLength`, `BadCount`,
@@ -80,7 +80,7 @@ fn envelope(body: &[u8]) -> Result<Frame<'_>, DropReason> {
     Ok(Frame::Envelope { bytes, trailers })
 }
 
-/// A TAKEN says how many references it has. Spec LNK-22.
+/// A TAKEN's count must match its length. Spec LNK-22.
 fn taken(body: &[u8]) -> Result<Frame<'_>, DropReason> {
     let mut reader = Reader::new(body);
     let count = usize::from(reader.u8()?);

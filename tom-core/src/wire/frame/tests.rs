@@ -28,7 +28,7 @@ fn framed(ftype: u8, body: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// The bytes of a valid frame without trailers and candidates that are not known.
+/// A valid frame with its unknown trailers and candidates removed.
 fn known_part(bytes: &[u8]) -> Vec<u8> {
     let body = &bytes[3..];
     match bytes[0] {
@@ -116,7 +116,7 @@ fn every_truncation_of_a_body_is_refused() {
         let body = &bytes[3..];
         for len in 0..body.len() {
             let result = one(&framed(bytes[0], &body[..len])).map(|_| ());
-            // An ENVELOPE frame is whole between its trailers: after 10, and 18 bytes.
+            // An ENVELOPE frame is still valid if it is cut before a trailer, at 10 or 18 bytes.
             if bytes[0] == 2 && matches!(len, 10 | 18) {
                 assert_eq!(result, Ok(()));
             } else {
@@ -159,7 +159,7 @@ fn trailing_bytes_in_a_body_are_refused() {
     }
 }
 
-/// LNK-3, LNK-5: one frame that is not used costs itself.
+/// LNK-3, LNK-5: a dropped frame does not affect the others.
 #[test]
 fn unknown_types_are_skipped_and_the_rest_is_read() {
     for ftype in (0..=255).filter(|ftype| !(1..=8).contains(ftype)) {

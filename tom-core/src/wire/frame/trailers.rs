@@ -1,15 +1,15 @@
-//! What may stand behind an envelope in its frame: `tag 1 | len 1 | value`. Spec: link,
-//! section "Trailers".
+//! Optional fields after an envelope in its frame: `tag 1 | len 1 | value`. Spec: link, section
+//! "Trailers".
 //!
-//! Tags ascend strictly, so that no tag comes twice and one set of trailers has one form. Unknown
-//! tags are skipped and not forwarded: what a frame writes again is the bytes received without the
-//! trailers of unknown tags.
+//! Tags are strictly ascending, so no tag repeats and a set of trailers has one encoding. Trailers
+//! with unknown tags are skipped and not forwarded. Apart from that, a frame re-encodes to the
+//! bytes received.
 
 use crate::error::DropReason;
 use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::ids::{Handle, Stamp};
 
-/// The most entries of a trace.
+/// The maximum number of entries in a trace.
 pub const MAX_TRACE: usize = 8;
 /// The longest trace in bytes.
 pub const MAX_TRACE_LEN: usize = MAX_TRACE * ENTRY_LEN;
@@ -18,10 +18,10 @@ pub(in crate::wire) const TAG_TRACE: u8 = 1;
 pub(in crate::wire) const TAG_STAMP: u8 = 2;
 const ENTRY_LEN: usize = 6;
 
-/// The trailers known here.
+/// The trailers that this version knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Trailers<'a> {
-    /// The relays passed, by their own word.
+    /// The relays that claim to have forwarded the envelope.
     pub trace: Option<Trace<'a>>,
     /// The proof of work the neighbour asked for.
     pub stamp: Option<Stamp>,
@@ -37,9 +37,9 @@ impl<'a> Trailers<'a> {
     /// Checks trailers up to the end of `bytes`. Spec LNK-13, LNK-14.
     ///
     /// # Errors
-    /// `Truncated` when a tag has no length, `BadLength` when a length leaves the frame or is not
-    /// its tag's, `BadCount` for a trace of none or more than 8, `NotCanonical` when tags do not
-    /// ascend.
+    /// `Truncated` if a tag has no length. `BadLength` if a length overruns the frame or is wrong
+    /// for its tag. `BadCount` for a trace with no entries or more than 8. `NotCanonical` if the
+    /// tags do not ascend.
     pub fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         let mut reader = Reader::new(bytes);
         let mut trailers = Self::NONE;
@@ -84,11 +84,11 @@ impl<'a> Trailers<'a> {
 pub struct TraceEntry {
     /// The first four bytes of the relay's handle.
     pub handle: [u8; 4],
-    /// How long it held the envelope, in milliseconds, 65,535 for that or more.
+    /// How long it held the envelope, in milliseconds. Saturates at 65,535.
     pub ms: u16,
 }
 
-/// The relays an envelope passed, first one first; 1..=8 of them.
+/// The 1..=8 relays that an envelope passed, in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Trace<'a> {
     entries: &'a [[u8; ENTRY_LEN]],
@@ -124,8 +124,8 @@ impl<'a> Trace<'a> {
         })
     }
 
-    /// The trace `before` with this relay added, in `buffer`. A full trace stays as it is: the
-    /// relays nearest to the sender are the ones worth knowing. Spec LNK-15.
+    /// Copies the trace `before` into `buffer` and appends this relay. A full trace is left
+    /// unchanged, because the relays nearest to the sender matter most. Spec LNK-15.
     #[must_use]
     pub fn extended(
         before: Option<Trace<'_>>,

@@ -34,7 +34,7 @@ fn a_secret_is_wiped() {
     assert_eq!(secret, Secret([0; 16]));
 }
 
-/// CON-9: what is logged by accident tells nothing.
+/// CON-9: logging a secret by accident reveals nothing.
 #[test]
 fn a_secret_prints_none_of_its_bytes() {
     assert_eq!(std::format!("{:?}", Secret([7; 16])), "Secret(..)");

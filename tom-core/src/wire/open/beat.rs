@@ -1,8 +1,9 @@
-//! A beat: what a node says of itself, signed, good for two epochs. Spec: overlay, "Beats".
+//! The peer record (`beat` in layouts): a node's signed description of itself, valid for two
+//! epochs. Spec: overlay, "Beats".
 //!
-//! `pk 32 | time 4 | service 1 | len 2 | fields | signature 64`; a field is `tag 1 | len 1 | value`,
-//! tags ascend strictly. Fields of unknown tags are skipped, and handed on with the rest, since the
-//! signature is over the bytes as they are.
+//! The layout is `pk 32 | time 4 | service 1 | len 2 | fields | signature 64`. A field is
+//! `tag 1 | len 1 | value`, and tags are strictly ascending. Unknown fields are skipped but still
+//! forwarded, because the signature covers them.
 
 use super::contact::{Contacts, ContactsWriter};
 use crate::crypto::Suite;
@@ -12,18 +13,18 @@ use crate::time::Span;
 use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::candidates::{self, Candidate, Candidates};
 
-/// Key, time, service and length: what stands before the fields, in bytes.
+/// The length of the header (key, time, service and length), in bytes.
 pub const BEAT_HEAD_LEN: usize = 39;
 const SIGNATURE_LEN: usize = 64;
-/// The most bytes of fields. Spec OVL-3.
+/// The maximum total length of the fields, in bytes. Spec OVL-3.
 const MAX_FIELDS: usize = 320;
-/// The longest beat, in bytes.
+/// The longest peer record, in bytes.
 pub const MAX_BEAT: usize = BEAT_HEAD_LEN + MAX_FIELDS + SIGNATURE_LEN;
-/// The most addresses of a beat.
+/// The maximum number of addresses in a peer record.
 pub const MAX_ADDRESSES: usize = 4;
 /// The longest display name, in bytes of UTF-8.
 pub const MAX_NAME: usize = 32;
-/// The most relays a beat names.
+/// The most relays a peer record names.
 pub const MAX_RELAYS: usize = 3;
 /// The highest service class: a server.
 pub const MAX_SERVICE: u8 = 4;
@@ -36,60 +37,61 @@ const TAG_NAME: u8 = 2;
 const TAG_PREKEY: u8 = 3;
 const TAG_RELAYS: u8 = 4;
 
-/// What is signed begins with this, so that no other signature of the key can be taken for it.
+/// A prefix of the signed bytes, for domain separation.
 const LABEL: &[u8] = b"tom-beat";
 
-/// A key for one-shots that is forgotten soon. Spec PRE-2.
+/// A short-lived key for 0-RTT messages. Spec PRE-2.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Prekey {
-    /// Its number, as in a one-shot's header.
+    /// Its number, as in a 0-RTT message's header.
     pub kid: u8,
-    /// When it was made, in seconds since 1970.
+    /// When it was made, in Unix seconds.
     pub created: u32,
     /// The X25519 public key.
     pub key: [u8; 32],
 }
 
-/// What every beat says.
+/// The fields that every peer record has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BeatHead {
-    /// When it was signed, in seconds since 1970.
+    /// When it was signed, in Unix seconds.
     pub time: u32,
-    /// What the node can do for others: 0 nothing, 1 a small machine on mains, 2 a telephone, 3 a
-    /// computer, 4 a server.
+    /// The node's service class: 0 none, 1 a small mains-powered device, 2 a phone, 3 a computer, 4
+    /// a server.
     pub service: u8,
-    /// Strangers can dial it, and it answers look-ups.
+    /// Whether strangers can dial the node and it answers lookups.
     pub serves: bool,
 }
 
-/// Whether a beat signed at `time` is neither over nor from the future; all in seconds since 1970, or
-/// as long as they are. Spec OVL-7.
+/// Whether a peer record signed at `time` is neither expired nor from the future. `time` and `unix`
+/// are Unix seconds. Spec OVL-7.
 #[must_use]
 pub const fn is_fresh(time: u32, unix: u64, epoch: Span, skew: Span) -> bool {
     let (time, skew) = (time as u64, skew.as_secs());
     time <= unix.saturating_add(skew) && unix <= time + 2 * epoch.as_secs() + skew
 }
 
-/// A beat whose form was checked. Whether it is true, [`Beat::verify`] says.
+/// A well-formed peer record. Use [`Beat::verify`] to check its signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Beat<'a> {
     bytes: &'a [u8],
-    /// Whose it is.
+    /// The owner's public key.
     pub key: [u8; 32],
-    /// When, and what the node is.
+    /// The time of signing and the node's service class.
     pub head: BeatHead,
     /// Where it can be dialled, at most [`MAX_ADDRESSES`].
     pub addresses: Option<Candidates<'a>>,
-    /// What it calls itself: 1 to [`MAX_NAME`] bytes, no control characters. Anybody may claim any.
+    /// Its display name: 1 to [`MAX_NAME`] bytes, with no control characters. Any node can claim
+    /// any name.
     pub name: Option<&'a str>,
     /// Its prekey.
     pub prekey: Option<Prekey>,
-    /// Neighbours that hand on to it, at most [`MAX_RELAYS`].
+    /// Neighbours that relay to it, at most [`MAX_RELAYS`].
     pub relays: Option<Contacts<'a>>,
 }
 
 impl<'a> Beat<'a> {
-    /// Checks a beat that fills `bytes`. Spec OVL-2, OVL-3.
+    /// Checks a peer record that fills `bytes`. Spec OVL-2, OVL-3.
     ///
     /// # Errors
     /// `Truncated`, `BadLength`, `BadCount`, `BadFlags` or `NotCanonical`, by the first fault from
@@ -101,7 +103,7 @@ impl<'a> Beat<'a> {
         Ok(beat)
     }
 
-    /// Reads a beat that other bytes may follow.
+    /// Reads a peer record that other bytes may follow.
     pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, DropReason> {
         let start = reader.rest();
         let key = reader.array()?;
@@ -173,13 +175,13 @@ impl<'a> Beat<'a> {
         Ok(())
     }
 
-    /// The beat as it was received, signature included.
+    /// The peer record as it was received, signature included.
     #[must_use]
     pub const fn as_bytes(&self) -> &'a [u8] {
         self.bytes
     }
 
-    /// Checks that the key is a good one and signed all this. Spec OVL-6.
+    /// Validates the key and verifies the signature. Spec OVL-6.
     ///
     /// # Errors
     /// `BadBeat`.
@@ -218,16 +220,16 @@ fn labelled<'b>(buffer: &'b mut [u8], said: &[u8]) -> Option<&'b [u8]> {
     buffer.get(..end)
 }
 
-/// Writes a beat field by field, in the order of the tags, and signs it.
+/// Writes a peer record field by field, in the order of the tags, and signs it.
 pub struct BeatWriter<'a> {
     out: Writer<'a>,
 }
 
 impl<'a> BeatWriter<'a> {
-    /// Begins a beat of this key.
+    /// Starts a peer record for this key.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn start(out: &'a mut [u8], key: &PublicKey, head: BeatHead) -> Result<Self, TooShort> {
         let mut out = Writer::new(out);
         out.put(key.as_bytes())?;
@@ -238,10 +240,10 @@ impl<'a> BeatWriter<'a> {
         Ok(Self { out })
     }
 
-    /// Adds where the node can be dialled: the first [`MAX_ADDRESSES`] of the list.
+    /// Adds the node's addresses, up to the first [`MAX_ADDRESSES`].
     ///
     /// # Errors
-    /// [`TooShort`] when the buffer does not hold it.
+    /// [`TooShort`] when the buffer is too short.
     pub fn addresses(
         &mut self,
         list: impl Iterator<Item = Candidate> + Clone,
@@ -251,11 +253,10 @@ impl<'a> BeatWriter<'a> {
         })
     }
 
-    /// Adds the name the node gives itself; one that is too long or has control characters is left
-    /// out.
+    /// Adds the display name, unless it is too long or has control characters.
     ///
     /// # Errors
-    /// [`TooShort`] when the buffer does not hold it.
+    /// [`TooShort`] when the buffer is too short.
     pub fn name(&mut self, text: &str) -> Result<(), TooShort> {
         if name(text.as_bytes()).is_err() {
             return Ok(());
@@ -266,7 +267,7 @@ impl<'a> BeatWriter<'a> {
     /// Adds the node's prekey.
     ///
     /// # Errors
-    /// [`TooShort`] when the buffer does not hold it.
+    /// [`TooShort`] when the buffer is too short.
     pub fn prekey(&mut self, prekey: &Prekey) -> Result<(), TooShort> {
         self.field(TAG_PREKEY, |out| {
             out.u8(prekey.kid)?;
@@ -275,10 +276,10 @@ impl<'a> BeatWriter<'a> {
         })
     }
 
-    /// Adds the neighbours that hand on to the node; `fill` pushes them.
+    /// Adds the node's relays, which `fill` pushes.
     ///
     /// # Errors
-    /// [`TooShort`] when the buffer does not hold it.
+    /// [`TooShort`] when the buffer is too short.
     pub fn relays(
         &mut self,
         fill: impl FnOnce(&mut ContactsWriter<'_, '_>),
@@ -301,7 +302,7 @@ impl<'a> BeatWriter<'a> {
         self.out.patch(start - 1, &[len])
     }
 
-    /// Whether a signed beat says the same, its time included.
+    /// Whether the peer record `signed` has the same contents, including the time.
     #[must_use]
     pub fn says(mut self, signed: &[u8]) -> bool {
         let fields = u16::try_from(self.out.len() - BEAT_HEAD_LEN).unwrap_or(u16::MAX);
@@ -310,10 +311,10 @@ impl<'a> BeatWriter<'a> {
         patched.is_ok() && said.and_then(|said| signed.get(..said)) == Some(self.out.written())
     }
 
-    /// Signs the beat and returns its length.
+    /// Signs the peer record and returns its length.
     ///
     /// # Errors
-    /// [`TooShort`] when the buffer does not hold the signature, or the fields are too many.
+    /// [`TooShort`] if the signature does not fit the buffer, or the fields are too long.
     pub fn sign(mut self, keys: &impl Keys) -> Result<usize, TooShort> {
         let fields = self.out.len() - BEAT_HEAD_LEN;
         if fields > MAX_FIELDS {

@@ -1,19 +1,19 @@
-//! Somebody who can be dialled: a key and where it may be. Nothing in it is signed: the key is proven
-//! by the link that a dial gives.
+//! A node to dial: its key and its candidates. None of this is signed. The link's handshake proves
+//! the key.
 
 use crate::error::DropReason;
 use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::candidates::{self, Candidate, Candidates};
 
-/// The most contacts of one list.
+/// The maximum number of contacts in a list.
 pub const MAX_CONTACTS: usize = 12;
 
 /// One entry: `pk 32 | candidates`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contact<'a> {
-    /// Who must be there; not checked to be a usable key.
+    /// The key that must answer the dial. It has not been validated.
     pub key: [u8; 32],
-    /// Where it may be.
+    /// The addresses to dial.
     pub candidates: Candidates<'a>,
 }
 
@@ -57,7 +57,7 @@ fn entry<'a>(reader: &mut Reader<'a>) -> Result<Contact<'a>, DropReason> {
     Ok(Contact { key, candidates })
 }
 
-/// Writes a list entry by entry behind what a buffer holds already.
+/// Appends a list to a buffer, entry by entry.
 pub struct ContactsWriter<'w, 'a> {
     out: &'w mut Writer<'a>,
     count_at: usize,
@@ -77,7 +77,7 @@ impl<'w, 'a> ContactsWriter<'w, 'a> {
         })
     }
 
-    /// Adds an entry; `false`, and nothing changed, when the list or the buffer is full.
+    /// Adds an entry. Returns `false` and changes nothing if the list or the buffer is full.
     #[must_use]
     pub fn push(&mut self, key: &[u8; 32], list: impl Iterator<Item = Candidate> + Clone) -> bool {
         if usize::from(self.count) >= self.most {

@@ -10,22 +10,22 @@ use crate::wire::ids::{Handle, Reference};
 #[cfg(test)]
 mod tests;
 
-/// The most references of one CHECK.
+/// The maximum number of references in a CHECK.
 pub const MAX_CHECKED: usize = 16;
 /// Where the envelope begins in a STORE frame.
 pub const STORED_ENVELOPE_AT: usize = FRAME_HEAD_LEN + 4;
-/// Seconds of a day: a place is good for one.
+/// A day in seconds. A place is valid for one day.
 const DAY: u32 = 86_400;
 
-/// The type of a frame of custody.
+/// The type of a custody frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum CustodyFrameType {
-    /// Who has these envelopes?
+    /// Asks whether the receiver holds these envelopes.
     Check = 21,
-    /// An envelope to be kept.
+    /// Asks the receiver to hold an envelope.
     Store = 22,
-    /// Whether an envelope is here.
+    /// Says whether the sender holds an envelope.
     Stored = 23,
 }
 
@@ -48,7 +48,7 @@ impl CustodyFrameType {
     }
 }
 
-/// Where a message for `dst` that ends at `expiry` (Unix seconds) is kept. Spec CUS-1.
+/// The place of a message for `dst` that expires at `expiry` (Unix seconds). Spec CUS-1.
 #[must_use]
 pub fn place_of(dst: Handle, expiry: u32) -> Handle {
     let day = (expiry / DAY).to_le_bytes();
@@ -60,8 +60,8 @@ pub fn place_of(dst: Handle, expiry: u32) -> Handle {
     ))
 }
 
-/// What only somebody with the envelope can answer to `nonce`; `parts` are its bytes with `path` 0.
-/// Spec CUS-5.
+/// The answer to `nonce` that proves possession of an envelope. `parts` are the envelope's bytes
+/// with `path` set to 0. Spec CUS-5.
 #[must_use]
 pub fn proof_of<'a>(nonce: u32, parts: impl Iterator<Item = &'a [u8]>) -> [u8; 8] {
     let mut hash = Sha256::new()
@@ -115,27 +115,27 @@ impl Iterator for Checked<'_> {
 /// A checked view of one frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CustodyFrame<'a> {
-    /// Who has these envelopes?
+    /// Asks whether the receiver holds these envelopes.
     Check {
-        /// Names the question.
+        /// Matches the answer to this request.
         nonce: u32,
-        /// Which ones.
+        /// The envelopes to check.
         references: Checked<'a>,
     },
-    /// An envelope to be kept.
+    /// Asks the receiver to hold an envelope.
     Store {
-        /// Names the question.
+        /// Matches the answer to this request.
         nonce: u32,
-        /// Its bytes, not looked at yet.
+        /// The envelope, not yet parsed.
         envelope: &'a [u8],
     },
-    /// Whether an envelope is here.
+    /// Says whether the sender holds an envelope.
     Stored {
-        /// Of the question.
+        /// The nonce of the request.
         nonce: u32,
-        /// Which one.
+        /// The envelope in question.
         reference: Reference,
-        /// [`proof_of`] it; all zero: it is not here.
+        /// Its [`proof_of`], or all zero if the sender does not hold it.
         proof: [u8; 8],
     },
 }
@@ -144,7 +144,7 @@ impl<'a> CustodyFrame<'a> {
     /// Checks the body of a frame. Spec CUS-2.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// The drop reason, if the body is malformed.
     pub fn parse(kind: CustodyFrameType, body: &'a [u8]) -> Result<Self, DropReason> {
         let mut reader = Reader::new(body);
         let nonce = reader.u32()?;
@@ -167,10 +167,11 @@ impl<'a> CustodyFrame<'a> {
         Ok(frame)
     }
 
-    /// Writes a STORE frame and returns its length; `fill` writes the envelope and says how long it is.
+    /// Writes a STORE frame and returns its length. `fill` writes the envelope and returns the
+    /// envelope's length.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it; so below.
+    /// [`TooShort`] when `out` is too short.
     pub fn store(
         out: &mut [u8],
         nonce: u32,
@@ -187,7 +188,7 @@ impl<'a> CustodyFrame<'a> {
     /// Writes a STORED frame.
     ///
     /// # Errors
-    /// As above.
+    /// [`TooShort`] when `out` is too short.
     pub fn stored(
         out: &mut [u8],
         nonce: u32,
@@ -212,7 +213,7 @@ impl<'a> CheckWriter<'a> {
     /// Begins the frame.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn start(out: &'a mut [u8], nonce: u32) -> Result<Self, TooShort> {
         let mut out = open(out, CustodyFrameType::Check)?;
         out.u32(nonce)?;
@@ -220,7 +221,7 @@ impl<'a> CheckWriter<'a> {
         Ok(Self { out, count: 0 })
     }
 
-    /// Adds a reference; `false`, and nothing changed, when the frame or the buffer is full.
+    /// Adds a reference. Returns `false` and changes nothing if the frame or the buffer is full.
     #[must_use]
     pub fn push(&mut self, reference: Reference) -> bool {
         if usize::from(self.count) >= MAX_CHECKED || self.out.put(&reference.0).is_err() {

@@ -7,24 +7,24 @@ use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::frame::FRAME_HEAD_LEN;
 use crate::wire::ids::Handle;
 
-/// The most beats of one list.
+/// The maximum number of peer records in a list.
 pub const MAX_BEATS: usize = 8;
 
 /// The type of a frame of the open network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum OpenFrameType {
-    /// Whether two nodes keep the link between them.
+    /// Negotiates whether two nodes stay neighbours.
     Neighbour = 11,
-    /// Beats of some nodes.
+    /// A sample of peer records.
     Peers = 12,
-    /// Somebody wants to be dialled.
+    /// A node asks to be dialled.
     Meet = 13,
-    /// A look-up's question.
+    /// A lookup request.
     Find = 14,
-    /// Its answer.
+    /// The answer to a lookup request.
     Found = 15,
-    /// A beat to be kept for whoever looks it up.
+    /// A peer record to store for future lookups.
     Keep = 16,
 }
 
@@ -50,19 +50,19 @@ impl OpenFrameType {
     }
 }
 
-/// What one end of a link says about keeping it.
+/// A step in the negotiation about staying neighbours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Attachment {
-    /// May we be neighbours?
+    /// Asks to become neighbours.
     Ask = 1,
-    /// The same, from somebody without neighbours: only a full table says no.
+    /// Asks urgently, because the sender has no neighbours. Only a node with a full table refuses.
     Need = 2,
-    /// Yes, or so be it.
+    /// Accepts.
     Yes = 3,
-    /// No room.
+    /// Refuses for lack of room.
     No = 4,
-    /// No longer.
+    /// Ends the arrangement.
     Bye = 5,
 }
 
@@ -79,7 +79,7 @@ impl Attachment {
     }
 }
 
-/// A checked list of beats as it was received: `count 1 | beat*`.
+/// A checked list of peer records as it was received: `count 1 | beat*`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Beats<'a> {
     entries: Reader<'a>,
@@ -115,39 +115,39 @@ impl<'a> Iterator for Beats<'a> {
 /// A checked view of one frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OpenFrame<'a> {
-    /// Whether two nodes keep the link between them.
+    /// Negotiates whether two nodes stay neighbours.
     Neighbour(Attachment),
-    /// Beats of some nodes.
+    /// A sample of peer records.
     Peers {
-        /// The other end is to answer with some of its own.
+        /// Whether the receiver should answer with a sample of its own.
         wanted: bool,
-        /// The beats.
+        /// The peer records.
         beats: Beats<'a>,
     },
-    /// Somebody wants to be dialled.
+    /// A node asks to be dialled.
     Meet {
-        /// By whom; none: by anybody who is no neighbour of theirs.
+        /// The node that should dial. If none, any node that is not yet a neighbour may.
         by: Handle,
-        /// Who and where.
+        /// The peer record of the node to dial.
         beat: Beat<'a>,
     },
-    /// A look-up's question.
+    /// A lookup request.
     Find {
-        /// The asker's number for it.
+        /// Matches the answer to this request.
         nonce: u32,
-        /// Who is looked for.
+        /// The handle to look up.
         handle: Handle,
     },
-    /// Its answer.
+    /// The answer to a lookup request.
     Found {
-        /// The number of the question.
+        /// The nonce of the request.
         nonce: u32,
-        /// Beats of keys with that handle.
+        /// Peer records of keys with that handle.
         beats: Beats<'a>,
-        /// Nodes that are nearer.
+        /// Nodes nearer to the handle.
         contacts: Contacts<'a>,
     },
-    /// A beat to be kept for whoever looks it up.
+    /// A peer record to store for future lookups.
     Keep(Beat<'a>),
 }
 
@@ -155,7 +155,8 @@ impl<'a> OpenFrame<'a> {
     /// Checks the body of a frame of type `ftype`. Spec OVL-2.
     ///
     /// # Errors
-    /// `UnknownFrame` when it is none of the open network's; else what is wrong with the body.
+    /// `UnknownFrame` if the type is not one of the open network's. Otherwise the drop reason of a
+    /// malformed body.
     pub fn parse(ftype: u8, body: &'a [u8]) -> Result<Self, DropReason> {
         let kind = OpenFrameType::from_code(ftype).ok_or(DropReason::UnknownFrame)?;
         let mut reader = Reader::new(body);
@@ -196,7 +197,7 @@ impl<'a> OpenFrame<'a> {
     /// Writes a NEIGHBOUR frame and returns its length.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it; so below.
+    /// [`TooShort`] when `out` is too short.
     pub fn neighbour(out: &mut [u8], what: Attachment) -> Result<usize, TooShort> {
         whole(out, OpenFrameType::Neighbour, |w| w.u8(what as u8))
     }
@@ -204,7 +205,7 @@ impl<'a> OpenFrame<'a> {
     /// Writes a MEET frame.
     ///
     /// # Errors
-    /// As above.
+    /// [`TooShort`] when `out` is too short.
     pub fn meet(out: &mut [u8], by: Handle, beat: &[u8]) -> Result<usize, TooShort> {
         whole(out, OpenFrameType::Meet, |w| {
             w.put(&by.0)?;
@@ -215,7 +216,7 @@ impl<'a> OpenFrame<'a> {
     /// Writes a FIND frame.
     ///
     /// # Errors
-    /// As above.
+    /// [`TooShort`] when `out` is too short.
     pub fn find(out: &mut [u8], nonce: u32, handle: Handle) -> Result<usize, TooShort> {
         whole(out, OpenFrameType::Find, |w| {
             w.u32(nonce)?;
@@ -226,7 +227,7 @@ impl<'a> OpenFrame<'a> {
     /// Writes a KEEP frame.
     ///
     /// # Errors
-    /// As above.
+    /// [`TooShort`] when `out` is too short.
     pub fn keep(out: &mut [u8], beat: &[u8]) -> Result<usize, TooShort> {
         whole(out, OpenFrameType::Keep, |w| w.put(beat))
     }
@@ -256,7 +257,7 @@ pub(super) fn close(mut w: Writer<'_>) -> Result<usize, TooShort> {
     Ok(w.len())
 }
 
-/// Writes a list of beats behind what stands before it.
+/// Appends a list of peer records to a frame.
 struct BeatList {
     count_at: usize,
     count: u8,
@@ -278,17 +279,17 @@ impl BeatList {
     }
 }
 
-/// Writes a PEERS frame beat by beat.
+/// Writes a PEERS frame, one peer record at a time.
 pub struct PeersWriter<'a> {
     out: Writer<'a>,
     list: BeatList,
 }
 
 impl<'a> PeersWriter<'a> {
-    /// Begins the frame; `wanted`: the other end is to answer with some of its own.
+    /// Starts the frame. `wanted` asks the receiver to answer with a sample of its own.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn start(out: &'a mut [u8], wanted: bool) -> Result<Self, TooShort> {
         let mut out = open(out, OpenFrameType::Peers.code())?;
         out.u8(u8::from(wanted))?;
@@ -296,7 +297,7 @@ impl<'a> PeersWriter<'a> {
         Ok(Self { out, list })
     }
 
-    /// Adds a beat; `false`, and nothing changed, when the frame or the buffer is full.
+    /// Adds a peer record. Returns `false` and changes nothing if the frame or the buffer is full.
     #[must_use]
     pub fn push(&mut self, beat: &[u8]) -> bool {
         self.list.push(&mut self.out, beat)
@@ -311,17 +312,17 @@ impl<'a> PeersWriter<'a> {
     }
 }
 
-/// Writes a FOUND frame: beats first, then contacts.
+/// Writes a FOUND frame: peer records first, then contacts.
 pub struct FoundWriter<'a> {
     out: Writer<'a>,
     list: BeatList,
 }
 
 impl<'a> FoundWriter<'a> {
-    /// Begins the answer to the question with this number.
+    /// Starts the answer to the request with this nonce.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn start(out: &'a mut [u8], nonce: u32) -> Result<Self, TooShort> {
         let mut out = open(out, OpenFrameType::Found.code())?;
         out.u32(nonce)?;
@@ -329,7 +330,7 @@ impl<'a> FoundWriter<'a> {
         Ok(Self { out, list })
     }
 
-    /// Adds a beat; `false`, and nothing changed, when the frame or the buffer is full.
+    /// Adds a peer record. Returns `false` and changes nothing if the frame or the buffer is full.
     #[must_use]
     pub fn push(&mut self, beat: &[u8]) -> bool {
         self.list.push(&mut self.out, beat)
@@ -338,7 +339,7 @@ impl<'a> FoundWriter<'a> {
     /// Adds the contacts that `fill` pushes, ends the frame and returns its length.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn finish(
         mut self,
         fill: impl FnOnce(&mut ContactsWriter<'_, '_>),

@@ -11,7 +11,7 @@ mod tests;
 
 /// The longest payload of a broadcast, in bytes: every link carries it.
 pub const MAX_GOSSIP: usize = 1_000;
-/// The most ids of one IHAVE.
+/// The maximum number of ids in an IHAVE.
 pub const MAX_HAVES: usize = 64;
 
 /// The type of a frame of the broadcast tree.
@@ -20,11 +20,11 @@ pub const MAX_HAVES: usize = 64;
 pub enum GossipFrameType {
     /// A broadcast.
     Gossip = 17,
-    /// Ids of broadcasts that can be had.
+    /// Announces the ids of broadcasts that the sender has.
     Have = 18,
-    /// A broadcast is wanted, and those to come.
+    /// Requests a broadcast, and all future ones in full.
     Graft = 19,
-    /// Ids are enough from now on.
+    /// Asks for only the ids of future broadcasts.
     Prune = 20,
 }
 
@@ -48,7 +48,7 @@ impl GossipFrameType {
     }
 }
 
-/// The name of a broadcast: the head of a hash of what it says and until when.
+/// The id of a broadcast: the first 8 bytes of a hash of its expiry and payload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct GossipId(pub [u8; 8]);
 
@@ -109,18 +109,18 @@ impl Iterator for Haves<'_> {
 pub enum GossipFrame<'a> {
     /// A broadcast.
     Gossip {
-        /// How many nodes handed it on before.
+        /// How many nodes have forwarded it.
         round: u8,
-        /// When it ends, in seconds since 1970.
+        /// When it expires, in Unix seconds.
         expiry: u32,
-        /// What it says.
+        /// The application's bytes.
         payload: &'a [u8],
     },
-    /// Ids of broadcasts that can be had, each with the round it would come with.
+    /// Announces the ids of broadcasts that the sender has, each with its round.
     Have(Haves<'a>),
-    /// This broadcast is wanted, or none, and those to come.
+    /// Requests this broadcast, if any, and all future ones in full.
     Graft(GossipId),
-    /// Ids are enough from now on.
+    /// Asks for only the ids of future broadcasts.
     Prune,
 }
 
@@ -128,7 +128,7 @@ impl<'a> GossipFrame<'a> {
     /// Checks the body of a frame. Spec GSP-2.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// The drop reason, if the body is malformed.
     pub fn parse(kind: GossipFrameType, body: &'a [u8]) -> Result<Self, DropReason> {
         let mut reader = Reader::new(body);
         let frame = match kind {
@@ -155,7 +155,7 @@ impl<'a> GossipFrame<'a> {
     /// Writes a GOSSIP frame and returns its length.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it; so below.
+    /// [`TooShort`] when `out` is too short.
     pub fn gossip(
         out: &mut [u8],
         round: u8,
@@ -172,7 +172,7 @@ impl<'a> GossipFrame<'a> {
     /// Writes a GRAFT frame.
     ///
     /// # Errors
-    /// As above.
+    /// [`TooShort`] when `out` is too short.
     pub fn graft(out: &mut [u8], id: GossipId) -> Result<usize, TooShort> {
         let mut w = open(out, GossipFrameType::Graft)?;
         w.put(&id.0)?;
@@ -182,7 +182,7 @@ impl<'a> GossipFrame<'a> {
     /// Writes a PRUNE frame.
     ///
     /// # Errors
-    /// As above.
+    /// [`TooShort`] when `out` is too short.
     pub fn prune(out: &mut [u8]) -> Result<usize, TooShort> {
         close(open(out, GossipFrameType::Prune)?)
     }
@@ -198,14 +198,14 @@ impl<'a> HaveWriter<'a> {
     /// Begins the frame.
     ///
     /// # Errors
-    /// [`TooShort`] when `out` does not hold it.
+    /// [`TooShort`] when `out` is too short.
     pub fn start(out: &'a mut [u8]) -> Result<Self, TooShort> {
         let mut out = open(out, GossipFrameType::Have)?;
         out.u8(0)?;
         Ok(Self { out, count: 0 })
     }
 
-    /// Adds an id; `false`, and nothing changed, when the frame or the buffer is full.
+    /// Adds an id. Returns `false` and changes nothing if the frame or the buffer is full.
     #[must_use]
     pub fn push(&mut self, id: GossipId, round: u8) -> bool {
         let [a, b, c, d, e, f, g, h] = id.0;

@@ -1,9 +1,8 @@
-//! What nodes of an open network tell each other about themselves and others. Spec: overlay.
+//! The frames and peer records of the open network. Spec: overlay.
 //!
-//! These frames have types of their own, 11 and up; those from 17 on are the broadcast tree's, and
-//! those from 21 on custody's. A node
-//! that takes no part in the open network skips them like any unknown frame, so [`super::Frame`] does
-//! not know them.
+//! Their frame types start at 11. Those of the broadcast tree start at 17, and those of custody
+//! at 21. A node outside the open network skips them like any unknown frame, so [`super::Frame`]
+//! does not include them.
 
 mod beat;
 mod contact;

@@ -22,7 +22,7 @@ fn keys(n: u8) -> SoftKeys {
     SoftKeys::from_seed([n; 32])
 }
 
-/// A beat with everything in it.
+/// A peer record with everything in it.
 fn beat() -> Vec<u8> {
     let keys = keys(1);
     let head = BeatHead {
@@ -89,7 +89,7 @@ fn each_fault_of_a_beat_has_its_reason() {
     assert_eq!(with(&|b| b[36] = 0x13), Some(DropReason::BadFlags));
     assert_eq!(with(&|b| b[36] = 5), Some(DropReason::BadFlags));
     assert_eq!(with(&|b| b[38] = 2), Some(DropReason::TooBig));
-    // The first field is said to be the fourth: the next one does not ascend.
+    // Give the first field a high tag, so that the tags do not ascend.
     assert_eq!(
         with(&|b| b[BEAT_HEAD_LEN] = 9),
         Some(DropReason::NotCanonical)
@@ -98,7 +98,7 @@ fn each_fault_of_a_beat_has_its_reason() {
         with(&|b| b[BEAT_HEAD_LEN + 2] = 9),
         Some(DropReason::BadCount)
     );
-    // Of two faults the first one counts.
+    // If there are two faults, the first is reported.
     let both: &dyn Fn(&mut Vec<u8>) = &|b| (b[36], b[38]) = (5, 2);
     assert_eq!(with(both), Some(DropReason::BadFlags));
     let cut: &dyn Fn(&mut Vec<u8>) = &|b| {

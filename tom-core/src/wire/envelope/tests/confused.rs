@@ -1,4 +1,4 @@
-//! What is written of a [`Head`] that fits neither the function nor the body.
+//! Tests of emitting with a [`Head`] that contradicts the function or the body.
 
 use super::*;
 
@@ -21,8 +21,8 @@ fn heads() -> impl Iterator<Item = Head> {
     })
 }
 
-/// Of an answer the attempt, the hops and the expiry; of the others the rest too, but for the
-/// commit flag, which follows from the body.
+/// The header that should be written. An answer keeps only attempt, hops and expiry. Other kinds
+/// keep everything except the commit flag, which follows from the body.
 fn expected(head: Head, kind: Kind, commit: Option<Commit>) -> Head {
     let (flags, dst) = if kind.is_answer() {
         (Flags::NONE, Handle::NONE)
@@ -122,7 +122,7 @@ fn the_function_decides_what_is_begun() {
     }
 }
 
-/// A view that was iterated to its end has nothing left to say.
+/// An exhausted view has no proofs to write.
 #[test]
 fn what_is_left_of_an_acks_view_is_written() {
     let bytes = ack(3);

@@ -14,7 +14,7 @@ fn types_are_one_to_eight() {
     }
 }
 
-/// LNK-13, LNK-14: a trailer has a length, which stays in the frame and is its tag's.
+/// LNK-13, LNK-14: a trailer's length must fit the frame and match its tag.
 #[test]
 fn trailers_are_checked_one_by_one() {
     let trace = |entries: usize| {
