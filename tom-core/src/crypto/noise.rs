@@ -1,7 +1,7 @@
 //! `Noise_IK_25519_ChaChaPoly_SHA256`, in place and without an allocator. Spec: session, "Handshake".
 //!
-//! The handshake is implemented here because the protocol needs three things that existing crates
-//! lack: the chaining key after the first message (for the ACK secret), a cached static-static
+//! The handshake is implemented here, not taken from a crate, because the protocol needs three
+//! things: the chaining key after the first message (for the ACK secret), a cached static-static
 //! agreement, and in-place buffers.
 //!
 //! ```text
@@ -9,13 +9,13 @@
 //! message 2: e 32 | enc(payload)+16                       <- e, ee, se
 //! ```
 
-use zeroize::{Zeroize, ZeroizeOnDrop};
+mod symmetric;
 
-use super::{BadTag, Key, Suite, TAG_LEN, wipe};
+use zeroize::ZeroizeOnDrop;
+
+use self::symmetric::Symmetric;
+use super::{BadTag, Key, Suite, TAG_LEN};
 use crate::identity::{Keys, SharedSecret, WeakKey, XPublic};
-
-/// The Noise protocol name. It is exactly 32 bytes long, so it serves as the initial hash.
-const NAME: &[u8; 32] = b"Noise_IK_25519_ChaChaPoly_SHA256";
 
 /// Where the payload of message 1 begins.
 pub const PAYLOAD1_AT: usize = 80;
@@ -51,94 +51,6 @@ impl From<BadTag> for NoiseError {
     fn from(BadTag: BadTag) -> Self {
         Self::BadTag
     }
-}
-
-/// Noise's symmetric state without its cipher key, which lives only between two steps.
-#[derive(Clone)]
-struct Symmetric {
-    ck: [u8; 32],
-    h: [u8; 32],
-}
-
-impl Drop for Symmetric {
-    fn drop(&mut self) {
-        self.zeroize();
-    }
-}
-
-impl ZeroizeOnDrop for Symmetric {}
-
-impl Zeroize for Symmetric {
-    fn zeroize(&mut self) {
-        wipe(&mut self.ck);
-        wipe(&mut self.h);
-    }
-}
-
-impl Symmetric {
-    /// Initialises the state with the protocol name, the prologue and the responder's key. Spec
-    /// SES-1.
-    fn start<C: Suite>(prologue: &[u8], responder: &XPublic) -> Self {
-        let mut state = Self {
-            ck: *NAME,
-            h: *NAME,
-        };
-        state.mix_hash::<C>(prologue);
-        state.mix_hash::<C>(&responder.0);
-        state
-    }
-
-    fn mix_hash<C: Suite>(&mut self, data: &[u8]) {
-        self.h = C::sha256(&[&self.h, data]);
-    }
-
-    /// MixKey: the new cipher key; its nonce counter starts at 0 and is used once here.
-    fn mix_key<C: Suite>(&mut self, secret: &SharedSecret) -> Key {
-        let (ck, k) = hkdf2::<C>(&self.ck, secret.as_bytes());
-        self.ck = *ck.as_bytes();
-        k
-    }
-
-    /// Encrypts `part[..part.len() - 16]` in place and writes the tag after it. Fails if `part` is
-    /// shorter than a tag.
-    fn seal<C: Suite>(&mut self, k: &Key, part: &mut [u8]) -> Result<(), NoiseError> {
-        let (text, tag) = part
-            .split_last_chunk_mut::<TAG_LEN>()
-            .ok_or(NoiseError::Short)?;
-        *tag = C::aead_seal(k.as_bytes(), 0, &self.h, text);
-        self.mix_hash::<C>(part);
-        Ok(())
-    }
-
-    /// Decrypts `part` in place. The plaintext is all but its last 16 bytes.
-    fn open<C: Suite>(&mut self, k: &Key, part: &mut [u8]) -> Result<(), NoiseError> {
-        // The hash covers the ciphertext, which the decryption replaces.
-        let h = C::sha256(&[&self.h, part]);
-        let (text, tag) = part
-            .split_last_chunk_mut::<TAG_LEN>()
-            .ok_or(NoiseError::Short)?;
-        C::aead_open(k.as_bytes(), 0, &self.h, text, tag)?;
-        self.h = h;
-        Ok(())
-    }
-
-    fn split<C: Suite>(&self) -> Split {
-        let (k_i2r, k_r2i) = hkdf2::<C>(&self.ck, &[]);
-        Split {
-            k_i2r,
-            k_r2i,
-            ack_root: Key::new(C::hmac(&self.ck, &[b"tom-ackroot"])),
-            h: self.h,
-        }
-    }
-}
-
-/// HKDF of Noise with two outputs.
-fn hkdf2<C: Suite>(ck: &[u8; 32], input: &[u8]) -> (Key, Key) {
-    let temp = Key::new(C::hmac(ck, &[input]));
-    let first = Key::new(C::hmac(temp.as_bytes(), &[&[1]]));
-    let second = Key::new(C::hmac(temp.as_bytes(), &[first.as_bytes(), &[2]]));
-    (first, second)
 }
 
 /// X25519 with an ephemeral secret.
@@ -344,23 +256,6 @@ fn split2(buf: &mut [u8]) -> Result<(&mut [u8; 32], &mut [u8]), NoiseError> {
         return Err(NoiseError::Short);
     }
     Ok((e_public, payload))
-}
-
-impl Symmetric {
-    /// The steps `e, ee, se`, which are the same at both ends.
-    fn second<C: Suite>(
-        &self,
-        e_public: &[u8; 32],
-        ee: &SharedSecret,
-        se: &SharedSecret,
-    ) -> (Self, Key) {
-        let mut state = self.clone();
-        state.mix_hash::<C>(e_public);
-        // `ee` only advances the chaining key. `se` replaces its cipher key before any use.
-        let _unused = state.mix_key::<C>(ee);
-        let k = state.mix_key::<C>(se);
-        (state, k)
-    }
 }
 
 impl Initiator {

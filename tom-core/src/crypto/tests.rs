@@ -125,8 +125,11 @@ fn handshake_known_answer() {
         );
     }
     assert_eq!(here.ack_root.as_bytes(), there.ack_root.as_bytes());
+    second_epoch_known_answer(&here, &bob);
+}
 
-    // A message of the second epoch. The vector has no content type.
+/// A message of the second epoch. The vector has no content type.
+fn second_epoch_known_answer(here: &noise::Split, bob: &SoftKeys) {
     let aad = data_aad(
         0x13,
         0,

@@ -173,16 +173,15 @@ fn number() -> impl Strategy<Value = Vec<u8>> {
     prop_oneof![0..300_u32, any::<u32>()].prop_map(varint)
 }
 
-/// A frame of any type, sometimes with unknown trailers.
-pub(super) fn frame() -> impl Strategy<Value = Vec<u8>> {
-    let bytes = |range| prop::collection::vec(any::<u8>(), range);
+/// The body of an ENVELOPE frame.
+fn wrapped() -> impl Strategy<Value = Vec<u8>> {
     let trailers = (
         any::<bool>(),
         prop::option::of(1..=8_usize),
         any::<Option<[u8; 8]>>(),
         any::<bool>(),
     );
-    let wrapped = (envelope(), trailers).prop_map(|(envelope, (zero, trace, stamp, other))| {
+    (envelope(), trailers).prop_map(|(envelope, (zero, trace, stamp, other))| {
         let mut body = (envelope.len() as u16).to_le_bytes().to_vec();
         body.extend(envelope);
         if zero {
@@ -200,7 +199,12 @@ pub(super) fn frame() -> impl Strategy<Value = Vec<u8>> {
             body.extend([200, 3, 1, 2, 3]);
         }
         body
-    });
+    })
+}
+
+/// A frame of any type, sometimes with unknown trailers.
+pub(super) fn frame() -> impl Strategy<Value = Vec<u8>> {
+    let bytes = |range| prop::collection::vec(any::<u8>(), range);
     let hello = (any::<u8>(), number(), prop::option::of(number()), number()).prop_map(
         |(profile, max_frame, unix, features)| {
             let mut body = vec![1, profile];
@@ -221,7 +225,7 @@ pub(super) fn frame() -> impl Strategy<Value = Vec<u8>> {
     };
     let typed = prop_oneof![
         (Just(1_u8), hello),
-        (Just(2), wrapped),
+        (Just(2), wrapped()),
         (
             Just(3),
             (1..=255_u8).prop_map(|count| {

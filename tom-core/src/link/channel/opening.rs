@@ -4,7 +4,7 @@ use zeroize::Zeroizing;
 
 use super::{Accept, Answered, Dialling, NoiseLink};
 use crate::crypto::Suite;
-use crate::crypto::noise::{NoiseError, PAYLOAD1_AT, Read1};
+use crate::crypto::noise::{NoiseError, PAYLOAD1_AT, Read1, Responder};
 use crate::identity::{Keys, PublicKey, XPublic};
 use crate::link::dial::prologue;
 use crate::link::gate::{mac_key, mac1};
@@ -109,6 +109,26 @@ impl<C: Suite> NoiseLink<C> {
             return Err(Reject::Crossed);
         }
 
+        self.answer(now, &responder, &peer, &x, from, init)?;
+        if hello.t_ms != 0 {
+            self.newest = Some((peer, hello.t_ms));
+        }
+        if let Some(remote) = self.remote.as_mut().filter(|remote| remote.public == peer) {
+            remote.ss = Some(ss);
+        }
+        Ok(())
+    }
+
+    /// Writes and queues the RESP to an authenticated INIT. `x` is the X25519 form of `peer`.
+    fn answer(
+        &mut self,
+        now: Instant,
+        responder: &Responder,
+        peer: &PublicKey,
+        x: &XPublic,
+        from: LinkSid,
+        init: Mac1,
+    ) -> Result<(), Reject> {
         let mut resp = [0; RESP_LEN];
         let (covered, place) = resp
             .split_last_chunk_mut::<MAC_LEN>()
@@ -123,12 +143,12 @@ impl<C: Suite> NoiseLink<C> {
             return Err(Reject::Overloaded);
         }
         put(head, &[&[RESP], &ours.0, &from.0]);
-        *place = mac1::<C>(&mac_key::<C>(&x), &[covered]).0;
+        *place = mac1::<C>(&mac_key::<C>(x), &[covered]).0;
         let parts = Parts {
             role: Role::Responder,
             ours,
             theirs: from,
-            peer,
+            peer: *peer,
             init,
             split,
         };
@@ -139,12 +159,6 @@ impl<C: Suite> NoiseLink<C> {
             since: now,
         });
         self.send_resp = true;
-        if hello.t_ms != 0 {
-            self.newest = Some((peer, hello.t_ms));
-        }
-        if let Some(remote) = self.remote.as_mut().filter(|remote| remote.public == peer) {
-            remote.ss = Some(ss);
-        }
         Ok(())
     }
 
