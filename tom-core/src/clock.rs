@@ -1,23 +1,24 @@
-//! Wall time inside a node: what the driver or authenticated neighbours said, carried forward by
-//! the monotonic clock. Spec: conventions, "Time".
+//! The node's wall time. It comes from the driver or from authenticated neighbours, and advances
+//! with the monotonic clock. Spec: conventions, "Time".
 
 use crate::policy::Bucket;
 use crate::time::{Instant, Span, UnixTime};
 
-/// Of this many seconds one is what neighbours may move an agreed time by. Spec CON-14.
+/// Once the time has settled, neighbours may move it by one second in this many. Spec CON-14.
 const SLEW: u64 = 16;
 
-/// So long the neighbours' time holds as it is: the first to greet may be the ones that are wrong.
+/// For this long the neighbours' median applies in full, because the first neighbours may be wrong.
 const SETTLING: Span = Span::from_secs(600);
 
-/// A driver's clock that moves by more than this many seconds was set: what was known of it is void.
+/// If the driver's clock jumps by more than this many seconds, it was set. Any correction is then
+/// void.
 const SET: u64 = 60;
 
-/// So often at once, and in a minute, neighbours may have a node correct its clock. Spec CON-15.
+/// How many corrections neighbours may cause, in a burst and per minute. Spec CON-15.
 const STEPS: u32 = 8;
 
-/// What the node believes wall time to be.
-/// No timer runs on it: ends are told by it, as moments of the monotonic clock. Spec CON-10.
+/// The node's estimate of wall time. It only converts expiries into instants of the monotonic
+/// clock; no timer runs on it. Spec CON-10.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Clock {
     set: Option<(Instant, UnixTime)>,
@@ -26,20 +27,20 @@ pub(crate) struct Clock {
     checked: Checked,
 }
 
-/// What is known of the driver's clock, and of how far this node's time has moved.
+/// The correction of the driver's clock, and the steps of the node's time.
 #[derive(Clone, Copy, Debug)]
 struct Checked {
-    /// By so many seconds the driver's clock is ahead of the time that the node goes by.
+    /// How many seconds the driver's clock is ahead of the node's time.
     ahead: i64,
-    /// Several neighbours' clocks say so.
+    /// Whether several neighbours' clocks support that correction.
     outvoted: bool,
-    /// The node's time when own messages were last given their ends, as that of the monotonic clock's zero.
+    /// The wall time at monotonic zero on which the outbox's expiries are based.
     base: u32,
-    /// They were.
+    /// Whether `base` is set.
     based: bool,
-    /// When it last stepped away from there, or the driver's clock was set, in seconds of the monotonic clock.
+    /// When the time last stepped or the driver's clock was set, in monotonic seconds.
     stepped: Option<u32>,
-    /// Steps that neighbours may bring about: each costs a seal for every message under way.
+    /// Limits the steps that neighbours cause. Each costs one seal per unsettled message.
     steps: Bucket,
 }
 
@@ -56,25 +57,25 @@ impl Default for Checked {
     }
 }
 
-/// A moment in whole seconds, which take less room.
+/// An instant in whole seconds, to save space.
 fn secs(at: Instant) -> Option<u32> {
     u32::try_from(at.as_secs()).ok()
 }
 
-/// Who said what time it is.
+/// Where the time came from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Source {
-    /// Nobody, or the first neighbour that said any.
+    /// Nowhere yet, or the first neighbour that gave one.
     #[default]
     Neighbour,
-    /// Three neighbours or more, for the first time at this moment.
+    /// The median of three or more neighbours, first taken at this instant.
     Neighbours(Instant),
-    /// The driver; nobody's word counts beside it.
+    /// The driver. The neighbours' median is then ignored.
     Driver,
 }
 
 impl Clock {
-    /// Takes the driver's word.
+    /// Sets the time from the driver.
     pub(crate) fn set(&mut self, now: Instant, unix: UnixTime) {
         #[cfg(feature = "open")]
         let unix = self.corrected(now, unix);
@@ -82,19 +83,19 @@ impl Clock {
         self.from = Source::Driver;
     }
 
-    /// Whether neighbours may be believed: the driver has said nothing.
+    /// Whether the node takes its time from neighbours, because the driver has given none.
     pub(crate) fn listens(&self) -> bool {
         self.from != Source::Driver
     }
 
-    /// Takes an authenticated neighbour's word when there is nothing better. Spec CON-12, LNK-12.
+    /// Sets the time from an authenticated neighbour, if there is none yet. Spec CON-12, LNK-12.
     pub(crate) fn hint(&mut self, now: Instant, unix: UnixTime) {
         if self.set.is_none() {
             self.set = Some((now, unix));
         }
     }
 
-    /// Takes what several neighbours agree on: as it is at first, later in small steps. Spec CON-14.
+    /// Applies the neighbours' median: in full at first, later in small steps. Spec CON-14.
     pub(crate) fn agree(&mut self, now: Instant, unix: UnixTime) {
         let mut secs = unix.as_secs();
         match (self.from, self.set) {
@@ -132,7 +133,7 @@ impl Clock {
 /// Spec: conventions, "A clock that is wrong".
 #[cfg(feature = "open")]
 impl Clock {
-    /// The driver's word, less what is known to be wrong with it.
+    /// The driver's time minus its known error.
     fn corrected(&mut self, now: Instant, unix: UnixTime) -> UnixTime {
         let unix = unix.as_secs();
         let own = self.own(now);
@@ -150,7 +151,7 @@ impl Clock {
         Some(unix.saturating_add_signed(self.checked.ahead))
     }
 
-    /// By how many seconds the driver's clock is ahead of the time that the node goes by.
+    /// How many seconds the driver's clock is ahead of the node's time.
     pub(crate) const fn ahead(&self) -> i64 {
         self.checked.ahead
     }
@@ -160,8 +161,8 @@ impl Clock {
         self.checked.outvoted
     }
 
-    /// Neighbours, maybe several, say that it is `said`: the driver's clock counts while it is no more than
-    /// `slack` seconds off. Spec CON-15.
+    /// Compares the driver's clock with the neighbours' time `said`. The driver's clock wins if it
+    /// is within `slack` seconds. Spec CON-15.
     pub(crate) fn check(&mut self, now: Instant, (said, several): (u64, bool), slack: u64) {
         let (Some(own), Some(unix)) = (self.own(now), self.unix(now)) else {
             return;
@@ -176,7 +177,7 @@ impl Clock {
         }
         let ahead = own.cast_signed().saturating_sub(right.cast_signed());
         let more = ahead.saturating_sub(self.checked.ahead);
-        // Set anew at `now`, it would lose a part of a second each time.
+        // Adjust the old reading. Setting a new one would lose a fraction of a second each time.
         if let Some((_, unix)) = &mut self.set {
             *unix = UnixTime::from_secs(unix.as_secs().saturating_sub_signed(more));
         }
@@ -184,8 +185,8 @@ impl Clock {
         self.checked.outvoted = several && ahead != 0;
     }
 
-    /// By how many seconds the node's time has moved, otherwise than by passing, since this last said so: once
-    /// it is more than `slack`. Spec CON-16.
+    /// How many seconds the node's time has stepped since this was last reported, if more than
+    /// `slack`. Spec CON-16.
     pub(crate) fn stepped(&mut self, now: Instant, slack: u64) -> Option<i64> {
         let zero = self.unix(now)?.wrapping_sub(now.as_secs()) as u32;
         if !core::mem::replace(&mut self.checked.based, true) {
@@ -200,14 +201,15 @@ impl Clock {
         Some(by)
     }
 
-    /// Whether the last step, of either clock, is so young that a neighbour may have missed the HELLO that told it.
+    /// Whether either clock stepped so recently that a neighbour may have missed the HELLO about
+    /// it.
     pub(crate) fn stepped_lately(&self, now: Instant) -> bool {
         let since = |then: u32| now.as_secs().saturating_sub(then.into());
         let stepped = self.checked.stepped;
         stepped.is_some_and(|stepped| since(stepped) < SETTLING.as_secs())
     }
 
-    /// Whether the node's time went on as it should since then.
+    /// Whether the time has not stepped since `then`.
     pub(crate) fn went_on_since(&self, then: Instant) -> bool {
         self.checked
             .stepped

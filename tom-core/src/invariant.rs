@@ -1,5 +1,5 @@
-//! Rules that hold unless this crate has a bug: they panic in debug builds and tests, and in release
-//! builds drop the input, count it and say so with `Event::Bug`.
+//! Internal invariants. A violation is a bug in this crate, and panics in debug builds and tests. A
+//! release build drops the input, counts it and reports `Event::Bug`.
 
 /// Which internal rule did not hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

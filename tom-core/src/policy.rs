@@ -5,13 +5,13 @@ use crate::time::{Instant, Span};
 #[cfg(test)]
 mod tests;
 
-/// The parts of a token: milliseconds in a minute.
+/// The units per token: the milliseconds in a minute.
 const TOKEN: u32 = 60_000;
 
 /// A token bucket: at most `capacity` at once, refilled at a steady rate.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Bucket {
-    /// In parts of which a token has [`TOKEN`], so that no rate per minute is rounded.
+    /// Counted in units of 1 / [`TOKEN`], so that no rate per minute is rounded.
     level: u32,
     capacity: u32,
     at: Instant,
@@ -53,7 +53,7 @@ pub(crate) fn smooth(old: Option<Span>, sample: Span) -> Span {
     }
 }
 
-/// The wait before attempt `sends + 1`, `sends` counting those made: doubled each time, within bounds.
+/// The wait after `sends` attempts. It doubles each time, up to `max`.
 pub(crate) fn backoff(first: Span, max: Span, sends: u32) -> Span {
     let factor = 1u64 << sends.saturating_sub(1).min(20);
     let wait = first.times(factor);

@@ -33,21 +33,21 @@ pub(crate) struct Context<'a> {
     pub(crate) scratch: Lent<'a, u8>,
 }
 
-/// Entries worked off by one `Tick`.
+/// The most entries that one `Tick` processes.
 pub(crate) const WORK: u32 = 64;
-/// How often tables are purged of what has ended.
+/// How often expired entries are purged.
 pub(crate) const HOUSEKEEPING: Span = Span::from_secs(60);
 pub(crate) const BAD: Refusal = Refusal::Misuse(Misuse::BadRecord);
 
-/// What a step made of its input.
+/// The result of handling an input.
 pub(crate) type Step = Result<Option<MessageId>, Fault>;
 
 /// Why a step did not use its input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fault {
-    /// The caller's doing.
+    /// The caller's fault.
     Refused(Refusal),
-    /// The network's.
+    /// The network's fault.
     Dropped(DropReason),
 }
 
@@ -68,7 +68,7 @@ pub(crate) fn full(table: TableName, capacity: u32) -> Fault {
 }
 
 impl Context<'_> {
-    /// Counts a drop and goes on.
+    /// Counts a drop.
     pub(crate) fn drop(&mut self, reason: DropReason) -> Fault {
         self.stats.count(reason);
         Fault::Dropped(reason)
@@ -84,7 +84,7 @@ impl Context<'_> {
         self.out.notify(Event::Bug(crate::invariant::broken(bug)));
     }
 
-    /// Nobody can make a message immortal, and nothing dead is carried on. Spec ENV-23, ENV-24.
+    /// Rejects an envelope that has expired, or whose expiry is too far ahead. Spec ENV-23, ENV-24.
     pub(crate) fn check_life(&self, head: &Head, mine: bool) -> Result<(), DropReason> {
         let Some(unix) = self.unix() else {
             return Ok(());
@@ -99,7 +99,7 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Whether a life is over at this wall time; with `grace` clocks may differ. Spec ENV-24.
+    /// Whether `expiry` has passed at this wall time. `grace` allows for clock skew. Spec ENV-24.
     pub(crate) fn is_over(&self, unix: u64, expiry: u32, grace: bool) -> bool {
         let skew = if grace { self.config.skew.as_secs() } else { 0 };
         u64::from(expiry) + skew < unix && !planted!(ForgetExpiry)

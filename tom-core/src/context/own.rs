@@ -10,18 +10,19 @@ pub(crate) const CANDIDATES_LEN: usize = 1 + MAX_CANDIDATES * 20;
 /// The node's own small state that belongs to no concern.
 #[derive(Clone, Debug)]
 pub(crate) struct Own {
-    /// The largest frame this node takes, in bytes.
+    /// The largest frame this node accepts, in bytes.
     pub(crate) max_frame: u32,
     pub(crate) housekeeping: Instant,
-    /// Numbers the envelopes handed on.
+    /// A counter for forwarded envelopes.
     pub(crate) serial: u32,
-    /// Storage refused a record: it is offered again with the next housekeeping.
+    /// Set if storage refused a record. The next housekeeping offers it again.
     pub(crate) offer_again: bool,
-    /// When to look whether two nodes have one key, in seconds of the monotonic clock; 0: never.
+    /// When to check for two nodes with one key, in monotonic seconds. 0 means never.
     #[cfg(feature = "open")]
     pub(crate) twins: u32,
     candidates: CandidateList,
-    /// Addresses neighbours see us at, and who said so first.
+    /// Addresses at which neighbours see us, each with its first reporter and whether a second
+    /// agreed.
     observed: heapless::Vec<(Candidate, Handle, bool), 4>,
 }
 
@@ -43,8 +44,8 @@ impl Own {
         self.candidates = list.to_list();
     }
 
-    /// A neighbour's word about our address counts once a second neighbour says the same, since a
-    /// single one could send our peers dialling anywhere. Spec LNK-28.
+    /// Records the address at which a neighbour sees us. It counts only once a second neighbour
+    /// agrees, because a single liar could make our peers dial anywhere. Spec LNK-28.
     pub(crate) fn observe(&mut self, peer: Handle, list: Candidates<'_>) {
         for candidate in list.take(1) {
             match self
@@ -63,7 +64,7 @@ impl Own {
         }
     }
 
-    /// Writes the addresses to tell others; `None` when there are none.
+    /// Writes this node's candidates. Returns `None` if there are none.
     pub(crate) fn candidates(&self, out: &mut [u8]) -> Option<usize> {
         let list = self.addresses();
         if list.as_slice().is_empty() {
@@ -72,7 +73,7 @@ impl Own {
         list.emit(out).ok()
     }
 
-    /// The addresses to tell others.
+    /// This node's candidates.
     pub(crate) fn addresses(&self) -> CandidateList {
         let mut list = self.candidates.clone();
         for (candidate, _, sure) in &self.observed {

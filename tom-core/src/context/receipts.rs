@@ -11,7 +11,7 @@ use crate::wire::{
 /// The declared path that came with an envelope.
 pub(crate) type Trace = heapless::Vec<u8, MAX_TRACE_LEN>;
 
-/// An envelope's way in.
+/// A received envelope's in-link, header and reference.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Arrival {
     pub(crate) link: LinkRef,
@@ -31,14 +31,13 @@ impl Arrival {
 }
 
 impl Context<'_> {
-    /// Tells the neighbour that its envelope is in good hands. Spec LNK-17, LNK-18.
+    /// Sends TAKEN for an accepted envelope. Spec LNK-17, LNK-18.
     pub(crate) fn send_taken(&mut self, link: LinkRef, reference: Reference) {
         self.out
             .push(link, Queue::Control, LinkJob::Taken(reference));
     }
 
-    /// Tells the sender, by the way the envelope came, why it was not taken.
-    /// Spec ENV-17, ENV-18, RTE-34, SES-31.
+    /// Sends a NACK over the envelope's in-link. Spec ENV-17, ENV-18, RTE-34, SES-31.
     pub(crate) fn nack(&mut self, arrival: Arrival, code: NackCode, arg: u32) {
         let now = self.now;
         let allowed = code != NackCode::NoKey
@@ -58,15 +57,15 @@ impl Context<'_> {
         self.out.push(arrival.link, Queue::Control, job);
     }
 
-    /// Sends something back where an envelope first came from and where it last did: the attempt is
-    /// not authenticated, so a repeated copy must not draw answers away from the first.
+    /// Sends an answer over an envelope's first and latest in-links. The attempt is not
+    /// authenticated, so a replayed copy must not divert answers from the first.
     pub(crate) fn send_both(&mut self, first: LinkRef, last: LinkRef, job: LinkJob) -> bool {
         let to_first = first != last && self.out.push(first, Queue::Control, job);
         self.out.push(last, Queue::Control, job) || to_first
     }
 
-    /// Proves a copy of what was proven before, back the way it came: that proof may have been lost
-    /// on the direct link.
+    /// Acknowledges a duplicate over its in-link. The earlier ACK may have been lost on the direct
+    /// link.
     pub(crate) fn ack_copy(&mut self, arrival: Arrival, secret: Secret, expiry: u32) {
         self.stats.duplicates += 1;
         let job = LinkJob::Ack {
@@ -97,7 +96,7 @@ impl Context<'_> {
         Encoded::Part(frame.finish())
     }
 
-    /// Proofs that are due together, in one ACK. Spec ENV-16.
+    /// Encodes consecutive queued proofs as one ACK. Spec ENV-16.
     pub(crate) fn encode_acks(
         &mut self,
         at: LinkRef,
@@ -106,7 +105,7 @@ impl Context<'_> {
         expiry: u32,
         space: &mut [u8],
     ) -> Encoded {
-        // All proofs of one envelope share its expiry, so only those that do are put together.
+        // An ACK has one expiry, so only proofs with the same expiry can be combined.
         let head = Head::answer(Kind::Ack, expiry);
         let mtu = space.len().min(1_200 + ENVELOPE_AT);
         let Some(slot) = space.get_mut(ENVELOPE_AT..mtu) else {

@@ -11,7 +11,7 @@ use crate::session::ContactRef;
 use crate::wire::{NackCode, Secret};
 
 impl Tables<'_> {
-    /// A one-shot came again: its ACK goes again, unless the application does not have it yet.
+    /// Handles a duplicate 0-RTT message. Repeats its ACK, unless the message is still unconfirmed.
     /// Spec DLV-14, DLV-17.
     pub(crate) fn acknowledge_again(
         &mut self,
@@ -25,7 +25,7 @@ impl Tables<'_> {
         let (id, secret, expiry, answer) = (entry.id, entry.secret, entry.expiry, entry.answer);
         let sender = entry.sender;
         let link = arrival.link;
-        // The answer to its handshake says nothing of the message, so it need not wait.
+        // RESP says nothing about the message, so it need not wait.
         if let Some(sid) = answer {
             cx.out.push(link, Queue::Control, SessionJob { sid });
         }
@@ -46,9 +46,8 @@ impl Tables<'_> {
         cx.ack_copy(arrival, secret, expiry);
     }
 
-    /// A counter came again. Only the envelope that spent it is proven by its secret, and only once its
-    /// message is safe: a sender that goes on from an old copy of its records spends counters twice.
-    /// Spec DLV-18.
+    /// Handles a repeated counter. Acknowledges only the envelope that first used it, and only once
+    /// its message is safe, because a sender restored from a backup reuses counters. Spec DLV-18.
     pub(crate) fn data_again(
         &mut self,
         cx: &mut Context<'_>,
@@ -73,8 +72,8 @@ impl Tables<'_> {
         cx.ack_copy(arrival, secret, arrival.head.expiry);
     }
 
-    /// A second envelope of a message that waits for the application is acknowledged with it. A third
-    /// is not remembered: the next one may be. Spec DLV-17, DLV-19, DLV-26.
+    /// Remembers a second envelope of an unconfirmed message, to acknowledge both together. A third
+    /// is dropped, and its retry may succeed later. Spec DLV-17, DLV-19, DLV-26.
     pub(crate) fn wait_together(&mut self, receipt: &Receipt) -> Result<(), DropReason> {
         let sender = receipt.contact.handle;
         let reference = receipt.id;

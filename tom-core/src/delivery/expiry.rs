@@ -1,4 +1,4 @@
-//! The end of a message's life, and of what is remembered about it. Spec: delivery, "States".
+//! Expiry of messages, and of the state that outlives them. Spec: delivery, "States".
 
 use super::persist::{opened_key, outbox_key};
 use super::{Purpose, Tables, keep_until};
@@ -12,7 +12,7 @@ use crate::time::Span;
 use crate::wire::{MAX_ATTEMPT, MessageId};
 
 impl Tables<'_> {
-    /// A message's life is over and no proof came. Spec DLV-3.
+    /// Ends a message that expired without a proof. Spec DLV-3.
     pub(crate) fn expire(
         &mut self,
         cx: &mut Context<'_>,
@@ -52,7 +52,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Forgets proofs that nobody can send any more. Bounded work.
+    /// Removes expired proof entries, with bounded work.
     pub(super) fn purge_proofs(&mut self, cx: &Context<'_>) {
         let unix = cx.unix();
         let Some(unix) = unix else { return };
@@ -71,8 +71,8 @@ impl Tables<'_> {
         }
     }
 
-    /// One-shots end in any order, so the whole table is looked at. Without wall time each is kept
-    /// for the longest life there is. Spec MEM-7, SES-7.
+    /// Forgets expired 0-RTT messages. They expire in any order, so this scans the whole table.
+    /// Without wall time, each stays for the maximum lifetime. Spec MEM-7, SES-7.
     pub(super) fn purge_opened(&mut self, cx: &mut Context<'_>) {
         let (now, unix) = (cx.now, cx.unix());
         let skew = cx.config.skew;
@@ -82,7 +82,8 @@ impl Tables<'_> {
             let Some(entry) = self.opened.get(idx) else {
                 continue;
             };
-            // Whoever can move this node's time could otherwise have it forget, and open it again.
+            // Distrust a time that has stepped. Otherwise an attacker could move it and then replay
+            // the message.
             #[cfg(feature = "open")]
             let unix = unix.filter(|_| cx.clock.went_on_since(entry.at));
             let over = match unix {
@@ -100,7 +101,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Wall time stepped: proofs are kept as long as before. Spec CON-16.
+    /// Shifts the expiry of proof entries after wall time stepped. Spec CON-16.
     pub(crate) fn move_proof_ends(&mut self, by: i64) {
         let mut next = self.proofs.oldest();
         while let Some(idx) = next {
@@ -123,13 +124,13 @@ impl Tables<'_> {
         let end = u64::from(message.expiry).saturating_add_signed(by);
         message.expiry = u32::try_from(end.min(latest)).unwrap_or(u32::MAX);
         if message.held {
-            // It has no envelope yet: its record alone is to change.
+            // It has no envelope yet, so only its record changes.
             message.version = message.version.wrapping_add(1);
             message.durable = !keeps;
         } else {
             message.attempt = MAX_ATTEMPT + 1;
         }
-        // The copies that left did not fail.
+        // Do not count the copies already sent as failures.
         message.sent = None;
         message.taken = true;
         message.asking = false;
@@ -144,7 +145,7 @@ impl Tables<'_> {
     }
 }
 
-/// The wall time, in seconds, until which a proof of a message with this expiry is waited for.
+/// The Unix time until which a message with this expiry waits for its proof.
 pub(crate) fn end_of(cx: &Context<'_>, expiry: u32) -> u64 {
     if planted!(ForgetExpiry) {
         return keep_until(expiry);

@@ -16,7 +16,7 @@ pub(crate) struct InboxEntry {
     pub(crate) id: Reference,
     /// The envelope that arrived.
     pub(crate) reference: Reference,
-    /// What its ACK reveals; `None`: it asked for none.
+    /// The ACK secret, or `None` if no ACK was requested.
     pub(crate) secret: Option<Secret>,
     /// A later envelope of the same message, to be acknowledged with it.
     pub(crate) again: Option<Again>,
@@ -27,7 +27,7 @@ pub(crate) struct InboxEntry {
     pub(crate) in_session: bool,
     pub(crate) class: Class,
     pub(crate) expiry: u32,
-    /// It was acknowledged when it became durable; only the application's word is missing.
+    /// Set if it was acknowledged on becoming durable. The application still has to confirm it.
     pub(crate) acknowledged: bool,
     pub(crate) version: u32,
 }
@@ -41,7 +41,7 @@ pub(crate) struct Again {
 }
 
 impl InboxEntry {
-    /// What the application knows it by.
+    /// The id that the application sees.
     pub(crate) fn delivery_id(&self) -> DeliveryId {
         DeliveryId {
             sender: self.contact.handle,
@@ -55,7 +55,7 @@ impl InboxEntry {
             || (self.again).is_some_and(|again| again.reference == reference)
     }
 
-    /// Another copy of this envelope came over `link`. Spec DLV-21.
+    /// Records that another copy of this envelope arrived over `link`. Spec DLV-21.
     pub(crate) fn came_again(&mut self, reference: Reference, link: LinkRef) {
         match &mut self.again {
             Some(again) if again.reference == reference => again.link = link,
@@ -71,15 +71,15 @@ impl Entry for InboxEntry {
     }
 }
 
-/// A one-shot that was opened: kept until it expires, so that it is never delivered again.
-/// Spec SES-7.
+/// A 0-RTT message that was decrypted. It is remembered until it expires, to prevent replay. Spec
+/// SES-7.
 #[derive(Clone, Debug)]
 pub(crate) struct OpenedEntry {
     pub(crate) reference: Reference,
     /// The message it carried.
     pub(crate) id: Reference,
     pub(crate) sender: Handle,
-    /// What its ACK reveals; `None`: it is never acknowledged.
+    /// The ACK secret, or `None` if it is never acknowledged.
     pub(crate) secret: Option<Secret>,
     pub(crate) expiry: u32,
     /// When it came, for nodes without wall time.
@@ -100,7 +100,7 @@ impl Entry for OpenedEntry {
 pub(crate) struct DeliveredEntry {
     pub(crate) sender: Handle,
     pub(crate) id: Reference,
-    /// It names a later envelope of the message, and not the message itself.
+    /// Whether `id` names a later envelope of the message instead of the message itself.
     pub(crate) envelope: bool,
 }
 
@@ -115,12 +115,12 @@ fn seen_key(sender: Handle, reference: Reference) -> [u8; 16] {
     DeliveryId { sender, reference }.to_bytes()
 }
 
-/// What is known of a message that may have come before.
+/// Whether a message has arrived before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Seen {
-    /// Never.
+    /// It has not.
     No,
-    /// It waits for the application: not to be acknowledged yet.
+    /// It is waiting for the application, and must not be acknowledged yet.
     Waiting,
     /// The application has it.
     Yes,
@@ -149,7 +149,8 @@ impl Tables<'_> {
         Seen::No
     }
 
-    /// Remembers a message delivered in session; the oldest makes room. Spec MEM-8.
+    /// Remembers a message delivered in a session. Evicts the oldest entry if necessary. Spec
+    /// MEM-8.
     pub(crate) fn remember_delivered(&mut self, sender: Handle, id: Reference) {
         self.note(DeliveredEntry {
             sender,
@@ -158,8 +159,9 @@ impl Tables<'_> {
         });
     }
 
-    /// Remembers an envelope in session whose message is delivered: its copies are acknowledged again.
-    /// What is remembered anyway, under the message's id or as a one-shot, needs no more. Spec DLV-18.
+    /// Remembers a session envelope of a delivered message, so that its copies are acknowledged
+    /// again. Does nothing if it is already known, as a message id or as a 0-RTT message. Spec
+    /// DLV-18.
     pub(crate) fn remember_envelope(&mut self, sender: Handle, id: Reference) {
         if self.opened.find(&id.0).is_none() {
             self.note(DeliveredEntry {
@@ -182,7 +184,7 @@ impl Tables<'_> {
         let _full = self.delivered.insert(entry);
     }
 
-    /// What a restart leaves of the messages delivered from this sender. Spec DLV-20.
+    /// The ids of this sender's newest delivered messages, which survive a restart. Spec DLV-20.
     pub(crate) fn newest_from(&self, sender: Handle) -> Known {
         let newest =
             core::iter::successors(self.delivered.newest(), |idx| self.delivered.before(*idx));
@@ -193,7 +195,7 @@ impl Tables<'_> {
             .collect()
     }
 
-    /// The message of this sender in the inbox that this envelope carried.
+    /// Finds the inbox entry that this sender's envelope carried.
     pub(crate) fn carried_by(&self, sender: Handle, reference: Reference) -> Option<Idx> {
         let (idx, _) = self
             .inbox
@@ -202,8 +204,8 @@ impl Tables<'_> {
         Some(idx)
     }
 
-    /// Whether one more one-shot of this sender may be opened: never more than a quarter of the
-    /// table for one sender, counted over the whole table. Spec SES-7, SES-8.
+    /// Whether there is room to remember another 0-RTT message. One sender may use at most a
+    /// quarter of the table. Spec SES-7, SES-8.
     pub(crate) fn opened_room(&self, sender: Option<Handle>) -> bool {
         if self.opened.is_full() {
             return false;

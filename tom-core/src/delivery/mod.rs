@@ -1,13 +1,12 @@
-//! The truth about each message: what this node sends, and what it has received.
-//! Spec: delivery.
+//! The state of each message that this node sends or receives. Spec: delivery.
 //!
-//! *Theory.* A message of this node is an entry of the outbox until its recipient's proof comes
-//! back or its life ends. Nothing a relay says settles it. What settled, ended or was sealed again
-//! leaves a small proof entry, so that a late proof still tells the truth. On the receiving side a
-//! message waits in the inbox until the application has it; only then is it acknowledged, and what
-//! was acknowledged once is acknowledged again, never delivered again.
+//! An outgoing message stays in the outbox until its proof arrives or it expires. Nothing that a
+//! relay says can settle it. A message that settles, expires or is sealed again leaves a small
+//! proof entry, so that a late proof still counts. An incoming message waits in the inbox until the
+//! application confirms it, and is acknowledged only once it is safe. A duplicate is acknowledged
+//! again, but not delivered again.
 //!
-//! This concern chooses no route and opens no envelope; it is told and it tells.
+//! This concern does not choose routes or decrypt incoming envelopes.
 
 mod concern;
 mod duplicates;

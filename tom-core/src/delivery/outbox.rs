@@ -9,12 +9,12 @@ use crate::session::{ContactRef, Recover};
 use crate::time::{Instant, Span};
 use crate::wire::{Class, MessageId, Reference, Secret, Sid};
 
-/// What a message is for: only the application's own are reported to it.
+/// Who sent a message. Only the application's messages are reported to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose {
     /// The application's bytes.
     Application,
-    /// A read receipt, or our candidates: sent as reliably, reported to nobody.
+    /// A read receipt or our candidates. It is retried like any message, but not reported.
     Protocol,
 }
 
@@ -28,7 +28,7 @@ pub(crate) struct Message {
     pub(crate) contact: ContactRef,
     pub(crate) purpose: Purpose,
     pub(crate) state: MessageState,
-    /// The envelope, attempt and hops at their start; the bare content while `held`.
+    /// The envelope with its initial attempt and hops, or the plaintext while `held`.
     pub(crate) envelope: Chain,
     pub(crate) secret: Secret,
     pub(crate) recover: Recover,
@@ -44,21 +44,21 @@ pub(crate) struct Message {
     /// The link of the last transmission, and when it was handed over.
     pub(crate) link: Option<LinkRef>,
     pub(crate) sent: Option<Instant>,
-    /// The neighbour said it took the last transmission.
+    /// Whether the neighbour sent TAKEN for the last transmission.
     pub(crate) taken: bool,
-    /// A route is being asked for.
+    /// Whether it is waiting for a route.
     pub(crate) asking: bool,
-    /// The next attempt, not the first, comes sooner than the schedule would have it.
+    /// Whether the next retry was brought forward.
     pub(crate) hastened: bool,
-    /// The first copy and those that left when they were due: the wait doubles with each. Spec DLV-9.
+    /// Counts the first copy and the scheduled retries. Each doubles the wait. Spec DLV-9.
     pub(crate) rounds: u8,
-    /// The others since, in a row. Spec RTE-36.
+    /// Counts the early retries since the last scheduled one. Spec RTE-36.
     pub(crate) hurried: u8,
     /// Waiting in a link's queue.
     pub(crate) queued: bool,
-    /// Too long for a one-shot: waits for a session.
+    /// Whether it waits for a session, being too long for a 0-RTT message.
     pub(crate) held: bool,
-    /// The recipient said that it was read; its proof is still awaited.
+    /// Whether a read receipt arrived before the proof.
     pub(crate) read: bool,
     /// A state event is queued for the application.
     pub(crate) telling: bool,
@@ -70,7 +70,7 @@ pub(crate) struct Message {
 }
 
 impl Message {
-    /// A copy left.
+    /// Counts a transmission.
     pub(crate) fn count(&mut self) {
         self.rounds = self.rounds_then();
         let others = self.hurried.saturating_add(1);
@@ -79,7 +79,7 @@ impl Message {
         self.sends = self.sends.saturating_add(1);
     }
 
-    /// What `rounds` is when the next copy has left.
+    /// The value of `rounds` after the next transmission.
     pub(crate) fn rounds_then(&self) -> u8 {
         self.rounds.saturating_add(u8::from(!self.hastened))
     }
@@ -92,7 +92,7 @@ impl Entry for Message {
     }
 }
 
-/// What remains of an envelope that no longer has a message behind it, or was replaced by another.
+/// Checks late proofs for an envelope that was replaced, or whose message has ended.
 #[derive(Clone, Debug)]
 pub(crate) struct Proof {
     pub(crate) reference: Reference,
@@ -101,9 +101,9 @@ pub(crate) struct Proof {
     pub(crate) id: MessageId,
     pub(crate) contact: ContactRef,
     pub(crate) purpose: Purpose,
-    /// `None`: the message goes on under another envelope.
+    /// The final state, or `None` if the message continues in another envelope.
     pub(crate) end: Option<MessageState>,
-    /// Unix seconds: kept until then, room permitting.
+    /// When this entry expires, in Unix seconds. It may be evicted earlier.
     pub(crate) until: u64,
     pub(crate) took: Span,
     pub(crate) in_session: bool,
@@ -113,7 +113,7 @@ pub(crate) struct Proof {
 }
 
 impl Proof {
-    /// What proves one more envelope of a message that goes on.
+    /// The entry for an additional envelope of an unsettled message.
     pub(crate) fn of(message: &Message, reference: Reference, secret: Secret) -> Self {
         Self {
             reference,
@@ -145,9 +145,9 @@ pub(crate) struct Settled {
     pub(crate) id: MessageId,
     pub(crate) contact: ContactRef,
     pub(crate) purpose: Purpose,
-    /// The session and counter it went under.
+    /// The session and counter it was sealed with.
     pub(crate) session: Option<(Sid, u32)>,
-    /// The link the proven attempt left over, and how long ago.
+    /// The out-link of the last attempt.
     pub(crate) link: Option<LinkRef>,
     pub(crate) round_trip: Option<Span>,
     pub(crate) envelope: Option<Chain>,
@@ -159,7 +159,7 @@ pub(crate) struct Settled {
     pub(crate) late: bool,
 }
 
-/// What a proof's reference was found to be.
+/// What a reference names.
 pub(crate) enum Found {
     /// A message under way.
     Live(Idx),
@@ -176,13 +176,14 @@ impl Tables<'_> {
         self.proofs.find(&reference.0).map(Found::Past)
     }
 
-    /// The message an application's id names: its first half alone does.
+    /// Finds a message by its id. Only the first half of the id is compared.
     pub(crate) fn find_id(&self, id: MessageId) -> Option<Found> {
         self.find_named(id.reference())
     }
 
-    /// The message whose id begins with this, which is what its recipient knows it by. Most bear the name
-    /// of the envelope under way; those sealed again or held are looked for among all. Spec CNT-6.
+    /// Finds a message by the first half of its id, which is all that its recipient knows. Usually
+    /// that is the current envelope's reference. A message that was sealed again or waits for a
+    /// session needs a scan. Spec CNT-6.
     pub(crate) fn find_named(&self, name: Reference) -> Option<Found> {
         let live = |message: &Message| message.id.reference() == name;
         let ended = |proof: &Proof| proof.id.reference() == name && proof.end.is_some();
@@ -201,9 +202,9 @@ impl Tables<'_> {
         live.or_else(|| proofs.next().map(|(idx, _)| Found::Past(idx)))
     }
 
-    /// Moves a message to a later state; a later state is never taken back.
+    /// Advances a message's state. States never go backwards.
     ///
-    /// True when the application is to be told.
+    /// Returns whether to notify the application.
     pub(crate) fn advance(message: &mut Message, state: MessageState) -> bool {
         if state <= message.state {
             return false;
@@ -242,13 +243,13 @@ impl Tables<'_> {
             accepted: message.accepted,
             attempts: core::mem::take(&mut message.attempts),
         };
-        // Dropped in place, so that the keys in it are wiped where they lie.
+        // Drop it in place, so that no move leaves a copy of its keys.
         self.outbox.discard(idx);
         self.remember(proof);
         Some(ended)
     }
 
-    /// Keeps a proof; the oldest makes room. Spec MEM-8.
+    /// Stores a proof entry. Evicts the oldest if necessary. Spec MEM-8.
     pub(crate) fn remember(&mut self, proof: Proof) {
         if let Some(old) = self.proofs.find(&proof.reference.0) {
             self.proofs.remove(old);
@@ -261,16 +262,16 @@ impl Tables<'_> {
         let _full = self.proofs.insert(proof);
     }
 
-    /// Forgets what proves an envelope of a message that goes on under others.
+    /// Removes the proof entry of one envelope of an unsettled message.
     pub(crate) fn forget_proof(&mut self, reference: Reference) {
         if let Some(idx) = self.proofs.find(&reference.0) {
             self.proofs.discard(idx);
         }
     }
 
-    /// The recipient's secret came back for one of our envelopes. Spec DLV-1, CON-8.
+    /// Checks an ACK secret for one of our envelopes, and settles its message. Spec DLV-1, CON-8.
     ///
-    /// `None` when it is not ours, the secret is wrong, or it says nothing new.
+    /// Fails if the secret is wrong or the message is already settled.
     pub(crate) fn prove(
         &mut self,
         found: &Found,
@@ -292,7 +293,7 @@ impl Tables<'_> {
                 if !bool::from(proof.secret.0.ct_eq(&secret.0)) {
                     return Err(NotProven::Wrong);
                 }
-                // Any of a message's envelopes proves the message, whatever it goes under now.
+                // A proof of any of its envelopes settles the message.
                 match self.find_id(proof.id).ok_or(NotProven::Repeat)? {
                     Found::Live(live) => self
                         .settle(live, MessageState::Delivered, now)
@@ -360,7 +361,7 @@ impl Tables<'_> {
     }
 }
 
-/// What is left to do for a message that ended.
+/// What the caller needs to clean up after a message has ended.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Ended {
     pub(crate) id: MessageId,
@@ -384,7 +385,7 @@ pub(crate) fn keep_until(expiry: u32) -> u64 {
 /// Why a secret settled nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NotProven {
-    /// It does not open the commitment.
+    /// It is not the envelope's secret.
     Wrong,
     /// The message was settled before.
     Repeat,

@@ -11,11 +11,11 @@ use crate::time::Span;
 use crate::wire::{MessageId, Reference};
 use crate::{routing, session};
 
-/// A record that storage did not take is offered again after this long.
+/// The delay before a record that storage refused is offered again.
 pub(crate) const OFFER_AGAIN: Span = Span::from_secs(5);
 
-/// The record of a message of ours: it keeps its name however often the message is sealed again.
-/// Spec DRV-19.
+/// The key of an outgoing message's record. Sealing the message again does not change it. Spec
+/// DRV-19.
 pub(crate) const fn outbox_key(id: MessageId) -> RecordKey {
     RecordKey {
         kind: RecordKind::Outbox,
@@ -23,7 +23,7 @@ pub(crate) const fn outbox_key(id: MessageId) -> RecordKey {
     }
 }
 
-/// The record of an opened one-shot.
+/// The key of the record of a decrypted 0-RTT message.
 pub(super) const fn opened_key(reference: Reference) -> RecordKey {
     let [a, b, c, d, e, f, g, h] = reference.0;
     RecordKey {
@@ -87,7 +87,7 @@ impl Tables<'_> {
         Some(Prepared::Persist(opened_key(id), 1, len))
     }
 
-    /// Queues the record of an opened one-shot, if there is one under this reference.
+    /// Queues the record of the decrypted 0-RTT message with this reference, if any.
     pub(crate) fn persist_opened(&mut self, cx: &mut Context<'_>, reference: Reference) {
         if cx.config.keeps_records()
             && let Some(idx) = self.opened.find(&reference.0)
@@ -124,7 +124,8 @@ impl Tables<'_> {
         Some(idx)
     }
 
-    /// A received message is durable: it can be acknowledged, whatever becomes of the application.
+    /// Handles storage's answer for an inbox record. A durable message is acknowledged without
+    /// waiting for the application.
     pub(crate) fn inbox_persisted(
         &mut self,
         cx: &mut Context<'_>,
@@ -168,7 +169,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Queues the inbox records again that storage refused. Spec DRV-15.
+    /// Offers the inbox records that storage refused again. Spec DRV-15.
     pub(crate) fn offer_again(&mut self, cx: &mut Context<'_>) {
         let mut next = self.inbox.oldest();
         while let Some(idx) = next {

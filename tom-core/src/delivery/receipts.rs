@@ -1,4 +1,4 @@
-//! News of this node's messages short of a proof: TAKEN, PASSED and read receipts. Spec: delivery, "States".
+//! Receipts that are not proofs: TAKEN, PASSED and read receipts. Spec: delivery, "States".
 
 use super::{Found, Purpose, Tables};
 use crate::api::{Event, MessageState};
@@ -12,7 +12,7 @@ use crate::session::ContactRef;
 use crate::wire::{Reference, References};
 
 impl Tables<'_> {
-    /// The neighbour has these envelopes of ours. Spec LNK-21.
+    /// Handles TAKEN. Spec LNK-21.
     pub(crate) fn on_taken(
         &mut self,
         cx: &mut Context<'_>,
@@ -25,7 +25,7 @@ impl Tables<'_> {
         let mut fault = None;
         for reference in references {
             let Some(idx) = self.outbox.find(&reference.0) else {
-                // A relay's neighbour taking what we handed on, or one already settled.
+                // The envelope is one that we only forwarded, or is already settled.
                 continue;
             };
             let Some(message) = self.outbox.get_mut(idx) else {
@@ -50,7 +50,7 @@ impl Tables<'_> {
             if peer != Some(dst) {
                 self.tell_state(cx, idx, MessageState::Relayed);
             }
-            // What is to come sooner than the schedule would have it is not put off (DLV-13).
+            // Do not postpone a retry that was brought forward (DLV-13).
             if hastened {
                 continue;
             }
@@ -74,9 +74,8 @@ impl Tables<'_> {
         Ok(None)
     }
 
-    /// The recipient says that a message of ours was read. Only its proof makes a message
-    /// delivered, so an unproven one stays as it is and shows as read once the proof is here.
-    /// Spec CNT-8.
+    /// Handles a read receipt. Only a proof makes a message delivered, so an unproven message
+    /// becomes Read only when its proof arrives. Spec CNT-8.
     pub(crate) fn on_read(
         &mut self,
         cx: &mut Context<'_>,
@@ -111,7 +110,8 @@ impl Tables<'_> {
         }
     }
 
-    /// Tells the application a message's state, once per drain however often it changes.
+    /// Advances a message's state and notifies the application. Changes between two polls give one
+    /// event.
     pub(super) fn tell_state(&mut self, cx: &mut Context<'_>, idx: Idx, state: MessageState) {
         let Some(message) = self.outbox.get_mut(idx) else {
             return;

@@ -17,13 +17,13 @@ pub(crate) struct Receipt {
     pub(crate) arrival: Arrival,
     pub(crate) id: Reference,
     pub(crate) contact: ContactRef,
-    /// `None`: it asked for no ACK.
+    /// `None` if no ACK was requested.
     pub(crate) secret: Option<Secret>,
     pub(crate) in_session: bool,
 }
 
 impl Tables<'_> {
-    /// Room for one more message is seen to before anything is decrypted.
+    /// Checks for room in the inbox, before anything is decrypted.
     pub(crate) fn room_to_receive(
         &mut self,
         cx: &mut Context<'_>,
@@ -37,7 +37,7 @@ impl Tables<'_> {
         Ok(())
     }
 
-    /// Keeps a message, as it is, for the application. Spec CNT-7.
+    /// Stores a message for the application, unchanged. Spec CNT-7.
     pub(crate) fn store_in_inbox(
         &mut self,
         cx: &mut Context<'_>,
@@ -115,7 +115,7 @@ impl Tables<'_> {
         })
     }
 
-    /// The application has a message safely: it is acknowledged now, if it was not yet.
+    /// Handles the application's confirmation, and sends the ACK if it is still due.
     #[inline(never)]
     pub(crate) fn confirm(
         &mut self,
@@ -126,7 +126,7 @@ impl Tables<'_> {
     ) -> Step {
         let unknown = Refusal::Misuse(Misuse::UnknownId);
         let idx = self.inbox.find(&id.to_bytes()).ok_or(unknown)?;
-        // Two proofs over two links, the windows' records and the end of this one.
+        // Needs room for two proofs on two links, the session records, and this record's removal.
         if cx.out.jobs.free() < crate::egress::JOBS_PER_INPUT + 4 {
             return Err(Refusal::Backpressure.into());
         }
@@ -171,7 +171,8 @@ impl Tables<'_> {
             if !entry.acknowledged {
                 self.persist_opened(cx, entry.reference);
             }
-            // The windows that remember the message go first: records are durable in order.
+            // Records become durable in order, so first write the windows that remember the
+            // message.
             session.persist_windows(cx, entry.contact);
             let key = RecordKey {
                 kind: RecordKind::Inbox,
@@ -193,8 +194,8 @@ impl Tables<'_> {
     }
 }
 
-/// Queues the proof for a message: straight to its sender where there is a link, and back the way
-/// the copy came. One that came another way says that its sender may not hear over that link.
+/// Queues a message's ACK on the in-link and on the direct link, if any. A copy that came by
+/// another route suggests that the direct link may not work.
 pub(super) fn ack(
     cx: &mut Context<'_>,
     routing: &routing::Tables<'_>,
@@ -213,7 +214,7 @@ pub(super) fn ack(
     cx.send_both(direct.unwrap_or(from), from, job);
 }
 
-/// Proves the envelope that came, whichever of its message it is. Spec DLV-19.
+/// Acknowledges the envelope that arrived, even if it is not its message's first. Spec DLV-19.
 pub(crate) fn acknowledge(cx: &mut Context<'_>, routing: &routing::Tables<'_>, receipt: &Receipt) {
     let Some(secret) = receipt.secret else { return };
     let Arrival {

@@ -13,7 +13,7 @@ use crate::wire::{Class, Handle, MessageId, Reference, Secret, Sid, TooShort};
 /// The most a record adds to the payload it carries, in bytes.
 pub(crate) const RECORD_OVERHEAD: usize = 240;
 
-/// Writes a message of this node: everything a restarted node needs to go on proving it.
+/// Writes an outgoing message with all that is needed to resume it after a restart.
 pub(crate) fn write_message(
     message: &Message,
     to: &PublicKey,
@@ -110,7 +110,7 @@ pub(crate) fn read_message(bytes: &[u8]) -> Option<RestoredMessage<'_>> {
     })
 }
 
-/// When a message's life ends, by its record.
+/// Reads the expiry from a message's record.
 pub(crate) fn message_expiry(bytes: &[u8]) -> Option<u32> {
     let mut r = RecordReader::new(bytes)?;
     // Its id and reference, its recipient, purpose, class and trace.
@@ -171,7 +171,7 @@ pub(crate) fn read_inbox(bytes: &[u8]) -> Option<RestoredInbox<'_>> {
     })
 }
 
-/// Writes a one-shot that was opened.
+/// Writes the record of a decrypted 0-RTT message.
 pub(crate) fn write_opened(entry: &OpenedEntry, out: &mut [u8]) -> Result<usize, TooShort> {
     let mut w = RecordWriter::new(out)?;
     w.put(&entry.reference.0)?
@@ -183,12 +183,12 @@ pub(crate) fn write_opened(entry: &OpenedEntry, out: &mut [u8]) -> Result<usize,
     Ok(w.finish())
 }
 
-/// When the life of a one-shot that was opened ends, by its record.
+/// Reads the expiry from the record of a decrypted 0-RTT message.
 pub(crate) fn opened_expiry(bytes: &[u8]) -> Option<u32> {
     read_opened(bytes, Instant::ZERO).map(|entry| entry.expiry)
 }
 
-/// Reads a record of an opened one-shot.
+/// Reads the record of a decrypted 0-RTT message.
 pub(crate) fn read_opened(bytes: &[u8], now: Instant) -> Option<OpenedEntry> {
     let mut r = RecordReader::new(bytes)?;
     let (reference, id) = (Reference(r.array()?), Reference(r.array()?));

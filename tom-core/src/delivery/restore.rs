@@ -11,7 +11,7 @@ use crate::session::Recover;
 use crate::time::Span;
 use crate::wire::{MAX_ATTEMPT, message_id};
 
-/// No link: what was restored has none yet.
+/// A placeholder for the in-link of a restored message.
 const NOWHERE: LinkRef = LinkRef {
     idx: Idx::NONE,
     id: LinkId(u32::MAX),
@@ -47,7 +47,7 @@ impl Tables<'_> {
             class: restored.class,
             trace: restored.trace,
             expiry: restored.expiry,
-            // Relays may remember any of its attempts: it goes on under a new envelope.
+            // Relays may remember any of its attempts, so it needs a new envelope.
             attempt: if held { 0 } else { MAX_ATTEMPT + 1 },
             sends: 0,
             link: None,

@@ -11,24 +11,24 @@ use crate::session::ContactRef;
 use crate::time::Span;
 use crate::wire::Handle;
 
-/// Retries brought on by events rather than time come at most this often per message.
+/// The minimum interval between a message's event-triggered retries.
 const EVENT_RETRY: Span = Span::from_secs(1);
 
-/// What brings a retry on.
+/// What triggers a retry.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Why {
-    /// A way is new.
+    /// A new route was found.
     Route,
-    /// A neighbour says that the copy came to nothing, or its link refused it.
+    /// A neighbour sent a NACK, or the link refused the copy.
     Refused,
-    /// The link it left over is gone.
+    /// The out-link went down.
     Lost,
-    /// No answer is awaited any more: what was due and asked goes on. Spec DLV-9.
+    /// The search for a route ended, so the scheduled attempt goes ahead. Spec DLV-9.
     Silence,
 }
 
 impl Tables<'_> {
-    /// Sets a message's timer: in `wait`, or at its end if that is sooner.
+    /// Sets a message's timer to fire after `wait`, or at its expiry if that is sooner.
     pub(crate) fn wake_at(&mut self, cx: &Context<'_>, idx: Idx, wait: Span) {
         let Some(message) = self.outbox.get(idx) else {
             return;
@@ -39,8 +39,7 @@ impl Tables<'_> {
         self.timers.set(idx, at);
     }
 
-    /// Makes the unproven messages `which` picks try again at once, but none more often than once a
-    /// second.
+    /// Retries the messages that `which` selects, each at most once a second.
     fn retry(
         &mut self,
         cx: &Context<'_>,
@@ -57,8 +56,8 @@ impl Tables<'_> {
         }
     }
 
-    /// Makes one message try again soon: a second after its last copy left, or when it was due. A first
-    /// copy that is lost does not count, so nothing is waited for. Spec DLV-13.
+    /// Brings a retry forward to one second after the last copy, unless it is due earlier. If the
+    /// first copy's link was lost, the retry is immediate. Spec DLV-13.
     pub(crate) fn hasten(&mut self, cx: &Context<'_>, idx: Idx, why: Why) {
         let waiting = self.outbox.get_mut(idx);
         let Some(message) = waiting.filter(|message| !message.queued) else {
@@ -68,22 +67,22 @@ impl Tables<'_> {
         let sent = message.sent.filter(|_| !at_once);
         let at = sent.map_or(cx.now, |sent| sent.plus(EVENT_RETRY).max(cx.now));
         if self.timers.get(idx).is_none_or(|due| at < due) {
-            // What asks was due.
+            // A message that waits for a route was already due.
             let sooner = why == Why::Route || (why != Why::Silence && !message.asking);
             message.hastened |= message.rounds > 0 && sooner;
             self.timers.set(idx, at);
         }
     }
 
-    /// A way towards `dst` is new, or no answer about it is awaited any more. Spec DLV-12, RTE-32.
+    /// Retries messages to `dst` after a route was found or the search ended. Spec DLV-12, RTE-32.
     pub(crate) fn retry_for(&mut self, cx: &Context<'_>, dst: Handle, why: Why) {
         self.retry(cx, why, |message, _| {
             message.contact.handle == dst && (message.asking || why == Why::Route)
         });
     }
 
-    /// The neighbour behind `not` says that a copy came to nothing: the next attempt comes soon, at most
-    /// as often in a row as there are other neighbours to try. Spec RTE-36.
+    /// Retries soon after a NACK on the link `not`. This happens at most as many times in a row as
+    /// there are other neighbours to try. Spec RTE-36.
     pub(crate) fn hasten_elsewhere(&mut self, cx: &Context<'_>, idx: Idx, not: LinkId) {
         let links = cx.out.links.iter();
         let others = links.filter(|(_, link)| link.relays && link.id != not);
@@ -93,8 +92,8 @@ impl Tables<'_> {
         }
     }
 
-    /// A neighbour is new: messages that had none to go to, or whose last one is gone or leads nowhere,
-    /// try it. Spec DLV-28.
+    /// Lets stranded messages try a new neighbour: those with no out-link, or whose out-link is
+    /// gone or does not relay. Spec DLV-28.
     pub(crate) fn retry_stranded(&mut self, cx: &Context<'_>) {
         self.retry(cx, Why::Route, |message, out| {
             let leads = |link: &Link| {
@@ -106,8 +105,8 @@ impl Tables<'_> {
         });
     }
 
-    /// A link is gone, or did not take what it was given: what left over it and is not proven, or
-    /// not taken, tries another way.
+    /// Retries the messages that used a link. If it is `gone`, that is all of them. If it only
+    /// failed to send, it is those not yet taken.
     pub(crate) fn retry_over(&mut self, cx: &Context<'_>, link: LinkId, gone: bool) {
         let mut next = self.outbox.oldest();
         while let Some(idx) = next {
@@ -117,7 +116,7 @@ impl Tables<'_> {
                 && message.queued
                 && gone
             {
-                // It never left: it goes another way, no sooner than it was due.
+                // It was due but never left, so send it by another route now.
                 message.queued = false;
                 self.timers.set(idx, cx.now);
             }
@@ -129,7 +128,7 @@ impl Tables<'_> {
         });
     }
 
-    /// A session with this contact can be used: what was too long for a one-shot goes now.
+    /// Releases the messages that waited for a session with this contact.
     pub(crate) fn session_ready(&mut self, cx: &Context<'_>, at: ContactRef) {
         let mut next = self.outbox.oldest();
         while let Some(idx) = next {

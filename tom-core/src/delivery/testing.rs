@@ -105,7 +105,7 @@ pub(super) fn again(n: u8) -> Again {
     }
 }
 
-/// A one-shot of this sender that was opened.
+/// A decrypted 0-RTT message from this sender.
 pub(super) fn opened(sender: u8, n: u8) -> OpenedEntry {
     OpenedEntry {
         reference: Reference([n; 8]),

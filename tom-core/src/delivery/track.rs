@@ -13,7 +13,7 @@ use crate::session::{Recover, SealRequest, Sealed};
 use crate::time::{Instant, Span};
 use crate::wire::{ContentHead, MessageId};
 
-/// The most an envelope adds to a payload: a re-sealed one-shot.
+/// The most an envelope adds to a payload: a re-sealed 0-RTT message.
 pub(crate) const SEAL_OVERHEAD: usize = 24 + 96 + 5 + 9;
 
 impl Tables<'_> {
@@ -83,7 +83,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Puts a message's content at the start of the scratch buffer once more, as it is sealed again.
+    /// Recovers a message's plaintext into the scratch buffer, to seal it again.
     pub(crate) fn content_again<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
@@ -157,7 +157,7 @@ impl Tables<'_> {
             link: old.link,
             sent: old.sent,
             read: old.read,
-            // One number per envelope: offering its record again says nothing new.
+            // Each envelope gets one version. Offering its record again does not change it.
             version: old.version.wrapping_add(1),
             accepted: old.accepted,
             attempts: core::mem::take(&mut old.attempts),
@@ -165,13 +165,13 @@ impl Tables<'_> {
         let proof = Proof::of(old, old.reference, old.secret);
         let (contact, purpose, held) = (old.contact, old.purpose, old.held);
         let (sid, envelope) = (old.session, old.envelope);
-        // Dropped in place, so that the keys in it are wiped where they lie.
+        // Drop it in place, so that no move leaves a copy of its keys.
         self.outbox.discard(idx);
         if let Some(sid) = sid {
             let _outdated = session.settled(sid, None, false);
         }
         cx.out.pool.free(envelope);
-        // A message that was held had no envelope that a proof could be for.
+        // A message that waited for a session had no envelope to prove.
         if !held {
             self.remember(proof);
             cx.stats.resealed += 1;

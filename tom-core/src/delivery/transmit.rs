@@ -10,10 +10,10 @@ use crate::routing;
 use crate::routing::{Choice, Wish};
 use crate::wire::{ENVELOPE_AT, MAX_ATTEMPT, Reference, Trailers, set_path, wrap_envelope};
 
-/// Frame and trailers around an envelope, at most.
+/// The most bytes that a frame adds to an outgoing envelope.
 pub(crate) const FRAMING: usize = ENVELOPE_AT;
 
-/// The attempt number is used up: only a new envelope gets past the relays again.
+/// Whether all attempt numbers are used. Relays will then forward only a new envelope.
 pub(crate) fn attempts_spent(attempt: u8) -> bool {
     attempt > MAX_ATTEMPT
 }
@@ -45,7 +45,7 @@ impl Tables<'_> {
         self.wake_at(cx, idx, backoff(first, cx.config.retry_max, rounds));
     }
 
-    /// The link a message waits for takes nothing: another one may.
+    /// Moves a message from a blocked link to another one, if possible.
     pub(crate) fn unstick(
         &mut self,
         cx: &mut Context<'_>,
@@ -73,7 +73,7 @@ impl Tables<'_> {
         self.enqueue(cx, idx, link);
     }
 
-    /// One of our own messages, with its attempt; notes that it left.
+    /// Encodes an outgoing message with its attempt number, and records the transmission.
     pub(super) fn encode_message(
         &mut self,
         cx: &mut Context<'_>,
@@ -125,7 +125,7 @@ impl Tables<'_> {
     }
 }
 
-/// Another link than the one a message waits for, if one leads on.
+/// An alternative to the link that a message is queued on.
 fn other_link(
     cx: &Context<'_>,
     routing: &routing::Tables<'_>,

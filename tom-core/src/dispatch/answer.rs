@@ -1,5 +1,5 @@
-//! ACK, RESP, NACK and PASSED: for a message of this node, or on their way back.
-//! Spec: delivery, "States"; routing, "Return routes"; session, "Answer".
+//! ACK, RESP, NACK and PASSED: for a message of this node, or on their return route. Spec:
+//! delivery, "States"; routing, "Return routes"; session, "Answer".
 
 use super::World;
 use super::door::Door;
@@ -19,7 +19,7 @@ use crate::wire::{Acks, Head, NOISE2_LEN, NackCode, Proof, Reference, Sid};
 const RENEW_EVERY: Span = Span::from_secs(10);
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Secrets came back: for our own messages, or for envelopes we handed on.
+    /// Handles an ACK's proofs, for our own messages or for envelopes that we forwarded.
     #[inline(never)]
     pub(super) fn on_acks(&mut self, link: LinkRef, expiry: u32, acks: Acks<'_>) -> Step {
         let mut first = None;
@@ -29,8 +29,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 break;
             }
             if let Err(reason) = self.on_proof(link, expiry, proof) {
-                // Each proof counts for itself; the frame's verdict is the first bad one, which
-                // the caller counts.
+                // Every bad proof is counted. The first is the frame's verdict, and the caller
+                // counts that one.
                 if first.is_some() {
                     self.cx.stats.count(reason);
                 }
@@ -61,7 +61,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         step
     }
 
-    /// A message of ours is proven, by whatever way. Spec DLV-5.
+    /// Updates all concerns after one of our messages was proven. Spec DLV-5.
     pub(crate) fn on_settled(&mut self, settled: Settled, link: Option<LinkRef>) {
         if let Some(chain) = settled.envelope {
             self.cx.out.pool.free(chain);
@@ -109,7 +109,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// An answer to a handshake: ours, or one for an envelope we handed on.
+    /// Handles RESP, for our own handshake or for an envelope that we forwarded.
     #[inline(never)]
     pub(super) fn on_resp(
         &mut self,
@@ -146,7 +146,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(None)
     }
 
-    /// A hint that an envelope was not taken. It never ends a message. Spec RTE-36.
+    /// Handles a NACK. It is only a hint, and never ends a message. Spec RTE-36.
     #[inline(never)]
     pub(crate) fn on_nack(
         &mut self,
@@ -180,7 +180,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 }
                 self.renew(idx, contact)
             }
-            // One-shots need room for a day at the recipient, session messages need none.
+            // The recipient has to remember a 0-RTT message for a day. A session message needs no
+            // such room.
             NackCode::Full
                 if !in_session
                     && self
@@ -199,7 +200,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// The recipient has lost our session: the message is sealed to its identity instead.
+    /// The recipient has lost our session, so seal the message again as a 0-RTT message.
     pub(crate) fn renew(&mut self, idx: Idx, at: ContactRef) -> Step {
         let now = self.cx.now;
         let in_session = self
@@ -215,8 +216,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let fresh = contact
             .renewed
             .is_some_and(|last| now.since(last) < RENEW_EVERY);
-        // So soon after a renewal, messages of the lost session still follow it, but no new
-        // handshake is started for a mere claim.
+        // Shortly after a renewal, messages of the lost session are still sealed again. But an
+        // unauthenticated NACK starts no further handshake.
         if fresh && !in_session {
             return Err(DropReason::NackLimited.into());
         }

@@ -12,8 +12,8 @@ use crate::neighbour;
 use crate::wire::{Body, Commit, ENVELOPE_AT, Envelope, Frame, FrameType, Frames, Head, Kind};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Reads a link datagram frame by frame. A bad frame costs itself; the others are used.
-    /// Spec LNK-3, DRP-4, DRV-8.
+    /// Handles a datagram frame by frame. A bad frame does not affect the others. Spec LNK-3,
+    /// DRP-4, DRV-8.
     #[inline(never)]
     pub(super) fn datagram(&mut self, link: LinkId, bytes: &mut [u8]) -> Step {
         self.cx.stats.bytes_in = self.cx.stats.bytes_in.saturating_add(bytes.len() as u64);
@@ -22,7 +22,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         let mut first = None;
         let mut at = 0;
-        // A link that greeted in another version is closed, and the rest is not for this one. Spec LNK-10.
+        // A HELLO of another version closes the link. Ignore the frames after it. Spec LNK-10.
         while at < bytes.len() && self.cx.out.link(link).is_some() {
             if !self.cx.out.has_room() {
                 first = first.or(Some(self.cx.drop(DropReason::Backpressure)));
@@ -40,7 +40,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// Uses the frame at `at`; also says how many bytes it took. Spec LNK-6.
+    /// Handles the frame at `at`, and also returns its length. Spec LNK-6.
     pub(crate) fn frame(&mut self, link: LinkRef, bytes: &mut [u8], at: usize) -> (Step, usize) {
         let Some(rest) = bytes.get(at..) else {
             return (Ok(None), usize::MAX);
@@ -109,14 +109,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         (step, used.max(1))
     }
 
-    /// To whom an envelope is: one of ours, an answer on its way, or for somebody else.
-    /// Spec ENV-25, RTE-8.
+    /// Dispatches an envelope: it is an answer, a message for us, or a message to forward. Spec
+    /// ENV-25, RTE-8.
     fn envelope(&mut self, link: LinkRef, bytes: &mut [u8], trace: &Trace) -> Step {
         self.cx.out.carried(link, self.cx.now);
         let envelope = Envelope::parse(bytes)?;
         let head = envelope.head;
         let mine = head.dst == self.me.handle;
-        // A proof is welcome however late; whether one for others is passed on is decided there.
+        // A late proof still counts. Routing decides whether to forward one.
         if head.kind != Kind::Ack {
             self.cx.check_life(&head, mine)?;
         }

@@ -20,7 +20,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(None)
     }
 
-    /// A proof came over a relay: the two ends try a direct link.
+    /// Tries for a direct link after a proof came through a relay.
     pub(super) fn introduce(&mut self, at: ContactRef) {
         self.tell_candidates(at);
         if !self.linked(at) {
@@ -28,7 +28,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// Sends our addresses to a contact, in session and not too often. Spec CNT-9.
+    /// Sends our candidates to a contact, only in a session and with a rate limit. Spec CNT-9.
     fn tell_candidates(&mut self, at: ContactRef) {
         let now = self.cx.now;
         let mut list = [0; CANDIDATES_LEN];
@@ -43,10 +43,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .told
             .is_some_and(|last| now.since(last) < TELL_EVERY);
         let to = contact.key;
-        // Addresses go inside a session only: a one-shot's first flight is too weak for them.
+        // A 0-RTT message does not protect addresses well enough.
         let in_session = self.session.sending(now, self.cx.config, at).is_some();
         if told || !in_session || self.linked(at) {
-            // A durable node may only have to wait until its session's record is written.
+            // A durable node may just be waiting for its session's record.
             if self.cx.config.keeps_records()
                 && let Some(contact) = self.session.contacts.get_mut(at)
             {
@@ -71,7 +71,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// A session's record is written: what waited for that is told. Spec RTE-26.
+    /// Sends the candidates that waited for a session's record. Spec RTE-26.
     pub(super) fn tell_owed_candidates(&mut self, at: ContactRef) {
         let contact = self.session.contacts.get_mut(at);
         if contact.is_some_and(|contact| core::mem::take(&mut contact.intro.owed)) {
@@ -79,7 +79,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// The other end says where it can be dialled. Spec RTE-27.
+    /// Handles a contact's candidates. Spec RTE-27.
     pub(super) fn on_candidates(&mut self, at: ContactRef, list: &[u8]) {
         if self.session.note_candidates(&mut self.cx, at, list) {
             self.introduce(at);

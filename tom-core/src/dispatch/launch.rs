@@ -16,11 +16,11 @@ use crate::session::ContactRef;
 use crate::time::Span;
 use crate::wire::{Class, ContentKind, ReachAnswer};
 
-/// How often a message without any neighbour to go to looks for one.
+/// The retry interval of a message that has no usable neighbour.
 const NOWHERE_WAIT: Span = Span::from_secs(30);
-/// An empty one-shot asks for a session at most this often.
+/// An empty 0-RTT message asks for a session at most this often.
 const REQUEST_EVERY: Span = Span::from_secs(60);
-/// How long a message waits for a way to be found before it goes by what is known. Spec OVL-22.
+/// How long a message waits for a lookup before it uses the routes already known. Spec OVL-22.
 const LOOKUP_WAIT: Span = Span::from_secs(4);
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
@@ -72,12 +72,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         self.launch_as(idx, asked);
     }
 
-    /// Puts a message's next transmission into a link's queue, or sees to it that one comes.
+    /// Queues a message's next transmission, or arranges for it to happen later.
     pub(super) fn launch(&mut self, idx: Idx) {
         self.launch_as(idx, false);
     }
 
-    /// The same; `asked`: its question for a route has just ended, so it is not asked again.
+    /// Like `launch`. If `asked`, a search for a route has just ended and is not repeated.
     fn launch_as(&mut self, idx: Idx, asked: bool) {
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
@@ -138,13 +138,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         match choice {
             Choice::Over(link) => self.delivery.enqueue(&mut self.cx, idx, link),
-            // A link coming up wakes it; until then there is little to look for.
+            // A new link wakes the message, so the timer can be long.
             Choice::Probe | Choice::Nowhere if planted!(NowhereSleeps) => {}
             Choice::Probe | Choice::Nowhere => self.delivery.wake_at(&self.cx, idx, NOWHERE_WAIT),
         }
     }
 
-    /// A message that waits for a session goes when there is one that carries it.
+    /// Seals a message that waited for a session, if a session can now carry it.
     fn release_held(&mut self, idx: Idx) {
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
@@ -159,8 +159,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// A message too long for a one-shot waits for a session: an empty one-shot asks for it.
-    /// Spec DLV-24.
+    /// Sends an empty 0-RTT message to get a session for a long message. Spec DLV-24.
     fn request_session(&mut self, idx: Idx) {
         let now = self.cx.now;
         let Some(message) = self.delivery.outbox.get(idx) else {
@@ -181,7 +180,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .cx
             .unix()
             .map_or(0, |unix| u64::from(expiry).saturating_sub(unix));
-        // A session that opens too little for it would carry no more for being asked again.
+        // If the existing session's size limit is too low, a new session would not help.
         let stands = self.session.sending(now, self.cx.config, at).is_some();
         if !due || left == 0 || stands {
             return;
@@ -207,8 +206,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// The message under way that asks this contact for a session already: another one-shot would ask
-    /// no better.
+    /// The unsettled message that already offers this contact a session, if any.
     fn session_request(&self, at: ContactRef) -> Option<Idx> {
         let mut asked = self.session.pending.iter().filter(|(_, p)| p.contact == at);
         asked.find_map(|(_, p)| self.delivery.outbox.find(&p.reference.0))
@@ -224,7 +222,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(None)
     }
 
-    /// A question was answered or ended: what waited for it goes on, and a new way is tried.
+    /// Resumes the messages and copies that waited for a probe.
     pub(super) fn probe_ended(&mut self, outcome: Outcome) {
         let (dst, why) = match outcome {
             Outcome::Pending => return,

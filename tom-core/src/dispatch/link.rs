@@ -115,9 +115,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(None)
     }
 
-    /// Two links to one peer: the one dialled by the lower key stays, and whoever dialled the other
-    /// closes it. Two of the same direction: the newer one stays, since the older is likely dead.
-    /// Spec RTE-29, CON-4.
+    /// Chooses between two links to one peer. The link dialled by the lower key stays, and the node
+    /// that dialled the other closes it. If the same node dialled both, the newer stays, because
+    /// the older is probably dead. Spec RTE-29, CON-4.
     fn choose_link(&mut self, peer: &PublicKey, handle: Handle, old: LinkRef, new: LinkRef) {
         let lower_is_me = self.me.public.as_bytes() < peer.as_bytes();
         let dialed = |at: LinkRef| self.cx.out.link(at).is_some_and(|link| link.dialed);
@@ -133,7 +133,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// The neighbour speaks another version: the link is of no use. Spec LNK-10.
+    /// Closes the link to a neighbour that speaks another version. Spec LNK-10.
     pub(super) fn incompatible(&mut self, at: LinkRef, version: u8) {
         let Some(peer) = self.cx.out.link(at).map(|link| link.peer) else {
             return;
@@ -142,7 +142,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         self.close(at.id);
     }
 
-    /// Closes a link of this node's own accord.
+    /// Asks the driver to close a link, and treats it as down.
     pub(super) fn close(&mut self, id: LinkId) {
         self.cx.out.push_local(LocalJob::Close(id));
         self.link_down(id);

@@ -55,7 +55,7 @@ pub(crate) struct World<'a, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Takes one input to the concern it is for.
+    /// Passes an input to its concern.
     pub(crate) fn input(&mut self, input: Input<'_>) -> Verdict {
         let aged = self.has_ageing();
         let step = match input {
@@ -119,7 +119,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// Shows every random stream of the node.
+    /// Visits every random stream of the node.
     pub(crate) fn streams(&mut self, mut visit: impl FnMut(&mut Drbg)) {
         each_concern!(self.streams(&mut visit));
     }

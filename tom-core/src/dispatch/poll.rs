@@ -16,7 +16,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// The next output, or `None` when drained.
     pub(crate) fn poll<'b>(&mut self, buf: &'b mut [u8]) -> Option<Output<'b>> {
         while let Some(job) = self.cx.out.pop_local() {
-            // The borrow of `buf` ends with each job that comes to nothing.
+            // A job that yields nothing releases its borrow of `buf`.
             if let Some(made) = self.prepare(job, buf) {
                 return made.present(buf);
             }
@@ -45,7 +45,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         let mut len = 0;
         while let Some((queue, job)) = self.cx.out.front(at) {
-            // The first frame may be longer than the MTU; the driver has a way for such.
+            // The first frame may exceed the MTU. The driver handles such frames.
             let limit = if len == 0 {
                 buf.len()
             } else {
@@ -64,7 +64,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     self.cx.out.pop(at, queue);
                 }
                 Encoded::NoRoom if len == 0 => {
-                    // It fits no buffer at all: it cannot leave by this link.
+                    // It does not fit even an empty buffer, so drop it.
                     self.cx.out.pop(at, queue);
                     self.cx.bug(Bug::Encode);
                 }

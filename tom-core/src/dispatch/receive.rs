@@ -13,7 +13,7 @@ use crate::session::{DataRefused, Decrypted};
 use crate::wire::{Commit, Content, ContentBody, NackCode, Reference, Sid};
 use core::ops::Range;
 
-/// References of one read receipt that are looked at.
+/// The most references used from one read receipt.
 const READS: usize = 64;
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
@@ -50,7 +50,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let decrypted = match decrypted {
             Ok(decrypted) => decrypted,
             Err(reason) => {
-                // A number may have been given twice. Spec PRE-8.
+                // Two prekeys may have had the same number. Spec PRE-8.
                 let other_key = reason == DropReason::BadSeal
                     && bytes.get(crate::wire::KID_AT).is_some_and(|kid| *kid != 0);
                 if reason == DropReason::UnknownKid || other_key {
@@ -81,8 +81,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     ) -> Step {
         let sender = decrypted.contact.handle;
         if !self.delivery.opened_room(Some(sender)) {
-            // Refused, not remembered: its next copy may find room. The answer lets the sender go on
-            // in session, which needs none.
+            // Do not remember it, because a later copy may find room. The RESP lets the sender
+            // switch to a session, which needs no entry.
             self.cx.nack(arrival, NackCode::Full, 0);
             return Err(DropReason::OpenedFull.into());
         }
@@ -104,16 +104,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Ok(_) => self.receive(&receipt, seen, bytes, decrypted.content, trace),
             Err(reason) => Err(reason.into()),
         };
-        // Not remembered: its next copy may be used.
+        // Do not remember it, so that a later copy can succeed.
         if step == Err(DropReason::InboxFull.into()) || step == Err(DropReason::RateLimited.into())
         {
             return step;
         }
-        // Opened once, whatever became of it; acknowledged again only if it was used. Its record goes
-        // out behind the message's own, so that a crash between them loses neither.
+        // Remember it in any case, but repeat its ACK only if it was used. Its record follows the
+        // message's record, so a crash between the two loses nothing.
         let used = step.is_ok() || step == Err(DropReason::AlreadyDelivered.into());
-        // While the message waits it is the inbox record that knows it; this one follows when the
-        // message is safe, so that no crash and no full disk makes it look safe before.
+        // While the message waits, the inbox record covers it. Write this record only once the
+        // message is safe, so that a crash or a full disk cannot make it look safe too early.
         let waits = self.delivery.seen(sender, receipt.id) == Seen::Waiting;
         let entry = OpenedEntry {
             reference: arrival.reference,
@@ -134,7 +134,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         step
     }
 
-    /// A session message: the counter of what authenticated stays spent. Spec CNT-3, CNT-4.
+    /// Handles a session message. Once it authenticates, its counter stays spent. Spec CNT-3,
+    /// CNT-4.
     #[inline(never)]
     pub(super) fn on_data(
         &mut self,
@@ -165,7 +166,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 return Err(DropReason::Replay.into());
             }
             Err(DataRefused::Drop(reason)) => {
-                // One of the two may go on from an old copy of its records. Spec SES-36.
+                // One of the two nodes may have been restored from a backup. Spec SES-36.
                 let lost = matches!(reason, DropReason::TooOld | DropReason::TooFarAhead);
                 if lost || reason == DropReason::UnknownSession {
                     self.cx.nack(arrival, NackCode::NoKey, 0);
@@ -184,7 +185,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             secret: decrypted.secret.filter(|_| parsed.asks_ack),
             in_session: true,
         };
-        // A fresh counter is not a fresh message: it may have come sealed again, before or after.
+        // A new counter does not mean a new message: another envelope of it may have arrived.
         let seen = self.delivery.seen(receipt.contact.handle, receipt.id);
         let step = self.receive(&receipt, seen, bytes, decrypted.content, trace);
         if step.is_ok() || step == Err(DropReason::AlreadyDelivered.into()) {
@@ -193,8 +194,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         step
     }
 
-    /// Delivers an authenticated message, or sees to the acknowledgement of one that came before.
-    /// Spec DLV-17.
+    /// Delivers an authenticated message, or arranges the ACK of a duplicate. Spec DLV-17.
     fn receive(
         &mut self,
         receipt: &Receipt,
@@ -219,14 +219,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// What an authenticated content says of itself.
+    /// Parses the header of an authenticated content.
     fn content(&self, bytes: &[u8], range: &Range<usize>) -> Result<Parsed, DropReason> {
         let content = bytes.get(range.clone()).ok_or(DropReason::BadContent)?;
         let Content { asks_ack, orig, .. } = Content::parse(content)?;
         Ok(Parsed { asks_ack, orig })
     }
 
-    /// Hands an decrypted message to whoever it is for.
+    /// Passes a decrypted message to the application or to a concern, by its content type.
     fn accept(
         &mut self,
         receipt: &Receipt,
@@ -257,7 +257,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             ContentBody::Candidates(_) => {
                 let list = content.get(parsed.head().len()..).unwrap_or_default();
-                // A one-shot's first flight proves too little to make us dial anywhere.
+                // A 0-RTT message is too weakly authenticated to make us dial.
                 if receipt.in_session {
                     self.on_candidates(receipt.contact, list);
                 }

@@ -54,10 +54,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(None)
     }
 
-    /// A record is durable, or could not be made so. Spec DRV-14, DRV-15.
+    /// Handles storage's answer to a record. Spec DRV-14, DRV-15.
     #[inline(never)]
     pub(super) fn persisted(&mut self, key: RecordKey, version: u32, ok: bool) -> Step {
-        // What storage refused is offered again later, not at once: a full disk must not spin.
+        // Offer a refused record again later, so that a full disk causes no busy loop.
         match key.kind {
             RecordKind::Session => {
                 let [a, b, c, d, ..] = key.id;

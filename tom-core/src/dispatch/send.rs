@@ -16,11 +16,12 @@ use crate::time::Span;
 use crate::wire::{Class, ContentHead, ContentKind, MessageId, Reference};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Takes a message of the application, if its life and length can be. Spec ENV-22, DLV-27.
+    /// Accepts a message from the application, if its lifetime and length are allowed. Spec ENV-22,
+    /// DLV-27.
     pub(super) fn send(&mut self, send: Outgoing<'_>) -> Result<MessageId, Fault> {
         let lifetime = send.lifetime.unwrap_or(self.cx.config.max_lifetime());
-        // Whole seconds count: at least one, and what is over them makes no life too long. One of less
-        // than a second wraps round and is too long as well.
+        // Only whole seconds count, and there must be at least one. A lifetime below one second
+        // wraps around and fails the same check.
         let over_one = lifetime.as_millis().wrapping_sub(1_000);
         if over_one >= self.cx.config.max_lifetime().as_millis() {
             return Err(Refusal::Misuse(Misuse::Lifetime).into());
@@ -44,7 +45,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(id)
     }
 
-    /// The application read a message: its sender is told, as reliably as with any message.
+    /// Sends a read receipt, which is retried like any message.
     pub(super) fn send_read(&mut self, from: PublicKey, id: Reference) -> Step {
         let post = Post {
             to: from,
@@ -79,7 +80,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             let capacity = self.delivery.outbox.capacity();
             return Err(full(TableName::Outbox, capacity));
         }
-        // A quarter is for what comes: two whose own messages take all would wait for each other.
+        // Reserve a quarter for incoming messages. Otherwise two nodes with full pools would
+        // deadlock.
         let kept = self.cx.out.pool.capacity() as usize / 4 * BLOCK;
         if !self
             .cx
@@ -126,8 +128,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let sealed = self.seal(request)?;
         crypto::scrub();
         let id = sealed.id;
-        // The last entry is kept for what asks for the session that a held message waits for.
-        // The same holds for payload blocks, and for what sealing it then adds.
+        // Keep the last entry free for the session request that this message needs. Likewise keep
+        // blocks free for that request, and for sealing the message later.
         if matches!(sealed.recover, Recover::Plain) {
             let left = self.delivery.outbox.capacity() - self.delivery.outbox.len();
             if left < 2 {
@@ -170,8 +172,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(at + body.len())
     }
 
-    /// Seals the content at the start of the scratch buffer; an ended handshake is not in its way.
-    /// Spec SES-11.
+    /// Seals the content at the start of the scratch buffer. Expired handshakes are removed first
+    /// if they would block an offer. Spec SES-11.
     fn seal(&mut self, request: SealRequest) -> Result<Sealed, Refusal> {
         let _may = self.ready_to_offer(request.contact);
         let request = self.with_prekey(request);
@@ -186,8 +188,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(sealed)
     }
 
-    /// Seals a message again under a new counter or key, carrying the reference of its first
-    /// envelope. False: no room now; the old envelope goes on. Spec SES-33.
+    /// Seals a message again with a new counter or key, and with the reference of its first
+    /// envelope. Returns `false` and keeps the old envelope if there is no room. Spec SES-33.
     pub(super) fn reseal(&mut self, idx: Idx) -> bool {
         // The old envelope's blocks are free before the new one is stored.
         if !self.cx.out.pool.room_for(SEAL_OVERHEAD) {

@@ -15,7 +15,7 @@ use crate::timer::{Deadlines, Timer};
 const PENDING_GRACE: Span = Span::from_secs(60);
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Works off what is due, at most [`WORK`] entries; the deadline says whether more is.
+    /// Processes at most [`WORK`] due entries. If more are due, the next deadline shows it.
     #[inline(never)]
     pub(crate) fn tick(&mut self) -> Step {
         for _ in 0..WORK {
@@ -50,8 +50,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(None)
     }
 
-    /// Whether anything is kept that only time ends. Housekeeping is counted from when the first of
-    /// it came, so that ticks before then make no difference.
+    /// Whether any entry needs housekeeping. The interval starts with the first such entry, so
+    /// earlier ticks make no difference.
     pub(super) fn has_ageing(&self) -> bool {
         !(self.session.sessions.is_empty()
             && self.session.pending.is_empty()
@@ -60,8 +60,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             && self.routing.returns.is_empty())
     }
 
-    /// Whether a one-shot may offer a session: a handshake that has ended keeps no newer one from it.
-    /// Spec SES-11.
+    /// Whether a 0-RTT message may offer a session. Expired handshakes do not count against the
+    /// limit. Spec SES-11.
     #[inline(never)]
     pub(super) fn ready_to_offer(&mut self, contact: ContactRef) -> bool {
         if !self.session.may_offer(self.cx.config, contact) {
@@ -76,7 +76,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let skew = self.cx.config.skew.as_secs();
         let outbox = &self.delivery.outbox;
         self.session.purge_pending(|pending| {
-            // The answer travels with the proof: a minute after the message is gone, so is it.
+            // RESP travels with the proof, so it is unlikely to come a minute later.
             let gone = outbox.find(&pending.reference.0).is_none();
             let late = now.since(pending.created) >= PENDING_GRACE;
             let end = u64::from(pending.expiry) + skew;

@@ -1,4 +1,4 @@
-//! What a driver feeds and takes out, held against the rules. Spec: driver, "What a driver owes".
+//! Checks a driver's inputs and their timing against the rules. Spec: driver, "What a driver owes".
 
 use std::vec::Vec;
 
@@ -12,7 +12,7 @@ use crate::time::{Instant, Span};
 use crate::wire::{Candidate, CandidateList};
 
 impl Book {
-    /// An input comes. What to answer in the node's place, if anything.
+    /// Audits an input. Returns a verdict if the kit answers instead of the node.
     pub(super) fn enter(
         &mut self,
         who: &PublicKey,
@@ -46,7 +46,8 @@ impl Book {
         None
     }
 
-    /// Only what a node itself refuses for want of room, and Down, which the contract lets it.
+    /// Whether to refuse this input. Only inputs that a full node would refuse qualify, and Down,
+    /// which the contract also allows.
     fn refuses(&mut self, offer: Offer) -> bool {
         match offer {
             Offer::Up(_)
@@ -60,7 +61,7 @@ impl Book {
         }
     }
 
-    /// Clock and deadline. Spec DRV-11, DRV-21.
+    /// Checks that time is monotonic and that ticks are on time. Spec DRV-11, DRV-21.
     fn time(&mut self, who: &PublicKey, now: Instant, offer: Offer) {
         let tolerance = self.plan.tolerance;
         let Some(node) = self.nodes.get_mut(who) else {
@@ -90,7 +91,7 @@ impl Book {
         }
     }
 
-    /// What should have been done by now, given `more` time after the last input.
+    /// Reports what the driver should have done by `more` after the last input.
     pub(super) fn debts(&mut self, who: &PublicKey, more: Span) {
         let plan = self.plan;
         let Some(node) = self.nodes.get_mut(who) else {
@@ -139,7 +140,7 @@ impl Book {
         }
     }
 
-    /// What the input says, held against what went before.
+    /// Checks that the input is consistent with earlier inputs and outputs.
     fn facts(&mut self, who: &PublicKey, input: &Input<'_>) {
         match input {
             Input::Link(event) => self.link(who, event),
@@ -287,7 +288,7 @@ impl Book {
             wire.refused.retain(|(_, refused)| *refused != hash);
             wire.last = wire.last.filter(|(_, last)| *last != hash);
         }
-        // Two nodes may well put out the same bytes, such as their first HELLO.
+        // Two nodes can send identical bytes, such as their first HELLO.
         if self.ledger.contains(&(hash, peer)) {
             return;
         }
@@ -301,7 +302,7 @@ impl Book {
         }
     }
 
-    /// The node, or the watch in its place, answered.
+    /// Records the verdict on an input, and the node's new deadline.
     pub(super) fn left(
         &mut self,
         who: &PublicKey,
@@ -344,7 +345,7 @@ impl Book {
                     && let Some(wire) = life.links.get_mut(&link)
                     && !matches!(why, Refusal::Misuse(_))
                 {
-                    // The driver closes it; what comes from it until then does no harm.
+                    // The driver will close the link. Its datagrams do no harm until then.
                     wire.closed = true;
                 }
             }
@@ -366,7 +367,7 @@ impl Book {
         }
     }
 
-    /// An output goes out, or there is none.
+    /// Records the result of a poll.
     pub(super) fn polled(&mut self, who: &PublicKey, output: Option<&Output<'_>>, waits: bool) {
         let Some(node) = self.nodes.get_mut(who) else {
             return;
@@ -415,8 +416,8 @@ impl Book {
         hash
     }
 
-    /// A Dial that nobody asked for: the addresses are another watched node's, the key nobody's.
-    /// Spec DRV-13, DRV-24.
+    /// Injects a Dial with another watched node's addresses and a key that nobody has. Spec DRV-13,
+    /// DRV-24.
     pub(super) fn dial(&mut self, who: &PublicKey, buf: &mut [u8]) -> Option<(PublicKey, usize)> {
         let life = &self.nodes.get(who)?.life;
         if !self.plan.dial || life.dialed || !life.links.values().any(|wire| wire.up) {
@@ -447,7 +448,7 @@ impl Book {
         Some((peer, len))
     }
 
-    /// The deadline to tell: late, but always the same for the same deadline.
+    /// Delays a deadline. The same deadline always gets the same delay.
     fn later(&self, deadline: Option<Deadline>) -> Option<Deadline> {
         let Deadline { at, why } = deadline?;
         let mixed = print(&(at.as_millis() ^ self.plan.seed).to_le_bytes());
@@ -465,7 +466,7 @@ impl Book {
         told
     }
 
-    /// The run is at its end: what is owed now, stays owed.
+    /// Reports what the driver has left undone at the end of the run.
     pub(super) fn settle(&mut self) {
         let all: Vec<PublicKey> = self.nodes.keys().copied().collect();
         for who in all {

@@ -1,4 +1,4 @@
-//! What is known about the watched nodes, and what was found.
+//! The history of the watched nodes, and the breaches found so far.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::vec::Vec;
@@ -9,10 +9,10 @@ use crate::identity::PublicKey;
 use crate::time::{Instant, Span};
 use crate::wire::MessageId;
 
-/// A Dial is answered within this. Spec DRV-24.
+/// The time limit for answering a Dial. Spec DRV-24.
 pub(super) const ANSWER: Span = Span::from_secs(60);
 
-/// An input, as far as it must be offered again when refused.
+/// Identifies an input, to check that the driver offers it again after a refusal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Offer {
     Up(u32),
@@ -24,11 +24,11 @@ pub(super) enum Offer {
     Read,
     Datagram(u32),
     Tick,
-    /// Anything else: always finds room.
+    /// Any other input. These are never refused for lack of room.
     Other,
 }
 
-/// A link, as its driver told.
+/// A link's state, as the driver reported it.
 #[derive(Debug)]
 pub(super) struct Wire {
     pub(super) peer: PublicKey,
@@ -36,13 +36,13 @@ pub(super) struct Wire {
     /// The node closed it.
     pub(super) closed: bool,
     pub(super) blocked: bool,
-    /// The last Transmit, while nothing was said about it.
+    /// The last Transmit, while its outcome is unknown.
     pub(super) last: Option<(Ticket, u64)>,
-    /// Transmits the link did not take.
+    /// Transmits that the link refused.
     pub(super) refused: Vec<(Ticket, u64)>,
 }
 
-/// One record put out and not answered.
+/// A Persist that the driver has not answered yet.
 #[derive(Debug)]
 pub(super) struct Stored {
     pub(super) key: RecordKey,
@@ -51,7 +51,7 @@ pub(super) struct Stored {
     pub(super) at: Instant,
 }
 
-/// One start of a node to the next.
+/// What happened since a node last started.
 #[derive(Debug)]
 pub(super) struct Life {
     pub(super) durable: bool,
@@ -59,15 +59,15 @@ pub(super) struct Life {
     pub(super) last: Instant,
     pub(super) calls: u64,
     pub(super) clock: bool,
-    /// Something other than records and wall time came.
+    /// Whether an input other than a record or wall time has arrived.
     pub(super) begun: bool,
     pub(super) offer: Offer,
-    /// Outputs wait, since.
+    /// Since when outputs have been waiting.
     pub(super) waits: Option<Instant>,
     pub(super) short: bool,
-    /// The deadline as it was told at the latest.
+    /// The deadline last reported to the driver.
     pub(super) due: Option<Instant>,
-    /// Inputs other than Tick have come after it, since.
+    /// When the first input other than Tick arrived after that deadline.
     pub(super) overdue: Option<Instant>,
     pub(super) links: BTreeMap<u32, Wire>,
     pub(super) owed: BTreeMap<Offer, Instant>,
@@ -79,11 +79,11 @@ pub(super) struct Life {
     pub(super) storing: BTreeMap<u64, Stored>,
     pub(super) put_out: BTreeSet<(RecordKey, u32)>,
     pub(super) restored: BTreeSet<RecordKey>,
-    /// It stands still; its clock must be past this when it goes on.
+    /// Set while the node is suspended. Its clock must be past this when it resumes.
     pub(super) still: Option<Instant>,
 }
 
-/// A durable record: its place in the order, version and print.
+/// A durable record's sequence number, version and fingerprint.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Kept {
     pub(super) order: u64,
@@ -91,7 +91,7 @@ pub(super) struct Kept {
     pub(super) print: u64,
 }
 
-/// One identity over all its starts.
+/// The history of one identity across restarts.
 #[derive(Debug)]
 pub(super) struct Watched {
     pub(super) seeds: BTreeSet<u64>,
@@ -112,7 +112,7 @@ pub(super) struct Book {
     pub(super) breaches: Vec<Breach>,
     pub(super) provoked: Provoked,
     pub(super) nodes: BTreeMap<PublicKey, Watched>,
-    /// Datagrams put out, and by whom.
+    /// The fingerprint and sender of every datagram.
     pub(super) ledger: BTreeSet<(u64, PublicKey)>,
     draw: u64,
 }
@@ -130,7 +130,7 @@ impl Book {
         }
     }
 
-    /// The next number below `bound`.
+    /// A pseudo-random number below `bound`.
     pub(super) fn draw(&mut self, bound: u64) -> u64 {
         self.draw ^= self.draw << 13;
         self.draw ^= self.draw >> 7;
@@ -138,7 +138,7 @@ impl Book {
         (self.draw.wrapping_mul(0x2545_f491_4f6c_dd1d) >> 32) % bound.max(1)
     }
 
-    /// Notes a breach, once for each kind.
+    /// Records a breach, once per node and kind.
     pub(super) fn breach(&mut self, node: &PublicKey, clause: u8, what: &'static str) {
         let at = self.nodes.get(node).map_or(Instant::ZERO, |n| n.life.last);
         let told = |b: &Breach| b.node == *node && b.what == what;
@@ -153,7 +153,7 @@ impl Book {
         }
     }
 
-    /// A node was built, or built again.
+    /// Records a node's start or restart.
     pub(super) fn start(&mut self, public: PublicKey, print: u64, durable: bool, now: Instant) {
         let life = Life::new(durable, now);
         match self.nodes.get_mut(&public) {
@@ -211,7 +211,7 @@ impl Life {
         }
     }
 
-    /// It stood still until now: nothing that waited meanwhile waited for the driver.
+    /// Restarts all waiting times after a suspend, which is not the driver's fault.
     pub(super) fn stood_still(&mut self) {
         let now = self.last;
         self.still = None;
@@ -227,7 +227,7 @@ impl Life {
     }
 }
 
-/// Tells byte strings apart (FNV-1a).
+/// A fingerprint of the bytes (FNV-1a).
 pub(super) fn print(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3)

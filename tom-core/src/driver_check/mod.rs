@@ -1,17 +1,18 @@
-//! A kit that checks a driver: it watches one run, makes things hard for it, and names the rule that
-//! it broke. Spec: driver, "What a driver owes".
+//! A test kit for drivers. It watches a run, injects faults, and names each rule that the driver
+//! breaks. Spec: driver, "What a driver owes".
 //!
-//! Behind the feature `driver-check`, for tests only: a node built without it carries nothing of it.
-//! The driver under test stays as it is and owns its [`Node`] as ever. Three ways in:
+//! The kit is for tests only and needs the feature `driver-check`. Without that feature it adds
+//! nothing to a node. The driver under test needs no changes and still owns its [`Node`]. There are
+//! three entry points:
 //!
-//! * [`expect`]: every node built from now on with this identity is watched, restarts included;
-//! * [`watch`]: this node is watched;
-//! * [`run`]: two nodes of a driver are led through [`Phase`]s, if its author implements [`Subject`].
+//! * [`expect`] watches every node built from now on with a given identity, including restarts.
+//! * [`watch`] watches one existing node.
+//! * [`run`] takes two nodes through all [`Phase`]s. For this, implement [`Subject`].
 //!
-//! What is provoked, all of it legal by the contract and drawn from the plan's seed: inputs are refused
-//! or dropped with `Backpressure` while outputs wait; Sent is swallowed; deadlines are told later than
-//! they are; a Dial for a key nobody has, at addresses where somebody else answers. A [`Subject`] is
-//! also asked to stand still, and to stop and start again.
+//! All faults are allowed by the contract, and follow from the plan's seed. The kit refuses or
+//! drops inputs with `Backpressure` while outputs are waiting, discards Sent, and reports deadlines
+//! late. It also asks the driver to dial a key that nobody has, at another node's addresses. A
+//! [`Subject`] is also suspended and restarted.
 //!
 //! ```
 //! use tom_core::{Config, Node, driver_check, entropy::Seed, identity::{Keys, SoftKeys}};
@@ -48,7 +49,7 @@ use crate::time::{Instant, Span};
 use book::Book;
 pub use run::{End, Part, Phase, Subject, run};
 
-/// How many rules of the chapter the kit can find broken.
+/// The rules that the kit checks.
 pub const CLAUSES: [Clause; 15] = [
     Clause(11),
     Clause(12),
@@ -77,18 +78,18 @@ impl fmt::Display for Clause {
     }
 }
 
-/// One rule that the driver broke, and how; each kind of breach is told once per node.
+/// A rule that the driver broke. Each kind of breach is reported once per node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Breach {
     /// The rule.
     pub clause: Clause,
     /// What the driver did, or did not do.
     pub what: &'static str,
-    /// Whose driver.
+    /// The node whose driver broke the rule.
     pub node: PublicKey,
     /// The time of that node's last input.
     pub at: Instant,
-    /// In which part of a [`run`].
+    /// The phase of the [`run`], if there is one.
     pub phase: Option<Phase>,
 }
 
@@ -103,22 +104,22 @@ impl fmt::Display for Breach {
     }
 }
 
-/// What a watch provokes and how patient it is.
+/// Which faults to inject, and how long to wait for the driver.
 #[derive(Clone, Copy, Debug)]
 pub struct Plan {
-    /// Everything provoked follows from it and the driver's calls.
+    /// The injected faults depend only on this seed and the driver's calls.
     pub seed: u64,
-    /// Of 100 inputs that come while outputs wait, so many are refused or dropped for it.
+    /// The percentage of inputs to refuse or drop while outputs are waiting.
     pub refuse: u8,
-    /// Of 100 Sent, so many are swallowed.
+    /// The percentage of Sent inputs to discard.
     pub swallow: u8,
-    /// Deadlines are told up to this much later than they are.
+    /// The longest delay to add to a reported deadline.
     pub late: Span,
-    /// A Dial for a key nobody has is put out once.
+    /// Whether to inject one Dial for a key that nobody has.
     pub dial: bool,
-    /// The medium between watched nodes loses nothing: what arrives nowhere, the driver lost.
+    /// Whether the medium between watched nodes is lossless. If so, any loss is the driver's fault.
     pub lossless: bool,
-    /// The driver knows wall time.
+    /// Whether the driver knows wall time.
     pub wall: bool,
     /// How late a driver may be for anything, on its own clock. A loaded machine needs seconds.
     pub tolerance: Span,
@@ -127,7 +128,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Provokes nothing, only watches.
+    /// Only watches, and injects no faults.
     #[must_use]
     pub const fn quiet(seed: u64) -> Self {
         Self {
@@ -143,7 +144,7 @@ impl Plan {
         }
     }
 
-    /// Provokes everything that can be.
+    /// Injects every kind of fault.
     #[must_use]
     pub const fn full(seed: u64) -> Self {
         Self {
@@ -156,24 +157,24 @@ impl Plan {
     }
 }
 
-/// How often something was provoked: a check that provoked nothing shows nothing.
+/// How many faults were injected. Use this to make sure that a test exercised the driver.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Provoked {
     /// Inputs refused or dropped with `Backpressure`.
     pub refused: u32,
-    /// Sent swallowed.
+    /// Sent inputs discarded.
     pub swallowed: u32,
-    /// Deadlines told late.
+    /// Deadlines reported late.
     pub late: u32,
     /// Dials for a key nobody has.
     pub dials: u32,
-    /// Stand-stills.
+    /// Times that a node was suspended.
     pub suspends: u32,
-    /// Starts of a node that had run before.
+    /// Times that a node was restarted.
     pub restarts: u32,
 }
 
-/// What was found so far; may be read while the driver runs. Clones are handles of the same report.
+/// The findings so far. You can read them while the driver runs. Clones share one report.
 #[derive(Clone, Debug)]
 pub struct Report {
     book: Arc<Mutex<Book>>,
@@ -205,13 +206,14 @@ impl Report {
         all
     }
 
-    /// What was provoked.
+    /// How many faults were injected.
     #[must_use]
     pub fn provoked(&self) -> Provoked {
         self.lock().provoked
     }
 
-    /// Watches a second node under the same plan: what passes between watched nodes is compared.
+    /// Watches another node under the same plan. The kit compares what watched nodes send and
+    /// receive.
     pub fn also<S: Storage, K: Keys, C: Suite>(&self, node: &mut Node<S, K, C>) {
         let public = *node.public();
         node.slot().attach(public, self.clone());
@@ -223,13 +225,14 @@ impl Report {
         expected.insert(*identity, self.clone());
     }
 
-    /// Says what the driver still owes, when it has been given time and is about to end.
+    /// Records unfinished duties as breaches. Call this at the end, after the driver has had time
+    /// to finish.
     pub fn settle(&self) {
         self.lock().settle();
     }
 
     /// # Panics
-    /// A rule was broken; the message tells all breaches.
+    /// If a rule was broken. The message lists all breaches.
     #[track_caller]
     pub fn assert_clean(&self) {
         let found = self.breaches();
@@ -245,8 +248,8 @@ pub fn watch<S: Storage, K: Keys, C: Suite>(node: &mut Node<S, K, C>, plan: Plan
     report
 }
 
-/// Watches every node that this process builds from now on with this identity: for a driver that
-/// never shows its node, and for restarts.
+/// Watches every node that this process builds with this identity from now on. Use this to cover
+/// restarts, or if the driver does not expose its node.
 #[must_use]
 pub fn expect(identity: &PublicKey, plan: Plan) -> Report {
     let report = Report::new(plan);
@@ -256,9 +259,9 @@ pub fn expect(identity: &PublicKey, plan: Plan) -> Report {
 
 static EXPECTED: Mutex<BTreeMap<PublicKey, Report>> = Mutex::new(BTreeMap::new());
 
-/// The place in a node for its watch.
+/// The kit's hook inside a node.
 pub(crate) struct Slot {
-    /// Tells seeds apart; says nothing about them.
+    /// A fingerprint of the node's seed.
     print: u64,
     durable: bool,
     started: Instant,
@@ -271,7 +274,7 @@ impl fmt::Debug for Slot {
     }
 }
 
-/// A copy of a node is nobody's node: it is not watched.
+/// A clone of a node has no driver, so it is not watched.
 impl Clone for Slot {
     fn clone(&self) -> Self {
         Self {
@@ -305,20 +308,21 @@ impl Slot {
         self.watch = Some((public, report));
     }
 
-    /// Before an input: what to answer instead of using it, if anything.
+    /// Called before an input. Returns a verdict if the node should skip the input.
     pub(crate) fn enter(&self, now: Instant, input: &Input<'_>) -> Option<Verdict> {
         let (public, report) = self.watch.as_ref()?;
         report.lock().enter(public, now, input)
     }
 
-    /// After an input.
+    /// Called after an input.
     pub(crate) fn left(&self, verdict: Verdict, deadline: Option<Deadline>, waits: bool) {
         if let Some((public, report)) = &self.watch {
             report.lock().left(public, verdict, deadline, waits);
         }
     }
 
-    /// A Dial to put out now: for whom, and the length of the list written to `buf`.
+    /// The Dial to inject now, if any: its peer, and the length of the candidate list written to
+    /// `buf`.
     pub(crate) fn dial(&self, buf: &mut [u8]) -> Option<(PublicKey, usize)> {
         let (public, report) = self.watch.as_ref()?;
         report.lock().dial(public, buf)
@@ -336,7 +340,7 @@ impl Slot {
         }
     }
 
-    /// The deadline to tell.
+    /// The deadline to report to the driver.
     pub(crate) fn told(&self, deadline: Option<Deadline>) -> Option<Deadline> {
         match &self.watch {
             Some((public, report)) => report.lock().told(public, deadline),

@@ -40,7 +40,7 @@ impl Book {
             return self.breach(who, 14, "Persisted for a version that was never put out");
         }
         let this = |stored: &Stored| stored.key == key && stored.version == version;
-        // Forgotten meanwhile, or answered before.
+        // The record may have been forgotten or answered already.
         let Some(order) = life
             .storing
             .iter()
@@ -49,7 +49,7 @@ impl Book {
         else {
             return;
         };
-        // One version may have been put out twice; it is the same, and the first time counts.
+        // The same version may have been output twice. Its first position counts.
         let first = life.storing.iter().find(|(_, s)| this(s));
         let first = first.map_or(order, |(at, _)| *at);
         let mut before = life.storing.range(..first);
@@ -106,7 +106,8 @@ impl Book {
         }
     }
 
-    /// The first input that is neither wall time nor a record: all records are back. Spec DRV-16.
+    /// Checks that all records were restored. This happens at the first input that is neither wall
+    /// time nor a record. Spec DRV-16.
     pub(super) fn begun(&mut self, who: &PublicKey) {
         let Some(node) = self.nodes.get_mut(who) else {
             return;

@@ -1,4 +1,4 @@
-//! Two nodes of one driver, led through good weather and bad. Spec: driver, "What a driver owes".
+//! Runs two nodes of one driver through each kind of fault. Spec: driver, "What a driver owes".
 
 use std::collections::BTreeSet;
 use std::format;
@@ -31,17 +31,16 @@ impl End {
     }
 }
 
-/// Who a node is to be, and whom it is to be linked with.
+/// The identity of a node to start, and its peer.
 #[derive(Clone, Copy, Debug)]
 pub struct Part {
-    /// The seed of its identity: `SoftKeys::from_seed`. Everything else, the entropy above all, is
-    /// the driver's own business.
+    /// The seed for `SoftKeys::from_seed`. The driver supplies everything else, including entropy.
     pub identity: [u8; 32],
     /// The node at the other end.
     pub peer: PublicKey,
 }
 
-/// What a driver's author implements to have two of its nodes checked.
+/// Implement this to let the kit control two nodes of your driver.
 ///
 /// ```
 /// use tom_core::driver_check::{End, Part, Subject};
@@ -57,39 +56,42 @@ pub struct Part {
 /// // driver_check::run(&mut Mine {}, Plan::full(1)).assert_clean();
 /// ```
 pub trait Subject {
-    /// Starts a node, or starts it again on what it kept; links it with the other while that runs.
+    /// Starts a node, or restarts it from its records. Links it to the other node whenever that is
+    /// running.
     fn start(&mut self, end: End, part: Part);
-    /// Has its application send a message.
+    /// Sends a message as the node's application would.
     fn send(&mut self, end: End, to: PublicKey, payload: &[u8]);
-    /// What its application was given since the last call, and has safely.
+    /// The payloads that the application has safely received since the last call.
     fn delivered(&mut self, end: End) -> Vec<Vec<u8>>;
-    /// Ends a node as a crash does. False: it cannot, and no restart is tried.
+    /// Stops a node as a crash would. Return `false` if that is unsupported, and the kit skips
+    /// restarts.
     fn stop(&mut self, end: End) -> bool;
-    /// Lets time pass for both nodes. A driver on a clock of its own moves that on instead.
+    /// Lets time pass for both nodes. A driver with a simulated clock should advance it instead of
+    /// sleeping.
     fn wait(&mut self, span: Span) {
         std::thread::sleep(core::time::Duration::from_millis(span.as_millis()));
     }
-    /// Lets a node stand still for so long, as a machine that sleeps; its clock goes on. False: it
-    /// cannot, and no stand-still is tried.
+    /// Suspends a node for the given time while its clock keeps running. Return `false` if that is
+    /// unsupported, and the kit skips this phase.
     fn suspend(&mut self, _end: End, _span: Span) -> bool {
         false
     }
 }
 
-/// What a run leads through, in this order.
+/// The phases of a run, in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Phase {
-    /// Nothing is provoked.
+    /// No faults are injected.
     Quiet,
-    /// Inputs are refused while outputs wait; a Dial for a key nobody has.
+    /// Inputs are refused while outputs wait, and a Dial names a key that nobody has.
     BackPressure,
-    /// Sent is swallowed.
+    /// Sent inputs are discarded.
     LostFeedback,
-    /// Deadlines are told late.
+    /// Deadlines are reported late.
     LateTicks,
-    /// One node stands still.
+    /// One node is suspended.
     Suspend,
-    /// One node stops; the other sends; it starts again. Then the other way round.
+    /// Each node in turn stops and restarts while a message is under way.
     Restart,
 }
 
@@ -133,19 +135,19 @@ impl Phase {
     }
 }
 
-/// How long each wait of a run is.
+/// The polling interval of a run.
 const STEP: Span = Span::from_millis(20);
-/// How long a node stands still.
+/// How long a node is suspended.
 const STILL: Span = Span::from_secs(3);
-/// How often messages are sent in one phase, each way.
+/// The number of bursts per phase, in each direction.
 const BURSTS: u32 = 3;
-/// How many at once: their outputs crowd each other.
+/// The number of messages per burst, enough to make outputs queue up.
 const BURST: u32 = 4;
 /// How long a message is, in bytes: two of them fill a datagram.
 const LENGTH: usize = 500;
 
-/// Leads two nodes of a driver through all phases; ends early at a phase whose messages did not
-/// arrive. Identities follow from the plan's seed.
+/// Runs two nodes of a driver through all phases. Stops early if a phase's messages do not arrive.
+/// The identities follow from the plan's seed.
 pub fn run(subject: &mut impl Subject, plan: Plan) -> Report {
     let report = Report::new(Phase::Quiet.plan(plan));
     let mut stage = Stage {
@@ -180,7 +182,7 @@ pub fn run(subject: &mut impl Subject, plan: Plan) -> Report {
     stage.report
 }
 
-/// `span` without `part` of it.
+/// Saturating subtraction.
 fn less(span: Span, part: Span) -> Span {
     Span::from_millis(span.as_millis().saturating_sub(part.as_millis()))
 }
@@ -239,7 +241,7 @@ impl<S: Subject> Stage<'_, S> {
                 got.extend(all.iter().map(|payload| print(payload)));
             }
         }
-        // A node that was not called at all in a long wait: what did it sleep over?
+        // If a node got no input during a long wait, check what its driver missed.
         let after = calls(self);
         for (end, quiet) in End::BOTH.into_iter().zip(before.iter().zip(after)) {
             if *quiet.0 == quiet.1 {
@@ -265,7 +267,7 @@ impl<S: Subject> Stage<'_, S> {
         book.debts(&who, span);
     }
 
-    /// Messages both ways, and their proofs.
+    /// Sends messages both ways and waits for their proofs.
     fn exchange(&mut self) -> bool {
         let mut sent = Vec::new();
         for _ in 0..BURSTS {
@@ -277,7 +279,7 @@ impl<S: Subject> Stage<'_, S> {
         self.arrive(&sent)
     }
 
-    /// Waits until these are with the other's application and proven to their sender.
+    /// Waits until these messages have reached the application and their senders have the proofs.
     fn arrive(&mut self, sent: &[(End, u64)]) -> bool {
         let rounds = self.plan.patience.as_millis() / STEP.as_millis();
         for _ in 0..rounds {
@@ -307,7 +309,7 @@ impl<S: Subject> Stage<'_, S> {
             && proven.is_some_and(|node| node.proven.contains(&hash))
     }
 
-    /// Whose fault it is that a message did not arrive or was not proven.
+    /// Finds the breach that explains why a message did not arrive or was not proven.
     fn blame(&self, from: End, hash: u64) {
         let (sender, recipient) = (self.key(from), self.key(from.other()));
         let got = self.got.get(from.other() as usize);
@@ -371,14 +373,14 @@ impl<S: Subject> Stage<'_, S> {
         arrived
     }
 
-    /// Stops one, sends to it from the other and, if it is durable, what it has not got rid of.
+    /// Restarts a node while a message is under way: from it if it is durable, otherwise to it.
     fn restart(&mut self, end: End) -> bool {
         let key = self.key(end);
         let durable = {
             let book = self.report.lock();
             book.nodes.get(&key).is_some_and(|node| node.life.durable)
         };
-        // Under way when the power goes: the record is what is left of it.
+        // The message is unsettled at the crash, so only its record survives.
         let mut sent = Vec::new();
         let both = durable && self.subject.stop(end.other());
         if both {
@@ -399,7 +401,7 @@ impl<S: Subject> Stage<'_, S> {
         self.arrive(&sent)
     }
 
-    /// Gives the driver time for what it still owes, and stops it.
+    /// Gives the driver time to finish its duties, then stops both nodes.
     fn end(&mut self) {
         let pending = |stage: &Self| {
             let book = stage.report.lock();

@@ -11,8 +11,8 @@ use crate::wire::Handle;
 
 /// What a frame adds to an envelope: header, length and a full trace.
 pub(crate) const FRAME_EXTRA: usize = 5 + 50;
-/// The longest frame every node takes: an envelope all relays carry, framed and traced.
-/// Spec LNK-9, LNK-11.
+/// The frame length that every node accepts: the envelope that all relays carry, with framing and a
+/// trace. Spec LNK-9, LNK-11.
 pub(crate) const FRAME_FLOOR: u32 = CARRIED_BY_ALL + FRAME_EXTRA as u32;
 
 /// A link to a neighbour, and what waits for it.
@@ -38,33 +38,33 @@ pub(crate) struct Link {
     /// Smoothed time from an envelope to its TAKEN.
     pub(crate) rtt: Option<Span>,
     pub(crate) asks: Bucket,
-    /// Questions this node may ask the peer.
+    /// The budget of probes to the peer.
     pub(crate) questions: Bucket,
-    /// NACKs about unknown keys it gets.
+    /// The budget of NACK NO_KEY to the peer.
     pub(crate) nacks: Bucket,
     pub(crate) seals: Bucket,
     pub(crate) pings: Bucket,
-    /// What it said of the time.
+    /// What the neighbour has reported about the time.
     pub(crate) told: Told,
-    /// The wall time it goes by, as that of the monotonic clock's zero: comparable between links.
+    /// The peer's wall time at our monotonic zero, so that links can be compared.
     pub(crate) epoch: u32,
 
-    /// The address the peer is seen at, for its own use (a candidate list).
+    /// The address at which we see the peer, as a candidate list to send to it.
     pub(crate) observed: heapless::Vec<u8, 24>,
     #[cfg(feature = "open")]
     pub(crate) open: OpenLink,
 }
 
-/// What a neighbour said of the time.
+/// What the neighbour has reported about the time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Told {
     /// Nothing.
     Nothing,
-    /// Which time it goes by: it may have no clock.
+    /// Only the time it uses. It may have no clock.
     Time,
     /// Also what its own clock shows.
     Clock,
-    /// The same, and that its neighbours' clocks say that it is wrong.
+    /// Both, and that its neighbours outvote its clock.
     Outvoted,
 }
 
@@ -106,13 +106,13 @@ impl Link {
         }
     }
 
-    /// The wall time its peer goes by, as that of the monotonic clock's zero, if it said any.
+    /// The peer's wall time at our monotonic zero, if it reported one.
     pub(crate) fn time(&self) -> Option<u32> {
         (self.told != Told::Nothing).then_some(self.epoch)
     }
 
-    /// Whether the link carries a frame of this length. Before the peer has said what it takes, only
-    /// what everybody takes. Spec LNK-6.
+    /// Whether the link carries a frame of this length. Before the peer's HELLO, the limit is what
+    /// every node accepts. Spec LNK-6.
     pub(crate) fn carries(&self, frame: usize) -> bool {
         let limit = if self.greeted {
             self.max_frame
@@ -122,13 +122,13 @@ impl Link {
         frame <= limit as usize
     }
 
-    /// Learns from one more round trip.
+    /// Adds a sample of the link's round-trip time.
     pub(crate) fn saw_rtt(&mut self, sample: Span) {
         self.rtt = Some(crate::policy::smooth(self.rtt, sample));
     }
 }
 
-/// A link named so that a later link in the same slot is not mistaken for it.
+/// A reference to a link. It does not match a later link in the same slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LinkRef {
     pub(crate) idx: Idx,

@@ -30,7 +30,7 @@ pub(crate) enum Queue {
     Bulk = 2,
 }
 
-/// The queue a class leaves by; links' own control frames go before all of them.
+/// The queue for a class. A link's control frames go before all classes.
 pub(crate) fn queue(class: Class) -> Queue {
     match class {
         Class::Control | Class::Interactive | Class::Normal => Queue::Normal,
@@ -47,7 +47,7 @@ pub(crate) struct EgressState {
 }
 
 impl EgressState {
-    /// Nothing waits.
+    /// Empty queues.
     pub(crate) const fn new() -> Self {
         Self {
             ready: List::new(),
@@ -65,9 +65,9 @@ pub(crate) struct Egress<'a> {
     pub(crate) state: &'a mut EgressState,
 }
 
-/// Jobs one input may need beside those its entries own: room for these is checked first.
+/// The jobs that one input may need, besides those owned by table entries.
 pub(crate) const JOBS_PER_INPUT: u32 = 8;
-/// Jobs never taken by links that take nothing: room for an input after all else was drained.
+/// Jobs that blocked links may never use, so that an input always fits after a drain.
 const KEPT_FREE: u32 = 2 * JOBS_PER_INPUT;
 
 impl Egress<'_> {
@@ -76,7 +76,7 @@ impl Egress<'_> {
         self.jobs.free() >= JOBS_PER_INPUT
     }
 
-    /// Whether a driver has something to take out, or nearly: a link's turn may come to nothing.
+    /// Whether outputs are probably waiting. A ready link may turn out to have none.
     #[cfg(feature = "driver-check")]
     pub(crate) const fn waits(&self) -> bool {
         !(self.state.local.is_empty() && self.state.ready.is_empty())
@@ -97,7 +97,7 @@ impl Egress<'_> {
         self.links.find(&id.0).map(|idx| LinkRef { idx, id })
     }
 
-    /// Queues a job for a link. False: the link is gone or over its share. Spec MEM-3.
+    /// Queues a job for a link. Returns `false` if the link is gone or over its share. Spec MEM-3.
     #[inline]
     pub(crate) fn push(&mut self, at: LinkRef, queue: Queue, job: impl Into<LinkJob>) -> bool {
         self.push_job(at, queue, job.into())
@@ -109,8 +109,8 @@ impl Egress<'_> {
         let Some(link) = self.links.get_mut(at.idx).filter(|link| link.id == at.id) else {
             return false;
         };
-        // What waits for a link that takes nothing stays: all such links together must leave room
-        // for the next input, and enough for the others. Entries bound their own jobs.
+        // A blocked link's jobs do not drain. So all blocked links together must leave room for the
+        // next input and for other links. Jobs owned by entries are bounded by their tables.
         let scarce = free < capacity / 4 * 3;
         let share = match (link.blocked, queue) {
             (true, Queue::Control) if scarce => (capacity / (4 * links)).max(2),
@@ -145,8 +145,8 @@ impl Egress<'_> {
         true
     }
 
-    /// The link takes nothing for now. Receipts that would crowd out everybody else are given up:
-    /// losing them costs time only.
+    /// Marks a link as blocked. Drops its receipts if they would crowd out other links, because a
+    /// lost receipt only costs time.
     pub(crate) fn block(&mut self, at: LinkRef) {
         let Some(link) = self.link_mut(at) else {
             return;
@@ -169,14 +169,14 @@ impl Egress<'_> {
         }
     }
 
-    /// Queues a job for the application side. False: no room.
+    /// Queues a job for the driver or the application. Returns `false` if there is no room.
     pub(crate) fn push_local(&mut self, job: LocalJob) -> bool {
         self.jobs
             .push_back(&mut self.state.local, Job::Local(job))
             .is_ok()
     }
 
-    /// Takes one of our own messages off the queues of a link that it no longer waits for.
+    /// Removes one of our messages from a link's queues.
     pub(crate) fn withdraw(&mut self, at: LinkRef, reference: Reference) {
         let Some(link) = self.links.get_mut(at.idx).filter(|link| link.id == at.id) else {
             return;
@@ -192,7 +192,7 @@ impl Egress<'_> {
         link.queued = link.queued.saturating_sub(gone);
     }
 
-    /// Tells the application a fact, if there is room to.
+    /// Queues an event for the application, if there is room.
     pub(crate) fn notify(&mut self, event: Event) {
         self.push_local(LocalJob::Notify(event));
     }
@@ -233,7 +233,7 @@ impl Egress<'_> {
         }
     }
 
-    /// The first job due to a link and the queue it stands in.
+    /// A link's next job, and its queue.
     pub(crate) fn front(&self, at: LinkRef) -> Option<(Queue, LinkJob)> {
         let link = self.link(at)?;
         for queue in [Queue::Control, Queue::Normal, Queue::Bulk] {
@@ -268,7 +268,7 @@ impl Egress<'_> {
         }
     }
 
-    /// A link carried an envelope: it is of use.
+    /// Records that a link carried an envelope, so it is not idle.
     #[cfg_attr(
         not(feature = "open"),
         expect(unused_variables, reason = "only the overlay closes idle links")
@@ -280,7 +280,7 @@ impl Egress<'_> {
         }
     }
 
-    /// Learns a round trip of a link.
+    /// Adds a sample of the link's round-trip time.
     pub(crate) fn saw_rtt(&mut self, at: LinkRef, sent: Instant, now: Instant) {
         if let Some(link) = self.link_mut(at) {
             link.saw_rtt(now.since(sent));

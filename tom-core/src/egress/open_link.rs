@@ -3,20 +3,20 @@
 use crate::policy::Bucket;
 use crate::time::Instant;
 
-/// How two ends of a link stand to each other.
+/// The open network's state for one link.
 #[derive(Clone, Debug)]
 pub(crate) struct OpenLink {
     /// The peer takes part in the open network.
     pub(crate) member: bool,
-    /// Both ends keep the link.
+    /// Whether both ends have agreed to keep the link.
     pub(crate) active: bool,
-    /// When this end asked for that; `None` once there is an answer, or none came.
+    /// When this end sent its request. `None` after an answer or a timeout.
     pub(crate) asked: Option<Instant>,
-    /// It asked in order to part with a neighbour that is farther away.
+    /// Whether the request is meant to replace a more distant neighbour.
     pub(crate) instead: bool,
-    /// The node itself had it dialled, not the driver by its own wish.
+    /// Whether the node requested the dial, rather than the driver dialling by itself.
     pub(crate) ours: bool,
-    /// This end dialled for a purpose that ends: it closes the link when it is idle.
+    /// Whether the link is temporary. This end then closes it when it is idle.
     pub(crate) visit: bool,
     /// When the peer last said no.
     pub(crate) refused: Option<Instant>,
@@ -26,7 +26,7 @@ pub(crate) struct OpenLink {
     pub(crate) used: Option<Instant>,
     /// The PING under way, and when it left.
     pub(crate) pinged: Option<(u32, Instant)>,
-    /// The own HELLO was repeated.
+    /// When we last repeated our HELLO.
     pub(crate) greeted_again: Option<Instant>,
     pub(crate) beats: Bucket,
     pub(crate) requests: Bucket,
@@ -61,18 +61,18 @@ impl OpenLink {
     }
 }
 
-/// What becomes of the question whether two links of one peer lead to two nodes.
+/// The progress of checking whether two links with one key lead to two nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Twin {
-    /// Nobody asks.
+    /// No check is running.
     #[default]
     None,
-    /// It is to be asked.
+    /// A PING is due.
     Due,
-    /// It was asked.
+    /// A PING was sent.
     Asked,
-    /// It has answered.
+    /// The PING was answered.
     Here,
-    /// Both ends know.
+    /// The twin was reported.
     Told,
 }

@@ -6,8 +6,8 @@ use crate::context::Context;
 use crate::egress::{Egress, LinkJob, LinkRef, Queue, Told};
 use crate::wire::Hello;
 
-/// The bits of `features` that say how far the sender's own clock is ahead of `unix`: the upper ones of
-/// that number of seconds. Spec CON-17.
+/// The bits of `features` that hold how many seconds the sender's clock is ahead of `unix`, without
+/// the low byte. Spec CON-17.
 const AHEAD: u32 = !0xff;
 /// The bit that says that its neighbours' clocks outvote it.
 const OUTVOTED: u32 = 2;
@@ -67,10 +67,10 @@ pub(crate) fn greet_all(cx: &mut Context<'_>) {
     }
 }
 
-/// What neighbours say of the time to a node whose own clock says `own`: the time that most clocks show
-/// within `slack` seconds, its own among them. One that is outvoted where it is counts half, and where
-/// clocks do not decide, what neighbours go by does. A single neighbour is believed if this node chose it.
-/// Also says whether it is several who say so. Spec CON-15.
+/// The neighbours' verdict on a node whose clock shows `own`: the time that most clocks, including
+/// its own, show within `slack` seconds. A clock that is outvoted at its own node counts half. The
+/// times that neighbours use break a tie. A single neighbour is believed only if this node dialled
+/// it. Also returns whether several neighbours took part. Spec CON-15.
 fn checked_epoch(out: &Egress<'_>, own: u32, slack: u32) -> Option<(u32, bool)> {
     let voices = voices(out, |link| {
         (link.told >= Told::Clock).then_some(link.open.own_epoch)

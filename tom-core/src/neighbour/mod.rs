@@ -17,7 +17,7 @@ use crate::wire::{Candidates, Frame, Hello, Ping, Profile as WireProfile};
 
 /// The bit of HELLO's features that says: another node has your key.
 pub(crate) const TWIN: u32 = 4;
-/// Neighbours whose time counts, at most. Spec CON-14.
+/// The most neighbours that vote on the time. Spec CON-14.
 const VOICES: usize = 15;
 
 /// Notes what a neighbour says of itself. True: it is the link's first HELLO. Spec LNK-12, LNK-8.
@@ -100,9 +100,8 @@ pub(crate) fn hear_time(cx: &mut Context<'_>, at: LinkRef, unix: u32) -> bool {
     false
 }
 
-/// What the neighbours that have been there longest say of the time, as that of the monotonic clock's
-/// zero: the median of three or more, of an even number the earlier of the two in the middle.
-/// Spec CON-14.
+/// The median time of the oldest neighbours, as wall time at monotonic zero. Needs at least three.
+/// With an even number, the earlier middle value is used. Spec CON-14.
 fn median_epoch(out: &Egress<'_>) -> Option<u32> {
     let said = voices(out, Link::time);
     let earlier = |of: u32| said.iter().filter(|(_, epoch)| *epoch <= of).count();
@@ -111,7 +110,7 @@ fn median_epoch(out: &Egress<'_>) -> Option<u32> {
     upper.min().filter(|_| said.len() >= 3)
 }
 
-/// One voice for each neighbour, however many links it has.
+/// Collects one vote per neighbour, however many links it has.
 fn voices<'o>(
     out: &'o Egress<'_>,
     said: impl Fn(&Link) -> Option<u32>,

@@ -9,9 +9,9 @@ use crate::identity::PublicKey;
 use crate::time::{Instant, Span};
 use crate::wire::{Hello, Ping};
 
-/// By then a node that has begun again has left a dead link behind, or closed one of its two.
+/// After this long, a restarted node's old link is dead, and a duplicate link is closed.
 const SETTLE: Span = Span::from_secs(5);
-/// By then both have answered, or one of them is gone.
+/// How long to wait for both links to answer.
 const ANSWER: Span = Span::from_secs(3);
 
 /// A peer that has dialled this node does so again, and the older link is still up.
@@ -29,7 +29,7 @@ fn check_in(cx: &mut Context<'_>, wait: Span) {
     cx.own.twins = u32::try_from(due).unwrap_or_default();
 }
 
-/// When links are to be asked, or to have answered.
+/// When the next step of the check is due.
 pub(crate) fn deadline(cx: &Context<'_>) -> Option<Instant> {
     let due = u64::from(cx.own.twins);
     (due > 0).then(|| Instant::ZERO.plus(Span::from_secs(due)))
@@ -45,13 +45,13 @@ fn each_of(cx: &mut Context<'_>, peer: &PublicKey, mut what: impl FnMut(&mut Lin
     }
 }
 
-/// Whether the peer of this link has another one of which this is true.
+/// Whether the peer has another link whose state satisfies `is`.
 fn has_other(cx: &Context<'_>, at: LinkRef, peer: &PublicKey, is: impl Fn(Twin) -> bool) -> bool {
     let mut links = cx.out.links.iter();
     links.any(|(idx, link)| idx != at.idx && link.peer == *peer && is(link.open.twin))
 }
 
-/// Asks over all links in question; later tells the peers of which two links have answered.
+/// Pings all suspect links. Later, warns each peer that answered on two.
 pub(crate) fn tick(cx: &mut Context<'_>) {
     if deadline(cx).is_none_or(|due| due > cx.now) || !cx.out.has_room() {
         return;
@@ -82,7 +82,7 @@ pub(crate) fn tick(cx: &mut Context<'_>) {
                 cx.out.push(at, Queue::Control, LinkJob::Twin);
                 Twin::Told
             }
-            // Whoever is looked at later still has to see that this one is here.
+            // Links later in this loop still need to see that this one answered.
             Twin::Here | Twin::Told => twin,
             Twin::None | Twin::Due | Twin::Asked => Twin::None,
         };
@@ -92,7 +92,7 @@ pub(crate) fn tick(cx: &mut Context<'_>) {
     }
 }
 
-/// An answer to a PING, whichever: the peer is at the other end of this link.
+/// Records that the peer is alive on this link. The reply to any PING counts.
 pub(crate) fn on_pong(cx: &mut Context<'_>, at: LinkRef) {
     if let Some(link) = cx.out.link_mut(at)
         && link.open.twin == Twin::Asked

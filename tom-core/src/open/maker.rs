@@ -1,13 +1,13 @@
-//! Makes the tables of concerns that live on the heap alone.
+//! Allocates the tables of concerns that exist only on the heap.
 
 use crate::bounded::{HeapPool, HeapTable, HeapTimers, Seed2};
 use crate::entropy::{Drbg, Seed};
 
 /// Makes the tables of one concern.
 pub(crate) struct Maker {
-    /// The concern's stream of random bytes, which goes on with its state.
+    /// The concern's random stream, which its state takes over.
     pub(crate) rng: Drbg,
-    /// Memory is taken as it is used.
+    /// Whether to allocate on first use.
     lazy: bool,
 }
 

@@ -10,7 +10,7 @@ use crate::time::Span;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::{Frame, Handle, REACH_UNKNOWN, ReachAnswer, ReachAsk};
 
-/// Return entries and routes unused for this long are of no more use. Spec RTE-9.
+/// How long unused return routes and routes live. Spec RTE-9.
 const RETURN_LIFE: Span = Span::from_secs(24 * 3600);
 const ROUTE_LIFE: Span = Span::from_secs(6 * 3600);
 
@@ -66,8 +66,8 @@ impl Concern for Tables<'_> {
 }
 
 impl Tables<'_> {
-    /// A neighbour asks who reaches a destination. A question passed on ends before the asker's own
-    /// wait does. Spec RTE-17.
+    /// Handles a neighbour's probe. A forwarded probe times out before the asker's does. Spec
+    /// RTE-17.
     pub(crate) fn on_probe_frame(
         &mut self,
         cx: &mut Context<'_>,
@@ -84,7 +84,7 @@ impl Tables<'_> {
         }
         let me = cx.me;
         if !cx.config.forwards() {
-            // Vouching for others would attract envelopes that are not carried on.
+            // This node does not forward, so it must not attract envelopes for others.
             let (handle, nonce) = (ask.handle, ask.nonce);
             let distance = if handle == me { 0 } else { REACH_UNKNOWN };
             let answer = RoutingJob::Answer {

@@ -1,5 +1,5 @@
-//! Envelopes on their way through this node, and the way back of those that went.
-//! Spec: routing, "Forwarding" and "Return routes".
+//! The tables of copies being forwarded and of return routes. Spec: routing, "Forwarding" and
+//! "Return routes".
 
 use super::Tables;
 use crate::api::LinkId;
@@ -8,7 +8,7 @@ use crate::egress::LinkRef;
 use crate::time::{Instant, Span};
 use crate::wire::{Commit, Flags, Handle, Reference};
 
-/// An envelope that is to leave again. It holds the payload only until the frame is out.
+/// A copy waiting to be forwarded. Its payload is freed as soon as the frame is sent.
 #[derive(Clone, Debug)]
 pub(crate) struct Forward {
     pub(crate) serial: u32,
@@ -26,7 +26,7 @@ pub(crate) struct Forward {
     pub(crate) to: Option<LinkRef>,
     /// `to` is the recipient itself.
     pub(crate) direct: bool,
-    /// An ACK can come back for it: the sender is told when it is handed on.
+    /// Whether to send PASSED, which is done for envelopes that can be acknowledged.
     pub(crate) tell: bool,
 }
 
@@ -37,7 +37,7 @@ impl Entry for Forward {
     }
 }
 
-/// The way back of an envelope that was handed on.
+/// The return route of a forwarded envelope.
 #[derive(Clone, Debug)]
 pub(crate) struct Return {
     pub(crate) reference: Reference,
@@ -49,7 +49,7 @@ pub(crate) struct Return {
     pub(crate) from: LinkRef,
     pub(crate) to: Option<LinkRef>,
     pub(crate) at: Instant,
-    /// One bit per attempt handed on.
+    /// One bit per forwarded attempt.
     pub(crate) attempts: u16,
     /// Proofs passed back: at most one per copy.
     pub(crate) proofs: u8,
@@ -67,17 +67,17 @@ impl Entry for Return {
     }
 }
 
-/// What a second copy of an envelope is.
+/// Whether a copy is a duplicate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Copy {
-    /// The first of its attempt. The link the attempt before left over, if any.
+    /// The first copy of its attempt. Holds the previous attempt's out-link, if any.
     Fresh(Option<LinkRef>),
-    /// This attempt was handed on already.
+    /// This attempt was already forwarded.
     Seen,
 }
 
 impl Tables<'_> {
-    /// Notes a copy of an envelope. The oldest entry makes room.
+    /// Records a copy in its return route. Evicts the oldest entry if necessary.
     pub(crate) fn note_copy(&mut self, new: Return, attempt: u8) -> Copy {
         let bit = 1u16 << (attempt & 15);
         let hash = self.returns.hash(&new.reference.0);
@@ -108,14 +108,14 @@ impl Tables<'_> {
         Copy::Fresh(None)
     }
 
-    /// The attempt could not be handed on after all: another copy of it may be.
+    /// Forgets an attempt that could not be forwarded, so that another copy of it may be.
     pub(crate) fn unnote_copy(&mut self, reference: Reference, attempt: u8) {
         if let Some(entry) = self.returning_mut(reference) {
             entry.attempts &= !(1u16 << (attempt & 15));
         }
     }
 
-    /// The way back for a reference. Spec RTE-12.
+    /// The return route for a reference. Spec RTE-12.
     pub(crate) fn returning_mut(&mut self, reference: Reference) -> Option<&mut Return> {
         if cfg!(not(feature = "relay")) {
             return None;

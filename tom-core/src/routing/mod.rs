@@ -1,12 +1,12 @@
-//! Which neighbour an envelope goes to, and how an answer finds its way back. Spec: routing.
+//! Chooses the next hop of an envelope, and returns answers along its path. Spec: routing.
 //!
-//! *Theory.* A neighbour that is the recipient is used; one that has brought a proof back from the
-//! recipient comes next; one that says it reaches the recipient only ranks until a proof comes
-//! through it. Where nobody is known, all neighbours are asked; where nobody answers, an envelope
-//! walks, at most eight hops. Every envelope handed on leaves a return entry, by which its ACK,
-//! RESP and NACK find the way back and a second copy of the same attempt is recognised.
+//! The first choice is a direct link to the recipient. The second is a neighbour that has returned
+//! a proof from it, and the third is one that only claims to reach it. With no route, the node
+//! probes its neighbours. With no answer, the envelope walks for at most eight hops. Each forwarded
+//! envelope leaves a return route, which carries its ACK, RESP and NACK back and detects
+//! duplicates.
 //!
-//! This concern never opens an envelope and knows no message but by its reference.
+//! This concern never decrypts an envelope, and knows messages only by reference.
 
 mod concern;
 mod forward;

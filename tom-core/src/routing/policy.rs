@@ -13,7 +13,7 @@ use crate::wire::Handle;
 pub(crate) enum Choice {
     /// Send it over this link.
     Over(LinkRef),
-    /// Several neighbours might lead there and none is known to: ask them.
+    /// No route is known and there are several neighbours, so probe them.
     Probe,
     /// There is no neighbour to give it to.
     Nowhere,
@@ -23,14 +23,14 @@ pub(crate) enum Choice {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wish {
     pub(crate) dst: Handle,
-    /// The link it came from, never used to go on.
+    /// The in-link, which is never chosen.
     pub(crate) from: Option<LinkId>,
-    /// The link of the attempt before, avoided where there is another.
+    /// The previous attempt's out-link, which is avoided if possible.
     pub(crate) last: Option<LinkId>,
     pub(crate) attempt: u8,
-    /// The envelope's length: a link that carries less is no choice.
+    /// The frame's length. Links with a lower limit are skipped.
     pub(crate) frame: usize,
-    /// Asking is over: walk if nothing is known.
+    /// Whether a probe has already ended. Without a route, the envelope then walks.
     pub(crate) asked: bool,
 }
 
@@ -46,7 +46,7 @@ impl Tables<'_> {
             .and_then(|route| route.direct)
             .filter(|at| usable(*at).is_some());
         let avoid = |id: LinkId| wish.attempt > 0 && wish.last == Some(id);
-        // A direct link gets a second try at once; after that others are tried in turn with it.
+        // The direct link gets the first two attempts. After that it alternates with other routes.
         if let Some(direct) = direct
             && (wish.attempt < 2 || !avoid(direct.id))
         {
@@ -57,7 +57,7 @@ impl Tables<'_> {
                 .vias
                 .iter()
                 .filter(|via| usable(via.link).is_some() && !avoid(via.link.id))
-                // After two attempts what has failed is no better than what was never tried.
+                // After two attempts, a failed route is no better than an untried neighbour.
                 .filter(|via| wish.attempt < 2 || via.rank > RANK_FAILED)
                 .max_by_key(|via| (via.source == Source::Proof, via.rank))
         });
@@ -110,7 +110,7 @@ impl Tables<'_> {
         if !wish.asked && !quiet {
             return Choice::Probe;
         }
-        // Walk: rotate with the attempt over all, passing over the one that was tried last.
+        // Walk: the attempt number rotates through the neighbours, skipping the last one tried.
         let turn = u32::from(wish.attempt) % candidates;
         let mut at = None;
         let mut first = None;
@@ -128,7 +128,7 @@ impl Tables<'_> {
         reference(at.or(first).unwrap_or(only))
     }
 
-    /// Whether a neighbour that did not fail of late is known to lead to a destination.
+    /// Whether a destination has a route that has not failed recently.
     pub(crate) fn has_route(&self, out: &Egress<'_>, dst: Handle) -> bool {
         let leads =
             |via: &super::routes::Via| via.rank > RANK_FAILED && out.link(via.link).is_some();

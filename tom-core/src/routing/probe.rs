@@ -1,4 +1,4 @@
-//! Asking neighbours who reaches a destination, and answering. Spec: routing, "Asking".
+//! Reachability probes: sending, answering and forwarding them. Spec: routing, "Asking".
 
 use super::{Source, Tables};
 use crate::api::LinkId;
@@ -8,33 +8,33 @@ use crate::entropy::Draw;
 use crate::time::{Instant, Span};
 use crate::wire::{Handle, MAX_REACH_TTL, REACH_UNKNOWN};
 
-/// Questions taken from one neighbour per minute. Spec LNK-24.
+/// The most probes accepted per neighbour and minute. Spec LNK-24.
 pub(crate) const PROBES_PER_MINUTE: u32 = 8;
-/// After nobody knew, nobody is asked again for this long.
+/// The quiet period after a probe found no route.
 pub(crate) const QUIET: Span = Span::from_secs(30);
-/// Neighbours asked at once.
+/// The most neighbours that get one probe.
 const FAN_OUT: usize = 16;
-/// A next hop proven longer ago than this is no longer vouched for to others.
+/// A route is advertised to others only this long after its last proof.
 const VOUCH: Span = Span::from_secs(600);
 
-/// A question under way.
+/// A probe under way.
 #[derive(Clone, Debug)]
 pub(crate) struct Probe {
     pub(crate) handle: Handle,
-    /// What our questions carry.
+    /// The nonce that we sent.
     pub(crate) nonce: u32,
-    /// Who wants to know.
+    /// The node that wants the answer.
     pub(crate) asker: Asker,
     /// The links whose answers are still expected.
     pub(crate) awaited: heapless::Vec<LinkId, FAN_OUT>,
 }
 
-/// Who wants to know.
+/// The node that wants the answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Asker {
     /// This node, for envelopes that wait.
     Here,
-    /// A neighbour, whose question carried this nonce.
+    /// A neighbour, whose probe had this nonce.
     Neighbour(LinkRef, u32),
 }
 
@@ -45,20 +45,20 @@ impl Entry for Probe {
     }
 }
 
-/// How a question ended, or that it goes on.
+/// The state of a probe after an answer or a timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
     /// Answers are still awaited.
     Pending,
-    /// Somebody reaches the destination; envelopes waiting here may go.
+    /// A route was found, so waiting envelopes can leave.
     Found(Handle),
-    /// No answer is awaited any more; envelopes waiting here go by what is known or must walk.
+    /// The probe is over. Waiting envelopes use a known route, or walk.
     Ended(Handle),
 }
 
 impl Tables<'_> {
-    /// Asks all neighbours but `asker`. False: nobody could be asked, or no entry was free.
-    /// Spec RTE-15.
+    /// Probes all neighbours except `asker`. Returns `false` if none could be asked or the table is
+    /// full. Spec RTE-15.
     pub(crate) fn probe(
         &mut self,
         out: &mut Egress<'_>,
@@ -84,7 +84,7 @@ impl Tables<'_> {
         let mut awaited = heapless::Vec::new();
         let total = out.links.len();
         let mut next = out.links.oldest();
-        // With more neighbours than are asked at once, another part of them each time.
+        // With more neighbours than the fan-out, start at a random one.
         if total as usize > FAN_OUT {
             for _ in 0..nonce % total {
                 next = next.and_then(|idx| out.links.after(idx));
@@ -102,7 +102,7 @@ impl Tables<'_> {
             if Some(link.id) == not || !link.relays || link.blocked || awaited.is_full() {
                 continue;
             }
-            // What the neighbour would not answer anyway is not asked.
+            // Stay within the neighbour's rate limit.
             if link.questions.take(now, PROBES_PER_MINUTE)
                 && out.push(at, Queue::Control, RoutingJob::Probe { handle, nonce, ttl })
             {
@@ -126,14 +126,14 @@ impl Tables<'_> {
         }
     }
 
-    /// Whether this node is asking for the destination already. Spec RTE-19.
+    /// Whether this node has its own probe for the destination under way. Spec RTE-19.
     pub(crate) fn is_probing(&self, handle: Handle) -> bool {
         self.probes
             .iter()
             .any(|(_, ask)| ask.handle == handle && ask.asker == Asker::Here)
     }
 
-    /// A neighbour asks. `me`: this node's own handle. Spec RTE-16.
+    /// Answers or forwards a neighbour's probe. `me` is this node's handle. Spec RTE-16.
     pub(crate) fn on_probe(
         &mut self,
         out: &mut Egress<'_>,
@@ -171,7 +171,7 @@ impl Tables<'_> {
         }
     }
 
-    /// How far the destination is by a next hop we vouch for.
+    /// The distance to the destination by a route that we may advertise.
     fn distance(&self, out: &Egress<'_>, now: Instant, dst: Handle, not: LinkId) -> u8 {
         let Some(route) = self.route(dst) else {
             return REACH_UNKNOWN;
@@ -196,7 +196,7 @@ impl Tables<'_> {
             .unwrap_or(REACH_UNKNOWN)
     }
 
-    /// A neighbour answers. `None`: it answers nothing of ours. Spec LNK-25, RTE-16.
+    /// Handles an answer. Returns `None` if it matches none of our probes. Spec LNK-25, RTE-16.
     pub(crate) fn on_answer(
         &mut self,
         out: &mut Egress<'_>,
@@ -209,7 +209,7 @@ impl Tables<'_> {
             .probes
             .get_mut(idx)
             .filter(|ask| ask.handle == handle)?;
-        // Each neighbour asked answers once: one that talks more does not end the question.
+        // Only one answer per neighbour counts, so repeats cannot end the probe early.
         let slot = ask.awaited.iter().position(|link| *link == from.id)?;
         ask.awaited.swap_remove(slot);
         let last = ask.awaited.is_empty();
@@ -222,8 +222,8 @@ impl Tables<'_> {
         }
         let further = distance.saturating_add(1).min(REACH_UNKNOWN - 1);
         self.answered(handle, from, further, now);
-        // Our own question stays open for further answers, each of which adds an alternative; a
-        // neighbour's is answered once.
+        // Our own probe waits for more answers, which add alternative routes. A neighbour's probe
+        // is answered once.
         let asker = self.probes.get(idx)?.asker;
         if last || asker != Asker::Here {
             self.probe_timers.clear(idx);
@@ -246,7 +246,7 @@ impl Tables<'_> {
         })
     }
 
-    /// A question's time is over.
+    /// Ends a probe.
     pub(crate) fn end(&mut self, out: &mut Egress<'_>, now: Instant, idx: Idx) -> Outcome {
         self.probe_timers.clear(idx);
         let Some(ask) = self.probes.remove(idx) else {

@@ -66,7 +66,7 @@ impl Tables<'_> {
             frame: bytes.len() + ENVELOPE_AT + if head.flags.wants_trace() { 50 } else { 0 },
             asked: false,
         };
-        // Another attempt of the sender says that the one before brought no proof.
+        // A new attempt shows that the previous one brought no proof.
         if let Some(last) = last {
             self.failed(head.dst, last, false);
         }
@@ -198,8 +198,8 @@ impl Tables<'_> {
                 if let Some(link) = cx.out.link_mut(link) {
                     link.holding += 1;
                 }
-                // What waits for a route is held a short time; what has one is out with the next
-                // drain, or falls under the limit of a blocked link.
+                // Only a copy that waits for a route or a blocked link needs a timer. Others leave
+                // with the next drain.
                 let waits = to.is_none_or(|to| cx.out.link(to).is_some_and(|l| l.blocked));
                 if waits && !(planted!(HoldBlocked) && to.is_some()) {
                     let until = cx.now.plus(cx.config.hold_max);
@@ -214,7 +214,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Queues a held envelope for a link; when that has no room it is given up.
+    /// Queues a waiting copy on a link, or drops it if the link has no room.
     pub(super) fn send_on(
         &mut self,
         cx: &mut Context<'_>,
@@ -249,13 +249,13 @@ impl Tables<'_> {
         Ok(None)
     }
 
-    /// A link that takes nothing holds a quarter of the forwards at most: the rest is for others.
+    /// Whether a blocked link has reached its share, a quarter of the table.
     pub(super) fn is_jammed(&self, cx: &Context<'_>, to: LinkRef) -> bool {
         let share = (self.forwards.capacity() / 4).max(1);
         cx.out.link(to).is_some_and(|link| link.blocked) && self.forwards_to(to.id, share) >= share
     }
 
-    /// Somebody else's envelope; nothing of it stays here. Spec LNK-14, LNK-16, DLV-22, LNK-19.
+    /// Encodes a forwarded envelope and frees its payload. Spec LNK-14, LNK-16, DLV-22, LNK-19.
     pub(super) fn encode_forward(
         &mut self,
         cx: &mut Context<'_>,
@@ -268,7 +268,7 @@ impl Tables<'_> {
         if cfg!(not(feature = "relay")) {
             return Encoded::Gone;
         }
-        // Given up meanwhile, and the place perhaps taken by another one.
+        // The copy may have been dropped, and its slot reused.
         let held = self.forwards.get(idx);
         let Some(forward) = held.filter(|held| held.to == Some(at)) else {
             return Encoded::Gone;
@@ -276,7 +276,7 @@ impl Tables<'_> {
         if forward.serial != serial {
             return Encoded::Gone;
         }
-        // What waited here may be dead by now. Spec ENV-24.
+        // It may have expired while it waited. Spec ENV-24.
         let (expiry, answer) = (forward.expiry, forward.dst.is_none());
         let unix = cx.unix();
         if unix.is_some_and(|unix| cx.is_over(unix, expiry, answer)) {
@@ -296,7 +296,7 @@ impl Tables<'_> {
         if let Some(from) = space.get(ENVELOPE_AT + len..ENVELOPE_AT + total) {
             declared.copy_from_slice(from);
         }
-        // The last entry is ours, unless there were eight before: how long the copy stayed here.
+        // Write how long the copy stayed here. The last entry is ours unless the trace was full.
         if let Some((front, ms)) = declared.split_last_chunk_mut::<2>()
             && front.ends_with(&cx.me.head())
         {

@@ -9,8 +9,7 @@ use crate::error::DropReason;
 use crate::wire::{Head, NackCode, Proof, Reference, set_path};
 
 impl Tables<'_> {
-    /// A proof for an envelope we handed on goes back the way the envelope came.
-    /// Spec ENV-21, RTE-11, RTE-13.
+    /// Sends the proof of a forwarded envelope along its return route. Spec ENV-21, RTE-11, RTE-13.
     pub(crate) fn pass_proof<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
@@ -41,11 +40,11 @@ impl Tables<'_> {
         }
         let committed = entry.commit.is_some();
         let (dst, first, from, at) = (entry.dst, entry.first, entry.from, entry.at);
-        // A second copy or proof would not say what was waited for.
+        // With several copies or proofs, the round-trip time would be ambiguous.
         let once = entry.proofs == 1 && entry.attempts.is_power_of_two();
         let came_back = entry.to.is_some_and(|to| to.id == link.id);
         let reference = proof.reference;
-        // A repeat too says that the recipient has it.
+        // A repeated proof also shows that the envelope was delivered.
         if committed {
             self.drop_proven(cx, reference);
         }
@@ -88,7 +87,8 @@ impl Tables<'_> {
         if entry.to.is_none_or(|to| to.id != link.id) {
             return Err(DropReason::BadNack.into());
         }
-        // One per copy: NACKs start anew at each hop, so nothing else ends a ring of them.
+        // Allow one NACK per copy. Its hop count restarts at each relay, so nothing else would stop
+        // a loop.
         if u32::from(entry.nacks) >= entry.attempts.count_ones() {
             return Err(DropReason::NackLimited.into());
         }
@@ -107,7 +107,7 @@ impl Tables<'_> {
         Ok(None)
     }
 
-    /// The answer to a handshake goes back the way its one-shot came.
+    /// Sends a RESP along the return route of its 0-RTT message.
     pub(crate) fn pass_resp(
         &mut self,
         cx: &mut Context<'_>,
@@ -135,7 +135,7 @@ impl Tables<'_> {
             return Err(DropReason::NoHops.into());
         }
         entry.answers += 1;
-        // As with proofs: whoever repeats a one-shot must not draw its answer away.
+        // As with proofs, a replayed copy must not divert the answer.
         let (first, from) = (entry.first, entry.from);
         set_path(bytes, head.attempt, head.hop - 1);
         let arrival = Arrival {

@@ -14,9 +14,9 @@ mod tests;
 /// Next hops remembered per destination.
 pub(crate) const VIAS: usize = if cfg!(feature = "heap") { 4 } else { 2 };
 
-/// The ways towards one destination.
+/// The routes to one destination.
 ///
-/// What a choice reads stands in front and close together: it is a cache miss per envelope.
+/// Each envelope costs a cache miss here, so the fields that the choice reads come first.
 #[derive(Debug)]
 #[repr(C)]
 #[derive(Clone)]
@@ -25,7 +25,7 @@ pub(crate) struct Route {
     /// The link to the destination itself.
     pub(crate) direct: Option<LinkRef>,
     pub(crate) vias: heapless::Vec<Via, VIAS, u8>,
-    /// Nobody knew when all were asked: not asked again before this.
+    /// The end of the quiet period after a probe found no route.
     pub(crate) quiet_until: Option<Instant>,
 }
 
@@ -41,7 +41,7 @@ impl Entry for Route {
 pub(crate) struct Via {
     pub(crate) link: LinkRef,
     pub(crate) source: Source,
-    /// How good it is: halved by each failure, never zero; raised by each proof.
+    /// Its quality. Each failure at least halves it, but never to zero. Each proof raises it.
     pub(crate) rank: u16,
     /// Smoothed time from an attempt to its proof.
     pub(crate) rtt: Option<Short>,
@@ -52,14 +52,14 @@ pub(crate) struct Via {
 /// Why a next hop is believed to lead somewhere.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Source {
-    /// It answered a question.
+    /// It answered a probe.
     Answer,
     /// A proof came back through it.
     Proof,
 }
 
 const RANK_ANSWER: u16 = 256;
-/// A way ranked no higher has failed since it last answered or brought a proof.
+/// A route at or below this rank has failed since its last answer or proof.
 pub(crate) const RANK_FAILED: u16 = 128;
 const RANK_PROOF: u16 = 1_024;
 const RANK_MAX: u16 = 8_192;
@@ -71,7 +71,8 @@ impl Tables<'_> {
             .and_then(|idx| self.routes.get(idx))
     }
 
-    /// The route entry of a destination, made if need be; the oldest without a link makes room.
+    /// Finds or creates a destination's entry. If necessary, evicts the oldest without a direct
+    /// link.
     pub(crate) fn route_mut(&mut self, dst: Handle) -> Option<&mut Route> {
         if let Some(idx) = self.routes.find(&dst.0) {
             return self.routes.get_mut(idx);
@@ -90,7 +91,7 @@ impl Tables<'_> {
     }
 
     fn evict_route(&mut self) {
-        // Ends: there are four times as many routes as links.
+        // This finds one, because there are four times as many routes as links.
         for _ in 0..self.routes.len() {
             let Some(idx) = self.routes.oldest() else {
                 return;
@@ -115,7 +116,7 @@ impl Tables<'_> {
         }
     }
 
-    /// A link is gone: nothing leads over it any more. Costs one look at each route.
+    /// Removes all routes over a link. This scans the whole table.
     pub(crate) fn link_down(&mut self, link: LinkId) {
         let mut next = self.routes.oldest();
         while let Some(idx) = next {
@@ -172,7 +173,7 @@ impl Tables<'_> {
             .max(RANK_FAILED + 1);
         if let Some(via) = route.vias.iter_mut().find(|via| via.link.id == link.id) {
             via.distance = distance;
-            // One that failed is tried again, after those that did not.
+            // A failed route becomes usable again, but ranks below all others.
             via.rank = if via.rank <= RANK_FAILED {
                 RANK_FAILED + 1
             } else {
@@ -194,15 +195,15 @@ impl Tables<'_> {
         );
     }
 
-    /// An attempt over this link brought no proof in time; `deaf`: the neighbour did not even take it.
-    /// Spec RTE-22.
+    /// Records that an attempt over this link brought no proof in time. `deaf` means that the
+    /// neighbour did not even take it. Spec RTE-22.
     pub(crate) fn failed(&mut self, dst: Handle, link: LinkRef, deaf: bool) {
         if let Some(idx) = self.routes.find(&dst.0)
             && let Some(route) = self.routes.get_mut(idx)
             && let Some(via) = route.vias.iter_mut().find(|via| via.link.id == link.id)
         {
-            // Behind every way that did not just fail, else two that swallow would be tried in turn
-            // while a third waits.
+            // Rank it below every route that has not failed. Otherwise two black holes would
+            // alternate while a third route stayed untried.
             via.rank = if deaf {
                 1
             } else {
@@ -222,7 +223,7 @@ impl Tables<'_> {
             .map(Short::span)
     }
 
-    /// Nobody knew: leave everybody in peace for a while.
+    /// Starts the quiet period after a probe found no route.
     pub(crate) fn nobody(&mut self, dst: Handle, until: Instant) {
         if let Some(route) = self.route_mut(dst) {
             route.quiet_until = Some(until);
@@ -251,7 +252,7 @@ impl Tables<'_> {
     }
 }
 
-/// Adds a next hop; the worst makes room.
+/// Adds a next hop. Evicts the worst if necessary.
 fn add(route: &mut Route, via: Via) {
     if route.vias.is_full()
         && let Some(worst) = route

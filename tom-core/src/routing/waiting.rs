@@ -8,8 +8,8 @@ use crate::error::DropReason;
 use crate::wire::{ENVELOPE_AT, Handle, NackCode, Reference};
 
 impl Tables<'_> {
-    /// A link takes nothing for now: what waits for it is held a short time only. What is handed to
-    /// a link that does take is out with the next drain and needs no timer.
+    /// Starts timers for the copies queued on a link that became blocked. Copies on other links
+    /// leave with the next drain and need none.
     pub(crate) fn limit_holds(&mut self, cx: &Context<'_>, to: LinkRef) {
         let end = cx.now.plus(cx.config.hold_max);
         let mut next = self.forwards.oldest();
@@ -25,7 +25,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Ends a held envelope and wipes it. Spec DLV-22.
+    /// Removes a waiting copy and wipes it. Spec DLV-22.
     pub(super) fn release(&mut self, cx: &mut Context<'_>, idx: Idx) {
         self.forward_timers.clear(idx);
         if let Some(forward) = self.forwards.remove(idx) {
@@ -36,7 +36,7 @@ impl Tables<'_> {
         }
     }
 
-    /// The recipient has it: what is still held of it goes nowhere. Spec DLV-23.
+    /// Drops the waiting copies of an envelope that was delivered. Spec DLV-23.
     pub(super) fn drop_proven(&mut self, cx: &mut Context<'_>, reference: Reference) {
         let mut next = self.forwards.oldest();
         while let Some(idx) = next {
@@ -48,7 +48,7 @@ impl Tables<'_> {
         }
     }
 
-    /// A route was found, or was not: what waits for it goes, or goes back. Spec RTE-7.
+    /// Forwards the copies that waited for a route to `dst`, or sends a NACK for them. Spec RTE-7.
     pub(crate) fn forward_waiting(&mut self, cx: &mut Context<'_>, dst: Handle) {
         if cfg!(not(feature = "relay")) {
             return;
@@ -62,7 +62,7 @@ impl Tables<'_> {
             if forward.dst != dst || forward.to.is_some() {
                 continue;
             }
-            // What neighbours answered now is newer than what the attempt before came to.
+            // The probe's answers are newer than the previous attempt's failure, so avoid no link.
             let wish = Wish {
                 dst,
                 from: Some(forward.from.id),
@@ -105,7 +105,7 @@ impl Tables<'_> {
         }
     }
 
-    /// A copy found no next hop in time, or its next hop's link took nothing.
+    /// Drops a copy that found no route in time, or whose link stayed blocked.
     pub(crate) fn give_up(&mut self, cx: &mut Context<'_>, idx: Idx) {
         if cfg!(not(feature = "relay")) {
             return;
@@ -128,7 +128,7 @@ impl Tables<'_> {
         self.not_forwarded(cx, reference, attempt, from, expiry, code);
     }
 
-    /// The attempt was not handed on after all: its sender may know, and may give it again.
+    /// Sends a NACK for an attempt that could not be forwarded, and allows it to be sent again.
     fn not_forwarded(
         &mut self,
         cx: &mut Context<'_>,

@@ -42,8 +42,7 @@ impl Concern for Tables<'_> {
 }
 
 impl Tables<'_> {
-    /// The answer to a handshake, as long as the session that made it is not confirmed.
-    /// Spec ENV-13.
+    /// Encodes a session's RESP, unless the session is already confirmed. Spec ENV-13.
     fn encode_resp(&self, sid: Sid, space: &mut [u8]) -> Encoded {
         let session = self
             .sessions
@@ -67,7 +66,7 @@ impl Tables<'_> {
         wrap_envelope(space, len, &Trailers::NONE).map_or(Encoded::NoRoom, Encoded::Done)
     }
 
-    /// The contact with this key; a stranger it pushes out leaves nothing behind.
+    /// Finds or creates a contact, and frees the state of any contact that it evicts.
     pub(crate) fn obtain_contact(
         &mut self,
         cx: &mut Context<'_>,
@@ -95,7 +94,7 @@ impl Tables<'_> {
         }
     }
 
-    /// One-shots cost public-key operations: a neighbour's share first, then the node's.
+    /// Charges a 0-RTT message's public-key work to the neighbour's budget, then to the node's.
     /// Spec SES-9.
     pub(crate) fn seal_budget(
         &mut self,

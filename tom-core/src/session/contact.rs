@@ -7,10 +7,10 @@ use crate::identity::{PublicKey, SharedSecret, XPublic};
 use crate::time::{Instant, Span};
 use crate::wire::{Handle, Sid};
 
-/// How many entries are looked at to find one that may make room.
+/// How many entries an eviction examines.
 const EVICT_STEPS: u32 = 8;
 
-/// Somebody we exchange messages with.
+/// A node that we exchange messages with.
 #[derive(Clone, Debug)]
 pub(crate) struct Contact {
     pub(crate) key: PublicKey,
@@ -18,33 +18,33 @@ pub(crate) struct Contact {
     pub(crate) x: XPublic,
     /// The static-static agreement, computed once.
     pub(crate) ss: Option<SharedSecret>,
-    /// This node chose to talk to it: strangers never push it out.
+    /// Whether this node chose to talk to it. Strangers cannot evict such a contact.
     pub(crate) chosen: bool,
     /// The session to send on.
     pub(crate) send: Option<Sid>,
     pub(crate) sessions: u8,
     pub(crate) pending: u8,
-    /// Messages to or from it that are not settled: it cannot leave while there are any.
+    /// The number of unsettled messages to or from it. They prevent its eviction.
     pub(crate) held: u32,
-    /// The next message opens a new session.
+    /// Whether the next message should start a new session.
     pub(crate) renew: bool,
     pub(crate) renewed: Option<Instant>,
     pub(crate) answered: Option<Instant>,
-    /// When an empty one-shot last asked for a session.
+    /// When an empty 0-RTT message last asked for a session.
     pub(crate) requested: Option<Instant>,
     pub(crate) intro: Introduction,
 }
 
-/// How far the two ends are on their way to a direct link.
+/// The progress towards a direct link.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Introduction {
     /// When our candidates were last sent.
     pub(crate) told: Option<Instant>,
-    /// They are to be told as soon as the session may be used.
+    /// Whether to send our candidates as soon as the session is usable.
     pub(crate) owed: bool,
-    /// When theirs were last heard.
+    /// When its candidates last arrived.
     pub(crate) heard: Option<Instant>,
-    /// Theirs, in the pool.
+    /// Its candidates, stored in the pool.
     pub(crate) theirs: Option<Chain>,
     pub(crate) dialing: bool,
     pub(crate) next_dial: Option<Instant>,
@@ -58,7 +58,7 @@ impl Entry for Contact {
     }
 }
 
-/// A contact named so that another one in the same slot is not mistaken for it.
+/// A reference to a contact. It does not match a later contact in the same slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ContactRef {
     pub(crate) idx: Idx,
@@ -89,11 +89,11 @@ impl Contacts<'_> {
         })
     }
 
-    /// The contact with this key, made if need be. `x` is its X25519 form where that is known;
-    /// `chosen`: this node's own wish.
+    /// Finds or creates the contact with this key. `x` is its X25519 form, if known. `chosen` means
+    /// that this node wants to talk to it.
     ///
-    /// When the table is full, the stranger unheard of for longest makes room. The contacts passed
-    /// over in the search move to the end, so that repeated searches reach everybody.
+    /// A full table evicts the least recently used stranger. Contacts that the search skips move to
+    /// the end, so repeated searches cover the whole table.
     pub(crate) fn obtain(
         &mut self,
         key: &PublicKey,
@@ -139,8 +139,8 @@ impl Contacts<'_> {
         }
     }
 
-    /// Removes the longest unused contact nothing is under way with: a stranger, or for this node's
-    /// own wish (`any`) whoever it is.
+    /// Evicts the least recently used contact that has no unsettled messages. Unless `any` is set,
+    /// it must be a stranger.
     fn evict(&mut self, any: bool) -> Option<Contact> {
         for _ in 0..EVICT_STEPS {
             let idx = self.0.oldest()?;

@@ -1,6 +1,7 @@
-//! Envelopes into plaintext. Spec: session, "Opening".
+//! Decrypts envelopes. Spec: session, "Opening".
 //!
-//! The order is: cheap checks, authentication, the commitment, and only then any state.
+//! The cheap checks come first, then authentication, then the commitment. Only then does any state
+//! change.
 
 use core::ops::Range;
 
@@ -16,25 +17,25 @@ use crate::wire::{
     Commit, Head, KID_AT, Kind, Reference, SealPayload, Secret, Sid, data_sealed_at, seal_noise_at,
 };
 
-/// A one-shot that was opened.
+/// A decrypted 0-RTT message.
 #[derive(Debug)]
 pub(crate) struct Decrypted {
     pub(crate) contact: ContactRef,
-    /// Where the content stands in the envelope's bytes.
+    /// The content's range in the envelope.
     pub(crate) content: Range<usize>,
     pub(crate) secret: Secret,
-    /// The session made for it; its answer leaves with the ACK.
+    /// The session created for it, whose RESP is due.
     pub(crate) answer: Option<Sid>,
 }
 
-/// A session message that was opened, or recognised as one that was opened before.
+/// A decrypted session message.
 #[derive(Debug)]
 pub(crate) struct DecryptedData {
     pub(crate) contact: ContactRef,
     pub(crate) content: Range<usize>,
     pub(crate) secret: Option<Secret>,
     pub(crate) sid: Sid,
-    /// This message showed that the peer has our answer.
+    /// Whether this message was the first to show that the peer has our RESP.
     pub(crate) confirmed: bool,
 }
 
@@ -42,7 +43,7 @@ pub(crate) struct DecryptedData {
 #[derive(Debug)]
 pub(crate) enum DataRefused {
     Drop(DropReason),
-    /// The counter was spent before, by this envelope or by another one. `secret`: what would prove it.
+    /// This or another envelope already spent the counter. `secret` is the counter's ACK secret.
     Again {
         contact: ContactRef,
         secret: Option<Secret>,
@@ -56,10 +57,10 @@ impl From<DropReason> for DataRefused {
 }
 
 impl Tables<'_> {
-    /// Opens a one-shot in place and, when it offers a session and one may be made, makes it.
+    /// Decrypts a 0-RTT message in place. Creates the session that it offers, if that is allowed.
     /// Spec ENV-10, ENV-20, SES-3, SES-10.
     ///
-    /// On any drop the tables are as before, but for a contact entry used to cache an agreement.
+    /// A drop leaves the tables unchanged, except that a contact may cache a key agreement.
     #[expect(
         clippy::too_many_arguments,
         reason = "an envelope's parts, parsed once by the caller"
@@ -76,7 +77,7 @@ impl Tables<'_> {
     ) -> Result<Decrypted, DropReason> {
         let noise_at = seal_noise_at(head.flags);
         let kid = *bytes.get(KID_AT).ok_or(DropReason::Truncated)?;
-        // Else the caller has found the key of this number: `me` agrees by it.
+        // With prekeys, the caller has already selected this key and put it in `me`.
         #[cfg(not(feature = "open"))]
         if kid != 0 {
             return Err(DropReason::UnknownKid);
@@ -92,9 +93,10 @@ impl Tables<'_> {
         let buf = bytes.get_mut(noise_at..).ok_or(DropReason::Truncated)?;
         let first = Read1::start::<C>(me.keys, me.x, &prologue, buf).map_err(noise_drop)?;
         let sender_x = *first.sender_x();
-        // One curve operation for all that follows. No key: refused once the tag says whose fault.
+        // One curve operation serves all that follows. An invalid key is rejected only after the
+        // tag check, which decides the drop reason.
         let claimed = PublicKey::from_x(&sender_x, false).ok();
-        // What is computed once is the agreement of the identities.
+        // Only the agreement between identity keys is cached.
         let known = claimed.filter(|_| kid == 0);
         let known = known.and_then(|key| self.contact_of_either_sign(key));
         let ss = match known
@@ -156,14 +158,14 @@ impl Tables<'_> {
         })
     }
 
-    /// The known contact with this key's X25519 form: the key under either sign.
+    /// Finds the contact with this key under either sign. Both have the same X25519 form.
     fn contact_of_either_sign(&self, key: PublicKey) -> Option<ContactRef> {
         [false, true]
             .into_iter()
             .find_map(|sign| self.contacts.find(&key.with_sign(sign)))
     }
 
-    /// Opens a session message in place. Spec ENV-20, SES-26.
+    /// Decrypts a session message in place. Spec ENV-20, SES-26.
     #[expect(
         clippy::too_many_arguments,
         reason = "an envelope's parts, parsed once by the caller"
@@ -189,8 +191,8 @@ impl Tables<'_> {
             .ok_or(DropReason::UnknownSession)?;
         let dir = session.dir_in();
         let root = session.ack_root.as_bytes();
-        // Whether it is of this session: its sender may have answered our one-shot twice, with a restart
-        // in between, and mean the session of the other answer. Spec SES-31.
+        // Whether the envelope belongs to this session. Its sender may have answered our 0-RTT
+        // message twice across a restart, and be using the other session. Spec SES-31.
         let proven = |secret: &[u8; 16]| {
             commit.is_some_and(|Commit(commit)| {
                 crypto::verify_proof::<C>(&commit, head.expiry, &me.handle, secret)

@@ -1,4 +1,4 @@
-//! Making sessions: the answer to a one-shot, and the answer to ours. Spec: session, "Answer".
+//! Creates sessions, as responder and as initiator. Spec: session, "Answer".
 
 use super::keys::{RxChain, TxChain};
 use super::{CROSSED, CachedResp, ContactRef, Me, Session, Tables, own_terms};
@@ -14,7 +14,7 @@ use crate::wire::{NOISE2_LEN, Reference, RespPayload, Sid, Terms};
 /// At most one answer per peer in this time.
 const ANSWER_EVERY: Span = Span::from_secs(60);
 
-/// What a one-shot offered.
+/// What a 0-RTT message offered.
 pub(super) struct Offer {
     pub(super) sid: Sid,
     pub(super) peer: Terms,
@@ -30,8 +30,8 @@ pub(crate) struct Answered {
 }
 
 impl Tables<'_> {
-    /// Makes the session a one-shot offered. `None`: not now; the message itself is not affected.
-    /// Spec ENT-4, SES-2.
+    /// Creates the session that a 0-RTT message offered. Returns `None` if that is not possible
+    /// now, which does not affect the message. Spec ENT-4, SES-2.
     pub(super) fn answer<C: Suite>(
         &mut self,
         own: &PublicKey,
@@ -41,7 +41,7 @@ impl Tables<'_> {
         responder: &Responder,
         offer: Offer,
     ) -> Option<Sid> {
-        // The same offer again: the same answer, as long as it may still be of use.
+        // A repeated offer gets the same RESP until the session is confirmed.
         let before = self.sessions.iter().find(|(_, session)| {
             session.contact == at && !session.initiator && session.peer_sid == offer.sid
         });
@@ -52,7 +52,7 @@ impl Tables<'_> {
         let recent = contact
             .answered
             .is_some_and(|last| now.since(last) < ANSWER_EVERY);
-        // A session that has carried all it may has to be replaced, however fast that was.
+        // A session that has used up its counters must be replaced, however young it is.
         let idx = contact.send.and_then(|sid| self.sessions.find(&sid.0));
         let worn = idx
             .and_then(|idx| self.sessions.get(idx))
@@ -95,7 +95,7 @@ impl Tables<'_> {
         Some(sid)
     }
 
-    /// Reads the answer to a handshake of ours and makes the session.
+    /// Reads the RESP to our handshake and creates the session.
     ///
     /// A drop leaves the handshake pending: an on-path forger cannot end it.
     #[expect(
@@ -155,8 +155,8 @@ impl Tables<'_> {
         Ok(Answered { contact: at, sid })
     }
 
-    /// Makes room for one more session of a contact: its own oldest goes, else the table's oldest
-    /// that is not anybody's sending session.
+    /// Makes room for another session with a contact. Evicts that contact's oldest, or the oldest
+    /// in the table that is not needed for sending.
     fn make_room(&mut self, at: ContactRef) -> Option<()> {
         if !self.contacts.may_add_session(at) {
             let sending = self.contacts.get(at)?.send;
@@ -178,7 +178,7 @@ impl Tables<'_> {
         Some(())
     }
 
-    /// Enters a session; a responder may send in it before it is confirmed. Spec SES-35.
+    /// Inserts a session. A responder may send in it before it is confirmed. Spec SES-35.
     #[expect(
         clippy::too_many_arguments,
         reason = "the parts of a session, each named once"
@@ -235,8 +235,8 @@ impl Tables<'_> {
         Some(())
     }
 
-    /// Whether the contact's sending session came of a crossed handshake and keeps its place:
-    /// both ends send on the one that the node with the lower key started. Spec SES-30, CON-4.
+    /// Whether the current sending session crossed with `new` and wins. Both ends send in the
+    /// session that the lower key started. Spec SES-30, CON-4.
     fn crossed_by(&self, own: &PublicKey, at: ContactRef, new: &Session) -> bool {
         let Some(peer) = self.contacts.get(at).map(|contact| contact.key) else {
             return false;

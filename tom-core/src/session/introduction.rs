@@ -6,7 +6,7 @@ use crate::egress::{LocalJob, Prepared};
 use crate::identity::PublicKey;
 use crate::time::Span;
 
-/// Our candidates are told at most this often.
+/// The minimum interval between sending our candidates.
 pub(crate) const TELL_EVERY: Span = Span::from_secs(60);
 /// First and longest wait before a failed dial is tried again.
 const DIAL_FIRST: Span = Span::from_secs(10);
@@ -24,7 +24,8 @@ impl Tables<'_> {
         let Some(contact) = self.contacts.get_mut(at) else {
             return false;
         };
-        // One list a minute, and a failed dial's wait stands: nobody makes us dial at will.
+        // Accept one list a minute and keep the dial backoff, so that nobody can make us dial at
+        // will.
         let heard = contact.intro.heard;
         if heard.is_some_and(|last| now.since(last) < TELL_EVERY) {
             return false;
@@ -33,7 +34,7 @@ impl Tables<'_> {
         if let Some(old) = contact.intro.theirs.take() {
             cx.out.pool.free(old);
         }
-        // Addresses are a convenience: they never take the room messages need.
+        // Candidates are optional, so they must not use room that messages need.
         let spare = cx.out.pool.free_blocks() > cx.out.pool.capacity() / 2;
         contact.intro.theirs = if spare {
             cx.out.pool.store(&[list])
@@ -68,7 +69,7 @@ impl Tables<'_> {
             .intro
             .theirs
             .and_then(|list| cx.out.pool.copy_out(list, buf));
-        // Nothing to dial at any more: a later list may try again.
+        // If the list is gone, let a later list start a dial.
         contact.intro.dialing = copied.is_some();
         Some(Prepared::Dial(contact.key, copied?))
     }

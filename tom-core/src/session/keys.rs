@@ -55,21 +55,22 @@ impl TxChain {
         self.next >= RENEW_AT
     }
 
-    /// Spends a counter: it belongs to one complete envelope, whose sender may keep the key to
-    /// open it again. None when all counters are spent. Spec SES-17, SES-18.
+    /// Spends a counter on one envelope, and returns it with its key. The sender may keep the key
+    /// to decrypt that envelope again. Returns `None` when all counters are spent. Spec SES-17,
+    /// SES-18.
     pub(crate) fn take<C: Suite>(&mut self) -> Option<(u32, Key)> {
         let n = self.next;
         self.next = n.checked_add(1)?;
         let key = self.key.clone();
         if self.next.is_multiple_of(EPOCH_LEN) {
-            // At once, not with the next message: an idle session holds no spent key.
+            // Rekey now, so that an idle session holds no spent key.
             self.key = self.key.next::<C>();
         }
         Some((n, key))
     }
 
-    /// Jumps over counters that may have been used before a restart. False, and no change, when
-    /// `n` lies behind or further ahead than a receiver follows.
+    /// Skips counters that may have been used before a restart. Returns `false` and changes nothing
+    /// if `n` is in the past, or too far ahead for a receiver.
     pub(crate) fn skip_to<C: Suite>(&mut self, n: u32) -> bool {
         let ahead = (n / EPOCH_LEN).saturating_sub(self.next / EPOCH_LEN);
         if n < self.next || ahead > MAX_AHEAD {
@@ -82,7 +83,7 @@ impl TxChain {
         true
     }
 
-    /// Writes the state to keep it: `next u32 | key 32`. Secret.
+    /// Serialises the state as `next u32 | key 32`. The output is secret.
     pub(crate) fn export(&self, out: &mut [u8; Self::EXPORT_LEN]) {
         let next = self.next.to_le_bytes();
         let fields = next.iter().chain(self.key.as_bytes());

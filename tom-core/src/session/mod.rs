@@ -1,12 +1,11 @@
-//! End-to-end sessions: who we talk to, which keys we share, and turning plaintext into envelopes
-//! and back. Spec: session.
+//! End-to-end sessions: contacts, shared keys, sealing and decryption. Spec: session.
 //!
-//! *Theory.* A first message to somebody is a one-shot: Noise IK message 1 with the content as its
-//! payload, offering a session id. The answer (message 2) comes back with the first ACK and gives
-//! both ends a session whose messages cost no public-key operation. A contact may have several
-//! sessions to receive on (crossed handshakes, renewals); it sends on one.
+//! The first message to a node is a 0-RTT message: Noise IK message 1, with the content and an
+//! offered session id as its payload. The answer, message 2, gives both ends a session whose
+//! messages need no public-key operation. Crossed handshakes and renewals can give a contact
+//! several sessions for receiving. Only one is used for sending.
 //!
-//! This concern never looks at routes, links or deliveries: it is given bytes and gives bytes.
+//! This concern knows nothing about routes or the state of messages.
 
 mod concern;
 mod contact;
@@ -38,16 +37,16 @@ use keys::{RxChain, TxChain};
 
 /// A session sends for at most this long, then a new handshake replaces it.
 pub(crate) const SESSION_LIFE: Span = Span::from_secs(24 * 3600);
-/// A session is still received on this long after it stopped sending.
+/// How long a session still receives after it has stopped sending.
 pub(crate) const SESSION_GRACE: Span = Span::from_secs(24 * 3600);
 /// Sessions kept per contact: the sending one and those before it.
 pub(crate) const SESSIONS_PER_CONTACT: u8 = 3;
-/// Handshakes of the two sides younger than this count as crossed.
+/// Opposite handshakes within this time count as crossed.
 pub(crate) const CROSSED: Span = Span::from_secs(120);
-/// Epochs with gaps kept per session: as many as memory allows; no wire behaviour hangs on it.
+/// How many epochs with gaps a session parks. This depends on memory, not on the wire format.
 pub(crate) const PARKED: usize = if cfg!(feature = "heap") { 16 } else { 2 };
-/// Counters reserved ahead on durable storage: half of the smallest window, so that the first ones after
-/// a restart are within any recipient's. Spec SES-20.
+/// How many counters a record reserves. It is half the smallest window, so the first counters after
+/// a restart fit any recipient's window. Spec SES-20.
 pub(crate) const RESERVE: u32 = 64;
 
 /// This node's own identity, with what is derived from it once.
@@ -69,7 +68,7 @@ pub(crate) struct Session {
     pub(crate) initiator: bool,
     /// The peer has shown that it has the keys.
     pub(crate) confirmed: bool,
-    /// When this process began to have it, and how old it was then.
+    /// When this process created or restored it, and its age at that time.
     pub(crate) created: Instant,
     pub(crate) aged: Span,
     pub(crate) tx: TxChain,
@@ -83,15 +82,15 @@ pub(crate) struct Session {
     pub(crate) floor: u32,
     /// The floor its last record holds.
     pub(crate) floor_stored: u32,
-    /// What the peer said of itself in the handshake.
+    /// The peer's session parameters.
     pub(crate) peer: Terms,
-    /// The answer to the handshake, kept until the peer has shown that it has it.
+    /// Our RESP, cached until the peer has shown that it arrived.
     pub(crate) resp: CachedResp,
     /// Counters below this are durable (all of them on a volatile node).
     pub(crate) reserved: u32,
     /// Counters below this are durable once the last record is.
     pub(crate) reserving: u32,
-    /// Of the oldest record that storage has not answered: its version, and what it reserves.
+    /// The version and the reservation of the oldest record that storage has not answered.
     pub(crate) awaited: Option<(u32, u32)>,
     /// The version of the last record written.
     pub(crate) version: u32,
@@ -123,10 +122,11 @@ impl Session {
     }
 }
 
-/// The answer to a handshake, to be sent again when the one-shot comes again.
+/// A cached RESP, which is sent again if its 0-RTT message is repeated.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CachedResp {
-    /// There is one. Not an `Option`, whose unused part could take on what lay on the stack.
+    /// Whether a RESP is cached. An `Option` could pick up secrets from the stack in its unused
+    /// bytes.
     pub(crate) live: bool,
     pub(crate) reference: Reference,
     pub(crate) expiry: u32,
@@ -149,7 +149,7 @@ impl CachedResp {
 /// A handshake we started and whose answer is not here yet.
 #[derive(Clone, Debug)]
 pub(crate) struct Pending {
-    /// The one-shot's reference: the answer names it.
+    /// The 0-RTT message's reference: the answer names it.
     pub(crate) reference: Reference,
     pub(crate) sid: Sid,
     pub(crate) contact: ContactRef,
@@ -165,7 +165,7 @@ impl Entry for Pending {
     }
 }
 
-/// What this node says of itself in a handshake.
+/// This node's session parameters.
 pub(crate) fn own_terms(config: &Settings) -> Terms {
     Terms {
         persists: config.keeps_records(),
@@ -188,7 +188,7 @@ pub(crate) fn own_terms(config: &Settings) -> Terms {
 pub(crate) struct SessionState {
     pub(crate) rng: Drbg,
     pub(crate) opens: Bucket,
-    /// Sessions dropped by this input, whose records are to go too.
+    /// Sessions dropped during this input, whose records must be removed too.
     pub(crate) dropped: heapless::Vec<Sid, 16>,
 }
 
@@ -214,10 +214,10 @@ impl Tables<'_> {
         }
     }
 
-    /// A message of this session was proven (`proven`), ended or went elsewhere: one more may be
-    /// under way.
+    /// Frees a slot in the sending window after a message was `proven`, expired or was sealed
+    /// again.
     ///
-    /// True when so much was proven that its record is out of date.
+    /// Returns whether so many were proven that the session's record is out of date.
     pub(crate) fn settled(&mut self, sid: Sid, n: Option<u32>, proven: bool) -> bool {
         let idx = self.sessions.find(&sid.0);
         let Some(session) = idx.and_then(|idx| self.sessions.get_mut(idx)) else {
@@ -230,7 +230,7 @@ impl Tables<'_> {
         session.floor.saturating_sub(session.floor_stored) >= RESERVE / 2
     }
 
-    /// The session one more message to this contact may go in, its length aside.
+    /// The session that can carry another message to this contact, ignoring its length.
     pub(crate) fn sending(
         &self,
         now: Instant,
@@ -244,7 +244,7 @@ impl Tables<'_> {
         let usable = session.age(now) < SESSION_LIFE
             && !session.tx.is_worn()
             && session.unacked < window
-            // What the peer has not seen it cannot follow further than its window.
+            // The peer can follow only one window beyond what it has seen.
             && n.saturating_sub(session.floor) < window
             && (!config.keeps_records() || n < session.reserved);
         usable.then_some(session)
@@ -280,9 +280,10 @@ impl Tables<'_> {
         let Some((sid, contact)) = self.sessions.get(idx).map(|s| (s.sid, s.contact)) else {
             return;
         };
-        // Dropped in place, so that the keys in it are wiped where they lie.
+        // Drop it in place, so that no move leaves a copy of its keys.
         self.sessions.discard(idx);
-        // Full only after many at once: a record left behind is read back as one session too many.
+        // This overflows only if many are dropped at once. A leftover record just restores a spare
+        // session.
         let _full = self.state.dropped.push(sid);
         if let Some(contact) = self.contacts.get_mut(contact) {
             contact.sessions = contact.sessions.saturating_sub(1);
@@ -292,7 +293,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Drops the sessions whose time is over and wipes the keys of gaps that are a day old.
+    /// Drops expired sessions, and wipes the keys of gaps that are a day old.
     pub(crate) fn purge(&mut self, now: Instant) {
         let life = SESSION_LIFE.as_millis() + SESSION_GRACE.as_millis();
         let mut next = self.sessions.oldest();
@@ -308,7 +309,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Drops the handshakes that `over` picks: their answers are not understood any more.
+    /// Drops the handshakes that `over` selects. Their RESPs can no longer be read.
     pub(crate) fn purge_pending(&mut self, mut over: impl FnMut(&Pending) -> bool) {
         let mut next = self.pending.oldest();
         while let Some(idx) = next {

@@ -41,7 +41,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Queues the session records again that storage refused. Spec DRV-15.
+    /// Offers the session records that storage refused again. Spec DRV-15.
     pub(crate) fn offer_again(&mut self, cx: &mut Context<'_>) {
         let mut next = self.sessions.oldest();
         while let Some(idx) = next {

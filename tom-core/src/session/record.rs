@@ -12,7 +12,7 @@ use crate::wire::{Reference, RespPayload, Sid, TooShort};
 pub(crate) const SESSION_RECORD: usize =
     160 + size_of::<Known>() + TxChain::EXPORT_LEN + RxChain::<PARKED>::EXPORT_MAX;
 
-/// Messages of a contact that a restart does not make unknown. Spec DLV-20.
+/// How many of a contact's message ids survive a restart. Spec DLV-20.
 const KNOWN: usize = if cfg!(feature = "heap") { 16 } else { 4 };
 
 /// Ids of the newest messages delivered from a contact, the newest first.
@@ -45,7 +45,7 @@ impl Tables<'_> {
         session.floor_stored = session.floor;
         session.reserving = session.tx.peek().saturating_add(RESERVE);
         let version = session.version;
-        // While records follow each other faster than storage answers, each answer is about an older one.
+        // If records are written faster than storage answers, each answer is for an older version.
         session.awaited = session.awaited.or(Some((version, session.reserving)));
         let peer = self.contacts.get(session.contact)?.key;
         let created = unix.saturating_sub(session.age(now).as_secs());
@@ -53,8 +53,8 @@ impl Tables<'_> {
         Some((len, version))
     }
 
-    /// A session's record is durable: the counters reserved in it may be used. Each later one reserves as many
-    /// at least. Spec DRV-14.
+    /// Handles a durable session record, whose reserved counters may now be used. A later version
+    /// never reserves fewer. Spec DRV-14.
     pub(crate) fn session_persisted(&mut self, sid: Sid, version: u32) {
         if let Some(session) = self
             .sessions
@@ -73,7 +73,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Puts a restored session back in its place.
+    /// Inserts a restored session.
     pub(crate) fn restore_session(
         &mut self,
         at: ContactRef,
@@ -134,7 +134,7 @@ fn write(
     Ok(w.finish())
 }
 
-/// When a session can no longer be used, by its record, in seconds since 1970.
+/// Reads from a session's record when it expires, in Unix seconds.
 pub(crate) fn end(bytes: &[u8]) -> Option<u64> {
     let mut r = RecordReader::new(bytes)?;
     // Its sid, peer, bits and terms, the root of its proofs and the handshake's hash.
@@ -143,7 +143,7 @@ pub(crate) fn end(bytes: &[u8]) -> Option<u64> {
     Some(created.saturating_add(SESSION_LIFE.as_secs() + SESSION_GRACE.as_secs()))
 }
 
-/// Reads a session record. The counters go on at the end of the reserved block.
+/// Reads a session record. Counters resume at the end of the reserved block.
 pub(crate) fn read<C: Suite>(bytes: &[u8], now: Instant, unix: u64) -> Option<Restored> {
     let mut r = RecordReader::new(bytes)?;
     let sid = Sid(r.array()?);

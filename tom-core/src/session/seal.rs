@@ -1,4 +1,4 @@
-//! Plaintext into envelopes. Spec: session, "One-shot" and "Transport".
+//! Seals plaintext into envelopes. Spec: session, "One-shot" and "Transport".
 
 use super::{ContactRef, Me, Pending, RESERVE, Tables, own_terms};
 use crate::config::{CARRIED_BY_ALL, Settings};
@@ -13,7 +13,7 @@ use crate::wire::{
     data_sealed_at, emit_data_head, emit_seal_head, message_id, seal_noise_at, set_commit,
 };
 
-/// What is to be sealed. The content stands at the start of the scratch buffer.
+/// The parameters for sealing the content at the start of the scratch buffer.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SealRequest {
     pub(crate) contact: ContactRef,
@@ -23,12 +23,13 @@ pub(crate) struct SealRequest {
     pub(crate) expiry: u32,
     /// The content asks for an ACK and counts against the session's window.
     pub(crate) wants_ack: bool,
-    /// What a one-shot is sealed to, where that is not the recipient's identity key. Spec PRE-5.
+    /// The prekey for a 0-RTT message. Without one, the identity key is used. Spec PRE-5.
     #[cfg(feature = "open")]
     pub(crate) prekey: Option<crate::wire::open::Prekey>,
 }
 
-/// What a one-shot is sealed to: its number, the key, and the agreement of the own identity with it.
+/// The key that a 0-RTT message is sealed to, with its number and its agreement with our identity
+/// key.
 struct SealedTo {
     kid: u8,
     key: XPublic,
@@ -42,15 +43,15 @@ pub(crate) struct Sealed {
     pub(crate) id: MessageId,
     pub(crate) secret: Secret,
     pub(crate) recover: Recover,
-    /// The session it was sealed in, and that session now wants a record.
+    /// The session it was sealed in, and whether that session now needs a new record.
     pub(crate) session: Option<Sid>,
     pub(crate) persist: bool,
 }
 
-/// What it takes to read one's own envelope again, so that no second copy of the plaintext is kept.
+/// The key to decrypt our own envelope again, so that no copy of the plaintext is stored.
 #[derive(Clone, Debug)]
 pub(crate) enum Recover {
-    /// A one-shot's payload key.
+    /// A 0-RTT message's payload key.
     Seal(Reopen),
     /// A session's epoch key and the counter.
     Data { key: Key, n: u32 },
@@ -58,7 +59,7 @@ pub(crate) enum Recover {
     Plain,
 }
 
-/// What a one-shot that offers a session adds to its content.
+/// What a 0-RTT message that offers a session adds to its content.
 const ONE_SHOT: usize = 24 + 96 + 1 + Sid::LEN;
 
 impl Recover {
@@ -74,8 +75,8 @@ impl Recover {
 impl Tables<'_> {
     /// Seals the content at the start of `scratch`, in session where there is one. Spec SES-5.
     ///
-    /// Refused for lack of a contact entry, and nothing changed; or when the envelope would be too long, which
-    /// the callers rule out, and then a handshake may have given way.
+    /// Fails without any change if the contact is unknown. Also fails if the envelope would be too
+    /// long, which callers rule out. A handshake may have been evicted in that case.
     pub(crate) fn seal<K: Keys, C: Suite>(
         &mut self,
         now: Instant,
@@ -102,8 +103,8 @@ impl Tables<'_> {
         }
     }
 
-    /// Seals the content as a one-shot that offers no session, for others to keep; `None`: its recipient said
-    /// that it does not open as much. No relay has to carry it, so it may be longer than others. Spec CUS-3.
+    /// Seals the content for custody, as a 0-RTT message that offers no session. It may exceed what
+    /// relays carry. Returns `None` if it exceeds the recipient's known limit. Spec CUS-3.
     #[cfg(feature = "open")]
     pub(crate) fn seal_for_custody<K: Keys, C: Suite>(
         &mut self,
@@ -121,7 +122,8 @@ impl Tables<'_> {
             .ok()
     }
 
-    /// The session this message may go in: young, known to be durable, its window open, large enough.
+    /// The session for this message. It must be young enough and durable, and have room in its
+    /// window and a large enough size limit.
     fn sendable(&mut self, now: Instant, config: &Settings, request: &SealRequest) -> Option<Sid> {
         self.carries(now, config, request.contact, request.content_len)
     }
@@ -139,8 +141,8 @@ impl Tables<'_> {
         fits.then_some(session.sid)
     }
 
-    /// Nobody knows whether the recipient opens as much, nor whether relays carry it: the content
-    /// stays as it is, under a name of its own, until a session says so. Spec ENV-8.
+    /// Leaves a long message unsealed, under a random id, until a session gives the recipient's
+    /// size limit. Relays and the recipient might refuse it as a 0-RTT message. Spec ENV-8.
     fn hold(&mut self, request: SealRequest) -> Sealed {
         let mut id = [0; 16];
         self.state.rng.draw(Draw::Id, &mut id);
@@ -154,7 +156,7 @@ impl Tables<'_> {
         }
     }
 
-    /// A session message: its nonce is the whole counter. Spec SES-19.
+    /// Seals a session message. Its nonce is the full counter. Spec SES-19.
     fn seal_data<C: Suite>(
         &mut self,
         scratch: &mut [u8],
@@ -224,7 +226,7 @@ impl Tables<'_> {
         })
     }
 
-    /// A one-shot, under a key of its own. Spec ENT-4, SES-2, SES-5.
+    /// Seals a 0-RTT message with a fresh ephemeral key. Spec ENT-4, SES-2, SES-5.
     fn seal_one_shot<K: Keys, C: Suite>(
         &mut self,
         now: Instant,
@@ -307,15 +309,15 @@ impl Tables<'_> {
         })
     }
 
-    /// The longest envelope the contact said it opens, if it ever said, and no longer than ours.
+    /// The contact's limit on envelope length, if known, capped at our own.
     pub(crate) fn accepts(&self, at: ContactRef, config: &Settings) -> Option<usize> {
         let sid = self.contacts.get(at)?.send?;
         let session = self.sessions.get(self.sessions.find(&sid.0)?)?;
         Some((session.peer.max_envelope.bytes()).min(config.max_envelope) as usize)
     }
 
-    /// Whether a one-shot may offer a session: few handshakes per peer are under way at once.
-    /// Spec SES-11.
+    /// Whether a 0-RTT message may offer a session. Pending handshakes are limited per peer. Spec
+    /// SES-11.
     pub(crate) fn may_offer(&self, config: &Settings, contact: ContactRef) -> bool {
         let most = match config.profile {
             crate::config::Profile::Leaf | crate::config::Profile::Relay => 1,
@@ -326,7 +328,7 @@ impl Tables<'_> {
             .is_some_and(|contact| contact.pending < most)
     }
 
-    /// Opens one's own envelope in place; the content's range in it.
+    /// Decrypts our own envelope in place, and returns the content's range.
     pub(crate) fn decrypt_own<C: Suite>(
         envelope: &mut [u8],
         recover: &Recover,
@@ -371,8 +373,8 @@ impl Tables<'_> {
     }
 }
 
-/// The key a one-shot goes to: the prekey if there is a good one, else the identity's, whose agreement is
-/// computed once.
+/// Chooses the key for a 0-RTT message: a valid prekey, or else the identity key, whose agreement
+/// is cached.
 fn sealed_to<K: Keys>(
     keys: &K,
     contact: &mut super::Contact,

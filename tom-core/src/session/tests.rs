@@ -172,7 +172,7 @@ impl End {
         self.seal_within(now, 70_000, content, request(at, content.len()))
     }
 
-    /// Opens a one-shot in place.
+    /// Decrypts a 0-RTT message in place.
     fn decrypt_seal(&mut self, now: Instant, bytes: &mut [u8]) -> Result<Decrypted, DropReason> {
         let head = Envelope::parse(bytes)?.head;
         let reference = crate::wire::message_id(bytes).unwrap().reference();
@@ -180,7 +180,7 @@ impl End {
         tables.decrypt_seal::<_, Tom1>(now, config, &me, bytes, &head, reference, &mut None)
     }
 
-    /// Opens a session message in place; `room`: the application's inbox takes one more.
+    /// Decrypts a session message in place. `room` says whether the inbox has room.
     fn decrypt_data(
         &mut self,
         now: Instant,
@@ -199,7 +199,7 @@ impl End {
         tables.decrypt_data::<_, Tom1>(now, &me, bytes, &head, sid, n16, commit, room)
     }
 
-    /// The content of a session message, opened in a copy of it.
+    /// Decrypts a copy of a session message and returns its content.
     fn read(&mut self, now: Instant, sent: &Sent) -> Result<Vec<u8>, DataRefused> {
         let mut bytes = sent.bytes.clone();
         let opened = self.decrypt_data(now, &mut bytes, true)?;
@@ -220,7 +220,7 @@ impl End {
     }
 }
 
-/// A one-shot to `b` that offers a session, opened there; the answer if there is one.
+/// Sends `b` a 0-RTT message that offers a session, and returns the RESP, if any.
 fn offer(a: &mut End, b: &mut End, now: Instant) -> Option<CachedResp> {
     let sent = a.seal(now, &b.public(), b"hello").unwrap();
     let opened = b.decrypt_seal(now, &mut sent.bytes.clone()).unwrap();

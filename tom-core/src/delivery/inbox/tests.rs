@@ -27,7 +27,7 @@ fn a_copy_moves_the_link_of_its_own_envelope() {
     assert_eq!(links(&entry), (link(7), Some(link(6))));
 }
 
-/// DLV-17: one that waits to be safe is not acknowledged yet.
+/// DLV-17: a message is not acknowledged until it is safe.
 #[test]
 fn a_waiting_message_came_before_and_is_not_safe() {
     let mut heap = small();
@@ -49,7 +49,7 @@ fn what_waits_is_judged_before_what_was_opened() {
     assert_eq!(tables.seen(ANNA, named(1)), Seen::Waiting);
 }
 
-/// CNT-6: one sender's id does not stand in the way of another's.
+/// CNT-6: two senders may use the same id.
 #[test]
 fn messages_are_told_apart_by_their_sender() {
     let mut heap = small();
@@ -65,7 +65,7 @@ fn messages_are_told_apart_by_their_sender() {
     assert_eq!(tables.seen(ANNA, named(3)), Seen::Yes);
 }
 
-/// MEM-8: the oldest of what was delivered makes room.
+/// MEM-8: the oldest delivered id is evicted first.
 #[test]
 fn the_oldest_delivered_is_forgotten_first() {
     let mut heap = small();
@@ -81,7 +81,7 @@ fn the_oldest_delivered_is_forgotten_first() {
     assert!((1..=room).all(|n| tables.seen(ANNA, named(n)) == Seen::Yes));
 }
 
-/// DLV-20: of one sender, the newest first, and a message that came again stays in its place.
+/// DLV-20: ids are listed per sender, newest first. A duplicate does not change the order.
 #[test]
 fn the_newest_delivered_are_known_by_their_sender() {
     let mut heap = small();
@@ -114,7 +114,7 @@ fn an_envelope_finds_the_message_it_carried() {
     assert_eq!(tables.carried_by(ANNA, named(3)), None);
 }
 
-/// DLV-18, DLV-20: the names of later envelopes take no place among the messages a restart leaves.
+/// DLV-18, DLV-20: later envelopes do not count among the ids that survive a restart.
 #[test]
 fn a_later_envelope_is_known_and_is_no_message() {
     let mut heap = small();
@@ -174,7 +174,7 @@ fn a_quota_counts_the_senders_own() {
     assert!(tables.opened_room(Some(BERT)));
 }
 
-/// SES-8: a full table opens for nobody.
+/// SES-8: a full table refuses every sender.
 #[test]
 fn a_full_table_of_the_opened_has_room_for_nobody() {
     let mut heap = small();

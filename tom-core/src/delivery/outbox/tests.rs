@@ -14,7 +14,7 @@ fn insert(tables: &mut Tables<'_>, message: Message) -> Idx {
     tables.outbox.insert(message).expect("room")
 }
 
-/// What is kept of an envelope of this message.
+/// A proof entry for an envelope of this message.
 fn proof(reference: u8, message: u8, end: Option<MessageState>) -> Proof {
     Proof {
         reference: Reference([reference; 8]),
@@ -52,11 +52,11 @@ fn prove(tables: &mut Tables<'_>, reference: u8, n: u8) -> Result<Settled, NotPr
     tables.prove(&found, &secret(n), now(700))
 }
 
-/// DLV-9: what left when it was due doubles the wait, what left sooner does not.
+/// DLV-9: scheduled retries double the wait, and early ones do not.
 #[test]
 fn only_copies_that_were_due_count_as_rounds() {
     let mut message = message(1);
-    // Hastened or not; then rounds, those hurried in a row, and all that left.
+    // Each case: whether the copy is early, then the expected `rounds`, `hurried` and `sends`.
     let copies = [
         (false, (1, 0, 1)),
         (true, (1, 1, 2)),
@@ -105,7 +105,7 @@ fn a_message_is_found_by_its_id_under_any_envelope() {
     let mine = insert(&mut tables, again);
     assert_eq!(live(tables.find_named(id(1).reference())), Some(mine));
     assert_eq!(live(tables.find_id(id(1))), Some(mine));
-    // The envelope now under way gave its name to no message.
+    // The current envelope's reference is not a message id.
     assert!(tables.find_named(Reference([2; 8])).is_none());
     assert!(tables.find_id(id(2)).is_none());
 }
@@ -137,7 +137,7 @@ fn an_envelope_whose_message_is_forgotten_names_none() {
     assert_eq!(prove(&mut tables, 1, 1).err(), Some(NotProven::Repeat));
 }
 
-/// Its recipient knows no more of it.
+/// The recipient knows only that half.
 #[test]
 fn the_first_half_of_an_id_names_a_message() {
     let mut heap = small();
@@ -153,7 +153,7 @@ fn the_first_half_of_an_id_names_a_message() {
     }
 }
 
-/// No state is taken back, and the application hears of its own messages alone.
+/// States never go backwards, and only the application's messages are reported.
 #[test]
 fn states_only_advance() {
     for from in MessageState::ALL.iter().copied() {
@@ -312,7 +312,7 @@ fn a_proof_of_an_envelope_before_settles_the_message() {
     assert_eq!(settled.session, Some((Sid([4; 4]), 77)));
     assert!(live(tables.find_id(id(1))).is_none());
     assert!(live(tables.find_id(id(9))).is_some(), "another message");
-    // The last one's proof says the same again.
+    // The last envelope's proof is now a repeat.
     let last = tables.find(Reference([2; 8])).expect("ours");
     let repeated = tables.prove(&last, &secret(1), now(700));
     assert_eq!(repeated.err(), Some(NotProven::Repeat));

@@ -11,8 +11,7 @@ use crate::record::RECORD_VERSION;
 /// A payload over more than one block.
 const PAYLOAD: [u8; 300] = [0xAB; 300];
 
-/// What `write` writes, in a buffer that was not zero before and holds nothing more; one byte less
-/// does not do.
+/// Returns what `write` writes to a non-zero buffer. Checks that it fails with one byte less.
 fn written(write: impl Fn(&mut [u8]) -> Result<usize, TooShort>) -> Vec<u8> {
     let mut out = vec![0xEE; 2_000];
     let len = write(&mut out).expect("a large buffer");
@@ -43,7 +42,7 @@ fn inbox_record(entry: InboxEntry, payload: &[u8]) -> Vec<u8> {
     written(|out| write_inbox(&entry, &key(), &pool, out))
 }
 
-/// Each kind of state that opens an envelope again.
+/// Each variant of `Recover`.
 fn recovers() -> [Recover; 3] {
     let mut state = [0; Reopen::EXPORT_LEN];
     state.iter_mut().zip(1..).for_each(|(to, n)| *to = n);
@@ -57,7 +56,7 @@ fn recovers() -> [Recover; 3] {
     ]
 }
 
-/// What a state holds, as bytes that tell any two apart.
+/// Serialises a state for comparison.
 fn shown(recover: &Recover) -> Vec<u8> {
     match recover {
         Recover::Seal(decrypt_own) => {
@@ -172,7 +171,7 @@ proptest! {
         prop_assert_eq!((again.reference.0, again.id.0, again.sender.0), (reference, id, sender));
         prop_assert_eq!((again.secret, again.expiry), (secret.map(Secret), expiry));
         prop_assert_eq!(opened_expiry(&record), Some(expiry));
-        // The session was another process's, and so was its clock.
+        // The session and the clock belonged to the previous process.
         prop_assert_eq!((again.at, again.answer), (now(77), None));
     }
 }
@@ -207,7 +206,7 @@ fn every_cut_of_what_stands_before_the_payload_is_refused() {
     }
 }
 
-/// One byte behind the last field, where no payload stands.
+/// A record without a payload allows no trailing byte.
 #[test]
 fn an_opened_one_shot_has_one_length() {
     let mut record = written(|out| write_opened(&opened(1, 1), out));
@@ -231,7 +230,7 @@ fn a_record_of_another_layout_is_not_read() {
     }
 }
 
-/// IDN-1: keys from outside are checked, and storage is outside.
+/// IDN-1: keys from storage are validated like any other input.
 #[test]
 fn a_record_of_a_weak_key_is_not_read() {
     let mut record = message_record(message(1), &PAYLOAD);
@@ -242,7 +241,7 @@ fn a_record_of_a_weak_key_is_not_read() {
     assert!(read_inbox(&record).is_none());
 }
 
-/// A message whose envelope nothing could open again would never be sealed again.
+/// A message that cannot be decrypted could never be sealed again.
 #[test]
 fn only_three_kinds_of_state_are_known() {
     let mut record = message_record(message(1), &PAYLOAD);

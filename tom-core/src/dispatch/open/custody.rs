@@ -37,7 +37,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
                 match both.map_or(Due::Done, |(it, message)| it.deposit_due(&self.cx, message)) {
                     Due::Done => None,
                     Due::At(at) => Some(at),
-                    // The next tick goes on, unless this one came to nothing: then so would that.
+                    // Continue in the next tick, unless this one made no progress.
                     Due::Now if left == 0 && made == 0 => Some(now.plus(LATER)),
                     Due::Now if left == 0 => Some(now),
                     Due::Now => {

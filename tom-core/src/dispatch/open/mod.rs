@@ -58,7 +58,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         let Some(Found::Live(idx)) = found else {
             return Err(Refusal::Misuse(Misuse::UnknownId).into());
         };
-        // Its holders hear the secret of what they keep: from now on that proves nothing.
+        // The holders will learn the envelope's secret, so it no longer proves delivery.
         if let Some((reference, _)) = self.open.custody().and_then(|it| it.of_own(id)) {
             self.delivery.forget_proof(reference);
         }
@@ -175,7 +175,8 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     fn clock_fed(&mut self) {
         let lately = self.cx.clock.stepped_lately(self.cx.now);
         if !self.check_clock() && lately {
-            // Whoever missed the last HELLO would go by another time for as long as the link is up.
+            // A neighbour that missed the last HELLO would keep the old time for the life of the
+            // link.
             clocks::greet_all(&mut self.cx);
         }
     }
@@ -226,7 +227,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
             Proven::Before => return Ok(true),
             Proven::Held { place, dst, own } => (place, dst, own),
         };
-        // A message of this node whose own entry for this proof had to make room.
+        // This may be our own message, whose proof entry was evicted.
         if let Some(Found::Live(live)) = own.and_then(|id| self.delivery.find_id(id))
             && let Some(settled) = self
                 .delivery

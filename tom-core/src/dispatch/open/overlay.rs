@@ -83,7 +83,7 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Everybody whose beat is known here.
+    /// All nodes whose peer record is stored here.
     pub(crate) fn peers(&mut self) -> alloc::vec::Vec<PeerInfo> {
         let Some(overlay) = self.open.overlay() else {
             return alloc::vec::Vec::new();

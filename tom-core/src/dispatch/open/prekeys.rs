@@ -19,7 +19,7 @@ impl<'a, K: Keys, C: Suite> prekeys::Host<'a> for World<'a, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Remembers what a contact's beat tells. Spec PRE-4.
+    /// Stores the prekey in a contact's peer record. Spec PRE-4.
     pub(super) fn remember_prekey(&mut self, handle: Handle, beat: &Beat<'_>) {
         if let Some(prekey) = beat.prekey
             && self.session.contacts.0.find(&beat.key).is_some()
@@ -30,10 +30,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// What waits for a contact and has not left is sealed again, to the prekey it has told just now: who
-    /// looks a recipient up for its first message learns it after that was sealed. Spec PRE-5.
+    /// Seals a contact's unsent messages again, to its new prekey. The lookup for a first message
+    /// finds the prekey only after that message was sealed. Spec PRE-5.
     fn seal_to_prekey(&mut self, dst: Handle) {
-        // What is sealed again goes to the end, and is not to be met there once more.
+        // A message that is sealed again moves to the end. Stop before reaching it again.
         let last = self.delivery.outbox.newest();
         let mut next = self.delivery.outbox.oldest();
         while let Some(idx) = next {
@@ -54,7 +54,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let handle = contact.handle;
         let stores = self.open.0.as_mut()?;
         let mut prekeys = stores.prekeys.as_mut()?.view();
-        // It may have become a contact after its beat came.
+        // It may have become a contact after its peer record came.
         if let Some(overlay) = stores.overlay.as_mut().map(overlay::Store::view)
             && let Some(peer) = overlay
                 .peers

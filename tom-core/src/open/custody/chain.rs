@@ -1,23 +1,23 @@
-//! Chains through what is kept: all of one place, and all that one node gave.
+//! Linked lists of held envelopes: one per place, and one per source.
 
 use super::Item;
 use crate::bounded::{Idx, Table};
 
-/// Which chain of the two that every item is in.
+/// One of the two lists that every item is in.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Along {
     Place,
     Source,
 }
 
-/// Where an item stands in a chain.
+/// An item's neighbours in a list.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Knot {
     before: Idx,
     after: Idx,
 }
 
-/// Both ends of a chain, the oldest first.
+/// The oldest and the newest item of a list.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Ends {
     pub(super) first: Idx,
@@ -25,7 +25,7 @@ pub(super) struct Ends {
 }
 
 impl Item {
-    /// The next one in a chain.
+    /// The next item in a list.
     pub(super) const fn next(&self, along: Along) -> Idx {
         match along {
             Along::Place => self.in_place.after,
@@ -61,7 +61,7 @@ impl Ends {
         }
     }
 
-    /// Closes the gap that an item leaves, which has been taken out of the table.
+    /// Unlinks an item that was already removed from the table.
     pub(super) fn remove(
         &mut self,
         items: &mut Table<'_, Item>,

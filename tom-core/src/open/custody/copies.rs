@@ -2,22 +2,22 @@
 
 use super::{ASKED, Tables};
 
-/// Holders each message has at least.
+/// The minimum number of holders per message.
 const LEAST: usize = 3;
-/// A share of holders, in parts of this.
+/// The fixed-point value of 100 %.
 const WHOLE: u32 = 1 << 16;
-/// What a node takes to be found alive before it has seen any.
+/// The initial estimate of the share of holders that are alive.
 pub(super) const AT_FIRST: u32 = WHOLE / 10 * 9;
 
 impl Tables<'_> {
-    /// A holder was found alive, or was not: the last sixteen count most.
+    /// Updates the moving average of live holders, with weight 1/16.
     pub(crate) fn saw(&mut self, alive: bool) {
         let old = self.state.alive;
         let new = old - old / 16 + if alive { WHOLE / 16 } else { 0 };
         self.state.alive = new.min(WHOLE);
     }
 
-    /// How many holders a message needs so that one of 500 is lost at most.
+    /// How many holders keep the chance of losing a message at 1 in 500 or less.
     pub(crate) fn copies(&self) -> usize {
         let gone = u64::from(WHOLE - self.state.alive);
         let whole = u64::from(WHOLE);

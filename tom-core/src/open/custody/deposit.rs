@@ -10,9 +10,9 @@ use crate::time::{Instant, Span};
 use crate::wire::open::place_of;
 use crate::wire::{Class, Envelope, MessageId};
 
-/// A message that is not proven after this long is kept by others too. Spec CUS-3.
+/// A message goes into custody if it is unproven after this long. Spec CUS-3.
 const AFTER: Span = Span::from_secs(5);
-/// One that found no room is tried again after this long.
+/// The delay before retrying a deposit that found no room.
 pub(crate) const LATER: Span = Span::from_secs(30);
 
 /// When a message is to be deposited.
@@ -34,7 +34,7 @@ pub(crate) enum Deposit {
 }
 
 impl Tables<'_> {
-    /// A message was accepted: if no proof comes, others are to keep it.
+    /// Schedules the deposit of a new message, in case no proof comes.
     pub(crate) fn deposit_soon(&mut self, cx: &Context<'_>) {
         let at = cx.now.plus(AFTER);
         let deposit_at = &mut self.state.deposit_at;
@@ -43,7 +43,7 @@ impl Tables<'_> {
 
     /// Whether it is time to give a message to holders. Spec CUS-3.
     pub(crate) fn deposit_due(&self, cx: &Context<'_>, message: &Message) -> Due {
-        // Questions and addresses are of use to nobody who is away; read receipts are.
+        // Session requests and candidates are useless to an offline node, unlike read receipts.
         let fleeting = message.purpose == Purpose::Protocol && message.class == Class::Control;
         let over = (cx.unix()).is_some_and(|unix| u64::from(message.expiry) <= unix);
         if fleeting || over || self.keeps(message.id) {
@@ -99,7 +99,7 @@ impl Tables<'_> {
         Deposit::Made
     }
 
-    /// A message's end has moved: it is to be kept until then, under another envelope.
+    /// Drops a message's deposited envelope after its expiry moved, so that it is deposited again.
     pub(crate) fn withdraw(&mut self, cx: &mut Context<'_>, id: MessageId) {
         let kept = self.of_own(id).map(|(reference, _)| reference);
         let item = kept.and_then(|reference| self.items.find(&reference.0));
@@ -108,7 +108,7 @@ impl Tables<'_> {
         gone.into_iter().for_each(&mut forget);
     }
 
-    /// A message of this node is settled: whoever keeps it may forget it.
+    /// Tells the holders of a settled message that they may delete it.
     pub(crate) fn on_settled(
         &mut self,
         cx: &mut Context<'_>,

@@ -1,18 +1,18 @@
-//! What is left of an envelope whose recipient has it: the proof. Spec CUS-8.
+//! The proofs that remain of delivered envelopes. Spec CUS-8.
 
 use super::Tables;
 use crate::bounded::{Entry, Idx};
 use crate::time::Instant;
 use crate::wire::{Handle, MessageId, Reference, Secret};
 
-/// An envelope whose recipient has it.
+/// The proof of a delivered envelope.
 #[derive(Clone, Debug)]
 pub(crate) struct Done {
     pub(crate) reference: Reference,
     pub(super) place: Handle,
     pub(crate) expiry: u32,
     pub(crate) secret: Secret,
-    /// The other holders know.
+    /// Whether the other holders know about it.
     told: bool,
 }
 
@@ -24,8 +24,8 @@ impl Entry for Done {
 }
 
 impl Tables<'_> {
-    /// The recipient has it: only what proves that is kept, `until` nobody can ask for it. Says whose place is
-    /// to hear of it; `gone` is told which older proof made room.
+    /// Replaces a delivered envelope by its proof, which is stored `until` it expires. Returns the
+    /// place whose holders should be told. Calls `gone` for an evicted proof.
     pub(crate) fn finish(
         &mut self,
         (reference, secret): (Reference, Secret),
@@ -55,7 +55,7 @@ impl Tables<'_> {
         Some(place)
     }
 
-    /// Takes up a proof that was read back. False: no room.
+    /// Restores a proof. Returns `false` if there is no room.
     pub(crate) fn restore_done(
         &mut self,
         reference: Reference,
@@ -77,7 +77,7 @@ impl Tables<'_> {
         idx.is_ok_and(|idx| self.done_ends.set(idx, until))
     }
 
-    /// Forgets a proof: says of which envelope.
+    /// Removes a proof and returns its reference.
     pub(crate) fn drop_done(&mut self, idx: Idx) -> Option<Reference> {
         self.done_ends.clear(idx);
         let done = self.done.remove(idx)?;
@@ -87,7 +87,7 @@ impl Tables<'_> {
         Some(done.reference)
     }
 
-    /// One proof less under a place that the other holders are to hear of.
+    /// Decrements a place's count of unannounced proofs.
     fn heard(&mut self, place: Handle) {
         if let Some(it) = self.place(place) {
             it.untold = it.untold.saturating_sub(1);
@@ -95,7 +95,7 @@ impl Tables<'_> {
         self.close(place);
     }
 
-    /// Another holder knows that this one is proven: nobody needs to be told.
+    /// Marks a proof as already known to other holders.
     pub(crate) fn known_elsewhere(&mut self, reference: Reference) {
         let done = self.done.find(&reference.0);
         if let Some(done) = done.and_then(|idx| self.done.get_mut(idx))
@@ -106,7 +106,7 @@ impl Tables<'_> {
         }
     }
 
-    /// The proofs under a place that the other holders are to hear of, at most `N` at a time.
+    /// Up to `N` proofs of a place that the other holders do not know yet.
     pub(crate) fn to_tell<const N: usize>(&self, place: Handle) -> heapless::Vec<Reference, N> {
         let untold = self.place_at(place).map_or(0, |place| place.untold);
         let mut due = heapless::Vec::new();
@@ -123,7 +123,7 @@ impl Tables<'_> {
         due
     }
 
-    /// What proves the envelope that others keep of a message of this node.
+    /// The reference and secret of the deposited envelope of one of our messages.
     pub(crate) fn of_own(&self, id: MessageId) -> Option<(Reference, Secret)> {
         let mine = self.mine.get(self.mine.find(&id.0)?)?;
         Some((mine.reference, mine.secret))

@@ -9,7 +9,7 @@ use crate::wire::{
 };
 
 impl Tables<'_> {
-    /// Asks about what is kept under a place, from the `from`-th envelope on; a frame of its own for each 16.
+    /// Encodes a CHECK for a place's envelopes, starting at number `from`. One frame holds 16.
     pub(super) fn encode_check(
         &mut self,
         cx: &mut Context<'_>,
@@ -47,7 +47,7 @@ impl Tables<'_> {
         Encoded::Done(len)
     }
 
-    /// An envelope for somebody who is to keep it.
+    /// Encodes a STORE.
     pub(super) fn encode_store(
         &self,
         nonce: u32,
@@ -64,7 +64,7 @@ impl Tables<'_> {
         .map_or(Encoded::NoRoom, Encoded::Done)
     }
 
-    /// Whether an envelope is here. Spec CUS-5.
+    /// Encodes a STORED, which says whether this node holds the envelope. Spec CUS-5.
     pub(super) fn encode_stored(
         &self,
         nonce: u32,
@@ -79,7 +79,8 @@ impl Tables<'_> {
         CustodyFrame::stored(space, nonce, reference, proof).map_or(Encoded::NoRoom, Encoded::Done)
     }
 
-    /// The next envelope for a recipient that is back. The job is done when there is nothing more. Spec CUS-7.
+    /// Encodes the next envelope for a recipient that is back. The job ends when none is left. Spec
+    /// CUS-7.
     pub(super) fn encode_hand_over(
         &mut self,
         cx: &mut Context<'_>,
@@ -113,7 +114,7 @@ impl Tables<'_> {
             return Encoded::NoRoom;
         };
         if let Some(envelope) = space.get_mut(ENVELOPE_AT..ENVELOPE_AT + len) {
-            // Relays pass each attempt on once.
+            // Relays forward each attempt only once.
             let attempt = round.wrapping_sub(1) as u8 & MAX_ATTEMPT;
             set_path(envelope, attempt, MAX_HOPS);
         }

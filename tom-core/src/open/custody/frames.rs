@@ -15,11 +15,11 @@ use crate::wire::open::{Checked, STORED_ENVELOPE_AT, place_of, proof_of};
 use crate::wire::{Envelope, Handle, Kind, MessageId, NackCode, Proof, Reference, message_id};
 use crate::{crypto, routing};
 
-/// A node with so many others nearer to a place is not to keep what belongs there. Spec CUS-6.
+/// A node refuses a place if this many other nodes are nearer to it. Spec CUS-6.
 const NEARER: usize = 8;
-/// Envelopes to be kept that are looked at per neighbour and minute. Spec CUS-10.
+/// The most STOREs handled per neighbour and minute. Spec CUS-10.
 const STORES_PER_MINUTE: u32 = 600;
-/// Proofs of holding that are looked at per neighbour and minute. Spec CUS-10.
+/// The most proofs of possession checked per neighbour and minute. Spec CUS-10.
 const PROOFS_PER_MINUTE: u32 = 1_200;
 
 /// What a proof is for.
@@ -36,7 +36,8 @@ pub(crate) enum Proven {
 }
 
 impl Tables<'_> {
-    /// Somebody asks who has these envelopes. It sees to their place, so this node need not. Spec CUS-9.
+    /// Handles CHECK. Its sender is maintaining the place, so this node postpones its own turn.
+    /// Spec CUS-9.
     pub(super) fn on_check(
         &mut self,
         cx: &mut Context<'_>,
@@ -65,7 +66,7 @@ impl Tables<'_> {
         Ok(None)
     }
 
-    /// Somebody wants an envelope kept. Whether it is, the answer says. Spec CUS-6.
+    /// Handles STORE, and answers whether the envelope is now held. Spec CUS-6.
     pub(super) fn on_store(
         &mut self,
         cx: &mut Context<'_>,
@@ -97,7 +98,7 @@ impl Tables<'_> {
         let wanted = head.kind == Kind::Seal
             && head.dst != cx.me
             && (near || belongs_here(cx, overlay, place));
-        // Without wall time it ends after the longest life there is. Spec CUS-11.
+        // Without wall time it expires after the maximum lifetime. Spec CUS-11.
         let end = cx.clock.when(u64::from(head.expiry));
         let end = end.unwrap_or(now.plus(MAX_LIFE)).min(now.plus(MAX_LIFE));
         if let Some(commit) = envelope.body.commit().filter(|_| wanted) {
@@ -126,7 +127,7 @@ impl Tables<'_> {
         Ok(None)
     }
 
-    /// Whether a node holds an envelope. Who has not got it gets it. Spec CUS-4, CUS-5.
+    /// Handles STORED. Sends the envelope to a node that lacks it. Spec CUS-4, CUS-5.
     pub(super) fn on_stored(
         &mut self,
         cx: &mut Context<'_>,
@@ -147,7 +148,7 @@ impl Tables<'_> {
         let bit = 1u8 << asked.ok_or(DropReason::ReceiptUnknown)?;
         let item = self.items.get_mut(idx).ok_or(DropReason::ReceiptUnknown)?;
         if proof == [0; 8] {
-            // It is given once in each turn: whoever has no room says so again.
+            // Send it only once per turn, because a full node will keep answering that it lacks it.
             let frame = STORED_ENVELOPE_AT + envelope.len() as usize;
             let carried = cx.out.link(at).is_some_and(|link| link.carries(frame));
             if item.given & bit == 0 && carried {
@@ -181,8 +182,9 @@ impl Tables<'_> {
         Ok(None)
     }
 
-    /// An envelope that was handed over here came to nothing: its recipient cannot open it, and then nobody
-    /// will, or a relay knows no way on. False: it is none of these. Spec PRE-6, CUS-7.
+    /// Handles a NACK for an envelope that was handed over. Either its recipient cannot decrypt it,
+    /// which is final, or a relay has no route. Returns `false` for any other NACK. Spec PRE-6,
+    /// CUS-7.
     pub(crate) fn on_nack(
         &mut self,
         cx: &mut Context<'_>,
@@ -240,11 +242,11 @@ impl Tables<'_> {
         let Proof { reference, secret } = proof;
         let over = self.place(place).and_then(|it| it.over);
         if let Some(place) = self.mark_done(cx, (reference, secret)) {
-            // Whoever handed it over tells the others, also where a relay brought the proof.
+            // The holder that handed it over tells the others, even if a relay brought the proof.
             if from == Some(dst) || over == Some(link) {
                 self.tell_soon(cx, overlay, place);
             } else {
-                // Whoever gave it tells the others too.
+                // The node that sent us the proof also tells the others.
                 self.known_elsewhere(reference);
             }
         }

@@ -8,11 +8,11 @@ use crate::policy::backoff;
 use crate::time::Span;
 use crate::wire::Handle;
 
-/// What was handed over without a proof goes again after this long at first. Spec CUS-7.
+/// The first delay before an unproven hand-over is repeated. Spec CUS-7.
 const AGAIN: Span = Span::from_secs(2);
 
 impl Tables<'_> {
-    /// There is a link to a node, or a way to it: it gets what is kept for it. Spec CUS-7.
+    /// Hands over the envelopes for `dst`, now that there is a link or a route to it. Spec CUS-7.
     pub(crate) fn on_route(&mut self, cx: &mut Context<'_>, dst: Handle, at: LinkRef) {
         let mut next = self.places.oldest();
         let mut found: heapless::Vec<Handle, 2> = heapless::Vec::new();
@@ -31,7 +31,7 @@ impl Tables<'_> {
         }
     }
 
-    /// One more is kept for a recipient that is here: it is given that, and not all the others again.
+    /// Hands over a new envelope to a connected recipient, without repeating the others.
     pub(super) fn hand_over_more(&mut self, cx: &mut Context<'_>, place: Handle, at: LinkRef) {
         if self.place(place).and_then(|it| it.over) == Some(at) {
             cx.out.push(at, Queue::Bulk, CustodyJob::HandOver(place));
@@ -40,7 +40,8 @@ impl Tables<'_> {
         }
     }
 
-    /// Hands what is kept under a place to its recipient, over this link; says after what time again.
+    /// Sends a place's envelopes to its recipient over this link. Returns the delay until the next
+    /// try.
     pub(super) fn hand_over(&mut self, cx: &mut Context<'_>, place: Handle, at: LinkRef) -> Span {
         let Some(it) = self.place(place) else {
             return TURN;

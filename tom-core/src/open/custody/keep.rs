@@ -1,4 +1,4 @@
-//! Envelopes come and go. Spec CUS-6, CUS-11.
+//! Stores and removes envelopes. Spec CUS-6, CUS-11.
 
 use super::chain::{Along, Ends, Knot};
 use super::{Item, Mine, Place, Tables};
@@ -6,7 +6,7 @@ use crate::bounded::Idx;
 use crate::time::Instant;
 use crate::wire::{Commit, Handle, MessageId, PATH_AT, Reference, Secret};
 
-/// An envelope to be kept.
+/// An envelope to store.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct New<'a> {
     pub(crate) reference: Reference,
@@ -14,12 +14,12 @@ pub(crate) struct New<'a> {
     pub(crate) dst: Handle,
     pub(crate) expiry: u32,
     pub(crate) commit: Commit,
-    /// Its bytes; of these `path` is kept as 0.
+    /// Its bytes. `path` will be stored as 0.
     pub(crate) envelope: &'a [u8],
     pub(crate) source: Handle,
     /// The message of this node that it carries, and the secret that proves it.
     pub(crate) own: Option<(MessageId, Secret)>,
-    /// When it ends by this node's clock.
+    /// When it expires, on the monotonic clock.
     pub(crate) end: Instant,
 }
 
@@ -46,17 +46,17 @@ impl Place {
 }
 
 impl Tables<'_> {
-    /// Keeps an envelope; false when there is no room for it, and nothing changed. `gone` is told which
-    /// others made room. Spec CUS-10.
+    /// Stores an envelope, and calls `gone` for each one that it evicts. Returns `false` and
+    /// changes nothing if there is no room. Spec CUS-10.
     pub(crate) fn put(&mut self, new: &New<'_>, gone: impl FnMut(Reference)) -> bool {
         if self.items.find(&new.reference.0).is_some() {
             return true;
         }
-        // What is proven does not come back.
+        // Never store an envelope that is already proven.
         if self.done.find(&new.reference.0).is_some() || !self.make_room(new, gone) {
             return false;
         }
-        // However it came: the path is no part of what is kept.
+        // The path byte is always stored as 0.
         let Some((head, [_path, rest @ ..])) = new.envelope.split_at_checked(PATH_AT) else {
             return false;
         };
@@ -97,13 +97,13 @@ impl Tables<'_> {
         true
     }
 
-    /// Puts an item at the end of its place's chain; the place begins with its first.
+    /// Appends an item to its place's list, creating the place if necessary.
     fn chain(&mut self, idx: Idx, new: &New<'_>) {
         let place = match self.places.find(&new.place.0) {
             Some(place) => place,
             None => match self.places.insert(Place::new(new.place, new.dst)) {
                 Ok(place) => place,
-                // As many places as items: never.
+                // Unreachable: there is room for as many places as items.
                 Err(_) => return,
             },
         };
@@ -116,7 +116,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Wipes an envelope and forgets it: says which it was. Spec CUS-11.
+    /// Wipes and removes an envelope. Returns its reference. Spec CUS-11.
     pub(crate) fn forget(&mut self, idx: Idx) -> Option<Reference> {
         self.ends.clear(idx);
         let item = self.items.remove(idx)?;
@@ -141,7 +141,7 @@ impl Tables<'_> {
         Some(item.reference)
     }
 
-    /// Has the places of this node's own messages seen to at once.
+    /// Schedules an immediate turn for the places of this node's own messages.
     pub(crate) fn turn_own(&mut self, now: Instant) {
         for (idx, place) in self.places.iter() {
             if place.is_sender() {
@@ -150,7 +150,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Forgets a place under which there is nothing to keep or tell.
+    /// Removes a place that has no envelopes and no proofs to announce.
     pub(crate) fn close(&mut self, place: Handle) {
         if let Some(idx) = self.places.find(&place.0)
             && self.places.get(idx).is_some_and(Place::is_over)

@@ -1,14 +1,15 @@
-//! Messages kept for those who are away. Spec: custody.
+//! Custody: nodes hold messages for recipients that are offline. Spec: custody.
 //!
-//! *Theory.* An envelope that its recipient has not got is given to a few others. They need nothing from
-//! its sender any more: its bytes say for whom it is, when it ends, and how to tell a proof that it
-//! arrived. Each message has a *place* among the handles; the nodes nearest to it are the holders, and the
-//! recipient looks there when it comes back. The sender itself is the first holder, so that one way of
-//! asking, giving and repairing serves both.
+//! An undelivered envelope goes to a few holders. They do not need the sender after that: the
+//! envelope names its recipient, its expiry and the commitment for its proof. Each message has a
+//! *place* among the handles. The nodes nearest to the place are its holders, and the recipient
+//! looks there when it returns. The sender is the first holder, so one mechanism serves both
+//! depositing and repair.
 //!
-//! What is kept is chained by place: all of a place is asked about, handed over and mended together.
+//! Envelopes are grouped by place. All those of a place are checked, handed over and repaired
+//! together.
 //!
-//! This concern knows envelopes as bytes. Links and look-ups are `dispatch`'s.
+//! This concern never decrypts an envelope. The overlay does its lookups and dials.
 
 mod chain;
 mod concern;
@@ -47,12 +48,12 @@ use crate::report::TableUsage;
 use crate::time::Instant;
 use crate::wire::{Commit, Handle, MessageId, Reference, Secret};
 
-/// Nodes asked about a place at most: one bit each. Spec CUS-4.
+/// The most nodes asked about a place. Each has one bit in a mask. Spec CUS-4.
 pub(crate) const ASKED: usize = 8;
-/// Payload blocks for each envelope there is room for: most are short.
+/// Payload blocks per envelope of capacity. Most envelopes are short.
 const BLOCKS_EACH: u32 = 2;
 
-/// An envelope that is kept.
+/// An envelope in custody.
 #[derive(Clone, Debug)]
 pub(crate) struct Item {
     pub(crate) reference: Reference,
@@ -62,18 +63,18 @@ pub(crate) struct Item {
     pub(crate) commit: Commit,
     /// Its bytes, with `path` 0.
     pub(crate) envelope: Chain,
-    /// Who gave it; this node's own handle for its own.
+    /// The node that gave it to us, or this node for its own messages.
     source: Handle,
     /// The message of this node that it carries.
     pub(crate) own: Option<MessageId>,
-    /// Which of the nodes asked about the place have shown that they hold it, and which were given it.
+    /// Masks over the place's `asked`: the nodes that proved possession, and those we sent it to.
     pub(crate) held: u8,
     pub(crate) given: u8,
-    /// How many holders the application was told of.
+    /// The number of holders last reported to the application.
     pub(crate) told: u8,
-    /// The last handing over of its place that it went with.
+    /// The last round of hand-over that included it.
     pub(crate) handed: u32,
-    /// Where it stands in the chains of its place and of its source.
+    /// Its links in the lists of its place and its source.
     in_place: Knot,
     in_source: Knot,
 }
@@ -85,31 +86,32 @@ impl Entry for Item {
     }
 }
 
-/// What is kept for one recipient and day.
+/// The envelopes for one recipient and day.
 #[derive(Clone, Debug)]
 pub(crate) struct Place {
     pub(crate) place: Handle,
     pub(crate) dst: Handle,
     all: Ends,
     count: u32,
-    /// Bytes of those that every relay carries, and of longer ones: a letter is not in the way of a word.
+    /// The bytes of short envelopes (which every relay carries) and of long ones. Separate quotas
+    /// keep long messages from blocking short ones.
     short: u32,
     long: u32,
-    /// Of these some are this node's own.
+    /// How many of the envelopes are this node's own.
     own: u32,
-    /// Proven ones that the other holders are to hear of.
+    /// How many proofs the other holders do not know yet.
     untold: u32,
-    /// The question under way, and whom it was put to.
+    /// The nonce of the current CHECK, and the nodes it went to.
     pub(crate) nonce: u32,
     pub(crate) asked: heapless::Vec<Handle, ASKED>,
-    /// Which of them have shown that they hold some of it.
+    /// A mask of those that proved possession of any envelope.
     pub(crate) holds: u8,
     /// How often the others were asked.
     pub(crate) turns: u32,
-    /// The link over which it is being handed over, and which time that is.
+    /// The link and the round of the current hand-over.
     pub(crate) over: Option<LinkRef>,
     pub(crate) round: u32,
-    /// Handed over so often in a row without a proof.
+    /// The number of consecutive hand-overs without a proof.
     pub(crate) tries: u32,
 }
 
@@ -121,24 +123,24 @@ impl Entry for Place {
 }
 
 impl Item {
-    /// The next one under the same place.
+    /// The next item of the same place.
     pub(crate) const fn after(&self) -> Idx {
         self.next(Along::Place)
     }
 }
 
 impl Place {
-    /// Some of it is others': to be handed to its recipient from here.
+    /// Whether the place has other nodes' envelopes, which this node must hand over.
     pub(crate) const fn is_holder(&self) -> bool {
         self.count > self.own
     }
 
-    /// The other holders are to hear of proofs.
+    /// Whether there are proofs to announce to the other holders.
     pub(crate) const fn has_news(&self) -> bool {
         self.untold > 0
     }
 
-    /// Some of it is this node's own.
+    /// Whether the place has envelopes of this node.
     pub(crate) const fn is_sender(&self) -> bool {
         self.own > 0
     }
@@ -148,7 +150,7 @@ impl Place {
     }
 }
 
-/// A message of this node that others keep.
+/// One of this node's messages that is in custody.
 #[derive(Clone, Debug)]
 pub(crate) struct Mine {
     pub(crate) id: MessageId,
@@ -166,7 +168,7 @@ impl Entry for Mine {
 /// The concern's small state.
 #[derive(Clone, Debug)]
 pub(crate) struct State {
-    /// When the own messages are to be looked at.
+    /// When to scan the outbox for messages to deposit.
     pub(crate) deposit_at: Option<Instant>,
     /// The share of holders found alive: see [`copies`].
     alive: u32,
@@ -191,17 +193,17 @@ pub(crate) struct Store {
 /// The concern's tables, lent by the storage for one input.
 pub(crate) struct Tables<'a> {
     pub(crate) items: Table<'a, Item>,
-    /// When each item ends.
+    /// When each item expires.
     pub(crate) ends: Timers<'a>,
     pub(crate) places: Table<'a, Place>,
-    /// When each place is to be seen to.
+    /// When each place has its next turn.
     pub(crate) turns: Timers<'a>,
     pub(crate) done: Table<'a, Done>,
-    /// When nobody can ask for each proof any more.
+    /// When each proof expires.
     pub(crate) done_ends: Timers<'a>,
     mine: Table<'a, Mine>,
     sources: Table<'a, Source>,
-    /// Sources, whoever gave most first: a heap with other things than times in it.
+    /// Sources, largest first. This reuses the timer heap with weights as keys.
     heaviest: Timers<'a>,
     pub(crate) pool: Pool<'a>,
     pub(crate) state: &'a mut State,
@@ -272,7 +274,7 @@ impl Store {
 }
 
 impl Tables<'_> {
-    /// When anything is due next.
+    /// The next deadline.
     pub(crate) fn wake(&self) -> Option<Instant> {
         let timers = [self.ends.next(), self.done_ends.next(), self.turns.next()];
         let due = timers.into_iter().flatten().map(|(at, _)| at);
@@ -284,7 +286,7 @@ impl Tables<'_> {
         self.places.get_mut(self.places.find(&place.0)?)
     }
 
-    /// Whether a message of this node is kept by others.
+    /// Whether one of this node's messages is in custody.
     pub(crate) fn keeps(&self, id: MessageId) -> bool {
         self.mine.find(&id.0).is_some()
     }
@@ -299,7 +301,7 @@ impl Tables<'_> {
         })
     }
 
-    /// How many envelopes are kept for others, and their bytes.
+    /// The number and total bytes of envelopes held for other nodes.
     pub(crate) fn for_others(&self) -> (u32, u64) {
         let items = self.items.iter().map(|(_, item)| item);
         let others = items.filter(|item| item.own.is_none());
@@ -308,7 +310,7 @@ impl Tables<'_> {
         })
     }
 
-    /// What is kept under a place, in the order in which it came.
+    /// A place's envelopes, oldest first.
     pub(crate) fn of(&self, place: Handle) -> impl Iterator<Item = &Item> {
         let mut next = self.first_of(place);
         core::iter::from_fn(move || {
@@ -318,7 +320,7 @@ impl Tables<'_> {
         })
     }
 
-    /// The first that is kept under a place.
+    /// A place's oldest envelope.
     pub(crate) fn first_of(&self, place: Handle) -> Idx {
         self.place_at(place)
             .map_or(Idx::NONE, |place| place.all.first)

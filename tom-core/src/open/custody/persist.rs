@@ -13,7 +13,7 @@ use crate::time::Instant;
 use crate::wire::open::place_of;
 use crate::wire::{Envelope, Handle, Reference, Secret, message_id};
 
-/// The record of an envelope in custody, and of the proof that takes its place.
+/// The record key of an envelope in custody, and of the proof that replaces it.
 const fn custody_key(reference: Reference) -> RecordKey {
     let [a, b, c, d, e, f, g, h] = reference.0;
     RecordKey {
@@ -22,7 +22,7 @@ const fn custody_key(reference: Reference) -> RecordKey {
     }
 }
 
-/// Removes the record of an envelope that is not kept any more.
+/// Returns a function that removes an envelope's record.
 pub(super) fn forgets(config: &Settings, out: &mut Egress<'_>) -> impl FnMut(Reference) {
     let keeps = config.keeps_records();
     move |reference| {
@@ -91,7 +91,7 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
 }
 
 impl Tables<'_> {
-    /// An envelope's recipient has it: its proof takes its place. Says whose place that is.
+    /// Replaces a delivered envelope by its proof. Returns its place.
     pub(super) fn mark_done(
         &mut self,
         cx: &mut Context<'_>,
@@ -125,7 +125,7 @@ pub(crate) fn persist(cx: &mut Context<'_>, reference: Reference) {
     }
 }
 
-/// When nobody can ask any more for the proof of an envelope with this expiry. Spec CUS-8.
+/// When the proof of an envelope with this expiry is no longer needed. Spec CUS-8.
 fn proof_end(cx: &Context<'_>, expiry: u32) -> Instant {
     let end = cx.clock.when(keep_until(expiry));
     end.unwrap_or(cx.now.plus(MAX_LIFE).plus(MAX_LIFE))

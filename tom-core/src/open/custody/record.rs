@@ -1,20 +1,20 @@
-//! What is kept, on durable storage. Spec: driver, "Records".
+//! Custody's records. Spec: driver, "Records".
 
 use super::{Done, Item, Tables};
 use crate::config::MAX_LIFE;
 use crate::record::{RecordReader, RecordWriter};
 use crate::wire::{Envelope, Handle, MessageId, Reference, Secret, TooShort};
 
-/// What a record says of an envelope.
+/// The contents of a custody record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Restored<'a> {
-    /// It is kept; `own`: it carries this message of this node, and the secret proves it.
+    /// A held envelope. If it is ours, `own` has its message id and secret.
     Held {
         source: Handle,
         own: Option<(MessageId, Secret)>,
         envelope: &'a [u8],
     },
-    /// Its recipient has it.
+    /// The proof of a delivered envelope.
     Done {
         place: Handle,
         expiry: u32,
@@ -23,7 +23,8 @@ pub(crate) enum Restored<'a> {
 }
 
 impl Tables<'_> {
-    /// Writes the record of an envelope: its version and length; `None`: it is gone, or `out` is too short.
+    /// Writes an envelope's record and returns its version and length. Returns `None` if it is gone
+    /// or `out` is too short.
     pub(crate) fn write(&self, reference: Reference, out: &mut [u8]) -> Option<(u32, usize)> {
         let item = self.items.find(&reference.0);
         if let Some(item) = item.and_then(|idx| self.items.get(idx)) {
@@ -56,8 +57,8 @@ fn write_done(done: &Done, out: &mut [u8]) -> Result<usize, TooShort> {
     Ok(w.finish())
 }
 
-/// When nobody needs a record of custody any more, in seconds since 1970: a proof may be asked for a day
-/// longer than its envelope lives. Spec CUS-8.
+/// When a custody record expires, in Unix seconds. A proof outlives its envelope by a day. Spec
+/// CUS-8.
 pub(crate) fn custody_end(bytes: &[u8]) -> Option<u64> {
     match read(bytes)? {
         Restored::Done { expiry, .. } => Some(u64::from(expiry).saturating_add(MAX_LIFE.as_secs())),
@@ -65,7 +66,7 @@ pub(crate) fn custody_end(bytes: &[u8]) -> Option<u64> {
     }
 }
 
-/// Reads a record of custody; `None`: it is none.
+/// Parses a custody record. Returns `None` if it is malformed.
 pub(crate) fn read(bytes: &[u8]) -> Option<Restored<'_>> {
     let mut r = RecordReader::new(bytes)?;
     let own = match r.u8()? {

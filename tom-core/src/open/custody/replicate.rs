@@ -10,15 +10,15 @@ use crate::routing;
 use crate::time::Span;
 use crate::wire::{Handle, Reference};
 
-/// What is proven is told to the other holders within this time. Spec CUS-9.
+/// The other holders learn of a proof within this time. Spec CUS-9.
 const TELL: Span = Span::from_secs(2);
-/// Neighbours that are asked to keep a message whatever its place. Spec CUS-4.
+/// How many neighbours are asked to hold a message regardless of its place. Spec CUS-4.
 const DRAWN: usize = 2;
-/// Proofs told at once.
+/// The most proofs announced at once.
 const TOLD: usize = 16;
 
 impl Tables<'_> {
-    /// The nodes nearest to a place are known: they are asked what they hold of it. Spec CUS-4.
+    /// Handles the lookup of a place by asking the nearest nodes what they hold. Spec CUS-4.
     pub(crate) fn on_holders(
         &mut self,
         cx: &mut Context<'_>,
@@ -43,7 +43,7 @@ impl Tables<'_> {
             lookup.answered().into_iter().take(others).collect();
         let holds = core::mem::take(&mut place.holds);
         for (at, handle) in before.into_iter().enumerate() {
-            // Whoever has some of it is asked again, however far away: it is to hear of proofs.
+            // Ask a known holder again however distant it is, because it needs the proofs.
             if holds & 1 << at != 0 && !asked.contains(&handle) {
                 let _room = asked.push(handle);
             }
@@ -62,7 +62,7 @@ impl Tables<'_> {
         self.ask_holders(cx, routing, overlay, name, asked);
     }
 
-    /// Asks these nodes what they hold of a place, and gives them the proofs there are. Spec CUS-9.
+    /// Sends CHECK and the unannounced proofs of a place to these nodes. Spec CUS-9.
     fn ask_holders(
         &mut self,
         cx: &mut Context<'_>,

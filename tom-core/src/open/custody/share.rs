@@ -1,4 +1,4 @@
-//! Who takes how much of the room for custody. Spec CUS-10.
+//! Quotas for the room in custody. Spec CUS-10.
 
 use super::chain::{Along, Ends};
 use super::{BLOCKS_EACH, Item, New, Place, Tables};
@@ -7,14 +7,14 @@ use crate::config::CARRIED_BY_ALL;
 use crate::time::Instant;
 use crate::wire::{Handle, Reference};
 
-/// The most for one recipient.
+/// The limits per recipient.
 const PER_RECIPIENT: u32 = 256;
 const SHORT_PER_RECIPIENT: u32 = 65_536;
 const LONG_PER_RECIPIENT: u32 = 131_072;
-/// Of the room for all one in so many is for what one node gave.
+/// One source may use one part in this many.
 const SHARES: u32 = 8;
 
-/// What one node gave.
+/// The envelopes that one node gave us.
 #[derive(Clone, Debug)]
 pub(crate) struct Source {
     handle: Handle,
@@ -31,7 +31,7 @@ impl Entry for Source {
 }
 
 impl Place {
-    /// The bytes of all envelopes that are long like one of this length, or short like it.
+    /// The byte count, short or long, that an envelope of this length belongs to.
     pub(super) const fn like(&mut self, len: u32) -> &mut u32 {
         if len > CARRIED_BY_ALL {
             &mut self.long
@@ -55,8 +55,8 @@ const fn blocks(len: u32) -> u32 {
     len.div_ceil(crate::bounded::BLOCK as u32)
 }
 
-/// What so many envelopes of so many blocks take of the room: the larger of their parts of all entries and
-/// of all blocks, counted in blocks.
+/// The room that envelopes use, in blocks: the larger of their share of entries and their share of
+/// blocks.
 const fn share(count: u32, blocks: u32) -> u32 {
     let entries = count * BLOCKS_EACH;
     if entries > blocks { entries } else { blocks }
@@ -67,14 +67,14 @@ impl Source {
         share(self.count, self.blocks)
     }
 
-    /// Where it stands in the heap: the more it takes the earlier.
+    /// The key in the heap. A larger share sorts first.
     const fn weight(&self) -> Instant {
         Instant::from_millis((u32::MAX - self.share()) as u64)
     }
 }
 
 impl Tables<'_> {
-    /// Notes that a node gave an item.
+    /// Charges an item to its source.
     pub(super) fn credit(&mut self, idx: Idx, new: &New<'_>) {
         let source = match self.sources.find(&new.source.0) {
             Some(source) => source,
@@ -85,7 +85,7 @@ impl Tables<'_> {
                 blocks: 0,
             }) {
                 Ok(source) => source,
-                // As many sources as items: never.
+                // Unreachable: there is room for as many sources as items.
                 Err(_) => return,
             },
         };
@@ -93,14 +93,14 @@ impl Tables<'_> {
             it.all.append(&mut self.items, Along::Source, idx);
             it.count += 1;
             it.blocks += blocks(new.envelope.len() as u32);
-            // What is this node's own makes room for nobody.
+            // This node's own envelopes are never evicted.
             if new.own.is_none() {
                 self.heaviest.set(source, it.weight());
             }
         }
     }
 
-    /// Notes that an item is gone, which has been taken out of the table.
+    /// Releases the quota of an item that was already removed from the table.
     pub(super) fn debit(&mut self, idx: Idx, item: &Item) {
         let Some(source) = self.sources.find(&item.source.0) else {
             return;
@@ -119,13 +119,14 @@ impl Tables<'_> {
         }
     }
 
-    /// Whether an envelope of this length by this node, which may be the own one, finds room now.
+    /// Whether an envelope of this length from `source`, which may be this node, would be accepted
+    /// now.
     pub(crate) fn has_room(&self, source: Handle, len: u32, own: bool) -> bool {
         let share = self.share_with(source, len, own);
         share.is_some_and(|share| !self.lacks(len) || self.of_heaviest(share).is_some())
     }
 
-    /// Sees to it that an envelope finds room, if it may have any.
+    /// Evicts envelopes to make room, if the quotas allow the new one.
     pub(super) fn make_room(&mut self, new: &New<'_>, mut gone: impl FnMut(Reference)) -> bool {
         let len = new.envelope.len() as u32;
         let Some(share) = self.share_with(new.source, len, new.own.is_some()) else {
@@ -135,7 +136,7 @@ impl Tables<'_> {
             return false;
         }
         while self.lacks(len) {
-            // Ends: each round frees an item or is the last.
+            // This terminates: each round frees an item or returns.
             let Some(idx) = self.of_heaviest(share) else {
                 return false;
             };
@@ -144,20 +145,20 @@ impl Tables<'_> {
         true
     }
 
-    /// What a node would take of the room with one more envelope; `None`: more than it may.
+    /// A source's share with one more envelope, or `None` if that exceeds its quota.
     fn share_with(&self, source: Handle, len: u32, own: bool) -> Option<u32> {
         let source = self.sources.find(&source.0);
         let source = source.and_then(|idx| self.sources.get(idx));
         let (count, used) = source.map_or((0, 0), |it| (it.count, it.blocks));
         let need = blocks(len);
-        // This node's own may take half of it all.
+        // This node's own envelopes may use half the room.
         let shares = if own { 2 } else { SHARES };
         let fits = count < (self.items.capacity() / shares).max(1)
             && used + need <= (self.pool.capacity() / shares).max(need);
         fits.then(|| share(count + 1, used + need))
     }
 
-    /// Whether others have to go before an envelope of this length finds room.
+    /// Whether an envelope of this length needs an eviction.
     fn lacks(&self, len: u32) -> bool {
         self.items.is_full() || self.pool.free_blocks() < blocks(len)
     }

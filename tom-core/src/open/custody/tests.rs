@@ -9,7 +9,7 @@ use crate::testing::now;
 use crate::wire::{Commit, Handle, MessageId, Reference, Secret};
 
 const ROOM: u32 = 64;
-/// An envelope of three blocks: more than there are for each.
+/// An envelope of three blocks, which is above the average allowed for.
 const LONG: usize = 600;
 
 fn store(capacity: u32) -> Store {
@@ -67,7 +67,7 @@ fn one_node_fills_an_eighth_and_no_more() {
 fn who_gave_most_makes_room_for_who_gave_less() {
     let mut store = store(ROOM);
     let mut custody = store.view();
-    // Eight have filled it all.
+    // Eight sources fill the store.
     for number in 0..ROOM {
         assert!(put(&mut custody, new(number, number % 8, number, &[1; 20])));
     }
@@ -258,8 +258,8 @@ fn deed() -> impl Strategy<Value = Deed> {
 }
 
 proptest! {
-    /// Whatever comes and goes, each place and each source knows what is there of it, in the order in
-    /// which it came, and nothing is left of what is gone.
+    /// After any sequence of operations, each place and source lists exactly its envelopes, oldest
+    /// first.
     #[test]
     fn places_and_sources_know_what_there_is(deeds in prop::collection::vec(deed(), 0..400)) {
         let mut store = store(ROOM);

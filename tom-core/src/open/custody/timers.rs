@@ -14,7 +14,7 @@ use crate::time::Span;
 use crate::wire::Handle;
 use crate::wire::open::place_of;
 
-/// Holders see to a place this often; the sender begins with the shorter wait. Spec CUS-9.
+/// The interval between a place's turns. A sender starts with the shorter one. Spec CUS-9.
 pub(super) const TURN: Span = Span::from_secs(600);
 const FIRST_TURN: Span = Span::from_secs(60);
 
@@ -80,7 +80,7 @@ pub(crate) fn collect<'a>(host: &mut impl Host<'a>) {
 }
 
 impl Tables<'_> {
-    /// Has a place seen to in `wait`, or before if that was due.
+    /// Schedules a place's turn after `wait`, unless one is due sooner.
     pub(super) fn plan_turn(&mut self, cx: &Context<'_>, place: Handle, wait: Span) {
         let at = cx.now.plus(wait);
         if let Some(idx) = self.places.find(&place.0)
@@ -116,7 +116,8 @@ impl Tables<'_> {
             let here = routing.linked_to(cx, dst);
             if let Some(at) = here.or_else(|| routing.known_hop(cx, dst)) {
                 let again = self.hand_over(cx, name, at);
-                // Over a relay it may come to nothing: then both are looked for all the same.
+                // A hand-over through a relay may keep failing. In that case do both lookups
+                // anyway.
                 if here.is_some() || again < TURN {
                     return None;
                 }
@@ -125,7 +126,7 @@ impl Tables<'_> {
         Some((name, holds.then_some(dst)))
     }
 
-    /// Wall time was set or stepped: all that is kept ends by it. Spec CUS-11.
+    /// Recomputes all expiry timers after wall time was set or stepped. Spec CUS-11.
     pub(super) fn reset_ends(&mut self, cx: &Context<'_>) {
         let latest = cx.now.plus(MAX_LIFE);
         for (idx, item) in self.items.iter() {

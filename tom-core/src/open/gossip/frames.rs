@@ -31,7 +31,7 @@ impl Tables<'_> {
         }
     }
 
-    /// The tie of a neighbour, if that may say one word more. Spec GSP-10.
+    /// Charges one frame or id to a neighbour's budget, and returns its state. Spec GSP-10.
     fn charge(&mut self, cx: &Context<'_>, at: LinkRef) -> Result<&mut LinkState, DropReason> {
         let now = cx.now;
         let link_state = self.link_state(at.id).ok_or(DropReason::WrongLink)?;
@@ -42,8 +42,8 @@ impl Tables<'_> {
         }
     }
 
-    /// A broadcast comes: for the first time it is heard and handed on, again it costs the link its
-    /// place in the tree. Spec GSP-3 to GSP-5, GSP-8.
+    /// Handles a broadcast. A new one is delivered and forwarded. A duplicate prunes its link from
+    /// the tree. Spec GSP-3 to GSP-5, GSP-8.
     fn on_gossip(
         &mut self,
         cx: &mut Context<'_>,
@@ -53,7 +53,7 @@ impl Tables<'_> {
         payload: &[u8],
     ) -> Step {
         let now = cx.now;
-        // Without wall time nothing would ever end.
+        // Without wall time nothing would ever expire.
         let clock = wall_clock(cx).ok_or(DropReason::Expired)?;
         let peer = cx.out.link(at).map(|link| link.peer);
         let link_state = self.link_state(at.id).ok_or(DropReason::WrongLink)?;
@@ -68,7 +68,7 @@ impl Tables<'_> {
         }
         let id = GossipId::of(expiry, payload);
         if let Some(known) = self.known(id) {
-            // A datagram that the link doubled says nothing about the tree.
+            // A datagram that the link duplicated says nothing about the tree.
             let again = known.from == Some(at.id);
             self.has(at.id, id);
             if !again {
@@ -97,7 +97,7 @@ impl Tables<'_> {
         Ok(None)
     }
 
-    /// Ids of broadcasts that a neighbour has. Spec GSP-7.
+    /// Handles IHAVE. Spec GSP-7.
     fn on_have(&mut self, cx: &Context<'_>, at: LinkRef, list: Haves<'_>) -> Step {
         self.charge(cx, at)?;
         let wait = patience(cx.out.link(at).and_then(|link| link.rtt));
@@ -117,7 +117,7 @@ impl Tables<'_> {
         Ok(None)
     }
 
-    /// A neighbour wants a broadcast, and those to come as they are. Spec GSP-7.
+    /// Handles GRAFT: sends the requested broadcast and makes the link eager. Spec GSP-7.
     fn on_graft(&mut self, cx: &mut Context<'_>, at: LinkRef, id: GossipId) -> Step {
         self.charge(cx, at)?;
         let (serial, cached) = (self.state.serial, self.cached(id).is_some());
@@ -131,7 +131,7 @@ impl Tables<'_> {
         Ok(None)
     }
 
-    /// Asks a neighbour for a broadcast, or none, and for those to come.
+    /// Sends GRAFT for a broadcast, or for none, and makes the link eager.
     pub(super) fn graft(&mut self, cx: &mut Context<'_>, at: LinkRef, id: GossipId) {
         let serial = self.state.serial;
         if let Some(link_state) = self.link_state(at.id) {
@@ -140,7 +140,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Ids are enough from this neighbour, and for it.
+    /// Sends PRUNE and makes the link lazy.
     pub(super) fn prune(&mut self, cx: &mut Context<'_>, at: LinkRef) {
         if let Some(link_state) = self.link_state(at.id) {
             link_state.lazy = true;
@@ -148,7 +148,8 @@ impl Tables<'_> {
         }
     }
 
-    /// Copies out a broadcast for the application: who handed it on, and its length.
+    /// Copies out a broadcast for the application. Returns the neighbour it came from, and its
+    /// length.
     pub(crate) fn heard(&mut self, id: GossipId, buf: &mut [u8]) -> Option<(PublicKey, usize)> {
         let cached = self.cached.get_mut(self.cached.find(&id.0)?)?;
         cached.unheard = false;

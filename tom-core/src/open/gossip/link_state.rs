@@ -1,21 +1,21 @@
-//! What a neighbour is to the broadcast tree.
+//! A neighbour's state in the broadcast tree.
 
 use crate::bounded::Entry;
 use crate::egress::LinkRef;
 use crate::policy::Bucket;
 use crate::time::Instant;
 
-/// Broadcasts a minute, and at once. Spec GSP-10.
+/// The limit on broadcasts, per minute and in a burst. Spec GSP-10.
 const MESSAGES: u32 = 600;
 const MESSAGES_AT_ONCE: u32 = 128;
-/// Blocks of 256 bytes they take, begun ones counted.
+/// The limit on their size, rounded up to blocks of 256 bytes.
 const BLOCKS: u32 = 1_200;
 const BLOCKS_AT_ONCE: u32 = 256;
-/// Other frames, and ids of broadcasts that did not come yet.
+/// The limit on other frames, and on ids of unknown broadcasts.
 const WORDS: u32 = 1_200;
 const WORDS_AT_ONCE: u32 = 256;
 
-/// How much may still be said. Spec GSP-10.
+/// A rate limit for broadcasts. Spec GSP-10.
 #[derive(Clone, Debug)]
 pub(crate) struct Meter {
     messages: Bucket,
@@ -30,7 +30,7 @@ impl Meter {
         }
     }
 
-    /// Takes the share of a broadcast of `len` bytes; `false`: that is too much.
+    /// Charges a broadcast of `len` bytes. Returns `false` if it exceeds the limit.
     pub(crate) fn take(&mut self, now: Instant, len: usize) -> bool {
         self.messages.take(now, MESSAGES)
             && (0..len.div_ceil(256)).all(|_| self.blocks.take(now, BLOCKS))
@@ -41,13 +41,14 @@ impl Meter {
 #[derive(Clone, Debug)]
 pub(crate) struct LinkState {
     pub(crate) at: LinkRef,
-    /// Ids are enough for it.
+    /// Whether it gets only ids.
     pub(crate) lazy: bool,
-    /// The serial up to which it has what is cached here, or was told of it.
+    /// The first serial that was neither sent nor announced to it.
     pub(crate) next: u64,
-    /// Below this it gets ids though it is eager: it may have those from others.
+    /// Below this serial even an eager neighbour gets only ids, because it may have those
+    /// broadcasts already.
     told: u64,
-    /// There is a job for it.
+    /// Whether a job is queued for it.
     pub(crate) queued: bool,
     pub(crate) meter: Meter,
     words: Bucket,
@@ -61,7 +62,8 @@ impl Entry for LinkState {
 }
 
 impl LinkState {
-    /// A new neighbour: eager, and told of what is cached from `oldest` on. Spec GSP-5.
+    /// A new neighbour. It starts eager, and gets the ids of cached broadcasts from `oldest` on.
+    /// Spec GSP-5.
     pub(crate) const fn new(at: LinkRef, oldest: u64, serial: u64) -> Self {
         Self {
             at,
@@ -74,12 +76,12 @@ impl LinkState {
         }
     }
 
-    /// Takes the share of one frame or id; `false`: that is too much.
+    /// Charges one frame or id. Returns `false` if it exceeds the limit.
     pub(crate) fn word(&mut self, now: Instant) -> bool {
         self.words.take(now, WORDS)
     }
 
-    /// It wants whole broadcasts from now on.
+    /// Makes the neighbour eager.
     pub(crate) const fn graft(&mut self, serial: u64) {
         if self.lazy {
             self.lazy = false;
@@ -87,24 +89,24 @@ impl LinkState {
         }
     }
 
-    /// The broadcast of this serial came from it.
+    /// Records that the neighbour has the broadcast with this serial.
     pub(crate) const fn has(&mut self, serial: u64) {
         if self.next == serial {
             self.next = serial.saturating_add(1);
         }
     }
 
-    /// Whether there is something for it, `serial` being the next number.
+    /// Whether anything below `serial` is still to be sent to it.
     pub(crate) const fn waits(&self, serial: u64) -> bool {
         self.next < serial
     }
 
-    /// Whether its id is enough.
+    /// Whether it gets only the id of this broadcast.
     pub(crate) const fn is_told(&self, serial: u64) -> bool {
         self.lazy || serial < self.told
     }
 
-    /// All below this serial was handed on or named.
+    /// Records that all serials below `next` were sent or announced.
     pub(crate) fn served(&mut self, next: u64) {
         self.next = self.next.max(next);
     }

@@ -1,14 +1,14 @@
-//! One says it, everybody hears it. Spec: gossip.
+//! Broadcast to all nodes, along a self-repairing tree (Plumtree). Spec: gossip.
 //!
-//! *Theory.* The links between neighbours have many loops. A broadcast goes over all of them once; a
-//! link on which it comes a second time is *lazy* from then on and carries ids only. What stays *eager*
-//! is a tree, and the next broadcast costs one copy a node. Where the tree is broken an id comes without
-//! its broadcast: it is fetched from who named it, and that link is eager again.
+//! The links between neighbours form many cycles. The first broadcast crosses all of them. A link
+//! that delivers a duplicate becomes *lazy* and carries only ids. The remaining *eager* links form
+//! a tree, so later broadcasts cost one copy per node. If the tree breaks, an id arrives without
+//! its broadcast. The node then fetches it from the announcer, and that link becomes eager again.
 //!
-//! Each broadcast cached here has a serial number, and each neighbour's [`LinkState`] knows up to which of them
-//! it was served. So one job a link is enough, however much there is to say.
+//! Each cached broadcast has a serial number, and a neighbour's [`LinkState`] records how far it
+//! was served. So each link needs only one job.
 //!
-//! This concern knows broadcasts and links. Who is a neighbour is `overlay`'s to say.
+//! The overlay decides which nodes are neighbours.
 
 mod concern;
 mod frames;
@@ -31,31 +31,32 @@ use crate::report::TableUsage;
 use crate::time::{Instant, Span};
 use crate::wire::open::{GossipId, MAX_GOSSIP};
 
-/// The life of a broadcast. Spec GSP-3.
+/// The lifetime of a broadcast. Spec GSP-3.
 pub(crate) const LIFE: Span = Span::from_secs(90);
-/// Ids wait this long for others to go with them. Spec GSP-6.
+/// How long ids wait to be batched. Spec GSP-6.
 pub(crate) const BATCH: Span = Span::from_millis(50);
-/// The wait for a broadcast whose id has come, least and most. Spec GSP-7.
+/// The shortest and longest wait for an announced broadcast. Spec GSP-7.
 const GRAFT_MIN: Span = Span::from_millis(80);
 const GRAFT_MAX: Span = Span::from_millis(500);
-/// A way that is shorter by so many nodes is worth a change of the tree. Spec GSP-8.
+/// A path must be this many hops shorter to change the tree. Spec GSP-8.
 const SHORTER: u8 = 7;
-/// Of so many ids remembered one has its broadcast cached.
+/// The ratio of remembered ids to cached broadcasts.
 const IDS_PER_CACHED: u32 = 32;
-/// Ids that came without their broadcast.
+/// The capacity for announced ids whose broadcast is missing.
 const AWAITED: u32 = 256;
-/// Neighbours, those just asked included.
+/// The capacity for neighbours, including pending ones.
 const LINKS: u32 = 128;
-/// Neighbours remembered that named the same id, and how often each is asked for it.
+/// How many announcers are remembered per id, and how many times each is asked.
 const NAMERS: usize = 4;
 const ASKS: usize = 3;
 
-/// A broadcast that came or was made here: never again before its end. Spec GSP-3.
+/// A broadcast that was seen here. It is remembered until it expires, to detect duplicates. Spec
+/// GSP-3.
 #[derive(Clone, Debug)]
 pub(crate) struct Known {
     id: GossipId,
     expiry: u32,
-    /// The link it came by; `None`: it was made here.
+    /// Where it came from, or `None` if this node sent it.
     pub(crate) from: Option<LinkId>,
 }
 
@@ -66,17 +67,17 @@ impl Entry for Known {
     }
 }
 
-/// A broadcast with what it says, to hand on and for those that ask.
+/// A broadcast with its payload, for forwarding and for requests.
 #[derive(Clone, Debug)]
 pub(crate) struct Cached {
     pub(crate) id: GossipId,
     pub(crate) serial: u64,
-    /// How many nodes handed it on before this one.
+    /// How many nodes forwarded it before this one.
     pub(crate) round: u8,
     pub(crate) expiry: u32,
-    /// Where it came from; `None`: it was made here.
+    /// Where it came from, or `None` if this node sent it.
     pub(crate) from: Option<(LinkId, PublicKey)>,
-    /// The application has yet to hear it.
+    /// Whether the application has yet to receive it.
     pub(crate) unheard: bool,
     pub(crate) payload: heapless::Vec<u8, MAX_GOSSIP>,
 }
@@ -92,7 +93,7 @@ impl Entry for Cached {
 #[derive(Clone, Debug)]
 pub(crate) struct Awaited {
     id: GossipId,
-    /// Who named it, and the round it would come with.
+    /// The neighbours that announced it, each with its round.
     namers: heapless::Vec<(LinkRef, u8), NAMERS>,
     asked: usize,
 }
@@ -105,8 +106,7 @@ impl Entry for Awaited {
 }
 
 impl Awaited {
-    /// Somebody whose way is so much shorter than one of `round` that the tree is to change.
-    /// Spec GSP-8.
+    /// An announcer whose path is enough shorter than `round` to change the tree. Spec GSP-8.
     pub(crate) fn nearer(&self, round: u8) -> Option<LinkRef> {
         let best = self.namers.iter().min_by_key(|(_, round)| *round)?;
         (best.1.saturating_add(SHORTER) <= round).then_some(best.0)
@@ -120,7 +120,7 @@ pub(crate) struct State {
     pub(crate) serial: u64,
     /// When the ids that wait are due.
     pub(crate) flush: Option<Instant>,
-    /// What was made here, within the bounds that neighbours set.
+    /// Keeps this node's own broadcasts within its neighbours' rate limits.
     pub(crate) own: Meter,
 }
 
@@ -149,7 +149,7 @@ pub(crate) struct Tables<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Message<'a> {
     pub(crate) id: GossipId,
-    /// How many nodes handed it on before this one.
+    /// How many nodes forwarded it before this one.
     pub(crate) round: u8,
     pub(crate) expiry: u32,
     pub(crate) payload: &'a [u8],
@@ -163,12 +163,12 @@ pub(crate) struct Clock {
 }
 
 impl Clock {
-    /// Whether a broadcast is over on every clock.
+    /// Whether a broadcast has expired, allowing for skew.
     pub(crate) fn is_over(self, expiry: u32) -> bool {
         u64::from(expiry) + self.skew < self.unix
     }
 
-    /// Whether it ends later than any clock lets it. Spec GSP-3.
+    /// Whether an expiry is too far ahead, allowing for skew. Spec GSP-3.
     pub(crate) fn is_beyond(self, expiry: u32) -> bool {
         u64::from(expiry) > self.unix + LIFE.as_secs() + self.skew
     }
@@ -223,13 +223,14 @@ impl Store {
     }
 }
 
-/// How long a broadcast is waited for whose id came over a link of this round trip. Spec GSP-7.
+/// How long to wait for a broadcast that was announced over a link with this round-trip time. Spec
+/// GSP-7.
 pub(crate) fn patience(rtt: Option<Span>) -> Span {
     rtt.map_or(GRAFT_MAX, |rtt| rtt.times(2).max(GRAFT_MIN).min(GRAFT_MAX))
 }
 
 impl Tables<'_> {
-    /// When anything is due next.
+    /// The next deadline.
     pub(crate) fn wake(&self) -> Option<Instant> {
         let asks = self.timers.next().map(|(at, _)| at);
         asks.into_iter().chain(self.state.flush).min()
@@ -248,7 +249,7 @@ impl Tables<'_> {
         self.links.get_mut(self.links.find(&link.0)?)
     }
 
-    /// A neighbour has a broadcast known here: it needs no word of it.
+    /// Records that a neighbour has a broadcast and needs no announcement.
     pub(crate) fn has(&mut self, link: LinkId, id: GossipId) {
         if let Some(serial) = self.cached(id).map(|cached| cached.serial)
             && let Some(link_state) = self.link_state(link)
@@ -257,8 +258,9 @@ impl Tables<'_> {
         }
     }
 
-    /// Remembers a new broadcast and keeps what it says; the oldest that everybody here has heard makes
-    /// room. `from`: `None` for one made here. Nothing changed when it is refused. Spec GSP-4, GSP-9.
+    /// Remembers and caches a new broadcast. If necessary, evicts the oldest that the application
+    /// has received. `from` is `None` for this node's own. A refusal changes nothing. Spec GSP-4,
+    /// GSP-9.
     pub(crate) fn keep(
         &mut self,
         message: Message<'_>,
@@ -303,8 +305,7 @@ impl Tables<'_> {
         Ok(())
     }
 
-    /// Forgets what is over: ids when that is so on every clock, the broadcasts themselves when it is on
-    /// this one. Spec GSP-4.
+    /// Removes expired broadcasts. Their ids stay longer, by the allowed skew. Spec GSP-4.
     pub(crate) fn purge(&mut self, clock: Clock) {
         let mut next = self.known.oldest();
         while let Some(idx) = next {
@@ -327,8 +328,8 @@ impl Tables<'_> {
         }
     }
 
-    /// An id came over a link. Its broadcast is asked for unless it comes by itself within `wait`.
-    /// `false`: there is no room to remember it. Spec GSP-7.
+    /// Records an announced id. The broadcast is requested unless it arrives by `wait`. Returns
+    /// `false` if there is no room. Spec GSP-7.
     pub(crate) fn named(&mut self, id: GossipId, by: (LinkRef, u8), wait: Instant) -> bool {
         if let Some(idx) = self.awaited.find(&id.0) {
             if let Some(awaited) = self.awaited.get_mut(idx)
@@ -354,15 +355,15 @@ impl Tables<'_> {
         self.awaited.find(&id.0).is_some()
     }
 
-    /// A broadcast came, or is given up.
+    /// Stops waiting for a broadcast.
     pub(crate) fn settled(&mut self, id: GossipId) -> Option<Awaited> {
         let idx = self.awaited.find(&id.0)?;
         self.timers.clear(idx);
         self.awaited.remove(idx)
     }
 
-    /// Whom to ask for a broadcast that did not come: each who named it in turn, three times. `None`:
-    /// it is given up. Spec GSP-7.
+    /// The next neighbour to ask for a missing broadcast. Each announcer gets three turns, and then
+    /// this returns `None`. Spec GSP-7.
     pub(crate) fn whom_to_ask(&mut self, idx: Idx) -> Option<(GossipId, LinkRef)> {
         let awaited = self.awaited.get_mut(idx)?;
         let (id, turn) = (awaited.id, awaited.asked);

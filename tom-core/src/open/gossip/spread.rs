@@ -12,7 +12,7 @@ pub(super) fn wall_clock(cx: &Context<'_>) -> Option<Clock> {
 }
 
 impl Tables<'_> {
-    /// The application says something to everybody. Spec GSP-3, GSP-10.
+    /// Starts a broadcast from the application. Spec GSP-3, GSP-10.
     pub(crate) fn broadcast(&mut self, cx: &mut Context<'_>, payload: &[u8]) -> Step {
         let now = cx.now;
         let clock = wall_clock(cx);
@@ -54,8 +54,8 @@ impl Tables<'_> {
         Ok(None)
     }
 
-    /// Sees to it that neighbours get what is new: the eager ones now, the others when ids have waited
-    /// long enough. Spec GSP-5, GSP-6.
+    /// Queues new broadcasts: at once for eager neighbours, and after the batching delay for lazy
+    /// ones. Spec GSP-5, GSP-6.
     pub(super) fn spread(&mut self, cx: &mut Context<'_>, ids: bool) {
         let now = cx.now;
         let serial = self.state.serial;
@@ -79,7 +79,7 @@ impl Tables<'_> {
         }
     }
 
-    /// The neighbours are others now: who is new is eager, who went is forgotten. Spec GSP-5.
+    /// Adds new neighbours as eager, and removes those that left. Spec GSP-5.
     pub(super) fn follow_neighbours(&mut self, cx: &mut Context<'_>) {
         let mut next = self.links.oldest();
         while let Some(idx) = next {
@@ -92,7 +92,7 @@ impl Tables<'_> {
         }
         let mut links = cx.out.links.iter();
         if links.any(|(_, link)| link.open.active && self.links.find(&link.id.0).is_none()) {
-            // Who is new hears of nothing that is over.
+            // Do not announce expired broadcasts to a new neighbour.
             self.tidy(cx);
         }
         let serial = self.state.serial;
@@ -121,7 +121,7 @@ impl Tables<'_> {
                 self.timers.clear(idx);
                 continue;
             };
-            // Who is no neighbour any more costs no wait.
+            // Skip a former neighbour without waiting.
             if self.link_state(at.id).is_some() {
                 let rtt = cx.out.link(at).and_then(|link| link.rtt);
                 self.timers.set(idx, now.plus(patience(rtt)));

@@ -131,7 +131,7 @@ impl Tables<'_> {
         }
     }
 
-    /// The neighbour this node dialled that is farthest away, but for those its secret chose.
+    /// The most distant neighbour that this node dialled, excluding those chosen by its secret.
     pub(super) fn worst_choice(&self, cx: &Context<'_>) -> Option<(LinkRef, Span)> {
         let chosen: heapless::Vec<Handle, 2> = (0..CHOSEN)
             .filter_map(|n| {
@@ -147,7 +147,7 @@ impl Tables<'_> {
     }
 }
 
-/// How many neighbours there are, those that were asked included if `asked`.
+/// Counts the active neighbours. With `asked`, pending requests count too.
 pub(super) fn count_active(cx: &Context<'_>, asked: bool) -> usize {
     let count = |link: &Link| link.open.active || asked && link.open.asked.is_some();
     cx.out.links.iter().filter(|(_, link)| count(link)).count()

@@ -133,7 +133,8 @@ fn on_frame<'a>(host: &mut impl Host<'a>, at: LinkRef, frame: OpenFrame<'_>) -> 
     }
 }
 
-/// A node looks what others keep for it this long after it has company, and again. Spec CUS-12.
+/// The delays before the first and second search for held messages, once a node has a neighbour.
+/// Spec CUS-12.
 pub(super) const COLLECT: Span = Span::from_secs(1);
 const COLLECT_AGAIN: Span = Span::from_secs(60);
 

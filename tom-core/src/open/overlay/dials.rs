@@ -13,15 +13,15 @@ use crate::routing;
 use crate::time::Span;
 use crate::wire::Handle;
 
-/// Who was not dialled by a stranger asks for that so often in a row, then every so many times that it
-/// dials one itself. Spec OVL-12.
+/// A node that no stranger has dialled asks for a dial this many times in a row. After that it asks
+/// once per `ASK_EVERY` random dials. Spec OVL-12.
 const ASK_FIRST: u32 = 6;
 const ASK_EVERY: u32 = 2;
-/// Somebody is dialled to see that it can be after this long, then after twice as long each time up to
-/// the longer one. Spec OVL-13.
+/// The first and the longest interval between random dials. The interval doubles each time. Spec
+/// OVL-13.
 pub(super) const FEEL: Span = Span::from_secs(60);
 const FEEL_CALM: Span = Span::from_secs(300);
-/// A dial whose end nobody told is forgotten after this long. Spec DRV-24.
+/// A dial is forgotten if the driver reports no result within this time. Spec DRV-24.
 pub(crate) const DIAL_LIFE: Span = Span::from_secs(60);
 
 /// The driver could not reach a peer.
@@ -54,8 +54,8 @@ pub(crate) fn dial_ended<'a>(host: &mut impl Host<'a>, handle: Handle) {
 }
 
 impl Tables<'_> {
-    /// Dials somebody whose beat is known, unless there is a link or a dial; `reach`: for a
-    /// destination the node hands on to. False: nothing was begun.
+    /// Dials a node by its peer record, unless there is a link or a dial already. `reach` is a
+    /// destination that it relays to. Returns `false` if no dial is under way.
     pub(crate) fn visit(
         &mut self,
         cx: &mut Context<'_>,
@@ -87,7 +87,7 @@ impl Tables<'_> {
     ) -> bool {
         let now = cx.now;
         let handle = key.handle();
-        // A list of no address has one byte.
+        // An empty list is one byte long.
         if packed.len() < 2 || handle == cx.me || routing.linked_to(cx, handle).is_some() {
             return false;
         }
@@ -122,20 +122,21 @@ impl Tables<'_> {
         self.dials.remove(idx)
     }
 
-    /// Dials somebody by chance: whoever answers serves, and may be nearer than the neighbours are.
-    /// A node that nobody has dialled asks for that. Spec OVL-12, OVL-13.
+    /// Dials a random node. That shows whether it can be dialled, and it may be nearer than the
+    /// current neighbours. If no stranger has dialled this node, also asks for that. Spec OVL-12,
+    /// OVL-13.
     pub(super) fn dial_at_random(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>) {
         let (now, me) = (cx.now, cx.me);
         let near = count_active(cx, false);
         if near == 0 {
             return;
         }
-        // Who may serve and does not know it yet asks sooner.
+        // Ask sooner while this node does not know whether it can be dialled.
         let unsure = self.rules.service > 0 && !self.serves(now);
         if self.state.unsure != unsure {
             (self.state.unsure, self.state.felt) = (unsure, 0);
             if self.state.reached.is_some() {
-                // It served until now, and says so no longer.
+                // It has stopped serving, so its peer record must change.
                 self.soon(Chore::Sign, now.plus(SETTLE));
             }
         }

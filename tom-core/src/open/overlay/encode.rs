@@ -7,9 +7,11 @@ use crate::time::Instant;
 use crate::wire::open::{FoundWriter, MAX_BEATS, MAX_CONTACTS, OpenFrame, PeersWriter};
 use crate::wire::{Candidates, Handle, TooShort};
 
-/// A list of beats leaves in a datagram of its own rather than cut short behind other frames.
+/// With less room than this, a list of peer records waits for the next datagram instead of being
+/// cut short.
 const WORTH_IT: usize = 700;
-/// Whoever looks itself up is told so many beats, of so many nodes nearest to it. Spec OVL-19.
+/// A node that looks itself up gets `HANDED_ON` peer records, chosen from the `AROUND` nearest to
+/// it. Spec OVL-19.
 const HANDED_ON: usize = 3;
 const AROUND: usize = 12;
 
@@ -27,7 +29,8 @@ impl Tables<'_> {
         };
         let to = link.handle;
         let roomy = space.len() >= WORTH_IT;
-        // What every node takes, and what one datagram carries where it carries that much.
+        // Stay within the frame length that every node accepts, and within the MTU unless that is
+        // too small.
         let most = (FRAME_FLOOR as usize).min((link.mtu as usize).max(WORTH_IT));
         let len = space.len().min(most);
         let Some(space) = space.get_mut(..len) else {
@@ -55,7 +58,7 @@ impl Tables<'_> {
         made.map_or(Encoded::NoRoom, Encoded::Done)
     }
 
-    /// The beat of somebody known here, this node included.
+    /// The peer record of a known node, or of this one.
     fn beat_of(&self, me: Handle, who: Handle) -> Option<&[u8]> {
         if who == me {
             return Some(self.state.own.as_slice()).filter(|own| !own.is_empty());
@@ -64,7 +67,7 @@ impl Tables<'_> {
         Some(&peer.beat)
     }
 
-    /// The own beat and some of others, drawn by `salt`. Spec OVL-8.
+    /// Encodes PEERS with our peer record and a sample chosen by `salt`. Spec OVL-8.
     fn peers_frame(
         &self,
         to: Handle,
@@ -93,7 +96,8 @@ impl Tables<'_> {
         frame.finish()
     }
 
-    /// What is known of a handle, and the serving nodes nearest to it. Spec OVL-19.
+    /// Encodes FOUND with the handle's peer record and the serving nodes nearest to it. Spec
+    /// OVL-19.
     fn found_frame(
         &self,
         (me, now): (Handle, Instant),
@@ -103,7 +107,8 @@ impl Tables<'_> {
     ) -> Result<usize, TooShort> {
         let mut frame = FoundWriter::start(space, nonce)?;
         if to == handle {
-            // It is to keep the beats of those around it, as all do whom it asks: each names others.
+            // The asker should store the peer records of the nodes near it. Each node that it asks
+            // sends different ones.
             let around: heapless::Vec<_, AROUND> = self.nearest(handle, |peer| peer.handle != to);
             let [.., last] = me.0;
             let first = nonce as usize % AROUND + usize::from(last);
@@ -116,7 +121,7 @@ impl Tables<'_> {
             let _first_fits = frame.push(beat);
         }
         let near: heapless::Vec<_, MAX_CONTACTS> = self.nearest(handle, |peer| {
-            // Whoever asks would find out no more than this node did a moment ago.
+            // Leave out nodes that we recently failed to dial.
             let there = peer.serves && peer.is_worth_a_dial(now);
             there && peer.handle != to && peer.handle != handle
         });

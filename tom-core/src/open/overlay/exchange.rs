@@ -10,9 +10,10 @@ use crate::time::Span;
 use crate::wire::Handle;
 use crate::wire::open::{Beat, Beats};
 
-/// Beats are exchanged this often. Spec OVL-8.
+/// Peer records are exchanged this often. Spec OVL-8.
 pub(super) const SHUFFLE: Span = Span::from_secs(60);
-/// Beats looked at per neighbour and minute: each new one costs a signature. Spec OVL-8.
+/// The most peer records handled per neighbour and minute. Each new one costs a signature check.
+/// Spec OVL-8.
 const BEATS_PER_MINUTE: u32 = 240;
 
 /// Stores a peer record that came over a link. `None`: it is known, ours or of no use. Spec OVL-6.
@@ -87,7 +88,7 @@ pub(super) fn on_meet<'a>(
     }
     let from = cx.out.link(at).map(|link| link.handle);
     if !by.is_none() || from != Some(who) {
-        // It is passed on once, and for the neighbour it~
+        // MEET is forwarded only once, and only for the neighbour that sent it.
         return Err(DropReason::WrongLink.into());
     }
     if let Some((to, by)) = overlay.any_neighbour(cx, Some(who)) {
@@ -98,14 +99,14 @@ pub(super) fn on_meet<'a>(
 }
 
 impl Tables<'_> {
-    /// Tells a node some beats; `wanted`: it is to answer with some of its own.
+    /// Queues PEERS. `wanted` asks for a sample in return.
     pub(super) fn tell_peers(&mut self, cx: &mut Context<'_>, at: LinkRef, wanted: bool) {
         let salt = self.state.rng.next_u64() as u32;
         cx.out
             .push(at, Queue::Control, OverlayJob::Peers { wanted, salt });
     }
 
-    /// Exchanges beats with one neighbour. Spec OVL-8.
+    /// Exchanges peer records with one neighbour. Spec OVL-8.
     pub(super) fn shuffle(&mut self, cx: &mut Context<'_>) {
         let now = cx.now;
         let near = count_active(cx, false);
@@ -119,7 +120,7 @@ impl Tables<'_> {
         }
     }
 
-    /// A neighbour by chance, never `but`.
+    /// A random active neighbour other than `but`.
     pub(crate) fn any_neighbour(
         &mut self,
         cx: &Context<'_>,

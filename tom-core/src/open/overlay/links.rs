@@ -13,15 +13,15 @@ use crate::wire::{Handle, Hello, Ping};
 
 /// The bit of HELLO's features that says: this node takes part. Spec OVL-1.
 pub(crate) const FEATURE: u32 = 1;
-/// Links of a purpose that has ended are closed after this long without an envelope; those that
-/// carried one stay longer. Spec OVL-15.
+/// The idle timeout of a temporary link. It is longer if the link has carried an envelope. Spec
+/// OVL-15.
 const IDLE: Span = Span::from_secs(15);
 const IDLE_USED: Span = Span::from_secs(300);
 /// A HELLO that may be lost is repeated this often. Spec OVL-1.
 const GREET_AGAIN: Span = Span::from_secs(2);
-/// Time enough to greet and to hear of others.
+/// Enough time to exchange HELLO and peer records.
 const GREETED: Span = Span::from_secs(1);
-/// Questions and requests answered per neighbour and minute. Spec OVL-8.
+/// The most requests answered per neighbour and minute. Spec OVL-8.
 const REQUESTS_PER_MINUTE: u32 = 120;
 
 /// A link has come up. With `introduced`, both ends dialled at once, which shows nothing about NATs.
@@ -150,7 +150,7 @@ impl Tables<'_> {
         };
         link.open.member = true;
         if !first {
-            // It greets again since it has no greeting of ours.
+            // It repeats its HELLO because it has not received ours.
             let again = link.open.greeted_again;
             if again.is_none_or(|last| now.since(last) >= GREET_AGAIN) {
                 link.open.greeted_again = Some(now);
@@ -212,7 +212,7 @@ pub(crate) fn idlest(cx: &Context<'_>) -> Option<LinkId> {
         .map(|(_, link)| link.id)
 }
 
-/// Takes one of what a neighbour may ask for in a minute. Spec OVL-8.
+/// Charges one request to a neighbour's budget. Spec OVL-8.
 pub(crate) fn may_request(cx: &mut Context<'_>, at: LinkRef) -> Result<(), DropReason> {
     let now = cx.now;
     let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;

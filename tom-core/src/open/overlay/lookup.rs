@@ -1,4 +1,4 @@
-//! Look-ups: three searches side by side that share no node, each asking the nearest it knows.
+//! The state of a lookup: three disjoint paths, each of which asks the nearest nodes it knows.
 
 use super::peers::distance;
 use super::{CANDIDATES_LEN, Tables};
@@ -6,33 +6,33 @@ use crate::bounded::{Entry, Idx};
 use crate::time::{Instant, Span};
 use crate::wire::{Candidate, CandidateList, Handle};
 
-/// Searches of one look-up. Spec OVL-17.
+/// The number of disjoint paths per lookup. Spec OVL-17.
 pub(crate) const PATHS: u8 = 3;
-/// Nodes one look-up remembers.
+/// Nodes one lookup remembers.
 const HOPS: usize = 30;
-/// A search is over when so many of the nearest nodes it knows have answered; one that only looks for
-/// those who are to keep a beat ends sooner. Spec OVL-18.
+/// A path ends when this many of its nearest nodes have answered. A lookup for publishing needs
+/// fewer. Spec OVL-18.
 const NEAREST: usize = 4;
 const KEEPERS: usize = 2;
 /// The wait for an answer, dial included. Spec OVL-19.
 pub(crate) const PATIENCE: Span = Span::from_millis(2_500);
-/// The longest a look-up takes.
+/// The longest a lookup takes.
 pub(crate) const LIFE: Span = Span::from_secs(10);
 
-/// What a look-up is for.
+/// What a lookup is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Goal {
-    /// The beat of the target.
+    /// To find the target's peer record.
     Find,
-    /// The nodes nearest to the own handle, to keep the own beat.
+    /// To find the nodes nearest to us, which store our peer record.
     Publish,
-    /// Whoever is near the target, for the application.
+    /// To find the nodes near the target, for the application.
     Around,
-    /// The nodes that keep, or are to keep, what is for others. Spec CUS-4.
+    /// To find the holders of a place. Spec CUS-4.
     Custody,
 }
 
-/// How far one node of a look-up is.
+/// The state of one node in a lookup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HopState {
     /// Not asked yet.
@@ -45,29 +45,30 @@ pub(crate) enum HopState {
     Silent,
 }
 
-/// One node of a look-up.
+/// One node of a lookup.
 #[derive(Clone, Debug)]
 pub(crate) struct Hop {
     pub(crate) key: [u8; 32],
     pub(crate) handle: Handle,
     pub(crate) path: u8,
     pub(crate) state: HopState,
-    /// A neighbour: it costs no dial, and knows others than this node does.
+    /// Whether it is a neighbour. A neighbour needs no dial, and knows nodes that we do not.
     near: bool,
     /// A candidate list.
     pub(crate) packed: heapless::Vec<u8, CANDIDATES_LEN>,
 }
 
-/// A look-up under way.
+/// A lookup under way.
 #[derive(Clone, Debug)]
 pub(crate) struct Lookup {
     pub(crate) nonce: u32,
     pub(crate) target: Handle,
     pub(crate) goal: Goal,
-    /// The time of the target's beat that was known before: an older one is no find.
+    /// The time of the target's peer record that we already had. An older record does not count as
+    /// a result.
     pub(crate) known: u32,
     pub(crate) end: Instant,
-    /// When it wants to be looked at.
+    /// Its next deadline.
     pub(crate) wake: Instant,
     pub(crate) hops: heapless::Vec<Hop, HOPS>,
 }
@@ -80,7 +81,7 @@ impl Entry for Lookup {
 }
 
 impl Lookup {
-    /// Adds a node unless it is known; the farthest that was not asked makes room.
+    /// Adds a node unless it is known. If necessary, evicts the farthest node not yet asked.
     pub(crate) fn add(
         &mut self,
         key: [u8; 32],
@@ -116,7 +117,7 @@ impl Lookup {
         });
     }
 
-    /// Adds a neighbour; each search begins with the first one it is given. Spec OVL-17.
+    /// Adds a neighbour. Each path starts with its first neighbour. Spec OVL-17.
     pub(crate) fn add_neighbour(&mut self, key: [u8; 32], path: u8) {
         self.add(key, core::iter::empty(), path);
         if let Some(hop) = self.hops.iter_mut().find(|hop| hop.key == key) {
@@ -124,7 +125,8 @@ impl Lookup {
         }
     }
 
-    /// The next node a search asks; `None`: it waits for an answer, or is over. Spec OVL-17, OVL-18.
+    /// The next node to ask on a path. Returns `None` if the path is waiting or finished. Spec
+    /// OVL-17, OVL-18.
     pub(crate) fn next(&mut self, path: u8) -> Option<usize> {
         let mut order: heapless::Vec<(u64, usize), HOPS> = heapless::Vec::new();
         for (at, hop) in self.hops.iter().enumerate() {
@@ -163,7 +165,7 @@ impl Lookup {
         })
     }
 
-    /// Gives up on nodes that were asked too long ago, and says when to look again.
+    /// Times out unanswered requests and sets the next deadline.
     pub(crate) fn age(&mut self, now: Instant) {
         let mut wake = self.end;
         for hop in &mut self.hops {
@@ -180,7 +182,7 @@ impl Lookup {
         self.wake = wake;
     }
 
-    /// Whether a node is still to answer.
+    /// Whether any request is unanswered.
     pub(crate) fn waits(&self) -> bool {
         let asked = |hop: &Hop| matches!(hop.state, HopState::Asked(_));
         self.hops.iter().any(asked)
@@ -199,7 +201,7 @@ impl Lookup {
     }
 }
 
-/// Two addresses of those given: the first of each kind.
+/// Encodes the first IPv4 and the first IPv6 candidate.
 pub(crate) fn short_list(
     candidates: impl Iterator<Item = Candidate>,
 ) -> heapless::Vec<u8, CANDIDATES_LEN> {
@@ -218,14 +220,14 @@ pub(crate) fn short_list(
 }
 
 impl Tables<'_> {
-    /// When the beat known of a handle was signed; 0 without one.
+    /// When the stored peer record of a handle was signed, or 0 if there is none.
     pub(crate) fn time_of(&self, handle: Handle) -> u32 {
         let peer = self.peers.find(&handle.0);
         peer.and_then(|idx| self.peers.get(idx))
             .map_or(0, |peer| peer.time)
     }
 
-    /// Begins a look-up with the nearest nodes known here; `None` when there are none, or no room.
+    /// Begins a lookup with the nearest nodes known here; `None` when there are none, or no room.
     pub(crate) fn begin(&mut self, target: Handle, goal: Goal, now: Instant) -> Option<Idx> {
         if self.lookups.is_full() {
             return None;

@@ -1,12 +1,12 @@
-//! Who else is there. Spec: overlay.
+//! The overlay: neighbours, peer records and lookups. Spec: overlay.
 //!
-//! *Theory.* A node wants a handful of neighbours: links that both ends keep. Each node signs a *beat*,
-//! what it says of itself; neighbours exchange beats now and then, so that everybody knows a random
-//! part of the network and can replace a neighbour at any moment. Beats are also kept by the nodes
-//! whose handles are nearest to the owner's, where a look-up finds them. One table of beats serves all
-//! three: it keeps few of the far half of the handles and ever more of those near to the own one.
+//! A node maintains a few active neighbours, whose links both ends keep up. Each node signs a *peer
+//! record* that describes it. Neighbours exchange records regularly, so every node knows a random
+//! sample of the network and can replace a neighbour at any time. The nodes nearest to a handle
+//! also store its record, and a lookup finds it there. One table serves all of this. It holds few
+//! of the distant handles, and ever more of the near ones.
 //!
-//! This concern knows links and beats. It knows no message, and what a way is worth is `routing`'s.
+//! This concern knows nothing about messages, and `routing` ranks the routes.
 
 mod active;
 mod concern;
@@ -48,39 +48,38 @@ use crate::time::{Instant, Span};
 use crate::wire::Handle;
 use crate::wire::open::MAX_BEAT;
 
-/// Look-ups under way at most.
+/// The most concurrent lookups.
 const LOOKUPS: u32 = 16;
-/// Dials under way at most.
+/// The most concurrent dials.
 const DIALS: u32 = 24;
-/// Destinations remembered as looked for a short time ago.
+/// How many recently searched destinations are remembered.
 const SOUGHT: usize = 16;
-/// A destination is looked for again after this long at the earliest, and after three times as long each
-/// further time. Spec OVL-24.
+/// The first delay before searching for a destination again. It triples each time. Spec OVL-24.
 const SEEK_AGAIN: Span = Span::from_secs(10);
 const SEEK_LEAST_OFTEN: Span = Span::from_secs(300);
-/// Others that were sent something a short time ago.
+/// How many recently contacted nodes are remembered.
 const MET: usize = 64;
-/// Whoever was sent something may get in through a NAT for so long. Spec OVL-12.
+/// How long a NAT may admit a node after we sent it something. Spec OVL-12.
 const MAPPED: Span = Span::from_secs(300);
-/// The bytes of a contact's place: two addresses, one of each kind.
+/// The length of a list with one IPv4 and one IPv6 candidate.
 pub(crate) const CANDIDATES_LEN: usize = 29;
 
-/// What is done now and then, each at its own moment.
+/// Periodic tasks, each with its own timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Chore {
     /// Look for neighbours, while there are too few.
     Seek,
-    /// Exchange beats with a neighbour.
+    /// Exchange peer records with a neighbour.
     Shuffle,
-    /// Dial somebody just to see that it can be dialled.
+    /// Dial a random node, to test whether it can be dialled.
     Feel,
-    /// Sign the own beat anew.
+    /// Sign our peer record again.
     Sign,
-    /// Have it kept where look-ups come by.
+    /// Store our peer record where lookups will find it.
     Publish,
-    /// Forget what has ended, close what is idle.
+    /// Remove expired entries and close idle links.
     Tidy,
-    /// Look where others may keep something for this node.
+    /// Look for messages that holders have for this node.
     Collect,
 }
 
@@ -103,29 +102,29 @@ pub(crate) struct State {
     pub(crate) rng: Drbg,
     /// Chooses two neighbours by a rule that nobody else can guess. Spec OVL-11.
     pub(crate) secret: u64,
-    /// The own beat as it was signed last; empty before that.
+    /// Our latest signed peer record. Empty until the first is signed.
     pub(crate) own: heapless::Vec<u8, MAX_BEAT>,
-    /// Its addresses have changed since.
+    /// Whether our addresses have changed since then.
     pub(crate) moved: bool,
-    /// When it was last handed to those who keep it.
+    /// When it was last published.
     pub(crate) published: Option<Instant>,
     /// When a stranger's dial last came in.
     pub(crate) reached: Option<Instant>,
     /// When each chore is due, in the order of [`Chore::ALL`].
     due: [Option<Instant>; Chore::ALL.len()],
-    /// Searches for a neighbour in a row that came to nothing.
+    /// The number of consecutive failed searches for a neighbour.
     pub(crate) lonely: u32,
-    /// It dials nobody for company before then.
+    /// No dials for new neighbours happen before this instant.
     pub(crate) rest: Option<Instant>,
-    /// Times in a row that it dialled somebody by chance, or asked to be dialled by a stranger.
+    /// The number of consecutive random dials or requests to be dialled.
     pub(crate) felt: u32,
-    /// It did not know then whether it can be dialled.
+    /// Whether the node was unsure, at the last random dial, that it can be dialled.
     pub(crate) unsure: bool,
-    /// It has looked once what others keep for it, since it has company.
+    /// Whether it has looked for held messages since it last had no neighbours.
     pub(crate) collected: bool,
-    /// Who was sent something, and when last: the latest ones.
+    /// Recently contacted nodes, with the time of the last contact.
     met: heapless::Vec<(Handle, Instant), MET>,
-    /// Who was looked for.
+    /// Recently searched destinations.
     sought: heapless::Vec<Sought, SOUGHT>,
 }
 
@@ -134,11 +133,11 @@ pub(crate) struct State {
 struct Sought {
     dst: Handle,
     at: Instant,
-    /// How long it is not looked for again.
+    /// The delay before the next search.
     wait: Span,
-    /// Neighbours were asked for it since.
+    /// Whether a probe was sent since the search.
     asked: bool,
-    /// When its beat was signed that was known then: a newer one says that it has come back.
+    /// The time of its peer record at the search. A newer record means that it is back.
     known: u32,
 }
 
@@ -149,7 +148,7 @@ pub(crate) struct Dial {
     pub(crate) key: PublicKey,
     /// A candidate list.
     pub(crate) packed: heapless::Vec<u8, 84>,
-    /// Whom the node at the other end hands on to, for messages that wait here.
+    /// Destinations that the dialled node relays to, and that messages here wait for.
     pub(crate) reach: heapless::Vec<Handle, 4>,
     pub(crate) at: Instant,
 }
@@ -207,7 +206,7 @@ impl Store {
                 moved: false,
                 published: None,
                 reached: None,
-                // Nothing is to be done before there is a link, but to sign and to tidy up.
+                // Until there is a link, only tidying is scheduled.
                 due: [
                     None,
                     None,
@@ -247,14 +246,14 @@ impl Store {
 }
 
 impl Tables<'_> {
-    /// Brings a chore on, unless it is due before.
+    /// Schedules a chore, unless it is due sooner.
     pub(crate) fn soon(&mut self, chore: Chore, at: Instant) {
         if let Some(due) = self.state.due.get_mut(chore as usize) {
             *due = Some(due.map_or(at, |due| due.min(at)));
         }
     }
 
-    /// A chore that is due, taken off its clock.
+    /// Returns a due chore and clears its timer.
     pub(crate) fn due(&mut self, now: Instant) -> Option<Chore> {
         Chore::ALL.into_iter().find(|chore| {
             let due = self.state.due.get_mut(*chore as usize);
@@ -262,28 +261,28 @@ impl Tables<'_> {
         })
     }
 
-    /// When anything is due next.
+    /// The next deadline.
     pub(crate) fn wake(&self) -> Option<Instant> {
         let chores = self.state.due.iter().flatten().copied();
         let lookups = self.lookups.iter().map(|(_, lookup)| lookup.wake);
         chores.chain(lookups).min()
     }
 
-    /// The number of a question.
+    /// Draws a nonce for a request.
     pub(crate) fn nonce(&mut self) -> u32 {
         let mut nonce = [0; 4];
         self.state.rng.draw(Draw::Find, &mut nonce);
         u32::from_le_bytes(nonce)
     }
 
-    /// A span of `span` give or take a quarter, so that nodes which start together drift apart.
+    /// Adds up to 25 % of jitter either way, so that nodes which start together drift apart.
     pub(crate) fn about(&mut self, span: Span) -> Span {
         let quarter = span.as_millis() / 4;
         let more = self.state.rng.below(2 * quarter + 1);
         Span::from_millis(span.as_millis() - quarter + more)
     }
 
-    /// Notes that a node is sent something.
+    /// Records that we contacted a node.
     pub(crate) fn meet(&mut self, who: Handle, now: Instant) {
         let met = &mut self.state.met;
         met.retain(|(handle, _)| *handle != who);
@@ -293,13 +292,15 @@ impl Tables<'_> {
         let _room = met.push((who, now));
     }
 
-    /// Whether nothing was sent to a node for so long that no NAT lets it in for that. Spec OVL-12.
+    /// Whether we have not contacted a node for so long that no NAT mapping can admit it. Spec
+    /// OVL-12.
     pub(crate) fn is_stranger(&self, who: Handle, now: Instant) -> bool {
         let met = |(handle, at): &(Handle, Instant)| *handle == who && now.since(*at) < MAPPED;
         !self.state.met.iter().any(met)
     }
 
-    /// Notes that a destination is looked for; false when that was done a moment ago. Spec OVL-24.
+    /// Records a search for a destination. Returns `false` if the last one is too recent. Spec
+    /// OVL-24.
     pub(crate) fn begin_to_seek(&mut self, dst: Handle, now: Instant) -> bool {
         let known = self.time_of(dst);
         let sought = &mut self.state.sought;
@@ -311,7 +312,7 @@ impl Tables<'_> {
             if passed < least {
                 return false;
             }
-            // After a while without a word for it the first message is as good as any.
+            // A newer peer record or a long pause resets the backoff.
             if !news && passed < SEEK_LEAST_OFTEN {
                 wait = last.wait.times(3).min(SEEK_LEAST_OFTEN);
             }
@@ -331,14 +332,14 @@ impl Tables<'_> {
         sought.push(begun).is_ok()
     }
 
-    /// Whether neighbours may be asked for a destination: once after each look-up. Spec OVL-24.
+    /// Whether a probe for a destination is allowed. One is allowed after each lookup. Spec OVL-24.
     pub(crate) fn may_probe(&mut self, dst: Handle, now: Instant) -> bool {
         let mut sought = self.state.sought.iter_mut();
         let last = sought.find(|sought| sought.dst == dst && now.since(sought.at) < sought.wait);
         last.is_none_or(|last| !core::mem::replace(&mut last.asked, true))
     }
 
-    /// Whether a look-up of this destination, or a dial towards it, is under way.
+    /// Whether a lookup of this destination, or a dial towards it, is under way.
     pub(crate) fn is_seeking(&self, dst: Handle) -> bool {
         let asks = |lookup: &Lookup| lookup.goal == Goal::Find && lookup.target == dst;
         self.lookups.iter().any(|(_, lookup)| asks(lookup))

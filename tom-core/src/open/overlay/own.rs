@@ -1,4 +1,4 @@
-//! The own beat.
+//! This node's peer record.
 
 use super::Tables;
 use crate::config::Name;
@@ -7,7 +7,7 @@ use crate::time::{Instant, Span};
 use crate::wire::open::{Beat, BeatHead, BeatWriter, MAX_BEAT, Prekey};
 use crate::wire::{Candidate, TooShort};
 
-/// What a beat says beside its head.
+/// The fields of a peer record.
 struct Said<'a> {
     key: &'a PublicKey,
     name: Option<&'a str>,
@@ -26,7 +26,7 @@ impl Said<'_> {
         if let Some(prekey) = &self.prekey {
             beat.prekey(prekey)?;
         }
-        // Whoever serves is dialled itself.
+        // A serving node is dialled directly and needs no relays.
         if !head.serves && !self.relays.is_empty() {
             beat.relays(|list| {
                 for (key, packed) in self.relays {
@@ -40,22 +40,23 @@ impl Said<'_> {
     }
 }
 
-/// A neighbour that hands on to this node: its key and where strangers dial it.
+/// A neighbour that relays to this node: its key and its candidates.
 pub(crate) type Relay = ([u8; 32], heapless::Vec<Candidate, 2>);
 
 impl Tables<'_> {
-    /// Strangers dial this node: one did within the last two epochs. Spec OVL-12.
+    /// Whether a stranger has dialled this node within the last two epochs. Spec OVL-12.
     pub(crate) fn serves(&self, now: Instant) -> bool {
         self.serves_until().is_some_and(|end| now < end)
     }
 
-    /// When the last dial of a stranger is too long ago to count, if one came at all.
+    /// When the last dial from a stranger stops counting, if there was one.
     pub(crate) fn serves_until(&self) -> Option<Instant> {
         let last = self.state.reached.filter(|_| self.rules.service > 0)?;
         Some(last.plus(self.rules.epoch.times(2)))
     }
 
-    /// Signs the own beat if it says something new or is half an epoch old; true when it says something new.
+    /// Signs our peer record if it has changed or is half an epoch old. Returns whether it has
+    /// changed.
     pub(crate) fn sign(
         &mut self,
         keys: &impl Keys,
@@ -69,7 +70,7 @@ impl Tables<'_> {
         };
         let old = Beat::parse(&self.state.own).ok();
         let old_time = old.map_or(0, |beat| beat.head.time);
-        // Two beats of one second would be told apart by nobody.
+        // Two records from the same second could not be ordered.
         if old_time >= time && old.is_some() {
             return false;
         }
@@ -87,7 +88,7 @@ impl Tables<'_> {
             relays,
         };
         let mut bytes = [0; MAX_BEAT];
-        // What is said but for the time: the same again is signed only when it grows old.
+        // Compare all but the time. An unchanged record is signed again only when it is old.
         let half = self.rules.epoch.as_secs() / 2;
         let is_old = u64::from(old_time) + half.max(1) <= unix;
         let before = BeatHead {
@@ -111,7 +112,7 @@ impl Tables<'_> {
         self.state.own.extend_from_slice(signed).is_ok() && !same
     }
 
-    /// How long until the own beat is half an epoch old. Spec OVL-4.
+    /// The time until our peer record is half an epoch old. Spec OVL-4.
     pub(crate) fn until_old(&self, unix: u64) -> Span {
         let half = self.rules.epoch.as_secs() / 2;
         let own = Beat::parse(&self.state.own).ok();

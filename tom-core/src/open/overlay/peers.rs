@@ -1,4 +1,4 @@
-//! The table of beats: which are kept, and which of them is wanted.
+//! The table of peer records: insertion, eviction and selection.
 
 use super::Tables;
 use crate::bounded::{Entry, Idx};
@@ -8,17 +8,17 @@ use crate::time::{Instant, Span};
 use crate::wire::open::{Beat, MAX_BEAT, is_fresh};
 use crate::wire::{Candidate, Handle};
 
-/// Beats of one address block in one part of the handles. Spec OVL-9.
+/// The most peer records per address block in one part of the table. Spec OVL-9.
 const PER_BLOCK: usize = 2;
 /// A peer that could not be dialled is left alone for this long.
 const TRY_AGAIN: Span = Span::from_secs(60);
 
-/// Somebody whose beat is kept.
+/// A node whose peer record is stored here.
 #[derive(Clone, Debug)]
 pub(crate) struct Peer {
     pub(crate) handle: Handle,
     pub(crate) key: PublicKey,
-    /// When the beat was signed, in seconds since 1970.
+    /// When the peer record was signed, in Unix seconds.
     pub(crate) time: u32,
     pub(crate) serves: bool,
     /// When a dial last failed.
@@ -46,13 +46,13 @@ impl Peer {
     }
 }
 
-/// How far two handles are apart: the smaller, the nearer. Spec OVL-16.
+/// The XOR distance between two handles. Spec OVL-16.
 pub(crate) const fn distance(a: Handle, b: Handle) -> u64 {
     u64::from_be_bytes(a.0) ^ u64::from_be_bytes(b.0)
 }
 
-/// The block of addresses that one hand is likely to hold: /24 of IPv4, /48 of IPv6. Addresses for
-/// private use are everybody's. Spec OVL-9.
+/// The address block that one operator is likely to control: a /24 of IPv4 or a /48 of IPv6.
+/// Private addresses are ignored. Spec OVL-9.
 fn block(candidates: impl Iterator<Item = Candidate>) -> u64 {
     for candidate in candidates {
         match candidate {
@@ -78,12 +78,12 @@ fn block(candidates: impl Iterator<Item = Candidate>) -> u64 {
 }
 
 impl Tables<'_> {
-    /// Whether a beat is neither over nor from the future. Spec OVL-7.
+    /// Whether a peer record is neither expired nor from the future. Spec OVL-7.
     pub(crate) fn is_fresh(&self, time: u32, unix: u64, skew: Span) -> bool {
         is_fresh(time, unix, self.rules.epoch, skew)
     }
 
-    /// Keeps a beat if it is news. `me` is this node's handle. Spec OVL-6, OVL-7.
+    /// Stores a peer record if it is new. `me` is this node's handle. Spec OVL-6, OVL-7.
     pub(crate) fn put(
         &mut self,
         beat: &Beat<'_>,
@@ -133,9 +133,9 @@ impl Tables<'_> {
         Ok(Some(handle))
     }
 
-    /// Frees a place for `new`. The part of the handles that has most gives it, and there the beat
-    /// heard longest ago goes; so near handles stay, of which there are few. One address block gets
-    /// two places in each part. Spec OVL-9.
+    /// Makes room for `new`. The fullest part of the table loses its least recently heard record,
+    /// so the few near handles stay. One address block gets at most two entries per part. Spec
+    /// OVL-9.
     fn make_room(&mut self, me: Handle, new: Handle, block: u64) -> bool {
         let part = |handle: Handle| distance(me, handle).leading_zeros() as usize;
         let mut sizes = [0u32; 65];
@@ -156,7 +156,7 @@ impl Tables<'_> {
         if !self.peers.is_full() {
             return true;
         }
-        // The first of equals is the farthest.
+        // In a tie the first part wins, which is the farthest.
         let (mut fullest, mut most) = (0, 0);
         for (at, size) in sizes.into_iter().enumerate() {
             if size > most {
@@ -171,7 +171,7 @@ impl Tables<'_> {
         oldest.is_some_and(|idx| self.peers.discard(idx))
     }
 
-    /// The `N` peers nearest to `target` of those `which` picks, nearest first.
+    /// The `N` peers nearest to `target` that satisfy `which`, nearest first.
     pub(crate) fn nearest<const N: usize>(
         &self,
         target: Handle,
@@ -195,13 +195,13 @@ impl Tables<'_> {
         best.into_iter().map(|(_, idx)| idx).collect()
     }
 
-    /// The peer nearest to a handle drawn from `salt`: over many salts, anybody.
+    /// A random peer: the one nearest to a handle derived from `salt`.
     pub(crate) fn pick(&self, salt: u64, which: impl FnMut(&Peer) -> bool) -> Option<Idx> {
         let target = Handle(scatter(salt).to_be_bytes());
         self.nearest::<1>(target, which).first().copied()
     }
 
-    /// Forgets beats that are over. Spec OVL-7.
+    /// Removes expired peer records. Spec OVL-7.
     pub(crate) fn purge(&mut self, unix: u64, skew: Span) {
         let mut next = self.peers.oldest();
         while let Some(idx) = next {
@@ -217,7 +217,7 @@ impl Tables<'_> {
     }
 }
 
-/// Spreads neighbouring numbers over all of them (the finaliser of SplitMix64).
+/// Mixes the bits of a number (the finaliser of SplitMix64).
 pub(crate) const fn scatter(n: u64) -> u64 {
     let n = n.wrapping_add(0x9E37_79B9_7F4A_7C15);
     let n = (n ^ n >> 30).wrapping_mul(0xBF58_476D_1CE4_E5B9);

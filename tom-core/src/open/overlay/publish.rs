@@ -10,13 +10,13 @@ use crate::identity::Keys;
 use crate::time::Span;
 use crate::wire::open::{Beat, MAX_RELAYS, Prekey};
 
-/// A change of the own beat waits this long for others to come with it.
+/// How long changes to our peer record are batched.
 pub(crate) const SETTLE: Span = Span::from_secs(1);
-/// A beat is handed out no sooner than this long after the one before, and the first one when the node
-/// is likely to know whether it serves. Spec OVL-21.
+/// The minimum interval between publications. The first waits until the node probably knows whether
+/// it serves. Spec OVL-21.
 const PUBLISH: Span = Span::from_secs(30);
 const PUBLISH_FIRST: Span = Span::from_secs(5);
-/// Relays of the own beat that are enough: whoever writes dials two. Spec OVL-23.
+/// This many relays are enough, because a sender dials two. Spec OVL-23.
 const ENOUGH_RELAYS: usize = 2;
 
 /// The active neighbours, the addresses or the prekey have changed, so the peer record may be outdated.
@@ -51,7 +51,8 @@ pub(super) fn publish<'a>(host: &mut impl Host<'a>) {
 }
 
 impl Tables<'_> {
-    /// This node can be dialled elsewhere from now on. Before its first beat nobody has an old address.
+    /// Records that our addresses have changed. This matters only once a peer record has been
+    /// signed.
     pub(crate) fn moved(&mut self, cx: &Context<'_>) {
         let now = cx.now;
         if !self.state.own.is_empty() {
@@ -82,7 +83,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Those who dial this node by its old address would not find it.
+    /// Sends our new peer record to all active neighbours, whose copy has old addresses.
     fn tell_all_neighbours(&mut self, cx: &mut Context<'_>) {
         let mut next = cx.out.links.oldest();
         while let Some(idx) = next {
@@ -94,8 +95,8 @@ impl Tables<'_> {
         }
     }
 
-    /// The serving neighbours of the shortest round trips, for the own beat. Those it names already stay
-    /// while two of them are there: another list would have to be handed out. Spec OVL-21.
+    /// The relays for our peer record: the serving neighbours with the shortest round trips. The
+    /// current ones stay while two remain, because a change has to be published. Spec OVL-21.
     fn relays(&self, cx: &Context<'_>) -> heapless::Vec<Relay, MAX_RELAYS> {
         let mut near: heapless::Vec<(Option<Span>, Idx), 64> = heapless::Vec::new();
         for (idx, link) in cx.out.links.iter() {

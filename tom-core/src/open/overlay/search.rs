@@ -14,7 +14,7 @@ use crate::time::Instant;
 use crate::wire::Handle;
 use crate::wire::open::{Beats, Contacts};
 
-/// Nodes that keep a beat. Spec OVL-21.
+/// How many nodes store a peer record. Spec OVL-21.
 const REPLICAS: usize = 8;
 
 /// Starts a lookup. False: there is nobody to ask.
@@ -125,7 +125,7 @@ fn finish<'a>(host: &mut impl Host<'a>, lookup: &Lookup) {
 impl Tables<'_> {
     /// Adds the active neighbours to a new lookup.
     fn add_neighbours(&mut self, cx: &Context<'_>, idx: Idx) {
-        // Neighbours know whom this node does not, and those of the shortest round trips say so soonest.
+        // Neighbours know nodes that we do not, and the nearest ones answer soonest.
         let links = cx.out.links.iter().filter(|(_, link)| link.open.active);
         let mut near: heapless::Vec<_, 64> = links
             .map(|(idx, link)| (link.rtt.is_none(), link.rtt, idx))
@@ -153,7 +153,7 @@ impl Tables<'_> {
             lookup.age(now);
         }
         for path in 0..PATHS {
-            // Ends: each round makes one more node asked or silent.
+            // This terminates: each round marks one more node as asked or silent.
             while let Some(lookup) = self.lookup_mut(idx) {
                 let Some(at) = lookup.next(path) else { break };
                 if self.ask_hop(cx, routing, idx, at) {
@@ -171,7 +171,8 @@ impl Tables<'_> {
         self.lookups.get_mut(idx)
     }
 
-    /// Asks one node of a look-up, over a link there is or one to come. False: it is out of reach.
+    /// Sends a lookup's request to one node, dialling it if necessary. Returns `false` if it is
+    /// unreachable.
     fn ask_hop(
         &mut self,
         cx: &mut Context<'_>,

@@ -9,10 +9,10 @@ use crate::time::Span;
 use crate::wire::open::Attachment;
 use crate::wire::{Handle, Ping};
 
-/// How soon a node without enough neighbours looks again, first and at most. Spec OVL-10.
+/// The first and the longest interval between searches for neighbours. Spec OVL-10.
 const SEEK_FIRST: Span = Span::from_millis(500);
 const SEEK_MAX: Span = Span::from_secs(30);
-/// With so many neighbours it is in no hurry, and looks again after this long at most. Spec OVL-10.
+/// With this many neighbours, the interval may grow to `SEEK_CALM`. Spec OVL-10.
 const COMPANY: usize = 3;
 const SEEK_CALM: Span = Span::from_secs(300);
 /// The wait for an answer to ASK: a frame may be lost.
@@ -57,7 +57,7 @@ impl Tables<'_> {
         self.soon(Chore::Seek, now.plus(ANSWER));
     }
 
-    /// Somebody may be missed, or could be had: whoever is alone looks at once, others when it is time.
+    /// Schedules a search for neighbours. A node without any skips its backoff.
     pub(super) fn seek_soon(&mut self, cx: &Context<'_>) {
         let now = cx.now;
         let alone = count_active(cx, false) == 0;
@@ -95,7 +95,7 @@ impl Tables<'_> {
         }
     }
 
-    /// Looks for neighbours while there are too few: first among the links there are. Spec OVL-10.
+    /// Looks for neighbours while there are too few, starting with existing links. Spec OVL-10.
     pub(super) fn seek(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>) {
         let now = cx.now;
         let mut next = cx.out.links.oldest();
@@ -125,7 +125,7 @@ impl Tables<'_> {
         self.state.rest = Some(now.plus(wait));
         self.soon(Chore::Seek, now.plus(wait));
         let missing = wanted.saturating_sub(asked + self.dials.len() as usize);
-        // Who is alone for long has lost many at once, and most of those it knows are gone too.
+        // A node that stays alone has probably seen a mass failure, so it dials more nodes at once.
         let at_once = if asked == 0 {
             2 << (tries / 2).min(2)
         } else {
@@ -133,14 +133,14 @@ impl Tables<'_> {
         };
         let mut begun = at_once == 0;
         for n in 0..at_once {
-            // Two are chosen by a rule nobody else knows, the others by chance.
+            // The node's secret chooses two. The others are random.
             let salt = if tries == 0 && n < CHOSEN {
                 self.state.secret.wrapping_add(n)
             } else {
                 self.state.rng.next_u64()
             };
             let serving = self.pick_unlinked(cx, routing, salt, true);
-            // One that does not say that it serves may only not know it yet.
+            // A node that does not claim to serve may still be reachable.
             let other = || {
                 (!company)
                     .then(|| self.pick_unlinked(cx, routing, salt, false))
@@ -151,12 +151,12 @@ impl Tables<'_> {
             }
         }
         if !begun {
-            // Nobody new is known: a neighbour may have heard of somebody.
+            // There is nobody left to dial, so ask a neighbour for more peer records.
             self.shuffle(cx);
         }
     }
 
-    /// Somebody with an address that there is neither a link nor a dial to.
+    /// A random known node to which there is neither a link nor a dial.
     pub(super) fn pick_unlinked(
         &self,
         cx: &Context<'_>,

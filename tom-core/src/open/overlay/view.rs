@@ -7,20 +7,20 @@ use crate::identity::PublicKey;
 use crate::wire::open::Beat;
 use crate::wire::{CandidateList, Handle};
 
-/// Handles the estimate of the network's size is made from.
+/// How many handles the estimate of the network's size uses.
 const SAMPLE: usize = 16;
 
-/// Somebody whose beat is known here.
+/// A node whose peer record is stored here.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct PeerInfo {
-    /// Who.
+    /// Its public key.
     pub key: PublicKey,
-    /// What it calls itself. Anybody may claim any name.
+    /// Its display name. Any node can claim any name.
     pub name: Option<alloc::string::String>,
-    /// When it last said something of itself, in seconds since 1970.
+    /// When it signed its peer record, in Unix seconds.
     pub time: u32,
-    /// What it can do for others, 0 to 4. Spec OVL-4.
+    /// Its service class, 0 to 4. Spec OVL-4.
     pub service: u8,
     /// Strangers can dial it.
     pub serves: bool,
@@ -36,7 +36,7 @@ pub struct PeerInfo {
 pub struct NetworkStatus {
     /// Neighbours: links that both ends keep.
     pub neighbours: u32,
-    /// Nodes whose beats are known here.
+    /// Nodes whose peer records are known here.
     pub peers: u32,
     /// Strangers can dial this node.
     pub serves: bool,
@@ -44,17 +44,17 @@ pub struct NetworkStatus {
     pub size: u64,
     /// Its standard error, in percent.
     pub size_error: u8,
-    /// Look-ups under way.
+    /// Lookups under way.
     pub look_ups: u32,
-    /// Envelopes kept here for others who are away. Spec: custody.
+    /// Envelopes held here for offline nodes. Spec: custody.
     pub kept: u32,
     /// Their bytes.
     pub kept_bytes: u64,
 }
 
 impl Tables<'_> {
-    /// Whether all that is known of a destination is that nobody can dial it: its beat is from before it
-    /// had neighbours that do. Spec OVL-23.
+    /// Whether a destination's peer record is a dead end: it cannot be dialled and names no relays.
+    /// Spec OVL-23.
     pub(crate) fn leads_nowhere(&self, dst: Handle) -> bool {
         let peer = self.peers.find(&dst.0).and_then(|idx| self.peers.get(idx));
         let relays = |beat: Beat<'_>| beat.relays.is_some_and(|mut list| list.next().is_some());
@@ -78,11 +78,11 @@ impl Tables<'_> {
         })
     }
 
-    /// How many serving nodes there are, by how near the nearest are to the own handle; and the
-    /// standard error in percent. Spec OVL-20.
+    /// Estimates the number of serving nodes from the distance to the nearest ones. Also returns
+    /// the standard error in percent. Spec OVL-20.
     ///
-    /// The handles are spread evenly: the k-th nearest of n lies at about k / n of all there are, so
-    /// that n is (k - 1) / share, off by 1 / sqrt(k - 2).
+    /// Handles are uniform, so the k-th nearest of n lies at a share of about k / n of the handle
+    /// space. The estimate is (k - 1) / share, with a relative error of 1 / sqrt(k - 2).
     pub(crate) fn size(&self, me: Handle) -> (u64, u8) {
         let near: heapless::Vec<Idx, SAMPLE> = self.nearest(me, |peer| peer.serves);
         let k = near.len() as u64;

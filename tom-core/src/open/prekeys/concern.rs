@@ -66,7 +66,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
 }
 
 impl Tables<'_> {
-    /// Makes a prekey when it is time to, and wipes what is over. Spec PRE-1, PRE-3.
+    /// Creates a prekey when one is due, and wipes expired ones. Spec PRE-1, PRE-3.
     pub(crate) fn rotate<C: Suite>(&mut self, cx: &mut Context<'_>, unix: u64) {
         if !cx.config.keeps_records() {
             return;

@@ -1,8 +1,8 @@
-//! Keys for one-shots that are forgotten soon. Spec: prekeys.
+//! Short-lived keys that give 0-RTT messages forward secrecy. Spec: prekeys.
 //!
-//! *Theory.* What is sealed to a key can be read for as long as that key exists. An identity lives for
-//! years; a prekey for two days. The own ones are kept here with their secrets, and of every contact the
-//! newest it told of.
+//! A message can be decrypted for as long as its key exists. An identity key lives for years, but a
+//! prekey for only two days. This concern stores our prekeys with their secrets, and each contact's
+//! newest prekey.
 
 mod concern;
 mod record;
@@ -23,13 +23,13 @@ use crate::time::Instant;
 use crate::wire::Handle;
 use crate::wire::open::Prekey;
 
-/// The newest is used for so long, in seconds. Spec PRE-1.
+/// How long a prekey is the current one, in seconds. Spec PRE-1.
 const TURN: u64 = 23 * 3_600;
-/// Its secret is kept for so long, in seconds. Spec PRE-3.
+/// How long its secret exists, in seconds. Spec PRE-3.
 const LIFE: u64 = 48 * 3_600;
-/// One made so many seconds later than now, by a clock that was ahead, is taken up by nobody.
+/// A prekey dated more than this many seconds ahead came from a wrong clock, and is ignored.
 const AHEAD: u64 = 600;
-/// As many as live at once, and one to spare.
+/// The most prekeys alive at once, plus one.
 const OWN: usize = 4;
 
 /// A prekey of this node.
@@ -37,22 +37,22 @@ const OWN: usize = 4;
 pub(crate) struct Own {
     pub(crate) kid: u8,
     created: u32,
-    /// When this node began to hold it: whatever the wall clock does, it lives no longer.
+    /// When this node created or restored it. This bounds its life even if the wall clock is wrong.
     since: Instant,
     secret: Key,
     public: XPublic,
-    /// Its record is written: it may be told.
+    /// Whether its record is durable, so that it may be published.
     durable: bool,
 }
 
-/// The newest prekey that somebody told of.
+/// A contact's newest prekey.
 #[derive(Clone, Debug)]
 pub(crate) struct Known {
     handle: Handle,
     prekey: Prekey,
-    /// Its owner has it no more.
+    /// Whether its owner has lost it.
     lost: bool,
-    /// The application knows that it could not be used.
+    /// Whether the application was told that it could not be used.
     told: bool,
 }
 
@@ -117,7 +117,8 @@ impl Store {
 }
 
 impl Tables<'_> {
-    /// Makes a new prekey if the newest is old; says which is to be written. Spec PRE-1.
+    /// Creates a prekey if the newest is old. Returns its number, so that its record can be
+    /// written. Spec PRE-1.
     pub(crate) fn renew<C: Suite>(&mut self, now: Instant, unix: u64) -> Option<u8> {
         let created = u32::try_from(unix).ok()?;
         let good = u64::from(created).saturating_sub(TURN - 1)..=unix + AHEAD;
@@ -127,7 +128,7 @@ impl Tables<'_> {
         }
         let next = |kid: u8| kid.checked_add(1).unwrap_or(1);
         let mut kid = self.state.own.last().map_or(1, |own| next(own.kid));
-        // One that a clock made which was ahead may stand behind newer ones.
+        // Skip numbers in use. A prekey from a clock that was ahead can sort after newer ones.
         while self.own(kid).is_some() {
             kid = next(kid);
         }
@@ -145,7 +146,7 @@ impl Tables<'_> {
         Some(kid)
     }
 
-    /// Takes up one of its own, the oldest going if there are too many.
+    /// Adds one of our prekeys. Evicts the oldest if necessary.
     fn add(&mut self, own: Own) {
         if self.state.own.is_full() {
             self.state.own.remove(0);
@@ -153,7 +154,7 @@ impl Tables<'_> {
         let _there_is_room = self.state.own.push(own);
     }
 
-    /// Wipes a prekey that is over; says which. Spec PRE-3.
+    /// Wipes one expired prekey and returns its number. Spec PRE-3.
     pub(crate) fn wipe(&mut self, now: Instant, unix: u64) -> Option<u8> {
         let over = |own: &Own| {
             u64::from(own.created) + LIFE <= unix || now.since(own.since).as_secs() >= LIFE
@@ -162,19 +163,19 @@ impl Tables<'_> {
         Some(self.state.own.remove(at).kid)
     }
 
-    /// The record of one is written; true: it may be told from now on. Spec PRE-2.
+    /// Marks a prekey as durable. Returns whether it has just become ready to publish. Spec PRE-2.
     pub(crate) fn written(&mut self, kid: u8) -> bool {
         let own = self.state.own.iter_mut().find(|own| own.kid == kid);
         own.is_some_and(|own| !core::mem::replace(&mut own.durable, true))
     }
 
-    /// Those that are still to be written.
+    /// The prekeys that are not durable yet.
     pub(crate) fn unwritten(&self) -> heapless::Vec<u8, OWN> {
         let own = self.state.own.iter().filter(|own| !own.durable);
         own.map(|own| own.kid).collect()
     }
 
-    /// What the own beat tells at this time. Spec PRE-2.
+    /// The prekey to publish at this time. Spec PRE-2.
     pub(crate) fn newest(&self, unix: u64) -> Option<Prekey> {
         let own = self.state.own.iter().filter(|own| own.durable);
         let own = own.filter(|own| u64::from(own.created) <= unix + AHEAD);
@@ -186,12 +187,13 @@ impl Tables<'_> {
         })
     }
 
-    /// What opens a one-shot to this prekey. Spec PRE-6.
+    /// Our prekey with this number. Spec PRE-6.
     pub(crate) fn own(&self, kid: u8) -> Option<&Own> {
         self.state.own.iter().find(|own| own.kid == kid)
     }
 
-    /// Remembers what a beat of this time told; true: it is news. Spec PRE-4.
+    /// Stores the prekey from a peer record signed at `time`. Returns whether it is new. Spec
+    /// PRE-4.
     pub(crate) fn remember(&mut self, handle: Handle, prekey: Prekey, time: u32) -> bool {
         let known = self.known.find(&handle.0);
         let before = known.and_then(|idx| self.known.get(idx));
@@ -214,14 +216,15 @@ impl Tables<'_> {
         self.known.insert(known).is_ok()
     }
 
-    /// The prekey for an envelope that ends at `until`, a margin for clocks included. Spec PRE-5.
+    /// A contact's prekey, if it is still alive at `until`. That time should include the skew. Spec
+    /// PRE-5.
     pub(crate) fn of(&self, handle: Handle, until: u64) -> Option<Prekey> {
         let known = self.known.get(self.known.find(&handle.0)?)?;
         let alive = until < u64::from(known.prekey.created) + LIFE;
         (alive && !known.lost).then_some(known.prekey)
     }
 
-    /// Its owner could not open what was sealed to it. Spec PRE-6.
+    /// Marks a contact's prekey as lost, after the contact failed to decrypt with it. Spec PRE-6.
     pub(crate) fn lost(&mut self, handle: Handle) {
         let known = self.known.find(&handle.0);
         if let Some(known) = known.and_then(|idx| self.known.get_mut(idx)) {
@@ -229,7 +232,8 @@ impl Tables<'_> {
         }
     }
 
-    /// A message went without one; true: its recipient had told one, and nobody was told so. Spec PRE-7.
+    /// Whether to report that a message went without a prekey. True once per known prekey. Spec
+    /// PRE-7.
     pub(crate) fn is_news(&mut self, handle: Handle) -> bool {
         let known = self.known.find(&handle.0);
         let known = known.and_then(|idx| self.known.get_mut(idx));
@@ -237,7 +241,7 @@ impl Tables<'_> {
     }
 }
 
-/// The keys of an identity, but for agreements, which are those of a prekey.
+/// An identity's keys, except that key agreement uses a prekey.
 pub(crate) struct ByPrekey<'a, K, C> {
     identity: &'a K,
     secret: &'a Key,
@@ -245,7 +249,7 @@ pub(crate) struct ByPrekey<'a, K, C> {
 }
 
 impl Own {
-    /// What opens a one-shot to it, and its public half.
+    /// The keys that decrypt a 0-RTT message to this prekey, and its public key.
     pub(crate) const fn opener<'a, K, C>(
         &'a self,
         identity: &'a K,

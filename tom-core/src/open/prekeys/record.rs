@@ -7,7 +7,7 @@ use crate::record::{RecordReader, RecordWriter};
 use crate::time::Instant;
 use crate::wire::TooShort;
 
-/// A secret as it was kept: its number and when it was made.
+/// A prekey read from its record.
 pub(crate) struct Restored {
     kid: u8,
     created: u32,
@@ -15,12 +15,12 @@ pub(crate) struct Restored {
 }
 
 impl Tables<'_> {
-    /// Writes the record of one; `None`: it is gone, or `out` is too short.
+    /// Writes a prekey's record. Returns `None` if it is gone or `out` is too short.
     pub(crate) fn write(&self, kid: u8, out: &mut [u8]) -> Option<usize> {
         write(self.own(kid)?, out).ok()
     }
 
-    /// Takes up one that was read back. False: it is over.
+    /// Restores a prekey. Returns `false` if it has expired or is already here.
     pub(crate) fn restore<C: Suite>(
         &mut self,
         restored: Restored,
@@ -43,7 +43,7 @@ impl Tables<'_> {
             public,
             durable: true,
         });
-        // However storage gives them back: the newest is the last.
+        // Storage may return records in any order. The newest must be last.
         self.state.own.sort_unstable_by_key(|own| own.created);
         true
     }
@@ -57,7 +57,7 @@ fn write(own: &Own, out: &mut [u8]) -> Result<usize, TooShort> {
     Ok(w.finish())
 }
 
-/// Reads a prekey's record; `None`: it is none.
+/// Parses a prekey's record. Returns `None` if it is malformed.
 pub(crate) fn read(bytes: &[u8]) -> Option<Restored> {
     let mut r = RecordReader::new(bytes)?;
     let restored = Restored {
@@ -68,7 +68,7 @@ pub(crate) fn read(bytes: &[u8]) -> Option<Restored> {
     r.rest().is_empty().then_some(restored)
 }
 
-/// When a prekey's record is of no use any more, in seconds since 1970.
+/// When a prekey's record expires, in Unix seconds.
 pub(crate) fn prekey_end(bytes: &[u8]) -> Option<u64> {
     Some(u64::from(read(bytes)?.created) + LIFE)
 }

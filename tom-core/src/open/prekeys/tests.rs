@@ -43,7 +43,8 @@ fn a_wrong_clock_costs_no_more_than_a_prekey() {
     }
 }
 
-/// PRE-1: one of a clock that was ahead stands behind newer ones after a restart, and is never told again.
+/// PRE-1: a prekey from a clock that was ahead sorts last after a restart, and is never published
+/// again.
 #[test]
 fn no_number_is_given_twice_after_a_clock_that_was_ahead() {
     let (mut before, mut after) = (store(), store());

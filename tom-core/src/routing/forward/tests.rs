@@ -5,7 +5,7 @@ use crate::wire::Class;
 
 const REF: Reference = Reference([5; 8]);
 
-/// The way back of an envelope that came over this link.
+/// The return route of an envelope that came over this link.
 fn back(reference: u8, from: u32) -> Return {
     Return {
         reference: Reference([reference; 8]),
@@ -42,7 +42,7 @@ fn forward(serial: u32, to: Option<u32>) -> Forward {
     }
 }
 
-/// RTE-4: each of the sixteen attempts goes on once.
+/// RTE-4: each of the sixteen attempts is forwarded once.
 #[test]
 fn each_attempt_is_noted_for_itself() {
     let mut net = Net::new();
@@ -61,7 +61,7 @@ fn each_attempt_is_noted_for_itself() {
     assert_eq!(tables.returns.len(), 2);
 }
 
-/// RTE-6: what was not handed on after all is not remembered, and that alone.
+/// RTE-6: only the attempt that could not be forwarded is forgotten.
 #[test]
 fn each_attempt_is_forgotten_for_itself() {
     let mut net = Net::new();
@@ -85,7 +85,7 @@ fn each_attempt_is_forgotten_for_itself() {
     tables.unnote_copy(Reference([99; 8]), 0);
 }
 
-/// The way back leads where the newest attempt came from; a copy of one handed on changes nothing.
+/// The return route follows the newest attempt. A duplicate changes nothing.
 #[test]
 fn a_way_back_follows_the_newest_attempt() {
     let mut net = Net::new();
@@ -105,7 +105,7 @@ fn a_way_back_follows_the_newest_attempt() {
     assert!(tables.returning_mut(Reference([6; 8])).is_none());
 }
 
-/// MEM-8: the oldest way back makes room.
+/// MEM-8: the oldest return route makes room.
 #[test]
 fn the_oldest_way_back_makes_room() {
     let mut net = Net::new();

@@ -34,7 +34,7 @@ fn choose(net: &mut Net, wish: Wish) -> Choice {
     tables.choose(&out, now(0), wish)
 }
 
-/// Ways over these links; one named twice has the better rank.
+/// Adds proven routes over these links. A link named twice ranks higher.
 fn proven(net: &mut Net, ids: impl IntoIterator<Item = u32>) {
     for id in ids {
         let at = net.at(id);
@@ -59,7 +59,7 @@ fn fails(net: &mut Net, id: u32) {
     net.parts().0.failed(DST, at, false);
 }
 
-/// RTE-1: the recipient itself, then who brought a proof, then who answered.
+/// RTE-1: first the recipient itself, then a proven route, then an answered probe.
 #[test]
 fn what_is_surer_comes_first() {
     let mut net = Net::with([1, 2, 3, 4]);
@@ -144,7 +144,7 @@ fn nothing_walks_back_to_whom_it_came_from() {
     assert_eq!(over(&mut net, gone), Some(1));
 }
 
-/// A link that is too narrow is no choice, whatever leads over it.
+/// A link with too low a frame limit is skipped, even if it has a route.
 #[test]
 fn a_link_that_does_not_carry_it_is_passed_over() {
     let exact = Wish {
@@ -176,7 +176,7 @@ fn a_way_over_a_link_that_is_gone_is_none() {
     assert_eq!(over(&mut net, FIRST), Some(1));
 }
 
-/// RTE-1: the recipient's own link gets a second try at once, after that others in turn with it.
+/// RTE-1: the direct link gets two attempts, and then alternates with other routes.
 #[test]
 fn a_direct_link_is_tried_twice_and_then_in_turn() {
     let mut net = Net::with([1, 2]);
@@ -221,7 +221,7 @@ fn the_last_way_is_passed_over_while_there_is_another() {
     assert_eq!(over(&mut net, after(1, 1)), Some(2), "by walking");
 }
 
-/// RTE-1: from attempt 2 on a way that failed counts no more; before, it comes last.
+/// RTE-1: a failed route comes last, and is ignored from attempt 2 on.
 #[test]
 fn a_way_that_failed_counts_for_two_attempts() {
     let mut net = Net::with([1, 2, 3]);
@@ -231,7 +231,7 @@ fn a_way_that_failed_counts_for_two_attempts() {
     assert_eq!(over(&mut net, FIRST), Some(2));
     assert_eq!(over(&mut net, after(2, 1)), Some(1));
     assert_eq!(over(&mut net, after(3, 2)), Some(2));
-    // Number 2 of three was the last, and the way over number 1 failed: it walks.
+    // Link 2 was tried last and the route over link 1 failed, so the envelope walks.
     assert_eq!(over(&mut net, after(2, 2)), Some(3));
     answered(&mut net, [1]);
     assert_eq!(over(&mut net, after(2, 2)), Some(1), "it answered again");
@@ -250,7 +250,7 @@ fn the_walk_turns_with_the_attempt() {
     }
 }
 
-/// RTE-3: where the attempt before left over that one the next, after the last the first.
+/// RTE-3: the walk skips the previous attempt's link, and wraps around at the end.
 #[test]
 fn the_walk_passes_over_the_last() {
     let cases = [
@@ -294,7 +294,7 @@ fn the_walk_counts_those_that_forward() {
     assert_eq!(choose(&mut nobody, FIRST), Choice::Nowhere);
 }
 
-/// Several neighbours and no way: they are asked, once, and not while it is quiet.
+/// With several neighbours and no route there is one probe, unless the quiet period is running.
 #[test]
 fn several_that_might_know_are_asked() {
     let unasked = Wish {

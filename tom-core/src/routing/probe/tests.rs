@@ -24,21 +24,21 @@ fn asked(net: &mut Net, from: u32, dst: Handle, ttl: u8, ms: u64) {
     tables.on_probe(&mut out, now(ms), WAIT, ME, from, (dst, 99, ttl));
 }
 
-/// A neighbour answers the question with this nonce.
+/// A neighbour answers the probe with this nonce.
 fn answers(net: &mut Net, from: u32, nonce: u32, distance: u8) -> Option<Outcome> {
     let from = net.at(from);
     let (mut tables, mut out) = net.parts();
     tables.on_answer(&mut out, now(0), from, (DST, nonce, distance))
 }
 
-/// A question's time is over.
+/// Ends a probe.
 fn ends(net: &mut Net, ms: u64) -> Outcome {
     let (mut tables, mut out) = net.parts();
     let idx = tables.probes.oldest().expect("a question");
     tables.end(&mut out, now(ms), idx)
 }
 
-/// The question going out over a link: nonce and ttl.
+/// The nonce and ttl of the probe queued on a link.
 fn question(net: &mut Net, id: u32) -> Option<(u32, u8)> {
     let job = net.sent(id)?;
     let RoutingJob::Probe { handle, nonce, ttl } = job else {
@@ -106,7 +106,7 @@ fn nobody_to_ask_leaves_nothing_behind() {
     assert!(tables.probes.is_empty() && tables.probe_timers.is_empty());
 }
 
-/// RTE-15: sixteen at most, another part of them each time where there are more.
+/// RTE-15: at most sixteen neighbours are asked, a different subset each time.
 #[test]
 fn sixteen_are_asked_and_in_the_end_everybody() {
     let mut net = Net::with(1..=16);
@@ -130,7 +130,7 @@ fn sixteen_are_asked_and_in_the_end_everybody() {
     assert!(parts.len() > 4, "{parts:?}");
 }
 
-/// LNK-24: eight questions per minute and link.
+/// LNK-24: eight probes per minute and link.
 #[test]
 fn no_neighbour_is_asked_more_than_it_would_answer() {
     let mut net = Net::with([1, 2]);
@@ -148,7 +148,7 @@ fn no_neighbour_is_asked_more_than_it_would_answer() {
     assert!(probe(&mut net, DST, 7_500), "an eighth of a minute later");
 }
 
-/// RTE-19: questions of this node's own are shared, those of neighbours are not.
+/// RTE-19: this node's own probes are merged, but those of neighbours are not.
 #[test]
 fn this_node_asks_once_at_a_time() {
     let mut net = Net::with([1, 2]);
@@ -198,7 +198,7 @@ fn what_is_reached_is_answered_at_once() {
     assert!(net.parts().0.probes.is_empty());
 }
 
-/// RTE-17: the asker's own link is no way for it.
+/// RTE-17: a route over the asker's own link is not advertised to it.
 #[test]
 fn the_askers_own_link_is_vouched_for_to_nobody_over_it() {
     for proven in [false, true] {
@@ -230,7 +230,7 @@ fn a_link_that_is_gone_is_vouched_for_to_nobody() {
     }
 }
 
-/// RTE-18: a way is vouched for ten minutes after its proof, at one more than its distance.
+/// RTE-18: a route is advertised for ten minutes after its proof, at its distance plus one.
 #[test]
 fn only_ways_proven_lately_are_vouched_for() {
     let cases = [(0, 3), (600_000, 3), (600_001, REACH_UNKNOWN)];
@@ -248,7 +248,7 @@ fn only_ways_proven_lately_are_vouched_for() {
     assert_eq!(answer(&mut net, 1), Some((99, REACH_UNKNOWN)), "no proof");
 }
 
-/// RTE-16: 2 more than the neighbour answered, for the nearest of several ways.
+/// RTE-16: the answer is for the shortest route, and is 2 more than its neighbour answered.
 #[test]
 fn the_nearest_way_vouched_for_is_answered() {
     let mut net = Net::with([1, 2, 3]);
@@ -260,7 +260,7 @@ fn the_nearest_way_vouched_for_is_answered() {
     }
     asked(&mut net, 1, DST, 2, 0);
     assert_eq!(answer(&mut net, 1), Some((99, 5)));
-    // Who asks over the nearest one hears of the other.
+    // The next hop of the shortest route is told about the other route.
     asked(&mut net, 3, DST, 2, 0);
     assert_eq!(answer(&mut net, 3), Some((99, 10)));
 }

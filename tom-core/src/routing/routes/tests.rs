@@ -7,7 +7,7 @@ use crate::routing::testing::{DST, Net, link, now};
 use crate::time::Span;
 use crate::wire::Handle;
 
-/// Source and rank of the way over a link.
+/// The source and rank of the route over a link.
 fn way(tables: &Tables<'_>, id: u32) -> (Source, u16) {
     let route = tables.route(DST).expect("a route");
     let via = route.vias.iter().find(|via| via.link.id == LinkId(id));
@@ -68,7 +68,7 @@ fn failure_concerns_one_way_only() {
     assert_eq!(tables.route(other).expect("known").vias[0].rank, elsewhere);
 }
 
-/// RTE-20: an answer lifts a way that failed no higher than behind those that did not.
+/// RTE-20: after an answer, a failed route still ranks below the others.
 #[test]
 fn answer_does_not_make_good_for_a_failure() {
     let mut net = Net::new();
@@ -95,7 +95,7 @@ fn worst_way_makes_room() {
     assert_eq!(ids, [0, 1, 3, 99]);
 }
 
-/// RTE-25: nothing leads over a link that is gone; a route without a way is no route.
+/// RTE-25: a lost link takes its routes with it, and an empty entry is removed.
 #[test]
 fn lost_link_takes_its_ways_along() {
     let mut net = Net::new();
@@ -194,7 +194,7 @@ fn a_full_table_forgets_the_oldest_without_a_link() {
     assert_eq!(tables.routes.len(), u32::from(room));
 }
 
-/// RTE-25: whatever led over it, for whomever, and nothing else.
+/// RTE-25: exactly the routes over the lost link are removed, for all destinations.
 #[test]
 fn lost_link_is_forgotten_for_every_destination() {
     let mut net = Net::new();
@@ -216,7 +216,7 @@ fn lost_link_is_forgotten_for_every_destination() {
     assert_eq!(direct, Some(link(6)));
 }
 
-/// RTE-15: whoever leads there ends the quiet.
+/// RTE-15: any new route ends the quiet period.
 #[test]
 fn a_way_ends_the_quiet() {
     let quiet = |tables: &Tables<'_>| tables.route(DST).expect("a route").quiet_until;
@@ -234,7 +234,7 @@ fn a_way_ends_the_quiet() {
     }
 }
 
-/// A nearer answer ranks higher; the farthest still before a way that failed.
+/// A nearer answer ranks higher, and even the farthest beats a failed route.
 #[test]
 fn answers_rank_by_distance() {
     let mut net = Net::new();
@@ -272,7 +272,7 @@ fn a_new_answer_lowers_no_rank() {
     assert_eq!(ways(&tables, DST), [1]);
 }
 
-/// RTE-20, RTE-22: a way that has just failed, at the highest rank that is, counts as one that did.
+/// RTE-20, RTE-22: a route counts as failed even at the highest rank that a failure leaves.
 #[test]
 fn an_answer_lifts_what_failed_by_the_least() {
     let mut net = Net::new();
@@ -284,7 +284,7 @@ fn an_answer_lifts_what_failed_by_the_least() {
     assert_eq!(way(&tables, 1), (Source::Answer, RANK_FAILED + 1));
 }
 
-/// RTE-23: each proof raises; after a failure the first makes good for all of it.
+/// RTE-23: each proof raises the rank, and one proof undoes all failures.
 #[test]
 fn a_proof_makes_good() {
     let mut net = Net::new();
@@ -313,7 +313,7 @@ fn a_failure_makes_no_route() {
     assert_eq!((ways(&tables, DST), way(&tables, 1)), ([1].into(), before));
 }
 
-/// Answers make room before proofs, then the lower ranks, then the older ones.
+/// Eviction prefers answers to proofs, then lower ranks, then older routes.
 #[test]
 fn room_is_made_by_source_then_rank_then_age() {
     let mut net = Net::new();
@@ -352,7 +352,7 @@ fn ways_are_kept_for_the_age_told() {
     tables.purge_routes(now(111), age, 1);
 }
 
-/// A route with a link stays, without the ways of old.
+/// An entry with a direct link stays, but loses its old routes.
 #[test]
 fn a_route_with_a_link_is_not_dropped() {
     let mut net = Net::new();

@@ -54,7 +54,7 @@ impl<const P: usize> RxChain<P> {
     /// The longest record in bytes.
     pub(crate) const EXPORT_MAX: usize = HEAD_LEN + (P + 1) * WINDOW_LEN;
 
-    /// Writes the chain and says how many bytes it took; None when `out` is too short.
+    /// Writes the chain and returns its length, or `None` if `out` is too short.
     pub(crate) fn export(&self, now: Instant, out: &mut [u8]) -> Option<usize> {
         let len = HEAD_LEN + self.old().count() * WINDOW_LEN;
         let mut out = Writer(out.get_mut(..len)?);
@@ -84,9 +84,9 @@ impl<const P: usize> RxChain<P> {
         Some(len)
     }
 
-    /// Reads a chain written by [`export`](Self::export), also by one with another `P`. The 24 h
-    /// of epochs with gaps go on from where they stood. None when the bytes are no valid record
-    /// or hold more epochs than `P` allows.
+    /// Reads a chain written by [`export`](Self::export), even with another `P`. Epochs with gaps
+    /// keep their remaining lifetime. Returns `None` if the record is invalid or has more epochs
+    /// than `P` allows.
     pub(crate) fn import(bytes: &[u8], now: Instant) -> Option<Self> {
         let mut bytes = Reader(bytes);
         if bytes.u8()? != VERSION {

@@ -1,19 +1,19 @@
 //! The receiving side: keys and bitmaps of the epochs that can still be received.
 //!
-//! The newest epoch is the one of the highest authenticated counter, or the one after it when that
-//! is complete. Older epochs with gaps keep their key for at most 24 h; complete ones lose it at
-//! once and leave one bit behind, so that a repeated message is still known as such.
+//! The newest epoch is that of the highest authenticated counter, or the next one if that epoch is
+//! complete. An older epoch with gaps keeps its key for at most 24 h. A complete epoch loses its
+//! key at once, and one bit remains to recognise replays.
 
 use super::{EPOCH_LEN, GAP_LIFE, MAX_AHEAD, MAX_BEHIND, RENEW_AT};
 use crate::crypto::{Key, Suite};
 use crate::error::DropReason;
 use crate::time::Instant;
 
-/// Ahead keys are kept for every fourth epoch, so that any epoch in reach is at most three
-/// derivations away; on a small machine for every eighth.
+/// Future keys are cached for every fourth epoch, so any epoch in reach takes at most three
+/// derivations. Small devices cache every eighth.
 const STRIDE: u32 = if cfg!(feature = "heap") { 4 } else { 8 };
 
-/// Checkpoints within reach ahead.
+/// The number of cached future keys.
 const CHECKPOINTS: usize = (MAX_AHEAD / STRIDE) as usize;
 
 /// Words of the ring of complete epochs.
@@ -39,12 +39,12 @@ pub(crate) struct Located {
     pub(crate) key: Key,
 }
 
-/// A counter that cannot be received. The number is what the 16 bits on the wire stand for.
+/// A counter that cannot be received. Each variant holds the full counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Unusable {
     /// Received before; its ACK may be sent again.
     Replay(u32),
-    /// Its epoch's key is gone, and with it the knowledge whether it was received.
+    /// Its epoch is forgotten, so it is unknown whether it was received.
     TooOld(u32),
     /// Its epoch is out of reach.
     TooFarAhead(u32),
@@ -87,8 +87,8 @@ pub(crate) struct RxChain<const P: usize = 16> {
     pub(super) parked: [Option<Window>; P],
     /// One bit per epoch, at `epoch % 512`: complete. Valid for the 511 epochs before the newest.
     pub(super) done: [u64; DONE_WORDS],
-    /// Keys of epochs ahead that are multiples of the stride: derived, so not part of the record,
-    /// and wiped when their epoch is reached.
+    /// Cached keys of future epochs, at multiples of the stride. They are not part of the record,
+    /// and are wiped when their epoch is reached.
     pub(super) ahead: [Option<(u32, Key)>; CHECKPOINTS],
 }
 
@@ -127,8 +127,8 @@ impl<const P: usize> RxChain<P> {
         self.highest
     }
 
-    /// The counter that 16 bits on the wire stand for: of those with these low bits, the nearest
-    /// to the highest authenticated one; the lower at equal distance. Spec SES-22.
+    /// Expands the 16 bits on the wire to the full counter nearest to the highest authenticated
+    /// one. In a tie the lower wins. Spec SES-22.
     pub(crate) fn widen(&self, n16: u16) -> u32 {
         let base = self.highest.unwrap_or(0);
         let [low, high, ..] = base.to_le_bytes();
@@ -136,7 +136,7 @@ impl<const P: usize> RxChain<P> {
             .wrapping_sub(u16::from_le_bytes([low, high]))
             .cast_signed();
         let n = i64::from(base) + i64::from(delta);
-        // Counters end at both sides; there the other candidate is the only one.
+        // At either end of the range, only the other candidate is valid.
         u32::try_from(n).unwrap_or_else(|_| {
             let other = if n < 0 { n + 65_536 } else { n - 65_536 };
             u32::try_from(other).unwrap_or(0)
@@ -168,9 +168,9 @@ impl<const P: usize> RxChain<P> {
         }
     }
 
-    /// Finds the counter and the key for a message on the wire. Nothing is received by this: call
-    /// [`commit`](Self::commit) once the tag has verified. A forgery far ahead costs at most 16
-    /// derivations once, three from then on (seven on a small machine).
+    /// Finds a message's counter and key, without marking it as received. Call
+    /// [`commit`](Self::commit) once the tag has verified. The first forgery far ahead costs at
+    /// most 16 derivations, and later ones three (seven on a small device).
     ///
     /// # Errors
     /// [`Unusable`]; nothing changed.
@@ -192,9 +192,9 @@ impl<const P: usize> RxChain<P> {
         Ok(Located { n, key })
     }
 
-    /// Receives counter `n`, whose message has authenticated under the key given for it. False,
-    /// and no change, when it was received before or its epoch is gone or out of reach.
-    /// Spec SES-24, SES-25.
+    /// Marks counter `n` as received, after its message has authenticated. Returns `false` and
+    /// changes nothing if it was already received, or its epoch is gone or out of reach. Spec
+    /// SES-24, SES-25.
     pub(crate) fn commit<C: Suite>(&mut self, n: u32, now: Instant) -> bool {
         if self.seen(n) != Seen::New {
             return false;
@@ -216,7 +216,7 @@ impl<const P: usize> RxChain<P> {
         true
     }
 
-    /// Whether the sender is at the end of what it may send in this session.
+    /// Whether the sender has nearly used up this session's counters.
     pub(crate) fn is_worn(&self) -> bool {
         self.highest
             .is_some_and(|n| n >= RENEW_AT - MAX_AHEAD * EPOCH_LEN)
@@ -307,7 +307,7 @@ impl<const P: usize> RxChain<P> {
         };
         self.epoch += 1;
         let epoch = self.epoch;
-        // The ring's place for this epoch still tells of the one 512 before it.
+        // This epoch's bit in the ring still describes the epoch 512 earlier.
         self.set_done(epoch, false);
         self.retain(|window| epoch - window.epoch < MAX_BEHIND);
         for slot in &mut self.ahead {
@@ -315,7 +315,7 @@ impl<const P: usize> RxChain<P> {
                 *slot = None;
             }
         }
-        // Copied and then dropped in place: a move would leave the key in the place it left.
+        // Clone and then drop in place, because a move would leave a copy of the key.
         if let Some(window) = self.previous.clone() {
             self.park(window);
             self.previous = None;
@@ -327,9 +327,9 @@ impl<const P: usize> RxChain<P> {
         }
     }
 
-    /// Keeps an epoch with gaps, in place of the oldest one when there is no room.
+    /// Parks an epoch with gaps. Evicts the oldest if necessary.
     fn park(&mut self, window: Window) {
-        // A free place sorts below every epoch.
+        // An empty slot sorts before every epoch.
         let place = (self.parked.iter_mut()).min_by_key(|slot| slot.as_ref().map(|w| w.epoch));
         if let Some(slot) = place {
             *slot = Some(window);

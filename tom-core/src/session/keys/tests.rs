@@ -73,7 +73,7 @@ fn opens(key: &Key, (n, mut text, tag): (u32, [u8; 4], [u8; TAG_LEN])) -> bool {
         && text == n.to_le_bytes()
 }
 
-/// The whole way of one message: find, open, receive.
+/// Locates, decrypts and commits one message.
 fn receive<const P: usize>(
     rx: &mut RxChain<P>,
     message: (u32, [u8; 4], [u8; TAG_LEN]),
@@ -92,7 +92,7 @@ fn exported<const P: usize>(rx: &RxChain<P>, now: Instant) -> Vec<u8> {
     out
 }
 
-/// Every key a thief of the whole state gets, followed as far forward as it is worth.
+/// Every key that a thief of the whole state can derive, as far as the test needs.
 fn stolen(rx: &RxChain<16>, tx: &TxChain) -> Vec<Key> {
     let mut held = vec![rx.key.clone(), tx.key.clone()];
     held.extend(rx.old().map(|window| window.key.clone()));
@@ -246,7 +246,7 @@ fn too_far_ahead_is_refused_at_the_exact_epoch() {
     assert_eq!(rx.locate::<Tom1>(5).unwrap().key.as_bytes(), &ROOT);
 }
 
-/// SES-25: with no place left the oldest goes.
+/// SES-25: with no free slot, the oldest is evicted.
 #[test]
 fn the_oldest_gap_gives_way_when_there_is_no_room() {
     let mut rx = RxChain::<2>::new(Key::new(ROOT));
@@ -393,7 +393,7 @@ fn wrong_records_are_refused() {
     );
 }
 
-/// What a chain must know, kept as plainly as possible.
+/// A simple reference model of a chain.
 #[derive(Default)]
 struct Model {
     received: BTreeSet<u32>,

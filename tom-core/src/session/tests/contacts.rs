@@ -1,7 +1,7 @@
 use super::*;
 use crate::error::{Full, TableName};
 
-/// Sixteen contacts, as many as fit; the first `chosen` of them by this node's wish.
+/// A full table of sixteen contacts. The first `chosen` are not strangers.
 fn full(chosen: u8) -> End {
     let mut end = End::new(1);
     let mut tables = end.tables();
@@ -68,7 +68,7 @@ fn the_stranger_unheard_of_for_longest_makes_room() {
     let (found, evicted) = obtain(&mut end, 1, false);
     assert!(found.is_ok());
     assert_eq!(evicted, Some(key(102)));
-    // As long as there is a stranger, no wish pushes out whom this node chose.
+    // A chosen contact is not evicted while there is a stranger.
     let (found, evicted) = obtain(&mut end, 2, true);
     assert!(found.is_ok());
     assert_eq!(evicted, Some(key(103)));

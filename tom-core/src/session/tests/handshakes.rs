@@ -59,7 +59,7 @@ fn a_session_of_our_own_is_not_taken_for_an_answer() {
     assert!(opened.answer.is_some_and(|sid| sid != ours));
 }
 
-/// SES-13: at most one per peer and minute; the message itself is opened in any case.
+/// SES-13: at most one RESP per peer and minute. The message is decrypted in any case.
 #[test]
 fn one_answer_a_minute_goes_to_a_peer() {
     let (mut a, mut b) = (End::new(1), End::new(2));
@@ -74,7 +74,7 @@ fn one_answer_a_minute_goes_to_a_peer() {
     assert!(offer(&mut c, &mut b, end).is_some(), "another peer");
 }
 
-/// SES-13: but for a session in use that has carried 2^20 - 1,024.
+/// SES-13: the limit does not apply once a session has carried 2^20 - 1,024 messages.
 #[test]
 fn a_peer_with_a_worn_session_is_answered_at_once() {
     for (n, answered) in [((1 << 20) - 1_025, false), ((1 << 20) - 1_024, true)] {
@@ -164,7 +164,7 @@ fn a_new_session_ends_the_renewal() {
     }
 }
 
-/// SES-20: what is durable at first is nothing, or does not matter.
+/// SES-20: a new session has no durable counters, unless the node stores no records.
 #[test]
 fn a_new_session_of_a_node_with_records_waits_for_its_first() {
     for (durable, reserved) in [(true, 0), (false, u32::MAX)] {
@@ -181,7 +181,7 @@ fn a_new_session_of_a_node_with_records_waits_for_its_first() {
     }
 }
 
-/// SES-29: a fourth pushes out the oldest that is not sent in.
+/// SES-29: a fourth session evicts the oldest that is not used for sending.
 #[test]
 fn a_fourth_session_pushes_out_the_oldest_at_both_ends() {
     let (mut a, mut b) = (End::new(1), End::new(2));
@@ -310,8 +310,8 @@ fn an_answer_for_a_contact_that_left_makes_no_session() {
     assert!(a.tables().sessions.is_empty());
 }
 
-/// Both begin before the other's offer arrives; each opens it at `NOW` and has its answer after
-/// `gap`. Whether they send in the session that `a` began.
+/// Both ends start a handshake before the other's offer arrives. Each decrypts the offer at `NOW`
+/// and gets its RESP after `gap`. Returns whether each sends in the session that `a` started.
 fn crossed(a: &mut End, b: &mut End, gap: Span, renew: bool) -> [bool; 2] {
     let (from_a, from_b) = (
         a.seal(NOW, &b.public(), b"hello").unwrap(),

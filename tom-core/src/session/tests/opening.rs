@@ -3,19 +3,19 @@ use crate::crypto::{self, Suite, TAG_LEN};
 use crate::identity::testing::Counting;
 use crate::wire::{Commit, Flags, Head, Kind, Secret, emit_data_head};
 
-/// Where the fields of a SEAL stand.
+/// The offsets of a SEAL's fields.
 const EXPIRY_AT: usize = 3;
 const KID_AT: usize = 15;
 const SEAL_COMMIT: core::ops::Range<usize> = 16..24;
 
-/// Two that met.
+/// Two ends that share a session.
 fn met() -> (End, End) {
     let (mut a, mut b) = (End::new(1), End::new(2));
     meet(&mut a, &mut b, NOW);
     (a, b)
 }
 
-/// A session message with a tag that fits, whatever commitment it carries.
+/// A session message with a valid tag and any commitment.
 fn crafted(a: &mut End, b: &End, content: &[u8], commit: Option<[u8; 8]>) -> Sent {
     let mut sent = a.seal(NOW, &b.public(), content).unwrap();
     let Recover::Data { key, n } = &sent.kept.recover else {
@@ -186,7 +186,7 @@ fn a_known_sender_costs_one_agreement_less() {
     assert_eq!(signs, [true; 2], "senders of both signs");
 }
 
-/// SES-26, SES-31: whose fault it is, and nothing changes.
+/// SES-26, SES-31: each change gives the right drop reason and leaves the state alone.
 #[test]
 fn a_changed_session_message_changes_nothing() {
     let (mut a, mut b) = met();
@@ -269,7 +269,7 @@ fn a_session_message_without_commitment_gives_no_proof() {
     assert_eq!(proof_again(b.read(NOW, &sent)), None);
 }
 
-/// SES-26: a copy is known before there is a question of room, and its proof given again.
+/// SES-26: a duplicate is recognised and acknowledged even if the inbox is full.
 #[test]
 fn a_copy_gives_the_same_proof() {
     let (mut a, mut b) = met();

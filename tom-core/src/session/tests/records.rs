@@ -3,12 +3,12 @@ use proptest::prelude::*;
 use super::*;
 use crate::session::record::{Known, SESSION_RECORD, end, read};
 
-/// Wall time when the record is written, in seconds since 1970.
+/// Wall time when the record is written, in Unix seconds.
 const UNIX: u64 = 1_790_000_000;
 /// The clock of the process that reads it.
 const BOOT: Instant = Instant::from_millis(7);
 
-/// Where the fields of a record stand.
+/// The offsets of a record's fields.
 const PEER_AT: usize = 5;
 const TERMS_AT: usize = 38;
 const CREATED_AT: usize = 107;
@@ -225,7 +225,7 @@ fn only_a_session_of_a_contact_is_written_and_only_whole() {
     assert_eq!(tables.write_session(NOW, UNIX, ours, &none, &mut out), None);
 }
 
-/// What a buffer of this length is promised to hold, without waste that a small machine would miss.
+/// The longest record fits the announced length, with little to spare.
 #[test]
 fn the_longest_record_fits_in_the_length_announced() {
     let (mut a, _b, ours, _) = met();
@@ -364,7 +364,7 @@ proptest! {
 
         prop_assert_eq!(end(&record), Some(UNIX + 48 * 3_600));
 
-        // A changed record is refused or one of a session that tables and peers survive.
+        // An altered record is rejected, or gives a session that does no harm.
         let mut changed = record;
         let at = at.index(changed.len());
         changed[at] ^= change;

@@ -14,7 +14,7 @@ fn too_long(max: u32) -> Refusal {
     Refusal::Misuse(Misuse::TooLong { max })
 }
 
-/// Two that met, and where the first finds the second.
+/// Two ends that share a session, and the first one's contact for the second.
 fn met() -> (End, End, ContactRef) {
     let (mut a, mut b) = (End::new(1), End::new(2));
     meet(&mut a, &mut b, NOW);
@@ -59,7 +59,7 @@ fn the_header_says_what_was_asked_for() {
     }
 }
 
-/// SES-5: 1,200 bytes and no more go as a one-shot; a longer one waits as it is.
+/// SES-5: 1,200 bytes and no more go as a 0-RTT message; a longer one waits as it is.
 #[test]
 fn a_one_shot_has_at_most_1200_bytes() {
     let mut a = End::new(1);
@@ -118,7 +118,7 @@ fn a_session_message_fills_the_buffer_to_the_last_byte() {
     assert_eq!(b.read(NOW, &sent).unwrap(), content);
 }
 
-/// ENV-8: what the peer opens, the envelope's own bytes included.
+/// ENV-8: the peer's size limit applies to the whole envelope.
 #[test]
 fn a_session_carries_what_the_peer_opens() {
     let (mut a, _b, at) = met();
@@ -215,7 +215,7 @@ fn the_oldest_handshake_gives_way() {
     assert_eq!(pending, [0, 1, 1]);
 }
 
-/// SES-2, ENT-4: no two one-shots share an ephemeral key or a sid.
+/// SES-2, ENT-4: no two 0-RTT messages share an ephemeral key or a sid.
 #[test]
 fn every_one_shot_has_a_key_of_its_own() {
     let mut a = End::new(1);
@@ -234,7 +234,7 @@ fn the_agreement_with_a_contact_is_computed_once() {
     let kept = a.tables().contact(at).ss.clone().unwrap();
     let fresh = a.keys.agree(&key(2).to_x()).unwrap();
     assert_eq!(kept.as_bytes(), fresh.as_bytes());
-    // Not looked at again: with another one the recipient cannot open.
+    // The cached agreement is used: with a wrong one, the recipient cannot decrypt.
     a.tables().contact(at).ss = crate::identity::SharedSecret::new([1; 32]).ok();
     let sent = a.seal(NOW, &key(2), b"hello").unwrap();
     let opened = End::new(2).decrypt_seal(NOW, &mut sent.bytes.clone());

@@ -10,7 +10,7 @@ fn config(profile: Profile, durable: bool, max_envelope: u32) -> Settings {
     }
 }
 
-/// SES-20, SES-21: what a peer is told is what it may rely on, so never more than is so.
+/// SES-20, SES-21: a node never announces more than it can do.
 #[test]
 fn a_node_says_what_it_can_do() {
     for (profile, window) in [
@@ -25,7 +25,7 @@ fn a_node_says_what_it_can_do() {
     }
 }
 
-/// ENV-8: never a length that the node does not open, but for the format's own bound.
+/// ENV-8: a node never announces a length that it refuses, except for the format's maximum.
 #[test]
 fn the_length_said_is_the_longest_step_not_above_what_is_opened() {
     for (length, said) in [

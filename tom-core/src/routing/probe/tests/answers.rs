@@ -1,8 +1,8 @@
-//! What answers come to, and how questions end.
+//! How answers are used, and how probes end.
 
 use super::*;
 
-/// LNK-25: the last awaited answer ends a question of this node's own, no positive one before.
+/// LNK-25: our own probe ends with the last answer, not with the first positive one.
 #[test]
 fn an_own_question_collects_the_answers_of_all() {
     let mut net = Net::with([1, 2, 3]);
@@ -26,7 +26,7 @@ fn an_own_question_collects_the_answers_of_all() {
     assert_eq!(ways, [(2, 2, Source::Answer), (3, 5, Source::Answer)]);
 }
 
-/// LNK-25: what answers nothing of ours is not used.
+/// LNK-25: an answer that matches no probe is ignored.
 #[test]
 fn only_those_asked_are_heard_and_once() {
     let mut net = Net::with([1, 2, 3]);
@@ -57,7 +57,7 @@ fn a_distance_grows_but_never_to_unknown() {
     assert_eq!(answer(&mut net, 1), Some((99, 254)));
 }
 
-/// RTE-16: the first positive answer goes back plus 1 and ends a neighbour's question.
+/// RTE-16: the first positive answer is returned plus 1, and ends a neighbour's probe.
 #[test]
 fn a_neighbours_question_is_answered_once() {
     let mut net = Net::with([1, 2, 3]);
@@ -70,7 +70,7 @@ fn a_neighbours_question_is_answered_once() {
     assert_eq!(answers(&mut net, 3, nonce, 0), None);
 }
 
-/// RTE-17: when all said 255, a neighbour's question is answered, and not before.
+/// RTE-17: a neighbour's probe is answered with 255 only after all have said so.
 #[test]
 fn a_neighbours_question_ends_when_nobody_knew() {
     let mut net = Net::with([1, 2, 3]);
@@ -98,7 +98,7 @@ fn a_neighbours_question_ends_with_what_is_known_by_then() {
     assert_eq!(answer(&mut net, 1), Some((99, 3)));
 }
 
-/// RTE-15: after nobody knew, nobody is asked for 30 s; whoever knows a way is no nobody.
+/// RTE-15: a probe that finds no route starts a quiet period of 30 s, unless a route is known.
 #[test]
 fn a_destination_nobody_knew_is_left_alone() {
     let quiet = |net: &mut Net| {
@@ -126,7 +126,7 @@ fn a_destination_nobody_knew_is_left_alone() {
     }
 }
 
-/// The last 255 ends an own question as its deadline would.
+/// The last 255 ends our own probe as a timeout would.
 #[test]
 fn an_own_question_ends_when_nobody_knew() {
     let mut net = Net::with([1]);

@@ -13,7 +13,7 @@ fn a_chain_is_worn_while_its_sender_still_has_counters() {
     assert!(rx.is_worn());
 }
 
-/// SES-17: ahead keys are kept for the next look and go when their epoch has come.
+/// SES-17: future keys are cached, and wiped when their epoch is reached.
 #[test]
 fn keys_derived_ahead_are_the_ones_of_their_epochs() {
     let mut rx = RxChain::<16>::new(Key::new(ROOT));
@@ -34,7 +34,7 @@ fn keys_derived_ahead_are_the_ones_of_their_epochs() {
     }
 }
 
-/// SES-23: an epoch 512 behind is forgotten, whatever its place in the ring tells of another.
+/// SES-23: an epoch 512 behind is forgotten, whatever its bit in the ring says.
 #[test]
 fn the_ring_of_complete_epochs_tells_of_511_and_no_more() {
     let newest = 700;
@@ -43,7 +43,7 @@ fn the_ring_of_complete_epochs_tells_of_511_and_no_more() {
     assert_eq!(rx.seen((newest - 511) * 64), Seen::Received);
     assert_eq!(rx.seen((newest - 512) * 64), Seen::TooOld);
     assert_eq!(rx.seen((newest - 513) * 64), Seen::TooOld);
-    // What stands in a place beforehand does not matter to the epoch that takes it.
+    // A new epoch ignores the old value of its bit.
     for n in newest * 64..newest * 64 + 64 {
         assert_eq!(rx.seen(n), Seen::New);
         assert!(rx.commit::<Tom1>(n, NOW));

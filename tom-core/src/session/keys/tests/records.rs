@@ -1,8 +1,8 @@
-//! A chain through its record: the same chain, or none.
+//! A record restores exactly the same chain, or is rejected.
 
 use super::*;
 
-/// Where the fields of a record stand; windows follow, newest first.
+/// The offsets of a record's fields. The windows follow, newest first.
 const RECEIVED_AT: usize = 1;
 const HIGHEST_AT: usize = 2;
 const DONE_AT: usize = 6;
@@ -11,7 +11,7 @@ const BITS_AT: usize = EPOCH_AT + 4;
 const COUNT_AT: usize = BITS_AT + 8 + 32;
 const OLD_AT: usize = COUNT_AT + 1;
 const OLD_LEN: usize = 4 + 8 + 4 + 32;
-/// Within an older epoch: where it says how long its key is kept yet.
+/// The offset of the remaining lifetime within a window.
 const LEFT: usize = 12;
 
 fn chain<const P: usize>(counters: &[u32]) -> RxChain<P> {
@@ -77,7 +77,7 @@ fn counter_zero_is_told_from_none() {
     let again = RxChain::<2>::import(&record, NOW).unwrap();
     assert_eq!(again.highest(), Some(0));
     assert_eq!(again.seen(0), Seen::Received);
-    // Nothing received, yet a highest: no such chain.
+    // A highest counter with nothing received is invalid.
     let nothing = RxChain::<2>::new(Key::new(ROOT));
     assert!(refused(&nothing, HIGHEST_AT, &le(5)));
     assert!(refused(&nothing, RECEIVED_AT, &[2]));
@@ -263,7 +263,7 @@ proptest! {
         prop_assert_eq!(exported(&rx, now), exported(&again, boot));
     }
 
-    /// No changed record makes a chain that breaks what chains keep.
+    /// No altered record gives a chain that breaks the invariants.
     #[test]
     fn a_changed_record_is_refused_or_keeps_the_invariants(
         jumps in proptest::collection::vec(0_u32..300, 1..8),
