@@ -287,3 +287,16 @@ fn a_running_node_says_that_an_invite_is_unanswered_and_goes_on_trying() {
     let _host = Node::start(&host_dir, &["--listen", &at]);
     wait_for("it arrives", || status(&host_dir)["waiting"] == 1);
 }
+
+#[test]
+fn a_neighbour_is_remembered_as_a_friend_soon_after_the_first_message() {
+    let (dir, other) = (Dir::new("boot-writes"), Dir::new("boot-written"));
+    let friend = Node::start(&other, &LOCAL);
+    let _node = Node::start(&dir, &[&LOCAL[..], &["--seed", &friend.peer]].concat());
+    let peers = || std::fs::read_to_string(dir.path().join("peers")).unwrap_or_default();
+    wait_for("a neighbour", || peers().contains(&friend.peer));
+    assert_eq!(dir.run(&["send", friend.address(), "hi"]).0, 0);
+    let begin = std::time::Instant::now();
+    wait_for("a friend", || peers().contains("# above"));
+    assert!(begin.elapsed() < Duration::from_secs(10));
+}

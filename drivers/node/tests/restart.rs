@@ -31,9 +31,11 @@ fn meet_soon(when: &str, dir: &Dir, peer: &str) {
 /// Waits until a node has written down where another one is.
 fn has_noted(dir: &Dir, what: &str) {
     let peers = dir.path().join("peers");
+    let begin = Instant::now();
     wait_for("it is written down", || {
         std::fs::read_to_string(&peers).is_ok_and(|text| text.contains(what))
     });
+    assert!(begin.elapsed() < SOON, "{what}: {:?}", begin.elapsed());
 }
 
 fn invite(dir: &Dir) -> String {

@@ -31,13 +31,15 @@ pub(super) struct Circle {
     friends: BTreeSet<PublicKey>,
     /// Who has a link, and since when.
     linked: BTreeMap<PublicKey, Instant>,
+    /// The company's version at the last refresh.
+    version: u64,
     company: watch::Receiver<Company>,
 }
 
 /// What has changed in a circle.
 #[derive(Debug, Default)]
 pub(super) struct Change {
-    /// Somebody has come or gone.
+    /// There is something new to remember.
     pub(super) any: bool,
     /// Those whose link had lasted.
     pub(super) lost: Vec<PublicKey>,
@@ -53,6 +55,7 @@ impl Circle {
             own,
             friends,
             linked: BTreeMap::new(),
+            version: 0,
             company,
         }
     }
@@ -64,8 +67,10 @@ impl Circle {
 
     /// Notes who is there now.
     pub(super) fn refresh(&mut self, now: Instant) -> Change {
-        let here = self.company.borrow_and_update().linked.clone();
-        let before = self.linked.len();
+        let company = self.company.borrow_and_update();
+        let here = company.linked.clone();
+        let any = std::mem::replace(&mut self.version, company.version) != company.version;
+        drop(company);
         let mut lost = Vec::new();
         self.linked.retain(|who, since| {
             let stays = here.contains(who);
@@ -74,7 +79,6 @@ impl Circle {
             }
             stays
         });
-        let any = self.linked.len() != before || self.linked.len() != here.len();
         for who in here {
             self.linked.entry(who).or_insert(now);
         }

@@ -40,6 +40,8 @@ pub(crate) struct Company {
     pub(crate) linked: BTreeSet<PublicKey>,
     /// Those this node has written to since it started.
     pub(crate) friends: BTreeSet<PublicKey>,
+    /// Grows whenever a link comes, goes or moves, and with each new friend.
+    pub(crate) version: u64,
 }
 
 #[derive(Debug)]
@@ -69,16 +71,20 @@ impl Links {
     pub(crate) fn insert(&mut self, link: LinkId, live: Live) {
         let peer = live.peer;
         self.live.insert(link, live);
-        self.company
-            .send_if_modified(|company| company.linked.insert(peer));
+        self.company.send_modify(|company| {
+            company.linked.insert(peer);
+            company.version += 1;
+        });
     }
 
     pub(crate) fn remove(&mut self, link: LinkId) -> Option<Live> {
         let gone = self.live.remove(&link)?;
-        if !self.has(&gone.peer) {
-            self.company
-                .send_if_modified(|company| company.linked.remove(&gone.peer));
-        }
+        self.company.send_modify(|company| {
+            if !self.has(&gone.peer) {
+                company.linked.remove(&gone.peer);
+            }
+            company.version += 1;
+        });
         Some(gone)
     }
 
@@ -90,7 +96,9 @@ impl Links {
     /// A message for somebody was accepted.
     pub(crate) fn written_to(&self, peer: PublicKey) {
         self.company.send_if_modified(|company| {
-            company.friends.len() < MAX_FRIENDS && company.friends.insert(peer)
+            let new = company.friends.len() < MAX_FRIENDS && company.friends.insert(peer);
+            company.version += u64::from(new);
+            new
         });
     }
 
@@ -102,7 +110,8 @@ impl Links {
     /// Notes where the other ends are now, as `remote` says: they may have moved.
     pub(crate) fn update_remotes(&mut self, remote: impl Fn(LinkId) -> Option<SocketAddr>) {
         for (link, live) in &mut self.live {
-            if let Some(now) = remote(*link) {
+            if let Some(now) = remote(*link).filter(|now| *now != live.remote) {
+                self.company.send_modify(|company| company.version += 1);
                 live.remote = now;
             }
         }
