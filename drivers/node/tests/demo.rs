@@ -1,8 +1,5 @@
 //! `tom demo` keeps its promises, and a sabotaged step fails there and nowhere else.
 
-use std::sync::Mutex;
-use tokio::time::Instant;
-
 use serde_json::Value;
 
 const STEPS: [&str; 8] = [
@@ -16,9 +13,6 @@ const STEPS: [&str; 8] = [
     "tamper_refused",
 ];
 
-/// The demos share the machine badly: they measure time.
-static ALONE: Mutex<()> = Mutex::new(());
-
 fn demo(args: &[&str]) -> (i32, Value) {
     let all: Vec<&str> = ["--json", "demo"].iter().chain(args).copied().collect();
     let (code, out, err) = crate::common::run(&all);
@@ -31,7 +25,6 @@ fn demo(args: &[&str]) -> (i32, Value) {
 
 #[test]
 fn all_promises_hold() {
-    let _alone = ALONE.lock().unwrap_or_else(|e| e.into_inner());
     let (code, report) = demo(&[]);
     assert_eq!(code, 0, "{report:#}");
     assert_eq!(report["ok"], true);
@@ -79,9 +72,16 @@ fn all_promises_hold() {
 
 #[test]
 fn a_sabotaged_step_fails_at_that_step() {
-    let _alone = ALONE.lock().unwrap_or_else(|e| e.into_inner());
-    let begin = Instant::now();
-    for (at, name) in STEPS.into_iter().enumerate() {
+    // The first steps need few processes, and mostly wait for their timeouts.
+    std::thread::scope(|scope| {
+        scope.spawn(|| sabotage(0..5));
+        sabotage(5..STEPS.len());
+    });
+}
+
+fn sabotage(steps: std::ops::Range<usize>) {
+    for at in steps {
+        let name = STEPS[at];
         // The short name is the one people remember.
         let given = if name == "relayed" { "relay" } else { name };
         let (code, report) = demo(&["--break", given]);
@@ -97,7 +97,7 @@ fn a_sabotaged_step_fails_at_that_step() {
             );
         }
         let error = report["steps"][name]["error"].as_str().unwrap();
-        eprintln!("{name}: {error} ({:?})", begin.elapsed());
+        eprintln!("{name}: {error}");
     }
 }
 
