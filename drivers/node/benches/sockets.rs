@@ -52,7 +52,7 @@ fn at(client: &Client) -> Peer {
 }
 
 async fn linked(client: &Client, count: usize) {
-    while client.status().await.unwrap().links.len() < count {
+    while client.report().await.unwrap().links.len() < count {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
@@ -258,7 +258,7 @@ fn over_relay(rounds: u32, count: u32, quick: bool) {
             "p99 5 ms",
             p99 <= 5.0,
         );
-        let forwarded = relay.client.status().await.unwrap().stats.forwarded;
+        let forwarded = relay.client.report().await.unwrap().stats.forwarded;
         assert!(
             forwarded >= u64::from(from),
             "the messages did not cross the relay"

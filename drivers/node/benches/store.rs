@@ -113,7 +113,7 @@ fn main() {
             .listen("127.0.0.1:0".parse().unwrap())
             .open(false);
         let node = node.start().await.unwrap();
-        let status = node.status().await.unwrap();
+        let status = node.report().await.unwrap();
         let took = begin.elapsed();
         let known = |table: &&tom_core::storage::TableUse| table.len == records;
         assert!(status.tables.iter().any(|table| known(&table)));

@@ -20,7 +20,7 @@ use crate::message::{Inbox, Messages};
 use crate::peer::Peer;
 use crate::pump::{Command, Post};
 use crate::sending::{Delivery, Sending};
-use crate::status::{Status, Waiting};
+use crate::status::{Report, Waiting};
 
 /// How long shutdown waits for the mDNS goodbye.
 const GOODBYE: Duration = Duration::from_secs(1);
@@ -89,7 +89,7 @@ impl Outgoing {
     }
 
     /// Asks the relays on the way to name themselves to the recipient:
-    /// [`Message::declared`](crate::Message::declared).
+    /// [`Message::relays`](crate::Message::relays).
     #[must_use]
     pub fn trace(mut self) -> Self {
         self.trace = true;
@@ -223,7 +223,7 @@ impl Client {
     ///
     /// # Errors
     /// The node was shut down.
-    pub async fn status(&self) -> Result<Status, Error> {
+    pub async fn report(&self) -> Result<Report, Error> {
         self.ask(|reply| Command::Status { reply }).await
     }
 

@@ -41,6 +41,7 @@
 //! | `store` | what survives the process |
 //! | `pump` | the one task that drives the engine |
 //! | `media` | what links run over: QUIC, and Noise if it is asked for |
+//! | `legacy` | the first release's closed types, as a layer over their successors |
 //! | `tape` | the flight recorder |
 //! | `main.rs`, `cli` | the command `tom` |
 
@@ -51,6 +52,7 @@ mod builder;
 mod client;
 mod error;
 mod event;
+mod legacy;
 mod media;
 mod message;
 #[cfg(feature = "names")]
@@ -83,10 +85,11 @@ pub use builder::Builder;
 pub use client::{Client, Outgoing};
 pub use error::Error;
 pub use event::{Event, Events};
-pub use message::{Held, Hop, Message, Messages};
-pub use peer::{Peer, PeerError};
+pub use legacy::*;
+pub use message::{Held, Message, Messages, Relay};
+pub use peer::{ParsePeerError, Peer};
 pub use sending::{Delivery, Sending};
-pub use status::{LinkStatus, Status, StoreState, Waiting};
+pub use status::{LinkStatus, Report, StoreHealth, Waiting};
 
 pub use tom_core::Config as EngineConfig;
 pub use tom_core::error::{Drop, Refusal};

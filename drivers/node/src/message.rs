@@ -16,6 +16,7 @@ use tom_core::output::DeliveryId;
 use tom_core::wire::Class;
 use tom_host::clock;
 
+use crate::Hop;
 use crate::error::Error;
 use crate::pump::Command;
 
@@ -47,14 +48,23 @@ pub struct Message {
 
 /// A relay on a declared path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Hop {
+#[non_exhaustive]
+pub struct Relay {
     /// The first four bytes of its handle.
-    pub relay: [u8; 4],
-    /// How long it says it held the message, 65.535 s for that or more.
+    pub handle: [u8; 4],
+    /// How long it says it held the message, capped at 65.535 s.
     pub held: Duration,
 }
 
 impl Message {
+    /// The [declared](Self::declared) path: the relays that the message crossed, in order.
+    pub fn relays(&self) -> impl Iterator<Item = Relay> + '_ {
+        self.declared.iter().map(|hop| Relay {
+            handle: hop.relay,
+            held: hop.held,
+        })
+    }
+
     /// The payload as text. Invalid UTF-8 becomes U+FFFD.
     #[must_use]
     pub fn text(&self) -> std::borrow::Cow<'_, str> {

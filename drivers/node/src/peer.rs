@@ -2,7 +2,6 @@
 
 use std::fmt;
 use std::net::{Ipv6Addr, SocketAddr};
-use std::str::FromStr;
 
 use tom_core::identity::{AddressError, PublicKey};
 
@@ -17,7 +16,8 @@ pub struct Peer {
 
 /// Why a text is not a peer.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum PeerError {
+#[non_exhaustive]
+pub enum ParsePeerError {
     /// No `@` in it.
     #[error(
         "a peer is written ADDRESS@HOST:PORT, for example tom1...@192.0.2.7:4433; there is no @"
@@ -36,23 +36,24 @@ pub enum PeerError {
     Host(String),
 }
 
-impl FromStr for Peer {
-    type Err = PeerError;
-
+impl Peer {
     /// Parses `ADDRESS@HOST:PORT`, or an [`Invite`](crate::Invite) without its name. Ignores what pasting adds: white
     /// space, line breaks, quotes, brackets and final punctuation.
-    fn from_str(text: &str) -> Result<Self, PeerError> {
+    ///
+    /// # Errors
+    /// The address, a host or a port is missing or invalid.
+    pub fn parse(text: &str) -> Result<Self, ParsePeerError> {
         let text = pasted(text);
         let text = after_scheme(&text).unwrap_or(&text);
         let (peer, query) = text.split_once('?').unwrap_or((text, ""));
-        let (address, place) = peer.split_once('@').ok_or(PeerError::NoAt)?;
-        let address = Self::address_in(address).map_err(PeerError::Address)?;
+        let (address, place) = peer.split_once('@').ok_or(ParsePeerError::NoAt)?;
+        let address = Self::address_in(address).map_err(ParsePeerError::Address)?;
         let mut places = vec![unescape(&trimmed(place))];
         for part in query.split('&').filter(|part| !part.is_empty()) {
             match part.split_once('=') {
                 Some(("at", place)) => places.push(unescape(&trimmed(place))),
                 Some(("name", _)) => {}
-                _ => return Err(PeerError::NoPort(format!("{place}?{query}"))),
+                _ => return Err(ParsePeerError::NoPort(format!("{place}?{query}"))),
             }
         }
         let place = places.join(",");
@@ -111,9 +112,9 @@ fn unescape(place: &str) -> String {
 }
 
 /// Whether this is one `HOST:PORT`.
-fn check(place: &str) -> Result<(), PeerError> {
+fn check(place: &str) -> Result<(), ParsePeerError> {
     let Some((host, _)) = split(place) else {
-        return Err(PeerError::NoPort(place.into()));
+        return Err(ParsePeerError::NoPort(place.into()));
     };
     let in_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
     let is_name = |name: &str| (1..=253).contains(&name.len()) && name.chars().all(in_name);
@@ -125,7 +126,7 @@ fn check(place: &str) -> Result<(), PeerError> {
     if fits {
         Ok(())
     } else {
-        Err(PeerError::Host(host.into()))
+        Err(ParsePeerError::Host(host.into()))
     }
 }
 
@@ -143,7 +144,7 @@ impl fmt::Display for Peer {
 }
 
 impl Peer {
-    /// Parses a pasted address, as [`Peer::from_str`] does. The checksum detects a truncated one.
+    /// Parses a pasted address, as [`Peer::parse`] does. The checksum detects a truncated one.
     ///
     /// # Errors
     /// The text is not an address.
@@ -260,10 +261,10 @@ mod tests {
     #[test]
     fn what_is_no_peer_is_refused_with_the_reason() {
         let address = Identity::from_seed([1; 32]).address();
-        assert_eq!("hello".parse::<Peer>(), Err(PeerError::NoAt));
+        assert_eq!(Peer::parse("hello"), Err(ParsePeerError::NoAt));
         assert!(matches!(
-            "tom1x@a:1".parse::<Peer>(),
-            Err(PeerError::Address(_))
+            Peer::parse("tom1x@a:1"),
+            Err(ParsePeerError::Address(_))
         ));
         for place in [
             "",
@@ -274,13 +275,13 @@ mod tests {
             "[::1]",
             "host:1,:2",
         ] {
-            let refused = format!("{address}@{place}").parse::<Peer>();
+            let refused = Peer::parse(&format!("{address}@{place}"));
             let wrong = place.rsplit(',').next().unwrap_or_default();
-            assert_eq!(refused, Err(PeerError::NoPort(wrong.into())));
+            assert_eq!(refused, Err(ParsePeerError::NoPort(wrong.into())));
         }
         for host in ["::1", "[::x]", "[::1%]", "a/b", "somebody@host"] {
-            let refused = format!("{address}@{host}:1").parse::<Peer>();
-            assert_eq!(refused, Err(PeerError::Host(host.into())));
+            let refused = Peer::parse(&format!("{address}@{host}:1"));
+            assert_eq!(refused, Err(ParsePeerError::Host(host.into())));
         }
     }
 }

@@ -15,9 +15,12 @@ use tom_core::wire::MessageId;
 
 /// A node at one moment.
 #[derive(Clone, Debug)]
-pub struct Status {
+#[non_exhaustive]
+pub struct Report {
     /// Its identity.
     pub address: PublicKey,
+    /// The name it claims in the open network.
+    pub name: Option<String>,
     /// Where its socket is bound.
     pub listen: SocketAddr,
     /// Where it listens for Noise links, if it [does](crate::Builder::noise).
@@ -31,7 +34,7 @@ pub struct Status {
     /// The number of unconfirmed messages in the inbox.
     pub waiting: usize,
     /// Whether messages survive the process.
-    pub store: StoreState,
+    pub store: StoreHealth,
     /// At its start the node found that its store was copied or restored from a backup. Make sure that no node runs
     /// on the other copy.
     pub copied: bool,
@@ -49,13 +52,26 @@ pub struct Status {
 
 /// The condition of a node's [store](crate::Builder::store).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StoreState {
+#[non_exhaustive]
+pub enum StoreHealth {
     /// The node has no store.
     Off,
     /// Writes succeed.
     Works,
     /// Writes fail, for example because the disk is full. Messages wait.
     Fails,
+}
+
+impl StoreHealth {
+    /// Its stable name, as `tom --json status` prints it.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Off => "off",
+            Self::Works => "works",
+            Self::Fails => "fails",
+        }
+    }
 }
 
 /// A message of this node that is under way.
@@ -114,12 +130,16 @@ pub struct LinkStatus {
     pub rtt: Duration,
 }
 
-impl Status {
+impl Report {
     /// The drops that were counted: reason and count.
     pub fn drops(&self) -> impl Iterator<Item = (Drop, u64)> + '_ {
-        Drop::ALL
-            .iter()
-            .map(|reason| (*reason, self.stats.drops(*reason)))
-            .filter(|(_, n)| *n > 0)
+        drops(&self.stats)
     }
+}
+
+pub(crate) fn drops(stats: &Stats) -> impl Iterator<Item = (Drop, u64)> + '_ {
+    let all = Drop::ALL
+        .iter()
+        .map(|reason| (*reason, stats.drops(*reason)));
+    all.filter(|(_, count)| *count > 0)
 }

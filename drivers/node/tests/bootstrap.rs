@@ -26,7 +26,7 @@ fn at(client: &Client) -> Peer {
 /// Waits until the node has exactly so many links.
 async fn linked(client: &Client, count: usize) {
     for _ in 0..2_000 {
-        if client.status().await.unwrap().links.len() == count {
+        if client.report().await.unwrap().links.len() == count {
             return;
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
@@ -121,7 +121,7 @@ async fn a_friend_is_looked_for_while_others_remain_and_a_stranger_is_not() {
     let stranger = again(31, &stranger_was).await.unwrap();
     let friend = again(30, &friend_was).await.unwrap();
     linked(&friend, 1).await;
-    assert!(stranger.status().await.unwrap().links.is_empty());
+    assert!(stranger.report().await.unwrap().links.is_empty());
 }
 
 #[test]
@@ -255,8 +255,8 @@ fn an_invite_is_printed_as_a_code_and_as_json_and_says_where_it_is_told_to() {
 #[test]
 fn every_command_that_joins_keeps_the_name() {
     let host_dir = Dir::new("boot-named");
-    let host = Node::start(&host_dir, &LOCAL);
-    let (_, invite, _) = host_dir.run(&["invite", "--name", "Ann"]);
+    let host = Node::start(&host_dir, &[&LOCAL[..], &["--name", "Ann"]].concat());
+    let (_, invite, _) = host_dir.run(&["invite"]);
     let ways: [&[&str]; 5] = [
         &["send", "--join", &invite, "Ann", "hi"],
         &["send", &invite, "hi"],

@@ -54,7 +54,7 @@ impl Subject for Two {
             builder = builder.peer(peer.parse::<Peer>().unwrap());
         }
         let client = runtime.block_on(builder.start()).unwrap();
-        let noise = runtime.block_on(client.status()).unwrap().noise;
+        let noise = runtime.block_on(client.report()).unwrap().noise;
         self.ports[at] = noise.unwrap_or(client.local_addr()).port();
         let (tx, delivered) = mpsc::channel();
         let mut messages = client.messages();

@@ -28,7 +28,7 @@ fn at(client: &Client) -> Peer {
 
 async fn linked(client: &Client, count: usize) {
     for _ in 0..500 {
-        if client.status().await.unwrap().links.len() >= count {
+        if client.report().await.unwrap().links.len() >= count {
             return;
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
@@ -120,7 +120,7 @@ async fn a_slow_application_loses_nothing_and_holds_senders_back() {
         for mut sending in open {
             assert!(sending.wait(Duration::from_secs(60)).await.is_delivered());
         }
-        a.status().await.unwrap()
+        a.report().await.unwrap()
     });
     tokio::time::sleep(Duration::from_millis(500)).await;
     assert!(

@@ -35,14 +35,14 @@ fn foreign(peers: Vec<(tom::Address, Vec<SocketAddr>)>) -> tom_smol::Client {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_on_both_links_relays_from_one_to_the_other() {
     let relay = builder().noise(HERE.into()).start().await.unwrap();
-    let noise = relay.status().await.unwrap().noise.unwrap();
+    let noise = relay.report().await.unwrap().noise.unwrap();
     let foreign = foreign(vec![(relay.address(), vec![noise])]);
     let a = builder()
         .peer(at(&relay, relay.local_addr()))
         .start()
         .await
         .unwrap();
-    while relay.status().await.unwrap().links.len() < 2 {
+    while relay.report().await.unwrap().links.len() < 2 {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
     let (there, arrived) = tokio::join!(a.send(foreign.address(), b"to noise"), foreign.next());
@@ -52,14 +52,14 @@ async fn a_node_on_both_links_relays_from_one_to_the_other() {
     let (back, arrived) = tokio::join!(foreign.send(a.address(), "to quic"), messages.next());
     assert_eq!(back.unwrap(), State::Delivered);
     assert_eq!(arrived.unwrap().bytes, b"to quic");
-    let status = relay.status().await.unwrap();
+    let status = relay.report().await.unwrap();
     assert!(status.stats.forwarded >= 2 && status.links.len() == 2);
 }
 
 #[tokio::test]
 async fn contacts_are_told_where_it_listens_for_both() {
     let node = builder().noise(HERE.into()).start().await.unwrap();
-    let status = node.status().await.unwrap();
+    let status = node.report().await.unwrap();
     assert_eq!(
         status.candidates,
         [node.local_addr(), status.noise.unwrap()]
@@ -79,7 +79,7 @@ async fn a_peer_without_quic_is_dialled_too() {
     let (sent, arrived) = tokio::join!(a.send(foreign.address(), b"short"), foreign.next());
     assert!(sent.unwrap().is_delivered());
     assert_eq!(arrived.unwrap().bytes, b"short");
-    let links = a.status().await.unwrap().links;
+    let links = a.report().await.unwrap().links;
     assert_eq!(links.len(), 1);
     assert_eq!(links[0].remote, foreign.local_addr());
 }

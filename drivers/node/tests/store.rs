@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::common::{Dir, Node, SOMEBODY, run, status, tom, wait_for};
 use serde_json::Value;
-use tom::{Client, Event, Identity, Outgoing, StoreState};
+use tom::{Client, Event, Identity, Outgoing, StoreHealth};
 
 fn outbox(dir: &Dir) -> Vec<Value> {
     let (code, out, err) = dir.run(&["--json", "outbox"]);
@@ -210,7 +210,7 @@ async fn a_full_disk_holds_messages_up_and_loses_none() {
     };
     let sent: Vec<_> = (0..30).map(submit).collect();
     assert_eq!(events.next().await, Some(Event::StoreFails));
-    assert_eq!(client.status().await.unwrap().store, StoreState::Fails);
+    assert_eq!(client.report().await.unwrap().store, StoreHealth::Fails);
     // Tried again every few seconds, told once.
     let more = tokio::time::timeout(Duration::from_secs(11), events.next()).await;
     assert!(more.is_err(), "{more:?}");

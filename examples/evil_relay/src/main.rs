@@ -54,7 +54,7 @@ async fn show() -> Result<(), Box<dyn Error>> {
         .submit(tom::Outgoing::new(b.address(), b"after".to_vec()))
         .await?;
     let told = sending.wait(Duration::from_secs(2)).await;
-    let drops = b.status().await?.stats.drops(Drop::BadTag);
+    let drops = b.report().await?.stats.drops(Drop::BadTag);
     let (_, altered) = evil.done();
     println!(
         "it alters {altered} envelopes: A is told {:?}, B drops {drops} (number {})",

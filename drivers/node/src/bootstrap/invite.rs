@@ -11,7 +11,8 @@
 use std::fmt::{self, Write};
 use std::str::FromStr;
 
-use crate::peer::{Peer, PeerError, SCHEME, after_scheme, pasted};
+use crate::PeerError;
+use crate::peer::{Peer, SCHEME, after_scheme, pasted};
 
 /// The longest name in an invite, in bytes of UTF-8.
 const MAX_NAME: usize = 64;

@@ -25,7 +25,7 @@ pub(crate) struct InviteArgs {
     /// address of a forwarded port; may be given several times
     #[arg(long, value_name = "HOST:PORT")]
     at: Vec<String>,
-    /// What you call yourself
+    /// What you call yourself; by default the node's --name
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
     /// Print the QR code even if this is no terminal
@@ -50,10 +50,9 @@ pub(crate) async fn run(common: &Common, args: InviteArgs) -> anyhow::Result<u8>
         ));
     }
     let address = at("/address").unwrap_or_default();
-    let peer: Peer = format!("{address}@{}", places.join(","))
-        .parse()
-        .map_err(|error: tom::PeerError| WrongInput(error.to_string()))?;
-    let invite = Invite::new(peer, args.name.as_deref());
+    let peer = Peer::parse(&format!("{address}@{}", places.join(",")))
+        .map_err(|error| WrongInput(error.to_string()))?;
+    let invite = Invite::new(peer, args.name.as_deref().or(at("/name")));
     if args.name.is_some() && invite.name.is_none() {
         let what = "the name must have 1 to 64 bytes and no control characters";
         return Err(WrongInput(what.into()).into());

@@ -75,7 +75,7 @@ fn petname(claimed: &str) -> String {
 pub(super) async fn unanswered(client: &Client, mut invites: Vec<Invite>) -> Vec<Invite> {
     let end = tokio::time::Instant::now() + PATIENCE;
     invites.retain(|invite| invite.peer.address != client.address());
-    while let Ok(status) = client.status().await {
+    while let Ok(status) = client.report().await {
         invites.retain(|invite| {
             status
                 .links

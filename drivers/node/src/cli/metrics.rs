@@ -11,7 +11,7 @@ use std::time::Duration;
 use anyhow::Context;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use tom::{Client, Status};
+use tom::{Client, Report};
 
 /// A request has to be here by then, and to fit.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -66,7 +66,7 @@ async fn answer(mut stream: TcpStream, client: &Client) -> std::io::Result<bool>
         }
         request.extend_from_slice(part.get(..count).unwrap_or_default());
     }
-    let Ok(status) = client.status().await else {
+    let Ok(status) = client.report().await else {
         return Ok(false);
     };
     let line = String::from_utf8_lossy(&request);
@@ -92,7 +92,7 @@ async fn answer(mut stream: TcpStream, client: &Client) -> std::io::Result<bool>
 
 /// A status in Prometheus' text format. Labels hold names from the code alone, so that nothing in
 /// them needs escaping.
-fn text(status: &Status) -> String {
+fn text(status: &Report) -> String {
     let mut out = String::new();
     counters(&mut out, status);
     let gauges = [
@@ -154,7 +154,7 @@ fn text(status: &Status) -> String {
     out
 }
 
-fn counters(out: &mut String, status: &Status) {
+fn counters(out: &mut String, status: &Report) {
     let stats = &status.stats;
     let counters = [
         ("sent", "Messages this node accepted to send", stats.sent),

@@ -105,7 +105,7 @@ async fn print_ready(
     metrics: Option<SocketAddr>,
 ) -> anyhow::Result<()> {
     let (address, local) = (client.address(), client.local_addr());
-    let noise = client.status().await?.noise.map(reachable);
+    let noise = client.report().await?.noise.map(reachable);
     if common.json {
         let ready = json!({
             "address": address.to_string(),

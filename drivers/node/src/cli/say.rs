@@ -145,13 +145,13 @@ pub(crate) fn message(message: &Message) -> Value {
             "in_session": message.in_session,
             "neighbour": message.neighbour.to_string(),
             "direct": message.neighbour == message.from,
-            "declared": message.declared.iter().map(hop).collect::<Vec<_>>(),
+            "declared": message.relays().map(hop).collect::<Vec<_>>(),
         }
     })
 }
 
-fn hop(hop: &tom::Hop) -> Value {
-    json!({ "relay": hex(&hop.relay), "held_ms": hop.held.as_millis() })
+fn hop(hop: tom::Relay) -> Value {
+    json!({ "relay": hex(&hop.handle), "held_ms": hop.held.as_millis() })
 }
 
 /// A stranger's text, which must not drive the terminal.

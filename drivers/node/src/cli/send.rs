@@ -92,7 +92,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     };
     let code = told(&say::delivery(&delivery), otherwise);
     if code == NOT_PROVEN {
-        status::warn(common.json, &status::to_json(&client.status().await?));
+        status::warn(common.json, &status::to_json(&client.report().await?));
     }
     client.shutdown().await;
     Ok(code)

@@ -191,7 +191,7 @@ async fn answer(
     write: &mut OwnedWriteHalf,
 ) -> anyhow::Result<()> {
     let value = match request {
-        Request::Status => super::status::to_json(&client.status().await?),
+        Request::Status => super::status::to_json(&client.report().await?),
         Request::Outbox => super::outbox::to_json(&client.outbox().await?),
         Request::Peers => super::peers::to_json(&client.peers().await?),
         Request::LookUp { handle } => {
@@ -266,8 +266,7 @@ pub(crate) fn address(text: &str) -> anyhow::Result<Address> {
 }
 
 fn parse_peer(text: &str) -> Result<tom::Peer, WrongInput> {
-    text.parse()
-        .map_err(|error: tom::PeerError| WrongInput(error.to_string()))
+    tom::Peer::parse(text).map_err(|error| WrongInput(error.to_string()))
 }
 
 fn mischief(how: &str) -> Result<Mischief, WrongInput> {

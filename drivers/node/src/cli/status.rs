@@ -1,8 +1,8 @@
 //! `tom status`
 
 use serde_json::{Value, json};
+use tom::Report;
 use tom::names::Names;
-use tom::{Status, StoreState};
 
 use super::control::{Conversation, Request};
 use super::{Common, DONE, say, who};
@@ -22,7 +22,7 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
 }
 
 /// A node's status as JSON.
-pub(crate) fn to_json(status: &Status) -> Value {
+pub(crate) fn to_json(status: &Report) -> Value {
     let links = status.links.iter().map(|link| {
         json!({
             "peer": link.peer.to_string(),
@@ -52,11 +52,8 @@ pub(crate) fn to_json(status: &Status) -> Value {
         "links": links.collect::<Vec<_>>(),
         "candidates": status.candidates.iter().map(ToString::to_string).collect::<Vec<_>>(),
         "waiting": status.waiting,
-        "store": match status.store {
-            StoreState::Off => "off",
-            StoreState::Works => "works",
-            StoreState::Fails => "fails",
-        },
+        "store": status.store.name(),
+        "name": status.name,
         "copied": status.copied,
         "twin": status.twin.map(|by| by.to_string()),
         "clock_ahead_s": status.clock_ahead,

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde_json::Value;
 use tom::names::{Names, claimed, is_claimed};
-use tom::{Address, Invite, InviteError, Peer, PeerError};
+use tom::{Address, Invite, InviteError, ParsePeerError, Peer};
 
 use super::control::{Conversation, Request};
 use super::{Common, Join, WrongInput, invited};
@@ -92,9 +92,9 @@ async fn find_among(dir: &Path, text: &str, bare: Bare) -> anyhow::Result<Who> {
 /// Somebody and where they are, for a node that is about to start: an invite, or `ADDRESS@HOST:PORT`, where a name
 /// may stand for the address.
 pub(crate) fn peer(dir: &Path, text: &str) -> anyhow::Result<Peer> {
-    match (text.parse::<Peer>(), text.rsplit_once('@')) {
+    match (Peer::parse(text), text.rsplit_once('@')) {
         (Ok(peer), _) => Ok(peer),
-        (Err(PeerError::Address(_)), Some((who, place))) => {
+        (Err(ParsePeerError::Address(_)), Some((who, place))) => {
             let names = names(dir)?;
             let who = match known(dir, &names, who)? {
                 Some(who) => who,

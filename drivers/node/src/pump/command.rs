@@ -13,7 +13,7 @@ use tom_core::wire::{Class, Handle, MessageId};
 
 use super::Pump;
 use crate::sending::Progress;
-use crate::status::{LinkStatus, Status, Waiting};
+use crate::status::{LinkStatus, Report, Waiting};
 use crate::store::Store;
 
 /// A message to send.
@@ -56,7 +56,7 @@ pub(crate) enum Command {
         reply: oneshot::Sender<Option<PathReport>>,
     },
     Status {
-        reply: oneshot::Sender<Status>,
+        reply: oneshot::Sender<Report>,
     },
     Outbox {
         reply: oneshot::Sender<Vec<Waiting>>,
@@ -202,7 +202,8 @@ impl Pump {
         }
     }
 
-    fn status(&mut self) -> Status {
+    fn status(&mut self) -> Report {
+        let name = self.node.config().open.and_then(|open| open.name);
         let vitals = self.node.vitals();
         let links = self.links.iter().map(|(link, live)| LinkStatus {
             peer: live.peer,
@@ -211,8 +212,9 @@ impl Pump {
             age: std::time::Duration::from_millis(self.now.since(live.since).as_millis()),
             rtt: self.media.rtt(*link),
         });
-        Status {
+        Report {
             address: *self.node.public(),
+            name: name.map(|name| name.as_str().to_owned()),
             listen: self.media.local_addr(),
             noise: self.media.noise_addr(),
             uptime: std::time::Duration::from_millis(self.now.since(self.started).as_millis()),

@@ -12,7 +12,7 @@ use tom_quinn::SendOutcome;
 
 use super::Pump;
 use crate::event::Event;
-use crate::message::{Hop, Message};
+use crate::{Hop, Message};
 
 /// The entries of a declared path; none when nobody asked for one.
 fn declared(path: &[u8]) -> Vec<Hop> {

@@ -7,7 +7,7 @@ use tom_core::wire::MessageId;
 
 use super::Pump;
 use crate::event::Event;
-use crate::status::StoreState;
+use crate::status::StoreHealth;
 use crate::store::{Answer, Kept, Store};
 
 impl Pump {
@@ -114,11 +114,11 @@ impl Pump {
         }
     }
 
-    pub(super) fn store_state(&self) -> StoreState {
+    pub(super) fn store_state(&self) -> StoreHealth {
         match (&self.store, self.store_fails) {
-            (None, _) => StoreState::Off,
-            (Some(_), false) => StoreState::Works,
-            (Some(_), true) => StoreState::Fails,
+            (None, _) => StoreHealth::Off,
+            (Some(_), false) => StoreHealth::Works,
+            (Some(_), true) => StoreHealth::Fails,
         }
     }
 }

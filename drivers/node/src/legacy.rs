@@ -1,0 +1,127 @@
+//! The first release's closed types, as a layer over their successors. Nothing new goes here.
+#![expect(deprecated, reason = "this is the deprecated layer")]
+
+use std::net::SocketAddr;
+use std::str::FromStr;
+use std::time::Duration;
+
+use tom_core::identity::{AddressError, PublicKey};
+use tom_core::stats::Stats;
+use tom_core::storage::TableUse;
+
+use crate::{Client, Drop, Error, LinkStatus, ParsePeerError, Peer, StoreHealth, Vitals};
+
+/// A node at one moment.
+#[derive(Clone, Debug)]
+#[deprecated(note = "use `Report`")]
+pub struct Status {
+    /// Its identity.
+    pub address: PublicKey,
+    /// Where its socket is bound.
+    pub listen: SocketAddr,
+    /// Where it listens for Noise links, if it [does](crate::Builder::noise).
+    pub noise: Option<SocketAddr>,
+    /// How long it has run.
+    pub uptime: Duration,
+    /// Its live links.
+    pub links: Vec<LinkStatus>,
+    /// The candidates it advertises.
+    pub candidates: Vec<SocketAddr>,
+    /// The number of unconfirmed messages in the inbox.
+    pub waiting: usize,
+    /// Whether messages survive the process.
+    pub store: StoreState,
+    /// Figures of the open network; all zero for a node outside it.
+    pub vitals: Vitals,
+    /// What the engine has counted.
+    pub stats: Stats,
+    /// How full the engine's tables are.
+    pub tables: Vec<TableUse>,
+}
+
+/// The condition of a node's [store](crate::Builder::store).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated(note = "use `StoreHealth`")]
+pub enum StoreState {
+    /// The node has no store.
+    Off,
+    /// Writes succeed.
+    Works,
+    /// Writes fail, for example because the disk is full. Messages wait.
+    Fails,
+}
+
+impl Status {
+    /// The drops that were counted: reason and count.
+    pub fn drops(&self) -> impl Iterator<Item = (Drop, u64)> + '_ {
+        crate::status::drops(&self.stats)
+    }
+}
+
+impl Client {
+    /// The node as it is now.
+    ///
+    /// # Errors
+    /// The node was shut down.
+    #[deprecated(note = "use `report`")]
+    pub async fn status(&self) -> Result<Status, Error> {
+        let report = self.report().await?;
+        Ok(Status {
+            address: report.address,
+            listen: report.listen,
+            noise: report.noise,
+            uptime: report.uptime,
+            links: report.links,
+            candidates: report.candidates,
+            waiting: report.waiting,
+            vitals: report.vitals,
+            stats: report.stats,
+            tables: report.tables,
+            store: match report.store {
+                StoreHealth::Off => StoreState::Off,
+                StoreHealth::Works => StoreState::Works,
+                StoreHealth::Fails => StoreState::Fails,
+            },
+        })
+    }
+}
+
+/// A relay on a declared path. Prefer [`Message::relays`](crate::Message::relays), whose items can grow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Hop {
+    /// The first four bytes of its handle.
+    pub relay: [u8; 4],
+    /// How long it says it held the message, 65.535 s for that or more.
+    pub held: Duration,
+}
+
+/// Why a text is not a peer. Prefer [`Peer::parse`], whose error can grow.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum PeerError {
+    /// There is no `@`.
+    #[error("{}", ParsePeerError::NoAt)]
+    NoAt,
+    /// The part before the `@` is not an address.
+    #[error("{}", ParsePeerError::Address(*.0))]
+    Address(AddressError),
+    /// The part after the `@` has no port.
+    #[error("{}", ParsePeerError::NoPort(.0.clone()))]
+    NoPort(String),
+    /// The host is neither a name nor an IP address.
+    #[error("{}", ParsePeerError::Host(.0.clone()))]
+    Host(String),
+}
+
+impl FromStr for Peer {
+    type Err = PeerError;
+
+    /// See [`Peer::parse`].
+    fn from_str(text: &str) -> Result<Self, PeerError> {
+        Self::parse(text).map_err(|error| match error {
+            ParsePeerError::NoAt => PeerError::NoAt,
+            ParsePeerError::Address(why) => PeerError::Address(why),
+            ParsePeerError::NoPort(text) => PeerError::NoPort(text),
+            ParsePeerError::Host(text) => PeerError::Host(text),
+        })
+    }
+}
