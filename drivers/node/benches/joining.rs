@@ -15,6 +15,7 @@
 #![cfg(target_os = "linux")]
 
 #[path = "../tests/common/mod.rs"]
+#[allow(dead_code, reason = "the bench needs only a part of it")]
 mod common;
 
 use std::time::{Duration, Instant};
