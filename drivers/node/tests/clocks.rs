@@ -27,7 +27,11 @@ fn a_wrong_clock_is_corrected_and_named_until_it_is_set() {
     let ann = Node::start(&right, &LOCAL);
     let ben = Node::start_with(env, &wrong, &[&LOCAL[..], &["--seed", &ann.peer]].concat());
     wait_for("it is noticed", || status(&wrong)["clock_ahead_s"] != 0);
-    assert!(wrong.run(&["status"]).1.contains("behind the neighbours'"));
+    let (_, told, _) = wrong.run(&["status"]);
+    assert!(
+        told.contains("behind the neighbours'; check which"),
+        "{told}"
+    );
     let (code, _, err) = wrong.run(&["send", SOMEBODY, "hi", "--wait", "0"]);
     assert!(code == 3 && err.contains("behind the neighbours'"), "{err}");
 

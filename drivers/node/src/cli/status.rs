@@ -218,17 +218,25 @@ fn warnings(status: &Value) -> Vec<String> {
                 .into(),
         );
     }
-    lines.extend(clock(status.pointer("/clock_ahead_s")));
+    lines.extend(clock(status));
     lines
 }
 
 /// What is wrong with this machine's clock, if anything is.
-fn clock(ahead: Option<&Value>) -> Option<String> {
-    let ahead = ahead.and_then(Value::as_i64).filter(|ahead| *ahead != 0)?;
+fn clock(status: &Value) -> Option<String> {
+    let ahead = status["clock_ahead_s"]
+        .as_i64()
+        .filter(|ahead| *ahead != 0)?;
     let off = say::span(ahead.unsigned_abs());
     let which = if ahead > 0 { "ahead of" } else { "behind" };
+    // With a single neighbour there is no majority.
+    let advice = if status["links"][1].is_null() {
+        "check which of the two is wrong, and "
+    } else {
+        ""
+    };
     Some(format!(
-        "clock      {off} {which} the neighbours'; set it right"
+        "clock      {off} {which} the neighbours'; {advice}set it right"
     ))
 }
 
