@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Checks the specification against itself and the code. Run from anywhere; prints what is wrong.
 
-* every rule id is unique, its chapter's numbers have no gap, its line says MUST; every MUST has an id
+* every rule id is unique, its chapter's numbers have no gap, it says MUST; every MUST has an id
 * every rule cited, here or in the code, exists; every page and heading the code names; every link and anchor
 * drops.md lists exactly the reasons of tom-core/src/error.rs, names and numbers
+* driver.md lists exactly the calls of Node, and the inputs, commands, outputs, events, wake reasons and record kinds with their numbers
 * traceability.md: one line per requirement, rules in the chapter named, every path exists
 Exit status 1 when anything is wrong. With --uncited it also lists the rules that neither code nor
 tests cite. `example.py --check` checks the worked example.
@@ -17,6 +18,8 @@ PREFIX = {"conventions": "CON", "identity": "IDN", "link": "LNK", "link-noise": 
           "delivery": "DLV", "routing": "RTE", "driver": "DRV", "entropy": "ENT", "drops": "DRP", "memory": "MEM",
           "conformance": "CNF", "overlay": "OVL", "gossip": "GSP",
           "custody": "CUS", "prekeys": "PRE"}
+# The sections of driver.md that have a table of stable numbers, each with its enum in the core.
+NUMBERED = {"Inputs": "Input", "Commands": "Command", "Outputs": "Output", "Events": "Event", "Wake reasons": "WakeReason", "Records": "RecordKind"}
 wrong = []
 
 
@@ -28,11 +31,17 @@ def expand(prefix, last):
     return [f"{prefix}{i}" for i in range(1, last + 1)]
 
 
+def items(text):
+    """Yields each line with its number. A rule comes as one item, together with the indented lines below it."""
+    for item in re.finditer(r"^- \*\*[A-Z]+-\d+\*\* .*(?:\n+  .*)*|^.+", text, re.M):
+        yield text.count("\n", 0, item.start()) + 1, item[0]
+
+
 def rules():
     found = {}
     for path in sorted((SPEC / "src").glob("*.md")):
         numbers = []
-        for no, line in enumerate(path.read_text().splitlines(), 1):
+        for no, line in items(path.read_text()):
             where = f"{path.name}:{no}"
             rule = re.match(r"- \*\*([A-Z]+)-(\d+)\*\* ", line)
             if rule:
@@ -45,7 +54,7 @@ def rules():
                     say(where, f"{name} is in the wrong chapter")
                 if "MUST" not in line:
                     say(where, f"{name} does not say MUST")
-            elif "MUST" in line and not (path.stem == "conventions" and ("RFC 2119" in line or "Every MUST" in line)):
+            elif re.search(r"\bMUST\b", line) and not (path.stem == "conventions" and ("RFC 2119" in line or "Every MUST" in line)):
                 say(where, "a MUST without an id")
         if sorted(numbers) != list(range(1, len(numbers) + 1)):
             say(path.name, f"rule numbers are not 1..={len(numbers)}")
@@ -106,6 +115,35 @@ def drops():
             say("drops.md", f"number {n} is {in_spec.get(n)} here and {in_code.get(n)} in the code")
 
 
+def driver_section(heading):
+    return (SPEC / "src/driver.md").read_text().partition(f"# {heading}\n")[2].partition("\n#")[0]
+
+
+def compare(heading, in_code, in_spec):
+    if not in_code:
+        say("driver.md", f"found nothing in the code to compare {heading!r} with")
+    for name in sorted(in_code - in_spec):
+        say("driver.md", f"{heading!r} lacks {name}")
+    for name in sorted(in_spec - in_code):
+        say("driver.md", f"{heading!r} lists {name}, which the code does not have")
+
+
+def driver():
+    """Compares the tables of driver.md with the core's interface, except for the deprecated layer and test hooks."""
+    core = ROOT / "tom-core/src"
+    code = "\n".join(path.read_text() for path in sorted(core.rglob("*.rs")) if core / "legacy" not in path.parents)
+    blocks = "".join(re.findall(r"^impl\b[^{]* Node<.*?^}", code, re.M | re.S))
+    methods = re.findall(r"((?:^ +#\[.*\n)*) +pub (?:const )?fn (\w+)", blocks, re.M)
+    calls = {name for attributes, name in methods if not re.search(r"deprecated|doc\(hidden\)|named-draws", attributes)}
+    first_column = "".join(re.findall(r"^\|[^|]*", driver_section("Calls"), re.M))
+    compare("Calls", calls, set(re.findall(r"`(\w+)`", first_column)))
+    for heading, enum in NUMBERED.items():
+        bodies = re.findall(rf"(?:variant_codes! {{\s+{enum}\b|pub enum {enum} {{)[^}}]*", code)
+        in_code = {f"{no} {name}" for name, no in re.findall(r"(\w+) = (\d+),", "".join(bodies))}
+        rows = re.findall(r"^\| (\d+) \| `(\w+)`", driver_section(heading), re.M)
+        compare(heading, in_code, {f"{no} {name}" for no, name in rows})
+
+
 def traceability(found):
     want = [*expand("L", 7), *expand("FR", 45), *expand("NFR", 14), *expand("PF", 21), *expand("PP", 5), *expand("PS", 5), *expand("PR", 5), *expand("PU", 6)]
     want += ["B-" + b for b in "group topic pop anchor golden probation spam vitals imposed light demo tui web ext embed scale nat driver".split()]
@@ -143,6 +181,7 @@ found = rules()
 references(found)
 cited = citations(found)
 drops()
+driver()
 traceability(found)
 uncited = [name for name in found if name not in cited]
 if "--uncited" in sys.argv[1:]:

@@ -243,15 +243,15 @@ def selfcheck(a, b):
 
 
 NOTES = {
-    "The handshake of the SEAL, step by step": "What each step of [Handshake](session.md#handshake) comes to; `h`, `ck` and `k` after it.",
-    "The handshake of the RESP, step by step": "It goes on with the `ck` and `h` above.",
+    "The handshake of the SEAL, step by step": "The result of each step of the [handshake](session.md#handshake), with the new values of `h`, `ck` and `k`.",
+    "The handshake of the RESP, step by step": "The handshake continues with the `ck` and `h` above.",
     "DATA, n = 65": "The second counter of epoch 1.",
     "Contents": "The plaintext in a SEAL's payload or a DATA.",
-    "The Noise link": "A dials B. The packets of [The Noise link](link-noise.md); the stamp is the first that is good, counted up from 0.",
-    "Counters rebuilt": "`SES-22`, at its edges.",
-    "Retries": "When the copies leave over a link with a round trip of 50 ms if nothing ever comes back: `DLV-8` to `DLV-10`.",
-    "Entropy": "Draws from one stream, and after reseeding: [Entropy](entropy.md).",
-    "A port's lines": "What the runner of [Conformance](conformance.md#inspect) asks about the ACK above, whole and cut off.",
+    "The Noise link": "A dials B. These are the packets of the [Noise link](link-noise.md). The stamp is the first valid one, counting up from 0.",
+    "Counters rebuilt": "Edge cases of `SES-22`.",
+    "Retries": "The times at which copies leave over a link with a round trip of 50 ms, if no reply ever arrives (`DLV-8` to `DLV-10`).",
+    "Entropy": "Draws from one stream, before and after reseeding; see [Entropy](entropy.md).",
+    "A port's lines": "The [conformance runner](conformance.md#inspect) asks a port to parse the ACK above, first whole and then truncated.",
 }
 
 
@@ -312,8 +312,8 @@ def main():
         ("A port's lines", port_lines(ack, ref, secret, expiry)),
     ]
     out = ["# Worked example", "",
-           "One message from A to B, its answer, and a message in the session, byte by byte. All keys and ephemerals are constants that no",
-           "real node uses. `example.py` beside this book prints this page from the book's rules alone; it shares no code with `tom-core`.", ""]
+           "This page shows one message from A to B, its answer, and a message in the session, byte by byte. All keys and ephemerals are constants that no",
+           "real node uses. `spec/example.py` generates this page from the book's rules alone; it shares no code with `tom-core`.", ""]
     for title, fields in rows:
         out += [f"## {title}", "", *([NOTES[title], ""] if title in NOTES else []), "```text"]
         width = max(len(n) for n, _ in fields)
