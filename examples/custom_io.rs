@@ -6,10 +6,10 @@
 use std::io::{BufReader, PipeReader, PipeWriter, Read, Write, pipe};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, UNIX_EPOCH};
+use tom_core::api::{Event, MessageState, Output};
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::output::{Event, Output, State};
 use tom_core::time::{Instant, UnixTime};
-use tom_core::{Config, Node, entropy, input, storage};
+use tom_core::{Node, Settings, api, entropy, storage};
 use tom_framing::{Deframer, Step, encoded};
 type Failure = Box<dyn std::error::Error + std::marker::Send + Sync>;
 
@@ -30,16 +30,16 @@ fn listen(line: PipeReader) -> Receiver<Vec<u8>> {
 
 /// Runs a node until it received a message and its own is proven delivered.
 fn run(me: u8, to: PublicKey, line: PipeReader, mut out: PipeWriter) -> Result<(), Failure> {
-    let (link, inbox, start) = (input::LinkId(1), listen(line), std::time::Instant::now());
+    let (link, inbox, start) = (api::LinkId(1), listen(line), std::time::Instant::now());
     let now = || Instant::from_millis(start.elapsed().as_millis() as u64);
     let keys = SoftKeys::from_seed([me; 32]); // for an example only: draw yours at random
     let seed = entropy::Seed::new([me + 9; 32]);
-    let tables = storage::Heap::new(storage::Limits::desktop());
-    let mut node = Node::new(tables, keys, Config::default(), seed, now())?;
+    let tables = storage::Heap::with_capacities(storage::Capacities::desktop());
+    let mut node = Node::with_settings(tables, keys, Settings::default(), seed, now())?;
     node.clock(now(), UnixTime::from_secs(UNIX_EPOCH.elapsed()?.as_secs()));
     // Nobody else can hold the pipe: that proves who is at its other end.
     node.link_up(now(), link, to, me == 1)?;
-    node.send(now(), input::Send::new(to, b"hello"))?;
+    node.send_message(now(), api::Outgoing::new(to, b"hello"))?;
     let (mut buf, mut received, mut proven) = (vec![0; node.max_output()], false, false);
     let mut wait = 0;
     while !(received && proven) {
@@ -48,7 +48,7 @@ fn run(me: u8, to: PublicKey, line: PipeReader, mut out: PipeWriter) -> Result<(
             Err(RecvTimeoutError::Timeout) => node.tick(now()),
             Err(error) => return Err(error.into()),
         }
-        while let Some(output) = node.poll(&mut buf)? {
+        while let Some(output) = node.poll_output(&mut buf)? {
             match output {
                 Output::Transmit(transmit) => {
                     out.write_all(&encoded(transmit.bytes).collect::<Vec<_>>())?;
@@ -57,13 +57,17 @@ fn run(me: u8, to: PublicKey, line: PipeReader, mut out: PipeWriter) -> Result<(
                     let (id, text) = (delivery.id, String::from_utf8_lossy(delivery.payload));
                     println!("{me} received: {text}");
                     received = true;
-                    node.taken(now(), id)?;
+                    node.confirm(now(), id)?;
                 }
-                Output::Notify(Event::Message { state, .. }) => proven |= state == State::Delivered,
+                Output::Notify(Event::Message { state, .. }) => {
+                    proven |= state == MessageState::Delivered
+                }
                 _ => {}
             }
         }
-        let due = node.deadline().map(|due| due.at.since(now()).as_millis());
+        let due = node
+            .next_deadline()
+            .map(|due| due.at.since(now()).as_millis());
         wait = due.unwrap_or(60_000);
     }
     Ok(())

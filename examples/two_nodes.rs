@@ -7,13 +7,12 @@
 
 use std::process::ExitCode;
 
+use tom_core::api::{Event, LinkId, MessageState, Outgoing, Output};
 use tom_core::entropy::Seed;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::input::{LinkId, Send};
-use tom_core::output::{Event, Output, State};
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::{Capacities, Heap};
 use tom_core::time::{Instant, Span, UnixTime};
-use tom_core::{Config, Node};
+use tom_core::{Node, Settings};
 
 /// Each node's number for the link between them.
 const LINK: LinkId = LinkId(1);
@@ -25,7 +24,7 @@ fn main() -> ExitCode {
     link_up(&mut alice, bob_key);
     link_up(&mut bob, alice_key);
 
-    let id = match alice.send(now, Send::new(bob_key, b"hello, Bob")) {
+    let id = match alice.send_message(now, Outgoing::new(bob_key, b"hello, Bob")) {
         Ok(id) => id,
         Err(refusal) => {
             eprintln!("refused: {refusal:?}");
@@ -37,7 +36,7 @@ fn main() -> ExitCode {
     for _ in 0..10 {
         let from_alice = drain("alice", &mut alice, now, |output| {
             delivered |= matches!(output, Output::Notify(Event::Message { id: of, state })
-                if *of == id && *state == State::Delivered);
+                if *of == id && *state == MessageState::Delivered);
         });
         let from_bob = drain("bob", &mut bob, now, |output| {
             received |= matches!(output, Output::Deliver(delivery)
@@ -59,8 +58,11 @@ fn main() -> ExitCode {
 fn node(n: u8) -> (PublicKey, Node<Heap>) {
     let keys = SoftKeys::from_seed([n; 32]);
     let key = *keys.public();
-    let (tables, seed) = (Heap::new(Limits::desktop()), Seed::new([n + 100; 32]));
-    let mut node = Node::new(tables, keys, Config::default(), seed, Instant::ZERO)
+    let (tables, seed) = (
+        Heap::with_capacities(Capacities::desktop()),
+        Seed::new([n + 100; 32]),
+    );
+    let mut node = Node::with_settings(tables, keys, Settings::default(), seed, Instant::ZERO)
         .expect("the default settings are valid");
     node.clock(Instant::ZERO, UnixTime::from_secs(1_800_000_000));
     (key, node)
@@ -81,7 +83,10 @@ fn drain(
 ) -> Vec<Vec<u8>> {
     let mut buf = vec![0; node.max_output()];
     let mut datagrams = Vec::new();
-    while let Some(output) = node.poll(&mut buf).expect("the buffer is long enough") {
+    while let Some(output) = node
+        .poll_output(&mut buf)
+        .expect("the buffer is long enough")
+    {
         see(&output);
         match output {
             Output::Transmit(transmit) => {
@@ -95,7 +100,7 @@ fn drain(
                 );
                 let id = delivery.id;
                 // Only now may the message be acknowledged.
-                node.taken(now, id).expect("the message waits");
+                node.confirm(now, id).expect("the message waits");
             }
             Output::Notify(event) => println!("{name}: {event:?}"),
             // These nodes keep nothing across restarts and have the one link they need.
@@ -104,6 +109,7 @@ fn drain(
             | Output::Heard { .. }
             | Output::Persist(_)
             | Output::Forget(_) => {}
+            _ => {}
         }
     }
     datagrams

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use tom_core::crypto::{Key, Tom1};
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::fuzzing::{Receiver, Sender};
 use tom_core::time::{Instant, Span};
 
@@ -87,8 +87,8 @@ impl Model {
                 self.received.insert(n);
                 self.reached += u64::from(n >= EPOCH);
             }
-            Err(Drop::Replay) => assert!(self.received.contains(&n), "{n} never came"),
-            Err(Drop::TooOld) => {
+            Err(DropReason::Replay) => assert!(self.received.contains(&n), "{n} never came"),
+            Err(DropReason::TooOld) => {
                 let newest = newest.expect("nothing is old before anything came");
                 // The newest two epochs are always open.
                 assert!(
@@ -96,7 +96,7 @@ impl Model {
                     "{n} is not old, {newest} is newest"
                 );
             }
-            Err(Drop::TooFarAhead) => {
+            Err(DropReason::TooFarAhead) => {
                 assert!(
                     n / EPOCH > newest.unwrap_or(0) / EPOCH + 16,
                     "{n} is within reach"

@@ -17,9 +17,9 @@ use crate::tape::forger::{self, Forger, Shot};
 use crate::tape::op::Op;
 use crate::tape::world::{Options, World, public};
 use lab::{Lab, NEAR};
-use tom_core::error::Drop;
-use tom_core::output::{State, Verdict};
-use tom_core::storage::Limits;
+use tom_core::api::{MessageState, Verdict};
+use tom_core::error::DropReason;
+use tom_core::storage::Capacities;
 use tom_core::wire::NackCode;
 
 fn cases(cases: u32) -> ProptestConfig {
@@ -50,7 +50,7 @@ proptest! {
         let mut lab = Lab::new(Options::starved(1));
         for (known, bytes) in datagrams {
             let before = lab.a.stats().drops_total();
-            let link = if known { NEAR } else { tom_core::input::LinkId(99) };
+            let link = if known { NEAR } else { tom_core::api::LinkId(99) };
             let verdict = lab.tell(link, &bytes);
             prop_assert!(counted(before, lab.a.stats().drops_total(), verdict), "{verdict:?}");
             crate::tape::check_tables(&lab.a);
@@ -156,8 +156,8 @@ fn after_an_attack_messages_go_through() {
 #[test]
 fn each_drop_reason_can_be_produced() {
     let table = producers::table();
-    let produced: BTreeSet<Drop> = table.iter().map(|(reason, _)| *reason).collect();
-    let missing: Vec<_> = Drop::ALL
+    let produced: BTreeSet<DropReason> = table.iter().map(|(reason, _)| *reason).collect();
+    let missing: Vec<_> = DropReason::ALL
         .iter()
         .filter(|reason| !produced.contains(reason))
         .collect();
@@ -173,7 +173,9 @@ fn each_drop_reason_can_be_produced() {
 }
 
 fn shown(stats: &tom_core::stats::Stats) -> String {
-    let some = Drop::ALL.iter().filter(|reason| stats.drops(**reason) > 0);
+    let some = DropReason::ALL
+        .iter()
+        .filter(|reason| stats.drops(**reason) > 0);
     some.map(|reason| format!("{reason:?} ")).collect()
 }
 
@@ -195,10 +197,13 @@ fn forged_answers_do_nothing() {
     );
     lab.tell(NEAR, &forger::nack(reference, NackCode::NoRoute));
     lab.tell(NEAR, &forger::nack(reference, NackCode::Full));
-    assert_eq!(lab.a.path(id).expect("known").state, State::Sent);
+    assert_eq!(
+        lab.a.message_path(id).expect("known").state,
+        MessageState::Sent
+    );
     assert_eq!((lab.a.stats().delivered, lab.a.stats().sessions), (0, 0));
-    assert_eq!(lab.a.stats().drops(Drop::BadProof), 1);
-    assert_eq!(lab.a.stats().drops(Drop::BadResp), 1);
+    assert_eq!(lab.a.stats().drops(DropReason::BadProof), 1);
+    assert_eq!(lab.a.stats().drops(DropReason::BadResp), 1);
     // The true answer and the true proof still do.
     let session = peer.answer(&responder);
     lab.tell(
@@ -208,17 +213,17 @@ fn forged_answers_do_nothing() {
     assert_eq!(lab.a.stats().sessions, 1);
     let secret = tom_core::crypto::ack_secret_seal::<tom_core::crypto::Tom1>(responder.ck());
     lab.tell(NEAR, &forger::ack(reference, secret, expiry));
-    assert_eq!(lab.a.path(id).expect("known").state, State::Delivered);
+    assert_eq!(
+        lab.a.message_path(id).expect("known").state,
+        MessageState::Delivered
+    );
 }
 
 /// LNK-24: questions cost their asker's share only, and few of them are passed on.
 #[test]
 fn a_flood_of_questions_is_limited() {
     let mut lab = Lab::new(Options {
-        limits: Limits {
-            links: 4,
-            ..Limits::minimum()
-        },
+        limits: Capacities::minimum().links(4),
         ..Options::starved(5)
     });
     lab.link(NEAR, *Forger::new(1).public());
@@ -231,7 +236,7 @@ fn a_flood_of_questions_is_limited() {
         lab.tell(NEAR, &lab::ask(handle, n));
         lab.wait(1);
     }
-    assert!(lab.a.stats().drops(Drop::RateLimited) >= 990);
+    assert!(lab.a.stats().drops(DropReason::RateLimited) >= 990);
     assert!(lab.out.iter().filter(|(link, _)| *link == far).count() <= 10);
     // The other neighbour's questions are answered as ever.
     lab.out.clear();
@@ -242,27 +247,23 @@ fn a_flood_of_questions_is_limited() {
 /// Neighbours that take nothing and send much fill their own share, nobody else's.
 #[test]
 fn stalled_links_starve_nobody() {
-    let limits = Limits {
-        links: 4,
-        jobs: 128,
-        ..Limits::minimum()
-    };
+    let limits = Capacities::minimum().links(4).jobs(128);
     let mut lab = Lab::new(Options {
         limits,
         ..Options::starved(6)
     });
     let honest = Forger::new(50);
-    lab.link(tom_core::input::LinkId(50), *honest.public());
+    lab.link(tom_core::api::LinkId(50), *honest.public());
     for link in 1..4 {
         lab.link(
-            tom_core::input::LinkId(link),
+            tom_core::api::LinkId(link),
             *Forger::new(link as u16).public(),
         );
-        lab.block(tom_core::input::LinkId(link));
+        lab.block(tom_core::api::LinkId(link));
     }
     let mut peer = Forger::new(60);
     for n in 0..400u32 {
-        let link = tom_core::input::LinkId(1 + n % 3);
+        let link = tom_core::api::LinkId(1 + n % 3);
         let (seal, _) = peer.seal(&public(3), Shot::new(&[0x81, n as u8, (n >> 8) as u8]));
         lab.tell(link, &forger::framed(&seal));
         lab.tell(link, &forger::framed(&seal));
@@ -273,7 +274,7 @@ fn stalled_links_starve_nobody() {
     lab.out.clear();
     let mut honest = honest;
     let (seal, _) = honest.seal(lab.a.public(), Shot::new(b"\x81hello"));
-    let verdict = lab.tell(tom_core::input::LinkId(50), &forger::framed(&seal));
+    let verdict = lab.tell(tom_core::api::LinkId(50), &forger::framed(&seal));
     assert_eq!(verdict, Verdict::Accepted(None));
     assert_eq!(lab.delivered, [b"hello"]);
     let to_honest: Vec<_> = lab.out.iter().filter(|(link, _)| link.0 == 50).collect();
@@ -299,15 +300,13 @@ fn a_flood_of_one_shots_leaves_sessions_alone() {
 /// 200 messages in a session, with `flood` tenfold budgets of one-shots beside them: how long each
 /// took, in milliseconds of the world.
 fn in_session_latencies(flood: u64) -> Vec<u64> {
-    let limits = Limits {
-        links: 4,
-        inbox: 64,
-        jobs: 256,
-        blocks: 256,
-        opened: 4_096,
-        contacts: 64,
-        ..Limits::minimum()
-    };
+    let limits = Capacities::minimum()
+        .links(4)
+        .inbox(64)
+        .jobs(256)
+        .blocks(256)
+        .opened(4_096)
+        .contacts(64);
     let options = Options {
         limits,
         ..Options::starved(7)
@@ -365,7 +364,10 @@ fn in_session_latencies(flood: u64) -> Vec<u64> {
     }
     let stats = world.houses[0].node.stats();
     if flood > 0 {
-        assert!(stats.drops(Drop::SealBudget) > made * 8 / 10, "{made} made");
+        assert!(
+            stats.drops(DropReason::SealBudget) > made * 8 / 10,
+            "{made} made"
+        );
         let opened = stats.seals_opened - opened_before;
         assert!(opened <= budget * 4 + 64, "{opened} opened");
     }

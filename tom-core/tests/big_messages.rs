@@ -2,10 +2,9 @@
 
 use crate::common::node::Size;
 use crate::common::{Village, Wire};
-use tom_core::config::{Config, Profile};
+use tom_core::api::{MessageState, Outgoing, Verdict};
+use tom_core::config::{Profile, Settings};
 use tom_core::error::{Misuse, Refusal};
-use tom_core::input::Send;
-use tom_core::output::{State, Verdict};
 use tom_core::time::Span;
 
 fn filled(len: usize) -> Vec<u8> {
@@ -51,7 +50,7 @@ fn lengths_around_what_every_relay_carries_arrive_as_first_messages() {
         let payload = filled(len);
         let id = village.send(0, 2, &payload);
         village.run(Span::from_secs(2));
-        assert_eq!(village.state(0, id), Some(State::Delivered), "{len}");
+        assert_eq!(village.state(0, id), Some(MessageState::Delivered), "{len}");
         assert!(village.payloads(2) == [payload.as_slice()], "{len}");
     }
 }
@@ -91,7 +90,7 @@ fn longest_payload_is_accepted_and_one_byte_more_is_misuse() {
     village.run(Span::from_secs(2));
     assert!(village.is_delivered(0, id));
     let long = filled(max + 1);
-    let send = Send::new(village.key(1), &long);
+    let send = Outgoing::new(village.key(1), &long);
     let verdict = village.try_send(0, send);
     let Verdict::Refused(Refusal::Misuse(Misuse::TooLong { max: told })) = verdict else {
         panic!("{verdict:?}");
@@ -103,15 +102,15 @@ fn longest_payload_is_accepted_and_one_byte_more_is_misuse() {
 #[test]
 fn small_recipient_is_not_sent_more_than_it_takes() {
     let mut village = Village::new(5);
-    let a = village.add(Config::default());
-    let leaf = village.add_sized(Config::leaf(), Size::Leaf);
+    let a = village.add(Settings::default());
+    let leaf = village.add_sized(Settings::leaf(), Size::Leaf);
     village.link(a, leaf, Wire::default());
     village.run(Span::from_secs(1));
     let id = village.send(a, leaf, b"short");
     village.run(Span::from_secs(2));
     assert!(village.is_delivered(a, id));
     let long = filled(4_000);
-    let send = Send::new(village.key(leaf), &long);
+    let send = Outgoing::new(village.key(leaf), &long);
     let verdict = village.try_send(a, send);
     let Verdict::Refused(Refusal::Misuse(Misuse::TooLong { max })) = verdict else {
         panic!("{verdict:?}");
@@ -182,11 +181,8 @@ fn narrow_way_never_makes_a_long_message_delivered() {
 fn a_long_message_goes_soon_after_a_long_silence() {
     for minutes in [20, 30, 45, 55] {
         let mut village = Village::new(4);
-        village.add(Config {
-            profile: Profile::Leaf,
-            ..Config::default()
-        });
-        village.add(Config::default());
+        village.add(Settings::default().profile(Profile::Leaf));
+        village.add(Settings::default());
         village.link(0, 1, Wire::default());
         village.run(Span::from_secs(2));
         let deaf = Wire {

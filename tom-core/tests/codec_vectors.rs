@@ -8,7 +8,7 @@
 use std::fmt::Write as _;
 
 use serde_json::{Value as Json, json};
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::wire::{
     Body, Candidate, Candidates, Content, ContentBody, Envelope, Frame, Frames, References,
     RespPayload, SealPayload, Terms, TooShort, Value, Visit, describe_content, describe_datagram,
@@ -156,7 +156,7 @@ fn frame_fields(frame: &Frame<'_>) -> Json {
 }
 
 /// The fields and the bytes written again, or the drop.
-type Outcome = Result<(Json, Vec<u8>), Drop>;
+type Outcome = Result<(Json, Vec<u8>), DropReason>;
 
 fn again(emit: impl FnOnce(&mut [u8]) -> Result<usize, TooShort>) -> Vec<u8> {
     let mut out = vec![0xEE; 70_000];
@@ -296,7 +296,7 @@ fn a_description_tells_each_bad_frame_of_the_vectors() {
                     Err(drop) => expected.push(drop.code()),
                     // The description also looks into the envelope.
                     Ok(Frame::Envelope { bytes, .. }) => {
-                        expected.extend(Envelope::parse(bytes).err().map(Drop::code));
+                        expected.extend(Envelope::parse(bytes).err().map(DropReason::code));
                     }
                     Ok(_) => {}
                 }

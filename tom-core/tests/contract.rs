@@ -9,10 +9,10 @@ use proptest::prelude::*;
 use crate::strategy::{disorder, honest, hostile, ops, options};
 use crate::tape::op::Op;
 use crate::tape::world::{NODES, Options, World, keys};
-use crate::tape::{Owned, Tape, Transcript, assert_same, drain, play, tick_off};
+use crate::tape::{OwnedInput, Tape, Transcript, assert_same, drain, play, tick_off};
 use tom_core::Node;
-use tom_core::error::{Drop, Refusal};
-use tom_core::output::Verdict;
+use tom_core::api::Verdict;
+use tom_core::error::{DropReason, Refusal};
 use tom_core::storage::{Heap, RelayMcu, Storage};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::Frames;
@@ -29,14 +29,14 @@ fn cases(cases: u32) -> ProptestConfig {
 /// A tape without its ticks: those are the driver's, and each clause makes its own.
 fn without_ticks(tape: &Tape) -> Tape {
     tape.iter()
-        .filter(|(_, input)| *input != Owned::Tick)
+        .filter(|(_, input)| *input != OwnedInput::Tick)
         .cloned()
         .collect()
 }
 
 /// How full each table is.
 fn fill<S: Storage>(node: &Node<S>) -> Vec<u32> {
-    node.tables().map(|table| table.len).collect()
+    node.table_usage().map(|table| table.len).collect()
 }
 
 /// Plays a tape with ticks at the moments `wake` names, given the node's deadline and the time.
@@ -51,12 +51,12 @@ fn play_waking(
     let mut now = Instant::ZERO;
     for (then, input) in tape {
         loop {
-            let next = wake(node.deadline().map(|deadline| deadline.at), now);
+            let next = wake(node.next_deadline().map(|deadline| deadline.at), now);
             if next > *then {
                 break;
             }
             now = now.max(next);
-            Owned::Tick.feed(&mut node, now);
+            OwnedInput::Tick.feed(&mut node, now);
             drain(&mut node, now, &mut transcript);
             tick_off(&mut node, now, &mut transcript);
         }
@@ -71,7 +71,7 @@ fn play_waking(
 fn compare_waking(options: &Options, world: &World) {
     for (at, house) in world.houses.iter().enumerate() {
         let mut tape = without_ticks(&house.tape);
-        tape.push((world.now.plus(Span::from_millis(2_000)), Owned::Tick));
+        tape.push((world.now.plus(Span::from_millis(2_000)), OwnedInput::Tick));
         let sparse = play_waking(options, at, &tape, |deadline, now| {
             deadline.map_or(Instant::from_millis(u64::MAX), |deadline| deadline.max(now))
         });
@@ -117,10 +117,10 @@ proptest! {
                 let before = fill(&node);
                 let verdict = input.feed(&mut node, *now);
                 let single = match input {
-                    Owned::Datagram(_, bytes) => Frames::new(bytes).take(2).count() < 2,
+                    OwnedInput::Datagram(_, bytes) => Frames::new(bytes).take(2).count() < 2,
                     _ => true,
                 };
-                if single && verdict == Verdict::Dropped(Drop::Backpressure)
+                if single && verdict == Verdict::Dropped(DropReason::Backpressure)
                     || verdict == Verdict::Refused(Refusal::Backpressure)
                 {
                     prop_assert_eq!(before, fill(&node));
@@ -156,7 +156,7 @@ proptest! {
             }
             let now = world.now.plus(Span::from_millis(late));
             tick_off(&mut node, now, &mut transcript);
-            prop_assert!(node.deadline().is_none_or(|deadline| deadline.at > now));
+            prop_assert!(node.next_deadline().is_none_or(|deadline| deadline.at > now));
         }
     }
 
@@ -197,8 +197,8 @@ proptest! {
             let mut mtu = std::collections::BTreeMap::new();
             for (now, input) in &house.tape {
                 match input {
-                    Owned::Up { link, mtu: size, .. } => { mtu.insert(link.0, *size); }
-                    Owned::Changed(link, size) => { mtu.insert(link.0, (*size).max(64)); }
+                    OwnedInput::Up { link, mtu: size, .. } => { mtu.insert(link.0, *size); }
+                    OwnedInput::Changed(link, size) => { mtu.insert(link.0, (*size).max(64)); }
                     _ => {}
                 }
                 input.feed(&mut node, *now);
@@ -218,7 +218,7 @@ proptest! {
     /// DRV-7: storage, seed and tape decide every byte.
     #[test]
     fn purity(seed in any::<u8>(), durable in any::<bool>(), script in ops(40)) {
-        let limits = RelayMcu::new().limits();
+        let limits = RelayMcu::new().capacities();
         let options = Options { limits, durable, ..Options::starved(seed) };
         let world = World::run(options, &script);
         for (at, house) in world.houses.iter().enumerate() {
@@ -226,7 +226,7 @@ proptest! {
             let again = play(&mut options.node(at), &house.tape);
             assert_same(&first, &again);
             let seed = options.node_seed(at);
-            let fixed = Node::new(RelayMcu::new(), keys(at), options.config(), seed, Instant::ZERO);
+            let fixed = Node::with_settings(RelayMcu::new(), keys(at), options.config(), seed, Instant::ZERO);
             let fixed = play(&mut fixed.expect("a valid configuration"), &house.tape);
             assert_same(&first, &fixed);
         }
@@ -246,12 +246,12 @@ proptest! {
         let world = World::run(options, &script);
         for (at, house) in world.houses.iter().enumerate() {
             let mut whole = options.node(at);
-            let storage = Heap::lazy(options.limits);
+            let storage = Heap::on_demand(options.limits);
             let seed = options.node_seed(at);
-            let mut lazy = Node::new(storage, keys(at), options.config(), seed, Instant::ZERO)
+            let mut lazy = Node::with_settings(storage, keys(at), options.config(), seed, Instant::ZERO)
                 .expect("a valid configuration");
             assert_same(&play(&mut whole, &house.tape), &play(&mut lazy, &house.tape));
-            prop_assert!(whole.tables().eq(lazy.tables()));
+            prop_assert!(whole.table_usage().eq(lazy.table_usage()));
         }
     }
 
@@ -280,19 +280,19 @@ proptest! {
     ) {
         let world = World::run(options, &script);
         for (at, house) in world.houses.iter().enumerate() {
-            let storage = if lazy { Heap::lazy } else { Heap::new };
+            let storage = if lazy { Heap::on_demand } else { Heap::with_capacities };
             let seed = options.node_seed(at);
             let mut node =
-                Node::new(storage(options.limits), keys(at), options.config(), seed, Instant::ZERO)
+                Node::with_settings(storage(options.limits), keys(at), options.config(), seed, Instant::ZERO)
                     .expect("a valid configuration");
             let (before, after) = house.tape.split_at(cut.index(house.tape.len()));
             play(&mut node, before);
             let mut copy = node.clone();
-            let deadline = node.deadline();
+            let deadline = node.next_deadline();
             let played = play(&mut copy, after);
-            prop_assert_eq!(node.deadline(), deadline);
+            prop_assert_eq!(node.next_deadline(), deadline);
             assert_same(&play(&mut node, after), &played);
-            prop_assert!(node.tables().eq(copy.tables()));
+            prop_assert!(node.table_usage().eq(copy.tables()));
         }
     }
 }

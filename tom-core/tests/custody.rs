@@ -3,12 +3,13 @@
 use crate::common::node::Size;
 use crate::common::{Village, Wire, small};
 use tom_core::Node;
-use tom_core::config::{Config, Open};
+use tom_core::api::{
+    Command, Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output, RecordKind, Verdict,
+};
+use tom_core::config::{NetworkSettings, Settings};
 use tom_core::entropy::Seed;
 use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::input::{Command, Input, LinkEvent, LinkId, Send};
-use tom_core::output::{Event, Output, RecordKind, State, Verdict};
 use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::open::{CustodyFrame, CustodyFrameType, place_of};
@@ -18,12 +19,10 @@ const HOUR: Span = Span::from_secs(3_600);
 /// Who is away in these tests.
 const AWAY: usize = 7;
 
-fn open() -> Config {
-    Config {
-        open: Some(Open::default()),
-        durable: true,
-        ..Config::default()
-    }
+fn open() -> Settings {
+    Settings::default()
+        .open(Some(NetworkSettings::default()))
+        .durable(true)
 }
 
 /// `n` nodes that dialled the first one and have found neighbours since.
@@ -73,7 +72,7 @@ fn holders(village: &Village, at: usize, id: MessageId) -> Option<u8> {
 /// Envelopes kept for others, over all nodes that run.
 fn kept(village: &mut Village) -> u32 {
     let there = village.houses.iter_mut().filter(|house| !house.frozen);
-    there.map(|house| house.node.vitals().kept).sum()
+    there.map(|house| house.node.network_status().kept).sum()
 }
 
 #[test]
@@ -162,7 +161,7 @@ fn a_holder_that_slept_through_the_proof_does_not_bring_the_message_back() {
     village.send(3, AWAY, b"while you slept");
     village.run(Span::from_secs(20));
     let asleep: Vec<usize> = (0..20)
-        .filter(|at| village.houses[*at].node.vitals().kept > 0)
+        .filter(|at| village.houses[*at].node.network_status().kept > 0)
         .take(1)
         .collect();
     village.stop(asleep[0]);
@@ -185,7 +184,7 @@ fn a_message_that_was_taken_back_is_nowhere() {
     assert!(kept(&mut village) >= 3);
     let recall = Input::Command(Command::Recall(id));
     assert_eq!(village.input(3, recall), Verdict::Accepted(None));
-    assert_eq!(village.state(3, id), Some(State::Expired));
+    assert_eq!(village.state(3, id), Some(MessageState::Expired));
     village.run(Span::from_secs(30));
     assert_eq!(kept(&mut village), 0);
     let again = Input::Command(Command::Recall(id));
@@ -216,7 +215,7 @@ fn a_read_receipt_waits_like_any_message() {
     village.stop(AWAY);
     back(&mut village, 3);
     village.run(Span::from_secs(60));
-    assert_eq!(village.state(3, id), Some(State::Read));
+    assert_eq!(village.state(3, id), Some(MessageState::Read));
     village.assert_sound();
 }
 
@@ -224,7 +223,7 @@ fn a_read_receipt_waits_like_any_message() {
 fn nothing_is_kept_past_its_end() {
     let mut village = without_one(5);
     let key = village.key(AWAY);
-    let mut send = Send::new(key, b"until noon");
+    let mut send = Outgoing::new(key, b"until noon");
     send.lifetime = Some(HOUR);
     let start = village.unix();
     village.send_to(3, send);
@@ -287,17 +286,17 @@ fn who_owns_the_place_of_a_recipient_does_not_own_its_mail() {
 fn a_holder_without_a_clock_keeps_a_day_and_hands_on_to_the_recipient_alone() {
     let start = Instant::from_millis(1_000);
     let keys = |n| SoftKeys::from_seed([n; 32]);
-    let storage = Heap::new(small());
+    let storage = Heap::with_capacities(small());
     let mut node: Node<Heap> =
-        Node::new(storage, keys(1), open(), Seed::new([3; 32]), start).unwrap();
+        Node::with_settings(storage, keys(1), open(), Seed::new([3; 32]), start).unwrap();
     let mut buf = vec![0; node.max_output()];
     let mut feed = |now: Instant, inputs: &mut [Input<'_>], node: &mut Node<Heap>| {
         for input in inputs {
-            let verdict = node.handle(now, core::mem::replace(input, Input::Tick));
+            let verdict = node.handle_input(now, core::mem::replace(input, Input::Tick));
             assert_eq!(verdict, Verdict::Accepted(None));
         }
         let mut sent = Vec::new();
-        while let Some(output) = node.poll(&mut buf).unwrap() {
+        while let Some(output) = node.poll_output(&mut buf).unwrap() {
             if let Output::Transmit(transmit) = output {
                 sent.push((transmit.link, transmit.bytes.to_vec()));
             }
@@ -340,7 +339,7 @@ fn a_holder_without_a_clock_keeps_a_day_and_hands_on_to_the_recipient_alone() {
     });
     let (link, bytes) = (LinkId(1), &mut store[..len.unwrap()]);
     feed(start, &mut [Input::Datagram { link, bytes }], &mut node);
-    assert_eq!(node.vitals().kept, 1);
+    assert_eq!(node.network_status().kept, 1);
     let kinds =
         |sent: &[(LinkId, Vec<u8>)]| sent.iter().map(|(_, bytes)| bytes[0]).collect::<Vec<_>>();
     let day = 24 * 3_600;
@@ -350,10 +349,10 @@ fn a_holder_without_a_clock_keeps_a_day_and_hands_on_to_the_recipient_alone() {
         let others = [CustodyFrameType::Check, CustodyFrameType::Store].map(CustodyFrameType::code);
         assert!(kinds(&sent).iter().all(|kind| !others.contains(kind)));
     }
-    assert_eq!(node.vitals().kept, 1);
+    assert_eq!(node.network_status().kept, 1);
     let end = start.plus(Span::from_secs(day));
     feed(end, &mut [Input::Tick], &mut node);
-    assert_eq!(node.vitals().kept, 0);
+    assert_eq!(node.network_status().kept, 0);
 }
 
 /// Each seal takes a key agreement, so a hundred messages that are due at once take more than one tick.
@@ -361,8 +360,8 @@ fn a_holder_without_a_clock_keeps_a_day_and_hands_on_to_the_recipient_alone() {
 fn one_tick_seals_a_few_messages_for_others_and_the_next_ones_the_rest() {
     let start = Instant::from_millis(1_000);
     let keys = |n| SoftKeys::from_seed([n; 32]);
-    let mut node: Node<Heap> = Node::new(
-        Heap::new(small()),
+    let mut node: Node<Heap> = Node::with_settings(
+        Heap::with_capacities(small()),
         keys(1),
         open(),
         Seed::new([3; 32]),
@@ -371,10 +370,10 @@ fn one_tick_seals_a_few_messages_for_others_and_the_next_ones_the_rest() {
     .unwrap();
     let mut buf = vec![0; node.max_output()];
     let mut feed = |now: Instant, input: Input<'_>| {
-        let verdict = node.handle(now, input);
+        let verdict = node.handle_input(now, input);
         assert!(matches!(verdict, Verdict::Accepted(_)), "{verdict:?}");
         let mut written = Vec::new();
-        while let Some(output) = node.poll(&mut buf).unwrap() {
+        while let Some(output) = node.poll_output(&mut buf).unwrap() {
             if let Output::Persist(record) = output {
                 written.push((record.key, record.version));
             }
@@ -382,16 +381,16 @@ fn one_tick_seals_a_few_messages_for_others_and_the_next_ones_the_rest() {
         // Nobody else gets a message before it is safe here.
         for (key, version) in &written {
             let (key, version, ok) = (*key, *version, true);
-            node.handle(now, Input::Persisted { key, version, ok });
-            while node.poll(&mut buf).unwrap().is_some() {}
+            node.handle_input(now, Input::Persisted { key, version, ok });
+            while node.poll_output(&mut buf).unwrap().is_some() {}
         }
         let kept = (written.iter()).filter(|(key, _)| key.kind == RecordKind::Custody);
-        (kept.count(), node.deadline())
+        (kept.count(), node.next_deadline())
     };
     let (unix, error) = (UnixTime::from_secs(1_800_000_000), Span::ZERO);
     feed(start, Input::Clock { unix, error });
     for _ in 0..100 {
-        let send = Send::new(*keys(2).public(), b"away");
+        let send = Outgoing::new(*keys(2).public(), b"away");
         feed(start, Input::Command(Command::Send(send)));
     }
     let now = start.plus(Span::from_secs(5));

@@ -2,9 +2,8 @@
 
 use crate::common::wire::{acked, carries, framed, keep_frames, kind, lose_envelopes, reference};
 use crate::common::{Village, Wire};
-use tom_core::error::Drop;
-use tom_core::input::{Input, Send, SendResult};
-use tom_core::output::{State, Ticket, Verdict};
+use tom_core::api::{Input, MessageState, Outgoing, SendResult, Ticket, Verdict};
+use tom_core::error::DropReason;
 use tom_core::time::Span;
 use tom_core::wire::{
     AckWriter, Body, Envelope, Frame, Head, Kind, NackCode, Proof, Reference, Secret, emit_nack,
@@ -27,9 +26,9 @@ fn states_come_in_order_over_a_relay() {
     // Each state as it is reached; a later one may overtake an earlier one.
     let states = village.states(0, id);
     assert!(states.is_sorted(), "{states:?}");
-    assert_eq!(states.first(), Some(&State::Sent));
-    assert_eq!(states.last(), Some(&State::Delivered));
-    let before = states.contains(&State::Relayed) || states.contains(&State::Passed);
+    assert_eq!(states.first(), Some(&MessageState::Sent));
+    assert_eq!(states.last(), Some(&MessageState::Delivered));
+    let before = states.contains(&MessageState::Relayed) || states.contains(&MessageState::Passed);
     assert!(before, "{states:?}");
 }
 
@@ -40,7 +39,7 @@ fn taken_is_relayed_and_passed_is_passed_and_neither_is_delivered() {
     let id = village.send(0, 2, b"hello");
     village.run(Span::from_secs(60));
     assert_eq!(village.times(2, b"hello"), 1, "it did arrive");
-    assert_eq!(village.state(0, id), Some(State::Passed));
+    assert_eq!(village.state(0, id), Some(MessageState::Passed));
     assert!(!village.is_delivered(0, id));
     assert_eq!(village.houses[0].node.stats().delivered, 0);
 }
@@ -55,7 +54,7 @@ fn taken_alone_is_relayed() {
     }));
     let id = village.send(0, 2, b"hello");
     village.run(Span::from_secs(5));
-    assert_eq!(village.state(0, id), Some(State::Relayed));
+    assert_eq!(village.state(0, id), Some(MessageState::Relayed));
 }
 
 /// DLV-1, RTE-36: a relay that says everything it can say settles nothing.
@@ -82,7 +81,7 @@ fn no_word_of_a_relay_settles_a_message() {
     let secrets = [[0; 16], [0xff; 16], *b"0123456789abcdef"];
     for secret in secrets {
         let verdict = village.inject(0, link, &framed(&ack(expiry, named, secret)));
-        assert_eq!(verdict, Verdict::Dropped(Drop::BadProof));
+        assert_eq!(verdict, Verdict::Dropped(DropReason::BadProof));
     }
     for code in [
         NackCode::TooBig,
@@ -100,7 +99,7 @@ fn no_word_of_a_relay_settles_a_message() {
         village.input(0, Input::Sent { ticket, result });
     }
     village.run(Span::from_secs(30));
-    assert_eq!(village.state(0, id), Some(State::Passed));
+    assert_eq!(village.state(0, id), Some(MessageState::Passed));
     assert!(!village.is_delivered(0, id));
 }
 
@@ -121,7 +120,7 @@ fn direct_neighbours_taken_is_no_state() {
     }));
     let id = village.send(0, 1, b"hello");
     village.run(Span::from_secs(5));
-    assert_eq!(village.states(0, id), [State::Sent]);
+    assert_eq!(village.states(0, id), [MessageState::Sent]);
 }
 
 /// Whatever comes, in whatever order: a state is never taken back.
@@ -157,18 +156,21 @@ fn states_never_go_back() {
         for id in ids {
             let states = village.states(0, id);
             assert!(states.is_sorted(), "{states:?}");
-            assert_eq!(states.last(), Some(&State::Delivered), "{seed}");
-            assert_eq!(states.iter().filter(|s| **s == State::Delivered).count(), 1);
+            assert_eq!(states.last(), Some(&MessageState::Delivered), "{seed}");
+            assert_eq!(
+                states
+                    .iter()
+                    .filter(|s| **s == MessageState::Delivered)
+                    .count(),
+                1
+            );
         }
         village.assert_sound();
     }
 }
 
-fn short(village: &Village, to: usize, secs: u64) -> Send<'static> {
-    Send {
-        lifetime: Some(Span::from_secs(secs)),
-        ..Send::new(village.key(to), b"short")
-    }
+fn short(village: &Village, to: usize, secs: u64) -> Outgoing<'static> {
+    Outgoing::new(village.key(to), b"short").lifetime(Some(Span::from_secs(secs)))
 }
 
 /// DLV-3: the end is expiry and skew.
@@ -179,9 +181,9 @@ fn unproven_message_expires_at_its_end_and_not_before() {
     let id = village.send_to(0, send);
     // 60 s of life and 300 s of skew.
     village.run(Span::from_secs(359));
-    assert_ne!(village.state(0, id), Some(State::Expired));
+    assert_ne!(village.state(0, id), Some(MessageState::Expired));
     village.run(Span::from_secs(5));
-    assert_eq!(village.state(0, id), Some(State::Expired));
+    assert_eq!(village.state(0, id), Some(MessageState::Expired));
     assert_eq!(village.houses[0].node.stats().expired, 1);
     assert_eq!(village.used(0, tom_core::error::TableName::Outbox), 0);
 }
@@ -195,10 +197,10 @@ fn late_proof_makes_an_expired_message_delivered() {
     let send = short(&village, 1, 60);
     let id = village.send_to(0, send);
     village.run(Span::from_secs(6 * 3_600));
-    assert_eq!(village.state(0, id), Some(State::Expired));
+    assert_eq!(village.state(0, id), Some(MessageState::Expired));
     village.take_all(1);
     village.run(Span::from_secs(1));
-    assert_eq!(village.states(0, id).last(), Some(&State::Delivered));
+    assert_eq!(village.states(0, id).last(), Some(&MessageState::Delivered));
     assert_eq!(village.houses[0].node.stats().late, 1);
 }
 
@@ -212,7 +214,7 @@ fn proof_a_day_after_the_end_still_counts_and_is_counted_once() {
     village.take_all(1);
     village.keep_sent = true;
     village.run(Span::from_secs(1));
-    assert_eq!(village.state(0, id), Some(State::Delivered));
+    assert_eq!(village.state(0, id), Some(MessageState::Delivered));
     assert_eq!(village.houses[0].node.stats().delivered, 1);
 }
 
@@ -227,10 +229,10 @@ fn nothing_fails_and_the_message_goes_once_there_is_a_way() {
     let (link, _) = village.link(0, 1, Wire::default());
     village.deafen(0, link, true);
     village.run(Span::from_secs(3_600));
-    assert_eq!(village.states(0, id), [State::Sent]);
+    assert_eq!(village.states(0, id), [MessageState::Sent]);
     village.cut(0, link);
     village.run(Span::from_secs(3_600));
-    assert_eq!(village.states(0, id), [State::Sent]);
+    assert_eq!(village.states(0, id), [MessageState::Sent]);
     village.link(0, 1, Wire::default());
     let took = village.run_until_delivered(0, id, Span::from_secs(10));
     assert!(
@@ -270,7 +272,11 @@ fn waits_double_up_to_an_hour() {
     let mut count = 0;
     for _ in 0..16 * 3_600 {
         village.run(Span::from_secs(1));
-        let sends = village.houses[0].node.path(id).expect("known").sends;
+        let sends = village.houses[0]
+            .node
+            .message_path(id)
+            .expect("known")
+            .sends;
         if sends > count {
             count = sends;
             times.push(village.now);
@@ -314,7 +320,7 @@ fn after_attempt_15_it_is_sealed_again_and_delivered_once() {
         .expect("a second");
     assert_eq!(Envelope::parse(fresh).expect("an envelope").head.attempt, 0);
     assert_eq!(village.times(1, b"again"), 1);
-    assert!(village.drops(1, Drop::AlreadyDelivered) > 0);
+    assert!(village.drops(1, DropReason::AlreadyDelivered) > 0);
     village.meddler = None;
     // The next copy's ACK, or that of an older one, settles it.
     let took = village.run_until_delivered(0, id, Span::from_secs(2 * 3_600));
@@ -371,7 +377,11 @@ fn flapping_links_cost_one_retry_a_second() {
         village.cut(0, link);
         village.run(Span::from_millis(50));
     }
-    let sends = village.houses[0].node.path(id).expect("known").sends;
+    let sends = village.houses[0]
+        .node
+        .message_path(id)
+        .expect("known")
+        .sends;
     assert!(sends <= 12, "{sends} in ten seconds");
     assert!(sends >= 2);
     let body = Envelope::parse(&village.carried(0)[0]).map(|e| matches!(e.body, Body::Seal { .. }));

@@ -5,9 +5,8 @@ use std::rc::Rc;
 
 use crate::common::wire::{acked, carries, framed, kind, lose_envelopes, reference};
 use crate::common::{Village, Wire};
-use tom_core::error::Drop;
-use tom_core::input::Send;
-use tom_core::output::Verdict;
+use tom_core::api::{Outgoing, Verdict};
+use tom_core::error::DropReason;
 use tom_core::time::Span;
 use tom_core::wire::{Kind, Reference};
 
@@ -30,7 +29,7 @@ fn pair(seed: u64, in_session: bool) -> (Village, Rc<RefCell<u32>>) {
     (village, lost)
 }
 
-fn ack_lost(seed: u64, in_session: bool, expected: Drop) {
+fn ack_lost(seed: u64, in_session: bool, expected: DropReason) {
     let (mut village, lost) = pair(seed, in_session);
     *lost.borrow_mut() = 2;
     let id = village.send(0, 1, b"once");
@@ -52,13 +51,13 @@ fn ack_lost(seed: u64, in_session: bool, expected: Drop) {
 /// DLV-17: acknowledged again, not handed out again.
 #[test]
 fn one_shot_with_a_lost_ack_is_acknowledged_again_and_delivered_once() {
-    ack_lost(1, false, Drop::AlreadyOpened);
+    ack_lost(1, false, DropReason::AlreadyOpened);
 }
 
 /// DLV-17: the same in session.
 #[test]
 fn session_message_with_a_lost_ack_is_acknowledged_again_and_delivered_once() {
-    ack_lost(2, true, Drop::Replay);
+    ack_lost(2, true, DropReason::Replay);
 }
 
 /// Copies that come while the application has not taken the message get no ACK; after that they do.
@@ -122,7 +121,7 @@ fn altered_copy_of_a_delivered_message_gets_no_ack() {
         let verdict = village.inject(1, link, &framed(&altered));
         assert!(matches!(verdict, Verdict::Dropped(_)), "{verdict:?}");
         if at > 20 {
-            assert_eq!(verdict, Verdict::Dropped(Drop::UnknownSession));
+            assert_eq!(verdict, Verdict::Dropped(DropReason::UnknownSession));
         }
         assert_eq!(village.houses[1].node.stats().duplicates, before);
     }
@@ -178,7 +177,7 @@ fn message_sealed_again_while_its_first_copy_waits_is_delivered_once() {
 fn equal_payloads_are_two_messages() {
     let mut village = Village::row(2, 8);
     for _ in 0..3 {
-        let send = Send::new(village.key(1), b"same");
+        let send = Outgoing::new(village.key(1), b"same");
         village.send_to(0, send);
     }
     village.run(Span::from_secs(5));

@@ -5,18 +5,14 @@ use std::collections::BTreeMap;
 
 use crate::common::wire::{acked, carries, framed, kind, lose_envelopes, reference};
 use crate::common::{Disk, Village, Wire, clock};
-use tom_core::config::Config;
-use tom_core::error::Drop;
-use tom_core::input::Input;
-use tom_core::output::{Record, RecordKind, Verdict};
+use tom_core::api::{Input, Record, RecordKind, Verdict};
+use tom_core::config::Settings;
+use tom_core::error::DropReason;
 use tom_core::time::Span;
 use tom_core::wire::{Body, Envelope, Kind, Reference};
 
-fn config() -> Config {
-    Config {
-        durable: true,
-        ..Config::default()
-    }
+fn config() -> Settings {
+    Settings::default().durable(true)
 }
 
 /// Two durable neighbours.
@@ -325,8 +321,8 @@ fn replay_after_a_restart_is_refused() {
     }
     village.run(Span::from_secs(5));
     assert_eq!(village.houses[1].received.len(), before);
-    assert!(village.drops(1, Drop::AlreadyOpened) > 0);
-    assert!(village.drops(1, Drop::Replay) > 0);
+    assert!(village.drops(1, DropReason::AlreadyOpened) > 0);
+    assert!(village.drops(1, DropReason::Replay) > 0);
 }
 
 /// The session itself survives: no new handshake after a restart of either end.
@@ -355,8 +351,8 @@ fn session_survives_a_restart_of_either_end() {
             .count();
         assert!(after <= seals + 1, "restart of {at}");
         for house in [0, 1] {
-            assert_eq!(village.drops(house, Drop::BadTag), 0);
-            assert_eq!(village.drops(house, Drop::UnknownSession), 0);
+            assert_eq!(village.drops(house, DropReason::BadTag), 0);
+            assert_eq!(village.drops(house, DropReason::UnknownSession), 0);
         }
     }
     village.run(Span::from_secs(1));

@@ -2,7 +2,7 @@
 //! seconds, nothing is lost and nothing comes twice.
 
 use crate::common::{Village, Wire};
-use tom_core::output::State;
+use tom_core::api::MessageState;
 use tom_core::time::Span;
 
 const A: usize = 0;
@@ -78,7 +78,7 @@ fn conversation(seed: u64, wire: Wire, fate: Fate) -> Span {
     for (from, id) in &ids {
         assert_eq!(
             village.state(*from, *id),
-            Some(State::Delivered),
+            Some(MessageState::Delivered),
             "{fate:?}, {seed}"
         );
     }

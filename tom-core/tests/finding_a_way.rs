@@ -2,9 +2,9 @@
 
 use crate::common::wire::{keep_frames, kind, lose_envelopes};
 use crate::common::{Village, Wire};
-use tom_core::config::{Config, Profile};
-use tom_core::error::Drop;
-use tom_core::output::State;
+use tom_core::api::MessageState;
+use tom_core::config::{Profile, Settings};
+use tom_core::error::DropReason;
 use tom_core::time::Span;
 use tom_core::wire::{Envelope, Frame, Kind, MAX_HOPS};
 
@@ -102,7 +102,11 @@ fn walk_tries_all_candidates() {
             took.is_some_and(|took| took < Span::from_secs(10)),
             "{way}: {took:?}"
         );
-        let tried = village.houses[0].node.path(id).expect("known").sends;
+        let tried = village.houses[0]
+            .node
+            .message_path(id)
+            .expect("known")
+            .sends;
         assert!(tried <= 4, "{tried} attempts for three neighbours");
     }
 }
@@ -157,11 +161,11 @@ fn ninth_relay_is_a_counted_drop() {
     assert_eq!(village.houses[10].received, []);
     assert!(!village.is_delivered(0, id));
     assert!(
-        village.drops(9, Drop::NoHops) > 0,
+        village.drops(9, DropReason::NoHops) > 0,
         "the ninth has no hop left"
     );
     for relay in 1..9 {
-        assert_eq!(village.drops(relay, Drop::NoHops), 0, "{relay}");
+        assert_eq!(village.drops(relay, DropReason::NoHops), 0, "{relay}");
     }
     assert_eq!(village.houses[9].node.stats().forwarded, 0);
 }
@@ -207,13 +211,10 @@ fn ring_without_the_recipient_goes_quiet() {
 #[test]
 fn leaf_is_never_asked_to_forward() {
     let mut village = Village::new(11);
-    let a = village.add(Config::default());
-    let leaf = village.add(Config {
-        profile: Profile::Leaf,
-        ..Config::default()
-    });
-    let relay = village.add(Config::default());
-    let b = village.add(Config::default());
+    let a = village.add(Settings::default());
+    let leaf = village.add(Settings::default().profile(Profile::Leaf));
+    let relay = village.add(Settings::default());
+    let b = village.add(Settings::default());
     village.link(a, leaf, Wire::default());
     village.link(a, relay, Wire::default());
     village.link(leaf, b, Wire::default());
@@ -269,7 +270,7 @@ fn message_without_any_neighbour_goes_when_one_comes() {
         took.is_some_and(|took| took < Span::from_secs(1)),
         "{took:?}"
     );
-    assert_eq!(village.states(0, id).last(), Some(&State::Delivered));
+    assert_eq!(village.states(0, id).last(), Some(&MessageState::Delivered));
 }
 
 /// RTE-18: what a neighbour merely answered is not vouched for to others later.

@@ -1,7 +1,7 @@
 //! A first message to somebody reachable over relays only.
 
 use crate::common::{Village, Wire};
-use tom_core::output::State;
+use tom_core::api::MessageState;
 use tom_core::time::Span;
 
 /// Over three links of 60 ms each, with nothing known in advance, within 500 ms.
@@ -22,7 +22,7 @@ fn is_delivered_over_two_relays_within_half_a_second() {
     assert!(took <= Span::from_millis(500), "{took:?}");
     assert_eq!(village.payloads(3), [b"hello"]);
     village.run(Span::from_secs(1));
-    assert_eq!(village.state(0, id), Some(State::Delivered));
+    assert_eq!(village.state(0, id), Some(MessageState::Delivered));
 }
 
 #[test]
@@ -31,13 +31,13 @@ fn direct_message_is_delivered_and_the_next_one_goes_in_session() {
     village.link(0, 1, Wire::default());
     let id = village.send(0, 1, b"one");
     village.run(Span::from_secs(1));
-    assert_eq!(village.state(0, id), Some(State::Delivered));
+    assert_eq!(village.state(0, id), Some(MessageState::Delivered));
     let id = village.send(0, 1, b"two");
     village.run(Span::from_secs(1));
-    assert_eq!(village.state(0, id), Some(State::Delivered));
+    assert_eq!(village.state(0, id), Some(MessageState::Delivered));
     let id = village.send(1, 0, b"three");
     village.run(Span::from_secs(1));
-    assert_eq!(village.state(1, id), Some(State::Delivered));
+    assert_eq!(village.state(1, id), Some(MessageState::Delivered));
     assert!(!village.houses[1].received[0].in_session);
     assert!(village.houses[1].received[1].in_session);
     assert!(village.houses[0].received[0].in_session);
@@ -61,5 +61,5 @@ fn too_long_for_a_one_shot_goes_in_the_session_it_waited_for() {
     village.run(Span::from_secs(1));
     assert_eq!(village.payloads(2), [long.as_slice()]);
     assert!(village.houses[2].received[0].in_session);
-    assert_eq!(village.state(0, id), Some(State::Delivered));
+    assert_eq!(village.state(0, id), Some(MessageState::Delivered));
 }

@@ -5,16 +5,15 @@
 )]
 
 use crate::common::{Village, Wire, small};
-use tom_core::config::Config;
-use tom_core::error::{Drop, Full, Refusal, TableName};
-use tom_core::input::{Command, Input, LinkEvent, LinkId, Send};
-use tom_core::output::{State, Verdict};
-use tom_core::storage::Limits;
+use tom_core::api::{Command, Input, LinkEvent, LinkId, MessageState, Outgoing, Verdict};
+use tom_core::config::Settings;
+use tom_core::error::{DropReason, Full, Refusal, TableName};
+use tom_core::storage::Capacities;
 use tom_core::time::Span;
 
 /// Everything but what a refusal may change: all tables' fill.
 fn fills(village: &Village, house: usize) -> Vec<(TableName, u32)> {
-    let tables = village.houses[house].node.tables();
+    let tables = village.houses[house].node.table_usage();
     tables
         .iter()
         .map(|entry| (entry.table, entry.len))
@@ -28,24 +27,20 @@ fn full(table: TableName, capacity: u32) -> Verdict {
 #[test]
 fn full_outbox_refuses_and_settling_makes_room() {
     let mut village = Village::new(1);
-    let limits = Limits {
-        outbox: 8,
-        proofs: 16,
-        ..small()
-    };
-    village.add_with(Config::default(), limits);
-    village.add(Config::default());
+    let limits = small().outbox(8).proofs(16);
+    village.add_with(Settings::default(), limits);
+    village.add(Settings::default());
     let ids: Vec<_> = (0..8u8).map(|n| village.send(0, 1, &[n])).collect();
     let before = fills(&village, 0);
     for _ in 0..3 {
-        let send = Send::new(village.key(1), b"ninth");
+        let send = Outgoing::new(village.key(1), b"ninth");
         assert_eq!(village.try_send(0, send), full(TableName::Outbox, 8));
     }
     assert_eq!(fills(&village, 0), before);
     village.link(0, 1, Wire::default());
     village.run(Span::from_secs(2));
     for id in ids {
-        assert_eq!(village.state(0, id), Some(State::Delivered));
+        assert_eq!(village.state(0, id), Some(MessageState::Delivered));
     }
     assert_eq!(village.used(0, TableName::Outbox), 0);
     village.send(0, 1, b"room again");
@@ -56,16 +51,13 @@ fn full_outbox_refuses_and_settling_makes_room() {
 #[test]
 fn full_payload_blocks_refuse() {
     let mut village = Village::new(2);
-    let limits = Limits {
-        blocks: 256 + 256,
-        ..small()
-    };
-    village.add_with(Config::default(), limits);
-    village.add(Config::default());
+    let limits = small().blocks(256 + 256);
+    village.add_with(Settings::default(), limits);
+    village.add(Settings::default());
     let mut accepted = 0;
     let long = vec![1; 16_000];
     loop {
-        let send = Send::new(village.key(1), &long);
+        let send = Outgoing::new(village.key(1), &long);
         match village.try_send(0, send) {
             Verdict::Accepted(_) => accepted += 1,
             refused => {
@@ -76,7 +68,7 @@ fn full_payload_blocks_refuse() {
         assert!(accepted < 100);
     }
     let before = fills(&village, 0);
-    let send = Send::new(village.key(1), &long);
+    let send = Outgoing::new(village.key(1), &long);
     assert_eq!(village.try_send(0, send), full(TableName::Blocks, 512));
     assert_eq!(fills(&village, 0), before);
     village.link(0, 1, Wire::default());
@@ -92,19 +84,16 @@ fn full_payload_blocks_refuse() {
 #[test]
 fn full_contacts_refuse_while_messages_hold_them() {
     let mut village = Village::new(3);
-    let limits = Limits {
-        contacts: 16,
-        ..small()
-    };
-    village.add_with(Config::default(), limits);
+    let limits = small().contacts(16);
+    village.add_with(Settings::default(), limits);
     for _ in 0..17 {
-        village.add(Config::default());
+        village.add(Settings::default());
     }
     for to in 1..=16 {
         village.send(0, to, b"held");
     }
     let before = fills(&village, 0);
-    let send = Send::new(village.key(17), b"one too many");
+    let send = Outgoing::new(village.key(17), b"one too many");
     assert_eq!(village.try_send(0, send), full(TableName::Contacts, 16));
     assert_eq!(fills(&village, 0), before);
     // What it knows still works.
@@ -117,18 +106,15 @@ fn full_contacts_refuse_while_messages_hold_them() {
 #[test]
 fn strangers_do_not_push_out_chosen_contacts() {
     let mut village = Village::new(4);
-    let limits = Limits {
-        contacts: 16,
-        ..small()
-    };
-    let target = village.add_with(Config::default(), limits);
-    let friend = village.add(Config::default());
+    let limits = small().contacts(16);
+    let target = village.add_with(Settings::default(), limits);
+    let friend = village.add(Settings::default());
     village.link(target, friend, Wire::default());
     village.run(Span::from_millis(100));
     village.send(target, friend, b"hello");
     village.run(Span::from_secs(1));
     for _ in 0..60 {
-        let stranger = village.add(Config::default());
+        let stranger = village.add(Settings::default());
         let (link, _) = village.link(stranger, target, Wire::default());
         village.run(Span::from_millis(50));
         village.send(stranger, target, b"spam");
@@ -158,14 +144,8 @@ fn strangers_do_not_push_out_chosen_contacts() {
 fn full_inbox_refuses_without_ack_and_loses_nothing() {
     for in_session in [false, true] {
         let mut village = Village::new(5);
-        village.add(Config::default());
-        village.add_with(
-            Config::default(),
-            Limits {
-                inbox: 8,
-                ..small()
-            },
-        );
+        village.add(Settings::default());
+        village.add_with(Settings::default(), small().inbox(8));
         village.link(0, 1, Wire::default());
         village.run(Span::from_millis(100));
         if in_session {
@@ -175,7 +155,7 @@ fn full_inbox_refuses_without_ack_and_loses_nothing() {
         village.houses[1].takes = false;
         let ids: Vec<_> = (0..20u8).map(|n| village.send(0, 1, &[n])).collect();
         village.run(Span::from_secs(10));
-        assert!(village.drops(1, Drop::InboxFull) > 0);
+        assert!(village.drops(1, DropReason::InboxFull) > 0);
         assert_eq!(village.used(1, TableName::Inbox), 8);
         assert!(ids.iter().all(|id| !village.is_delivered(0, *id)));
         village.houses[1].takes = true;
@@ -192,13 +172,10 @@ fn full_inbox_refuses_without_ack_and_loses_nothing() {
 #[test]
 fn full_link_table_refuses_and_the_others_go_on() {
     let mut village = Village::new(6);
-    let limits = Limits {
-        links: 2,
-        ..small()
-    };
-    village.add_with(Config::default(), limits);
+    let limits = small().links(2);
+    village.add_with(Settings::default(), limits);
     for _ in 0..3 {
-        village.add(Config::default());
+        village.add(Settings::default());
     }
     village.link(0, 1, Wire::default());
     village.link(0, 2, Wire::default());
@@ -219,7 +196,7 @@ fn full_link_table_refuses_and_the_others_go_on() {
     assert_eq!(fills(&village, 0), before);
     assert_eq!(
         village.inject(0, LinkId(99), &[]),
-        Verdict::Dropped(Drop::UnknownLink)
+        Verdict::Dropped(DropReason::UnknownLink)
     );
     for to in [1, 2] {
         let id = village.send(0, to, b"x");
@@ -233,14 +210,8 @@ fn full_link_table_refuses_and_the_others_go_on() {
 #[test]
 fn full_table_of_opened_one_shots_refuses_them_and_sessions_go_on() {
     let mut village = Village::new(7);
-    let target = village.add_with(
-        Config::default(),
-        Limits {
-            opened: 64,
-            ..small()
-        },
-    );
-    let friend = village.add(Config::default());
+    let target = village.add_with(Settings::default(), small().opened(64));
+    let friend = village.add(Settings::default());
     village.link(target, friend, Wire::default());
     village.run(Span::from_millis(100));
     village.send(friend, target, b"hello");
@@ -248,7 +219,7 @@ fn full_table_of_opened_one_shots_refuses_them_and_sessions_go_on() {
     // Strangers fill the table, each within its share.
     let mut refused = 0;
     for n in 0..80u8 {
-        let stranger = village.add(Config::default());
+        let stranger = village.add(Settings::default());
         village.link(
             stranger,
             target,
@@ -267,7 +238,7 @@ fn full_table_of_opened_one_shots_refuses_them_and_sessions_go_on() {
     }
     assert!(refused >= 16, "{refused}");
     assert_eq!(village.used(target, TableName::Opened), 64);
-    assert!(village.drops(target, Drop::OpenedFull) >= 16);
+    assert!(village.drops(target, DropReason::OpenedFull) >= 16);
     let id = village.send(friend, target, b"in session");
     village.run(Span::from_secs(1));
     assert!(village.is_delivered(friend, id));
@@ -280,15 +251,9 @@ fn full_table_of_opened_one_shots_refuses_them_and_sessions_go_on() {
 #[test]
 fn one_sender_fills_its_share_only() {
     let mut village = Village::new(8);
-    let target = village.add_with(
-        Config::default(),
-        Limits {
-            opened: 64,
-            ..small()
-        },
-    );
-    let loud = village.add(Config::default());
-    let quiet = village.add(Config::default());
+    let target = village.add_with(Settings::default(), small().opened(64));
+    let loud = village.add(Settings::default());
+    let quiet = village.add(Settings::default());
     village.link(loud, target, Wire::default());
     village.link(quiet, target, Wire::default());
     village.run(Span::from_millis(100));
@@ -314,16 +279,10 @@ fn one_sender_fills_its_share_only() {
 #[test]
 fn full_forward_table_hurts_nobody_else() {
     let mut village = Village::new(9);
-    village.add(Config::default());
-    let relay = village.add_with(
-        Config::default(),
-        Limits {
-            forwards: 8,
-            ..small()
-        },
-    );
-    village.add(Config::default());
-    village.add(Config::default());
+    village.add(Settings::default());
+    let relay = village.add_with(Settings::default(), small().forwards(8));
+    village.add(Settings::default());
+    village.add(Settings::default());
     for other in [0, 2, 3] {
         village.link(relay, other, Wire::default());
     }
@@ -336,7 +295,7 @@ fn full_forward_table_hurts_nobody_else() {
     village.input(relay, Input::Link(LinkEvent::Blocked { link }));
     let stuck: Vec<_> = (0..50u8).map(|n| village.send(0, 2, &[n])).collect();
     village.run(Span::from_millis(100));
-    assert!(village.drops(relay, Drop::ForwardFull) > 0);
+    assert!(village.drops(relay, DropReason::ForwardFull) > 0);
     village.run(Span::from_millis(2_400));
     let id = village.send(3, 0, b"past the jam");
     let took = village.run_until_delivered(3, id, Span::from_secs(10));
@@ -363,8 +322,8 @@ fn outputs_not_drained_push_back() {
     let node = &mut village.houses[0].node;
     let mut accepted = 0;
     let refusal = loop {
-        let send = Input::Command(Command::Send(Send::new(key, b"x")));
-        match node.handle(now, send) {
+        let send = Input::Command(Command::Send(Outgoing::new(key, b"x")));
+        match node.handle_input(now, send) {
             Verdict::Accepted(_) => accepted += 1,
             other => break other,
         }
@@ -384,12 +343,9 @@ fn outputs_not_drained_push_back() {
 #[test]
 fn smallest_tables_deliver_in_the_end() {
     let mut village = Village::new(11);
-    let config = Config {
-        max_envelope: 1_200,
-        ..Config::default()
-    };
+    let config = Settings::default().max_envelope(1_200);
     for _ in 0..3 {
-        village.add_with(config, Limits::minimum());
+        village.add_with(config, Capacities::minimum());
     }
     village.link(0, 1, Wire::default());
     village.link(1, 2, Wire::default());

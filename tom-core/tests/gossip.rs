@@ -4,10 +4,9 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use crate::common::{Village, Wire, small};
-use tom_core::config::{Config, Open};
-use tom_core::error::{Drop, Full, Misuse, Refusal, TableName};
-use tom_core::input::{Command, Input, LinkId};
-use tom_core::output::Verdict;
+use tom_core::api::{Command, Input, LinkId, Verdict};
+use tom_core::config::{NetworkSettings, Settings};
+use tom_core::error::{DropReason, Full, Misuse, Refusal, TableName};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::open::{GossipFrame, GossipId, HaveWriter};
 
@@ -16,14 +15,8 @@ const HAVE: u8 = 18;
 const GRAFT: u8 = 19;
 const PRUNE: u8 = 20;
 
-fn open(heard: u32) -> Config {
-    Config {
-        open: Some(Open {
-            heard,
-            ..Open::default()
-        }),
-        ..Config::default()
-    }
+fn open(heard: u32) -> Settings {
+    Settings::default().open(Some(NetworkSettings::default().heard(heard)))
 }
 
 /// `n` nodes that dialled the first one and have found neighbours since.
@@ -273,13 +266,17 @@ fn nothing_is_heard_again_after_its_id_is_forgotten() {
     assert_eq!(village.inject(0, at, &last), Verdict::Accepted(None));
     let beyond = gossip_until(unix + 90 + 301, 0, b"ahead");
     let verdict = village.inject(0, at, &beyond);
-    assert_eq!(verdict, Verdict::Dropped(Drop::ExpiryTooFar));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::ExpiryTooFar));
     // Until both clocks are sure that it is over it is known, then it is refused for its age.
     for _ in 0..100 {
         village.run(Span::from_secs(10));
         let at = link(&village, 0, 1);
         let over = village.unix() > u64::from(unix) + 90 + 300 + 300;
-        let why = if over { Drop::Expired } else { Drop::Duplicate };
+        let why = if over {
+            DropReason::Expired
+        } else {
+            DropReason::Duplicate
+        };
         assert_eq!(village.inject(0, at, &last), Verdict::Dropped(why));
     }
     assert_eq!(times(&village, 0, b"ahead"), 1);
@@ -298,7 +295,7 @@ fn a_node_with_all_ids_taken_hears_nothing_more_until_some_are_over() {
     village.run(Span::from_secs(2));
     assert_eq!(village.houses[little].heard.len(), 64);
     assert_eq!(village.houses[3].heard.len(), 70, "the others heard all");
-    assert!(village.drops(little, Drop::RateLimited) >= 6);
+    assert!(village.drops(little, DropReason::RateLimited) >= 6);
     let full = Full {
         table: TableName::Heard,
         capacity: 64,
@@ -321,7 +318,7 @@ fn more_than_is_kept_in_one_datagram_comes_again_later() {
     let at = link(&village, little, 0);
     let all: Vec<_> = (0..20).map(|n| gossip(&village, 0, &[n])).collect();
     let verdict = village.inject(little, at, &all.concat());
-    assert_eq!(verdict, Verdict::Dropped(Drop::Backpressure));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::Backpressure));
     assert_eq!(village.houses[little].heard.len(), 16);
     for frame in &all[16..] {
         assert_eq!(village.inject(little, at, frame), Verdict::Accepted(None));
@@ -333,7 +330,7 @@ fn more_than_is_kept_in_one_datagram_comes_again_later() {
 fn a_flood_ends_at_the_neighbour() {
     let mut village = crowd(4, 10);
     let at = link(&village, 0, 1);
-    let limited = Verdict::Dropped(Drop::RateLimited);
+    let limited = Verdict::Dropped(DropReason::RateLimited);
     let mut taken = 0;
     for n in 0..1_000u32 {
         let frame = gossip(&village, 0, &n.to_le_bytes());
@@ -398,14 +395,14 @@ fn a_much_shorter_way_changes_the_tree() {
 #[test]
 fn only_neighbours_take_part() {
     let mut village = crowd(3, 12);
-    let shut = village.add(Config::default());
+    let shut = village.add(Settings::default());
     let (at, to) = village.link(shut, 0, Wire::default());
     village.run(Span::from_secs(1));
     let frame = gossip(&village, 0, b"psst");
     let verdict = village.inject(shut, at, &frame);
-    assert_eq!(verdict, Verdict::Dropped(Drop::UnknownFrame));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::UnknownFrame));
     let verdict = village.inject(0, to, &frame);
-    assert_eq!(verdict, Verdict::Dropped(Drop::WrongLink));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::WrongLink));
     let verdict = say(&mut village, shut, b"psst");
     let misuse = |misuse| Verdict::Refused(Refusal::Misuse(misuse));
     assert_eq!(verdict, misuse(Misuse::NotOpen));

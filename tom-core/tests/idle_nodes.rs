@@ -7,14 +7,13 @@ use std::rc::Rc;
 use crate::common::node::{Inhabitant, Size};
 use crate::common::{Village, Wire};
 use tom_core::Node;
-use tom_core::config::{CARRIED_BY_ALL, Config};
+use tom_core::api::{Deadline, Input, Outgoing, Output, ShortBuffer, Verdict};
+use tom_core::config::{CARRIED_BY_ALL, Settings};
 use tom_core::entropy::Seed;
 use tom_core::identity::{Keys, SoftKeys};
-use tom_core::input::{Input, Send};
-use tom_core::output::{Deadline, Output, ShortBuffer, Verdict};
-use tom_core::report::PathReport;
+use tom_core::report::MessagePath;
 use tom_core::stats::Stats;
-use tom_core::storage::{Heap, Limits, TableUse};
+use tom_core::storage::{Capacities, Heap, TableUsage};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
 
@@ -37,16 +36,17 @@ struct Weighed {
 
 impl Weighed {
     fn new(
-        storage: fn(Limits) -> Heap,
-        limits: Limits,
-        config: Config,
+        storage: fn(Capacities) -> Heap,
+        limits: Capacities,
+        config: Settings,
         taken: Rc<Cell<Taken>>,
     ) -> Self {
         let mut node = None;
         let building = allocation_counter::measure(|| {
             let keys = SoftKeys::from_seed(IDENTITY);
             let storage = storage(limits);
-            node = Node::new(storage, keys, config, Seed::new([7; 32]), Instant::ZERO).ok();
+            node =
+                Node::with_settings(storage, keys, config, Seed::new([7; 32]), Instant::ZERO).ok();
         });
         taken.set(Taken {
             bytes: building.bytes_current,
@@ -69,28 +69,28 @@ impl Weighed {
 }
 
 impl Inhabitant for Weighed {
-    fn handle(&mut self, now: Instant, input: Input<'_>) -> Verdict {
-        self.weigh(|node| node.handle(now, input))
+    fn handle_input(&mut self, now: Instant, input: Input<'_>) -> Verdict {
+        self.weigh(|node| node.handle_input(now, input))
     }
 
-    fn poll<'b>(&mut self, buf: &'b mut [u8]) -> Result<Option<Output<'b>>, ShortBuffer> {
-        self.weigh(|node| node.poll(buf))
+    fn poll_output<'b>(&mut self, buf: &'b mut [u8]) -> Result<Option<Output<'b>>, ShortBuffer> {
+        self.weigh(|node| node.poll_output(buf))
     }
 
-    fn deadline(&self) -> Option<Deadline> {
-        self.node.deadline()
+    fn next_deadline(&self) -> Option<Deadline> {
+        self.node.next_deadline()
     }
 
     fn stats(&self) -> &Stats {
         self.node.stats()
     }
 
-    fn tables(&self) -> Vec<TableUse> {
-        self.node.tables().collect()
+    fn table_usage(&self) -> Vec<TableUsage> {
+        self.node.table_usage().collect()
     }
 
-    fn path(&mut self, id: MessageId) -> Option<PathReport> {
-        self.node.path(id)
+    fn message_path(&mut self, id: MessageId) -> Option<MessagePath> {
+        self.node.message_path(id)
     }
 
     fn max_payload(&mut self) -> usize {
@@ -107,19 +107,16 @@ impl Inhabitant for Weighed {
 
 /// Four neighbours that greeted, somebody it has a session with, somebody it never reached, and then
 /// nothing for minutes: what the node has taken.
-fn idle(storage: fn(Limits) -> Heap, limits: Limits) -> Taken {
+fn idle(storage: fn(Capacities) -> Heap, limits: Capacities) -> Taken {
     let taken = Rc::new(Cell::new(Taken::default()));
-    let config = Config {
-        max_envelope: CARRIED_BY_ALL,
-        ..Config::default()
-    };
+    let config = Settings::default().max_envelope(CARRIED_BY_ALL);
     let mut village = Village::new(1);
     village.add_keyed(config, Size::Heap(limits), IDENTITY, true);
     let weighed = Weighed::new(storage, limits, config, Rc::clone(&taken));
     village.houses[0].node = Box::new(weighed);
     village.input(0, crate::common::clock(crate::common::EPOCH));
     for at in 1..5 {
-        village.add(Config::default());
+        village.add(Settings::default());
         village.link(0, at, Wire::default());
     }
     village.run(Span::from_secs(1));
@@ -128,14 +125,11 @@ fn idle(storage: fn(Limits) -> Heap, limits: Limits) -> Taken {
     assert!(village.is_delivered(0, id));
     let absent = *SoftKeys::from_seed([99; 32]).public();
     let lifetime = Some(Span::from_secs(5));
-    let send = Send {
-        lifetime,
-        ..Send::new(absent, b"nobody is there")
-    };
+    let send = Outgoing::new(absent, b"nobody is there").lifetime(lifetime);
     village.send_to(0, send);
     village.run(Span::from_secs(400));
 
-    let tables = village.houses[0].node.tables();
+    let tables = village.houses[0].node.table_usage();
     let used = |name: &str| {
         let found = tables
             .iter()
@@ -149,8 +143,8 @@ fn idle(storage: fn(Limits) -> Heap, limits: Limits) -> Taken {
 }
 
 /// A node on memory taken as it is needed, in bytes, itself included.
-fn idle_bytes(limits: Limits) -> usize {
-    let taken = idle(Heap::lazy, limits);
+fn idle_bytes(limits: Capacities) -> usize {
+    let taken = idle(Heap::on_demand, limits);
     assert!(taken.asked > 0);
     let held = usize::try_from(taken.bytes).expect("more taken than given back");
     println!("{} B of its own, {held} B taken", size_of::<Node<Heap>>());
@@ -159,20 +153,24 @@ fn idle_bytes(limits: Limits) -> usize {
 
 #[test]
 fn an_idle_light_node_takes_at_most_8_kb() {
-    let bytes = idle_bytes(Limits::sim_light());
+    let bytes = idle_bytes(Capacities::sim_light());
     assert!(bytes <= 8_192, "{bytes}");
 }
 
 #[test]
 fn an_idle_full_node_takes_at_most_16_kb() {
-    let bytes = idle_bytes(Limits::sim_full());
+    let bytes = idle_bytes(Capacities::sim_full());
     assert!(bytes <= 16_384, "{bytes}");
 }
 
 /// MEM-1: sized once, a node never asks for memory again.
 #[test]
 fn sized_once_takes_nothing_afterwards() {
-    for limits in [Limits::sim_light(), Limits::phone(), Limits::desktop()] {
-        assert_eq!(idle(Heap::new, limits).asked, 0);
+    for limits in [
+        Capacities::sim_light(),
+        Capacities::phone(),
+        Capacities::desktop(),
+    ] {
+        assert_eq!(idle(Heap::with_capacities, limits).asked, 0);
     }
 }

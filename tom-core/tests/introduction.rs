@@ -1,11 +1,9 @@
 //! After talking over a relay two ends meet; when their link goes they go on over the relay.
 
 use crate::common::{Disk, Village, Wire, small, up};
-use tom_core::config::Config;
-use tom_core::error::{Drop, Refusal};
-use tom_core::input::LinkId;
-use tom_core::output::{State, Verdict};
-use tom_core::storage::Limits;
+use tom_core::api::{LinkId, MessageState, Verdict};
+use tom_core::config::Settings;
+use tom_core::error::{DropReason, Refusal};
 use tom_core::time::Span;
 
 /// A, relay, B; dials succeed after 30 ms.
@@ -44,10 +42,7 @@ fn durable_nodes_meet_as_well() {
     let mut village = Village::new(1);
     village.dial = Some(Span::from_millis(30));
     for at in 0..3 {
-        village.add(Config {
-            durable: true,
-            ..Config::default()
-        });
+        village.add(Settings::default().durable(true));
         village.houses[at].disk = Disk::Slow;
         if at > 0 {
             village.link(at - 1, at, Wire::default());
@@ -76,7 +71,7 @@ fn one_of_two_links_stays_in_whatever_order_they_come() {
                 assert_eq!(village.links(0, 1).len(), 1, "{seed} {first} {apart}");
                 let id = village.send(0, 1, b"over what is left");
                 village.run(Span::from_secs(1));
-                assert_eq!(village.state(0, id), Some(State::Delivered));
+                assert_eq!(village.state(0, id), Some(MessageState::Delivered));
             }
         }
     }
@@ -181,13 +176,10 @@ fn failed_dials_are_repeated_while_messages_flow() {
 #[test]
 fn dial_whose_link_finds_no_room_is_repeated() {
     let mut village = Village::new(15);
-    let limits = Limits {
-        links: 2,
-        ..small()
-    };
-    village.add_with(Config::default(), limits);
+    let limits = small().links(2);
+    village.add_with(Settings::default(), limits);
     for _ in 0..3 {
-        village.add(Config::default());
+        village.add(Settings::default());
     }
     for (a, b) in [(0, 1), (1, 2), (0, 3)] {
         village.link(a, b, Wire::default());
@@ -232,8 +224,8 @@ fn crossed_handshakes_leave_both_able_to_send_in_session() {
         for house in [0, 1] {
             let last = village.houses[house].received.last().expect("some");
             assert!(last.in_session, "{seed}");
-            assert_eq!(village.drops(house, Drop::UnknownSession), 0);
-            assert_eq!(village.drops(house, Drop::BadTag), 0);
+            assert_eq!(village.drops(house, DropReason::UnknownSession), 0);
+            assert_eq!(village.drops(house, DropReason::BadTag), 0);
             assert_eq!(village.houses[house].received.len(), 201);
         }
         village.assert_sound();

@@ -1,14 +1,11 @@
 //! Nodes that know one other at first come to know the network. Spec: overlay.
 
 use crate::common::{Village, Wire, small};
-use tom_core::config::{Config, Open};
+use tom_core::config::{NetworkSettings, Settings};
 use tom_core::time::Span;
 
-fn open() -> Config {
-    Config {
-        open: Some(Open::default()),
-        ..Config::default()
-    }
+fn open() -> Settings {
+    Settings::default().open(Some(NetworkSettings::default()))
 }
 
 /// `n` nodes that dial the first one; every `hidden`-th cannot be dialled.
@@ -31,12 +28,14 @@ fn nodes_that_know_one_seed_find_neighbours_within_seconds() {
     let mut village = crowd(20, 0, 1);
     village.run(Span::from_secs(3));
     let houses = village.houses.iter_mut();
-    let found: Vec<u32> = houses.map(|it| it.node.vitals().neighbours).collect();
+    let found: Vec<u32> = houses
+        .map(|it| it.node.network_status().neighbours)
+        .collect();
     assert!(found.iter().all(|n| *n >= 2), "{found:?}");
     assert!(found.iter().sum::<u32>() >= 5 * 20, "{found:?}");
     village.run(Span::from_secs(180));
     for at in 0..20 {
-        let vitals = village.houses[at].node.vitals();
+        let vitals = village.houses[at].node.network_status();
         assert!(
             vitals.neighbours >= 5 && vitals.peers >= 12,
             "{at}: {vitals:?}"

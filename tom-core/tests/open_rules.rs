@@ -3,10 +3,10 @@
 
 use crate::common::node::Size;
 use crate::common::{EPOCH, Village, Wire, small};
-use tom_core::config::{Config, Open};
-use tom_core::error::Drop;
+use tom_core::api::{self, Input, LinkId, Outgoing};
+use tom_core::config::{NetworkSettings, Settings};
+use tom_core::error::DropReason;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::input::{self, Input, LinkId, Send};
 use tom_core::time::Span;
 use tom_core::wire::open::{
     Attachment, Beat, BeatHead, BeatWriter, FoundWriter, OpenFrame, PeersWriter,
@@ -16,27 +16,20 @@ use tom_core::wire::{
 };
 
 /// A node that is content with one neighbour.
-fn few() -> Open {
-    Open {
-        wanted: 1,
-        most: 3,
-        ..Open::default()
-    }
+fn few() -> NetworkSettings {
+    NetworkSettings::default().wanted(1).most(3)
 }
 
 /// House 0 is an open node; nobody else is there yet.
-fn host(open: Open) -> Village {
+fn host(open: NetworkSettings) -> Village {
     let mut village = Village::new(1);
     village.keep_sent = true;
     village.add_with(config(open), small());
     village
 }
 
-fn config(open: Open) -> Config {
-    Config {
-        open: Some(open),
-        ..Config::default()
-    }
+fn config(open: NetworkSettings) -> Settings {
+    Settings::default().open(Some(open))
 }
 
 fn keys(n: u8) -> SoftKeys {
@@ -61,7 +54,7 @@ fn hello(features: u32) -> Vec<u8> {
 
 /// Somebody dials the host, and says nothing by itself. The host's name of the link.
 fn silent(village: &mut Village, n: u8) -> LinkId {
-    let at = village.add_keyed(Config::default(), Size::Heap(small()), [n; 32], true);
+    let at = village.add_keyed(Settings::default(), Size::Heap(small()), [n; 32], true);
     village.houses[at].frozen = true;
     village.link(at, 0, Wire::default()).1
 }
@@ -228,7 +221,7 @@ fn neighbours_hear_at_once_that_a_node_has_moved() {
     village.run(Span::from_secs(5));
     for last in [7, 8] {
         let place = place(last);
-        let moved = input::Command::Candidates(&place);
+        let moved = api::Command::Candidates(&place);
         village.input(0, Input::Command(moved));
         village.run(Span::from_millis(1_100));
         for link in links {
@@ -244,12 +237,9 @@ fn what_neighbours_see_is_told_unless_the_driver_forbids_it() {
     for tell_seen in [true, false] {
         let mut village = Village::new(1);
         village.keep_sent = true;
-        let config = Config {
-            tell_seen,
-            ..config(few())
-        };
+        let config = config(few()).tell_seen(tell_seen);
         village.add_with(config, small());
-        let none = input::Command::Candidates(&[0]);
+        let none = api::Command::Candidates(&[0]);
         village.input(0, Input::Command(none));
         let seen = place(7);
         let links = [1, 2].map(|n| neighbour(&mut village, n));
@@ -272,7 +262,7 @@ fn whom_the_driver_dialled_is_told_of_others_by_a_node_with_neighbours_enough() 
     let mut village = host(few());
     neighbour(&mut village, 1);
     village.run(Span::from_secs(5));
-    let at = village.add_keyed(Config::default(), Size::Heap(small()), [2; 32], true);
+    let at = village.add_keyed(Settings::default(), Size::Heap(small()), [2; 32], true);
     village.houses[at].frozen = true;
     let (link, _) = village.link(0, at, Wire::default());
     assert!(told(&village, link, 12).is_empty());
@@ -292,12 +282,12 @@ fn a_neighbour_that_asks_too_much_waits() {
     }
     let answered = told(&village, asks, 15).len() as u64;
     assert!((8..=120).contains(&answered), "{answered}");
-    assert_eq!(village.drops(0, Drop::RateLimited), 200 - answered);
+    assert_eq!(village.drops(0, DropReason::RateLimited), 200 - answered);
     for at in 0..31 {
         village.inject(0, tells, &peers(at * 8 + 3..at * 8 + 11));
     }
-    assert!(village.houses[0].node.vitals().peers <= 240);
-    assert!(village.drops(0, Drop::RateLimited) > 200 - answered);
+    assert!(village.houses[0].node.network_status().peers <= 240);
+    assert!(village.drops(0, DropReason::RateLimited) > 200 - answered);
 }
 
 /// OVL-10.
@@ -330,7 +320,7 @@ fn who_wants_to_be_dialled_is_dialled_by_whoever_is_named() {
     assert_eq!(village.houses[0].dials, [*keys(2).public()]);
     village.inject(0, link, &meet(handle(9), 3));
     village.inject(0, link, &meet(Handle::NONE, 3));
-    assert_eq!(village.drops(0, Drop::WrongLink), 2);
+    assert_eq!(village.drops(0, DropReason::WrongLink), 2);
     let other = neighbour(&mut village, 4);
     village.inject(0, link, &meet(Handle::NONE, 1));
     let passed = told(&village, other, 13).pop().expect("passed on");
@@ -357,11 +347,7 @@ fn somebody_is_dialled_now_and_then() {
 #[test]
 fn a_neighbour_far_away_gives_way_to_one_much_nearer() {
     // Two of the four are the choice of the node's secret and stay whatever comes. Spec OVL-11.
-    let four = Open {
-        wanted: 4,
-        most: 8,
-        ..few()
-    };
+    let four = few().wanted(4).most(8);
     let mut village = host(four);
     village.dial = Some(Span::from_millis(10));
     let houses = [2, 3, 4, 5, 6]
@@ -387,7 +373,7 @@ fn a_neighbour_far_away_gives_way_to_one_much_nearer() {
         }
     }
     let ways: Vec<LinkId> = far.iter().flat_map(|at| village.links(0, *at)).collect();
-    assert_eq!(village.houses[0].node.vitals().neighbours, 4);
+    assert_eq!(village.houses[0].node.network_status().neighbours, 4);
     village.inject(0, link, &peers(6..7));
     let parted = |it: &Village| {
         let bye = |way: &&LinkId| answers(it, **way).contains(&(Attachment::Bye as u8));
@@ -453,7 +439,7 @@ fn a_question_is_answered_with_the_nearest_and_a_stray_answer_is_none() {
     assert!(told.len() >= 8, "{}", told.len());
     assert_eq!(told, all[..told.len()]);
     village.inject(0, link, &nobody(1));
-    assert_eq!(village.drops(0, Drop::ReachUnknown), 1);
+    assert_eq!(village.drops(0, DropReason::ReachUnknown), 1);
 }
 
 /// OVL-20.
@@ -464,7 +450,7 @@ fn how_many_there_are_is_told_with_its_error() {
     for at in 0..7 {
         village.inject(0, link, &peers(at * 8 + 2..at * 8 + 10));
     }
-    let vitals = village.houses[0].node.vitals();
+    let vitals = village.houses[0].node.network_status();
     assert_eq!(vitals.peers, 56);
     assert!((26..=34).contains(&vitals.size_error), "{vitals:?}");
     let off = vitals.size.abs_diff(56) * 100;
@@ -493,7 +479,7 @@ fn a_destination_is_looked_for_at_once_and_not_again_within_ten_seconds() {
     let mut village = host(few());
     let link = neighbour(&mut village, 1);
     village.run(Span::from_secs(20));
-    village.send_to(0, Send::new(*keys(9).public(), b"who knows you?"));
+    village.send_to(0, Outgoing::new(*keys(9).public(), b"who knows you?"));
     assert!(
         village.envelopes(0).is_empty(),
         "nothing goes astray before"

@@ -2,9 +2,8 @@
 
 use crate::common::wire::{envelopes, keep_frames};
 use crate::common::{Village, Wire};
-use tom_core::config::Config;
-use tom_core::input::{Input, LinkEvent, Send};
-use tom_core::output::State;
+use tom_core::api::{Input, LinkEvent, MessageState, Outgoing};
+use tom_core::config::Settings;
 use tom_core::time::Span;
 use tom_core::wire::{Class, Envelope, Frame, Kind, MessageId};
 
@@ -21,22 +20,22 @@ fn report_tells_each_attempt_and_what_neighbours_said() {
     village.run(Span::from_secs(10));
     village.input(0, Input::Tick);
     let relays = [village.key(1).handle(), village.key(2).handle()];
-    let report = village.houses[0].node.path(id).expect("known");
+    let report = village.houses[0].node.message_path(id).expect("known");
     assert_eq!((report.id, report.reference), (id, id.reference()));
-    assert_eq!(report.state, State::Passed);
+    assert_eq!(report.state, MessageState::Passed);
     assert_eq!(report.age, Span::from_secs(10));
     assert!(report.sends >= 3, "{}", report.sends);
     assert!(!report.in_session);
     assert!(report.next_attempt.is_some_and(|at| at > village.now));
-    assert_eq!(report.backups.len(), 2);
-    assert!(relays.iter().all(|relay| report.backups.contains(relay)));
-    for attempt in &report.attempts {
+    assert_eq!(report.backups().len(), 2);
+    assert!(relays.iter().all(|relay| report.backups().contains(relay)));
+    for attempt in report.attempts() {
         assert!(relays.contains(&attempt.neighbour) && !attempt.direct);
         assert!(attempt.taken.is_some() && attempt.passed.is_some());
     }
     // Each over another neighbour than the one before, the first and the latest being kept.
     let latest: Vec<_> = report
-        .attempts
+        .attempts()
         .iter()
         .skip(1)
         .map(|a| a.neighbour)
@@ -47,8 +46,11 @@ fn report_tells_each_attempt_and_what_neighbours_said() {
     );
     village.take_all(3);
     village.run(Span::from_secs(20));
-    let report = village.houses[0].node.path(id).expect("still known");
-    assert_eq!(report.state, State::Delivered);
+    let report = village.houses[0]
+        .node
+        .message_path(id)
+        .expect("still known");
+    assert_eq!(report.state, MessageState::Delivered);
     assert_eq!(report.next_attempt, None);
     assert_eq!(report.reference, id.reference());
 }
@@ -60,11 +62,11 @@ fn report_of_a_direct_message_in_session() {
     village.run(Span::from_secs(1));
     let id = village.send(0, 1, b"second");
     village.run(Span::from_secs(1));
-    let report = village.houses[0].node.path(id).expect("known");
+    let report = village.houses[0].node.message_path(id).expect("known");
     assert!(report.in_session && report.sends == 1);
-    assert!(report.attempts[0].direct);
-    assert_eq!(report.attempts[0].neighbour, village.key(1).handle());
-    assert_eq!(report.state, State::Delivered);
+    assert!(report.attempts()[0].direct);
+    assert_eq!(report.attempts()[0].neighbour, village.key(1).handle());
+    assert_eq!(report.state, MessageState::Delivered);
     // Five milliseconds there and five back.
     assert_eq!(report.age, Span::from_millis(10));
 }
@@ -74,12 +76,15 @@ fn report_without_any_way_and_for_unknown_messages() {
     let mut village = Village::of(2, 3);
     let id = village.send(0, 1, b"nowhere");
     village.run(Span::from_secs(5));
-    let report = village.houses[0].node.path(id).expect("known");
-    assert_eq!((report.state, report.sends), (State::Pending, 0));
-    assert!(report.attempts.is_empty() && report.backups.is_empty());
+    let report = village.houses[0].node.message_path(id).expect("known");
+    assert_eq!((report.state, report.sends), (MessageState::Pending, 0));
+    assert!(report.attempts().is_empty() && report.backups().is_empty());
     assert!(report.next_attempt.is_some());
-    assert_eq!(village.houses[0].node.path(MessageId([7; 16])), None);
-    assert_eq!(village.houses[1].node.path(id), None);
+    assert_eq!(
+        village.houses[0].node.message_path(MessageId([7; 16])),
+        None
+    );
+    assert_eq!(village.houses[1].node.message_path(id), None);
 }
 
 /// A message that was sealed again is still asked for by its first id.
@@ -96,9 +101,9 @@ fn report_follows_a_message_sealed_again() {
     assert_eq!(village.houses[0].node.stats().resealed, 1);
     let report = village.houses[0]
         .node
-        .path(id)
+        .message_path(id)
         .expect("known by its first id");
-    assert_eq!((report.id, report.state), (id, State::Delivered));
+    assert_eq!((report.id, report.state), (id, MessageState::Delivered));
     assert_eq!(report.sends, 2);
     let last = village.carried(0).pop().expect("sent");
     let carried = tom_core::wire::message_id(&last).map(|id| id.reference());
@@ -110,10 +115,7 @@ fn report_follows_a_message_sealed_again() {
 #[test]
 fn trace_lists_the_relays_in_order() {
     let mut village = Village::row(5, 5);
-    let send = Send {
-        trace: true,
-        ..Send::new(village.key(4), b"traced")
-    };
+    let send = Outgoing::new(village.key(4), b"traced").trace(true);
     village.send_to(0, send);
     village.run(Span::from_secs(2));
     village.send(0, 4, b"untraced");
@@ -132,10 +134,7 @@ fn trace_lists_the_relays_in_order() {
 fn trace_over_eight_relays() {
     let mut village = Village::row(10, 6);
     village.run(Span::from_secs(1));
-    let send = Send {
-        trace: true,
-        ..Send::new(village.key(9), &[7; 900])
-    };
+    let send = Outgoing::new(village.key(9), &[7; 900]).trace(true);
     let id = village.send_to(0, send);
     village.run(Span::from_secs(10));
     assert!(village.is_delivered(0, id));
@@ -149,10 +148,7 @@ fn order(village: &mut Village, house: usize, from: &[(Class, u8)]) -> Vec<u8> {
     village.input(house, Input::Link(LinkEvent::Blocked { link }));
     for (class, n) in from {
         let text = [*n];
-        let send = Send {
-            class: *class,
-            ..Send::new(village.key(1), &text)
-        };
+        let send = Outgoing::new(village.key(1), &text).class(*class);
         village.send_to(house, send);
     }
     let before = village.houses[1].received.len();
@@ -191,11 +187,9 @@ fn class_and_trace_stand_in_the_envelope() {
         Class::Bulk,
     ] {
         let trace = class == Class::Bulk;
-        let send = Send {
-            class,
-            trace,
-            ..Send::new(village.key(2), b"x")
-        };
+        let send = Outgoing::new(village.key(2), b"x")
+            .class(class)
+            .trace(trace);
         village.send_to(0, send);
         village.run(Span::from_secs(1));
         let last = village.carried(0).pop().expect("sent");
@@ -251,37 +245,28 @@ fn settings_out_of_range_are_refused() {
     use tom_core::identity::SoftKeys;
     use tom_core::storage::Heap;
     use tom_core::time::Instant;
-    let build = |config: Config| {
+    let build = |config: Settings| {
         let keys = SoftKeys::from_seed([1; 32]);
         let seed = Seed::new([2; 32]);
-        let storage = Heap::new(crate::common::small());
-        tom_core::Node::new(storage, keys, config, seed, Instant::ZERO).map(|_| ())
+        let storage = Heap::with_capacities(crate::common::small());
+        tom_core::Node::with_settings(storage, keys, config, seed, Instant::ZERO).map(|_| ())
     };
-    let sound = Config::default();
+    let sound = Settings::default();
     assert_eq!(build(sound), Ok(()));
     for max_envelope in [0, 1_199, 65_534] {
-        let config = Config {
-            max_envelope,
-            ..sound
-        };
+        let config = sound.max_envelope(max_envelope);
         assert_eq!(build(config), Err(ConfigError::MaxFrame));
     }
     for skew in [Span::ZERO, Span::from_secs(3_601)] {
-        assert_eq!(build(Config { skew, ..sound }), Err(ConfigError::Time));
+        assert_eq!(build(sound.skew(skew)), Err(ConfigError::Time));
     }
     let retry_first = Span::ZERO;
     assert_eq!(
-        build(Config {
-            retry_first,
-            ..sound
-        }),
+        build(sound.retry_first(retry_first)),
         Err(ConfigError::Time)
     );
     for seal_opens_per_second in [0, 10_001] {
-        let config = Config {
-            seal_opens_per_second,
-            ..sound
-        };
+        let config = sound.seal_opens_per_second(seal_opens_per_second);
         assert!(matches!(build(config), Err(ConfigError::Capacity(_))));
     }
 }

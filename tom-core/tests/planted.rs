@@ -9,10 +9,9 @@ use std::sync::{Mutex, PoisonError};
 
 use common::wire::{acked, carries, framed, kind, lose_envelopes};
 use common::{Village, Wire};
-use tom_core::config::Config;
+use tom_core::api::{Input, LinkEvent, MessageState, Outgoing};
+use tom_core::config::Settings;
 use tom_core::error::TableName;
-use tom_core::input::{Input, LinkEvent, Send};
-use tom_core::output::State;
 use tom_core::planted::{self, Bug};
 use tom_core::time::Span;
 use tom_core::wire::Kind;
@@ -76,13 +75,10 @@ fn forget_expiry_goes_on_past_the_end() {
             }
             lose
         });
-        let brief = Send {
-            lifetime: Some(Span::from_secs(10)),
-            ..Send::new(village.key(1), b"brief")
-        };
+        let brief = Outgoing::new(village.key(1), b"brief").lifetime(Some(Span::from_secs(10)));
         let id = village.send_to(0, brief);
         village.run(Span::from_secs(600));
-        let ended = village.state(0, id) == Some(State::Expired);
+        let ended = village.state(0, id) == Some(MessageState::Expired);
         let copy = lost.borrow()[0].clone();
         let link = village.links(1, 0)[0];
         village.inject(1, link, &framed(&copy));
@@ -155,13 +151,10 @@ fn ack_waiting_says_delivered_before_it_is_safe() {
 fn nowhere_sleeps_never_ends() {
     shows(Bug::NowhereSleeps, || {
         let mut village = Village::of(2, 6);
-        let brief = Send {
-            lifetime: Some(Span::from_secs(10)),
-            ..Send::new(village.key(1), b"brief")
-        };
+        let brief = Outgoing::new(village.key(1), b"brief").lifetime(Some(Span::from_secs(10)));
         let id = village.send_to(0, brief);
         village.run(Span::from_secs(3_600));
-        village.state(0, id) != Some(State::Expired)
+        village.state(0, id) != Some(MessageState::Expired)
     });
 }
 
@@ -170,15 +163,12 @@ fn nowhere_sleeps_never_ends() {
 fn nowhere_sleeps_through_its_end() {
     shows(Bug::NowhereSleeps, || {
         let mut village = Village::of(3, 7);
-        let leaf = village.add(Config::leaf());
+        let leaf = village.add(Settings::leaf());
         village.link(0, leaf, Wire::default());
-        let send = Send {
-            lifetime: Some(Span::from_secs(10)),
-            ..Send::new(village.key(2), b"hello")
-        };
+        let send = Outgoing::new(village.key(2), b"hello").lifetime(Some(Span::from_secs(10)));
         let id = village.send_to(0, send);
         village.run(Span::from_secs(400));
-        village.state(0, id) != Some(State::Expired)
+        village.state(0, id) != Some(MessageState::Expired)
     });
 }
 
@@ -221,14 +211,11 @@ fn hold_blocked_keeps_payloads() {
 #[test]
 fn restored_held_shows_its_content() {
     shows(Bug::RestoredHeld, || {
-        let durable = Config {
-            durable: true,
-            ..Config::default()
-        };
+        let durable = Settings::default().durable(true);
         let mut village = Village::new(10);
         village.add(durable);
-        village.add(Config::default());
-        village.add(Config::default());
+        village.add(Settings::default());
+        village.add(Settings::default());
         village.keep_sent = true;
         village.link(0, 1, Wire::default());
         village.run(Span::from_millis(100));

@@ -7,12 +7,10 @@
 
 use crate::common::wire::{acked, carries, framed, kind, lose_envelopes, reference};
 use crate::common::{Village, Wire, small};
-use tom_core::config::Config;
+use tom_core::api::{MessageState, Outgoing, Verdict};
+use tom_core::config::Settings;
 use tom_core::entropy::Drbg;
-use tom_core::error::{Drop, TableName};
-use tom_core::input::Send;
-use tom_core::output::{State, Verdict};
-use tom_core::storage::Limits;
+use tom_core::error::{DropReason, TableName};
 use tom_core::time::Span;
 use tom_core::wire::{
     AckWriter, Envelope, Head, Kind, MAX_HOPS, Proof, Secret, message_id, set_path,
@@ -112,7 +110,7 @@ fn a3_third_party_cannot_acknowledge() {
             let acks = AckWriter::start(&mut bytes, &head, proof).expect("room");
             let len = acks.finish();
             let verdict = village.inject(0, link, &framed(&bytes[..len]));
-            assert_eq!(verdict, Verdict::Dropped(Drop::BadProof));
+            assert_eq!(verdict, Verdict::Dropped(DropReason::BadProof));
         }
     }
     assert!(!village.is_delivered(0, id));
@@ -128,7 +126,7 @@ fn a4_no_packet_bounces() {
     }
     village.run(Span::from_millis(100));
     village.keep_sent = true;
-    let nobody = village.add(Config::default());
+    let nobody = village.add(Settings::default());
     village.send(0, nobody, b"to nobody there");
     village.run(Span::from_secs(2));
     let envelope = village.carried(0).first().cloned().expect("sent");
@@ -163,7 +161,7 @@ fn a4_no_packet_bounces() {
         "{}",
         out(&village)
     );
-    assert!(village.drops(1, Drop::BadHop) > 0);
+    assert!(village.drops(1, DropReason::BadHop) > 0);
     assert!(usize::from(MAX_HOPS) == 8);
 }
 
@@ -209,9 +207,9 @@ fn a6_claim_to_be_near_diverts_no_traffic() {
             "{n}: {took:?}"
         );
     }
-    assert!(village.drops(a, Drop::ReachUnknown) >= 20 * 2_000 - 10);
+    assert!(village.drops(a, DropReason::ReachUnknown) >= 20 * 2_000 - 10);
     assert_eq!(
-        village.drops(evil, Drop::NoRoute),
+        village.drops(evil, DropReason::NoRoute),
         0,
         "nothing ever went there"
     );
@@ -267,12 +265,12 @@ fn a12_relay_forwards_a_copy_once() {
     for _ in 0..100 {
         assert_eq!(
             village.inject(1, link, &copy),
-            Verdict::Dropped(Drop::Duplicate)
+            Verdict::Dropped(DropReason::Duplicate)
         );
     }
     village.run(Span::from_secs(1));
     assert_eq!(village.houses[1].node.stats().forwarded, before);
-    assert_eq!(village.drops(1, Drop::Duplicate), 100);
+    assert_eq!(village.drops(1, DropReason::Duplicate), 100);
 }
 
 /// A14: a message dated 1970 is accepted.
@@ -282,13 +280,13 @@ fn a14_old_and_immortal_dates_are_refused() {
     let link = village.links(1, 0)[0];
     for envelope in village.carried(0) {
         for (expiry, reason) in [
-            (0, Drop::Expired),
-            (1, Drop::Expired),
+            (0, DropReason::Expired),
+            (1, DropReason::Expired),
             (
                 u32::try_from(crate::common::EPOCH).expect("fits") - 301,
-                Drop::Expired,
+                DropReason::Expired,
             ),
-            (u32::MAX, Drop::ExpiryTooFar),
+            (u32::MAX, DropReason::ExpiryTooFar),
         ] {
             let mut dated = envelope.clone();
             dated[3..7].copy_from_slice(&expiry.to_le_bytes());
@@ -302,11 +300,8 @@ fn a14_old_and_immortal_dates_are_refused() {
 #[test]
 fn a15_replay_after_a_restart_is_not_delivered_by_a_durable_node() {
     let mut village = Village::new(8);
-    village.add(Config::default());
-    village.add(Config {
-        durable: true,
-        ..Config::default()
-    });
+    village.add(Settings::default());
+    village.add(Settings::default().durable(true));
     village.link(0, 1, Wire::default());
     village.run(Span::from_millis(100));
     village.keep_sent = true;
@@ -329,19 +324,14 @@ fn a15_replay_after_a_restart_is_not_delivered_by_a_durable_node() {
 #[test]
 fn a17_strangers_cannot_shut_others_out() {
     let mut village = Village::new(9);
-    let limits = Limits {
-        contacts: 32,
-        sessions: 32,
-        routes: 128,
-        ..small()
-    };
-    let target = village.add_with(Config::default(), limits);
-    let relay = village.add(Config::default());
+    let limits = small().contacts(32).sessions(32).routes(128);
+    let target = village.add_with(Settings::default(), limits);
+    let relay = village.add(Settings::default());
     village.link(target, relay, Wire::default());
     village.run(Span::from_millis(100));
     // Identities cost nothing: forty strangers over one relay, twice the table.
     for n in 0..70u8 {
-        let stranger = village.add(Config::default());
+        let stranger = village.add(Settings::default());
         let (link, _) = village.link(stranger, relay, Wire::default());
         village.run(Span::from_millis(50));
         village.send(stranger, target, &[n]);
@@ -363,7 +353,7 @@ fn a17_strangers_cannot_shut_others_out() {
         village.inject(target, link, &bytes[..len]);
     }
     village.run(Span::from_secs(5));
-    let newcomer = village.add(Config::default());
+    let newcomer = village.add(Settings::default());
     village.link(newcomer, relay, Wire::default());
     village.run(Span::from_millis(100));
     let id = village.send(newcomer, target, b"honest");
@@ -403,7 +393,7 @@ fn a18_link_talk_never_reaches_the_application() {
     assert_eq!(village.houses[1].received.len(), before);
     let answered = village.houses[1].sent.len() - sent;
     assert!(answered <= 10, "{answered} answers to 1,000 at once");
-    assert!(village.drops(1, Drop::RateLimited) >= 990);
+    assert!(village.drops(1, DropReason::RateLimited) >= 990);
 }
 
 /// A20: a retry after a lost ACK is dropped without another one, and the sender reports a failure.
@@ -432,7 +422,7 @@ fn a20_retry_after_a_lost_ack_is_acknowledged_again() {
         .filter(|(_, e)| acked(e).contains(&named))
         .count();
     assert_eq!(times, 2);
-    assert_eq!(village.state(0, id), Some(State::Delivered));
+    assert_eq!(village.state(0, id), Some(MessageState::Delivered));
 }
 
 /// DLV-5: dup: what was delivered and acknowledged is sent again after each absence.
@@ -474,11 +464,13 @@ fn hol_dead_contact_costs_the_others_nothing() {
         village.run(Span::from_secs(1));
         village.send(0, 2, b"first");
         village.run(Span::from_secs(2));
-        let graves: Vec<_> = (0..dead).map(|_| village.add(Config::default())).collect();
+        let graves: Vec<_> = (0..dead)
+            .map(|_| village.add(Settings::default()))
+            .collect();
         let mut waits = Vec::new();
         for n in 0..50u8 {
             for grave in &graves {
-                let send = Send::new(village.key(*grave), b"are you there?");
+                let send = Outgoing::new(village.key(*grave), b"are you there?");
                 village.try_send(0, send);
             }
             let id = village.send(0, 2, &[n]);
@@ -515,8 +507,8 @@ fn hol_blocked_neighbour_costs_the_others_nothing() {
     }
     village.run(Span::from_secs(1));
     let link = village.links(0, 1)[0];
-    let blocked = tom_core::input::LinkEvent::Blocked { link };
-    village.input(0, tom_core::input::Input::Link(blocked));
+    let blocked = tom_core::api::LinkEvent::Blocked { link };
+    village.input(0, tom_core::api::Input::Link(blocked));
     for n in 0..100u8 {
         village.send(0, 1, &[n]);
     }
@@ -549,8 +541,8 @@ fn cliff_after_ten_thousand_messages_all_is_as_before() {
     assert!(
         village.houses[0]
             .node
-            .path(id)
-            .is_some_and(|path| path.state == State::Delivered)
+            .message_path(id)
+            .is_some_and(|path| path.state == MessageState::Delivered)
     );
     let id = village.send(0, 2, b"one more");
     let took = village.run_until_delivered(0, id, Span::from_secs(5));

@@ -1,11 +1,11 @@
 //! One-shots to somebody who is away stay closed once its prekey is forgotten. Spec: prekeys.
 
 use crate::common::{Village, Wire, small};
-use tom_core::config::{Config, Open};
+use tom_core::api::{Event, RecordKind};
+use tom_core::config::{NetworkSettings, Settings};
 use tom_core::crypto::noise::Read1;
 use tom_core::crypto::{Suite, Tom1, seal_prologue};
 use tom_core::identity::{Keys, PublicKey, SharedSecret, Signature, SoftKeys, WeakKey, XPublic};
-use tom_core::output::{Event, RecordKind};
 use tom_core::time::Span;
 use tom_core::wire::{Body, Envelope, Kind};
 
@@ -19,11 +19,9 @@ fn friends(seed: u64) -> Village {
     village.dial = Some(Span::from_millis(30));
     village.keep_sent = true;
     for at in 0..5 {
-        let config = Config {
-            open: Some(Open::default()),
-            durable: true,
-            ..Config::default()
-        };
+        let config = Settings::default()
+            .open(Some(NetworkSettings::default()))
+            .durable(true);
         village.add_with(config, small());
         if at > 0 {
             village.link(at, 0, Wire::default());
@@ -187,11 +185,9 @@ fn what_waited_for_a_stranger_arrives_when_it_is_back() {
     let mut village = friends(4);
     village.stop(BEN);
     village.run(Span::from_secs(60));
-    let config = Config {
-        open: Some(Open::default()),
-        durable: true,
-        ..Config::default()
-    };
+    let config = Settings::default()
+        .open(Some(NetworkSettings::default()))
+        .durable(true);
     let stranger = village.add_with(config, small());
     let ids = [b"one", b"two", b"six"].map(|text| village.send(stranger, BEN, text));
     village.run(Span::from_secs(1));

@@ -2,10 +2,9 @@
 
 use crate::common::wire::{carries, framed, kind, lose_envelopes};
 use crate::common::{Village, Wire, clock};
-use tom_core::config::Config;
-use tom_core::error::{Drop, Misuse, Refusal, TableName};
-use tom_core::input::{Command, Input, Send};
-use tom_core::output::{DeliveryId, State, Verdict};
+use tom_core::api::{Command, DeliveryId, Input, MessageState, Outgoing, Verdict};
+use tom_core::config::Settings;
+use tom_core::error::{DropReason, Misuse, Refusal, TableName};
 use tom_core::time::Span;
 use tom_core::wire::{Envelope, Kind, Reference};
 
@@ -25,10 +24,10 @@ fn read_follows_delivered() {
         }
         let id = village.send(0, 2, b"look");
         village.run(Span::from_secs(1));
-        assert_eq!(village.state(0, id), Some(State::Delivered));
+        assert_eq!(village.state(0, id), Some(MessageState::Delivered));
         assert!(matches!(read(&mut village, 2, 0), Verdict::Accepted(None)));
         village.run(Span::from_secs(1));
-        assert_eq!(village.states(0, id).last(), Some(&State::Read));
+        assert_eq!(village.states(0, id).last(), Some(&MessageState::Read));
         // The receipt itself is no message to anybody.
         assert_eq!(village.houses[0].received.len(), usize::from(in_session));
     }
@@ -52,7 +51,7 @@ fn lost_receipt_is_sent_again_and_counts_once() {
     let reads = village
         .states(0, id)
         .iter()
-        .filter(|s| **s == State::Read)
+        .filter(|s| **s == MessageState::Read)
         .count();
     assert_eq!(reads, 1);
 }
@@ -68,12 +67,16 @@ fn receipt_before_the_proof_waits_for_it() {
     village.run(Span::from_millis(300));
     read(&mut village, 1, 0);
     village.run(Span::from_secs(5));
-    assert_eq!(village.state(0, id), Some(State::Sent));
+    assert_eq!(village.state(0, id), Some(MessageState::Sent));
     village.meddler = None;
     village.run(Span::from_secs(60));
     assert_eq!(
         village.states(0, id),
-        [State::Sent, State::Delivered, State::Read]
+        [
+            MessageState::Sent,
+            MessageState::Delivered,
+            MessageState::Read
+        ]
     );
 }
 
@@ -93,7 +96,7 @@ fn third_party_cannot_read_for_the_recipient() {
     };
     village.input(2, Input::Command(Command::Read { from, id: forged }));
     village.run(Span::from_secs(5));
-    assert_eq!(village.states(0, id).last(), Some(&State::Delivered));
+    assert_eq!(village.states(0, id).last(), Some(&MessageState::Delivered));
 }
 
 #[test]
@@ -115,7 +118,7 @@ fn receipt_for_nothing_changes_nothing() {
 #[test]
 fn lifetime_out_of_range_is_misuse() {
     let mut village = Village::row(2, 6);
-    let longest = Config::default().max_lifetime();
+    let longest = Settings::default().max_lifetime();
     for (lifetime, fine) in [
         (Span::ZERO, false),
         (Span::from_millis(999), false),
@@ -125,10 +128,7 @@ fn lifetime_out_of_range_is_misuse() {
         (Span::from_millis(longest.as_millis() + 1_000), false),
         (longest.times(2), false),
     ] {
-        let send = Send {
-            lifetime: Some(lifetime),
-            ..Send::new(village.key(1), b"x")
-        };
+        let send = Outgoing::new(village.key(1), b"x").lifetime(Some(lifetime));
         let verdict = village.try_send(0, send);
         let misuse = Verdict::Refused(Refusal::Misuse(Misuse::Lifetime));
         assert_eq!(verdict == misuse, !fine, "{lifetime:?}: {verdict:?}");
@@ -145,17 +145,14 @@ fn dead_copies_are_dropped_by_relay_and_recipient() {
             lose_envelopes(bytes, carries);
         }
     }));
-    let send = Send {
-        lifetime: Some(Span::from_secs(10)),
-        ..Send::new(village.key(2), b"x")
-    };
+    let send = Outgoing::new(village.key(2), b"x").lifetime(Some(Span::from_secs(10)));
     village.send_to(0, send);
     village.run(Span::from_secs(1));
     let copy = framed(&village.carried(0)[0]);
     village.run(Span::from_secs(15));
     let (at_relay, at_b) = (village.links(1, 0)[0], village.links(2, 1)[0]);
     let verdict = village.inject(1, at_relay, &copy);
-    assert_eq!(verdict, Verdict::Dropped(Drop::Expired));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::Expired));
     let verdict = village.inject(2, at_b, &copy);
     assert!(
         matches!(verdict, Verdict::Accepted(_)),
@@ -164,7 +161,7 @@ fn dead_copies_are_dropped_by_relay_and_recipient() {
     village.run(Span::from_secs(300));
     // Past expiry + skew even the recipient drops it.
     let verdict = village.inject(2, at_b, &copy);
-    assert_eq!(verdict, Verdict::Dropped(Drop::Expired));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::Expired));
     assert_eq!(village.times(2, b"x"), 1);
 }
 
@@ -180,22 +177,22 @@ fn expiry_too_far_ahead_is_dropped() {
     copy[3..7].copy_from_slice(&(expiry + 3_600).to_le_bytes());
     let link = village.links(1, 0)[0];
     let verdict = village.inject(1, link, &framed(&copy));
-    assert_eq!(verdict, Verdict::Dropped(Drop::ExpiryTooFar));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::ExpiryTooFar));
     copy[3..7].copy_from_slice(&u32::MAX.to_le_bytes());
     let verdict = village.inject(1, link, &framed(&copy));
-    assert_eq!(verdict, Verdict::Dropped(Drop::ExpiryTooFar));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::ExpiryTooFar));
     copy[3..7].copy_from_slice(&0u32.to_le_bytes());
     let verdict = village.inject(1, link, &framed(&copy));
-    assert_eq!(verdict, Verdict::Dropped(Drop::Expired));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::Expired));
 }
 
 /// CON-11: without any clock a node refuses to send; it receives and acknowledges all the same.
 #[test]
 fn clockless_node_refuses_to_send_and_receives() {
     let mut village = Village::new(9);
-    let dumb = village.add_clockless(Config::default());
-    let other = village.add(Config::default());
-    let send = Send::new(village.key(other), b"x");
+    let dumb = village.add_clockless(Settings::default());
+    let other = village.add(Settings::default());
+    let send = Outgoing::new(village.key(other), b"x");
     assert_eq!(
         village.try_send(dumb, send),
         Verdict::Refused(Refusal::NoClock)
@@ -207,7 +204,7 @@ fn clockless_node_refuses_to_send_and_receives() {
         "a refusal changes nothing"
     );
     village.input(dumb, clock(village_unix()));
-    let send = Send::new(village.key(other), b"x");
+    let send = Outgoing::new(village.key(other), b"x");
     assert!(matches!(
         village.try_send(dumb, send),
         Verdict::Accepted(Some(_))
@@ -222,8 +219,8 @@ fn village_unix() -> u64 {
 #[test]
 fn time_comes_from_a_neighbours_hello() {
     let mut village = Village::new(10);
-    let dumb = village.add_clockless(Config::default());
-    let wise = village.add(Config::default());
+    let dumb = village.add_clockless(Settings::default());
+    let wise = village.add(Settings::default());
     village.link(dumb, wise, Wire::default());
     village.run(Span::from_millis(100));
     let id = village.send(dumb, wise, b"now I know");
@@ -234,7 +231,7 @@ fn time_comes_from_a_neighbours_hello() {
 /// A node without a clock, and neighbours whose clocks are off by so many seconds, greeting in this order.
 fn among(seed: u64, offsets: &[i64]) -> (Village, usize) {
     let mut village = Village::new(seed);
-    let dumb = village.add_clockless(Config::default());
+    let dumb = village.add_clockless(Settings::default());
     for offset in offsets {
         greeted_by(&mut village, dumb, *offset);
     }
@@ -242,7 +239,7 @@ fn among(seed: u64, offsets: &[i64]) -> (Village, usize) {
 }
 
 fn greeted_by(village: &mut Village, dumb: usize, offset: i64) {
-    let neighbour = village.add_clockless(Config::default());
+    let neighbour = village.add_clockless(Settings::default());
     village.input(
         neighbour,
         clock(village.unix().saturating_add_signed(offset)),
@@ -255,11 +252,8 @@ fn greeted_by(village: &mut Village, dumb: usize, offset: i64) {
 fn error(village: &mut Village, dumb: usize) -> i64 {
     village.keep_sent = true;
     let before = village.carried(dumb).len();
-    let stranger = village.add(Config::default());
-    let send = Send {
-        lifetime: Some(Span::from_secs(3_600)),
-        ..Send::new(village.key(stranger), b"x")
-    };
+    let stranger = village.add(Settings::default());
+    let send = Outgoing::new(village.key(stranger), b"x").lifetime(Some(Span::from_secs(3_600)));
     village.send_to(dumb, send);
     village.run(Span::from_secs(1));
     let carried = village.carried(dumb);

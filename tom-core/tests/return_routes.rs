@@ -2,9 +2,8 @@
 
 use crate::common::wire::{acked, framed, kind, lose_envelopes, reference};
 use crate::common::{Village, Wire};
-use tom_core::error::Drop;
-use tom_core::input::LinkId;
-use tom_core::output::Verdict;
+use tom_core::api::{LinkId, Verdict};
+use tom_core::error::DropReason;
 use tom_core::time::Span;
 use tom_core::wire::{Envelope, Frame, Head, Kind, NackCode, Reference, emit_nack};
 
@@ -38,7 +37,7 @@ fn relay_passes_a_proof_on_once_per_copy() {
     let passed = village.houses[1].node.stats().acks_passed;
     for _ in 0..100 {
         let verdict = village.inject(1, from_b, &framed(&ack));
-        assert_eq!(verdict, Verdict::Dropped(Drop::AckRepeat));
+        assert_eq!(verdict, Verdict::Dropped(DropReason::AckRepeat));
     }
     assert_eq!(village.houses[1].node.stats().acks_passed, passed);
 }
@@ -62,9 +61,9 @@ fn relay_checks_a_proof_against_the_commitment() {
         let mut forged = ack.clone();
         forged[at] ^= 1;
         let verdict = village.inject(1, from_b, &framed(&forged));
-        assert_eq!(verdict, Verdict::Dropped(Drop::BadProof));
+        assert_eq!(verdict, Verdict::Dropped(DropReason::BadProof));
     }
-    assert_eq!(village.drops(1, Drop::BadProof), 16);
+    assert_eq!(village.drops(1, DropReason::BadProof), 16);
     assert_eq!(village.houses[1].node.stats().acks_passed, 0);
     // The true one still passes.
     let verdict = village.inject(1, from_b, &framed(&ack));
@@ -96,12 +95,12 @@ fn answers_to_nothing_are_dropped_by_number() {
     };
     let link = village.links(1, 2)[0];
     let verdict = village.inject(1, link, &unknown(&ack, 16));
-    assert_eq!(verdict, Verdict::Dropped(Drop::AckUnknown));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::AckUnknown));
     let verdict = village.inject(1, link, &unknown(&resp, 15));
-    assert_eq!(verdict, Verdict::Dropped(Drop::RespUnknown));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::RespUnknown));
     let nack = nack(expiry, stranger, NackCode::NoRoute);
     let verdict = village.inject(1, link, &framed(&nack));
-    assert_eq!(verdict, Verdict::Dropped(Drop::NackUnknown));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::NackUnknown));
 }
 
 fn nack(expiry: u32, reference: Reference, code: NackCode) -> Vec<u8> {
@@ -131,11 +130,11 @@ fn answers_from_another_link_are_dropped() {
         .expiry;
     let wrong = village.links(1, 3)[0];
     let verdict = village.inject(1, wrong, &framed(&nack(expiry, wanted, NackCode::NoKey)));
-    assert_eq!(verdict, Verdict::Dropped(Drop::BadNack));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::BadNack));
     let mut passed = vec![4, 8, 0];
     passed.extend_from_slice(&wanted.0);
     let verdict = village.inject(1, wrong, &passed);
-    assert_eq!(verdict, Verdict::Dropped(Drop::ReceiptUnknown));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::ReceiptUnknown));
     village.take_all(2);
     let resp = village
         .envelopes(2)
@@ -144,7 +143,7 @@ fn answers_from_another_link_are_dropped() {
         .find(|envelope| kind(envelope) == Kind::Resp)
         .expect("answered");
     let verdict = village.inject(1, wrong, &framed(&resp));
-    assert_eq!(verdict, Verdict::Dropped(Drop::WrongLink));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::WrongLink));
 }
 
 /// Somebody who saw the envelope sends it again under another attempt: the ACK still reaches the
@@ -250,7 +249,7 @@ fn no_route_is_told_and_another_way_is_taken() {
         took.is_some_and(|took| took < Span::from_secs(3)),
         "{took:?}"
     );
-    assert!(village.drops(used, Drop::NoRoute) > 0);
+    assert!(village.drops(used, DropReason::NoRoute) > 0);
 }
 
 /// RTE-37: a NACK for a message on a link it did not leave over changes nothing.
@@ -278,23 +277,23 @@ fn nack_on_the_wrong_link_is_refused_at_the_sender() {
     );
     let before = village.houses[0].node.stats().resealed;
     let verdict = village.inject(0, stranger, &framed(&nack(expiry, named, NackCode::NoKey)));
-    assert_eq!(verdict, Verdict::Dropped(Drop::BadNack));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::BadNack));
     assert_eq!(village.houses[0].node.stats().resealed, before);
     assert_ne!(relay, LinkId(0));
-    let _known = village.houses[0].node.path(id).expect("still under way");
+    let _known = village.houses[0]
+        .node
+        .message_path(id)
+        .expect("still under way");
 }
 
 /// MEM-8: a relay's table of ways back is bounded: the oldest make room, and what is new still passes.
 #[test]
 fn ways_back_are_bounded_and_the_newest_are_kept() {
     let mut village = Village::new(11);
-    let limits = tom_core::storage::Limits {
-        returns: 128,
-        ..crate::common::small()
-    };
-    let a = village.add(tom_core::Config::default());
-    let relay = village.add_with(tom_core::Config::default(), limits);
-    let b = village.add(tom_core::Config::default());
+    let limits = crate::common::small().returns(128);
+    let a = village.add(tom_core::Settings::default());
+    let relay = village.add_with(tom_core::Settings::default(), limits);
+    let b = village.add(tom_core::Settings::default());
     village.link(a, relay, Wire::default());
     village.link(relay, b, Wire::default());
     village.run(Span::from_millis(100));
@@ -346,6 +345,6 @@ fn altered_body_is_a_counted_drop_and_another_way_delivers() {
         took.is_some_and(|took| took <= Span::from_secs(3)),
         "{took:?}"
     );
-    assert!(village.drops(3, Drop::BadTag) > 0);
+    assert!(village.drops(3, DropReason::BadTag) > 0);
     assert_eq!(village.times(3, b"sealed"), 1);
 }

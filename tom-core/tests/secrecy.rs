@@ -9,7 +9,7 @@ use crate::common::memory::{remains, storage_of};
 use crate::common::node::Size;
 use crate::common::wire::{carries, kind};
 use crate::common::{Disk, Village, Wire};
-use tom_core::config::Config;
+use tom_core::config::Settings;
 use tom_core::crypto::{Suite, TAG_LEN, Tom1, data_aad};
 use tom_core::identity::PublicKey;
 use tom_core::time::Span;
@@ -72,7 +72,7 @@ fn tapped(village: &Village, from: usize, to: usize) -> Vec<Tapped> {
 }
 
 /// Two small nodes, all of whose storage lies in one piece of memory.
-fn small_pair(config: Config) -> Village {
+fn small_pair(config: Settings) -> Village {
     let mut village = Village::new(1);
     for _ in 0..2 {
         village.add_sized(config, Size::RelayMcu);
@@ -152,7 +152,7 @@ fn opened(loot: &[u8], tapped: &[Tapped], wanted: &[u32]) -> Vec<u32> {
 /// Counters of both closed epochs, their borders included; and those the thief may have.
 const CLOSED: [u32; 4] = [0, 63, 64, 127];
 
-fn old_messages_stay_closed(config: Config) {
+fn old_messages_stay_closed(config: Settings) {
     let mut village = small_pair(config);
     converse(&mut village);
     let loot = loot(&village);
@@ -202,21 +202,18 @@ fn ephemerals(village: &Village) -> Vec<[u8; 32]> {
 /// SES-17: nothing kept opens what was settled.
 #[test]
 fn memory_stolen_after_message_200_opens_none_of_1_to_128() {
-    old_messages_stay_closed(Config::relay_mcu());
+    old_messages_stay_closed(Settings::relay_mcu());
 }
 
 #[test]
 fn memory_and_records_stolen_after_message_200_open_none_of_1_to_128() {
-    old_messages_stay_closed(Config {
-        durable: true,
-        ..Config::relay_mcu()
-    });
+    old_messages_stay_closed(Settings::relay_mcu().durable(true));
 }
 
 /// DLV-5, CON-9: plaintext and ciphertext of what was settled are gone at both ends.
 #[test]
 fn settled_messages_leave_nothing_at_either_end() {
-    let mut village = small_pair(Config::relay_mcu());
+    let mut village = small_pair(Settings::relay_mcu());
     let mut plain: Vec<u8> = b"a canary that must not be found anywhere afterwards".to_vec();
     for in_session in [false, true] {
         plain[0] = u8::from(in_session);
@@ -255,13 +252,10 @@ fn bodies(village: &Village, relay: usize) -> Vec<Vec<u8>> {
 /// A, a small relay, B.
 fn over_small_relay(durable: bool) -> Village {
     let mut village = Village::new(2);
-    village.add(Config::default());
-    let relay = Config {
-        durable,
-        ..Config::relay_mcu()
-    };
+    village.add(Settings::default());
+    let relay = Settings::relay_mcu().durable(durable);
     village.add_sized(relay, Size::RelayMcu);
-    village.add(Config::default());
+    village.add(Settings::default());
     village.link(0, 1, Wire::default());
     village.link(1, 2, Wire::default());
     village.run(Span::from_secs(1));
@@ -293,8 +287,8 @@ fn held_copy_is_found_and_wiped_when_given_up() {
     village.send(0, 2, b"the way is known");
     village.run(Span::from_secs(1));
     let to_b = village.links(1, 2)[0];
-    let blocked = tom_core::input::LinkEvent::Blocked { link: to_b };
-    village.input(1, tom_core::input::Input::Link(blocked));
+    let blocked = tom_core::api::LinkEvent::Blocked { link: to_b };
+    village.input(1, tom_core::api::Input::Link(blocked));
     village.send(0, 2, &[9; 200]);
     village.run(Span::from_millis(50));
     let sealed = village.carried(0).pop().expect("sent");

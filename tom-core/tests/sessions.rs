@@ -8,10 +8,9 @@ use std::collections::BTreeSet;
 
 use crate::common::wire::{carries, framed, kind, lose_envelopes, reference};
 use crate::common::{Village, Wire};
-use tom_core::config::{Config, Profile};
-use tom_core::error::{Drop, TableName};
-use tom_core::input::Send;
-use tom_core::output::{State, Verdict};
+use tom_core::api::{MessageState, Outgoing, Verdict};
+use tom_core::config::{Profile, Settings};
+use tom_core::error::{DropReason, TableName};
 use tom_core::time::Span;
 use tom_core::wire::{Body, Envelope, Kind, NackCode};
 
@@ -71,7 +70,11 @@ fn keys_change_every_64_messages_in_both_directions() {
                 .skip(1)
                 .all(|got| got.in_session)
         );
-        for reason in [Drop::BadTag, Drop::TooOld, Drop::TooFarAhead] {
+        for reason in [
+            DropReason::BadTag,
+            DropReason::TooOld,
+            DropReason::TooFarAhead,
+        ] {
             assert_eq!(village.drops(house, reason), 0);
         }
     }
@@ -102,7 +105,7 @@ fn late_message_of_an_old_epoch_is_opened_once() {
     assert!(matches!(verdict, Verdict::Accepted(_)), "{verdict:?}");
     assert_eq!(village.times(1, b"late"), 1);
     let verdict = village.inject(1, link, &framed(&late));
-    assert_eq!(verdict, Verdict::Dropped(Drop::Replay));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::Replay));
     village.run(Span::from_secs(100));
     assert_eq!(village.times(1, b"late"), 1);
 }
@@ -112,18 +115,13 @@ fn late_message_of_an_old_epoch_is_opened_once() {
 fn window_bounds_what_is_under_way_in_a_session() {
     for (profile, window) in [(Profile::Leaf, 128), (Profile::Full, 1_024)] {
         let mut village = Village::new(3);
-        let limits = tom_core::storage::Limits {
-            outbox: 1_500,
-            proofs: 3_000,
-            jobs: 8_192,
-            blocks: 4_096,
-            ..crate::common::small()
-        };
-        village.add_with(Config::default(), limits);
-        village.add(Config {
-            profile,
-            ..Config::default()
-        });
+        let limits = crate::common::small()
+            .outbox(1_500)
+            .proofs(3_000)
+            .jobs(8_192)
+            .blocks(4_096);
+        village.add_with(Settings::default(), limits);
+        village.add(Settings::default().profile(profile));
         village.link(0, 1, Wire::default());
         village.run(Span::from_millis(100));
         village.send(0, 1, b"first");
@@ -209,7 +207,7 @@ fn peer_that_lost_its_state_gets_the_message_once() {
     );
     assert_eq!(village.times(2, b"third"), 1);
     assert_eq!(village.houses[0].node.stats().resealed, 1);
-    assert_eq!(village.drops(2, Drop::UnknownSession), 1);
+    assert_eq!(village.drops(2, DropReason::UnknownSession), 1);
     assert!(
         village.houses[2]
             .received
@@ -290,7 +288,7 @@ fn forged_no_key_is_honoured_every_ten_seconds() {
         village.run(Span::from_secs(1));
     }
     assert!(village.houses[0].node.stats().resealed <= 3);
-    assert!(village.drops(0, Drop::NackLimited) > 0);
+    assert!(village.drops(0, DropReason::NackLimited) > 0);
     for (_, bytes) in &village.houses[0].sent {
         assert!(!bytes.windows(8).any(|w| w == b"a secret"));
     }
@@ -358,10 +356,10 @@ fn forged_answers_do_not_end_the_handshake() {
         forged[at] ^= 1;
         village.inject(0, link, &framed(&forged))
     };
-    assert_eq!(altered(3), Verdict::Dropped(Drop::RespMismatch));
-    assert_eq!(altered(24), Verdict::Dropped(Drop::RespMismatch));
-    assert_eq!(altered(40), Verdict::Dropped(Drop::BadResp));
-    assert_eq!(altered(79), Verdict::Dropped(Drop::BadResp));
+    assert_eq!(altered(3), Verdict::Dropped(DropReason::RespMismatch));
+    assert_eq!(altered(24), Verdict::Dropped(DropReason::RespMismatch));
+    assert_eq!(altered(40), Verdict::Dropped(DropReason::BadResp));
+    assert_eq!(altered(79), Verdict::Dropped(DropReason::BadResp));
     assert_eq!(village.sessions(0), 0);
     let verdict = village.inject(0, link, &framed(&resp));
     assert!(matches!(verdict, Verdict::Accepted(_)), "{verdict:?}");
@@ -387,9 +385,9 @@ fn forged_counters_move_no_window() {
         let verdict = village.inject(1, link, &framed(&forged));
         // The commitment is that of another counter: it might be another session's (SES-31).
         let expected = if n16 < 1_088 {
-            Drop::UnknownSession
+            DropReason::UnknownSession
         } else {
-            Drop::TooFarAhead
+            DropReason::TooFarAhead
         };
         // 65,535 is nearest to 2^16 below zero's neighbourhood: far ahead or gone, never opened.
         match verdict {
@@ -413,7 +411,7 @@ fn answers_are_limited_and_one_shots_are_not() {
     let ids: Vec<_> = (0..20u8).map(|n| village.send(0, 1, &[n])).collect();
     village.run(Span::from_secs(2));
     for id in ids {
-        assert_eq!(village.state(0, id), Some(State::Delivered));
+        assert_eq!(village.state(0, id), Some(MessageState::Delivered));
     }
     let resps: BTreeSet<_> = village
         .envelopes(1)
@@ -429,7 +427,7 @@ fn answers_are_limited_and_one_shots_are_not() {
 fn peer_that_restarts_all_the_time_takes_three_sessions() {
     let mut village = Village::row(2, 13);
     for n in 0..12u8 {
-        let send = Send::new(village.key(0), b"again");
+        let send = Outgoing::new(village.key(0), b"again");
         village.send_to(1, send);
         village.run(Span::from_secs(70));
         assert!(village.used(0, TableName::Sessions) <= 3, "{n}");

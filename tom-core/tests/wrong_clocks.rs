@@ -2,10 +2,9 @@
 
 use crate::common::wire::carries;
 use crate::common::{Village, Wire, clock};
-use tom_core::config::Config;
-use tom_core::error::Drop;
-use tom_core::input::Send;
-use tom_core::output::State;
+use tom_core::api::{MessageState, Outgoing};
+use tom_core::config::Settings;
+use tom_core::error::DropReason;
 use tom_core::time::Span;
 use tom_core::wire::Envelope;
 
@@ -22,7 +21,7 @@ fn set(village: &mut Village, at: usize, off: i64) {
 fn of(seed: u64, offs: &[i64]) -> Village {
     let mut village = Village::new(seed);
     for off in offs {
-        let at = village.add(Config::default());
+        let at = village.add(Settings::default());
         set(&mut village, at, *off);
     }
     village
@@ -74,10 +73,7 @@ fn setting_the_clock_ends_no_message() {
 #[test]
 fn setting_the_clock_prolongs_no_life() {
     let mut village = of(2, &[0, 0]);
-    let hour = Send {
-        lifetime: Some(Span::from_secs(3_600)),
-        ..Send::new(village.key(1), b"x")
-    };
+    let hour = Outgoing::new(village.key(1), b"x").lifetime(Some(Span::from_secs(3_600)));
     let id = village.send_to(0, hour);
     for off in [DAY, -DAY, 100, 200, 300, 400, -900, 0] {
         village.run(Span::from_secs(400));
@@ -86,7 +82,7 @@ fn setting_the_clock_prolongs_no_life() {
         assert_eq!(village.state(0, id), None, "ended early");
     }
     village.run(Span::from_secs(1_200));
-    assert_eq!(village.state(0, id), Some(State::Expired));
+    assert_eq!(village.state(0, id), Some(MessageState::Expired));
 }
 
 /// CON-15: a node goes by the time of the one neighbour that it has dialled.
@@ -101,8 +97,8 @@ fn clock_ahead_of_the_only_neighbour_hinders_nobody() {
         village.run(Span::from_secs(1));
         assert!(village.is_delivered(0, there) && village.is_delivered(1, back));
         for at in [0, 1] {
-            assert_eq!(village.drops(at, Drop::ExpiryTooFar), 0);
-            assert_eq!(village.drops(at, Drop::Expired), 0);
+            assert_eq!(village.drops(at, DropReason::ExpiryTooFar), 0);
+            assert_eq!(village.drops(at, DropReason::Expired), 0);
         }
     }
 }

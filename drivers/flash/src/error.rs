@@ -1,4 +1,5 @@
 //! Why a call did nothing.
+#![expect(deprecated, reason = "`Unreadable` holds a key of release 0.1")]
 
 use core::fmt::{Debug, Display, Formatter, Result};
 
@@ -23,7 +24,7 @@ pub enum Error<E> {
         /// The length it takes, in bytes.
         need: usize,
     },
-    /// This record is damaged and lost. The next call goes on behind it.
+    /// This record is damaged and lost. Only the deprecated `Store::next` returns this.
     Unreadable(RecordKey),
     /// The region does not begin and end at pages, or has fewer than two.
     Region,

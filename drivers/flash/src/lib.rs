@@ -3,7 +3,7 @@
 //! `no_std`, no allocator, any flash with a driver for `embedded-storage-async`. Spec: driver, "Records".
 //!
 //! ```
-//! use tom_core::{Node, input::Input, output::Output, storage::Storage, time::Instant};
+//! use tom_core::{Node, api::{Input, Output}, storage::Storage, time::Instant};
 //! use tom_flash::{Error, NorFlash, Store};
 //!
 //! /// A start: everything kept goes to the node before anything else but the time does.
@@ -12,11 +12,10 @@
 //! ) -> Result<(), Error<F::Error>> {
 //!     let mut kept = store.kept();
 //!     loop {
-//!         match store.next(&mut kept, buf).await {
-//!             Ok(Some(record)) => drop(node.handle(now, Input::Restored(record))),
-//!             Ok(None) => return Ok(()),
-//!             Err(Error::Unreadable(_)) => {} // that one is lost, and no other
-//!             Err(error) => return Err(error),
+//!         match store.load_next(&mut kept, buf).await? {
+//!             Some(Ok(record)) => drop(node.handle_input(now, Input::Restored(record))),
+//!             None => return Ok(()),
+//!             Some(Err(_key)) => {} // that one is lost, and no other
 //!         }
 //!         // Here the node's outputs are done, as ever.
 //!     }
@@ -26,22 +25,22 @@
 //! async fn keep<F: NorFlash>(
 //!     node: &mut Node<impl Storage>, store: &mut Store<F, 96>, now: Instant, buf: &mut [u8],
 //! ) -> Result<(), Error<F::Error>> {
-//!     let answer = match node.poll(buf) {
+//!     let answer = match node.poll_output(buf) {
 //!         Ok(Some(Output::Persist(record))) => {
-//!             let ok = store.put(&record).await.is_ok();
+//!             let ok = store.save(&record).await.is_ok();
 //!             Input::Persisted { key: record.key, version: record.version, ok }
 //!         }
-//!         Ok(Some(Output::Forget(key))) => return store.forget(key).await,
+//!         Ok(Some(Output::Forget(key))) => return store.remove(key).await,
 //!         _ => return Ok(()), // all other outputs
 //!     };
-//!     node.handle(now, answer);
+//!     node.handle_input(now, answer);
 //!     Ok(())
 //! }
 //! ```
 //!
 //! # What it promises
 //!
-//! - Once [`Store::put`] or [`Store::forget`] has returned `Ok`, no power cut undoes it. One that was cut
+//! - Once [`Store::save`] or [`Store::remove`] has returned `Ok`, no power cut undoes it. One that was cut
 //!   off has happened or has not, and nothing in between.
 //! - Records come back by kind, and in the order in which they were first put.
 //! - A full store refuses with [`Error::Full`] and keeps what it has. Forgetting always finds room.
@@ -85,6 +84,7 @@
 
 mod entry;
 mod error;
+mod legacy;
 mod log;
 mod medium;
 #[cfg(feature = "simulated")]
@@ -93,4 +93,4 @@ mod store;
 
 pub use embedded_storage_async::nor_flash::NorFlash;
 pub use error::Error;
-pub use store::{Kept, Store};
+pub use store::{Kept, Loaded, Store};

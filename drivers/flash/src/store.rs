@@ -4,7 +4,7 @@ use core::ops::Range;
 
 use embedded_storage_async::nor_flash::NorFlash;
 use heapless::Vec;
-use tom_core::output::{Record, RecordKey};
+use tom_core::api::{Record, RecordKey};
 use tom_core::time::UnixTime;
 
 use crate::entry::Head;
@@ -43,7 +43,10 @@ pub struct Store<F, const RECORDS: usize> {
     sure: bool,
 }
 
-/// How far reading back has come: see [`Store::next`].
+/// A record that was read back, or the key of one that is damaged and lost.
+pub type Loaded<'b> = Result<Record<'b>, RecordKey>;
+
+/// How far reading back has come: see [`Store::load_next`].
 #[derive(Clone, Copy, Debug)]
 pub struct Kept {
     kind: u8,
@@ -113,7 +116,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
     }
 
     /// Makes a record durable, in place of any other version of it.
-    pub async fn put(&mut self, record: &Record<'_>) -> Result<(), Error<F::Error>> {
+    pub async fn save(&mut self, record: &Record<'_>) -> Result<(), Error<F::Error>> {
         let max = Self::LONGEST;
         let len = u16::try_from(record.bytes.len()).ok();
         let len = len.filter(|len| usize::from(*len) <= max);
@@ -145,7 +148,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
 
     /// Removes a record, if there is one. After an error it is to be called again before anything else is
     /// put. Spec DRV-18.
-    pub async fn forget(&mut self, key: RecordKey) -> Result<(), Error<F::Error>> {
+    pub async fn remove(&mut self, key: RecordKey) -> Result<(), Error<F::Error>> {
         self.look().await?;
         let key = key.to_bytes();
         if self.find(&key).await?.is_none() {
@@ -167,11 +170,20 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
 
     /// Reads the next record back, by kind and in the order in which they were first put. Others may be put
     /// and forgotten meanwhile. Spec DRV-16.
-    pub async fn next<'b>(
+    pub fn load_next<'b>(
         &mut self,
         kept: &mut Kept,
         buf: &'b mut [u8],
-    ) -> Result<Option<Record<'b>>, Error<F::Error>> {
+    ) -> impl Future<Output = Result<Option<Loaded<'b>>, Error<F::Error>>> {
+        self.load_next_if(kept, buf, |_| true)
+    }
+
+    pub(crate) async fn load_next_if<'b>(
+        &mut self,
+        kept: &mut Kept,
+        buf: &'b mut [u8],
+        wanted: impl Fn(RecordKey) -> bool,
+    ) -> Result<Option<Loaded<'b>>, Error<F::Error>> {
         self.look().await?;
         loop {
             let idx = self.rank(kept.kind, kept.place).await?;
@@ -181,7 +193,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
             let head = self.log.head(slot.at).await?;
             let old = head.place < kept.end && !ended(&head, self.now);
             // Kinds that this version does not know stay for the one that does.
-            let key = RecordKey::from_bytes(head.key).filter(|_| old);
+            let key = RecordKey::from_bytes(head.key).filter(|key| old && wanted(*key));
             let need = usize::from(head.len);
             if key.is_some() && buf.len() < need {
                 return Err(Error::ShortBuffer { need });
@@ -190,13 +202,13 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
             let Some(key) = key else { continue };
             let (bytes, _) = buf.split_at_mut(need);
             if !self.log.body(slot.at, &head, bytes).await {
-                return Err(Error::Unreadable(key));
+                return Ok(Some(Err(key)));
             }
-            return Ok(Some(Record {
+            return Ok(Some(Ok(Record {
                 key,
                 version: head.version,
                 bytes,
-            }));
+            })));
         }
     }
 

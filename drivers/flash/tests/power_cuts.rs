@@ -6,7 +6,7 @@ use crate::common::{
     Deed, Flash, Model, Records, all, blank, blank_ecc, key, open, put, region, wanted,
 };
 use proptest::prelude::*;
-use tom_core::output::{RecordKey, RecordKind};
+use tom_core::api::{RecordKey, RecordKind};
 use tom_flash::simulated::{Fault, at_once};
 use tom_flash::{Error, Store};
 

@@ -3,7 +3,7 @@
 use embedded_storage_async::nor_flash::{ErrorType, NorFlash, ReadNorFlash};
 
 use crate::common::{Records, all, blank, bytes, key, open, opened, put, region};
-use tom_core::output::{Record, RecordKind};
+use tom_core::api::{Record, RecordKind};
 use tom_core::time::UnixTime;
 use tom_flash::simulated::{Fault, Nor, at_once};
 use tom_flash::{Error, Store};
@@ -22,7 +22,7 @@ fn records_come_back_by_kind_and_in_the_order_they_were_first_put() {
     for version in 2..200 {
         put(&mut store, inbox[1], version, &[7; 500]).unwrap();
     }
-    at_once(store.forget(inbox[2])).unwrap();
+    at_once(store.remove(inbox[2])).unwrap();
     put(&mut store, inbox[2], 1, b"again").unwrap();
     let order = [
         (session, 4),
@@ -51,11 +51,13 @@ fn what_is_put_and_forgotten_while_reading_back_does_not_confuse_it() {
     }
     let (mut kept, mut buf) = (store.kept(), [0; 16]);
     let mut next = |store: &mut _| {
-        let record = at_once(Records::next(store, &mut kept, &mut buf)).unwrap();
-        record.map(|record| (record.key, record.version))
+        let record = at_once(Records::load_next(store, &mut kept, &mut buf)).unwrap();
+        record
+            .map(Result::unwrap)
+            .map(|record| (record.key, record.version))
     };
     assert_eq!(next(&mut store), Some((inbox[0], 1)));
-    at_once(store.forget(inbox[0])).unwrap();
+    at_once(store.remove(inbox[0])).unwrap();
     put(&mut store, key(RecordKind::Opened, 1), 1, b"new").unwrap();
     put(&mut store, inbox[1], 2, b"newer").unwrap();
     assert_eq!(next(&mut store), Some((inbox[1], 2)));
@@ -88,12 +90,12 @@ fn a_full_store_refuses_and_keeps_everything_until_something_is_forgotten() {
     assert_eq!(flash.steps(), steps);
     let mut store = open(&mut flash).unwrap();
     for id in 0..held {
-        at_once(store.forget(many(id))).unwrap();
+        at_once(store.remove(many(id))).unwrap();
         put(&mut store, many(100 + id), 1, &record).unwrap();
     }
     assert_eq!(all(&mut store).len(), usize::from(held));
     for id in 0..held {
-        at_once(store.forget(many(100 + id))).unwrap();
+        at_once(store.remove(many(100 + id))).unwrap();
     }
     assert!(store.is_empty());
 }
@@ -160,9 +162,12 @@ fn a_buffer_that_is_too_short_loses_nothing() {
     let key = key(RecordKind::Inbox, 1);
     put(&mut store, key, 1, &[5; 100]).unwrap();
     let (mut kept, mut buf) = (store.kept(), [0; 100]);
-    let short = at_once(store.next(&mut kept, &mut buf[..99]));
+    let short = at_once(store.load_next(&mut kept, &mut buf[..99]));
     assert_eq!(short.err(), Some(Error::ShortBuffer { need: 100 }));
-    let record = at_once(store.next(&mut kept, &mut buf)).unwrap().unwrap();
+    let record = at_once(store.load_next(&mut kept, &mut buf))
+        .unwrap()
+        .unwrap()
+        .unwrap();
     assert_eq!(record.bytes, [5; 100]);
 }
 
@@ -219,11 +224,23 @@ fn a_damaged_record_is_lost_alone_and_no_older_version_takes_its_place() {
     flash.memory()[place] ^= 1;
     let mut store = open(&mut flash).unwrap();
     let (mut kept, mut buf) = (store.kept(), [0; 16]);
-    let lost = at_once(store.next(&mut kept, &mut buf));
-    assert_eq!(lost.err(), Some(Error::Unreadable(a)));
-    let record = at_once(store.next(&mut kept, &mut buf)).unwrap().unwrap();
+    let lost = at_once(store.load_next(&mut kept, &mut buf));
+    assert_eq!(lost.unwrap().unwrap().err(), Some(a));
+    #[expect(deprecated, reason = "release 0.1 reports it as an error")]
+    {
+        let lost = at_once(store.next(&mut store.kept(), &mut buf));
+        assert_eq!(lost.err(), Some(Error::Unreadable(a.try_into().unwrap())));
+    }
+    let record = at_once(store.load_next(&mut kept, &mut buf))
+        .unwrap()
+        .unwrap()
+        .unwrap();
     assert_eq!((record.key, record.bytes), (b, &b"other"[..]));
-    assert!(at_once(store.next(&mut kept, &mut buf)).unwrap().is_none());
+    assert!(
+        at_once(store.load_next(&mut kept, &mut buf))
+            .unwrap()
+            .is_none()
+    );
 }
 
 #[test]
@@ -244,7 +261,7 @@ fn a_store_over_words_of_any_length_works() {
             for id in 1..5 {
                 let key = key(RecordKind::Inbox, id);
                 let bytes = &bytes(key, version, 300 + usize::from(id))[..];
-                at_once(store.put(&Record {
+                at_once(store.save(&Record {
                     key,
                     version,
                     bytes,
@@ -255,7 +272,10 @@ fn a_store_over_words_of_any_length_works() {
         let mut store = at_once(Store::<_, 8>::open(&mut flash, 0..32_768)).unwrap();
         let (mut kept, mut buf) = (store.kept(), [0; 400]);
         for id in 1..5 {
-            let record = at_once(store.next(&mut kept, &mut buf)).unwrap().unwrap();
+            let record = at_once(store.load_next(&mut kept, &mut buf))
+                .unwrap()
+                .unwrap()
+                .unwrap();
             let whole = bytes(key(RecordKind::Inbox, id), 99, 300 + usize::from(id));
             assert_eq!(record.bytes, whole);
         }
@@ -309,14 +329,17 @@ fn a_driver_may_read_more_at_once_than_it_has_to_write() {
         let region = 0..16_384;
         let mut store = at_once(Store::<_, 8>::open(ReadsWords(&mut flash), region)).unwrap();
         let bytes = &bytes(key, version, 301)[..];
-        at_once(store.put(&Record {
+        at_once(store.save(&Record {
             key,
             version,
             bytes,
         }))
         .unwrap();
         let (mut kept, mut buf) = (store.kept(), [0; 400]);
-        let record = at_once(store.next(&mut kept, &mut buf)).unwrap().unwrap();
+        let record = at_once(store.load_next(&mut kept, &mut buf))
+            .unwrap()
+            .unwrap()
+            .unwrap();
         assert_eq!((record.version, record.bytes), (version, bytes));
     }
 }
@@ -332,18 +355,18 @@ fn after_an_error_of_the_flash_the_store_goes_on_with_what_is_there() {
         version,
         bytes: b"some bytes",
     };
-    at_once(store.put(&record(a, 1))).unwrap();
+    at_once(store.save(&record(a, 1))).unwrap();
     store.flash().cut_after(Some(6));
     assert_eq!(
-        at_once(store.put(&record(b, 1))),
+        at_once(store.save(&record(b, 1))),
         Err(Error::Flash(Fault::Cut))
     );
     assert_eq!(
-        at_once(store.put(&record(b, 1))),
+        at_once(store.save(&record(b, 1))),
         Err(Error::Flash(Fault::Cut))
     );
     store.flash().cut_after(None);
-    at_once(store.put(&record(b, 1))).unwrap();
+    at_once(store.save(&record(b, 1))).unwrap();
     assert_eq!(store.len(), 2);
 }
 

@@ -25,15 +25,15 @@ use std::time::Duration;
 use async_executor::LocalExecutor;
 use async_io::{Timer, block_on};
 use futures_lite::FutureExt;
-use tom_core::Config;
+use tom_core::Settings;
+use tom_core::api::MessageState;
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::link::GateConfig;
-use tom_core::output::State;
-use tom_core::storage::Limits;
+use tom_core::storage::Capacities;
 use tom_core::time::Instant as Moment;
 use tom_smol::endpoint::{self, Endpoint, Event};
-use tom_smol::{Client, Driver, Identity, Settings};
+use tom_smol::{Client, Driver, Identity, Options};
 
 const HERE: [u8; 4] = [127, 0, 0, 1];
 /// Messages under way.
@@ -55,22 +55,17 @@ fn wall() -> f64 {
     time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
 }
 
-fn settings(peer: Option<(PublicKey, SocketAddr)>) -> Settings {
-    Settings {
-        listen: (HERE, 0).into(),
-        peers: peer.into_iter().map(|(who, at)| (who, vec![at])).collect(),
+fn settings(peer: Option<(PublicKey, SocketAddr)>) -> Options {
+    Options::default()
+        .listen((HERE, 0).into())
+        .peers(peer.into_iter().map(|(who, at)| (who, vec![at])).collect())
         // No direct links: what is to cross the relay does.
-        advertise: Some(Vec::new()),
-        engine: Config {
-            tell_seen: false,
-            ..Config::default()
-        },
-        ..Settings::default()
-    }
+        .advertise(Some(Vec::new()))
+        .engine(Settings::default().tell_seen(false))
 }
 
-fn start(settings: Settings) -> Client {
-    let (client, driver) = Driver::new(Identity::generate().unwrap(), settings).unwrap();
+fn start(settings: Options) -> Client {
+    let (client, driver) = Driver::bind(Identity::generate().unwrap(), settings).unwrap();
     std::thread::spawn(|| block_on(driver.run()));
     client
 }
@@ -84,7 +79,7 @@ async fn linked(client: &Client, count: usize) {
 /// B and its application on one thread; says over the channel how often each number came.
 fn sink(relay: (PublicKey, SocketAddr), most: u32) -> (PublicKey, std::sync::mpsc::Receiver<u32>) {
     let (client, driver) =
-        Driver::new(Identity::generate().unwrap(), settings(Some(relay))).unwrap();
+        Driver::bind(Identity::generate().unwrap(), settings(Some(relay))).unwrap();
     let address = client.address();
     let (tx, rx) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
@@ -108,7 +103,8 @@ fn over_relay(rounds: u32, count: u32) {
     let relay = start(settings(None));
     let at_relay = (relay.address(), relay.local_addr());
     let (b, arrived) = sink(at_relay, (rounds + 1) * count);
-    let (a, driver) = Driver::new(Identity::generate().unwrap(), settings(Some(at_relay))).unwrap();
+    let (a, driver) =
+        Driver::bind(Identity::generate().unwrap(), settings(Some(at_relay))).unwrap();
     let local = LocalExecutor::new();
     local.spawn(driver.run()).detach();
     block_on(local.run(async {
@@ -126,8 +122,8 @@ fn over_relay(rounds: u32, count: u32) {
                         while next.get() < end {
                             let number = next.replace(next.get() + 1);
                             bytes[..4].copy_from_slice(&number.to_le_bytes());
-                            let state = a.send(b, bytes.clone()).await.unwrap();
-                            assert_eq!(state, State::Delivered, "message {number}");
+                            let state = a.send_message(b, bytes.clone()).await.unwrap();
+                            assert_eq!(state, MessageState::Delivered, "message {number}");
                         }
                     })
                 })
@@ -226,7 +222,7 @@ fn connects(tries: u32) {
     let trip = round_trip(DELAY);
     let took = (0..tries).map(|_| {
         let peer = Some((there.address(), over));
-        let (client, driver) = Driver::new(Identity::generate().unwrap(), settings(peer)).unwrap();
+        let (client, driver) = Driver::bind(Identity::generate().unwrap(), settings(peer)).unwrap();
         let before = wall();
         block_on(driver.run().or(linked(&client, 1)));
         (wall() - before) * 1e3
@@ -250,24 +246,22 @@ fn memory(process: u32) -> f64 {
 
 /// The node that is weighed: a process of its own.
 fn weighed() {
-    let settings = Settings {
-        links: endpoint::Config {
+    let settings = settings(None)
+        .links(endpoint::Config {
             gate: GateConfig {
                 burst: 10_000,
                 per_second: 10_000,
             },
             peers: 2_048,
             ..endpoint::Config::default()
-        },
-        limits: Limits {
-            links: 1_024,
-            routes: 4_096,
-            jobs: 16_384,
-            ..Limits::desktop()
-        },
-        ..settings(None)
-    };
-    let (client, driver) = Driver::new(Identity::from_seed([7; 32]), settings).unwrap();
+        })
+        .limits(
+            Capacities::desktop()
+                .links(1_024)
+                .routes(4_096)
+                .jobs(16_384),
+        );
+    let (client, driver) = Driver::bind(Identity::from_seed([7; 32]), settings).unwrap();
     println!("{}", client.local_addr().port());
     let count = async {
         linked(&client, 1).await;

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use async_channel::Receiver;
 use futures_lite::FutureExt;
+use tom_core::api::MessageState;
 use tom_core::identity::PublicKey;
-use tom_core::output::State;
 use tom_smol::{Client, Error};
 
 use crate::{greet, last_proof, say, show};
@@ -38,9 +38,9 @@ async fn write(
         };
         to = Some(whom);
         // One after the other: they arrive in order, and each proof is that of the line above it.
-        match client.send(whom, line).await {
-            Ok(State::Delivered | State::Read) => say("delivered")?,
-            Ok(State::Pending | State::Sent | State::Relayed | State::Passed | State::Expired) => {
+        match client.send_message(whom, line).await {
+            Ok(MessageState::Delivered | MessageState::Read) => say("delivered")?,
+            Ok(_) => {
                 say("not proven delivered")?;
                 code = ExitCode::FAILURE;
             }

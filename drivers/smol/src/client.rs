@@ -4,9 +4,9 @@ use std::fmt;
 use std::net::SocketAddr;
 
 use async_channel::{Receiver, Sender};
+use tom_core::api::{DeliveryId, MessageState};
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
-use tom_core::output::{DeliveryId, State};
 use tom_core::stats::Stats;
 
 use crate::error::Error;
@@ -23,7 +23,7 @@ pub(crate) enum Order {
 pub(crate) struct Post {
     pub(crate) to: PublicKey,
     pub(crate) bytes: Vec<u8>,
-    pub(crate) settled: Sender<Result<State, Refusal>>,
+    pub(crate) settled: Sender<Result<MessageState, Refusal>>,
 }
 
 /// How a node is.
@@ -84,12 +84,16 @@ impl Client {
     }
 
     /// Sends a message and waits until its recipient has proven that it is there, or its life of a day is
-    /// over: [`State::Delivered`] or [`State::Expired`]. Waits for room too. Whoever stops waiting stops
+    /// over: [`MessageState::Delivered`] or [`MessageState::Expired`]. Waits for room too. Whoever stops waiting stops
     /// nothing: the node goes on.
     ///
     /// # Errors
     /// It was refused, for its length or because it is for the node itself; or the node has ended.
-    pub async fn send(&self, to: PublicKey, bytes: impl Into<Vec<u8>>) -> Result<State, Error> {
+    pub async fn send_message(
+        &self,
+        to: PublicKey,
+        bytes: impl Into<Vec<u8>>,
+    ) -> Result<MessageState, Error> {
         let (settled, state) = async_channel::bounded(1);
         let post = Post {
             to,

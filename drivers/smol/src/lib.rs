@@ -2,10 +2,10 @@
 //!
 //! ```no_run
 //! # async fn example(friend: tom_core::identity::PublicKey) -> Result<(), tom_smol::Error> {
-//! use tom_smol::{Driver, Identity, Settings};
-//! let (client, driver) = Driver::new(Identity::generate()?, Settings::default())?;
+//! use tom_smol::{Driver, Identity, Options};
+//! let (client, driver) = Driver::bind(Identity::generate()?, Options::default())?;
 //! std::thread::spawn(|| async_io::block_on(driver.run())); // or spawn it on your executor
-//! client.send(friend, "hi").await?; // returns when it is proven delivered, or has expired
+//! client.send_message(friend, "hi").await?; // returns when it is proven delivered, or has expired
 //! while let Some(message) = client.next().await {
 //!     println!("{}: {:?}", message.from, message.bytes);
 //! }
@@ -75,15 +75,24 @@ mod driver;
 pub mod endpoint;
 #[cfg(feature = "node")]
 mod error;
+#[cfg(feature = "node")]
+mod legacy;
+#[cfg(feature = "node")]
+mod options;
 pub mod socket;
 
 #[cfg(feature = "node")]
 pub use client::{Client, Message, Status};
 #[cfg(feature = "node")]
-pub use driver::{Driver, Settings};
+pub use driver::Driver;
 pub use endpoint::Endpoint;
 #[cfg(feature = "node")]
 pub use error::Error;
+#[cfg(feature = "node")]
+#[allow(deprecated, reason = "the path of release 0.1")]
+pub use legacy::Settings;
+#[cfg(feature = "node")]
+pub use options::Options;
 pub use socket::Socket;
 #[cfg(feature = "node")]
 pub use tom_host::Identity;

@@ -13,9 +13,9 @@ use anyhow::{Context, bail};
 use async_io::{Timer, block_on};
 use clap::{Parser, Subcommand};
 use futures_lite::FutureExt;
+use tom_core::api::MessageState;
 use tom_core::identity::PublicKey;
-use tom_core::output::State;
-use tom_smol::{Client, Driver, Identity, Message, Settings};
+use tom_smol::{Client, Driver, Identity, Message, Options};
 
 // Features add up over all that is built together: the simulator's must not end up in this program.
 const _: () = assert!(
@@ -89,12 +89,10 @@ fn run(args: Args) -> anyhow::Result<ExitCode> {
         None => Identity::generate()?,
     };
     let peers = args.peer.into_iter().map(|(peer, at)| (peer, vec![at]));
-    let settings = Settings {
-        listen: args.listen,
-        peers: peers.collect(),
-        ..Settings::default()
-    };
-    let (client, driver) = Driver::new(identity, settings)?;
+    let settings = Options::default()
+        .listen(args.listen)
+        .peers(peers.collect());
+    let (client, driver) = Driver::bind(identity, settings)?;
     let work = async {
         match args.command {
             Command::Listen { count } => listen(&client, count).await,
@@ -150,17 +148,15 @@ async fn send(
 ) -> anyhow::Result<ExitCode> {
     let patience = async {
         Timer::after(Duration::from_secs(patience)).await;
-        Ok(State::Pending)
+        Ok(MessageState::Pending)
     };
-    let state = client.send(to, text).or(patience).await;
-    match state.context("the message was not accepted")? {
-        State::Delivered | State::Read => {
-            say("delivered")?;
-            Ok(ExitCode::SUCCESS)
-        }
-        State::Pending | State::Sent | State::Relayed | State::Passed | State::Expired => {
-            eprintln!("not proven delivered");
-            Ok(ExitCode::FAILURE)
-        }
+    let state = client.send_message(to, text).or(patience).await;
+    let state = state.context("the message was not accepted")?;
+    if matches!(state, MessageState::Delivered | MessageState::Read) {
+        say("delivered")?;
+        Ok(ExitCode::SUCCESS)
+    } else {
+        eprintln!("not proven delivered");
+        Ok(ExitCode::FAILURE)
     }
 }

@@ -11,7 +11,7 @@ use futures_lite::FutureExt;
 use tom_core::driver_check::{End, Part, Plan, Subject, run};
 use tom_core::identity::PublicKey;
 use tom_core::time::Span;
-use tom_smol::{Client, Driver, Identity, Settings};
+use tom_smol::{Client, Driver, Identity, Options};
 
 /// One node on a thread of its own, so that it can stand still alone.
 struct House {
@@ -33,14 +33,12 @@ impl Subject for Two {
         let (at, other) = (end as usize, end.other() as usize);
         let here = |port| SocketAddr::from(([127, 0, 0, 1], port));
         let peers = self.houses[other].iter();
-        let settings = Settings {
-            listen: here(self.ports[at]),
-            peers: peers
+        let settings = Options::default().listen(here(self.ports[at])).peers(
+            peers
                 .map(|_| (part.peer, vec![here(self.ports[other])]))
                 .collect(),
-            ..Settings::default()
-        };
-        let (client, driver) = Driver::new(Identity::from_seed(part.identity), settings).unwrap();
+        );
+        let (client, driver) = Driver::bind(Identity::from_seed(part.identity), settings).unwrap();
         self.ports[at] = client.local_addr().port();
         let (still, stills) = async_channel::unbounded::<Duration>();
         let thread = std::thread::spawn(move || {
@@ -71,7 +69,7 @@ impl Subject for Two {
     fn send(&mut self, end: End, to: PublicKey, payload: &[u8]) {
         let house = self.houses[end as usize].as_ref().unwrap();
         let (client, payload) = (house.client.clone(), payload.to_vec());
-        std::thread::spawn(move || block_on(client.send(to, payload)));
+        std::thread::spawn(move || block_on(client.send_message(to, payload)));
     }
 
     fn delivered(&mut self, end: End) -> Vec<Vec<u8>> {

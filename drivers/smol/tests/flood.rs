@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::common::{at, linked, settings, start, within};
 use sender::Flood;
-use tom_core::output::State;
+use tom_core::api::MessageState;
 
 /// INITs at least.
 const COUNT: u32 = 50_000;
@@ -31,10 +31,12 @@ fn a_flood_of_handshakes_fills_no_table_earns_no_bytes_and_stops_no_message() {
         });
         let mut most = 0;
         for number in 0..200u32 {
-            let talk =
-                futures_lite::future::zip(a.send(b.address(), number.to_le_bytes()), b.next());
+            let talk = futures_lite::future::zip(
+                a.send_message(b.address(), number.to_le_bytes()),
+                b.next(),
+            );
             let (state, message) = within(30, talk);
-            assert_eq!(state.unwrap(), State::Delivered);
+            assert_eq!(state.unwrap(), MessageState::Delivered);
             assert_eq!(message.unwrap().bytes, number.to_le_bytes());
             most = most.max(within(20, relay.status()).unwrap().peers);
         }

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::common::{HERE, at, linked, settings, start, within};
+use tom_core::api::MessageState;
 use tom_core::error::{Misuse, Refusal};
-use tom_core::output::State;
 use tom_smol::{Client, Error};
 
 /// Messages each way while an address changes.
@@ -20,10 +20,10 @@ fn a_message_over_a_relay_is_delivered_and_proven() {
     let [a, b] = [0, 1].map(|_| start(settings(&[at(&relay)])));
     within(20, async {
         linked(&relay, 2).await;
-        let proven = async { a.send(b.address(), "over there").await.unwrap() };
+        let proven = async { a.send_message(b.address(), "over there").await.unwrap() };
         let (state, message) = futures_lite::future::zip(proven, b.next()).await;
         let message = message.unwrap();
-        assert_eq!(state, State::Delivered);
+        assert_eq!(state, MessageState::Delivered);
         assert_eq!(
             (&*message.bytes, message.from),
             (&b"over there"[..], a.address())
@@ -39,13 +39,13 @@ fn what_no_packet_holds_is_refused_with_the_longest_there_is() {
     let b = start(settings(&[at(&a)]));
     within(20, async {
         linked(&a, 1).await;
-        let refused = a.send(b.address(), vec![1; 1_067]).await;
+        let refused = a.send_message(b.address(), vec![1; 1_067]).await;
         let Err(Error::Refused(Refusal::Misuse(Misuse::TooLong { max: 1_066 }))) = refused else {
             panic!("{refused:?}");
         };
-        let sent = a.send(b.address(), vec![1; 1_066]);
+        let sent = a.send_message(b.address(), vec![1; 1_066]);
         let (state, message) = futures_lite::future::zip(sent, b.next()).await;
-        assert_eq!(state.unwrap(), State::Delivered);
+        assert_eq!(state.unwrap(), MessageState::Delivered);
         assert_eq!(message.unwrap().bytes.len(), 1_066);
     });
 }
@@ -62,8 +62,8 @@ fn contacts_that_met_over_a_relay_find_a_direct_link() {
         let talk = async {
             while a.status().await.unwrap().links.len() < 2 {
                 assert_eq!(
-                    a.send(b.address(), "hello").await.unwrap(),
-                    State::Delivered
+                    a.send_message(b.address(), "hello").await.unwrap(),
+                    MessageState::Delivered
                 );
             }
         };
@@ -122,8 +122,8 @@ fn send_all(from: &Client, to: &Client, halfway: &(dyn Fn() + Sync)) {
         for first in 0..8 {
             scope.spawn(move || {
                 for number in (first..COUNT).step_by(8) {
-                    let sent = from.send(to.address(), number.to_le_bytes());
-                    assert_eq!(within(30, sent).unwrap(), State::Delivered);
+                    let sent = from.send_message(to.address(), number.to_le_bytes());
+                    assert_eq!(within(30, sent).unwrap(), MessageState::Delivered);
                     if number == COUNT / 2 {
                         halfway();
                     }

@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
-use tom_core::config::Config;
+use tom_core::api::{Input, LinkEvent, LinkId};
+use tom_core::config::Settings;
 use tom_core::identity::{Keys, SoftKeys};
-use tom_core::input::{Input, LinkEvent, LinkId};
-use tom_core::storage::Limits;
+use tom_core::storage::Capacities;
 use tom_core::time::{Instant, UnixTime};
 use tom_tape::{Recorder, Ring, What, read};
 
@@ -17,13 +17,13 @@ fn file(name: &str) -> PathBuf {
 #[test]
 fn the_front_says_which_links_are_up_and_blocked() {
     let path = file("front");
-    let (config, limits) = (Config::default(), Limits::minimum());
-    let header = Recorder::header(&config, &limits, UnixTime::from_secs(1_800_000_000));
+    let (config, limits) = (Settings::default(), Capacities::minimum());
+    let header = Recorder::header_for(&config, &limits, UnixTime::from_secs(1_800_000_000));
     let mut ring = Ring::create(&path, 0, header.clone()).unwrap();
     let mut recorder = Recorder::new(Instant::from_millis(100));
     let peer = *SoftKeys::from_seed([1; 32]).public();
     let mut feed = |ms: u64, input: Input<'_>| {
-        let entry = recorder.input(Instant::from_millis(100 + ms), &input);
+        let entry = recorder.input_entry(Instant::from_millis(100 + ms), &input);
         ring.push(&entry).unwrap();
     };
     for link in [1, 2, 3].map(LinkId) {
@@ -86,15 +86,15 @@ fn the_front_says_which_links_are_up_and_blocked() {
 #[test]
 fn a_line_that_was_cut_off_is_left_out() {
     let path = file("cut");
-    let header = Recorder::header(
-        &Config::default(),
-        &Limits::desktop(),
+    let header = Recorder::header_for(
+        &Settings::default(),
+        &Capacities::desktop(),
         UnixTime::from_secs(7),
     );
     let mut ring = Ring::create(&path, 0, header).unwrap();
     let mut recorder = Recorder::new(Instant::ZERO);
     for ms in [1, 2] {
-        let entry = recorder.input(Instant::from_millis(ms), &Input::Tick);
+        let entry = recorder.input_entry(Instant::from_millis(ms), &Input::Tick);
         ring.push(&entry).unwrap();
     }
     let text = std::fs::read_to_string(&path).unwrap();

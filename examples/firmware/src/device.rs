@@ -2,13 +2,14 @@
 
 use static_cell::{ConstStaticCell, StaticCell};
 use tom_core::Node;
-use tom_core::config::Config;
+use tom_core::api::{
+    Command, Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output, Verdict,
+};
+use tom_core::config::Settings;
 use tom_core::entropy::Seed;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::input::{Command, Input, LinkEvent, LinkId, Send};
 use tom_core::link::packet::{DATA_HEAD, DATA_OVERHEAD, POLL_MAX};
 use tom_core::link::{Accept, Admit, Gate, GateConfig, Heard, LinkOutput, NoiseLink};
-use tom_core::output::{Event, Output, State, Verdict};
 use tom_core::storage::Leaf;
 use tom_core::time::Instant;
 use tom_core::wire::MessageId;
@@ -18,7 +19,7 @@ use crate::host;
 use crate::uart::Uart;
 
 /// The longest output of a leaf, in bytes.
-const MAX_OUTPUT: usize = Leaf::LIMITS.max_output();
+const MAX_OUTPUT: usize = Leaf::CAPACITIES.max_output();
 /// The bundle of frames worth sending at once, in bytes: an envelope every relay carries, framed.
 const MTU: u32 = 1_280;
 /// The longest packet on the line, in bytes before COBS.
@@ -83,8 +84,8 @@ impl Device {
         to: &PublicKey,
         payload: &[u8],
     ) -> Option<MessageId> {
-        let command = Command::Send(Send::new(*to, payload));
-        match self.node.handle(now, Input::Command(command)) {
+        let command = Command::Send(Outgoing::new(*to, payload));
+        match self.node.handle_input(now, Input::Command(command)) {
             Verdict::Accepted(id) => id,
             Verdict::Refused(_) | Verdict::Dropped(_) => None,
         }
@@ -99,7 +100,7 @@ impl Device {
         };
         if let Ok(Heard::Datagram(bytes)) = self.link.handle(now, self.keys, admitted) {
             // What the node drops it counts.
-            let _verdict = self.node.handle(
+            let _verdict = self.node.handle_input(
                 now,
                 Input::Datagram {
                     link: SERIAL,
@@ -116,10 +117,10 @@ impl Device {
         }
         if self
             .node
-            .deadline()
+            .next_deadline()
             .is_some_and(|deadline| deadline.at <= now)
         {
-            let _accepted = self.node.handle(now, Input::Tick);
+            let _accepted = self.node.handle_input(now, Input::Tick);
         }
     }
 
@@ -128,7 +129,7 @@ impl Device {
         loop {
             self.drain_link(now);
             let space = self.buf.get_mut(DATA_HEAD..DATA_HEAD + MAX_OUTPUT)?;
-            match self.node.poll(space).ok()?? {
+            match self.node.poll_output(space).ok()?? {
                 Output::Transmit(transmit) => {
                     // The bytes stand at the start of the space: they are sealed where they lie.
                     let len = transmit.bytes.len();
@@ -138,20 +139,20 @@ impl Device {
                 }
                 Output::Deliver(delivery) => {
                     let (id, in_session) = (delivery.id, delivery.in_session);
-                    let _accepted = self.node.handle(now, Input::Taken(id));
+                    let _accepted = self.node.handle_input(now, Input::Taken(id));
                     return Some(News::Message { in_session });
                 }
                 Output::Notify(Event::Neighbour { .. }) => return Some(News::Neighbour),
                 Output::Notify(Event::Message {
                     id,
-                    state: State::Delivered,
+                    state: MessageState::Delivered,
                 }) => {
                     return Some(News::Delivered(id));
                 }
                 // It reaches nobody but over its line. Spec DRV-24.
                 Output::Dial { peer, .. } => {
                     let failed = LinkEvent::DialFailed { peer };
-                    let _accepted = self.node.handle(now, Input::Link(failed));
+                    let _accepted = self.node.handle_input(now, Input::Link(failed));
                 }
                 // It has one link, which the peer's silence ends, and keeps no records.
                 Output::Notify(_)
@@ -159,6 +160,7 @@ impl Device {
                 | Output::Close(_)
                 | Output::Persist(_)
                 | Output::Forget(_) => {}
+                _ => {}
             }
         }
     }
@@ -181,7 +183,7 @@ impl Device {
                 },
                 LinkOutput::Down => LinkEvent::Down { link: SERIAL },
             };
-            let _accepted = self.node.handle(now, Input::Link(event));
+            let _accepted = self.node.handle_input(now, Input::Link(event));
         }
     }
 }
@@ -226,7 +228,7 @@ fn node(keys: &'static SoftKeys, now: Instant) -> Option<&'static mut LeafNode> 
     let (tables, seed) = (TABLES.try_take()?, Seed::new(host::entropy()?));
     Some(
         NODE.try_uninit()?
-            .write(Node::new(tables, keys, Config::leaf(), seed, now).ok()?),
+            .write(Node::with_settings(tables, keys, Settings::leaf(), seed, now).ok()?),
     )
 }
 

@@ -1,16 +1,15 @@
 //! One node under glass: its neighbours are whoever the test says they are.
 
 use tom_core::Node;
+use tom_core::api::{DeliveryId, LinkId, Output, Verdict};
 use tom_core::identity::PublicKey;
-use tom_core::input::LinkId;
-use tom_core::output::{DeliveryId, Output, Verdict};
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::{Capacities, Heap};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::{Frame, Handle, Kind, MessageId, ReachAsk};
 
 use crate::tape::forger::envelopes;
 use crate::tape::world::{EPOCH, Options};
-use crate::tape::{Owned, Transcript, tick_off};
+use crate::tape::{OwnedInput, Transcript, tick_off};
 
 /// The first neighbour's link, up from the start unless a test brings it up itself.
 pub const NEAR: LinkId = LinkId(1);
@@ -38,18 +37,18 @@ impl Lab {
             takes: true,
             lazy: false,
         };
-        lab.feed(Owned::Clock(EPOCH));
+        lab.feed(OwnedInput::Clock(EPOCH));
         lab
     }
 
     /// A lab with the smallest tables and these changes.
-    pub fn with(change: impl FnOnce(&mut Limits)) -> Self {
+    pub fn with(change: impl FnOnce(&mut Capacities)) -> Self {
         let mut options = Options::starved(9);
         change(&mut options.limits);
         Self::new(options)
     }
 
-    pub fn feed(&mut self, input: Owned) -> Verdict {
+    pub fn feed(&mut self, input: OwnedInput) -> Verdict {
         let verdict = input.feed(&mut self.a, self.now);
         if !self.lazy {
             self.drain();
@@ -58,11 +57,11 @@ impl Lab {
     }
 
     pub fn tell(&mut self, link: LinkId, datagram: &[u8]) -> Verdict {
-        self.feed(Owned::Datagram(link, datagram.to_vec()))
+        self.feed(OwnedInput::Datagram(link, datagram.to_vec()))
     }
 
     pub fn link(&mut self, link: LinkId, peer: PublicKey) {
-        let verdict = self.feed(Owned::Up {
+        let verdict = self.feed(OwnedInput::Up {
             link,
             peer,
             mtu: 1_200,
@@ -74,13 +73,13 @@ impl Lab {
     }
 
     pub fn block(&mut self, link: LinkId) {
-        self.feed(Owned::Blocked(link));
+        self.feed(OwnedInput::Blocked(link));
     }
 
     /// Sends a message and catches the one-shot that leaves with it.
     pub fn send_sealed(&mut self, to: &PublicKey, payload: &[u8]) -> (MessageId, Vec<u8>) {
         self.out.clear();
-        let input = Owned::Send {
+        let input = OwnedInput::Send {
             to: *to,
             payload: payload.to_vec(),
             lifetime: None,
@@ -107,7 +106,7 @@ impl Lab {
     /// Time passes: the node is woken at its deadlines.
     pub fn wait(&mut self, ms: u64) {
         let end = self.now.plus(Span::from_millis(ms));
-        while let Some(next) = self.a.deadline().map(|d| d.at).filter(|at| *at <= end) {
+        while let Some(next) = self.a.next_deadline().map(|d| d.at).filter(|at| *at <= end) {
             self.now = self.now.max(next);
             let mut transcript = Transcript::new();
             tick_off(&mut self.a, self.now, &mut transcript);
@@ -118,7 +117,7 @@ impl Lab {
     fn drain(&mut self) {
         let mut buf = vec![0; self.a.max_output()];
         let mut taken: Vec<DeliveryId> = Vec::new();
-        while let Some(output) = self.a.poll(&mut buf).expect("room") {
+        while let Some(output) = self.a.poll_output(&mut buf).expect("room") {
             match output {
                 Output::Transmit(transmit) => {
                     self.out.push((transmit.link, transmit.bytes.to_vec()));
@@ -133,13 +132,14 @@ impl Lab {
                 | Output::Notify(_)
                 | Output::Persist(_)
                 | Output::Forget(_) => {}
+                _ => panic!("a variant that this test does not know"),
             }
         }
         if !self.takes {
             taken.clear();
         }
         for id in taken {
-            self.feed(Owned::Taken(id));
+            self.feed(OwnedInput::Taken(id));
         }
     }
 }

@@ -1,15 +1,13 @@
 //! What produces each drop reason.
 
-use tom_core::error::Drop;
-use tom_core::input::LinkId;
-use tom_core::output::Verdict;
+use tom_core::api::{LinkId, Verdict};
+use tom_core::error::DropReason;
 use tom_core::stats::Stats;
-use tom_core::storage::Limits;
 use tom_core::wire::open::{BeatHead, BeatWriter, OpenFrame};
 use tom_core::wire::{Frame, Handle, Kind, NackCode, Ping, ReachAnswer, Reference, Sid};
 
 use super::lab::{FAR, Lab, NEAR, ask};
-use crate::tape::Owned;
+use crate::tape::OwnedInput;
 use crate::tape::forger::{self, EXPIRY, Forger, Session, Shot, framed};
 use crate::tape::world::{EPOCH, Options, keys, public};
 
@@ -20,24 +18,24 @@ pub type Producer = fn() -> Stats;
 const HELLO: &[u8] = b"\x81hello";
 
 /// Every reason with its producer.
-pub fn table() -> Vec<(Drop, Producer)> {
+pub fn table() -> Vec<(DropReason, Producer)> {
     vec![
-        (Drop::Truncated, || told(&[2, 0])),
-        (Drop::BadLength, || told(&[2, 50, 0, 1])),
-        (Drop::UnknownFrame, || told(&[99, 0, 0])),
-        (Drop::NotCanonical, || told(&[8, 3, 0, 0x80, 0, 0])),
-        (Drop::BadVersion, || header(0, 0x23)),
-        (Drop::BadFlags, || header(1, 0x01)),
-        (Drop::BadKind, || header(0, 0x1F)),
-        (Drop::TooBig, || {
+        (DropReason::Truncated, || told(&[2, 0])),
+        (DropReason::BadLength, || told(&[2, 50, 0, 1])),
+        (DropReason::UnknownFrame, || told(&[99, 0, 0])),
+        (DropReason::NotCanonical, || told(&[8, 3, 0, 0x80, 0, 0])),
+        (DropReason::BadVersion, || header(0, 0x23)),
+        (DropReason::BadFlags, || header(1, 0x01)),
+        (DropReason::BadKind, || header(0, 0x1F)),
+        (DropReason::TooBig, || {
             let mut lab = near();
             let (seal, _) = Forger::new(2).seal(&public(3), Shot::new(&[0x81; 1_300]));
             lab.tell(NEAR, &framed(&seal));
             stats(&lab)
         }),
-        (Drop::BadCount, || told(&[3, 1, 0, 0])),
-        (Drop::BadHop, || header(2, 0x09)),
-        (Drop::BadDst, || {
+        (DropReason::BadCount, || told(&[3, 1, 0, 0])),
+        (DropReason::BadHop, || header(2, 0x09)),
+        (DropReason::BadDst, || {
             let mut lab = near();
             let (mut seal, _) = Forger::new(2).seal(lab.a.public(), Shot::new(HELLO));
             seal[7..15].fill(0);
@@ -45,28 +43,30 @@ pub fn table() -> Vec<(Drop, Producer)> {
             stats(&lab)
         }),
         // A read receipt about half a message.
-        (Drop::BadContent, || shot(Shot::new(&[2, 1]))),
-        (Drop::Expired, || {
+        (DropReason::BadContent, || shot(Shot::new(&[2, 1]))),
+        (DropReason::Expired, || {
             shot(Shot {
                 expiry: EPOCH as u32 - 301,
                 ..Shot::new(HELLO)
             })
         }),
-        (Drop::ExpiryTooFar, || {
+        (DropReason::ExpiryTooFar, || {
             shot(Shot {
                 expiry: EPOCH as u32 + 90_000,
                 ..Shot::new(HELLO)
             })
         }),
-        (Drop::NoHops, || passing(|envelope| envelope[2] = 0, 1)),
-        (Drop::Duplicate, || passing(|_| {}, 2)),
-        (Drop::NoRoute, || {
+        (DropReason::NoHops, || {
+            passing(|envelope| envelope[2] = 0, 1)
+        }),
+        (DropReason::Duplicate, || passing(|_| {}, 2)),
+        (DropReason::NoRoute, || {
             let mut lab = near();
             let (seal, _) = Forger::new(2).seal(&public(3), Shot::new(HELLO));
             lab.tell(NEAR, &framed(&seal));
             stats(&lab)
         }),
-        (Drop::ForwardFull, || {
+        (DropReason::ForwardFull, || {
             let mut lab = between();
             lab.block(FAR);
             let mut forger = Forger::new(2);
@@ -76,7 +76,7 @@ pub fn table() -> Vec<(Drop, Producer)> {
             }
             stats(&lab)
         }),
-        (Drop::Backpressure, || {
+        (DropReason::Backpressure, || {
             // Copies of an opened one-shot are acknowledged each; nothing is drained.
             let mut lab = between();
             let (seal, _) = Forger::new(2).seal(lab.a.public(), Shot::new(HELLO));
@@ -87,12 +87,12 @@ pub fn table() -> Vec<(Drop, Producer)> {
             }
             stats(&lab)
         }),
-        (Drop::UnknownLink, || {
+        (DropReason::UnknownLink, || {
             let mut lab = near();
             lab.tell(LinkId(99), &[8, 2, 0, 0, 0]);
             stats(&lab)
         }),
-        (Drop::WrongLink, || {
+        (DropReason::WrongLink, || {
             let mut lab = between();
             let (seal, _) = Forger::new(2).seal(&public(3), Shot::new(HELLO));
             lab.tell(NEAR, &framed(&seal));
@@ -103,7 +103,7 @@ pub fn table() -> Vec<(Drop, Producer)> {
             );
             stats(&lab)
         }),
-        (Drop::RateLimited, || {
+        (DropReason::RateLimited, || {
             let mut lab = near();
             for nonce in 0..9 {
                 lab.tell(
@@ -116,20 +116,20 @@ pub fn table() -> Vec<(Drop, Producer)> {
             }
             stats(&lab)
         }),
-        (Drop::BadSeal, || {
+        (DropReason::BadSeal, || {
             let mut lab = near();
             let (mut seal, _) = Forger::new(2).seal(lab.a.public(), Shot::new(HELLO));
             *seal.last_mut().expect("a tag") ^= 1;
             lab.tell(NEAR, &framed(&seal));
             stats(&lab)
         }),
-        (Drop::BadCommit, || {
+        (DropReason::BadCommit, || {
             shot(Shot {
                 false_commit: true,
                 ..Shot::new(HELLO)
             })
         }),
-        (Drop::BadTag, || {
+        (DropReason::BadTag, || {
             in_session(|lab, session| {
                 lab.tell(NEAR, &framed(&session.data(0, HELLO, false)));
                 let mut data = session.data(1, HELLO, false);
@@ -137,21 +137,21 @@ pub fn table() -> Vec<(Drop, Producer)> {
                 lab.tell(NEAR, &framed(&data));
             })
         }),
-        (Drop::UnknownSession, || {
+        (DropReason::UnknownSession, || {
             in_session(|lab, session| {
                 let mut data = session.data(0, HELLO, false);
                 data[15] ^= 1;
                 lab.tell(NEAR, &framed(&data));
             })
         }),
-        (Drop::Replay, || {
+        (DropReason::Replay, || {
             in_session(|lab, session| {
                 for _ in 0..2 {
                     lab.tell(NEAR, &framed(&session.data(0, HELLO, false)));
                 }
             })
         }),
-        (Drop::TooOld, || {
+        (DropReason::TooOld, || {
             in_session(|lab, session| {
                 // More epochs with gaps than anybody keeps.
                 for epoch in 0..24 {
@@ -160,12 +160,12 @@ pub fn table() -> Vec<(Drop, Producer)> {
                 lab.tell(NEAR, &framed(&session.data(1, HELLO, false)));
             })
         }),
-        (Drop::TooFarAhead, || {
+        (DropReason::TooFarAhead, || {
             in_session(|lab, session| {
                 lab.tell(NEAR, &framed(&session.data(64 * 17, HELLO, false)));
             })
         }),
-        (Drop::SealBudget, || {
+        (DropReason::SealBudget, || {
             let mut lab = near();
             let mut forger = Forger::new(2);
             for _ in 0..=Options::starved(0).config().seal_opens_per_second {
@@ -174,7 +174,7 @@ pub fn table() -> Vec<(Drop, Producer)> {
             }
             stats(&lab)
         }),
-        (Drop::OpenedFull, || {
+        (DropReason::OpenedFull, || {
             // A sender's share is a quarter of the table.
             let mut lab = near();
             let mut forger = Forger::new(2);
@@ -185,15 +185,9 @@ pub fn table() -> Vec<(Drop, Producer)> {
             }
             stats(&lab)
         }),
-        (Drop::ContactsFull, || {
+        (DropReason::ContactsFull, || {
             let mut lab = Lab::with(|limits| {
-                *limits = Limits {
-                    outbox: 16,
-                    proofs: 32,
-                    jobs: 128,
-                    blocks: 64,
-                    ..*limits
-                };
+                *limits = limits.outbox(16).proofs(32).jobs(128).blocks(64);
             });
             lab.link(NEAR, *Forger::new(1).public());
             for n in 0..16 {
@@ -203,7 +197,7 @@ pub fn table() -> Vec<(Drop, Producer)> {
             lab.tell(NEAR, &framed(&seal));
             stats(&lab)
         }),
-        (Drop::InboxFull, || {
+        (DropReason::InboxFull, || {
             let mut lab = near();
             lab.takes = false;
             let mut forger = Forger::new(2);
@@ -213,13 +207,13 @@ pub fn table() -> Vec<(Drop, Producer)> {
             }
             stats(&lab)
         }),
-        (Drop::UnknownKid, || {
+        (DropReason::UnknownKid, || {
             shot(Shot {
                 kid: 1,
                 ..Shot::new(HELLO)
             })
         }),
-        (Drop::WeakKey, || {
+        (DropReason::WeakKey, || {
             let mut lab = near();
             let (mut seal, _) = Forger::new(2).seal(lab.a.public(), Shot::new(HELLO));
             // The ephemeral key, a point of small order.
@@ -227,7 +221,7 @@ pub fn table() -> Vec<(Drop, Producer)> {
             lab.tell(NEAR, &framed(&seal));
             stats(&lab)
         }),
-        (Drop::AlreadyOpened, || {
+        (DropReason::AlreadyOpened, || {
             let mut lab = near();
             let (seal, _) = Forger::new(2).seal(lab.a.public(), Shot::new(HELLO));
             for _ in 0..2 {
@@ -235,7 +229,7 @@ pub fn table() -> Vec<(Drop, Producer)> {
             }
             stats(&lab)
         }),
-        (Drop::AlreadyDelivered, || {
+        (DropReason::AlreadyDelivered, || {
             let mut lab = near();
             let mut forger = Forger::new(2);
             let (seal, _) = forger.seal(lab.a.public(), Shot::new(HELLO));
@@ -249,8 +243,10 @@ pub fn table() -> Vec<(Drop, Producer)> {
             assert_eq!(lab.delivered, [b"hello"]);
             stats(&lab)
         }),
-        (Drop::UnknownContent, || shot(Shot::new(&[0x80 | 0x3F, 1]))),
-        (Drop::RespUnknown, || {
+        (DropReason::UnknownContent, || {
+            shot(Shot::new(&[0x80 | 0x3F, 1]))
+        }),
+        (DropReason::RespUnknown, || {
             let mut lab = near();
             lab.tell(
                 NEAR,
@@ -258,7 +254,7 @@ pub fn table() -> Vec<(Drop, Producer)> {
             );
             stats(&lab)
         }),
-        (Drop::RespMismatch, || {
+        (DropReason::RespMismatch, || {
             asked(|lab, envelope, _| {
                 let (reference, expiry) = (forger::reference(envelope), forger::expiry(envelope));
                 lab.tell(
@@ -267,7 +263,7 @@ pub fn table() -> Vec<(Drop, Producer)> {
                 );
             })
         }),
-        (Drop::BadResp, || {
+        (DropReason::BadResp, || {
             asked(|lab, envelope, peer| {
                 let (reference, expiry) = (forger::reference(envelope), forger::expiry(envelope));
                 let (sid, _) = peer.open(envelope);
@@ -275,12 +271,12 @@ pub fn table() -> Vec<(Drop, Producer)> {
                 lab.tell(NEAR, &forger::resp(reference, sid, &[9; 53], expiry));
             })
         }),
-        (Drop::AckUnknown, || {
+        (DropReason::AckUnknown, || {
             let mut lab = near();
             lab.tell(NEAR, &forger::ack(Reference([5; 8]), [0; 16], EXPIRY));
             stats(&lab)
         }),
-        (Drop::BadProof, || {
+        (DropReason::BadProof, || {
             asked(|lab, envelope, _| {
                 lab.tell(
                     NEAR,
@@ -288,7 +284,7 @@ pub fn table() -> Vec<(Drop, Producer)> {
                 );
             })
         }),
-        (Drop::AckRepeat, || {
+        (DropReason::AckRepeat, || {
             asked(|lab, envelope, peer| {
                 let (_, responder) = peer.open(envelope);
                 let secret =
@@ -301,12 +297,12 @@ pub fn table() -> Vec<(Drop, Producer)> {
                 }
             })
         }),
-        (Drop::NackUnknown, || {
+        (DropReason::NackUnknown, || {
             let mut lab = near();
             lab.tell(NEAR, &forger::nack(Reference([5; 8]), NackCode::Full));
             stats(&lab)
         }),
-        (Drop::BadNack, || {
+        (DropReason::BadNack, || {
             asked(|lab, envelope, _| {
                 lab.link(FAR, *Forger::new(3).public());
                 lab.tell(
@@ -315,7 +311,7 @@ pub fn table() -> Vec<(Drop, Producer)> {
                 );
             })
         }),
-        (Drop::NackLimited, || {
+        (DropReason::NackLimited, || {
             asked(|lab, envelope, peer| {
                 lab.tell(
                     NEAR,
@@ -329,12 +325,12 @@ pub fn table() -> Vec<(Drop, Producer)> {
                 );
             })
         }),
-        (Drop::ReceiptUnknown, || {
+        (DropReason::ReceiptUnknown, || {
             let mut lab = near();
             lab.tell(NEAR, &frame(&Frame::Passed(Reference([5; 8]))));
             stats(&lab)
         }),
-        (Drop::ReachUnknown, || {
+        (DropReason::ReachUnknown, || {
             let mut lab = near();
             lab.tell(NEAR, &ask([1; 8], 1));
             let answer = ReachAnswer {
@@ -345,14 +341,14 @@ pub fn table() -> Vec<(Drop, Producer)> {
             lab.tell(NEAR, &frame(&Frame::ReachAnswer(answer)));
             stats(&lab)
         }),
-        (Drop::BadBeat, || {
+        (DropReason::BadBeat, || {
             beat(EPOCH, |bytes| {
                 if let Some(last) = bytes.last_mut() {
                     *last ^= 1;
                 }
             })
         }),
-        (Drop::StaleBeat, || beat(EPOCH - 1_501, |_| {})),
+        (DropReason::StaleBeat, || beat(EPOCH - 1_501, |_| {})),
     ]
 }
 
@@ -440,7 +436,7 @@ fn asked(then: impl Fn(&mut Lab, &[u8], &Forger)) -> Stats {
 
 impl Lab {
     fn send_somewhere(&mut self, to: &tom_core::identity::PublicKey) {
-        let verdict = self.feed(Owned::Send {
+        let verdict = self.feed(OwnedInput::Send {
             to: *to,
             payload: vec![1],
             lifetime: None,

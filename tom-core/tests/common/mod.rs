@@ -16,13 +16,15 @@ pub mod wire;
 use std::collections::BTreeMap;
 
 use node::{Inhabitant, Size, build};
-use tom_core::config::Config;
+use tom_core::api::{
+    Command, DeliveryId, Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output, Record,
+    RecordKey, Verdict,
+};
+use tom_core::config::Settings;
 use tom_core::entropy::{Drbg, Seed};
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::input::{Command, Input, LinkEvent, LinkId, Send};
-use tom_core::output::{DeliveryId, Event, Output, Record, RecordKey, State, Verdict};
-use tom_core::storage::Limits;
+use tom_core::storage::Capacities;
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::{Candidate, CandidateList, MessageId};
 
@@ -107,7 +109,7 @@ pub struct House {
     /// Every record it ever put out.
     pub persisted: Vec<(RecordKey, Vec<u8>)>,
     size: Size,
-    config: Config,
+    config: Settings,
     pub identity: [u8; 32],
     /// It is told the time when it starts.
     clocked: bool,
@@ -170,7 +172,7 @@ impl Village {
     pub fn of(n: usize, seed: u64) -> Self {
         let mut village = Self::new(seed);
         for _ in 0..n {
-            village.add(Config::default());
+            village.add(Settings::default());
         }
         village
     }
@@ -185,28 +187,28 @@ impl Village {
         village
     }
 
-    pub fn add(&mut self, config: Config) -> usize {
+    pub fn add(&mut self, config: Settings) -> usize {
         self.add_with(config, small())
     }
 
-    pub fn add_with(&mut self, config: Config, limits: Limits) -> usize {
+    pub fn add_with(&mut self, config: Settings, limits: Capacities) -> usize {
         self.add_sized(config, Size::Heap(limits))
     }
 
-    pub fn add_sized(&mut self, config: Config, size: Size) -> usize {
+    pub fn add_sized(&mut self, config: Settings, size: Size) -> usize {
         let identity = self.rng.array();
         self.add_keyed(config, size, identity, true)
     }
 
     /// A node that is not told the time.
-    pub fn add_clockless(&mut self, config: Config) -> usize {
+    pub fn add_clockless(&mut self, config: Settings) -> usize {
         let identity = self.rng.array();
         self.add_keyed(config, Size::Heap(small()), identity, false)
     }
 
     pub fn add_keyed(
         &mut self,
-        config: Config,
+        config: Settings,
         size: Size,
         identity: [u8; 32],
         clocked: bool,
@@ -259,7 +261,7 @@ impl Village {
                 };
                 let verdict = self.houses[at]
                     .node
-                    .handle(self.now, Input::Restored(record));
+                    .handle_input(self.now, Input::Restored(record));
                 assert!(
                     matches!(verdict, Verdict::Accepted(_)),
                     "{key:?}: {verdict:?}"
@@ -383,7 +385,7 @@ impl Village {
     /// Feeds one input and drains what comes of it.
     pub fn input(&mut self, house: usize, input: Input<'_>) -> Verdict {
         let now = self.now;
-        let verdict = self.houses[house].node.handle(now, input);
+        let verdict = self.houses[house].node.handle_input(now, input);
         self.drain(house);
         verdict
     }
@@ -397,17 +399,17 @@ impl Village {
 
     pub fn send(&mut self, from: usize, to: usize, payload: &[u8]) -> MessageId {
         let to = self.key(to);
-        self.send_to(from, Send::new(to, payload))
+        self.send_to(from, Outgoing::new(to, payload))
     }
 
-    pub fn send_to(&mut self, from: usize, send: Send<'_>) -> MessageId {
+    pub fn send_to(&mut self, from: usize, send: Outgoing<'_>) -> MessageId {
         match self.try_send(from, send) {
             Verdict::Accepted(Some(id)) => id,
             other => panic!("not accepted: {other:?}"),
         }
     }
 
-    pub fn try_send(&mut self, from: usize, send: Send<'_>) -> Verdict {
+    pub fn try_send(&mut self, from: usize, send: Outgoing<'_>) -> Verdict {
         self.input(from, Input::Command(Command::Send(send)))
     }
 
@@ -442,7 +444,7 @@ impl Village {
             let mut answer: Option<Answer> = None;
             match self.houses[house]
                 .node
-                .poll(&mut buf)
+                .poll_output(&mut buf)
                 .expect("a long buffer")
             {
                 None => break,
@@ -484,8 +486,10 @@ impl Village {
                     if let Some(end) = self.ends.remove(&(house, link.0)) {
                         self.ends.remove(&(end.house, end.link.0));
                         let down = |link| Input::Link(LinkEvent::Down { link });
-                        self.houses[house].node.handle(now, down(link));
-                        self.houses[end.house].node.handle(now, down(end.link));
+                        self.houses[house].node.handle_input(now, down(link));
+                        self.houses[end.house]
+                            .node
+                            .handle_input(now, down(end.link));
                         self.drain(end.house);
                     }
                 }
@@ -499,6 +503,7 @@ impl Village {
                     }
                     Disk::Slow => self.houses[house].waiting.push(Waiting::Forget(key)),
                 },
+                Some(_) => panic!("a variant that this test does not know"),
             }
             let input = match answer {
                 None => continue,
@@ -506,7 +511,7 @@ impl Village {
                 Some(Answer::DialFailed(peer)) => Input::Link(LinkEvent::DialFailed { peer }),
                 Some(Answer::Persisted(key, version, ok)) => Input::Persisted { key, version, ok },
             };
-            self.houses[house].node.handle(now, input);
+            self.houses[house].node.handle_input(now, input);
         }
     }
 
@@ -582,7 +587,7 @@ impl Village {
         let dial = self.pending_dials.iter().map(|(at, _, _)| *at).min();
         let nodes = self.houses.iter().filter(|house| !house.frozen);
         let deadline = nodes
-            .filter_map(|house| house.node.deadline())
+            .filter_map(|house| house.node.next_deadline())
             .map(|d| d.at)
             .min();
         [air, dial, deadline].into_iter().flatten().min()
@@ -656,7 +661,7 @@ impl Village {
         for house in 0..self.houses.len() {
             let due = self.houses[house]
                 .node
-                .deadline()
+                .next_deadline()
                 .is_some_and(|d| d.at <= self.now);
             if due && !self.houses[house].frozen {
                 self.input(house, Input::Tick);
@@ -665,12 +670,12 @@ impl Village {
     }
 
     /// The last state the application was told of.
-    pub fn state(&self, house: usize, id: MessageId) -> Option<State> {
+    pub fn state(&self, house: usize, id: MessageId) -> Option<MessageState> {
         self.states(house, id).last().copied()
     }
 
     /// All states the application was told of, in order.
-    pub fn states(&self, house: usize, id: MessageId) -> Vec<State> {
+    pub fn states(&self, house: usize, id: MessageId) -> Vec<MessageState> {
         let states = self.houses[house]
             .events
             .iter()
@@ -682,7 +687,7 @@ impl Village {
     }
 
     pub fn is_delivered(&self, house: usize, id: MessageId) -> bool {
-        self.states(house, id).contains(&State::Delivered)
+        self.states(house, id).contains(&MessageState::Delivered)
     }
 
     pub fn payloads(&self, house: usize) -> Vec<&[u8]> {
@@ -709,13 +714,13 @@ impl Village {
             .count()
     }
 
-    pub fn drops(&self, house: usize, reason: Drop) -> u64 {
+    pub fn drops(&self, house: usize, reason: DropReason) -> u64 {
         self.houses[house].node.stats().drops(reason)
     }
 
     /// Entries in a table now.
     pub fn used(&self, house: usize, table: tom_core::error::TableName) -> u32 {
-        let tables = self.houses[house].node.tables();
+        let tables = self.houses[house].node.table_usage();
         tables
             .iter()
             .find(|entry| entry.table == table)
@@ -775,23 +780,22 @@ pub fn up(link: LinkId, peer: PublicKey, wire: Wire, dialed: bool) -> Input<'sta
 }
 
 /// Tables for a test node: roomy, but built quickly.
-pub fn small() -> Limits {
-    Limits {
-        links: 32,
-        contacts: 64,
-        sessions: 64,
-        pending: 32,
-        outbox: 256,
-        proofs: 512,
-        inbox: 256,
-        opened: 256,
-        delivered: 256,
-        forwards: 128,
-        returns: 1_024,
-        routes: 256,
-        asks: 16,
-        jobs: 2_048,
-        blocks: 1_024,
-        scratch: 65_533,
-    }
+pub fn small() -> Capacities {
+    Capacities::minimum()
+        .links(32)
+        .contacts(64)
+        .sessions(64)
+        .pending(32)
+        .outbox(256)
+        .proofs(512)
+        .inbox(256)
+        .opened(256)
+        .delivered(256)
+        .forwards(128)
+        .returns(1_024)
+        .routes(256)
+        .asks(16)
+        .jobs(2_048)
+        .blocks(1_024)
+        .scratch(65_533)
 }

@@ -1,30 +1,29 @@
 //! What a village needs of a node, whatever its tables are made of.
 
 use tom_core::Node;
-use tom_core::config::Config;
+use tom_core::api::{Deadline, Input, Output, ShortBuffer, Verdict};
+use tom_core::config::Settings;
 use tom_core::entropy::Seed;
 use tom_core::identity::SoftKeys;
-use tom_core::input::Input;
-use tom_core::output::{Deadline, Output, ShortBuffer, Verdict};
-use tom_core::report::{PathReport, PeerView, Vitals};
+use tom_core::report::{MessagePath, NetworkStatus, PeerInfo};
 use tom_core::stats::Stats;
-use tom_core::storage::{Heap, Leaf, Limits, RelayMcu, Storage, TableUse};
+use tom_core::storage::{Capacities, Heap, Leaf, RelayMcu, Storage, TableUsage};
 use tom_core::time::Instant;
 use tom_core::wire::MessageId;
 
 /// A node with any storage.
 pub trait Inhabitant {
-    fn handle(&mut self, now: Instant, input: Input<'_>) -> Verdict;
-    fn poll<'b>(&mut self, buf: &'b mut [u8]) -> Result<Option<Output<'b>>, ShortBuffer>;
-    fn deadline(&self) -> Option<Deadline>;
+    fn handle_input(&mut self, now: Instant, input: Input<'_>) -> Verdict;
+    fn poll_output<'b>(&mut self, buf: &'b mut [u8]) -> Result<Option<Output<'b>>, ShortBuffer>;
+    fn next_deadline(&self) -> Option<Deadline>;
     fn stats(&self) -> &Stats;
-    fn tables(&self) -> Vec<TableUse>;
-    fn path(&mut self, id: MessageId) -> Option<PathReport>;
+    fn table_usage(&self) -> Vec<TableUsage>;
+    fn message_path(&mut self, id: MessageId) -> Option<MessagePath>;
     fn max_payload(&mut self) -> usize;
-    fn vitals(&mut self) -> Vitals {
-        Vitals::default()
+    fn network_status(&mut self) -> NetworkStatus {
+        NetworkStatus::default()
     }
-    fn peers(&mut self) -> Vec<PeerView> {
+    fn known_peers(&mut self) -> Vec<PeerInfo> {
         Vec::new()
     }
     /// Where its storage lies in memory, and how many bytes it has.
@@ -32,40 +31,40 @@ pub trait Inhabitant {
 }
 
 impl<S: Storage> Inhabitant for Node<S> {
-    fn handle(&mut self, now: Instant, input: Input<'_>) -> Verdict {
-        Self::handle(self, now, input)
+    fn handle_input(&mut self, now: Instant, input: Input<'_>) -> Verdict {
+        Self::handle_input(self, now, input)
     }
 
-    fn poll<'b>(&mut self, buf: &'b mut [u8]) -> Result<Option<Output<'b>>, ShortBuffer> {
-        Self::poll(self, buf)
+    fn poll_output<'b>(&mut self, buf: &'b mut [u8]) -> Result<Option<Output<'b>>, ShortBuffer> {
+        Self::poll_output(self, buf)
     }
 
-    fn deadline(&self) -> Option<Deadline> {
-        Self::deadline(self)
+    fn next_deadline(&self) -> Option<Deadline> {
+        Self::next_deadline(self)
     }
 
     fn stats(&self) -> &Stats {
         Self::stats(self)
     }
 
-    fn tables(&self) -> Vec<TableUse> {
-        Self::tables(self).collect()
+    fn table_usage(&self) -> Vec<TableUsage> {
+        Self::table_usage(self).collect()
     }
 
-    fn path(&mut self, id: MessageId) -> Option<PathReport> {
-        Self::path(self, id)
+    fn message_path(&mut self, id: MessageId) -> Option<MessagePath> {
+        Self::message_path(self, id)
     }
 
     fn max_payload(&mut self) -> usize {
         Self::max_payload(self)
     }
 
-    fn vitals(&mut self) -> Vitals {
-        Self::vitals(self)
+    fn network_status(&mut self) -> NetworkStatus {
+        Self::network_status(self)
     }
 
-    fn peers(&mut self) -> Vec<PeerView> {
-        Self::peers(self)
+    fn known_peers(&mut self) -> Vec<PeerInfo> {
+        Self::known_peers(self)
     }
 
     fn place(&self) -> (usize, usize) {
@@ -76,7 +75,7 @@ impl<S: Storage> Inhabitant for Node<S> {
 /// What a node's tables are made of.
 #[derive(Clone, Copy, Debug)]
 pub enum Size {
-    Heap(Limits),
+    Heap(Capacities),
     Leaf,
     RelayMcu,
 }
@@ -85,19 +84,22 @@ pub enum Size {
 pub fn build(
     size: Size,
     identity: [u8; 32],
-    config: Config,
+    config: Settings,
     seed: Seed,
     now: Instant,
 ) -> Box<dyn Inhabitant> {
     let keys = SoftKeys::from_seed(identity);
     let sound = "a valid configuration";
     match size {
-        Size::Heap(limits) => {
-            Box::new(Node::new(Heap::new(limits), keys, config, seed, now).expect(sound))
+        Size::Heap(limits) => Box::new(
+            Node::with_settings(Heap::with_capacities(limits), keys, config, seed, now)
+                .expect(sound),
+        ),
+        Size::Leaf => {
+            Box::new(Node::with_settings(Leaf::new(), keys, config, seed, now).expect(sound))
         }
-        Size::Leaf => Box::new(Node::new(Leaf::new(), keys, config, seed, now).expect(sound)),
         Size::RelayMcu => {
-            Box::new(Node::new(RelayMcu::new(), keys, config, seed, now).expect(sound))
+            Box::new(Node::with_settings(RelayMcu::new(), keys, config, seed, now).expect(sound))
         }
     }
 }

@@ -2,16 +2,18 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use tom_core::api::{
+    Command, DeliveryId, Input, LinkEvent, LinkId, Outgoing, Output, Record, RecordKey, RecordKind,
+    SendResult, Verdict,
+};
 use tom_core::driver_check::{End, Part, Subject};
 use tom_core::entropy::Seed;
 use tom_core::error::Refusal;
 use tom_core::identity::{PublicKey, SoftKeys};
-use tom_core::input::{Command, Input, LinkEvent, LinkId, Send, SendResult};
-use tom_core::output::{DeliveryId, Output, Record, RecordKey, RecordKind, Verdict};
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::{Capacities, Heap};
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::{Handle, Reference};
-use tom_core::{Config, Node};
+use tom_core::{Node, Settings};
 
 /// How a driver goes wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -202,7 +204,7 @@ impl Rig {
         }
         let due = house
             .node
-            .deadline()
+            .next_deadline()
             .is_some_and(|d| d.at <= Instant::from_millis(now));
         let ticks = match fault {
             Fault::NeverTicks => false,
@@ -265,7 +267,7 @@ impl Rig {
         let fault = self.fault;
         let mut buf = std::mem::take(&mut house.buf);
         for _ in 0..most {
-            let output = match house.node.poll(&mut buf) {
+            let output = match house.node.poll_output(&mut buf) {
                 Ok(Some(output)) => output,
                 Ok(None) | Err(_) => break,
             };
@@ -281,13 +283,13 @@ impl Rig {
                         ticket.number += 1_000_000;
                         let result = SendResult::Failed;
                         let now = Instant::from_millis(now);
-                        house.node.handle(now, Input::Sent { ticket, result });
+                        house.node.handle_input(now, Input::Sent { ticket, result });
                         continue;
                     }
                     if house.link != Some(transmit.link) {
                         let (ticket, result) = (transmit.ticket, SendResult::Failed);
                         let now = Instant::from_millis(now);
-                        house.node.handle(now, Input::Sent { ticket, result });
+                        house.node.handle_input(now, Input::Sent { ticket, result });
                         continue;
                     }
                     if house.room == 0 {
@@ -335,6 +337,7 @@ impl Rig {
                     house.forgets.push_back(key);
                 }
                 Output::Close(_) | Output::Notify(_) | Output::Heard { .. } => {}
+                _ => panic!("a variant that this test does not know"),
             }
         }
         house.buf = buf;
@@ -362,14 +365,14 @@ fn feed(node: &mut Node<Heap>, now: Instant, todo: &mut Todo) -> Verdict {
             version: *version,
             ok: true,
         },
-        Todo::Send(to, payload) => Input::Command(Command::Send(Send::new(*to, payload))),
+        Todo::Send(to, payload) => Input::Command(Command::Send(Outgoing::new(*to, payload))),
         Todo::Restored(key, version, bytes) => Input::Restored(Record {
             key: *key,
             version: *version,
             bytes,
         }),
     };
-    node.handle(now, input)
+    node.handle_input(now, input)
 }
 
 impl Subject for Rig {
@@ -380,14 +383,12 @@ impl Subject for Rig {
             Fault::SameSeed => [9; 32],
             _ => [self.seeds; 32],
         };
-        let config = Config {
-            durable: self.durable,
-            ..Config::default()
-        };
+        let config = Settings::default().durable(self.durable);
         let now = Instant::from_millis(self.now);
         let keys = SoftKeys::from_seed(part.identity);
-        let tables = Heap::new(Limits::desktop());
-        let mut node = Node::new(tables, keys, config, Seed::new(seed), now).expect("it fits");
+        let tables = Heap::with_capacities(Capacities::desktop());
+        let mut node =
+            Node::with_settings(tables, keys, config, Seed::new(seed), now).expect("it fits");
         if self.fault != Fault::KeepsTime {
             node.clock(now, UnixTime::from_secs(1_800_000_000 + self.now / 1_000));
         }

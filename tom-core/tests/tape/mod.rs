@@ -11,15 +11,14 @@ pub mod op;
 pub mod world;
 
 use tom_core::Node;
-use tom_core::input::Input;
-use tom_core::output::Output;
+use tom_core::api::{Input, Output};
 use tom_core::storage::Storage;
 use tom_core::time::Instant;
 
-pub use tom_core::tape::Owned;
+pub use tom_core::tape::OwnedInput;
 
 /// The inputs of one node.
-pub type Tape = Vec<(Instant, Owned)>;
+pub type Tape = Vec<(Instant, OwnedInput)>;
 
 /// What a node put out, and when.
 pub type Transcript = Vec<(Instant, Vec<u8>)>;
@@ -42,14 +41,17 @@ pub fn render(output: &Output<'_>) -> Vec<u8> {
 pub fn drain<S: Storage>(node: &mut Node<S>, now: Instant, into: &mut Transcript) -> usize {
     let mut buf = vec![0; node.max_output()];
     let before = into.len();
-    while let Some(output) = node.poll(&mut buf).expect("a buffer of max_output bytes") {
+    while let Some(output) = node
+        .poll_output(&mut buf)
+        .expect("a buffer of max_output bytes")
+    {
         into.push((now, render(&output)));
     }
     into.len() - before
 }
 
 /// Feeds each input at its time and drains after each.
-pub fn play<S: Storage>(node: &mut Node<S>, tape: &[(Instant, Owned)]) -> Transcript {
+pub fn play<S: Storage>(node: &mut Node<S>, tape: &[(Instant, OwnedInput)]) -> Transcript {
     let mut transcript = Transcript::new();
     for (now, input) in tape {
         input.feed(node, *now);
@@ -61,20 +63,26 @@ pub fn play<S: Storage>(node: &mut Node<S>, tape: &[(Instant, Owned)]) -> Transc
 /// Ticks a node until it has nothing more to do at `now`; panics when that takes more rounds than
 /// the contract allows.
 pub fn tick_off<S: Storage>(node: &mut Node<S>, now: Instant, into: &mut Transcript) {
-    let entries: u32 = node.tables().map(|table| table.capacity).sum();
+    let entries: u32 = node.table_usage().map(|table| table.capacity).sum();
     for _ in 0..=entries / 64 + 1 {
-        if node.deadline().is_none_or(|deadline| deadline.at > now) {
+        if node
+            .next_deadline()
+            .is_none_or(|deadline| deadline.at > now)
+        {
             return;
         }
-        node.handle(now, Input::Tick);
+        node.handle_input(now, Input::Tick);
         drain(node, now, into);
     }
-    panic!("ticks bring no progress: {:?} at {now:?}", node.deadline());
+    panic!(
+        "ticks bring no progress: {:?} at {now:?}",
+        node.next_deadline()
+    );
 }
 
 /// No table holds more than it can, and each remembers its worst.
 pub fn check_tables<S: Storage>(node: &Node<S>) {
-    for table in node.tables() {
+    for table in node.table_usage() {
         assert!(table.len <= table.high_water, "{table:?}");
         assert!(table.high_water <= table.capacity, "{table:?}");
     }

@@ -88,7 +88,7 @@ pub fn options() -> impl Strategy<Value = Options> {
     (any::<u8>(), flags).prop_map(|(seed, (durable, roomy, open))| {
         let starved = Options::starved(seed);
         let limits = if roomy {
-            RelayMcu::new().limits()
+            RelayMcu::new().capacities()
         } else {
             starved.limits
         };

@@ -7,13 +7,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tom_core::Node;
-use tom_core::config::{CARRIED_BY_ALL, Config, Open, Profile};
+use tom_core::api::{
+    DeliveryId, Event, LinkId, MessageState, Output, RecordKey, SendResult, Ticket, Verdict,
+};
+use tom_core::config::{CARRIED_BY_ALL, NetworkSettings, Profile, Settings};
 use tom_core::entropy::Seed;
-use tom_core::error::{Drop, Refusal};
+use tom_core::error::{DropReason, Refusal};
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::input::{LinkId, SendResult};
-use tom_core::output::{DeliveryId, Event, Output, RecordKey, State, Ticket, Verdict};
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::{Capacities, Heap};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::{
     Class, Envelope, Frame, Frames, Handle, Head, Kind, MessageId, NackCode, Ping, Proof,
@@ -21,7 +22,7 @@ use tom_core::wire::{
 };
 
 use super::op::Op;
-use super::{Owned, Tape, Transcript, check_tables, render};
+use super::{OwnedInput, Tape, Transcript, check_tables, render};
 
 /// 2027-01-15, a day like any other.
 pub const EPOCH: u64 = 1_800_000_000;
@@ -42,7 +43,7 @@ pub struct Options {
     /// All nodes take part in an open network.
     pub open: bool,
     /// The capacities of all nodes.
-    pub limits: Limits,
+    pub limits: Capacities,
     /// Turns the order in which nodes are served at one moment.
     pub turn: usize,
 }
@@ -54,31 +55,28 @@ impl Options {
             seed,
             durable: false,
             open: false,
-            limits: Limits::minimum(),
+            limits: Capacities::minimum(),
             turn: 0,
         }
     }
 
     /// The settings of every node.
-    pub fn config(&self) -> Config {
-        Config {
-            profile: Profile::Full,
-            max_envelope: CARRIED_BY_ALL,
-            durable: self.durable,
-            seal_opens_per_second: 20,
-            open: self.open.then(|| Open {
-                wanted: 2,
-                peers: 16,
-                ..Open::default()
-            }),
-            ..Config::default()
-        }
+    pub fn config(&self) -> Settings {
+        Settings::default()
+            .profile(Profile::Full)
+            .max_envelope(CARRIED_BY_ALL)
+            .durable(self.durable)
+            .seal_opens_per_second(20)
+            .open(
+                self.open
+                    .then(|| NetworkSettings::default().wanted(2).peers(16)),
+            )
     }
 
     /// Node `at` of this world, new.
     pub fn node(&self, at: usize) -> Node<Heap> {
-        Node::new(
-            Heap::new(self.limits),
+        Node::with_settings(
+            Heap::with_capacities(self.limits),
             keys(at),
             self.config(),
             self.node_seed(at),
@@ -192,9 +190,9 @@ impl World {
             crowded: 0,
         };
         for at in 0..NODES {
-            world.feed(at, Owned::Clock(EPOCH));
+            world.feed(at, OwnedInput::Clock(EPOCH));
             let list = [1, 4, 6, 127, 0, 0, at as u8 + 1, 7, 7];
-            world.feed(at, Owned::Candidates(list.to_vec()));
+            world.feed(at, OwnedInput::Candidates(list.to_vec()));
         }
         for pair in 0..3 {
             world.connect(pair);
@@ -251,7 +249,7 @@ impl World {
     }
 
     /// All nodes' counted drops.
-    pub fn drops(&self, reason: Drop) -> u64 {
+    pub fn drops(&self, reason: DropReason) -> u64 {
         self.houses
             .iter()
             .map(|house| house.node.stats().drops(reason))
@@ -277,14 +275,14 @@ impl World {
             }
             Op::Read(at) => {
                 if let Some((from, id)) = self.houses[node(at)].last {
-                    self.feed(node(at), Owned::Read(from, id));
+                    self.feed(node(at), OwnedInput::Read(from, id));
                 }
             }
             Op::Takes(at, takes) => {
                 self.houses[node(at)].takes = takes;
                 if takes {
                     for id in std::mem::take(&mut self.houses[node(at)].held) {
-                        self.feed(node(at), Owned::Taken(id));
+                        self.feed(node(at), OwnedInput::Taken(id));
                     }
                 }
             }
@@ -295,19 +293,19 @@ impl World {
                 self.feed(
                     at,
                     if blocked {
-                        Owned::Blocked(link)
+                        OwnedInput::Blocked(link)
                     } else {
-                        Owned::Writable(link)
+                        OwnedInput::Writable(link)
                     },
                 );
             }
             Op::Mtu(end, mtu) => {
                 let (at, link, _) = self.end(end);
-                self.feed(at, Owned::Changed(link, u32::from(mtu)));
+                self.feed(at, OwnedInput::Changed(link, u32::from(mtu)));
             }
             Op::Failed(at) => {
                 if let Some(ticket) = self.houses[node(at)].tickets.pop() {
-                    self.feed(node(at), Owned::Sent(ticket, SendResult::Failed));
+                    self.feed(node(at), OwnedInput::Sent(ticket, SendResult::Failed));
                 }
             }
             Op::Replay(pick) => {
@@ -323,7 +321,7 @@ impl World {
             } => self.garble(pick, how, at, with),
             Op::Raw(end, ref bytes) => {
                 let (at, link, _) = self.end(end);
-                self.feed(at, Owned::Datagram(link, bytes.clone()));
+                self.feed(at, OwnedInput::Datagram(link, bytes.clone()));
             }
             Op::Lie {
                 end,
@@ -336,18 +334,18 @@ impl World {
                 let unix = EPOCH + self.now.as_millis() / 1_000;
                 let unix = unix.saturating_add_signed(i64::from(off));
                 self.houses[at].unix_at = unix;
-                self.feed(at, Owned::Clock(unix));
+                self.feed(at, OwnedInput::Clock(unix));
             }
             Op::Back(at, ms) => {
                 let now = self.now;
                 let past = now.as_millis().saturating_sub(u64::from(ms) + 1);
-                self.feed_at(node(at), Instant::from_millis(past), Owned::Tick);
+                self.feed_at(node(at), Instant::from_millis(past), OwnedInput::Tick);
             }
             Op::Tick(at) => {
-                self.feed(node(at), Owned::Tick);
+                self.feed(node(at), OwnedInput::Tick);
             }
             Op::Reseed(at, with) => {
-                self.feed(node(at), Owned::Reseed([with; 32]));
+                self.feed(node(at), OwnedInput::Reseed([with; 32]));
             }
             Op::Disk(at, mode) => self.houses[node(at)].disk = mode % 3,
             Op::Restore {
@@ -387,7 +385,7 @@ impl World {
             let observed = vec![1, 4, 6, 10, 0, 0, other as u8, 9, 9];
             self.feed(
                 at,
-                Owned::Up {
+                OwnedInput::Up {
                     link: ends[side],
                     peer: public(other),
                     mtu: 1_200,
@@ -405,7 +403,7 @@ impl World {
         }
         let (a, b) = PAIRS[pair];
         for (side, at) in [a, b].into_iter().enumerate() {
-            self.feed(at, Owned::Down(self.wires[pair].ends[side]));
+            self.feed(at, OwnedInput::Down(self.wires[pair].ends[side]));
         }
     }
 
@@ -415,7 +413,7 @@ impl World {
         payload.resize(len.max(8), class);
         let class = [Class::Interactive, Class::Normal, Class::Bulk][usize::from(class) % 3];
         let lifetime = (secs > 0).then(|| Span::from_secs(u64::from(secs)));
-        let input = Owned::Send {
+        let input = OwnedInput::Send {
             to: public(to),
             payload: payload.clone(),
             lifetime,
@@ -440,7 +438,7 @@ impl World {
 
     fn arrive(&mut self, to: usize, pair: usize, bytes: Vec<u8>) {
         let side = usize::from(PAIRS[pair].1 == to);
-        self.feed(to, Owned::Datagram(self.wires[pair].ends[side], bytes));
+        self.feed(to, OwnedInput::Datagram(self.wires[pair].ends[side], bytes));
     }
 
     /// A datagram arrives at `to` over its link from `from`.
@@ -486,7 +484,7 @@ impl World {
             _ => {
                 // It arrives over another link, or at another node.
                 let (to, link, _) = self.end(with);
-                self.feed(to, Owned::Datagram(link, bytes));
+                self.feed(to, OwnedInput::Datagram(link, bytes));
                 return;
             }
         }
@@ -555,7 +553,7 @@ impl World {
             }
         };
         let len = made.expect("room for a small frame");
-        self.feed(at, Owned::Datagram(link, out[..len].to_vec()));
+        self.feed(at, OwnedInput::Datagram(link, out[..len].to_vec()));
     }
 
     fn restore(&mut self, at: usize, pick: u8, place: u16, with: u8) {
@@ -574,25 +572,25 @@ impl World {
             }
         }
         self.muddled = true;
-        self.feed(at, Owned::Restored(key, version, bytes));
+        self.feed(at, OwnedInput::Restored(key, version, bytes));
     }
 
     /// Feeds one input now; drains unless the driver is lazy.
-    pub fn feed(&mut self, at: usize, input: Owned) -> Verdict {
+    pub fn feed(&mut self, at: usize, input: OwnedInput) -> Verdict {
         self.feed_at(at, self.now, input)
     }
 
-    fn feed_at(&mut self, at: usize, now: Instant, input: Owned) -> Verdict {
+    fn feed_at(&mut self, at: usize, now: Instant, input: OwnedInput) -> Verdict {
         let house = &mut self.houses[at];
         // A datagram of many frames may use up the room it found; a single one must fit.
         let single = match &input {
-            Owned::Datagram(_, bytes) => Frames::new(bytes).take(2).count() < 2,
+            OwnedInput::Datagram(_, bytes) => Frames::new(bytes).take(2).count() < 2,
             _ => true,
         };
         let verdict = input.feed(&mut house.node, now);
         house.tape.push((now, input));
         if !house.lazy {
-            let crowded = verdict == Verdict::Dropped(Drop::Backpressure)
+            let crowded = verdict == Verdict::Dropped(DropReason::Backpressure)
                 || verdict == Verdict::Refused(Refusal::Backpressure);
             if single && crowded {
                 self.crowded += 1;
@@ -606,7 +604,7 @@ impl World {
     fn pump(&mut self, at: usize) {
         let mut buf = vec![0; self.houses[at].node.max_output()];
         let mut answers = Vec::new();
-        while let Some(output) = self.houses[at].node.poll(&mut buf).expect("room") {
+        while let Some(output) = self.houses[at].node.poll_output(&mut buf).expect("room") {
             let rendered = render(&output);
             let house = &mut self.houses[at];
             match output {
@@ -618,14 +616,14 @@ impl World {
                     let (link, bytes) = (transmit.link, transmit.bytes.to_vec());
                     self.fly(at, link, bytes);
                 }
-                Output::Dial { peer, .. } => answers.push(Owned::DialFailed(peer)),
+                Output::Dial { peer, .. } => answers.push(OwnedInput::DialFailed(peer)),
                 Output::Close(link) => {
                     if let Some(pair) = self.pair_of(link) {
                         self.wires[pair].up = false;
                         let (a, b) = PAIRS[pair];
                         let other = if a == at { b } else { a };
                         let side = usize::from(b == other);
-                        answers.push(Owned::Down(link));
+                        answers.push(OwnedInput::Down(link));
                         let other_link = self.wires[pair].ends[side];
                         // The other driver learns of it when it next looks.
                         let key = (self.now, other, other_link.0, u64::MAX);
@@ -638,7 +636,7 @@ impl World {
                     house.in_session += usize::from(delivery.in_session);
                     house.last = Some((from, id));
                     if house.takes {
-                        answers.push(Owned::Taken(id));
+                        answers.push(OwnedInput::Taken(id));
                     } else {
                         house.held.push(id);
                     }
@@ -657,13 +655,14 @@ impl World {
                         // A failed write is offered again at once: not answered at this moment, or
                         // a broken disk would keep the node busy for ever.
                         if ok {
-                            answers.push(Owned::Persisted(record.key, record.version, ok));
+                            answers.push(OwnedInput::Persisted(record.key, record.version, ok));
                         } else if house.written.len().is_multiple_of(4) {
-                            answers.push(Owned::Persisted(record.key, record.version, false));
+                            answers.push(OwnedInput::Persisted(record.key, record.version, false));
                         }
                     }
                 }
                 Output::Forget(_) => {}
+                _ => panic!("a variant that this test does not know"),
             }
             self.houses[at].transcript.push((self.now, rendered));
         }
@@ -716,7 +715,7 @@ impl World {
             assert!(!matches!(event, Event::Bug(_)), "{event:?}");
             return;
         };
-        if !self.muddled && (state == State::Delivered || state == State::Read) {
+        if !self.muddled && (state == MessageState::Delivered || state == MessageState::Read) {
             let Some((to, payload)) = self.accepted.get(&(at, id)) else {
                 panic!("node {at} was told of a message that is not its own");
             };
@@ -731,7 +730,7 @@ impl World {
         let air = self.air.keys().next().map(|key| key.0);
         let awake = self.houses.iter().filter(|house| !house.lazy);
         let deadline = awake
-            .filter_map(|house| house.node.deadline())
+            .filter_map(|house| house.node.next_deadline())
             .map(|d| d.at)
             .min();
         [air, deadline].into_iter().flatten().min()
@@ -772,9 +771,9 @@ impl World {
                     .iter()
                     .any(|wire| wire.ends.contains(&LinkId(*link)));
                 if *number == u64::MAX {
-                    self.feed(at, Owned::Down(LinkId(*link)));
+                    self.feed(at, OwnedInput::Down(LinkId(*link)));
                 } else if known {
-                    self.feed(at, Owned::Datagram(LinkId(*link), bytes.clone()));
+                    self.feed(at, OwnedInput::Datagram(LinkId(*link), bytes.clone()));
                 }
             }
             self.tick_due(at);
@@ -784,10 +783,10 @@ impl World {
     fn tick_due(&mut self, at: usize) {
         let due = self.houses[at]
             .node
-            .deadline()
+            .next_deadline()
             .is_some_and(|d| d.at <= self.now);
         if due && !self.houses[at].lazy {
-            self.feed(at, Owned::Tick);
+            self.feed(at, OwnedInput::Tick);
         }
     }
 }

@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use tom_core::output::{Record, RecordKey, RecordKind};
+use tom_core::api::{Record, RecordKey, RecordKind};
 use tom_flash::simulated::{Fault, Nor, at_once};
 use tom_flash::{Error, Store};
 
@@ -73,7 +73,7 @@ pub fn put(
     version: u32,
     bytes: &[u8],
 ) -> Result<(), Error<Fault>> {
-    at_once(store.put(&Record {
+    at_once(store.save(&Record {
         key,
         version,
         bytes,
@@ -86,7 +86,7 @@ impl Deed {
             Self::Put(key, version, len) => {
                 put(store, *key, *version, &bytes(*key, *version, *len))
             }
-            Self::Forget(key) => at_once(store.forget(*key)),
+            Self::Forget(key) => at_once(store.remove(*key)),
         }
     }
 
@@ -107,7 +107,8 @@ impl Deed {
 /// Everything in the store, in the order in which it comes.
 pub fn all(store: &mut Records<'_>) -> Vec<(RecordKey, u32, Vec<u8>)> {
     let (mut kept, mut buf, mut all) = (store.kept(), vec![0; 4_096], Vec::new());
-    while let Some(record) = at_once(store.next(&mut kept, &mut buf)).unwrap() {
+    while let Some(record) = at_once(store.load_next(&mut kept, &mut buf)).unwrap() {
+        let record = record.unwrap();
         all.push((record.key, record.version, record.bytes.to_vec()));
     }
     all

@@ -7,10 +7,10 @@ use std::rc::Rc;
 
 use async_executor::LocalExecutor;
 use async_io::block_on;
-use tom_core::Config;
+use tom_core::Settings;
+use tom_core::api::MessageState;
 use tom_core::identity::PublicKey;
-use tom_core::output::State;
-use tom_smol::{Client, Driver, Identity, Settings};
+use tom_smol::{Client, Driver, Identity, Options};
 
 /// Bytes of a message.
 const LEN: usize = 200;
@@ -21,17 +21,12 @@ fn node(relay: Option<&str>) -> (Client, Driver) {
         let (who, at) = relay.split_once('@').unwrap();
         (who.parse().unwrap(), vec![at.parse().unwrap()])
     });
-    let settings = Settings {
-        listen: SocketAddr::from(([127, 0, 0, 1], 0)),
-        peers: peer.into_iter().collect(),
-        advertise: Some(Vec::new()),
-        engine: Config {
-            tell_seen: false,
-            ..Config::default()
-        },
-        ..Settings::default()
-    };
-    Driver::new(Identity::generate().unwrap(), settings).unwrap()
+    let settings = Options::default()
+        .listen(SocketAddr::from(([127, 0, 0, 1], 0)))
+        .peers(peer.into_iter().collect())
+        .advertise(Some(Vec::new()))
+        .engine(Settings::default().tell_seen(false));
+    Driver::bind(Identity::generate().unwrap(), settings).unwrap()
 }
 
 /// The lines of the standard input, read by a thread: the node goes on meanwhile.
@@ -85,8 +80,8 @@ async fn source(client: Client, to: PublicKey, local: &LocalExecutor<'_>) {
                     while next.get() < end {
                         let number = next.replace(next.get() + 1);
                         bytes[..4].copy_from_slice(&number.to_le_bytes());
-                        let state = client.send(to, bytes.clone()).await.unwrap();
-                        assert_eq!(state, State::Delivered, "message {number}");
+                        let state = client.send_message(to, bytes.clone()).await.unwrap();
+                        assert_eq!(state, MessageState::Delivered, "message {number}");
                     }
                 })
             })

@@ -13,7 +13,7 @@ use std::time::Duration;
 use async_executor::LocalExecutor;
 use async_io::{Timer, block_on};
 use futures_lite::FutureExt;
-use tom_core::output::State;
+use tom_core::api::MessageState;
 use tom_smol::{Client, Driver, Identity};
 
 use super::flood::Flood;
@@ -27,7 +27,7 @@ const PAUSE: Duration = Duration::from_millis(10);
 
 /// The relay's process: says where it is, and for each line what it has used and how many peers it knows.
 pub(crate) fn relay() {
-    let (client, driver) = Driver::new(Identity::from_seed([7; 32]), settings(None)).unwrap();
+    let (client, driver) = Driver::bind(Identity::from_seed([7; 32]), settings(None)).unwrap();
     println!("{}", client.local_addr());
     let (asked, lines) = async_channel::unbounded();
     std::thread::spawn(move || {
@@ -87,7 +87,10 @@ fn talk(local: &LocalExecutor<'_>, a: &Client, b: &Client, secs: f64) -> Vec<f64
                 local.spawn(async move {
                     while wall() < end {
                         let before = wall();
-                        assert_eq!(a.send(to, [1; 200]).await.unwrap(), State::Delivered);
+                        assert_eq!(
+                            a.send_message(to, [1; 200]).await.unwrap(),
+                            MessageState::Delivered
+                        );
                         took.borrow_mut().push((wall() - before) * 1e3);
                         Timer::after(PAUSE).await;
                     }
@@ -114,7 +117,7 @@ pub(crate) fn run(turns: u32, secs: f64) {
     let local = LocalExecutor::new();
     let [a, b] = [0, 1].map(|_| {
         let settings = settings(Some((who, at)));
-        let (client, driver) = Driver::new(Identity::generate().unwrap(), settings).unwrap();
+        let (client, driver) = Driver::bind(Identity::generate().unwrap(), settings).unwrap();
         local.spawn(driver.run()).detach();
         client
     });

@@ -2,8 +2,7 @@
 
 use std::net::SocketAddr;
 
-use tom_core::input::{Input, LinkEvent, SendResult};
-use tom_core::output::{Event as Fact, Output, State, Transmit};
+use tom_core::api::{Event as Fact, Input, LinkEvent, MessageState, Output, SendResult, Transmit};
 use tom_core::wire::{Candidates, MessageId};
 use tom_host::may_be_dialled;
 
@@ -16,7 +15,7 @@ impl Driver {
     pub(super) fn drain(&mut self) {
         let mut buf = std::mem::take(&mut self.buf);
         loop {
-            match self.engine.poll(&mut buf) {
+            match self.engine.poll_output(&mut buf) {
                 Ok(Some(output)) => self.output(output),
                 Ok(None) => break,
                 Err(short) => buf.resize(short.need, 0),
@@ -42,7 +41,7 @@ impl Driver {
                 let addresses = self.dialable(candidates);
                 if self.links.dial(self.now, &peer, &addresses).is_err() {
                     let failed = LinkEvent::DialFailed { peer };
-                    self.engine.handle(self.now, Input::Link(failed));
+                    self.engine.handle_input(self.now, Input::Link(failed));
                 }
             }
             Output::Close(link) => {
@@ -52,6 +51,7 @@ impl Driver {
             Output::Notify(Fact::Message { id, state }) => self.reached(id, state),
             // No application of this driver asks for them, and it keeps no records.
             Output::Notify(_) | Output::Heard { .. } | Output::Persist(_) | Output::Forget(_) => {}
+            _ => {}
         }
     }
 
@@ -61,23 +61,23 @@ impl Driver {
             Sending::Taken => {}
             Sending::Last => {
                 let blocked = LinkEvent::Blocked { link };
-                self.engine.handle(self.now, Input::Link(blocked));
+                self.engine.handle_input(self.now, Input::Link(blocked));
             }
             Sending::Gone => {
                 let sent = Input::Sent {
                     ticket: transmit.ticket,
                     result: SendResult::Failed,
                 };
-                self.engine.handle(self.now, sent);
+                self.engine.handle_input(self.now, sent);
             }
         }
     }
 
-    fn reached(&mut self, id: MessageId, state: State) {
-        let settled = match state {
-            State::Delivered | State::Read | State::Expired => true,
-            State::Pending | State::Sent | State::Relayed | State::Passed => false,
-        };
+    fn reached(&mut self, id: MessageId, state: MessageState) {
+        let settled = matches!(
+            state,
+            MessageState::Delivered | MessageState::Read | MessageState::Expired
+        );
         if settled && let Some(settled) = self.watched.remove(&id) {
             let _nobody_waits = settled.try_send(Ok(state));
         }

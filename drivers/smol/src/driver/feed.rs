@@ -1,8 +1,7 @@
 //! What has happened becomes inputs of the engine.
 
+use tom_core::api::{self, DeliveryId, Input, LinkEvent, LinkId, Verdict};
 use tom_core::error::Refusal;
-use tom_core::input::{self, Input, LinkEvent, LinkId};
-use tom_core::output::{DeliveryId, Verdict};
 use tom_core::wire::{Candidate, CandidateList};
 
 use super::Driver;
@@ -25,7 +24,7 @@ impl Driver {
                         link: datagram.link,
                         bytes: datagram.bytes,
                     };
-                    self.engine.handle(self.now, input);
+                    self.engine.handle_input(self.now, input);
                 }
             }
         }
@@ -35,12 +34,12 @@ impl Driver {
 
     /// Feeds what must not get lost: when outputs are in the way they are drained first. Spec DRV-22.
     pub(super) fn insist<'a>(&mut self, input: impl Fn() -> Input<'a>) -> Verdict {
-        let verdict = self.engine.handle(self.now, input());
+        let verdict = self.engine.handle_input(self.now, input());
         if verdict != Verdict::Refused(Refusal::Backpressure) {
             return verdict;
         }
         self.drain();
-        self.engine.handle(self.now, input())
+        self.engine.handle_input(self.now, input())
     }
 
     pub(super) fn link_events(&mut self) {
@@ -129,8 +128,8 @@ impl Driver {
 
     /// Gives the message back when there is no room for it now.
     fn send(&mut self, post: Post) -> Option<Post> {
-        let send = input::Send::new(post.to, &post.bytes);
-        match self.insist(|| Input::Command(input::Command::Send(send))) {
+        let send = api::Outgoing::new(post.to, &post.bytes);
+        match self.insist(|| Input::Command(api::Command::Send(send))) {
             Verdict::Accepted(Some(id)) => {
                 self.watched.insert(id, post.settled);
             }

@@ -27,10 +27,9 @@ use async_channel::{Receiver, Sender};
 use async_io::{Async, Timer};
 use futures_lite::{FutureExt, Stream};
 use tom_core::Node;
+use tom_core::api::{DeliveryId, Input, LinkId, MessageState};
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
-use tom_core::input::{Input, LinkId};
-use tom_core::output::{DeliveryId, State};
 use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
@@ -39,8 +38,6 @@ use tom_host::{Identity, clock};
 use crate::client::{Message, Order, Post};
 use crate::endpoint::Endpoint;
 use crate::socket::{Intake, Socket};
-
-pub use start::Settings;
 
 /// Orders taken in one round at most.
 const ORDERS: usize = 64;
@@ -63,7 +60,7 @@ pub struct Driver {
     messages: Sender<Message>,
     /// Messages the engine has no room for: one round's at most, since no orders are taken meanwhile.
     held: VecDeque<Post>,
-    watched: BTreeMap<MessageId, Sender<Result<State, Refusal>>>,
+    watched: BTreeMap<MessageId, Sender<Result<MessageState, Refusal>>>,
     /// The addresses contacts are told.
     told: Vec<SocketAddr>,
     /// A buffer that holds any output.
@@ -164,10 +161,14 @@ impl Driver {
             self.link_events();
         }
         for _ in 0..1_000 {
-            if self.engine.deadline().is_none_or(|due| due.at > self.now) {
+            if self
+                .engine
+                .next_deadline()
+                .is_none_or(|due| due.at > self.now)
+            {
                 break;
             }
-            self.engine.handle(self.now, Input::Tick);
+            self.engine.handle_input(self.now, Input::Tick);
             self.drain();
         }
     }
@@ -175,7 +176,7 @@ impl Driver {
     /// Sets the timer to the next deadline. One that is early is left: setting it costs more than waking for
     /// nothing now and then.
     fn arm(&mut self) {
-        let engine = self.engine.deadline().map(|due| due.at);
+        let engine = self.engine.next_deadline().map(|due| due.at);
         let all = engine.into_iter().chain(self.links.deadline());
         let due = all.fold(self.clock_due, Instant::min);
         if self.alarm.is_some_and(|alarm| alarm <= due) {

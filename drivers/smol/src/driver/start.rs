@@ -4,87 +4,59 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 
 use async_io::{Async, Timer};
+use tom_core::Node;
+use tom_core::api::{Command, Input};
 use tom_core::config::CARRIED_BY_ALL;
 use tom_core::entropy::Seed;
-use tom_core::identity::PublicKey;
-use tom_core::input::{Command, Input};
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::Heap;
 use tom_core::time::{Span, UnixTime};
 use tom_core::wire::{Candidate, CandidateList};
-use tom_core::{Config, Node};
 use tom_host::{Identity, clock, random};
 
 use super::{Driver, LOOK_AGAIN, ORDERS};
 use crate::client::Client;
 use crate::endpoint::{self, Endpoint};
 use crate::error::Error;
+use crate::options::Options;
 use crate::socket::{Intake, Socket};
 
 /// A frame's header and a full trace, in bytes.
 const FRAMING: usize = 55;
-
-/// How a node is set up; the defaults suit a computer.
-#[derive(Clone, Debug)]
-pub struct Settings {
-    /// Where its socket is bound. Default: any port, on IPv6 and IPv4.
-    pub listen: SocketAddr,
-    /// Who is kept linked, and where they may be.
-    pub peers: Vec<(PublicKey, Vec<SocketAddr>)>,
-    /// The addresses its contacts are told, for a direct link. `None`: those it finds out itself.
-    pub advertise: Option<Vec<SocketAddr>>,
-    /// The engine's settings. Records are not kept, so `durable` must be off.
-    pub engine: Config,
-    /// The sizes of the engine's tables.
-    pub limits: Limits,
-    /// The settings of its links.
-    pub links: endpoint::Config,
-}
-
-impl Default for Settings {
-    fn default() -> Self {
-        Self {
-            listen: (Ipv6Addr::UNSPECIFIED, 0).into(),
-            peers: Vec::new(),
-            advertise: None,
-            engine: Config::default(),
-            limits: Limits::desktop(),
-            links: endpoint::Config::default(),
-        }
-    }
-}
 
 impl Driver {
     /// Opens the socket of a node. Nothing happens before the driver runs.
     ///
     /// # Errors
     /// The socket cannot be bound, or a setting cannot work.
-    pub fn new(identity: Identity, settings: Settings) -> Result<(Client, Self), Error> {
+    pub fn bind(identity: Identity, options: Options) -> Result<(Client, Self), Error> {
         let now = clock::now();
-        let refused = |error| Error::Bind(settings.listen, error);
-        let socket = Socket::bind(settings.listen).map_err(refused)?;
+        let refused = |error| Error::Bind(options.listen, error);
+        let socket = Socket::bind(options.listen).map_err(refused)?;
         let config = endpoint::Config {
             segments: socket.segments(),
             // Whoever has no place in the engine takes none here.
-            peers: settings.links.peers.min(settings.limits.links as usize),
-            ..settings.links
+            peers: options.links.peers.min(options.limits.links as usize),
+            ..options.links
         };
         // Nothing longer than a packet leaves here, so nobody is asked to send such.
         let longest = config.max_frame().saturating_sub(FRAMING);
         let longest = u32::try_from(longest)
             .unwrap_or(u32::MAX)
             .max(CARRIED_BY_ALL);
-        let engine = Config {
-            max_envelope: settings.engine.max_envelope.min(longest),
-            durable: false,
-            ..settings.engine
-        };
-        let limits = Limits {
-            scratch: settings.limits.scratch.min(longest),
-            ..settings.limits
-        };
+        let engine = options
+            .engine
+            .max_envelope(options.engine.max_envelope.min(longest))
+            .durable(false);
+        let limits = options.limits.scratch(options.limits.scratch.min(longest));
         let seed = || random().map(Seed::new);
-        let engine = Node::new(Heap::new(limits), identity.clone(), engine, seed()?, now)
-            .map_err(Error::Config)?;
+        let engine = Node::with_settings(
+            Heap::with_capacities(limits),
+            identity.clone(),
+            engine,
+            seed()?,
+            now,
+        )
+        .map_err(Error::Config)?;
         let (orders, orders_in) = async_channel::bounded(ORDERS);
         // Both hold no more than the engine's inbox, which refuses messages while it is full.
         let (taken, taken_in) = async_channel::unbounded();
@@ -101,7 +73,7 @@ impl Driver {
             engine,
             links: Endpoint::new(identity, config, &seed()?, now),
             peers: BTreeMap::new(),
-            told: match settings.advertise {
+            told: match options.advertise {
                 Some(list) => list,
                 None => found(socket.local()),
             },
@@ -120,7 +92,7 @@ impl Driver {
         };
         driver.tell_time();
         driver.tell_addresses();
-        for (peer, addresses) in settings.peers {
+        for (peer, addresses) in options.peers {
             driver
                 .links
                 .keep(now, &peer, &addresses)
@@ -138,7 +110,7 @@ impl Driver {
             unix: UnixTime::from_secs(unix_ms / 1_000),
             error: Span::from_secs(1),
         };
-        self.engine.handle(self.now, clock);
+        self.engine.handle_input(self.now, clock);
     }
 
     fn tell_addresses(&mut self) {
@@ -151,7 +123,7 @@ impl Driver {
         let mut bytes = [0; 256];
         let len = list.emit(&mut bytes).unwrap_or(0);
         let list = Command::Candidates(bytes.get(..len).unwrap_or_default());
-        self.engine.handle(self.now, Input::Command(list));
+        self.engine.handle_input(self.now, Input::Command(list));
     }
 }
 

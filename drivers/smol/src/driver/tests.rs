@@ -12,12 +12,12 @@ use std::path::Path;
 
 use async_channel::Receiver;
 use tom_core::entropy::Seed;
-use tom_core::tape::Owned;
+use tom_core::tape::OwnedInput;
 use tom_core::wire::{Candidate, CandidateList};
 use tom_tape::transcript::{Alone, Came, Step, Story, stories};
 
 use super::*;
-use crate::Settings;
+use crate::Options;
 use crate::client::{Client, Message};
 use crate::endpoint::{self, Event, Sending};
 
@@ -75,7 +75,7 @@ struct Stage<'a> {
     story: &'a Story,
     driver: Driver,
     client: Client,
-    settled: Vec<Receiver<Result<State, Refusal>>>,
+    settled: Vec<Receiver<Result<MessageState, Refusal>>>,
     neighbour: Neighbour,
 }
 
@@ -83,20 +83,19 @@ impl<'a> Stage<'a> {
     /// The driver, and an engine like the one in it.
     fn new(story: &'a Story) -> (Self, Alone<Identity>) {
         clock::PAUSED.set(Some((story.started, story.unix_ms(story.started))));
-        let settings = Settings {
-            listen: (HERE, 0).into(),
-            advertise: Some(Vec::new()),
-            ..Settings::default()
-        };
+        let settings = Options::default()
+            .listen((HERE, 0).into())
+            .advertise(Some(Vec::new()));
         let mut limits = settings.limits;
         let identity = Identity::from_seed(story.identity);
-        let (client, mut driver) = Driver::new(identity.clone(), settings).unwrap();
-        let config = *driver.engine.config();
+        let (client, mut driver) = Driver::bind(identity.clone(), settings).unwrap();
+        let config = *driver.engine.settings();
         limits.scratch = limits.scratch.min(config.max_envelope);
         // Of the seed only the moments of retries are drawn: what leaves the node stands on the tape.
         let engine = || {
-            let (heap, seed) = (Heap::new(limits), Seed::new([0; 32]));
-            let mut node = Node::new(heap, identity.clone(), config, seed, story.started).unwrap();
+            let (heap, seed) = (Heap::with_capacities(limits), Seed::new([0; 32]));
+            let mut node =
+                Node::with_settings(heap, identity.clone(), config, seed, story.started).unwrap();
             node.clock(story.started, story.unix);
             node
         };
@@ -139,7 +138,7 @@ impl<'a> Stage<'a> {
     }
 
     /// Has the link come up; gives what the driver has to tell its engine of it.
-    fn link(&mut self, dialed: bool) -> Owned {
+    fn link(&mut self, dialed: bool) -> OwnedInput {
         let (now, who) = (clock::now(), self.neighbour.who);
         let there = self.neighbour.socket.local();
         if dialed {
@@ -157,7 +156,7 @@ impl<'a> Stage<'a> {
         let len = list.emit(&mut observed).unwrap();
         observed.truncate(len);
         let config = self.driver.links.config();
-        Owned::Up {
+        OwnedInput::Up {
             link: LinkId(1),
             peer: who,
             mtu: config.mtu().try_into().unwrap(),
@@ -168,26 +167,26 @@ impl<'a> Stage<'a> {
     }
 
     /// Does from outside what the step says; gives the input that has to become of it.
-    fn act(&mut self, step: &Step) -> Owned {
-        match &step.input {
-            Owned::Up { dialed, .. } => return self.link(*dialed),
-            Owned::Datagram(_, bytes) => {
+    fn act(&mut self, step: &Step) -> OwnedInput {
+        match &step.to_input() {
+            OwnedInput::Up { dialed, .. } => return self.link(*dialed),
+            OwnedInput::Datagram(_, bytes) => {
                 let link = self.neighbour.link.unwrap();
                 let sent = self.neighbour.links.send(step.now, link, bytes);
                 assert_eq!(sent, Sending::Taken);
             }
-            Owned::Send { to, payload, .. } => {
+            OwnedInput::Send { to, payload, .. } => {
                 let (settled, state) = async_channel::bounded(1);
                 let (to, bytes) = (*to, payload.clone());
                 let order = Order::Send(Post { to, bytes, settled });
                 self.client.orders.try_send(order).unwrap();
                 self.settled.push(state);
             }
-            Owned::Taken(id) => self.client.taken.try_send(*id).unwrap(),
+            OwnedInput::Taken(id) => self.client.taken.try_send(*id).unwrap(),
             _ => {}
         }
         self.go_on();
-        step.input.clone()
+        step.to_input().clone()
     }
 
     fn came(&mut self) -> Came {
@@ -201,7 +200,7 @@ impl<'a> Stage<'a> {
                 .map(|Message { id, bytes, .. }| (id, bytes))
                 .collect(),
             proven: settled
-                .filter(|state| *state == Ok(State::Delivered))
+                .filter(|state| *state == Ok(MessageState::Delivered))
                 .count(),
             ..std::mem::take(&mut self.neighbour.came)
         }
@@ -216,8 +215,8 @@ fn play(story: &Story) {
         stage.driver.engine.name_draws(step.draws.clone());
         alone.node.name_draws(step.draws.clone());
         // Both are woken when they want to be.
-        if step.input != Owned::Tick {
-            alone.feed(step.now, &stage.act(step));
+        if step.to_input() != OwnedInput::Tick {
+            alone.play(step.now, &stage.act(step));
         }
         let (driver, alone) = (stage.came(), std::mem::take(&mut alone.came));
         assert_eq!(driver, alone, "{}, {:?}", story.name, step);
@@ -228,9 +227,9 @@ fn play(story: &Story) {
 /// Long frames do not fit this driver's packets, and its links say a word of their own after 25 s.
 fn fits(story: &Story) -> bool {
     story.steps.iter().all(|step| {
-        let len = match &step.input {
-            Owned::Datagram(_, bytes) => bytes.len(),
-            Owned::Send { payload, .. } => payload.len(),
+        let len = match &step.to_input() {
+            OwnedInput::Datagram(_, bytes) => bytes.len(),
+            OwnedInput::Send { payload, .. } => payload.len(),
             _ => 0,
         };
         len <= 1_000 && step.now.since(story.started) < Span::from_secs(25)

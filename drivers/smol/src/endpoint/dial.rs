@@ -2,9 +2,9 @@
 
 use std::net::SocketAddr;
 
+use tom_core::api::LinkId;
 use tom_core::entropy::Seed;
 use tom_core::identity::{Keys, PublicKey};
-use tom_core::input::LinkId;
 use tom_core::link::{Accept, NoiseLink};
 use tom_core::time::{Instant, Span};
 

@@ -22,9 +22,9 @@ mod tests;
 use std::collections::{BTreeSet, VecDeque};
 use std::net::SocketAddr;
 
+use tom_core::api::LinkId;
 use tom_core::entropy::{Drbg, Seed};
 use tom_core::identity::{Keys, PublicKey};
-use tom_core::input::LinkId;
 use tom_core::link::packet::{DATA_HEAD, DATA_OVERHEAD};
 use tom_core::link::{Gate, Reject};
 use tom_core::time::Instant;

@@ -2,8 +2,8 @@
 
 use std::net::SocketAddr;
 
+use tom_core::api::LinkId;
 use tom_core::identity::{PublicKey, XPublic};
-use tom_core::input::LinkId;
 use tom_core::link::packet::INIT_LEN;
 use tom_core::link::{LinkSid, NoiseLink, rules};
 use tom_core::time::{Instant, Span};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use slab::Slab;
+use tom_core::api::LinkId;
 use tom_core::identity::XPublic;
-use tom_core::input::LinkId;
 use tom_core::link::LinkSid;
 
 use super::peer::Peer;

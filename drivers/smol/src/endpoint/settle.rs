@@ -1,7 +1,7 @@
 //! What follows from anything that happened to a peer: packets, events, alarms.
 
+use tom_core::api::LinkId;
 use tom_core::identity::Keys;
-use tom_core::input::LinkId;
 use tom_core::link::packet::POLL_MAX;
 use tom_core::link::{LinkOutput, Packet};
 

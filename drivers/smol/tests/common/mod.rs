@@ -11,29 +11,24 @@ use std::time::Duration;
 
 use async_io::{Timer, block_on};
 use futures_lite::FutureExt;
-use tom_core::Config;
+use tom_core::Settings;
 use tom_core::identity::PublicKey;
-use tom_smol::{Client, Driver, Identity, Settings};
+use tom_smol::{Client, Driver, Identity, Options};
 
 pub(crate) const HERE: [u8; 4] = [127, 0, 0, 1];
 
 /// A node that contacts cannot dial, so that what is to cross a relay does.
-pub(crate) fn settings(peers: &[(PublicKey, SocketAddr)]) -> Settings {
-    Settings {
-        listen: (HERE, 0).into(),
-        peers: peers.iter().map(|(who, at)| (*who, vec![*at])).collect(),
-        advertise: Some(Vec::new()),
-        engine: Config {
-            tell_seen: false,
-            ..Config::default()
-        },
-        ..Settings::default()
-    }
+pub(crate) fn settings(peers: &[(PublicKey, SocketAddr)]) -> Options {
+    Options::default()
+        .listen((HERE, 0).into())
+        .peers(peers.iter().map(|(who, at)| (*who, vec![*at])).collect())
+        .advertise(Some(Vec::new()))
+        .engine(Settings::default().tell_seen(false))
 }
 
 /// Starts a node; it ends with its last client.
-pub(crate) fn start(settings: Settings) -> Client {
-    let (client, driver) = Driver::new(Identity::generate().unwrap(), settings).unwrap();
+pub(crate) fn start(settings: Options) -> Client {
+    let (client, driver) = Driver::bind(Identity::generate().unwrap(), settings).unwrap();
     std::thread::spawn(|| block_on(driver.run()));
     client
 }

@@ -5,14 +5,13 @@ use std::io::{self, Read};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use tom_core::Node;
-use tom_core::config::Config;
+use tom_core::api::{Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output};
+use tom_core::config::Settings;
 use tom_core::entropy::Seed;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::input::{Input, LinkEvent, LinkId, Send};
 use tom_core::link::packet::{DATA_HEAD, DATA_OVERHEAD, POLL_MAX};
 use tom_core::link::{Accept, Admit, Gate, GateConfig, Heard, LinkOutput, NoiseLink};
-use tom_core::output::{Event, Output, State};
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::{Capacities, Heap};
 use tom_core::time::{Instant, UnixTime};
 use tom_core::wire::MessageId;
 
@@ -56,10 +55,10 @@ impl Peer {
         let own = *keys.public();
         let now = Instant::ZERO;
         let seed = Seed::new(random()?);
-        let mut node = Node::new(
-            Heap::new(Limits::desktop()),
+        let mut node = Node::with_settings(
+            Heap::with_capacities(Capacities::desktop()),
             SoftKeys::from_seed(identity),
-            Config::default(),
+            Settings::default(),
             Seed::new(random()?),
             now,
         )
@@ -90,7 +89,7 @@ impl Peer {
     pub(crate) fn answer(&mut self, payload: &[u8]) -> Result<(), Box<dyn Error>> {
         let leaf = self.leaf.ok_or("the leaf is not known yet")?;
         let now = self.now();
-        let id = self.node.send(now, Send::new(leaf, payload));
+        let id = self.node.send_message(now, Outgoing::new(leaf, payload));
         self.sent = Some(id.map_err(|refusal| format!("{refusal:?}"))?);
         Ok(())
     }
@@ -101,7 +100,7 @@ impl Peer {
         match self.gate.admit(now, &[], &mut packet) {
             Admit::Pass(admitted) => match self.link.handle(now, &self.keys, admitted) {
                 Ok(Heard::Datagram(bytes)) => {
-                    self.node.handle(
+                    self.node.handle_input(
                         now,
                         Input::Datagram {
                             link: SERIAL,
@@ -133,7 +132,7 @@ impl Peer {
             let space = self.buf.split_at_mut(DATA_HEAD).1;
             let output = self
                 .node
-                .poll(space)
+                .poll_output(space)
                 .map_err(|short| format!("{short:?}"))?;
             match output {
                 None => return Ok(None),
@@ -152,13 +151,13 @@ impl Peer {
                         return Err("a message from somebody else".into());
                     }
                     let id = delivery.id;
-                    let taken = self.node.taken(now, id);
+                    let taken = self.node.confirm(now, id);
                     taken.map_err(|refusal| format!("{refusal:?}"))?;
                     return Ok(Some(seen));
                 }
                 Some(Output::Notify(Event::Message {
                     id,
-                    state: State::Delivered,
+                    state: MessageState::Delivered,
                 })) => {
                     if self.sent == Some(id) {
                         return Ok(Some(Seen::Delivered));
@@ -190,7 +189,7 @@ impl Peer {
                 }
                 LinkOutput::Down => LinkEvent::Down { link: SERIAL },
             };
-            self.node.handle(now, Input::Link(event));
+            self.node.handle_input(now, Input::Link(event));
         }
         Ok(())
     }

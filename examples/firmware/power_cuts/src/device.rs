@@ -1,13 +1,15 @@
 //! A durable leaf, its driver and its application.
 
 use tom_core::Node;
-use tom_core::config::Config;
+use tom_core::api::{
+    DeliveryId, Event, Input, LinkId, MessageState, Outgoing, Output, Record, RecordKind,
+    SendResult,
+};
+use tom_core::config::Settings;
 use tom_core::entropy::Seed;
 use tom_core::error::{ConfigError, Refusal, TableName};
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::input::{Input, LinkId, Send, SendResult};
-use tom_core::output::{DeliveryId, Event, Output, Record, RecordKind, State};
-use tom_core::storage::{Leaf, TableUse};
+use tom_core::storage::{Leaf, TableUsage};
 use tom_core::time::{Instant, UnixTime};
 use tom_core::wire::MessageId;
 use tom_flash::simulated::{Fault, Nor, at_once};
@@ -17,9 +19,9 @@ use crate::board::{Chance, Chip, FLASH, Side};
 use crate::witness::{RECORDS, Witness};
 
 /// The longest output of a leaf, in bytes.
-const MAX_OUTPUT: usize = Leaf::LIMITS.max_output();
+const MAX_OUTPUT: usize = Leaf::CAPACITIES.max_output();
 /// How many messages a leaf has for its application at once.
-const INBOX: usize = Leaf::LIMITS.inbox as usize;
+const INBOX: usize = Leaf::CAPACITIES.inbox as usize;
 /// When the first life begins, in seconds since 1970.
 const BEGINNING: u64 = 1_800_000_000;
 /// The longest datagram, in bytes.
@@ -115,12 +117,9 @@ impl Device {
         let mut store = at_once(Store::open(Chip(nor), 0..FLASH as u32))?;
         let unix = UnixTime::from_secs(BEGINNING + life.start / 1_000);
         check(&mut store, &mut side.witness, unix, &mut memory.record)?;
-        let config = Config {
-            durable: true,
-            ..Config::leaf()
-        };
+        let config = Settings::leaf().durable(true);
         let seed = Seed::new(life.seed);
-        let node = Node::new(&mut memory.tables, keys, config, seed, Instant::ZERO);
+        let node = Node::with_settings(&mut memory.tables, keys, config, seed, Instant::ZERO);
         let mut this = Self {
             node: node.map_err(Failure::Config)?,
             store,
@@ -140,8 +139,11 @@ impl Device {
         self.store.clock(unix);
         self.node.clock(Instant::ZERO, unix);
         let mut kept = self.store.kept();
-        while let Some(record) = at_once(self.store.next(&mut kept, buf))? {
-            let _used = self.node.handle(Instant::ZERO, Input::Restored(record));
+        while let Some(record) = at_once(self.store.load_next(&mut kept, buf))? {
+            let record = record.map_err(|_| Failure::Lost)?;
+            let _used = self
+                .node
+                .handle_input(Instant::ZERO, Input::Restored(record));
             while self.poll(0, &mut [])?.is_some() {}
         }
         Ok(())
@@ -150,19 +152,19 @@ impl Device {
     /// Does what the node asks for, until there is a datagram for the other or nothing more.
     fn poll(&mut self, now: u64, wire: &mut [u8]) -> Result<Option<usize>, Failure> {
         let now = Instant::from_millis(now);
-        while let Ok(Some(output)) = self.node.poll(self.output) {
+        while let Ok(Some(output)) = self.node.poll_output(self.output) {
             match output {
                 Output::Transmit(transmit) => {
                     let (ticket, len) = (transmit.ticket, transmit.bytes.len());
                     let place = wire.get_mut(..len).ok_or(Failure::Garbled)?;
                     place.copy_from_slice(transmit.bytes);
                     let result = SendResult::Sent;
-                    self.node.handle(now, Input::Sent { ticket, result });
+                    self.node.handle_input(now, Input::Sent { ticket, result });
                     return Ok(Some(len));
                 }
                 Output::Persist(record) => {
                     self.witness.will_put(&record);
-                    at_once(self.store.put(&record))?;
+                    at_once(self.store.save(&record))?;
                     self.witness.done().ok_or(Failure::TooMany)?;
                     let Record { key, version, .. } = record;
                     // From here on the application may rely on it. Spec DRV-30.
@@ -170,11 +172,12 @@ impl Device {
                         self.witness.accepted.add(number);
                     }
                     let ok = true;
-                    self.node.handle(now, Input::Persisted { key, version, ok });
+                    self.node
+                        .handle_input(now, Input::Persisted { key, version, ok });
                 }
                 Output::Forget(key) => {
                     self.witness.will_forget(key);
-                    at_once(self.store.forget(key))?;
+                    at_once(self.store.remove(key))?;
                     self.witness.done().ok_or(Failure::TooMany)?;
                 }
                 Output::Deliver(delivery) => {
@@ -183,7 +186,7 @@ impl Device {
                     *place.ok_or(Failure::TooMany)? = Some((delivery.id, number));
                 }
                 Output::Notify(Event::Message {
-                    state: State::Expired,
+                    state: MessageState::Expired,
                     ..
                 }) => return Err(Failure::Expired),
                 Output::Notify(Event::Bug(_)) => return Err(Failure::Bug),
@@ -192,6 +195,7 @@ impl Device {
                 | Output::Heard { .. }
                 | Output::Dial { .. }
                 | Output::Close(_) => {}
+                _ => {}
             }
         }
         Ok(None)
@@ -213,7 +217,7 @@ impl Device {
     pub(crate) fn take(&mut self, now: u64) -> Result<(), Failure> {
         for place in &mut self.later {
             let Some((id, number)) = *place else { continue };
-            match self.node.taken(Instant::from_millis(now), id) {
+            match self.node.confirm(Instant::from_millis(now), id) {
                 Ok(()) => {}
                 // Offered again once the outputs are drained. Spec DRV-22.
                 Err(Refusal::Backpressure) => return Ok(()),
@@ -229,8 +233,8 @@ impl Device {
 
     /// The application writes a message, if the node takes one.
     pub(crate) fn write(&mut self, now: u64, chance: &mut Chance) {
-        let full = |it: TableUse| it.table == TableName::Outbox && it.len >= UNSETTLED;
-        if self.node.tables().any(full) {
+        let full = |it: TableUsage| it.table == TableName::Outbox && it.len >= UNSETTLED;
+        if self.node.table_usage().any(full) {
             return;
         }
         let (number, len) = (self.witness.written, 4 + chance.draw() as usize % 600);
@@ -238,8 +242,8 @@ impl Device {
         for part in payload.chunks_exact_mut(4) {
             part.copy_from_slice(&number.to_le_bytes());
         }
-        let send = Send::new(self.peer, payload.get(..len).unwrap_or_default());
-        if let Ok(id) = self.node.send(Instant::from_millis(now), send) {
+        let send = Outgoing::new(self.peer, payload.get(..len).unwrap_or_default());
+        if let Ok(id) = self.node.send_message(Instant::from_millis(now), send) {
             self.witness.written += 1;
             self.writing = Some((id, number));
         }
@@ -251,7 +255,7 @@ impl Device {
 
     /// When the node wants to be woken, in milliseconds.
     pub(crate) fn deadline(&self) -> Option<u64> {
-        Some(self.node.deadline()?.at.as_millis())
+        Some(self.node.next_deadline()?.at.as_millis())
     }
 
     /// Whether every message that the other's application was told is accepted has arrived.
@@ -272,7 +276,8 @@ fn check(
     buf: &mut [u8],
 ) -> Result<(), Failure> {
     let (mut kept, mut missing) = (store.kept(), witness.missing());
-    while let Some(record) = at_once(store.next(&mut kept, buf))? {
+    while let Some(record) = at_once(store.load_next(&mut kept, buf))? {
+        let record = record.map_err(|_| Failure::Lost)?;
         if !witness.came(&record, &mut missing) {
             return Err(Failure::CameBack(record.key.kind));
         }

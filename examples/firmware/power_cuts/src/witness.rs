@@ -2,7 +2,7 @@
 
 use core::fmt::{Display, Formatter, Result};
 
-use tom_core::output::{Record, RecordKey};
+use tom_core::api::{Record, RecordKey};
 use tom_core::time::UnixTime;
 
 /// More records than a leaf has at once.

@@ -6,9 +6,9 @@ mod links;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
+use tom_core::api::LinkId;
 use tom_core::entropy::Seed;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::input::LinkId;
 use tom_core::time::{Instant, Span};
 
 use super::{Config, Endpoint, Event, Sending};

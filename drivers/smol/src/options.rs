@@ -1,0 +1,78 @@
+//! How a node is set up.
+
+use std::net::{Ipv6Addr, SocketAddr};
+
+use tom_core::Settings;
+use tom_core::identity::PublicKey;
+use tom_core::storage::Capacities;
+
+use crate::endpoint;
+
+/// How a node is set up; the defaults suit a computer.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Options {
+    /// Where its socket is bound. Default: any port, on IPv6 and IPv4.
+    pub listen: SocketAddr,
+    /// Who is kept linked, and where they may be.
+    pub peers: Vec<(PublicKey, Vec<SocketAddr>)>,
+    /// The addresses its contacts are told, for a direct link. `None`: those it finds out itself.
+    pub advertise: Option<Vec<SocketAddr>>,
+    /// The engine's settings. Records are not kept, so `durable` must be off.
+    pub engine: Settings,
+    /// The sizes of the engine's tables.
+    pub limits: Capacities,
+    /// The settings of its links.
+    pub links: endpoint::Config,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            listen: (Ipv6Addr::UNSPECIFIED, 0).into(),
+            peers: Vec::new(),
+            advertise: None,
+            engine: Settings::default(),
+            limits: Capacities::desktop(),
+            links: endpoint::Config::default(),
+        }
+    }
+}
+
+impl Options {
+    /// Sets the field `listen`.
+    #[must_use]
+    pub fn listen(self, listen: SocketAddr) -> Self {
+        Self { listen, ..self }
+    }
+
+    /// Sets the field `peers`.
+    #[must_use]
+    pub fn peers(self, peers: Vec<(PublicKey, Vec<SocketAddr>)>) -> Self {
+        Self { peers, ..self }
+    }
+
+    /// Sets the field `advertise`.
+    #[must_use]
+    pub fn advertise(self, advertise: Option<Vec<SocketAddr>>) -> Self {
+        Self { advertise, ..self }
+    }
+
+    /// Sets the field `engine`.
+    #[must_use]
+    pub fn engine(self, engine: Settings) -> Self {
+        Self { engine, ..self }
+    }
+
+    /// Sets the field `limits`.
+    #[must_use]
+    pub fn limits(self, limits: Capacities) -> Self {
+        Self { limits, ..self }
+    }
+
+    /// Sets the field `links`.
+    #[must_use]
+    pub fn links(self, links: endpoint::Config) -> Self {
+        Self { links, ..self }
+    }
+}
