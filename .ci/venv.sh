@@ -3,7 +3,6 @@
 VENV=$TARGET/conformance/venv
 PYTHON=${PYTHON:-python3}
 
-fail() { echo "error: $1" >&2; exit 1; }
 "$PYTHON" -c 'import sys; sys.exit(sys.version_info < (3, 10))' 2>/dev/null ||
   fail "Python 3.10 or newer is needed; name it: PYTHON=python3.12 $0"
 if ! "$VENV/bin/python" -c 'import cryptography' 2>/dev/null; then

@@ -1,0 +1,54 @@
+# Sourced by the scripts here: pinned tools, installed on first use.
+# They are kept outside the checkout, so that every clone on a machine shares them.
+
+TOOLS=${TOM_TOOLS:-${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/tom-tools}
+
+has_version() { [[ $("$1" --version 2>/dev/null) == *"$2" ]]; }
+
+# need_crate NAME VERSION [FLAGS...]: puts the program on the PATH, compiled by `cargo install FLAGS`.
+need_crate() {
+  local name=$1 version=$2 root=$TOOLS/$1-$2
+  shift 2
+  if ! has_version "$root/bin/$name" "$version"; then
+    echo "compiling $name $version into $root" >&2
+    # Optimising would take far longer than the tool ever runs.
+    CARGO_PROFILE_RELEASE_OPT_LEVEL=0 CARGO_PROFILE_RELEASE_LTO=off CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16 \
+      cargo install --quiet --locked --force --root "$root" "$name@$version" "$@"
+  fi
+  PATH=$root/bin:$PATH
+}
+
+# need_prebuilt NAME VERSION [FLAGS...]: the same, but takes conda-forge's build if micromamba is installed.
+need_prebuilt() {
+  local root=$TOOLS/$1-$2
+  if ! has_version "$root/bin/$1" "$2" && command -v micromamba >/dev/null; then
+    timeout 300 micromamba create --quiet --yes --prefix "$root" --channel conda-forge "$1=$2" >&2 || true
+  fi
+  need_crate "$@"
+}
+
+# need_pypi NAME VERSION: puts a program from PyPI on the PATH.
+need_pypi() {
+  local root=$TOOLS/$1-$2
+  if ! "$root/bin/$1" --version >/dev/null 2>&1; then
+    "${PYTHON:-python3}" -m venv --clear "$root/venv"
+    "$root/venv/bin/pip" install --quiet --disable-pip-version-check "$1==$2"
+    mkdir -p "$root/bin"
+    ln -sf "../venv/bin/$1" "$root/bin/$1"
+  fi
+  PATH=$root/bin:$PATH
+}
+
+# Sets LLVM to the folder of an llvm-cov that matches the compiler: rustup's, or else Debian's. Needs bare.sh.
+need_llvm() {
+  local major
+  major=$(rustc -vV | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')
+  LLVM=$(dirname "$(rustc --print target-libdir)")/bin
+  if ! [ -x "$LLVM/llvm-cov" ] && ! command -v "llvm-cov-$major" >/dev/null; then
+    timeout 300 rustup component add llvm-tools 2>/dev/null || true
+  fi
+  if ! [ -x "$LLVM/llvm-cov" ]; then
+    need_packages "llvm-cov-$major" "llvm-$major"
+    LLVM=/usr/lib/llvm-$major/bin
+  fi
+}
