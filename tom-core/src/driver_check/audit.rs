@@ -2,16 +2,13 @@
 
 use std::vec::Vec;
 
-use super::book::{ANSWER, Book, Offer, Watched, Wire, print};
-use crate::api::{
-    Command, Deadline, Event, Input, LinkEvent, MessageState, Output, SendResult, Transmit, Verdict,
-};
+use super::history::{ANSWER, History, LinkState, Offer, print};
+use crate::api::{Command, Deadline, Input, LinkEvent, SendResult, Verdict};
 use crate::error::{DropReason, Refusal};
-use crate::identity::{Keys, PublicKey, SoftKeys};
+use crate::identity::PublicKey;
 use crate::time::{Instant, Span};
-use crate::wire::{Candidate, CandidateList};
 
-impl Book {
+impl History {
     /// Audits an input. Returns a verdict if the kit answers instead of the node.
     pub(super) fn enter(
         &mut self,
@@ -198,110 +195,6 @@ impl Book {
         }
     }
 
-    fn link(&mut self, who: &PublicKey, event: &LinkEvent<'_>) {
-        let stranger = *stranger(self.plan.seed).public();
-        let Some(node) = self.nodes.get_mut(who) else {
-            return;
-        };
-        let links = &mut node.life.links;
-        let mut known = true;
-        match event {
-            LinkEvent::Up { link, peer, .. } => {
-                let used = links.get(&link.0).is_some_and(|w| w.up && !w.closed);
-                let again = node.life.owed.contains_key(&Offer::Up(link.0));
-                if !used {
-                    let wire = Wire {
-                        peer: *peer,
-                        up: true,
-                        closed: false,
-                        blocked: false,
-                        last: None,
-                        refused: Vec::new(),
-                    };
-                    links.insert(link.0, wire);
-                }
-                node.life.dials.remove(peer);
-                if used && !again {
-                    self.breach(who, 11, "a link's number was used again while known");
-                }
-                if *peer == stranger {
-                    self.breach(who, 13, "a link for a key that nobody can have proven");
-                }
-                return;
-            }
-            LinkEvent::DialFailed { peer } => {
-                node.life.dials.remove(peer);
-                return;
-            }
-            LinkEvent::Down { link } => match links.get_mut(&link.0) {
-                Some(wire) => {
-                    wire.up = false;
-                    wire.refused.clear();
-                    node.life.owed.remove(&Offer::Up(link.0));
-                }
-                None => known = false,
-            },
-            LinkEvent::Changed { link, .. } => {
-                known = links.get(&link.0).is_some_and(|w| w.up);
-            }
-            LinkEvent::Blocked { link } => match links.get_mut(&link.0) {
-                Some(wire) => {
-                    known = wire.up;
-                    wire.blocked = true;
-                    wire.refused.extend(wire.last.take());
-                }
-                None => known = false,
-            },
-            LinkEvent::Writable { link } => match links.get_mut(&link.0) {
-                Some(wire) => {
-                    known = wire.up;
-                    wire.blocked = false;
-                }
-                None => known = false,
-            },
-        }
-        if !known {
-            self.breach(who, 23, "a change of a link that is not up");
-        }
-    }
-
-    fn datagram(&mut self, who: &PublicKey, link: u32, bytes: &[u8]) {
-        let hash = print(bytes);
-        let Some(node) = self.nodes.get(who) else {
-            return;
-        };
-        let life = &node.life;
-        if life.owed.contains_key(&Offer::Up(link)) {
-            return self.breach(
-                who,
-                22,
-                "an Up refused with Backpressure was not offered again",
-            );
-        }
-        let Some(peer) = life.links.get(&link).filter(|w| w.up).map(|w| w.peer) else {
-            return self.breach(who, 23, "a datagram of a link that is not up");
-        };
-        let Some(other) = self.nodes.get_mut(&peer) else {
-            return;
-        };
-        for wire in other.life.links.values_mut() {
-            wire.refused.retain(|(_, refused)| *refused != hash);
-            wire.last = wire.last.filter(|(_, last)| *last != hash);
-        }
-        // Two nodes can send identical bytes, such as their first HELLO.
-        if self.ledger.contains(&(hash, peer)) {
-            return;
-        }
-        let others = self.nodes.keys();
-        match others
-            .into_iter()
-            .any(|key| self.ledger.contains(&(hash, *key)))
-        {
-            true => self.breach(who, 13, "a link's peer is not who is at its other end"),
-            false => self.breach(who, 25, "bytes arrive that the link's peer did not put out"),
-        }
-    }
-
     /// Records the verdict on an input, and the node's new deadline.
     pub(super) fn left(
         &mut self,
@@ -361,111 +254,6 @@ impl Book {
         }
     }
 
-    pub(super) fn short(&mut self, who: &PublicKey) {
-        if let Some(node) = self.nodes.get_mut(who) {
-            node.life.short = true;
-        }
-    }
-
-    /// Records the result of a poll.
-    pub(super) fn polled(&mut self, who: &PublicKey, output: Option<&Output<'_>>, waits: bool) {
-        let Some(node) = self.nodes.get_mut(who) else {
-            return;
-        };
-        let life = &mut node.life;
-        life.short = false;
-        life.waits = waits.then(|| life.waits.unwrap_or(life.last));
-        match output {
-            Some(Output::Transmit(transmit)) => {
-                let hash = self.transmit(who, transmit);
-                self.ledger.insert((hash, *who));
-            }
-            Some(Output::Dial { peer, .. }) => {
-                life.dials.insert(*peer, life.last);
-            }
-            Some(Output::Close(link)) => {
-                if let Some(wire) = life.links.get_mut(&link.0) {
-                    wire.closed = true;
-                    wire.refused.clear();
-                }
-            }
-            Some(Output::Deliver(delivery)) => {
-                let hash = print(delivery.payload);
-                life.delivered.insert(delivery.id, hash);
-                node.put_out.insert(hash);
-            }
-            Some(Output::Notify(Event::Message { id, state })) => {
-                if matches!(state, MessageState::Delivered | MessageState::Read) {
-                    node.proven.extend(node.sent.get(id).copied());
-                }
-            }
-            Some(Output::Notify(_) | Output::Heard { .. }) | None => {}
-            Some(Output::Persist(record)) => self.persist(who, record),
-            Some(Output::Forget(key)) => self.forget(who, *key),
-        }
-    }
-
-    fn transmit(&mut self, who: &PublicKey, transmit: &Transmit<'_>) -> u64 {
-        let hash = print(transmit.bytes);
-        if let Some(Watched { life, .. }) = self.nodes.get_mut(who) {
-            life.tickets = life.tickets.max(transmit.ticket.number);
-            if let Some(wire) = life.links.get_mut(&transmit.link.0) {
-                wire.last = Some((transmit.ticket, hash));
-            }
-        }
-        hash
-    }
-
-    /// Injects a Dial with another watched node's addresses and a key that nobody has. Spec DRV-13,
-    /// DRV-24.
-    pub(super) fn dial(&mut self, who: &PublicKey, buf: &mut [u8]) -> Option<(PublicKey, usize)> {
-        let life = &self.nodes.get(who)?.life;
-        if !self.plan.dial || life.dialed || !life.links.values().any(|wire| wire.up) {
-            return None;
-        }
-        let others = self.nodes.iter().filter(|(key, _)| *key != who);
-        let told = others.map(|(_, other)| &other.candidates);
-        let list = told.into_iter().find(|list| !list.is_empty()).cloned();
-        let len = match list {
-            Some(list) => {
-                buf.get_mut(..list.len())?.copy_from_slice(&list);
-                list.len()
-            }
-            None => {
-                let mut list = CandidateList::new();
-                let _room = list.push(Candidate::from(core::net::SocketAddr::from((
-                    [127, 0, 0, 1],
-                    9,
-                ))));
-                list.emit(buf).ok()?
-            }
-        };
-        let peer = *stranger(self.plan.seed).public();
-        let life = &mut self.nodes.get_mut(who)?.life;
-        life.dialed = true;
-        life.dials.insert(peer, life.last);
-        self.provoked.dials += 1;
-        Some((peer, len))
-    }
-
-    /// Delays a deadline. The same deadline always gets the same delay.
-    fn later(&self, deadline: Option<Deadline>) -> Option<Deadline> {
-        let Deadline { at, why } = deadline?;
-        let mixed = print(&(at.as_millis() ^ self.plan.seed).to_le_bytes());
-        let late = mixed % (self.plan.late.as_millis() + 1);
-        let at = at.plus(Span::from_millis(late));
-        Some(Deadline { at, why })
-    }
-
-    pub(super) fn told(&mut self, who: &PublicKey, deadline: Option<Deadline>) -> Option<Deadline> {
-        let told = self.later(deadline);
-        let late = told.map(|told| told.at) != deadline.map(|real| real.at);
-        if late && self.nodes.contains_key(who) {
-            self.provoked.late += 1;
-        }
-        told
-    }
-
     /// Reports what the driver has left undone at the end of the run.
     pub(super) fn settle(&mut self) {
         let all: Vec<PublicKey> = self.nodes.keys().copied().collect();
@@ -473,7 +261,7 @@ impl Book {
             let Some(node) = self.nodes.get(&who) else {
                 continue;
             };
-            let lost = |w: &Wire| w.up && !w.closed && !w.blocked && !w.refused.is_empty();
+            let lost = |w: &LinkState| w.up && !w.closed && !w.blocked && !w.refused.is_empty();
             let lost = self.plan.lossless && node.life.links.values().any(lost);
             let owed = !node.life.owed.is_empty();
             if lost {
@@ -488,15 +276,6 @@ impl Book {
             }
         }
     }
-}
-
-/// A key that nobody has.
-pub(super) fn stranger(seed: u64) -> SoftKeys {
-    let mut bytes = [0x5a; 32];
-    if let Some(start) = bytes.first_chunk_mut() {
-        *start = seed.to_le_bytes();
-    }
-    SoftKeys::from_seed(bytes)
 }
 
 fn offer(input: &Input<'_>) -> Offer {

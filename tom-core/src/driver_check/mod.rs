@@ -28,9 +28,12 @@
 //! ```
 
 mod audit;
-mod book;
+mod history;
+mod links;
+mod outputs;
 mod records;
 mod run;
+mod subject;
 
 use core::fmt;
 use std::collections::BTreeMap;
@@ -46,8 +49,9 @@ use crate::node::Node;
 use crate::storage::Storage;
 use crate::time::{Instant, Span};
 
-use book::Book;
-pub use run::{End, Part, Phase, Subject, run};
+use history::History;
+pub use run::{Phase, run};
+pub use subject::{End, Part, Subject};
 
 /// The rules that the kit checks.
 pub const CLAUSES: [Clause; 15] = [
@@ -177,18 +181,18 @@ pub struct Provoked {
 /// The findings so far. You can read them while the driver runs. Clones share one report.
 #[derive(Clone, Debug)]
 pub struct Report {
-    book: Arc<Mutex<Book>>,
+    history: Arc<Mutex<History>>,
 }
 
 impl Report {
     fn new(plan: Plan) -> Self {
         Self {
-            book: Arc::new(Mutex::new(Book::new(plan))),
+            history: Arc::new(Mutex::new(History::new(plan))),
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Book> {
-        self.book.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, History> {
+        self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Every breach, in the order they were found.

@@ -1,10 +1,10 @@
 //! Records and restarts. Spec: driver, "Records".
 
-use super::book::{Book, Kept, Stored, print};
+use super::history::{Durable, History, Stored, print};
 use crate::api::{Record, RecordKey};
 use crate::identity::PublicKey;
 
-impl Book {
+impl History {
     pub(super) fn persist(&mut self, who: &PublicKey, record: &Record<'_>) {
         let Some(node) = self.nodes.get_mut(who) else {
             return;
@@ -58,7 +58,7 @@ impl Book {
         life.storing
             .retain(|at, stored| stored.key != key || *at > order);
         if ok {
-            let kept = Kept {
+            let kept = Durable {
                 order,
                 version,
                 print: stored,

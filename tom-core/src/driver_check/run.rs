@@ -4,79 +4,10 @@ use std::collections::BTreeSet;
 use std::format;
 use std::vec::Vec;
 
-use super::book::{ANSWER, print};
-use super::{Plan, Report};
+use super::history::{ANSWER, print};
+use super::{End, Part, Plan, Report, Subject};
 use crate::identity::{Keys, PublicKey, SoftKeys};
 use crate::time::Span;
-
-/// One of the two nodes of a [`run`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum End {
-    /// The first.
-    A,
-    /// The second.
-    B,
-}
-
-impl End {
-    const BOTH: [Self; 2] = [Self::A, Self::B];
-
-    /// The other one.
-    #[must_use]
-    pub const fn other(self) -> Self {
-        match self {
-            Self::A => Self::B,
-            Self::B => Self::A,
-        }
-    }
-}
-
-/// The identity of a node to start, and its peer.
-#[derive(Clone, Copy, Debug)]
-pub struct Part {
-    /// The seed for `SoftKeys::from_seed`. The driver supplies everything else, including entropy.
-    pub identity: [u8; 32],
-    /// The node at the other end.
-    pub peer: PublicKey,
-}
-
-/// Implement this to let the kit control two nodes of your driver.
-///
-/// ```
-/// use tom_core::driver_check::{End, Part, Subject};
-/// use tom_core::{identity::PublicKey, time::Span};
-/// /// Each node is a thread that runs the driver; commands go over a channel.
-/// struct Mine { /* one sender and one receiver for each end */ }
-/// impl Subject for Mine {
-///     fn start(&mut self, end: End, part: Part) { /* spawn it, on what it kept, if it keeps */ }
-///     fn send(&mut self, end: End, to: PublicKey, payload: &[u8]) { /* as an application would */ }
-///     fn delivered(&mut self, end: End) -> Vec<Vec<u8>> { Vec::new() /* since the last call */ }
-///     fn stop(&mut self, end: End) -> bool { true /* as by a crash: nothing more is written */ }
-/// }
-/// // driver_check::run(&mut Mine {}, Plan::full(1)).assert_clean();
-/// ```
-pub trait Subject {
-    /// Starts a node, or restarts it from its records. Links it to the other node whenever that is
-    /// running.
-    fn start(&mut self, end: End, part: Part);
-    /// Sends a message as the node's application would.
-    fn send(&mut self, end: End, to: PublicKey, payload: &[u8]);
-    /// The payloads that the application has safely received since the last call.
-    fn delivered(&mut self, end: End) -> Vec<Vec<u8>>;
-    /// Stops a node as a crash would. Return `false` if that is unsupported, and the kit skips
-    /// restarts.
-    fn stop(&mut self, end: End) -> bool;
-    /// Lets time pass for both nodes. A driver with a simulated clock should advance it instead of
-    /// sleeping.
-    fn wait(&mut self, span: Span) {
-        std::thread::sleep(core::time::Duration::from_millis(span.as_millis()));
-    }
-    /// Suspends a node for the given time while its clock keeps running. Return `false` if that is
-    /// unsupported, and the kit skips this phase.
-    fn suspend(&mut self, _end: End, _span: Span) -> bool {
-        false
-    }
-}
 
 /// The phases of a run, in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -164,9 +95,9 @@ pub fn run(subject: &mut impl Subject, plan: Plan) -> Report {
         stage.start(end);
     }
     for phase in Phase::ALL {
-        let mut book = stage.report.lock();
-        (book.plan, book.phase) = (phase.plan(plan), Some(phase));
-        drop(book);
+        let mut history = stage.report.lock();
+        (history.plan, history.phase) = (phase.plan(plan), Some(phase));
+        drop(history);
         let arrived = match phase {
             Phase::Quiet | Phase::BackPressure | Phase::LostFeedback | Phase::LateTicks => {
                 stage.exchange()
@@ -229,8 +160,11 @@ impl<S: Subject> Stage<'_, S> {
     fn wait(&mut self, span: Span) {
         let calls = |stage: &Self| {
             End::BOTH.map(|end| {
-                let book = stage.report.lock();
-                book.nodes.get(&stage.key(end)).map_or(0, |n| n.life.calls)
+                let history = stage.report.lock();
+                history
+                    .nodes
+                    .get(&stage.key(end))
+                    .map_or(0, |n| n.life.calls)
             })
         };
         let before = calls(self);
@@ -255,16 +189,16 @@ impl<S: Subject> Stage<'_, S> {
             return;
         }
         let who = self.key(end);
-        let mut book = self.report.lock();
+        let mut history = self.report.lock();
         let latest = less(span, self.plan.tolerance);
-        let slept = book.nodes.get(&who).is_some_and(|node| {
+        let slept = history.nodes.get(&who).is_some_and(|node| {
             let until = node.life.last.plus(latest);
             node.life.calls > 0 && node.life.due.is_some_and(|due| due < until)
         });
         if slept {
-            book.breach(&who, 21, "it sleeps on after the deadline");
+            history.breach(&who, 21, "it sleeps on after the deadline");
         }
-        book.debts(&who, span);
+        history.debts(&who, span);
     }
 
     /// Sends messages both ways and waits for their proofs.
@@ -303,8 +237,8 @@ impl<S: Subject> Stage<'_, S> {
 
     fn is_done(&self, from: End, hash: u64) -> bool {
         let here = self.got.get(from.other() as usize);
-        let book = self.report.lock();
-        let proven = book.nodes.get(&self.key(from));
+        let history = self.report.lock();
+        let proven = history.nodes.get(&self.key(from));
         here.is_some_and(|got| got.contains(&hash))
             && proven.is_some_and(|node| node.proven.contains(&hash))
     }
@@ -314,22 +248,22 @@ impl<S: Subject> Stage<'_, S> {
         let (sender, recipient) = (self.key(from), self.key(from.other()));
         let got = self.got.get(from.other() as usize);
         let got = got.is_some_and(|got| got.contains(&hash));
-        let mut book = self.report.lock();
-        let fed = |node: &super::book::Watched| node.sent.values().any(|sent| *sent == hash);
-        if !book.nodes.get(&sender).is_some_and(fed) {
-            return book.breach(
+        let mut history = self.report.lock();
+        let fed = |node: &super::history::Watched| node.sent.values().any(|sent| *sent == hash);
+        if !history.nodes.get(&sender).is_some_and(fed) {
+            return history.breach(
                 &sender,
                 22,
                 "a message of the application was never accepted",
             );
         }
         for who in [sender, recipient] {
-            let node = book.nodes.get(&who);
+            let node = history.nodes.get(&who);
             if node.is_some_and(|node| !node.life.storing.is_empty()) {
-                return book.breach(&who, 28, "a Persist was not answered");
+                return history.breach(&who, 28, "a Persist was not answered");
             }
         }
-        let Some(node) = book.nodes.get(&recipient) else {
+        let Some(node) = history.nodes.get(&recipient) else {
             return;
         };
         match (
@@ -337,15 +271,15 @@ impl<S: Subject> Stage<'_, S> {
             node.life.taken.contains(&hash),
         ) {
             (true, _) if !got => {
-                book.breach(
+                history.breach(
                     &recipient,
                     27,
                     "a delivered message did not reach the application",
                 );
             }
-            (true, false) => book.breach(&recipient, 27, "a message was never called taken"),
+            (true, false) => history.breach(&recipient, 27, "a message was never called taken"),
             (true, true) | (false, _) => {
-                book.breach(&sender, 25, "a message or its proof did not get through");
+                history.breach(&sender, 25, "a message or its proof did not get through");
             }
         }
     }
@@ -353,7 +287,7 @@ impl<S: Subject> Stage<'_, S> {
     fn stand_still(&mut self) -> bool {
         let key = self.key(End::B);
         let past = less(STILL, Span::from_millis(300));
-        let stands = |node: &mut super::book::Watched| {
+        let stands = |node: &mut super::history::Watched| {
             node.life.still = Some(node.life.last.plus(past));
         };
         self.report.lock().nodes.get_mut(&key).map(stands);
@@ -365,10 +299,13 @@ impl<S: Subject> Stage<'_, S> {
         }
         self.report.lock().provoked.suspends += 1;
         let arrived = self.exchange();
-        let mut book = self.report.lock();
-        let still = book.nodes.get_mut(&key).and_then(|n| n.life.still.take());
+        let mut history = self.report.lock();
+        let still = history
+            .nodes
+            .get_mut(&key)
+            .and_then(|n| n.life.still.take());
         if arrived && still.is_some() {
-            book.breach(&key, 11, "its clock stood still while the node did");
+            history.breach(&key, 11, "its clock stood still while the node did");
         }
         arrived
     }
@@ -377,8 +314,11 @@ impl<S: Subject> Stage<'_, S> {
     fn restart(&mut self, end: End) -> bool {
         let key = self.key(end);
         let durable = {
-            let book = self.report.lock();
-            book.nodes.get(&key).is_some_and(|node| node.life.durable)
+            let history = self.report.lock();
+            history
+                .nodes
+                .get(&key)
+                .is_some_and(|node| node.life.durable)
         };
         // The message is unsettled at the crash, so only its record survives.
         let mut sent = Vec::new();
@@ -404,8 +344,8 @@ impl<S: Subject> Stage<'_, S> {
     /// Gives the driver time to finish its duties, then stops both nodes.
     fn end(&mut self) {
         let pending = |stage: &Self| {
-            let book = stage.report.lock();
-            book.nodes.values().any(|node| {
+            let history = stage.report.lock();
+            history.nodes.values().any(|node| {
                 let life = &node.life;
                 !(life.dials.is_empty() && life.owed.is_empty() && life.storing.is_empty())
             })

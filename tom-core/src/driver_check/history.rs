@@ -30,7 +30,7 @@ pub(super) enum Offer {
 
 /// A link's state, as the driver reported it.
 #[derive(Debug)]
-pub(super) struct Wire {
+pub(super) struct LinkState {
     pub(super) peer: PublicKey,
     pub(super) up: bool,
     /// The node closed it.
@@ -69,7 +69,7 @@ pub(super) struct Life {
     pub(super) due: Option<Instant>,
     /// When the first input other than Tick arrived after that deadline.
     pub(super) overdue: Option<Instant>,
-    pub(super) links: BTreeMap<u32, Wire>,
+    pub(super) links: BTreeMap<u32, LinkState>,
     pub(super) owed: BTreeMap<Offer, Instant>,
     pub(super) dials: BTreeMap<PublicKey, Instant>,
     pub(super) dialed: bool,
@@ -85,7 +85,7 @@ pub(super) struct Life {
 
 /// A durable record's sequence number, version and fingerprint.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Kept {
+pub(super) struct Durable {
     pub(super) order: u64,
     pub(super) version: u32,
     pub(super) print: u64,
@@ -97,7 +97,7 @@ pub(super) struct Watched {
     pub(super) seeds: BTreeSet<u64>,
     pub(super) life: Life,
     pub(super) order: u64,
-    pub(super) kept: BTreeMap<RecordKey, Kept>,
+    pub(super) kept: BTreeMap<RecordKey, Durable>,
     pub(super) forgotten: BTreeMap<RecordKey, u64>,
     pub(super) candidates: Vec<u8>,
     pub(super) sent: BTreeMap<MessageId, u64>,
@@ -106,7 +106,7 @@ pub(super) struct Watched {
 }
 
 #[derive(Debug)]
-pub(super) struct Book {
+pub(super) struct History {
     pub(super) plan: Plan,
     pub(super) phase: Option<Phase>,
     pub(super) breaches: Vec<Breach>,
@@ -117,7 +117,7 @@ pub(super) struct Book {
     draw: u64,
 }
 
-impl Book {
+impl History {
     pub(super) fn new(plan: Plan) -> Self {
         Self {
             plan,
