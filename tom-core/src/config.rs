@@ -1,4 +1,4 @@
-//! What a node is told about itself before it starts. Spec: memory, "Profiles".
+//! A node's settings. Spec: memory, "Profiles".
 
 use crate::error::{ConfigError, TableName};
 #[allow(deprecated, reason = "the path of release 0.1")]
@@ -8,11 +8,11 @@ pub use crate::legacy::config::Config;
 pub use crate::legacy::config::Open;
 use crate::time::Span;
 
-/// The longest life of any message: 24 hours.
+/// The maximum lifetime of a message: 24 hours.
 pub const MAX_LIFE: Span = Span::from_secs(24 * 3600);
 /// The most that clocks may differ by, in seconds: see [`Settings::skew`].
 pub(crate) const MAX_SKEW: u64 = 3_600;
-/// What every relay carries: envelopes of up to 1,200 bytes. Spec ENV-7.
+/// Every relay carries envelopes of up to 1,200 bytes. Spec ENV-7.
 pub const CARRIED_BY_ALL: u32 = 1_200;
 /// The longest envelope a frame can hold, in bytes.
 pub const MAX_ENVELOPE: u32 = 65_533;
@@ -40,7 +40,7 @@ impl Profile {
     }
 }
 
-/// A display name: 1 to 32 bytes of UTF-8 without control characters. Nobody checks whose it is.
+/// A display name: 1 to 32 bytes of UTF-8 without control characters. Any node may claim any name.
 #[cfg(feature = "open")]
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Name {
@@ -84,25 +84,25 @@ impl core::fmt::Debug for Name {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NetworkSettings {
-    /// Neighbours it wants, 1 to 32.
+    /// The target number of neighbours, 1 to 32.
     pub wanted: u8,
-    /// Neighbours it takes, `wanted` to 64.
+    /// The maximum number of neighbours, `wanted` to 64.
     pub most: u8,
-    /// Others it remembers, 16 to 65,536; each takes half a kilobyte.
+    /// How many peer records to cache, 16 to 65,536. Each takes half a kilobyte.
     pub peers: u32,
-    /// Broadcasts it remembers, 64 to 65,536; one of 32 is kept with its payload, in a kilobyte.
+    /// How many broadcasts to remember, 64 to 65,536. One in 32 keeps its payload, which takes a kilobyte.
     pub heard: u32,
-    /// Envelopes it keeps for those who are away, its own included, 64 to 65,536; each takes a kilobyte. 0: it
-    /// takes no part in custody. Spec: custody.
+    /// How many envelopes to hold for offline recipients, including its own: 64 to 65,536, or 0 to turn
+    /// custody off. Each takes a kilobyte. Spec: custody.
     pub custody: u32,
-    /// Whether one-shots are sealed to keys that are forgotten soon; own ones need `durable`. Spec: prekeys.
+    /// Whether 0-RTT messages use prekeys. The node has prekeys of its own only if `durable`. Spec: prekeys.
     pub prekeys: bool,
-    /// Half the life of what it says of itself, 10 s to a day. One value for a whole network.
+    /// Half the lifetime of a peer record, 10 s to a day. All nodes of a network must use the same value.
     pub epoch: Span,
-    /// What it does for others: 0 nothing, 1 a small machine on mains, 2 a telephone, 3 a computer, 4 a
+    /// The service level it offers: 0 none, 1 a small mains-powered device, 2 a phone, 3 a computer, 4 a
     /// server.
     pub service: u8,
-    /// What it calls itself.
+    /// The display name.
     pub name: Option<Name>,
 }
 
@@ -158,7 +158,7 @@ impl NetworkSettings {
     }
 }
 
-/// A node's settings. `Settings::default()` suits a computer; every field has a stated range.
+/// A node's settings. The default suits a computer; adjust it as in `Settings::default().durable(true)`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Settings {
@@ -166,28 +166,28 @@ pub struct Settings {
     pub profile: Profile,
     /// How far clocks may differ: 1 s to 1 h; 5 min on IP, 30 min on radio.
     pub skew: Span,
-    /// The longest envelope this node opens, in bytes: 1,200 to 65,533.
+    /// The longest envelope this node decrypts, in bytes: 1,200 to 65,533.
     pub max_envelope: u32,
     /// Records survive a restart: nothing is acknowledged before its record is durable.
     pub durable: bool,
-    /// One-shots opened per second in total, 1 to 10,000: keep it under a quarter of the CPU.
+    /// How many 0-RTT messages to decrypt per second, 1 to 10,000. Aim for under a quarter of the CPU.
     pub seal_opens_per_second: u32,
-    /// First wait for a proof before another attempt, when the route's round trip is unknown.
+    /// How long to wait for a proof before the first retry, if the round-trip time is unknown.
     pub retry_first: Span,
     /// The longest wait between two attempts.
     pub retry_max: Span,
     /// The wait for a neighbour's TAKEN before another neighbour is tried.
     pub taken_wait: Span,
-    /// How long an answer to a question for a route is waited for.
+    /// The timeout of a reachability probe.
     pub ask_wait: Span,
-    /// How long a relay holds an envelope for such an answer.
+    /// How long a relay holds an envelope while it probes.
     pub hold_max: Span,
-    /// Whether and how it takes part in an open network. `None`: it knows the neighbours its driver
-    /// gives it, and no others.
+    /// The settings for the open network. With `None`, the node knows only the neighbours that its driver
+    /// connects.
     #[cfg(feature = "open")]
     pub open: Option<NetworkSettings>,
-    /// Others may also be told the addresses that two neighbours saw this node at. False: none but those
-    /// its driver names. Spec LNK-32.
+    /// Whether to also advertise addresses that two neighbours have observed, besides those from the driver.
+    /// Spec LNK-32.
     #[cfg(feature = "open")]
     pub tell_seen: bool,
 }
@@ -255,12 +255,12 @@ impl Settings {
         Span::from_millis(MAX_LIFE.as_millis().saturating_sub(self.skew.as_millis()))
     }
 
-    /// Records are written, and waited for.
+    /// Whether the node writes records and waits until they are durable.
     pub(crate) const fn keeps_records(&self) -> bool {
         cfg!(feature = "records") && self.durable
     }
 
-    /// Envelopes for others are handed on.
+    /// Whether the node forwards envelopes for others.
     pub(crate) const fn forwards(&self) -> bool {
         cfg!(feature = "relay") && !matches!(self.profile, Profile::Leaf)
     }

@@ -34,7 +34,7 @@ numbered! {
         BadCount = 9,
         /// The remaining-hops field is over 8.
         BadHop = 10,
-        /// An RESP, ACK or NACK names a destination, or a SEAL or DATA names none.
+        /// A RESP, ACK or NACK names a destination, or a SEAL or DATA names none.
         BadDst = 11,
         /// The plaintext of an authenticated envelope is not valid content. The counter it used is spent.
         BadContent = 12,
@@ -47,7 +47,7 @@ numbered! {
         NoHops = 22,
         /// This copy (same envelope, same attempt) was already forwarded or is being handled.
         Duplicate = 23,
-        /// No way towards the destination is known and none was found by asking.
+        /// No route to the destination is known, and probing found none.
         NoRoute = 24,
         /// The forward queue or its payload blocks are full.
         ForwardFull = 25,
@@ -74,26 +74,26 @@ numbered! {
         TooOld = 45,
         /// The counter is too many epochs ahead.
         TooFarAhead = 46,
-        /// The budget for opening one-shots is used up; nothing was decrypted.
+        /// The budget for 0-RTT messages is used up; nothing was decrypted.
         SealBudget = 47,
-        /// The table of opened one-shots, or the sender's share of it, is full.
+        /// The table of decrypted 0-RTT messages, or the sender's share of it, is full.
         OpenedFull = 48,
         /// No room for the sender's contact or session.
         ContactsFull = 49,
         /// No room to hold the message for the application.
         InboxFull = 50,
-        /// The one-shot is sealed to a prekey this node does not have.
+        /// The 0-RTT message is sealed to a prekey that this node does not have.
         UnknownKid = 51,
         /// A key in the handshake is of small order or does not decompress.
         WeakKey = 52,
-        /// The one-shot was opened before; its ACK was queued again.
+        /// The 0-RTT message was decrypted before; its ACK was queued again.
         AlreadyOpened = 53,
         /// The message was delivered before under another envelope; its ACK was queued again.
         AlreadyDelivered = 54,
         /// The content type is unknown here.
         UnknownContent = 55,
 
-        /// A RESP for a handshake this node has not pending.
+        /// A RESP that matches no pending handshake.
         RespUnknown = 60,
         /// A RESP whose session id or expiry is not the pending one's.
         RespMismatch = 61,
@@ -113,16 +113,16 @@ numbered! {
         NackLimited = 68,
         /// A TAKEN or PASSED for a reference not under way on that link.
         ReceiptUnknown = 69,
-        /// A REACH! or FOUND that answers no question of ours.
+        /// A REACH! or FOUND that matches no probe or lookup of ours.
         ReachUnknown = 70,
-        /// A beat whose signature or key does not hold.
+        /// A peer record with an invalid signature or key.
         BadBeat = 71,
-        /// A beat that is over, or from the future.
+        /// A peer record that has expired or is dated in the future.
         StaleBeat = 72,
     }
 }
 
-/// Why a command was refused. The caller's doing or a passing shortage; no state changed.
+/// Why a command was refused: a mistake by the caller or a temporary shortage. No state changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Refusal {
@@ -186,7 +186,7 @@ numbered! {
     pub enum TableName {
         /// Links to neighbours.
         Links = 0,
-        /// People this node knows the keys of.
+        /// Contacts whose keys this node knows.
         Contacts = 1,
         /// End-to-end sessions.
         Sessions = 2,
@@ -198,27 +198,27 @@ numbered! {
         Proofs = 5,
         /// Messages waiting for the application.
         Inbox = 6,
-        /// One-shots opened, until they expire.
+        /// Decrypted 0-RTT messages, until they expire.
         Opened = 7,
         /// References of messages delivered, newest first.
         Delivered = 8,
         /// Envelopes being forwarded.
         Forwards = 9,
-        /// Envelopes forwarded: the way back.
+        /// Return routes of forwarded envelopes.
         Returns = 10,
-        /// Ways towards destinations.
+        /// Routes to destinations.
         Routes = 11,
-        /// Questions under way.
+        /// Reachability probes in progress.
         Asks = 12,
-        /// Outputs waiting for `poll`.
+        /// Outputs waiting for `poll_output`.
         Jobs = 13,
         /// Payload blocks.
         Blocks = 14,
-        /// Others of an open network.
+        /// Peer records of the open network.
         Peers = 15,
         /// Broadcasts of an open network.
         Heard = 16,
-        /// Envelopes kept for those who are away.
+        /// Envelopes held for offline recipients.
         Custody = 17,
     }
 }
@@ -233,7 +233,7 @@ pub enum ConfigError {
     MaxFrame,
     /// A time in the configuration is zero or out of its range.
     Time,
-    /// It asks for records, for forwarding or for an open network, and this build, or storage in
-    /// arrays, cannot do that.
+    /// The settings ask for records, forwarding or an open network, but this build or fixed storage does not
+    /// support it.
     NotBuilt,
 }

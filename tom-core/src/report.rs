@@ -1,4 +1,4 @@
-//! The path report of a message, on demand. Spec: delivery, "Path report".
+//! Reports on messages, peers and tables. Spec: delivery, "Path report".
 
 #[allow(deprecated, reason = "the path of release 0.1")]
 pub use crate::legacy::report::{Attempt, Attempts, PathReport, Unsettled};
@@ -14,8 +14,8 @@ use crate::identity::PublicKey;
 use crate::time::{Instant, Short, Span, UnixTime};
 use crate::wire::{Handle, MessageId, Reference};
 
-/// The attempts reported per message: the first and the latest ones; the latest one alone where
-/// there is no allocator.
+/// How many attempts are reported per message: the first and the latest ones. Without an allocator, only the
+/// latest is reported.
 pub const ATTEMPTS_KEPT: usize = 4;
 
 /// One transmission of a message.
@@ -28,21 +28,21 @@ pub struct SendAttempt {
     pub direct: bool,
     /// When it was handed to the link.
     pub sent: Instant,
-    /// How long the neighbour took to say that it has it; `None`: it never said.
+    /// The time until the neighbour's TAKEN, if one arrived.
     pub taken: Option<Span>,
-    /// How long until a relay said that it handed it on to the recipient.
+    /// The time until a relay's PASSED, if one arrived.
     pub passed: Option<Span>,
 }
 
-/// What is known about the way of one message.
+/// What is known about the path of one message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MessagePath {
     /// Which message.
     pub id: MessageId,
-    /// How receipts name the envelope now under way; after the end the last one's.
+    /// The reference of the message's current or last envelope.
     pub reference: Reference,
-    /// Where it stands.
+    /// Its state.
     pub state: MessageState,
     /// How long since it was accepted, or how long it took to settle.
     pub age: Span,
@@ -52,9 +52,9 @@ pub struct MessagePath {
     pub(crate) backups: heapless::Vec<Handle, 4>,
     /// When the next attempt is due; `None` when none is planned.
     pub next_attempt: Option<Instant>,
-    /// It goes in a session, not as a one-shot.
+    /// False for a 0-RTT message.
     pub in_session: bool,
-    /// Others that have shown lately that they keep it for its recipient. Spec CUS-3.
+    /// How many holders have recently shown that they store it. Spec CUS-3.
     #[cfg(feature = "open")]
     pub holders: u8,
 }
@@ -79,22 +79,21 @@ impl MessagePath {
 pub struct UnsettledMessage {
     /// Which message.
     pub id: MessageId,
-    /// Who is to get it.
+    /// The recipient.
     pub to: PublicKey,
-    /// Where it stands.
+    /// Its state.
     pub state: MessageState,
     /// How long since it was accepted, or read back after a restart.
     pub age: Span,
-    /// When its life ends.
+    /// When it expires.
     pub end: UnixTime,
-    /// Its length as it travels, in bytes.
+    /// Its length on the wire, in bytes.
     pub len: u32,
-    /// How many others have shown that they keep it for its recipient. Spec CUS-3.
+    /// How many holders have shown that they store it. Spec CUS-3.
     pub holders: u8,
 }
 
-/// The attempts an entry keeps: on a machine without an allocator the latest one alone, since
-/// every byte of an entry is there dozens of times.
+/// How many attempts an entry stores. Without an allocator it is one, because there are dozens of entries.
 const KEPT: usize = if cfg!(feature = "heap") {
     ATTEMPTS_KEPT
 } else {
@@ -116,7 +115,7 @@ struct Transmission {
 pub(crate) struct Transmissions(heapless::Vec<Transmission, KEPT, u8>);
 
 impl Transmissions {
-    /// Adds one; the oldest but the first makes room.
+    /// Adds a transmission. If the list is full, the oldest after the first is removed.
     pub(crate) fn add(&mut self, neighbour: Handle, direct: bool, since_accepted: Span) {
         if self.0.is_full() {
             self.0.remove(usize::from(KEPT > 1));
@@ -130,21 +129,21 @@ impl Transmissions {
         });
     }
 
-    /// The neighbour took the latest one, so long after it was sent.
+    /// Records the delay until the latest transmission's TAKEN.
     pub(crate) fn taken(&mut self, after: Span) {
         if let Some(latest) = self.0.last_mut() {
             latest.taken.get_or_insert(Short::new(after));
         }
     }
 
-    /// A relay handed the latest one on, so long after it was sent.
+    /// Records the delay until the latest transmission's PASSED.
     pub(crate) fn passed(&mut self, after: Span) {
         if let Some(latest) = self.0.last_mut() {
             latest.passed.get_or_insert(Short::new(after));
         }
     }
 
-    /// As they are reported.
+    /// Converts them for a report.
     pub(crate) fn report(&self, accepted: Instant) -> heapless::Vec<SendAttempt, ATTEMPTS_KEPT> {
         let whole = |kept: &Transmission| SendAttempt {
             neighbour: kept.neighbour,
@@ -163,11 +162,11 @@ impl Transmissions {
 pub struct TableUsage {
     /// Which table.
     pub table: TableName,
-    /// Entries now.
+    /// The current number of entries.
     pub len: u32,
-    /// The most there ever were.
+    /// The peak number of entries.
     pub high_water: u32,
-    /// The most there can be.
+    /// The maximum number of entries.
     pub capacity: u32,
 }
 

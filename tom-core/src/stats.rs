@@ -22,17 +22,17 @@ const fn wide(n: Count) -> u64 {
 pub struct Stats {
     /// Drops, one counter per reason, indexed by the reason's number.
     drops: [Count; 80],
-    /// Envelopes handed on for others.
+    /// Envelopes forwarded for others.
     pub forwarded: u64,
-    /// ACK references handed back for others.
+    /// ACK references forwarded for others.
     pub acks_passed: u64,
     /// Messages this node accepted to send.
     pub sent: u64,
     /// Messages of this node that were proven delivered.
     pub delivered: u64,
-    /// Messages of this node that ended unproven.
+    /// Messages of this node that expired without a proof.
     pub expired: u64,
-    /// Proofs that came after the end and settled the message all the same.
+    /// Proofs that arrived after expiry and still settled the message.
     pub late: u64,
     /// Attempts beyond each message's first.
     pub retries: u64,
@@ -42,7 +42,7 @@ pub struct Stats {
     pub received: u64,
     /// Messages that arrived again and were acknowledged again.
     pub duplicates: u64,
-    /// One-shots opened.
+    /// 0-RTT messages decrypted.
     pub seals_opened: u64,
     /// Sessions that became usable.
     pub sessions: u64,
@@ -52,7 +52,7 @@ pub struct Stats {
     pub bytes_in: u64,
     /// Inputs whose `now` was earlier than the one before.
     pub clock_steps_back: u64,
-    /// Internal rules that did not hold.
+    /// Violations of internal invariants.
     pub bugs: u64,
 }
 

@@ -1,8 +1,8 @@
-//! Tapes: a node's run as data. The list of its inputs with their times, played on a node with the
-//! same storage, keys and seed, gives the same outputs byte for byte. Spec: driver, DRV-7.
+//! A tape is the list of a node's inputs with their times. Replayed on a node with the same storage, keys and
+//! seed, it gives the same outputs byte for byte. Spec: driver, DRV-7.
 //!
-//! One form serves the simulator, tests and bug reports of test nodes. It holds secrets as they are:
-//! a tape of a node that talks to people is made by its driver, with everything blanked.
+//! These tapes contain secrets, so they are for the simulator and for tests. In production, the driver
+//! records a redacted tape instead.
 
 use alloc::vec::Vec;
 

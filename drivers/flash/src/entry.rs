@@ -1,4 +1,4 @@
-//! What stands in front of a page and of each entry.
+//! The headers of pages and entries.
 
 use crate::medium::sum;
 
@@ -23,9 +23,9 @@ pub(crate) struct Head {
     pub(crate) len: u16,
     /// The record's version.
     pub(crate) version: u32,
-    /// From when on the record may go unasked, in seconds since 1970; 0: never.
+    /// When the record expires, in seconds since 1970, or 0 for never.
     pub(crate) end: u32,
-    /// The record's place in the order in which records were first put.
+    /// The record's position in insertion order.
     pub(crate) place: u32,
     /// The checksum of the record.
     pub(crate) body: u32,
@@ -60,7 +60,7 @@ impl Head {
         bytes
     }
 
-    /// `None`: this is no whole head.
+    /// Returns `None` if the header is incomplete or damaged.
     pub(crate) fn from_bytes(bytes: &[u8; HEAD]) -> Option<Self> {
         let mut rest = open(bytes)?;
         let forgets = match take(&mut rest)? {
@@ -124,7 +124,7 @@ impl PageHead {
     }
 }
 
-/// Puts the parts one behind the other, and their checksum at the end.
+/// Concatenates the parts and appends their checksum.
 fn seal(bytes: &mut [u8], parts: &[&[u8]]) {
     if let Some((into, end)) = bytes.split_last_chunk_mut() {
         let all = parts.iter().copied().flatten();
@@ -133,7 +133,7 @@ fn seal(bytes: &mut [u8], parts: &[&[u8]]) {
     }
 }
 
-/// What stands before the checksum, if that is right.
+/// Verifies the checksum and returns the bytes before it.
 fn open(bytes: &[u8]) -> Option<&[u8]> {
     let (rest, end) = bytes.split_last_chunk()?;
     (sum(rest) == u32::from_le_bytes(*end)).then_some(rest)

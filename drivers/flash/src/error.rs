@@ -1,38 +1,38 @@
-//! Why a call did nothing.
+//! The store's errors.
 #![expect(deprecated, reason = "`Unreadable` holds a key of release 0.1")]
 
 use core::fmt::{Debug, Display, Formatter, Result};
 
 use tom_core::output::RecordKey;
 
-/// Why the store did not do what it was asked for. `E` is the error of the flash driver.
+/// Why a call failed. `E` is the error of the flash driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Error<E> {
-    /// The flash driver failed. The next call looks first at what has become of the flash.
+    /// The flash driver failed. The next call rescans the flash first.
     Flash(E),
-    /// What was written reads back as something else. The next call goes on in another page.
+    /// A write failed verification. The next call continues on another page.
     Worn,
-    /// There is no room until a record is forgotten or ends. Nothing has changed.
+    /// There is no room until a record is removed or expires. Nothing has changed.
     Full,
-    /// The record fits into no page. Nothing has changed.
+    /// The record does not fit in a page. Nothing has changed.
     TooLong {
-        /// The longest that does, in bytes.
+        /// The maximum length, in bytes.
         max: usize,
     },
-    /// The buffer is too short for the next record, which stays the next.
+    /// The buffer is too short for the next record. Retry with a longer one.
     ShortBuffer {
-        /// The length it takes, in bytes.
+        /// The required length, in bytes.
         need: usize,
     },
     /// This record is damaged and lost. Only the deprecated `Store::next` returns this.
     Unreadable(RecordKey),
-    /// The region does not begin and end at pages, or has fewer than two.
+    /// The region is not aligned to pages, or has fewer than two.
     Region,
     /// Something else is in the region. Nothing was written to it.
     Foreign,
     /// A part of the store is missing, so that none of it can be trusted. Nothing was written to it.
     Damaged,
-    /// The store holds more records than this program has places for. Nothing was written to it.
+    /// The store holds more records than this program's capacity. Nothing was written to it.
     TooMany,
 }
 

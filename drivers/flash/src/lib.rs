@@ -1,4 +1,4 @@
-//! The records of a durable node on NOR flash: what a small device keeps survives power cuts.
+//! Stores a durable node's records on NOR flash, safe against power cuts.
 //!
 //! `no_std`, no allocator, any flash with a driver for `embedded-storage-async`. Spec: driver, "Records".
 //!
@@ -40,45 +40,43 @@
 //!
 //! # What it promises
 //!
-//! - Once [`Store::save`] or [`Store::remove`] has returned `Ok`, no power cut undoes it. One that was cut
-//!   off has happened or has not, and nothing in between.
-//! - Records come back by kind, and in the order in which they were first put.
-//! - A full store refuses with [`Error::Full`] and keeps what it has. Forgetting always finds room.
-//! - Only a region that is blank becomes a store. One with something else in it, or a store with a hole, is
-//!   refused and not written to; [`Store::anew`] is for who wants to begin again.
+//! - Once [`Store::save`] or [`Store::remove`] has returned `Ok`, no power cut undoes it. An interrupted call
+//!   takes effect either fully or not at all.
+//! - Records are read back by kind, then in insertion order.
+//! - A full store returns [`Error::Full`] and keeps its records. There is always room to remove one.
+//! - Only a blank region is formatted. A region with foreign data or a damaged store is refused and left
+//!   untouched. Use [`Store::anew`] to start over.
 //!
-//! It relies on what `embedded-storage-async` says of flash, and on a word whose writing was cut off reading
-//! the same each time, or not at all where the chip has error correction. Damage to what was written last, be it a record or the head of a page, cannot be told
-//! from a cut: then what was there before it comes back.
+//! The flash must follow the contract of `embedded-storage-async`. A half-written word must read the same
+//! every time, or be unreadable on chips with error correction. Damage to the last record or page header
+//! looks like a power cut, so the previous state comes back.
 //!
-//! Records hold keys, and this crate does not encrypt: guard the flash, or put a driver below that
-//! encrypts. What is forgotten can be read off the chip until its page is erased.
+//! Records contain keys, and this crate does not encrypt them. Protect the flash or use an encrypting driver.
+//! Removed records remain on the chip until their page is erased.
 //!
 //! # What it takes
 //!
-//! Memory: 8 bytes for each record there may be and 64 more; a call takes less than 1 KB, [`Store::open`] the
-//! store's own size besides. A `Leaf` has at most 4 sessions, 8 messages under way, 4 received and 64
-//! one-shots opened: 80 records.
+//! RAM: 64 bytes plus 8 per record of capacity. A call needs less than 1 KB, and [`Store::open`] also needs
+//! the store's own size. A `Leaf` has at most 80 records: 4 sessions, 8 outgoing, 4 incoming and 64 decrypted
+//! 0-RTT messages.
 //!
-//! Flash: two pages of 4 KB or more; shorter ones are taken together. A record takes 40 bytes more than it
-//! has. One page is always spare, and each of the others may stay as empty as the longest record is long.
-//! Give it twice what it needs: a store that is nearly full copies much to win little.
+//! Flash: at least two pages of 4 KB; smaller pages are combined. Each record has 40 bytes of overhead. One
+//! page is always spare, and each other page may waste up to the length of the longest record. Allow twice
+//! the space you need, because a nearly full store copies a lot.
 //!
 //! # How
 //!
-//! A log over a ring of pages. An entry is a record, or says that one is forgotten; the last one counts.
-//! Where room ends, what still counts in the oldest page is copied to the spare one. Its head is written
-//! last, and that is the moment from which the new page belongs to the log and the oldest no more. So a page
-//! is erased only while it belongs to nothing, and always right before it is used. Behind an entry that was
-//! cut off nothing is ever written.
+//! The store is a log over a ring of pages. An entry is a record or a tombstone, and the latest entry wins.
+//! When space runs out, the live entries of the oldest page are copied to the spare page. Its header is
+//! written last, which atomically adds the new page and releases the oldest. A page is erased only while
+//! unused, right before it is written. Nothing is ever appended after an interrupted entry.
 //!
 //! # Why not a library
 //!
-//! The map of `sequential-storage` 8.0.2 comes close. But where words are single bytes, as on most chips of
-//! their own, a cut in the head of an item is enough that the next one may be acknowledged and gone after a
-//! restart (its issue 136; here after one in 2,500 such cuts); it removes only where words can be written
-//! twice, which many microcontrollers forbid; and each item that a full map refuses costs copying and erasing
-//! nearly all of it.
+//! The map of `sequential-storage` 8.0.2 comes close, but has three problems. With one-byte words, as on most
+//! external chips, a cut in an item's header can lose the next acknowledged item (its issue 136; here one in
+//! 2,500 such cuts). Removal writes words twice, which many microcontrollers forbid. And a full map copies
+//! and erases nearly everything for each item it refuses.
 #![no_std]
 #![warn(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 

@@ -1,4 +1,4 @@
-//! The log: a ring of pages with entries one behind the other.
+//! The log: a ring of pages filled with consecutive entries.
 
 use core::iter::repeat;
 use core::ops::Range;
@@ -9,10 +9,10 @@ use crate::entry::{HEAD, Head, PAGE_HEAD, PageHead};
 use crate::error::Error;
 use crate::medium::{CHUNK, Medium, TORN, blank, sum};
 
-/// What stands at a place where a head may be.
+/// The result of reading a header.
 enum Found {
     Blank,
-    /// Something that is no whole head.
+    /// An incomplete or damaged header.
     Scrap,
     Entry(Head),
 }
@@ -29,7 +29,7 @@ pub(crate) struct Log<F> {
     at: u32,
     /// Where its entries end, from the start of the page.
     end: u32,
-    /// Behind its entries stands something that was cut off: nothing more goes there.
+    /// The page ends with an interrupted write, so nothing may be appended.
     closed: bool,
 }
 
@@ -40,7 +40,7 @@ pub(crate) struct Log<F> {
 impl<F: NorFlash> Log<F> {
     /// Where the entries of a page begin.
     const START: u32 = Medium::<F>::room(PAGE_HEAD);
-    /// What an entry takes without its record.
+    /// The size of an entry without its record.
     pub(crate) const ENTRY: u32 = Medium::<F>::room(HEAD);
     /// The room for entries in a page.
     pub(crate) const ROOM: u32 = Medium::<F>::PAGE - Self::START;
@@ -61,7 +61,7 @@ impl<F: NorFlash> Log<F> {
         &mut self.medium.flash
     }
 
-    /// What this entry takes.
+    /// The size of this entry.
     pub(crate) const fn span(head: &Head) -> u32 {
         Self::ENTRY + Medium::<F>::room(head.len as usize)
     }
@@ -116,7 +116,7 @@ impl<F: NorFlash> Log<F> {
         self.find_end().await
     }
 
-    /// Begins again, whatever there is. All of it goes with one word, and then from sight.
+    /// Resets the log. One write invalidates all old data, which is then erased.
     pub(crate) async fn anew(&mut self) -> Result<(), Error<F::Error>> {
         self.newest().await;
         self.oldest = self.newest;
@@ -146,7 +146,7 @@ impl<F: NorFlash> Log<F> {
         newest
     }
 
-    /// Makes a log in a region that is blank, but for first heads that were cut off.
+    /// Creates a log in a region that is blank except for interrupted first headers.
     async fn found(&mut self) -> Result<(), Error<F::Error>> {
         let mut free = None;
         for page in 0..self.medium.pages {
@@ -175,8 +175,8 @@ impl<F: NorFlash> Log<F> {
         self.begin(0, PageHead::FIRST.oldest).await
     }
 
-    /// Finds out where the newest page's entries end. Only what was written last can have been cut off:
-    /// anything else that is not whole is damage.
+    /// Finds the end of the newest page's entries. Only the last write can have been interrupted; any other
+    /// invalid data is damage.
     async fn find_end(&mut self) -> Result<(), Error<F::Error>> {
         let page = self.page(self.newest);
         let mut at = page.start + Self::START;
@@ -222,7 +222,7 @@ impl<F: NorFlash> Log<F> {
         }
     }
 
-    /// The entry that stands there.
+    /// Reads the entry header at this offset.
     pub(crate) async fn head(&mut self, at: u32) -> Result<Head, Error<F::Error>> {
         match self.entry(at).await {
             Found::Entry(head) => Ok(head),
@@ -254,7 +254,7 @@ impl<F: NorFlash> Log<F> {
         Ok(page.start + Self::START..page.start + end)
     }
 
-    /// Adds an entry; there is room. Where it stands.
+    /// Appends an entry and returns its offset. The caller has made room.
     pub(crate) async fn append(
         &mut self,
         head: &Head,
@@ -274,7 +274,7 @@ impl<F: NorFlash> Log<F> {
         self.begin(0, self.oldest).await
     }
 
-    /// Begins a page with what still counts in the oldest, which then belongs to the log no more.
+    /// Copies the live entries of the oldest page to a new page, and releases the oldest.
     pub(crate) async fn turn(
         &mut self,
         counts: impl Fn(u32, &Head) -> bool,

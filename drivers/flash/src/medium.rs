@@ -1,4 +1,4 @@
-//! The flash as the log sees it: one region from 0 on, with bytes of any length at the start of a word.
+//! A flash region, addressed from 0. Accesses start at a word boundary and may have any length.
 
 use core::ops::Range;
 
@@ -7,11 +7,11 @@ use embedded_storage_async::nor_flash::NorFlash;
 
 use crate::error::Error;
 
-/// Pages of the flash are taken together until they are this long, so that any record of a node fits into one.
+/// Flash pages are combined up to this length, so that any record fits in one.
 const SHORTEST: usize = 4_096;
 /// What is read or written at once, in bytes: the longest word there may be.
 pub(crate) const CHUNK: usize = 64;
-/// What a word that cannot be read is taken for: neither blank nor part of anything whole.
+/// The filler for an unreadable word. It is neither blank nor valid data.
 pub(crate) const TORN: u8 = 0xEC;
 /// Without a table: it would take 1 KB of the program.
 const SUM: Crc<u32, NoTable> = Crc::<u32, NoTable>::new(&CRC_32_ISCSI);
@@ -42,7 +42,7 @@ pub(crate) struct Medium<F> {
     reason = "places lie within the region, whose end is a u32; sizes are checked when compiling"
 )]
 impl<F: NorFlash> Medium<F> {
-    /// What is read and written at least, in bytes: some drivers read more at once than they have to write.
+    /// The smallest unit of access, in bytes. Some drivers have a larger read size than write size.
     const WORD: usize = {
         let (read, write) = (F::READ_SIZE, F::WRITE_SIZE);
         let word = if read > write { read } else { write };
@@ -65,7 +65,7 @@ impl<F: NorFlash> Medium<F> {
         SHORTEST.next_multiple_of(F::ERASE_SIZE) as u32
     };
 
-    /// `None`: the region does not consist of pages, or of one only.
+    /// Returns `None` unless the region consists of at least two whole pages.
     pub(crate) fn new(flash: F, region: Range<u32>) -> Option<Self> {
         let len = region.end.checked_sub(region.start)?;
         let whole =
@@ -80,13 +80,13 @@ impl<F: NorFlash> Medium<F> {
         })
     }
 
-    /// How much room so many bytes take.
+    /// Rounds a length up to whole words.
     pub(crate) const fn room(len: usize) -> u32 {
         len.next_multiple_of(Self::WORD) as u32
     }
 
-    /// Reads from the start of a word on. Chips with error correction refuse a word whose writing was cut off:
-    /// it reads as torn.
+    /// Reads from a word boundary. Chips with error correction cannot read a half-written word; it is
+    /// returned as torn.
     pub(crate) async fn read(&mut self, at: u32, into: &mut [u8]) {
         let mut chunk = Chunk([0; CHUNK]);
         let mut at = self.start + at;
@@ -117,7 +117,7 @@ impl<F: NorFlash> Medium<F> {
         self.flash.read(at, word).await.map_err(Error::Flash)
     }
 
-    /// Writes from the start of a word on, and looks whether it is there; the last word is filled up.
+    /// Writes at a word boundary, pads the last word, and verifies the result.
     pub(crate) async fn write(&mut self, at: u32, bytes: &[u8]) -> Result<(), Error<F::Error>> {
         let mut at = self.start + at;
         for part in bytes.chunks(CHUNK) {

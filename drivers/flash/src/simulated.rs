@@ -1,5 +1,5 @@
-//! A NOR flash in memory whose power can be cut, for tests: writing only clears bits, and what is cut off
-//! leaves anything behind.
+//! An in-memory NOR flash for tests, with simulated power cuts. Writes only clear bits, and interrupted
+//! operations leave arbitrary data.
 
 use core::future::Future;
 use core::ops::Range;
@@ -39,7 +39,7 @@ pub struct Nor<M, const WORD: usize, const PAGE: usize> {
     /// Steps left until the power is cut; `Some(0)`: it is.
     left: Option<u32>,
     worn: Option<usize>,
-    /// There is error correction, and this is what it cannot correct.
+    /// The unreadable ranges, if error correction is on.
     torn: Option<Vec<Range<usize>, 64>>,
     chance: Chance,
 }
@@ -62,7 +62,7 @@ impl Chance {
 }
 
 impl<M: AsRef<[u8]> + AsMut<[u8]>, const WORD: usize, const PAGE: usize> Nor<M, WORD, PAGE> {
-    /// A flash over this memory, as it is. `chance` decides what cuts leave behind.
+    /// A flash backed by `memory`. `chance` seeds the data that power cuts leave behind.
     pub const fn new(memory: M, chance: u64) -> Self {
         Self {
             memory,
@@ -234,7 +234,7 @@ impl<M: AsRef<[u8]> + AsMut<[u8]>, const WORD: usize, const PAGE: usize> NorFlas
     }
 }
 
-/// Runs what never waits, as all that is done with this flash.
+/// Runs a future that never waits, such as any operation on this flash.
 ///
 /// # Panics
 ///

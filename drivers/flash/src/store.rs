@@ -1,4 +1,4 @@
-//! The store: which records there are, and where in the log.
+//! The store: an index of the records in the log.
 
 use core::ops::Range;
 
@@ -15,10 +15,10 @@ use crate::medium::{Medium, sum};
 /// A record in the log. The rest of it is read when it is needed.
 #[derive(Clone, Copy, Debug)]
 struct Slot {
-    /// Where its entry stands.
+    /// The offset of its entry.
     at: u32,
     kind: u8,
-    /// A part of the checksum of its key: spares most of the reading.
+    /// Part of its key's checksum, which avoids most reads.
     mark: [u8; 3],
 }
 
@@ -39,19 +39,19 @@ pub struct Store<F, const RECORDS: usize> {
     next: u32,
     /// Wall time, in seconds since 1970; 0: not known.
     now: u32,
-    /// All of this is as the flash is: no call failed or was dropped half way.
+    /// The index matches the flash: no call has failed or been cancelled.
     sure: bool,
 }
 
 /// A record that was read back, or the key of one that is damaged and lost.
 pub type Loaded<'b> = Result<Record<'b>, RecordKey>;
 
-/// How far reading back has come: see [`Store::load_next`].
+/// A cursor for [`Store::load_next`].
 #[derive(Clone, Copy, Debug)]
 pub struct Kept {
     kind: u8,
     place: u32,
-    /// What is put from here on is no part of it.
+    /// Records inserted at or after this position are skipped.
     end: u32,
 }
 
@@ -66,16 +66,15 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         }
     };
 
-    /// Opens the store in a region of the flash, in bytes from the flash's start. A region that is blank
-    /// becomes one.
+    /// Opens the store in a byte range of the flash. Formats the region if it is blank.
     pub async fn open(flash: F, region: Range<u32>) -> Result<Self, Error<F::Error>> {
         let mut store = Self::over(flash, region)?;
         store.look().await?;
         Ok(store)
     }
 
-    /// Makes an empty store, whatever is in the region. Cut off, it has happened or has not, unless the region
-    /// was damaged: then it is to be called again.
+    /// Creates an empty store and discards the region's contents. This is atomic unless the region was
+    /// damaged; in that case, call it again after an interruption.
     pub async fn anew(flash: F, region: Range<u32>) -> Result<Self, Error<F::Error>> {
         let mut store = Self::over(flash, region)?;
         store.log.anew().await?;
@@ -93,12 +92,12 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         })
     }
 
-    /// Says what time it is. Records that have ended by then make room, and are not read back.
+    /// Sets wall time. Expired records are not read back, and their space is reused.
     pub fn clock(&mut self, now: UnixTime) {
         self.now = seconds(now);
     }
 
-    /// The flash. What becomes of the region behind the store's back is damage.
+    /// The flash driver. Writing to the store's region through it damages the store.
     pub const fn flash(&mut self) -> &mut F {
         self.log.flash()
     }
@@ -109,13 +108,13 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         self.slots.len()
     }
 
-    /// Whether there is none.
+    /// Whether there are no records.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.slots.is_empty()
     }
 
-    /// Makes a record durable, in place of any other version of it.
+    /// Makes a record durable, replacing any other version of it.
     pub async fn save(&mut self, record: &Record<'_>) -> Result<(), Error<F::Error>> {
         let max = Self::LONGEST;
         let len = u16::try_from(record.bytes.len()).ok();
@@ -146,8 +145,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         self.add(&head, record.bytes).await
     }
 
-    /// Removes a record, if there is one. After an error it is to be called again before anything else is
-    /// put. Spec DRV-18.
+    /// Removes a record if it exists. After an error, retry before saving anything else. Spec DRV-18.
     pub async fn remove(&mut self, key: RecordKey) -> Result<(), Error<F::Error>> {
         self.look().await?;
         let key = key.to_bytes();
@@ -158,7 +156,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         self.add(&Head::forget(key), &[]).await
     }
 
-    /// Begins to read back what is there now.
+    /// Returns a cursor over the current records.
     #[must_use]
     pub const fn kept(&self) -> Kept {
         Kept {
@@ -168,8 +166,8 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         }
     }
 
-    /// Reads the next record back, by kind and in the order in which they were first put. Others may be put
-    /// and forgotten meanwhile. Spec DRV-16.
+    /// Reads the next record, by kind and then in insertion order. You may save and remove records between
+    /// calls. Spec DRV-16.
     pub fn load_next<'b>(
         &mut self,
         kept: &mut Kept,
@@ -212,7 +210,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         }
     }
 
-    /// Reads what is on the flash, unless that is known.
+    /// Rebuilds the index if it may be stale.
     async fn look(&mut self) -> Result<(), Error<F::Error>> {
         if self.sure {
             return Ok(());
@@ -236,7 +234,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         Ok(())
     }
 
-    /// Takes in what an entry says.
+    /// Applies an entry to the index.
     async fn learn(&mut self, at: u32, head: &Head) -> Result<(), Error<F::Error>> {
         let slot = Slot::new(at, &head.key);
         match self.find(&head.key).await? {
@@ -258,7 +256,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         Ok(())
     }
 
-    /// Which slot is this record's.
+    /// Finds a record's slot.
     async fn find(&mut self, key: &[u8; 17]) -> Result<Option<usize>, Error<F::Error>> {
         let Slot { kind, mark, .. } = Slot::new(0, key);
         for idx in 0..self.slots.len() {
@@ -272,7 +270,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         Ok(None)
     }
 
-    /// How many records stand before this place.
+    /// Counts the records before this position.
     async fn rank(&mut self, kind: u8, place: u32) -> Result<usize, Error<F::Error>> {
         let mut range = 0..self.slots.len();
         while !range.is_empty() {
@@ -299,7 +297,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         Ok(())
     }
 
-    /// Makes so much room in the newest page.
+    /// Frees `room` bytes in the newest page.
     async fn make_room(&mut self, room: u32) -> Result<(), Error<F::Error>> {
         if self.log.left() >= room {
             return Ok(());
@@ -324,7 +322,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         Ok(())
     }
 
-    /// The room taken by what still counts in this page.
+    /// The size of the live entries in this page.
     async fn counting(&mut self, number: u32) -> Result<u32, Error<F::Error>> {
         let (page, mut sum) = (self.log.page(number), 0_u32);
         for idx in 0..self.slots.len() {
@@ -353,7 +351,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         Ok(())
     }
 
-    /// Makes a place for one more record.
+    /// Frees a slot by removing an expired record.
     async fn forget_ended(&mut self) -> Result<(), Error<F::Error>> {
         for idx in 0..self.slots.len() {
             if let Some(slot) = self.slots.get(idx).copied() {

@@ -1,8 +1,7 @@
 //! Packets on serial lines, pipes and other byte streams. Spec: link-noise, "On a medium".
 //!
-//! Each packet is a COBS frame, followed by a zero byte, and no frame contains one, so that a reader that
-//! lost bytes is back in step after the next zero. There is no checksum: the link above authenticates every
-//! packet.
+//! Each packet is a COBS frame followed by a zero byte. Frames contain no zeros, so a reader that lost bytes
+//! resynchronises at the next one. There is no checksum, because the link authenticates every packet.
 //!
 //! ```
 //! use tom_framing::{Deframer, Step, encoded};
@@ -20,7 +19,7 @@ mod tests;
 
 use cobs::{DecodeResult, DecoderState};
 
-/// What a byte led to.
+/// The result of feeding one byte.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Step<'b> {
     /// The frame is not complete yet.

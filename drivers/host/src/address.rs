@@ -1,9 +1,9 @@
-//! Addresses that others give.
+//! Checks addresses supplied by other nodes.
 
 use std::net::{IpAddr, SocketAddr};
 
-/// Whether a node may be made to dial an address by whoever gave it: no group of machines, and none of this
-/// machine's own but where `loopback` says so.
+/// Whether an address from another node is safe to dial. Group addresses never are, and loopback addresses
+/// only if `loopback` is set.
 #[must_use]
 pub fn may_be_dialled(addr: SocketAddr, loopback: bool) -> bool {
     // An IPv4 address written as IPv6 goes where it goes.

@@ -1,15 +1,13 @@
-//! The two clocks of a computer; nothing else in its drivers reads one.
+//! The monotonic clock and the wall clock. Drivers read no other.
 //!
-//! Time for the engine is monotonic and goes on while the machine sleeps: retries that were due
-//! during the night are due in the morning. Wall time is another thing, may step, and is only
-//! handed on.
+//! The engine's clock is monotonic and includes suspend, so retries that fell due during sleep run on resume.
+//! Wall time may jump and is only passed on.
 
 use tom_core::time::{Instant, UnixTime};
 
 #[cfg(feature = "paused")]
 thread_local! {
-    /// Both clocks of this thread's nodes stand here, where a test has put them: the monotonic one, and wall
-    /// time in milliseconds.
+    /// A test's fixed values for this thread: monotonic time, and wall time in milliseconds.
     pub static PAUSED: std::cell::Cell<Option<(Instant, u64)>> = const { std::cell::Cell::new(None) };
 }
 
@@ -49,8 +47,7 @@ fn nanos() -> u64 {
     u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// What tells this run of the machine, through which [`now`] goes on, from those before; `None` where the system
-/// does not say.
+/// Identifies the current boot, within which [`now`] is continuous. `None` if the system has no such id.
 #[must_use]
 pub fn boot() -> Option<u128> {
     static BOOT: std::sync::OnceLock<Option<u128>> = std::sync::OnceLock::new();

@@ -2,11 +2,11 @@
 
 use std::path::PathBuf;
 
-/// Why a node cannot be who it is to be.
+/// Why a node's identity is unavailable.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The identity file cannot be used; it is as it was.
+    /// The identity file cannot be used. It was not changed.
     #[error("cannot use the identity in {}: {what}; {remedy}", path.display())]
     Identity {
         /// The file.

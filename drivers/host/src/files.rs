@@ -9,7 +9,7 @@ use crate::random;
 /// Opens a new file that only its owner can read.
 ///
 /// # Errors
-/// The system's; so when there is such a file.
+/// Any I/O error, including that the file exists.
 pub fn new_private(path: &Path) -> io::Result<fs::File> {
     let mut options = fs::OpenOptions::new();
     options.write(true).create_new(true);
@@ -32,7 +32,7 @@ pub fn is_private(_about: &fs::Metadata) -> bool {
     true
 }
 
-/// The path of a file beside this one, whose name ends with this besides.
+/// The same path with a suffix added to the file name.
 #[must_use]
 pub fn beside(path: &Path, end: &str) -> PathBuf {
     let mut path = path.as_os_str().to_owned();
@@ -40,7 +40,7 @@ pub fn beside(path: &Path, end: &str) -> PathBuf {
     path.into()
 }
 
-/// Writes a text into a new file beside this one. No other process writes to it, be it in another container.
+/// Writes text to a new sibling file. No other process uses that file, even from another container.
 fn write_aside(path: &Path, text: &str) -> io::Result<PathBuf> {
     path.parent().map_or(Ok(()), private_dir)?;
     let number = u64::from_le_bytes(random().map_err(io::Error::other)?);
@@ -59,11 +59,10 @@ fn fill(mut file: fs::File, text: &str) -> io::Result<()> {
     file.sync_all()
 }
 
-/// Puts a text in place of what the file held: a reader finds the old one or the new one, whole.
-/// Makes the directory if need be.
+/// Replaces a file's contents atomically. Creates the directory if necessary.
 ///
 /// # Errors
-/// The system's; the file then holds what it held.
+/// Any I/O error. The file then keeps its old contents.
 pub fn replace(path: &Path, text: &str) -> io::Result<()> {
     let aside = write_aside(path, text)?;
     fs::rename(&aside, path).inspect_err(|_| {
@@ -71,14 +70,14 @@ pub fn replace(path: &Path, text: &str) -> io::Result<()> {
     })
 }
 
-/// Makes a file that is not there yet, and its directory: it is whole or not there, whenever the power goes, and
-/// of several programs that do so at once one makes it.
+/// Creates a file and its directory. This is atomic even across a power cut. If several programs try at once,
+/// one succeeds.
 ///
-/// Where the file system has no hard links, as on Android and some network drives, others may for a moment find
-/// the beginning of it.
+/// On file systems without hard links, such as Android's and some network drives, readers may briefly see a
+/// partial file.
 ///
 /// # Errors
-/// The system's; so when there is such a file.
+/// Any I/O error, including that the file exists.
 pub(crate) fn make(path: &Path, text: &str) -> io::Result<()> {
     let aside = write_aside(path, text)?;
     let linked = fs::hard_link(&aside, path);
@@ -97,10 +96,10 @@ pub(crate) fn make_in_place(path: &Path, text: &str) -> io::Result<()> {
     })
 }
 
-/// Makes durable that a file is in its directory, under the name it has.
+/// Makes a file's directory entry durable.
 ///
 /// # Errors
-/// The system's; not on file systems where directories cannot be made durable.
+/// Any I/O error, unless the file system cannot sync directories.
 pub fn sync_dir(path: &Path) -> io::Result<()> {
     #[cfg(unix)]
     {
@@ -118,7 +117,7 @@ pub fn sync_dir(path: &Path) -> io::Result<()> {
 /// Makes a directory, if need be, that only its owner can enter.
 ///
 /// # Errors
-/// The system's.
+/// Any I/O error.
 pub fn private_dir(dir: &Path) -> io::Result<()> {
     let mut builder = fs::DirBuilder::new();
     builder.recursive(true);

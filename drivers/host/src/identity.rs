@@ -13,13 +13,13 @@ use crate::error::Error;
 use crate::files::{is_private, make};
 use crate::random;
 
-/// The first word of the file, so that nobody mistakes it and a later form can be told apart.
+/// The first word of the file, which identifies its format and version.
 const MAGIC: &str = "tom-identity-1";
 /// The length of the file, in bytes.
 const LEN: u64 = 80;
-/// A file longer than this is none of ours.
+/// Longer files are rejected.
 const MAX_LEN: u64 = 1_024;
-/// Looks at a file that is too short, before it is refused.
+/// How often a file that is too short is read before it is rejected.
 const PATIENCE: u32 = 25;
 const LOOK_AGAIN: Duration = Duration::from_millis(20);
 
@@ -36,7 +36,7 @@ impl Identity {
         Self(Arc::new(keys))
     }
 
-    /// A new identity that nobody has.
+    /// Generates a random identity.
     ///
     /// # Errors
     /// The system gives no random bytes.
@@ -50,8 +50,8 @@ impl Identity {
         *self.0.public()
     }
 
-    /// Reads the identity in `path`; when there is no such file, makes one that only its owner can
-    /// read, and its directory.
+    /// Reads the identity in `path`. If the file is missing, creates it and its directory, readable only by
+    /// the owner.
     ///
     /// # Errors
     /// The file cannot be read or written, others can read it, or it holds something else.
@@ -106,7 +106,7 @@ impl Identity {
         Ok(Some(Self::from_seed(*seed)))
     }
 
-    /// `None`: there is one already.
+    /// Returns `None` if the file already exists.
     fn create(path: &Path) -> Result<Option<Self>, Error> {
         let seed: Zeroizing<[u8; 32]> = Zeroizing::new(random()?);
         // Room for all of it: a string that grows leaves copies behind.

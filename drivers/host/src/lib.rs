@@ -1,5 +1,4 @@
-//! What drivers on a computer share, whatever they run on: its clocks, its random bytes, and the file with a
-//! node's identity.
+//! What all drivers on a computer share: clocks, random bytes and the identity file.
 //!
 //! | file | subject |
 //! |---|---|

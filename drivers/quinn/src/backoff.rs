@@ -14,7 +14,7 @@ pub(crate) struct Backoff {
 }
 
 impl Backoff {
-    /// The peer's key enters the seed, so that one node's peers are not redialled in step.
+    /// Mixes the peer's key into the seed, so that peers are not all redialled at once.
     pub(crate) fn new(first: Duration, max: Duration, seed: u64, peer: &PeerId) -> Self {
         let random = peer.chunks(8).fold(seed, |random, chunk| {
             let mut word = [0; 8];
@@ -37,7 +37,7 @@ impl Backoff {
         self.due
     }
 
-    /// The next wait, three quarters to the whole of what is due; the one after is twice as long.
+    /// Returns 75 to 100 % of the current wait, then doubles the wait.
     pub(crate) fn next(&mut self) -> Duration {
         let due = self.due;
         self.due = due.saturating_mul(2).min(self.max);

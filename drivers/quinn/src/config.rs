@@ -7,38 +7,38 @@ use crate::MAX_MESSAGE;
 
 /// Settings of a [`Transport`](crate::Transport); every bound on its memory is here.
 ///
-/// A hostile peer can make one link hold `datagram_receive_bytes + window_bytes + max_streams *
-/// 65600` bytes of what it sends, and a peer that does not read `datagram_queue_bytes * 2 +
-/// message_queue_bytes + window_bytes` of what is sent to it: 21 MB in all by default. Nodes with
-/// little memory lower these or `max_links`.
+/// A hostile peer can make a link buffer `datagram_receive_bytes + window_bytes + max_streams * 65600`
+/// incoming bytes. A peer that does not read can make it buffer `datagram_queue_bytes * 2 +
+/// message_queue_bytes + window_bytes` outgoing bytes. The default total is 21 MB. If memory is short, lower
+/// these or `max_links`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
     /// How often an idle link is kept alive; must be shorter than `idle_timeout`.
     pub keep_alive: Duration,
-    /// A link that hears nothing for this long is down.
+    /// A link goes down if it receives nothing for this long.
     pub idle_timeout: Duration,
     /// How long one dial may take over all its addresses.
     pub dial_timeout: Duration,
     /// The head start of each address over the next one in a dial.
     pub dial_stagger: Duration,
-    /// Live links at most; more are refused.
+    /// The maximum number of links. Further ones are refused.
     pub max_links: usize,
-    /// Live links with one peer at most; two nodes that dial each other at once need two.
+    /// The maximum number of links per peer. Two nodes that dial each other at once need two.
     pub max_links_per_peer: usize,
-    /// Incoming handshakes at most at one time; more are refused.
+    /// The maximum number of concurrent incoming handshakes. Further ones are refused.
     pub max_handshakes: usize,
-    /// Dials under way at most.
+    /// The maximum number of concurrent dials.
     pub max_dials: usize,
-    /// Peers kept connected at most.
+    /// The maximum number of peers to keep connected.
     pub max_kept: usize,
-    /// Bytes that wait for the engine, over all links; when full, links are no longer read.
+    /// The size of the engine's queue, shared by all links. Links are not read while it is full.
     pub inbox_bytes: usize,
-    /// Bytes of outgoing datagrams that wait, per link.
+    /// The size of each link's queue of outgoing datagrams.
     pub datagram_queue_bytes: usize,
-    /// Bytes of outgoing messages too long for a datagram that wait for a stream, per link.
+    /// The size of each link's queue of outgoing messages that are too long for a datagram.
     pub message_queue_bytes: usize,
-    /// Bytes of incoming datagrams that wait while the inbox is full, per link; the oldest are
-    /// discarded beyond.
+    /// The size of each link's buffer for incoming datagrams while the inbox is full. On overflow the oldest
+    /// are discarded.
     pub datagram_receive_bytes: usize,
     /// Bytes of stream data under way in each direction, per link: at least rate times round trip.
     pub window_bytes: u32,
@@ -49,8 +49,8 @@ pub struct Config {
     /// Largest packet size probed for, in bytes of UDP payload. Above 1472 both ends need it, and the buffer
     /// that packets are received in grows with it.
     pub mtu_ceiling: u16,
-    /// Whether the kernel may cut one large write into packets (GSO). Turn it off on devices where
-    /// nothing is sent with it.
+    /// Whether the kernel may split one large write into packets (GSO). Turn it off if it stops a device from
+    /// sending.
     pub segmentation_offload: bool,
     /// Socket buffer asked of the kernel in each direction; it may grant less.
     pub socket_buffer_bytes: usize,
@@ -58,7 +58,7 @@ pub struct Config {
     pub redial_first: Duration,
     /// The longest wait between redials.
     pub redial_max: Duration,
-    /// Seed of the jitter of redials; give every node another.
+    /// The seed for redial jitter. Use a different one for each node.
     pub jitter_seed: u64,
 }
 
@@ -92,7 +92,7 @@ impl Default for Config {
 }
 
 impl Config {
-    /// Says which setting cannot work, so that `bind` fails instead of a link later.
+    /// Validates the settings, so that `bind` fails rather than a link later.
     pub(crate) fn check(&self) -> io::Result<()> {
         let room = 2 * MAX_MESSAGE;
         let rules: [(bool, &str); 10] = [

@@ -19,7 +19,7 @@ const MAX_ADDRESSES: usize = 16;
 /// The handshake needs a name; it is neither sent nor checked.
 const NAME: &str = "tom";
 
-/// Dials `peer` and enters the link; the caller starts it.
+/// Dials `peer` and registers the link. The caller starts it.
 pub(crate) async fn establish(
     shared: &Shared,
     peer: PeerId,
@@ -76,7 +76,7 @@ fn reachable(addr: &SocketAddr, local: SocketAddr) -> bool {
         }
 }
 
-/// Starts an address every stagger, or as soon as no other is under way.
+/// Tries the next address after each stagger interval, or at once if no attempt is running.
 async fn race(
     shared: &Shared,
     peer: PeerId,

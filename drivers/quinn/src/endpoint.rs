@@ -79,8 +79,8 @@ fn server_config(
     server
 }
 
-/// Keys that survive a restart of the same identity: a peer that still sends on a link this node
-/// has forgotten is told at once, instead of finding out by its idle timeout.
+/// Derives reset keys that survive a restart. A peer that sends on a forgotten link then learns this at once,
+/// rather than by its idle timeout.
 fn endpoint_config(keys: &dyn LinkKeys, config: &Config) -> io::Result<EndpointConfig> {
     let seed = digest::digest(&digest::SHA256, &keys.sign(RESET_LABEL));
     let reset_key = hmac::Key::new(hmac::HMAC_SHA256, seed.as_ref());

@@ -26,7 +26,7 @@ pub enum KeyRefusal {
     NotAPoint,
     /// A point of small order, for which anyone can make signatures.
     SmallOrder,
-    /// A valid key, but another one than the dialled identity.
+    /// A valid key that differs from the dialled identity.
     WrongIdentity {
         /// The key the peer showed.
         found: [u8; 32],
@@ -63,7 +63,7 @@ pub enum DialError {
     TooManyDials,
     /// [`Config::max_links`](crate::Config::max_links) or the bound per peer is reached here.
     LinksFull,
-    /// Whoever answered at `addr` could not show the identity asked for.
+    /// The node at `addr` could not prove the dialled identity.
     Untrusted {
         /// The address that answered.
         addr: SocketAddr,
@@ -89,7 +89,7 @@ pub enum DialError {
 }
 
 impl DialError {
-    /// How much the error tells about a dial of several addresses; the most telling is reported.
+    /// Ranks errors by how informative they are. A dial of several addresses reports the highest.
     pub(crate) fn weight(&self) -> u8 {
         match self {
             Self::Untrusted { .. } => 4,
@@ -161,7 +161,7 @@ pub enum DownReason {
     },
     /// Nothing was heard for the idle timeout.
     TimedOut,
-    /// The peer no longer knows the link: it has restarted, or gave this side up first.
+    /// The peer no longer knows the link, because it restarted or timed out first.
     PeerRestarted,
     /// The peer sent what the transport does not allow.
     Violation(&'static str),
@@ -170,7 +170,7 @@ pub enum DownReason {
 }
 
 impl DownReason {
-    /// Whether neither side meant the link to end: what lies between them, or a restart, has cut it.
+    /// Whether the network or a restart ended the link, rather than either side's decision.
     #[must_use]
     pub const fn is_cut(&self) -> bool {
         matches!(self, Self::TimedOut | Self::PeerRestarted)

@@ -20,17 +20,17 @@ impl fmt::Display for LinkId {
     }
 }
 
-/// The answer to a send.
+/// The result of a send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use = "bytes that were not queued are still the caller's"]
 pub enum SendOutcome {
-    /// Taken; it leaves as soon as the path allows.
+    /// Accepted. It is sent as soon as the path allows.
     Queued,
-    /// Not taken, the link's queue is full; [`Event::Writable`] follows when there is room.
+    /// Rejected because the link's queue is full. [`Event::Writable`] follows when there is room.
     Blocked,
-    /// Not taken, there is no such link (any more).
+    /// Rejected because the link does not exist.
     Gone,
-    /// Not taken, longer than [`MAX_MESSAGE`](crate::MAX_MESSAGE): send it in parts.
+    /// Rejected because it is longer than [`MAX_MESSAGE`](crate::MAX_MESSAGE). Send it in parts.
     TooLong,
 }
 
@@ -39,7 +39,7 @@ pub enum SendOutcome {
 /// For one link: `Up` comes first, `Down` last, and every `Up` is followed by a `Down`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// A link stands and both sides have proved their identity.
+    /// A link is up, and both sides have proved their identity.
     Up {
         /// The link's number.
         link: LinkId,

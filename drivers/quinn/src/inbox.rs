@@ -1,8 +1,7 @@
-//! The bounded way from the links to the engine.
+//! The bounded queue from the links to the engine.
 //!
-//! Links push whole bursts under one lock and one wake-up. Room is counted in bytes; a link that
-//! finds none waits its turn (first come, first served, so that no link starves another) and does
-//! not read QUIC meanwhile.
+//! Links push a whole burst with one lock and one wake-up. Capacity is counted in bytes. When the queue is
+//! full, links stop reading QUIC and wait in FIFO order, so that none starves.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
@@ -105,13 +104,13 @@ impl Inbox {
         Some(event)
     }
 
-    /// No more events will come: the reader gets what waits and then the end.
+    /// Closes the sending side. The reader still gets the queued events.
     pub(crate) fn end(&self) {
         self.lock().ended = true;
         self.ready.notify_one();
     }
 
-    /// Nobody will read: everyone who waits for room is told.
+    /// Closes the reading side and wakes all waiting links.
     pub(crate) fn abandon(&self) {
         self.room.close();
         self.lock().queue.clear();

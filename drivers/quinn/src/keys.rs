@@ -1,4 +1,4 @@
-//! Identities on a link: raw Ed25519 public keys, checked before they are believed.
+//! Link identities: raw Ed25519 public keys and their validation.
 
 use ed25519_dalek::{Signature, VerifyingKey};
 
@@ -51,7 +51,7 @@ pub(crate) fn check(key: &PeerId) -> Result<VerifyingKey, KeyRefusal> {
     Ok(verifying)
 }
 
-/// Whether `signature` over `message` is `key`'s, by the strict rule that has one answer everywhere.
+/// Verifies a signature with the strict rules, which give the same result everywhere.
 pub(crate) fn verify(key: &VerifyingKey, message: &[u8], signature: &[u8]) -> bool {
     Signature::from_slice(signature)
         .is_ok_and(|signature| key.verify_strict(message, &signature).is_ok())
@@ -61,7 +61,7 @@ pub(crate) fn verify(key: &VerifyingKey, message: &[u8], signature: &[u8]) -> bo
 mod tests {
     use super::*;
 
-    /// The base point: a key nobody knows is unneeded, any point of large order will do.
+    /// The base point. Any point of large order will do.
     const GOOD: PeerId = [
         0x58, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66,
         0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66,

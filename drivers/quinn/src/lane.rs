@@ -1,4 +1,4 @@
-//! One bounded queue of outgoing messages, and when to say that it has room again.
+//! A bounded queue of outgoing messages that signals when it has room again.
 
 use std::collections::VecDeque;
 
@@ -47,7 +47,7 @@ impl Lane {
         self.queue.push_back(message);
     }
 
-    /// The next message to put under way.
+    /// Takes the next message to send.
     pub(crate) fn take(&mut self) -> Option<Bytes> {
         let message = self.queue.pop_front()?;
         self.under_way = true;
@@ -56,8 +56,8 @@ impl Lane {
 
     /// The message under way, of `len` bytes, has been handed over (or given up).
     ///
-    /// True once the lane has room for someone it refused. Half of it must be free: room for one
-    /// message would mean one event for every message.
+    /// Returns true once the lane is half empty after a refusal. Signalling earlier would cost one event per
+    /// message.
     pub(crate) fn done(&mut self, len: usize) -> bool {
         self.under_way = false;
         self.bytes = self.bytes.saturating_sub(len + OVERHEAD);

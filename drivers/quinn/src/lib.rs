@@ -1,8 +1,7 @@
 //! ToM links over QUIC, on tokio: authenticated peers exchange opaque link datagrams.
 //!
-//! One [`Transport`] is one UDP socket that dials and listens. What comes in is read from the
-//! [`Events`] handed out with it. The protocol engine sits above and sees only link numbers,
-//! byte strings and the events; nothing of QUIC or TLS shows through.
+//! A [`Transport`] is one UDP socket that dials and listens. Read incoming data from its [`Events`]. The
+//! protocol engine sees only link numbers, byte strings and events, and nothing of QUIC or TLS.
 //!
 //! ```no_run
 //! # async fn example(keys: std::sync::Arc<dyn tom_quinn::LinkKeys>, peer: [u8; 32]) -> std::io::Result<()> {
@@ -20,16 +19,15 @@
 //! # Ok(()) }
 //! ```
 //!
-//! **Who is there.** Both sides show a raw Ed25519 public key (RFC 7250) and prove it in the
-//! TLS 1.3 handshake; there are no certificates, no resumption and no 0-RTT. A dialler accepts
-//! exactly the identity it asked for.
+//! **Authentication.** Both sides present a raw Ed25519 public key (RFC 7250) and prove it in the TLS 1.3
+//! handshake. There are no certificates, no resumption and no 0-RTT. A dialler accepts only the identity it
+//! asked for.
 //!
-//! **How bytes travel.** What fits the path goes as one QUIC datagram; anything longer, up to
-//! [`MAX_MESSAGE`], as one unidirectional stream of its own. Streams are reliable. Datagrams are
-//! not: the network may lose them, and the receiving side discards the oldest unread ones once
-//! [`Config::datagram_receive_bytes`] of them wait for an engine that does not read, and the
-//! sending side those that no longer fit when the path's MTU shrinks. Nothing is lost for want of
-//! room on the sending side: [`Transport::send`] answers [`SendOutcome::Blocked`] and
+//! **Transmission.** A message that fits the path is sent as one QUIC datagram. A longer one, up to
+//! [`MAX_MESSAGE`], gets its own unidirectional stream. Streams are reliable, but the network may lose
+//! datagrams. The receiver also discards the oldest unread datagrams beyond
+//! [`Config::datagram_receive_bytes`], and the sender discards those that no longer fit when the MTU shrinks.
+//! A full send queue loses nothing: [`Transport::send`] returns [`SendOutcome::Blocked`], and
 //! [`Event::Writable`] follows.
 //!
 //! | file | subject |

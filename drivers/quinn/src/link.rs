@@ -25,11 +25,10 @@ use crate::stats::{Counter, LinkStats};
 
 /// Datagrams read in one go before the engine is woken.
 const BURST: usize = 64;
-/// How soon after the handshake the path's MTU is looked at, and how seldom later.
+/// When the path's MTU is first checked after the handshake, and the longest interval afterwards.
 const MTU_LOOK_FIRST: Duration = Duration::from_millis(50);
 const MTU_LOOK_LAST: Duration = Duration::from_secs(10);
-/// A link in doubt: what was on its way has arrived after the first, and an answer must have come after
-/// the second and four round trips.
+/// The two waits of a liveness check: for packets in flight, then for an answer (plus four round trips).
 const LANDED: Duration = Duration::from_millis(500);
 const ANSWER: Duration = Duration::from_secs(2);
 
@@ -41,7 +40,7 @@ pub(crate) struct Link {
     connection: Connection,
     /// The longest message that goes as a datagram; 0 if the peer takes none.
     mtu: AtomicU32,
-    /// What QUIC says of its room for datagrams while none waits: less than was configured.
+    /// The datagram buffer space that QUIC reports when idle. It is less than the configured size.
     room: usize,
     out: Mutex<Out>,
     datagrams_wait: Notify,
@@ -189,7 +188,7 @@ impl Link {
         }
     }
 
-    /// Whether everything taken so far has left for the socket, or never will.
+    /// Whether all accepted messages have been sent or abandoned.
     pub(crate) fn is_flushed(&self) -> bool {
         if self.connection.close_reason().is_some() {
             return true;
@@ -203,7 +202,7 @@ impl Link {
         self.connection.close(VarInt::from_u32(code::DONE), b"");
     }
 
-    /// Ends the link as one that nothing is heard on.
+    /// Closes the link as timed out.
     pub(crate) fn give_up(&self) {
         self.judge(DownReason::TimedOut);
         self.close();
@@ -227,7 +226,7 @@ impl Link {
         }
     }
 
-    /// Says why the link is about to end, unless that was said.
+    /// Records why the link ends, unless a reason is already set.
     fn judge(&self, why: DownReason) {
         let mut verdict = self.verdict.lock().unwrap_or_else(PoisonError::into_inner);
         verdict.get_or_insert(why);

@@ -1,8 +1,8 @@
-//! When this machine's addresses have changed, or a peer's: links that are cut off end soon instead
-//! of after the idle timeout, the others go on from the new address.
+//! Handles address changes of this machine or a peer. Broken links end before the idle timeout, and the
+//! others continue from the new address.
 //!
-//! QUIC lets the side that dialled change its address. A link that was accepted at an address which
-//! is gone cannot go on; whoever still has that address dials in vain, so this side has to.
+//! QUIC lets only the dialling side migrate. A link that was accepted at a lost address cannot continue. The
+//! peer would redial that address in vain, so this side must dial.
 
 use std::io;
 use std::net::{IpAddr, UdpSocket};
@@ -12,11 +12,11 @@ use std::time::Duration;
 use crate::link::Link;
 use crate::transport::Shared;
 
-/// Time for the last packets of links that are cut off: the system refuses them, and quinn-udp then
-/// turns segmentation off for the socket it tried, which is about to be replaced.
+/// Time for broken links to try their last packets. The system rejects those, which makes quinn-udp turn off
+/// segmentation. That should hit the old socket, not its replacement.
 const LAST_WORDS: Duration = Duration::from_millis(50);
 
-/// Goes on from the addresses this machine has now.
+/// Migrates to this machine's current addresses.
 pub(crate) async fn here(shared: Arc<Shared>) {
     let links = shared.registry().all();
     for link in links
@@ -36,7 +36,7 @@ pub(crate) async fn here(shared: Arc<Shared>) {
     }
 }
 
-/// A peer has come from another address than that of its other links: those may be cut off.
+/// Checks a peer's other links after it has connected from a new address.
 pub(crate) fn there(shared: &Shared, newest: &Link) {
     let at = newest.remote();
     for link in shared.registry().all() {
@@ -46,7 +46,7 @@ pub(crate) fn there(shared: &Shared, newest: &Link) {
     }
 }
 
-/// Whether this machine no longer has an address: only one that it has can be bound.
+/// Whether this machine has lost an address, tested by binding to it.
 fn is_gone(ip: IpAddr) -> bool {
     let bound = UdpSocket::bind((ip.to_canonical(), 0));
     bound.is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable)

@@ -6,11 +6,11 @@ use std::time::Duration;
 /// Counters of one live link, since it came up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkStats {
-    /// Messages taken to be sent as datagrams.
+    /// Messages accepted for sending as datagrams.
     pub datagrams_sent: u64,
-    /// Messages taken to be sent as streams.
+    /// Messages accepted for sending as streams.
     pub streams_sent: u64,
-    /// Bytes of all messages taken to be sent.
+    /// Bytes of all messages accepted for sending.
     pub bytes_sent: u64,
     /// Messages handed to the engine that came as datagrams.
     pub datagrams_received: u64,

@@ -42,7 +42,7 @@ impl fmt::Debug for Transport {
 /// What the transport and its tasks share.
 pub(crate) struct Shared {
     pub(crate) endpoint: Endpoint,
-    /// Another handle of the endpoint's socket, for the day this machine's addresses change.
+    /// A second handle to the endpoint's socket, used when this machine's addresses change.
     pub(crate) socket: UdpSocket,
     pub(crate) parameters: Arc<TransportConfig>,
     pub(crate) tls: Tls,
@@ -52,7 +52,7 @@ pub(crate) struct Shared {
     pub(crate) inbox: Arc<Inbox>,
     pub(crate) dials: Arc<Semaphore>,
     pub(crate) counters: Counters,
-    /// Told when dials that failed, or are failing, may work now.
+    /// Notified when failed dials may work again.
     pub(crate) network: Notify,
     registry: RwLock<Registry>,
     watched: Mutex<BTreeMap<PeerId, Arc<Notify>>>,
@@ -144,10 +144,10 @@ impl Transport {
         Ok(())
     }
 
-    /// Keeps `peer` connected from now on: dials when there is no link with it, at once after a
-    /// link is lost, with doubling waits while dialling fails. New addresses replace the old.
+    /// Keeps `peer` connected. Redials at once when the link is lost, and with exponential backoff while
+    /// dialling fails. New addresses replace the old ones.
     ///
-    /// False when `max_kept` peers are kept already and nothing was changed.
+    /// Returns false and changes nothing if `max_kept` is reached.
     pub fn keep(&self, peer: PeerId, addrs: Vec<SocketAddr>) -> bool {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         if !kept.contains_key(&peer) && kept.len() >= self.shared.config.max_kept {
@@ -180,7 +180,7 @@ impl Transport {
         }
     }
 
-    /// Tells that this machine's addresses have changed, or that it has slept.
+    /// Reports that this machine's addresses have changed, or that it has resumed from sleep.
     ///
     /// Links that can go on do so from the new address. Those that are cut off end as
     /// [`DownReason::TimedOut`](crate::DownReason::TimedOut) within a few seconds, and kept peers without a
@@ -189,7 +189,7 @@ impl Transport {
         self.runtime.spawn(moved::here(self.shared.clone()));
     }
 
-    /// Closes a link at once; what waits on it is given up. [`Event::Down`] follows.
+    /// Closes a link at once and discards its queued messages. [`Event::Down`] follows.
     pub fn close(&self, link: LinkId) {
         if let Some(link) = self.shared.registry().get(link) {
             link.close();
@@ -220,8 +220,8 @@ impl Transport {
         }
     }
 
-    /// Lets what was taken leave, closes every link, and waits until the peers have been told: half
-    /// a second at most for the first, a few round trips for the rest.
+    /// Flushes queued messages for up to half a second, closes every link, and waits a few round trips for
+    /// the peers to be notified.
     pub async fn shutdown(self) {
         let links = self.shared.registry().all();
         let flushed = async {
@@ -240,7 +240,7 @@ impl Transport {
     }
 }
 
-/// How long what was taken may take to leave when the transport ends, and how often that is looked at.
+/// The time limit and polling interval for flushing at shutdown.
 const FLUSH_LIMIT: Duration = Duration::from_millis(500);
 const FLUSH_LOOK: Duration = Duration::from_millis(1);
 /// Round trips in which a peer is told that its link ends.
@@ -259,7 +259,7 @@ impl Drop for Transport {
 }
 
 impl Shared {
-    /// Enters a connection as a link, or closes it when there is no room.
+    /// Registers a connection as a link, or closes it if there is no room.
     pub(crate) fn enter(
         &self,
         connection: Connection,
@@ -286,7 +286,7 @@ impl Shared {
         entered
     }
 
-    /// Serves an entered link in a task of its own until it is down.
+    /// Spawns the task that serves a registered link until it is down.
     pub(crate) fn start(self: &Arc<Self>, link: Arc<Link>) {
         let shared = self.clone();
         tokio::spawn(async move {

@@ -11,14 +11,14 @@ use tom_core::stats::Stats;
 
 use crate::error::Error;
 
-/// What the application wants of the node.
+/// A request from the application.
 #[derive(Debug)]
 pub(crate) enum Order {
     Send(Post),
     Status(Sender<Status>),
 }
 
-/// A message to send, and who waits for what becomes of it.
+/// A message to send, and the channel for its result.
 #[derive(Debug)]
 pub(crate) struct Post {
     pub(crate) to: PublicKey,
@@ -26,31 +26,31 @@ pub(crate) struct Post {
     pub(crate) settled: Sender<Result<MessageState, Refusal>>,
 }
 
-/// How a node is.
+/// A node's status.
 #[derive(Clone, Debug)]
 pub struct Status {
-    /// Who is linked with it, and where they are.
+    /// Its neighbours and their addresses.
     pub links: Vec<(PublicKey, SocketAddr)>,
-    /// Peers in the table of its links: those, and who is being dialled or answered.
+    /// The number of peers that are linked or in a handshake.
     pub peers: usize,
     /// What its engine has counted.
     pub stats: Stats,
 }
 
-/// A message from somebody, opened and proven to be theirs.
+/// A decrypted and authenticated message.
 pub struct Message {
     /// Its stable id.
     pub id: DeliveryId,
-    /// Who sealed it, proven.
+    /// The authenticated sender.
     pub from: PublicKey,
-    /// What they wrote.
+    /// The payload.
     pub bytes: Vec<u8>,
-    /// False: it came as a one-shot, which may come again after a restart of this node.
+    /// False for a 0-RTT message, which may be delivered again after this node restarts.
     pub in_session: bool,
 }
 
 impl fmt::Debug for Message {
-    /// Shows who and how long, never what.
+    /// Shows the sender and the length, but never the payload.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Message")
             .field("id", &self.id)
@@ -60,7 +60,7 @@ impl fmt::Debug for Message {
     }
 }
 
-/// A handle of a running node. Clones are the same node, which ends with the last of them.
+/// A client of a running node. The node stops when the last clone is dropped.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) address: PublicKey,
@@ -83,12 +83,11 @@ impl Client {
         self.local
     }
 
-    /// Sends a message and waits until its recipient has proven that it is there, or its life of a day is
-    /// over: [`MessageState::Delivered`] or [`MessageState::Expired`]. Waits for room too. Whoever stops waiting stops
-    /// nothing: the node goes on.
+    /// Sends a message and waits until it is [`MessageState::Delivered`] or, after a day,
+    /// [`MessageState::Expired`]. Also waits for room. Dropping the future does not cancel a queued message.
     ///
     /// # Errors
-    /// It was refused, for its length or because it is for the node itself; or the node has ended.
+    /// The message is too long or addressed to this node, or the node has stopped.
     pub async fn send_message(
         &self,
         to: PublicKey,
@@ -114,7 +113,7 @@ impl Client {
         Some(message)
     }
 
-    /// How the node is.
+    /// Returns the node's status.
     ///
     /// # Errors
     /// The node has ended.

@@ -7,7 +7,7 @@ use tom_core::error::{ConfigError, Refusal};
 
 use crate::endpoint::DialError;
 
-/// Why a call came to nothing. None says that a message failed: see [`State`](tom_core::api::MessageState).
+/// Why a call failed. No error means that delivery failed: see [`tom_core::api::MessageState`].
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {

@@ -12,8 +12,8 @@
 //! # Ok(()) }
 //! ```
 //!
-//! The node sends, receives, and carries messages for others. It keeps nothing on disk: what was not delivered
-//! when it ends is lost, and its senders know. The command does the same:
+//! The node sends, receives and relays messages. It stores nothing on disk, so undelivered messages are lost
+//! when it stops, and their senders get no proof. The command does the same:
 //!
 //! ```sh
 //! tom-smol --identity id --listen '[::]:4433' listen                  # prints who it is, then messages
@@ -23,43 +23,34 @@
 //!
 //! # The link
 //!
-//! What the book calls the [Noise link](https://github.com/tom-protocol/tom/blob/main/spec/src/link-noise.md), 25
-//! bytes on top of a datagram. [`Endpoint`] is all links of one socket without the socket: packets, addresses and
-//! time go in, packets and events come out, so it runs under any runtime, and in tests in no time at all. Without the
-//! feature `node` this crate is that and the [`Socket`], and pulls in no runtime.
+//! The [Noise link](https://github.com/tom-protocol/tom/blob/main/spec/src/link-noise.md) adds 25 bytes to a
+//! datagram. [`Endpoint`] manages all links of one socket and does no I/O, so it works with any runtime and
+//! with simulated time. Without the feature `node`, this crate has only the endpoint and the [`Socket`], and
+//! needs no runtime.
 //!
-//! * A peer is found by the name its packets carry. It may change its address at any moment, and does not lose a
-//!   message by it.
-//! * Packets for one peer leave in one system call, and come in so, where the kernel can (GSO, GRO).
-//! * Whoever floods it with handshakes is asked for a cookie and a stamp, takes no place of a peer's, and gets back
-//!   no more bytes than it sent. When more comes than can be read, those in session go first.
-//! * Frames longer than a packet cannot leave: messages are of up to 1,066 bytes, unless
-//!   [`Config::packet`](endpoint::Config::packet) says that all paths carry more. For longer ones there is QUIC.
+//! * A peer is identified by the session id in its packets. It can change its address without losing
+//!   messages.
+//! * Packets for one peer are sent and received in batches if the kernel supports it (GSO, GRO).
+//! * In a handshake flood, senders are asked for a cookie and a stamp. They displace no peer and get back no
+//!   more bytes than they sent. Under overload, established sessions come first.
+//! * A frame must fit in a packet. This limits messages to 1,066 bytes unless you raise
+//!   [`Config::packet`](endpoint::Config::packet). Use QUIC for longer ones.
 //!
-//! # What it costs
+//! # Performance
 //!
-//! Messages of 200 bytes from A over a relay to B, in a session, each proven by B: three processes on loopback, the
-//! CPU time of all three, medians of one run in which the three take turns on two busy cores.
-//!
-//! | | at a time | messages/s | CPU µs/message | messages/CPU-s |
-//! |---|---:|---:|---:|---:|
-//! | ToM | 1 | 8,901 | 147 | 6,783 |
-//! | ToM | 16 | 38,918 | 28 | 35,920 |
-//! | Reticulum 1.5.7 | 1 | 1,039 | 986 | 1,014 |
-//! | Reticulum 1.5.7 | 16 | 2,174 | 787 | 1,271 |
-//! | Prns 0.3.7 | 1 | 5,877 | 297 | 3,368 |
-//! | Prns 0.3.7 | 16 | 9,507 | 196 | 5,094 |
-//!
-//! Reticulum (Python) and Prns (Rust) run over TCP, and B signs each proof; in a ToM session the proof is a secret
-//! that only who opened the message knows. One at a time is mostly the waking of processes.
+//! The repository's `MEASUREMENTS.md` has the results of these benchmarks:
 //!
 //! ```sh
-//! drivers/smol/benches/beside/run.py          # this table
+//! drivers/smol/benches/beside/run.py          # compared with Reticulum 1.5.7 and Prns 0.3.7
 //! cargo bench -p tom-smol -- --flood          # 100,000 forged handshakes a second against a relay
 //! ```
 //!
-//! That flood costs the relay a third of a core. Steady traffic in session kept 98 % of its messages a second, and its
-//! p99 was 1.4 to 1.7 times what it is without.
+//! The comparison sends 200-byte messages through a relay, with three processes on loopback, and counts the
+//! CPU time of all three. Reticulum (Python) and Prns (Rust) run over TCP and sign each proof. In a ToM
+//! session, the proof is a secret that the recipient learns by decrypting the message. With one message in
+//! flight, waking the processes takes most of the time.
+//!
+//! # Map
 //!
 //! | file | subject |
 //! |---|---|

@@ -120,12 +120,12 @@ async fn listen(client: &Client, count: Option<u64>) -> anyhow::Result<ExitCode>
     Ok(ExitCode::SUCCESS)
 }
 
-/// The proof of what came last is still to leave.
+/// Gives the last message's proof time to be sent.
 async fn last_proof() {
     Timer::after(Duration::from_millis(200)).await;
 }
 
-/// Where others reach this node.
+/// Prints where this node can be reached.
 fn greet(client: &Client) -> io::Result<()> {
     say(format_args!("{}@{}", client.address(), client.local_addr()))
 }
@@ -135,7 +135,7 @@ fn show(message: &Message) -> io::Result<()> {
     say(format_args!("{}: {}", message.from, text.escape_debug()))
 }
 
-/// A line, unless nobody reads any more.
+/// Prints a line, unless the output is closed.
 fn say(line: impl Display) -> io::Result<()> {
     writeln!(io::stdout(), "{line}")
 }

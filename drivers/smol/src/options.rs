@@ -14,9 +14,9 @@ use crate::endpoint;
 pub struct Options {
     /// Where its socket is bound. Default: any port, on IPv6 and IPv4.
     pub listen: SocketAddr,
-    /// Who is kept linked, and where they may be.
+    /// The peers to stay linked with, and their addresses.
     pub peers: Vec<(PublicKey, Vec<SocketAddr>)>,
-    /// The addresses its contacts are told, for a direct link. `None`: those it finds out itself.
+    /// The addresses advertised to contacts for direct links. With `None`, the node detects them.
     pub advertise: Option<Vec<SocketAddr>>,
     /// The engine's settings. Records are not kept, so `durable` must be off.
     pub engine: Settings,

@@ -1,7 +1,6 @@
-//! The UDP socket of an endpoint: many packets in one system call, both ways, where the system can.
+//! An endpoint's UDP socket. It batches packets in both directions where the system supports that.
 //!
-//! It never waits. Whoever owns it waits as their runtime does: `async_io::Async` takes it as it is, and a clone of
-//! its handle ([`Socket::handle`]) tells tokio.
+//! It never blocks. To wait for it, wrap it in `async_io::Async` or register [`Socket::handle`] with tokio.
 
 use std::io::{self, ErrorKind, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
@@ -26,7 +25,7 @@ pub struct Socket {
     local: SocketAddr,
 }
 
-/// What one call brought. The default is no buffer at all, which stands in while another is read.
+/// The packets from one receive call. The default is a placeholder without a buffer.
 #[derive(Debug, Default)]
 pub struct Intake {
     bytes: Vec<u8>,
@@ -44,7 +43,7 @@ impl Intake {
         }
     }
 
-    /// Whether all buffers were filled: more is there, most likely.
+    /// Whether all buffers were filled, so that more packets are probably waiting.
     #[must_use]
     pub const fn is_full(&self) -> bool {
         self.filled == BUFFERS
@@ -66,11 +65,11 @@ impl Intake {
 }
 
 impl Socket {
-    /// Binds a socket, for both families where the address is one of IPv6 and the system allows it. A system
-    /// without IPv6 gets IPv4 where any address would do.
+    /// Binds a socket. An IPv6 socket is dual-stack if the system allows it. Without IPv6, a wildcard address
+    /// falls back to IPv4.
     ///
     /// # Errors
-    /// The system's.
+    /// Any I/O error.
     pub fn bind(addr: SocketAddr) -> io::Result<Self> {
         let any = addr.is_ipv6() && addr.ip().is_unspecified();
         let v4 = SocketAddr::from(([0; 4], addr.port()));
@@ -95,10 +94,10 @@ impl Socket {
         })
     }
 
-    /// Another handle of it, to wait with.
+    /// A second handle to the socket, for waiting on it.
     ///
     /// # Errors
-    /// The system's.
+    /// Any I/O error.
     pub fn handle(&self) -> io::Result<UdpSocket> {
         self.io.try_clone()
     }
@@ -115,7 +114,7 @@ impl Socket {
         self.state.max_gso_segments()
     }
 
-    /// Takes what is there; false when there is nothing.
+    /// Receives waiting packets. Returns false if there are none.
     pub fn receive(&self, into: &mut Intake) -> bool {
         into.filled = 0;
         let mut buffers = into.bytes.chunks_mut(BUFFER);
@@ -132,7 +131,7 @@ impl Socket {
         }
     }
 
-    /// Sends packets; false when the system takes none now. Those it never takes are lost, as on the way.
+    /// Sends packets. Returns false if the socket would block. Other errors count as packet loss.
     pub fn send(&self, batch: &Batch) -> bool {
         let many = batch.bytes.len() > batch.each;
         let whole = Transmit {
@@ -161,7 +160,7 @@ impl Socket {
         }
     }
 
-    /// An address as this socket's family writes it.
+    /// Converts an address to this socket's family.
     fn mapped(&self, addr: SocketAddr) -> SocketAddr {
         match addr {
             SocketAddr::V4(v4) if self.local.is_ipv6() => {
@@ -186,7 +185,7 @@ impl std::os::windows::io::AsSocket for Socket {
     }
 }
 
-/// An address as people write it: IPv4 on a socket for both families is IPv4.
+/// Converts an IPv4-mapped address to IPv4.
 fn plain(addr: SocketAddr) -> SocketAddr {
     match addr {
         SocketAddr::V6(v6) => match v6.ip().to_ipv4_mapped() {

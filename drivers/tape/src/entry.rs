@@ -17,7 +17,7 @@ pub struct Header {
     pub config: Config,
     /// Wall time at the start, in seconds since 1970.
     pub started: u64,
-    /// Entries that were on the tape and gave way to later ones.
+    /// How many old entries were discarded.
     pub dropped: u64,
 }
 
@@ -70,8 +70,8 @@ pub struct Entry {
     pub what: What,
 }
 
-/// What went in, and of what came out that by which two runs are compared. `peer`, `to` and `from`
-/// are aliases; `message` numbers the messages this node sent; both mean something on one tape only.
+/// An input, or an output that is used to compare runs. `peer`, `to` and `from` are aliases, and `message`
+/// numbers this node's messages. These numbers are local to one tape.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "is", rename_all = "snake_case")]
 #[expect(missing_docs, reason = "the table in the specification says each")]

@@ -1,7 +1,7 @@
-//! Tapes: what went into a node and when, to be attached to a bug report. Spec: driver, "Tapes".
+//! Tapes record a node's inputs and their times, for bug reports. Spec: driver, "Tapes".
 //!
-//! A tape names lengths, kinds and moments. Keys, addresses, handles, payloads and envelopes are not
-//! on it: peers and messages are numbers that mean something on this tape only.
+//! A tape holds lengths, kinds and times, but no keys, addresses, handles, payloads or envelopes. Peers and
+//! messages appear as numbers that are local to the tape.
 //!
 //! [`Recorder`] turns a node's inputs and outputs into [`Entry`]s, [`Ring`] keeps the latest of them
 //! in a bounded file, [`read`] gives a tape back.

@@ -11,7 +11,7 @@ use tom_core::wire::{Candidates, FrameType, Head, MessageId};
 
 use crate::entry::{self, Entry, Frame, Header, Limits, What};
 
-/// Names that are remembered: beyond, the oldest is forgotten and gets a new number if it comes again.
+/// How many aliases are remembered. An evicted one gets a new number if it appears again.
 const NAMES: usize = 65_536;
 
 /// Keeps the numbers that stand for peers, messages and deliveries on one tape.
@@ -122,7 +122,7 @@ impl Recorder {
         }
     }
 
-    /// The entry of an input; take it before the node decrypts in place.
+    /// The entry for an input. Call this before the node decrypts the input in place.
     pub fn input_entry(&mut self, now: Instant, input: &Input<'_>) -> Entry {
         let what = match input {
             Input::Tick => What::Tick,
@@ -180,7 +180,7 @@ impl Recorder {
         self.at(now, what)
     }
 
-    /// What the node answered completes the entry of its input.
+    /// Completes an input's entry with the node's verdict.
     pub fn answered(&mut self, entry: &mut Entry, verdict: Verdict) {
         if let (What::Send { message, .. }, Verdict::Accepted(Some(id))) =
             (&mut entry.what, verdict)

@@ -1,7 +1,7 @@
 //! The latest entries in a bounded file that can be read at any moment.
 //!
-//! The file is written line by line, so that a process that is killed leaves all but its last words.
-//! When it is full, it is written anew with the later half, beside itself and then in its place.
+//! The file is written line by line, so a killed process loses only the end. A full file is replaced
+//! atomically with its newer half.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::{File, OpenOptions};
@@ -16,7 +16,7 @@ pub struct Ring {
     path: PathBuf,
     file: File,
     header: Header,
-    /// The file never gets longer, in bytes.
+    /// The maximum file size, in bytes.
     bound: usize,
     len: usize,
     lines: VecDeque<String>,
@@ -29,7 +29,7 @@ pub struct Ring {
 pub struct Tape {
     /// Its first line.
     pub header: Header,
-    /// All others.
+    /// The remaining lines.
     pub entries: Vec<Entry>,
 }
 
@@ -37,7 +37,7 @@ impl Ring {
     /// The smallest bound that makes sense, in bytes.
     pub const SMALLEST: usize = 64 << 10;
 
-    /// Starts a tape in this file, which others cannot read; one that is there gives way.
+    /// Starts a tape in a private file, replacing any existing file.
     ///
     /// # Errors
     /// The file cannot be written.
@@ -72,7 +72,7 @@ impl Ring {
         Ok(())
     }
 
-    /// Half of what is there goes, the oldest first; the links up by then stand at the front.
+    /// Discards the older half. The links that were up at that point are listed first.
     fn make_room(&mut self) -> io::Result<()> {
         let mut kept: usize = self.lines.iter().map(String::len).sum();
         while kept > self.bound / 2

@@ -1,4 +1,4 @@
-//! Typed calls. Each builds one [`Input`] and adds no power: what they do, `handle_input` can do.
+//! Convenience methods. Each builds one [`Input`] and passes it to `handle_input`.
 
 use crate::api::{Command, DeliveryId, Input, LinkEvent, LinkId, Outgoing, Verdict};
 use crate::crypto::Suite;
@@ -10,7 +10,7 @@ use crate::time::{Instant, Span, UnixTime};
 use crate::wire::{Handle, MessageId};
 
 impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
-    /// Accepts a message to send; its id names it in every later event.
+    /// Accepts a message for sending. Later events refer to it by the returned id.
     ///
     /// # Errors
     /// Refused: no room, no wall time yet, or a value out of range. Nothing changed.
@@ -33,7 +33,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         accepted(self.handle_input(now, Input::Command(Command::Read { from, id })))
     }
 
-    /// Names the addresses this node can be dialled at (a candidate list; spec: content).
+    /// Sets the addresses at which this node can be dialled (a candidate list; spec: content).
     ///
     /// # Errors
     /// The list is malformed. Nothing changed.
@@ -41,8 +41,8 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         accepted(self.handle_input(now, Input::Command(Command::Candidates(list))))
     }
 
-    /// Looks up who is near a handle in the open network; their beats are kept for a while and show up
-    /// in [`Node::known_peers`].
+    /// Looks up the nodes nearest to a handle in the open network. Their peer records appear in
+    /// [`Node::known_peers`] for a while.
     ///
     /// # Errors
     /// The node takes no part in an open network, or knows nobody to ask. Nothing changed.
@@ -50,20 +50,19 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         accepted(self.handle_input(now, Input::Command(Command::LookUp(handle))))
     }
 
-    /// Says something to everybody in the open network, at most 1,000 bytes; it comes out there as
-    /// [`Output::Heard`](crate::api::Output::Heard). Nothing tells who heard it, and nothing in it who
-    /// said it: sign what matters. The same bytes within one second are one broadcast.
+    /// Broadcasts up to 1,000 bytes to the open network, where they arrive as
+    /// [`Output::Heard`](crate::api::Output::Heard). Broadcasts are neither acknowledged nor authenticated,
+    /// so sign important ones. Equal payloads within one second count as one broadcast.
     ///
     /// # Errors
-    /// The node takes no part in an open network or has no wall time, the payload is too long, or it is
-    /// more than neighbours take in a minute. Nothing changed.
+    /// The node is not in an open network or has no wall time, the payload is too long, or the neighbours'
+    /// limit per minute is reached. Nothing changed.
     pub fn gossip(&mut self, now: Instant, payload: &[u8]) -> Result<(), Refusal> {
         accepted(self.handle_input(now, Input::Command(Command::Gossip(payload))))
     }
 
-    /// Ends the life of one of this node's messages now: it is Expired, nothing more of it leaves, and who
-    /// keeps it for its recipient wipes it. What has arrived stays there, and a proof that comes later
-    /// still makes it Delivered.
+    /// Expires one of this node's messages now. The node stops sending it, and holders wipe their copies. A
+    /// message that has already arrived stays there, and a late proof still makes it Delivered.
     ///
     /// # Errors
     /// No message with this id is under way, or outputs wait to be drained. Nothing changed.
@@ -71,7 +70,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         accepted(self.handle_input(now, Input::Command(Command::Recall(id))))
     }
 
-    /// Says that the application has a delivered message safely, so that it is acknowledged.
+    /// Confirms that the application has a delivered message safely. The node then acknowledges it.
     ///
     /// # Errors
     /// The id is unknown, or outputs wait to be drained. Nothing changed.
@@ -84,8 +83,8 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.handle_input(now, Input::Datagram { link, bytes })
     }
 
-    /// Says that a link is up, over a medium that carries frames of any size, such as a stream. For
-    /// other media feed a [`LinkEvent::Up`] with their bounds.
+    /// Reports a new link over a medium that carries frames of any size, such as a stream. For other media,
+    /// feed a [`LinkEvent::Up`] with their limits.
     ///
     /// # Errors
     /// No room for one more link, or its number is in use. Nothing changed.

@@ -5,82 +5,82 @@ use crate::identity::PublicKey;
 use crate::wire::MessageId;
 
 numbered! {
-    /// Where a message of this node stands. Spec: delivery, "States".
-    /// None of them says that it failed. Spec DLV-2.
+    /// The state of a message sent by this node. Spec: delivery, "States". No state means failure. Spec
+    /// DLV-2.
     pub enum MessageState {
         /// Accepted; no link has taken it yet.
         Pending = 0 => "pending",
         /// Handed to a link.
         Sent = 1 => "sent",
-        /// A neighbour that is not the recipient said it took it.
+        /// A relay said that it accepted the message.
         Relayed = 2 => "relayed",
-        /// A relay says it handed it on to the recipient's link. A claim, never a proof.
+        /// A relay claims that it passed the message to the recipient's link. This is not a proof.
         Passed = 3 => "passed",
         /// The recipient's own proof came back.
         Delivered = 4 => "delivered",
         /// The recipient said it was read.
         Read = 5 => "read",
-        /// No proof came before its life and the clock skew ended. A later proof still makes it `Delivered`.
+        /// No proof arrived within the lifetime plus the clock skew. A late proof still makes it `Delivered`.
         Expired = 6 => "expired",
     }
 }
 
-/// A fact about the past, small enough to copy.
+/// A notification for the application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Event {
     /// One of this node's messages reached a state.
     Message {
-        /// Which.
+        /// The message.
         id: MessageId,
         /// The state it reached.
         state: MessageState,
     },
-    /// So many others have shown that they keep one of this node's messages for its recipient: a hint about
-    /// copies, no proof of delivery. Spec CUS-3.
+    /// Holders have shown that they store one of this node's messages. This is not a proof of delivery. Spec
+    /// CUS-3.
     Kept {
-        /// Which.
+        /// The message.
         id: MessageId,
-        /// How many answered a fresh question.
+        /// How many holders answered a fresh challenge.
         holders: u8,
     },
-    /// A session with this peer can be used: what follows costs no public-key operation.
+    /// A session is ready. Further messages to this peer need no public-key operation.
     Session {
-        /// With whom.
+        /// The other end of the session.
         peer: PublicKey,
     },
-    /// A message to this peer was sealed to its identity key, though it has told of a prekey before: it has
-    /// been away for long, or somebody wants to open it later. Spec PRE-7.
+    /// A message was sealed to the identity key of a peer that has published prekeys before. Either the peer
+    /// has been offline for long, or an attacker hopes to decrypt the message later. Spec PRE-7.
     NoPrekey {
-        /// For whom.
+        /// The recipient.
         peer: PublicKey,
     },
     /// A neighbour introduced itself on a link.
     Neighbour {
         /// The link.
         link: LinkId,
-        /// Who.
+        /// The neighbour.
         peer: PublicKey,
     },
     /// The link to this peer is gone.
     NeighbourGone {
-        /// Who.
+        /// The former neighbour.
         peer: PublicKey,
     },
     /// A neighbour's protocol version is not ours; the link is being closed.
     Incompatible {
-        /// Who.
+        /// The neighbour.
         peer: PublicKey,
         /// The version it speaks.
         version: u8,
     },
-    /// A neighbour says that another node runs with this node's key: its data folder was copied. Messages for
-    /// it reach either of the two. Spec LNK-34.
+    /// A neighbour reports that another node uses this node's key, because the data folder was copied.
+    /// Messages may reach either node. Spec LNK-34.
     Twin {
-        /// Who says so.
+        /// The neighbour that reports it.
         by: PublicKey,
     },
-    /// An internal rule did not hold; the input was dropped. Please report it.
+    /// An internal invariant was violated and the input was dropped. Please report this.
     Bug(crate::invariant::Bug),
 }
 

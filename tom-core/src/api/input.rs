@@ -6,15 +6,15 @@ use crate::identity::PublicKey;
 use crate::time::{Span, UnixTime};
 use crate::wire::{Class, Handle, MessageId};
 
-/// The driver's number for a link. The driver never uses a number again while the core knows it.
+/// The driver's number for a link. The driver must not reuse a number while the core knows it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LinkId(pub u32);
 
-/// One thing that happened. [`crate::Node::handle_input`] is the only way it reaches the node.
+/// An input for [`crate::Node::handle_input`].
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Input<'a> {
-    /// Time passed: the deadline came, or just to be sure.
+    /// Time has passed. Feed this at the deadline; extra ticks are harmless.
     Tick,
     /// A link changed.
     Link(LinkEvent<'a>),
@@ -25,36 +25,36 @@ pub enum Input<'a> {
         /// One link datagram: one or more frames.
         bytes: &'a mut [u8],
     },
-    /// The application wants something.
+    /// A command from the application.
     Command(Command<'a>),
-    /// What became of a `Transmit`. Losing this input costs time, never truth.
+    /// The result of a `Transmit`. Losing this input causes a delay, but never a wrong state.
     Sent {
         /// The ticket of the `Transmit`.
         ticket: Ticket,
-        /// What became of it.
+        /// The result.
         result: SendResult,
     },
-    /// Wall time, fed at the start and again after steps.
+    /// Wall time. Feed it at the start and whenever the clock jumps.
     Clock {
         /// Now, in seconds since 1970.
         unix: UnixTime,
         /// How far off it may be.
         error: Span,
     },
-    /// The application has a delivered message safely; its ACK may leave.
+    /// The application confirms a delivered message, so its ACK may be sent.
     Taken(DeliveryId),
-    /// A record read back from storage, before anything else happens.
+    /// A record read back from storage. Feed all records before other inputs.
     Restored(crate::api::Record<'a>),
-    /// A record is durable, or could not be made so.
+    /// The result of a `Persist`.
     Persisted {
         /// Which record.
         key: RecordKey,
         /// The version that `Output::Persist` carried.
         version: u32,
-        /// False: storing failed; what waits for it goes on waiting and the record is offered again.
+        /// False if the write failed. The node then keeps waiting and offers the record again.
         ok: bool,
     },
-    /// Fresh entropy, mixed in; never replaces what is there.
+    /// Fresh entropy, which is mixed into the existing state.
     Reseed(Seed),
 }
 
@@ -84,39 +84,39 @@ pub enum LinkEvent<'a> {
     },
     /// A link is gone.
     Down {
-        /// Which.
+        /// The link.
         link: LinkId,
     },
     /// A link's path changed.
     Changed {
-        /// Which.
+        /// The link.
         link: LinkId,
         /// The new size of a bundle, in bytes.
         mtu: u32,
     },
-    /// The link takes nothing more for now; its frames wait in the node.
+    /// The link cannot accept more data for now. Its frames wait in the node.
     Blocked {
-        /// Which.
+        /// The link.
         link: LinkId,
     },
-    /// The link takes frames again.
+    /// The link accepts frames again.
     Writable {
-        /// Which.
+        /// The link.
         link: LinkId,
     },
-    /// A `Dial` came to nothing.
+    /// A `Dial` failed.
     DialFailed {
-        /// Whom it was for.
+        /// The peer that was dialled.
         peer: PublicKey,
     },
 }
 
-/// What became of a transmission.
+/// The result of a transmission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SendResult {
-    /// The link took it.
+    /// The link accepted the datagram.
     Sent,
-    /// It did not leave; what it carried is tried another way.
+    /// The datagram was not sent. The node tries another route for its contents.
     Failed,
 }
 
@@ -124,7 +124,7 @@ pub enum SendResult {
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Command<'a> {
-    /// Send bytes to somebody.
+    /// Send a message.
     Send(Outgoing<'a>),
     /// Tell the sender of a received message that it was read.
     Read {
@@ -135,11 +135,11 @@ pub enum Command<'a> {
     },
     /// The addresses this node can be dialled at: a candidate list (spec: content, "CANDIDATES").
     Candidates(&'a [u8]),
-    /// Look up who is near this handle in the open network, and keep their beats for a while.
+    /// Look up the nodes nearest to this handle in the open network, and cache their peer records.
     LookUp(Handle),
-    /// Say something to everybody in the open network: at most 1,000 bytes. Spec: gossip.
+    /// Broadcast up to 1,000 bytes to the open network. Spec: gossip.
     Gossip(&'a [u8]),
-    /// End the life of one of this node's messages now, wherever it is kept. Spec CUS-13.
+    /// Expire one of this node's messages now, here and at its holders. Spec CUS-13.
     Recall(MessageId),
 }
 
@@ -156,7 +156,7 @@ pub struct Outgoing<'a> {
     pub to: PublicKey,
     /// The bytes; length bounded by [`crate::Node::max_payload`].
     pub payload: &'a [u8],
-    /// How long it may live: 1 s to 24 h less the clock skew. `None`: the longest.
+    /// The lifetime, from 1 s to 24 h minus the clock skew. `None` selects the maximum.
     pub lifetime: Option<Span>,
     /// Its priority at this node and at relays.
     pub class: Class,
@@ -171,7 +171,7 @@ impl<'a> Outgoing<'a> {
         trace: bool,
     }
 
-    /// A message of normal priority with the longest life.
+    /// A message with normal priority and the maximum lifetime.
     #[must_use]
     pub fn new(to: PublicKey, payload: &'a [u8]) -> Self {
         Self {

@@ -5,7 +5,7 @@ use crate::error::{DropReason, Refusal};
 use crate::identity::PublicKey;
 use crate::wire::{Class, Handle, MessageId, Reference};
 
-/// Names one `Transmit`, so that the driver can say what became of it.
+/// Identifies a `Transmit`, so that the driver can report its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket {
     /// The link it is for.
@@ -14,8 +14,7 @@ pub struct Ticket {
     pub number: u32,
 }
 
-/// Names a message delivered here: who sent it, and the reference of the first envelope that
-/// carried it.
+/// Identifies a delivered message by its sender and the reference of its first envelope.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DeliveryId {
     /// The sender's handle.
@@ -42,24 +41,24 @@ pub enum Output<'b> {
     Transmit(Transmit<'b>),
     /// Open a link to this peer at one of these addresses (a candidate list).
     Dial {
-        /// Who must be at the other end.
+        /// The identity that the other end must prove.
         peer: PublicKey,
-        /// Where it may be.
+        /// The addresses to try.
         candidates: &'b [u8],
     },
-    /// Close this link; no `Down` is expected for it, and one does no harm.
+    /// Close this link. Feeding `Down` afterwards is optional.
     Close(LinkId),
     /// A message for the application.
     Deliver(Incoming<'b>),
-    /// Somebody in the open network said something to everybody. Who did is not proven, nor that it was
-    /// said once: an application signs what matters. Spec: gossip.
+    /// A broadcast from the open network. Its origin is not authenticated and it may be repeated, so
+    /// applications should sign important ones. Spec: gossip.
     Heard {
-        /// What was said, at most 1,000 bytes.
+        /// The payload, at most 1,000 bytes.
         payload: &'b [u8],
-        /// The neighbour that handed it on.
+        /// The neighbour that forwarded it.
         neighbour: PublicKey,
     },
-    /// A fact about the past.
+    /// An event for the application.
     Notify(Event),
     /// Make this durable, then feed `Input::Persisted`.
     Persist(Record<'b>),
@@ -75,7 +74,7 @@ variant_codes! {
 /// Bytes for a link.
 #[derive(Clone, Debug)]
 pub struct Transmit<'b> {
-    /// Over which link.
+    /// The link to send on.
     pub link: LinkId,
     /// For `Input::Sent`.
     pub ticket: Ticket,
@@ -83,17 +82,17 @@ pub struct Transmit<'b> {
     pub bytes: &'b [u8],
 }
 
-/// A message that arrived and was opened.
+/// A received and decrypted message.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Incoming<'b> {
-    /// Its stable id; feed it back with `Input::Taken` once the application has it safely.
+    /// Its stable id. Pass it to [`crate::Node::confirm`] once the application has the message safely.
     pub id: DeliveryId,
-    /// Who sealed it, proven.
+    /// The authenticated sender.
     pub from: PublicKey,
     /// The plaintext.
     pub payload: &'b [u8],
-    /// False: it came as a one-shot, which has weaker guarantees (spec: security).
+    /// False for a 0-RTT message, which has weaker guarantees (spec: security).
     pub in_session: bool,
     /// Its priority.
     pub class: Class,
@@ -103,18 +102,18 @@ pub struct Incoming<'b> {
     pub declared_path: &'b [u8],
 }
 
-/// What `handle` made of an input.
+/// The result of [`crate::Node::handle_input`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// It was used. A `Send` carries the id of its message.
     Accepted(Option<MessageId>),
     /// The caller's command was refused; nothing changed.
     Refused(Refusal),
-    /// The network's bytes, or a part of them, were not used; the first reason of several.
+    /// Some or all of the received bytes were dropped. Holds the first reason.
     Dropped(DropReason),
 }
 
-/// `poll` was given a buffer shorter than an output may be. Nothing was taken out.
+/// The buffer passed to `poll_output` is too short. No output was consumed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShortBuffer {
     /// The length that always suffices, in bytes.

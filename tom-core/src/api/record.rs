@@ -1,29 +1,29 @@
 //! The records that a driver stores for a node. Spec: driver, "Records".
 
 numbered! {
-    /// What a record is about. Spec: driver, "Records".
+    /// The kind of a record. Records are read back in this order. Spec: driver, "Records".
     pub enum RecordKind {
         /// A session's keys, windows and reserved counters.
         Session = 1,
         /// A message of this node that is not settled.
         Outbox = 2,
-        /// A message received and not yet taken.
+        /// A received message that the application has not confirmed.
         Inbox = 3,
-        /// A one-shot that was opened.
+        /// A 0-RTT message that was decrypted.
         Opened = 4,
-        /// An envelope kept for somebody who is away, or the proof that it arrived.
+        /// An envelope held for an offline recipient, or the proof that it arrived.
         Custody = 5,
-        /// The secret of a key for one-shots that is forgotten soon.
+        /// The secret of a prekey.
         Prekey = 6,
     }
 }
 
-/// Names a record in storage: what it is about, and which one.
+/// Identifies a record in storage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RecordKey {
-    /// What it is about.
+    /// The kind of record.
     pub kind: RecordKind,
-    /// Which one of its kind.
+    /// Unique within the kind.
     pub id: [u8; 16],
 }
 
@@ -38,7 +38,7 @@ impl RecordKey {
         bytes
     }
 
-    /// The key of these bytes; `None`: this version knows no such kind.
+    /// Parses a key. Returns `None` if this release does not know the kind.
     #[must_use]
     pub fn from_bytes([kind, id @ ..]: [u8; 17]) -> Option<Self> {
         let kind = RecordKind::from_code(kind)?;
@@ -49,10 +49,10 @@ impl RecordKey {
 /// A record to store, or read back.
 #[derive(Clone, Copy, Debug)]
 pub struct Record<'a> {
-    /// Its name.
+    /// Its key.
     pub key: RecordKey,
     /// Grows with each change of this record; echoed by `Input::Persisted`.
     pub version: u32,
-    /// Its bytes. Secret: they hold keys.
+    /// Its contents. They include keys and must be kept secret.
     pub bytes: &'a [u8],
 }

@@ -10,7 +10,7 @@ use crate::error::{ConfigError, TableName};
 pub struct Capacities {
     /// Links to neighbours.
     pub links: u32,
-    /// People this node knows.
+    /// Contacts whose keys this node knows.
     pub contacts: u32,
     /// End-to-end sessions.
     pub sessions: u32,
@@ -22,17 +22,17 @@ pub struct Capacities {
     pub proofs: u32,
     /// Messages waiting for the application.
     pub inbox: u32,
-    /// One-shots opened, until they expire.
+    /// Decrypted 0-RTT messages, until they expire.
     pub opened: u32,
     /// Messages delivered in session, for re-sealed copies.
     pub delivered: u32,
-    /// Envelopes being handed on.
+    /// Envelopes being forwarded.
     pub forwards: u32,
-    /// Envelopes handed on: the way back.
+    /// Return routes of forwarded envelopes.
     pub returns: u32,
-    /// Destinations with a known way.
+    /// Destinations with a known route.
     pub routes: u32,
-    /// Questions under way.
+    /// Reachability probes in progress.
     pub asks: u32,
     /// Outputs waiting.
     pub jobs: u32,
@@ -108,7 +108,7 @@ impl Capacities {
         }
     }
 
-    /// A telephone: few people at a time, messages as long as any.
+    /// A phone: few contacts at a time, and messages of full length.
     #[must_use]
     pub const fn phone() -> Self {
         Self {
@@ -177,8 +177,7 @@ impl Capacities {
         }
     }
 
-    /// The smallest tables any node may have, starved: safety holds with them, delivery suffers.
-    /// Spec MEM-2.
+    /// The smallest tables allowed. They are safe, but delivery suffers. Spec MEM-2.
     #[must_use]
     pub const fn minimum() -> Self {
         Self {
@@ -217,7 +216,7 @@ impl Capacities {
         entries + 4 * JOBS_PER_INPUT
     }
 
-    /// The relations between the capacities, as the first one that does not hold.
+    /// The first table that is too small, by itself or in relation to the others.
     #[must_use]
     pub const fn broken(&self) -> Option<TableName> {
         let least = Self::minimum();

@@ -1,4 +1,4 @@
-//! What the engine wants done is done.
+//! Carries out the engine's outputs.
 
 use std::net::SocketAddr;
 
@@ -11,7 +11,7 @@ use crate::client::Message;
 use crate::endpoint::Sending;
 
 impl Driver {
-    /// Takes out all outputs. What sending them says goes back in at once.
+    /// Drains all outputs and feeds the send results back at once.
     pub(super) fn drain(&mut self) {
         let mut buf = std::mem::take(&mut self.buf);
         loop {
@@ -83,7 +83,7 @@ impl Driver {
         }
     }
 
-    /// Gives the socket what waits for it. Links that waited for room may go on then.
+    /// Writes queued packets to the socket and resumes blocked links.
     pub(super) fn flush(&mut self) {
         loop {
             self.stuck = false;
@@ -103,7 +103,7 @@ impl Driver {
         }
     }
 
-    /// The addresses a contact gave, less those no contact has any business to make us dial.
+    /// A contact's addresses, without those that are unsafe to dial.
     fn dialable(&self, candidates: &[u8]) -> Vec<SocketAddr> {
         let loopback = self.told.iter().any(|addr| addr.ip().is_loopback());
         let Ok(list) = Candidates::parse(candidates) else {

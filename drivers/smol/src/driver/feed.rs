@@ -1,4 +1,4 @@
-//! What has happened becomes inputs of the engine.
+//! Turns events into inputs for the engine.
 
 use tom_core::api::{self, DeliveryId, Input, LinkEvent, LinkId, Verdict};
 use tom_core::error::Refusal;
@@ -32,7 +32,7 @@ impl Driver {
         some
     }
 
-    /// Feeds what must not get lost: when outputs are in the way they are drained first. Spec DRV-22.
+    /// Feeds an input that must not be lost, draining outputs first if necessary. Spec DRV-22.
     pub(super) fn insist<'a>(&mut self, input: impl Fn() -> Input<'a>) -> Verdict {
         let verdict = self.engine.handle_input(self.now, input());
         if verdict != Verdict::Refused(Refusal::Backpressure) {
@@ -91,7 +91,7 @@ impl Driver {
         }
     }
 
-    /// The application has a message: its sender waits for the proof.
+    /// Confirms a message, so that its sender gets the proof.
     pub(super) fn taken(&mut self, id: DeliveryId) {
         self.insist(|| Input::Taken(id));
     }
@@ -117,7 +117,7 @@ impl Driver {
         }
     }
 
-    /// Sends in order: while one waits for room, those behind it do too.
+    /// Sends held messages in order, and stops at the first that finds no room.
     pub(super) fn send_held(&mut self) {
         while let Some(post) = self.held.pop_front() {
             if let Some(post) = self.send(post) {

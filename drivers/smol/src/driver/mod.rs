@@ -1,7 +1,7 @@
 //! The node's loop: one future that owns engine, links, socket and time. Spec: driver.
 //!
-//! Each round feeds all that has happened, and only then takes out what is to be done: frames that become
-//! due to one neighbour in one round leave in one datagram, and datagrams in one system call.
+//! Each round feeds all inputs before it drains outputs. Frames for one neighbour then share a datagram, and
+//! datagrams share a system call.
 //!
 //! | file | subject |
 //! |---|---|
@@ -39,9 +39,9 @@ use crate::client::{Message, Order, Post};
 use crate::endpoint::Endpoint;
 use crate::socket::{Intake, Socket};
 
-/// Orders taken in one round at most.
+/// The maximum number of orders per round.
 const ORDERS: usize = 64;
-/// How often wall time is looked at again.
+/// How often the wall clock is read.
 const LOOK_AGAIN: Span = Span::from_secs(60);
 
 /// A node that runs while its [`run`](Self::run) is polled.
@@ -53,7 +53,7 @@ pub struct Driver {
     peers: BTreeMap<LinkId, PublicKey>,
     socket: Async<Socket>,
     intake: Intake,
-    /// The socket takes nothing for now.
+    /// The socket would block.
     stuck: bool,
     orders: Pin<Box<Receiver<Order>>>,
     taken: Pin<Box<Receiver<DeliveryId>>>,
@@ -61,7 +61,7 @@ pub struct Driver {
     /// Messages the engine has no room for: one round's at most, since no orders are taken meanwhile.
     held: VecDeque<Post>,
     watched: BTreeMap<MessageId, Sender<Result<MessageState, Refusal>>>,
-    /// The addresses contacts are told.
+    /// The advertised addresses.
     told: Vec<SocketAddr>,
     /// A buffer that holds any output.
     buf: Vec<u8>,
@@ -104,7 +104,7 @@ impl Driver {
         }
     }
 
-    /// Feeds what is there, and does what is to be done. True: there may be more.
+    /// Feeds pending inputs and drains outputs. Returns true if there may be more.
     fn round(&mut self) -> bool {
         // Once: while this is worked on more comes, and is there without waiting for it.
         let busy = self.read();
@@ -147,7 +147,7 @@ impl Driver {
         Poll::Pending
     }
 
-    /// Feeds the time to whom it is due.
+    /// Ticks the engine and the links if they are due.
     fn tick(&mut self) {
         if self.clock_due <= self.now {
             self.tell_time();
@@ -173,8 +173,8 @@ impl Driver {
         }
     }
 
-    /// Sets the timer to the next deadline. One that is early is left: setting it costs more than waking for
-    /// nothing now and then.
+    /// Sets the timer to the next deadline. An earlier timer stays, because a spurious wake-up is cheaper
+    /// than a reset.
     fn arm(&mut self) {
         let engine = self.engine.next_deadline().map(|due| due.at);
         let all = engine.into_iter().chain(self.links.deadline());

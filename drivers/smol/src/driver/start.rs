@@ -1,4 +1,4 @@
-//! A node's settings and its first steps.
+//! Starts a node.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
@@ -127,8 +127,8 @@ impl Driver {
     }
 }
 
-/// Where others may reach a socket: its address, or for one bound to all those that packets to elsewhere leave
-/// from. The system's routing table says which; nothing is sent.
+/// The addresses at which a socket may be reached. For a wildcard socket, these are the source addresses from
+/// the routing table. Nothing is sent.
 fn found(local: SocketAddr) -> Vec<SocketAddr> {
     if !local.ip().is_unspecified() {
         return vec![local];

@@ -4,7 +4,7 @@ use tom_core::link::GateConfig;
 use tom_core::link::packet::DATA_OVERHEAD;
 use tom_core::time::Span;
 
-/// The longest frame that carries what all relays carry, traced: every link has to take it. Spec LNK-9.
+/// Every link must carry this: a traced frame with the longest envelope that all relays carry. Spec LNK-9.
 const FRAME_FLOOR: usize = 1_255;
 /// The longest UDP payload there is, over IPv4.
 const UDP_MAX: usize = 65_507;
@@ -12,19 +12,18 @@ const UDP_MAX: usize = 65_507;
 /// Settings of an [`Endpoint`](crate::Endpoint); the defaults suit a computer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Config {
-    /// Peers at most: linked, being dialled or being answered, 1 or more.
+    /// The maximum number of peers that are linked or in a handshake, at least 1.
     pub peers: usize,
-    /// Of these, strangers at most that were answered and have yet to show that their address is real. A new
-    /// one takes the place of the oldest.
+    /// How many of them may be strangers, whose address is not yet verified. A new one replaces the oldest.
     pub strangers: usize,
     /// Handshakes read before others are asked for a cookie and a stamp.
     pub gate: GateConfig,
-    /// The longest packet every path carries, in bytes of UDP payload, up to 65,507: packets are never cut on
-    /// the way, and longer ones are lost. 1,232 is what IPv6 promises.
+    /// The longest UDP payload that every path carries, up to 65,507 bytes. Packets are never fragmented, so
+    /// longer ones are lost. IPv6 guarantees 1,232.
     pub packet: usize,
     /// How long a dial may take; a peer that is kept is dialled for ever.
     pub dial: Span,
-    /// Bytes that wait for the socket before links take no more.
+    /// Links block when this many bytes are queued for the socket.
     pub waiting: usize,
     /// Packets the system takes in one call: 64 with segmentation offload, else 1.
     pub segments: usize,
@@ -46,7 +45,7 @@ impl Default for Config {
 }
 
 impl Config {
-    /// What frames may share, in bytes: a packet less the link's own 25.
+    /// The space for frames in a packet: its length minus 25 bytes of overhead.
     #[must_use]
     pub fn mtu(&self) -> usize {
         self.packet.clamp(DATA_OVERHEAD + 64, UDP_MAX) - DATA_OVERHEAD

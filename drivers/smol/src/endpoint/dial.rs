@@ -1,4 +1,4 @@
-//! Who is dialled, kept and let go.
+//! Dials, keeps and drops peers.
 
 use std::net::SocketAddr;
 
@@ -14,7 +14,7 @@ use super::{Endpoint, Event};
 
 /// The wait before a kept peer is dialled again after its link was closed here.
 const CLOSED: Span = Span::from_secs(30);
-/// A peer that dialled says that it is there every 25 s: one not heard of for longer may give way.
+/// A dialling peer sends a keep-alive every 25 s. One that is silent for longer may be evicted.
 const GONE: Span = Span::from_secs(120);
 
 /// Why a peer is not dialled.
@@ -23,10 +23,10 @@ pub enum DialError {
     /// There is a link already.
     #[error("there is a link with this peer already")]
     Linked,
-    /// [`Config::peers`](super::Config::peers) are there.
+    /// The limit [`Config::peers`](super::Config::peers) is reached.
     #[error("there are as many peers as the settings allow")]
     Full,
-    /// Nobody dials itself.
+    /// The peer is this node itself.
     #[error("this is the node's own address")]
     Own,
     /// No address was given.
@@ -39,7 +39,7 @@ impl<K: Keys> Endpoint<K> {
     /// an [`Event::DialFailed`] follows.
     ///
     /// # Errors
-    /// [`DialError`]; nothing follows.
+    /// A [`DialError`]. No event follows.
     pub fn dial(
         &mut self,
         now: Instant,
@@ -56,11 +56,10 @@ impl<K: Keys> Endpoint<K> {
         Ok(())
     }
 
-    /// Keeps a link with a peer from now on: it is dialled whenever there is none. Called again it changes the
-    /// addresses.
+    /// Keeps a peer linked by dialling it whenever there is no link. Call it again to change the addresses.
     ///
     /// # Errors
-    /// [`DialError`], and never that there is a link.
+    /// A [`DialError`]. An existing link is not an error.
     pub fn keep(
         &mut self,
         now: Instant,
@@ -77,7 +76,7 @@ impl<K: Keys> Endpoint<K> {
         Ok(())
     }
 
-    /// The place of somebody to be dialled, a new one if need be.
+    /// Finds or adds the table entry of a peer to dial.
     pub(super) fn place(
         &mut self,
         now: Instant,
@@ -150,7 +149,7 @@ impl<K: Keys> Endpoint<K> {
         noise
     }
 
-    /// When the table is full, a stranger makes way, or who came by itself and was not heard of for long.
+    /// If the table is full, evicts a stranger or an incoming peer that has long been silent.
     pub(super) fn make_room(&mut self, now: Instant) {
         if self.peers.is_full() && !self.drop_stranger() {
             let gone = |peer: &&Peer| !peer.is_wanted() && now.since(peer.heard) >= GONE;

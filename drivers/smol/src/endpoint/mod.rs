@@ -6,8 +6,8 @@
 //!                                       └► event: links up, down, writable; dials that failed
 //! ```
 //!
-//! A peer is found by the name its packets carry and not by its address, so it may move. Of somebody who
-//! is not there yet only the key counts: one peer has one link.
+//! A peer is identified by the session id in its packets, so its address may change. During a handshake it is
+//! identified by its key. Each peer has one link.
 
 mod config;
 mod dial;
@@ -36,13 +36,13 @@ pub use outgoing::{Batch, Path};
 use peer::Quiet;
 use peers::{At, Peers};
 
-/// Peers looked at in one tick: the bound on its work.
+/// The maximum number of peers handled per tick.
 const LOOKS_PER_TICK: usize = 64;
 
 /// What happened to a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// A link is up, and its peer is who it says.
+    /// A link is up, and its peer is authenticated.
     Up {
         /// Its number; none is used twice.
         link: LinkId,
@@ -50,7 +50,7 @@ pub enum Event {
         peer: PublicKey,
         /// Where it is now.
         remote: SocketAddr,
-        /// This end began.
+        /// This end dialled.
         dialed: bool,
     },
     /// A link is gone.
@@ -70,15 +70,15 @@ pub enum Event {
     },
 }
 
-/// What became of a datagram to be sent.
+/// The result of sending a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use = "a datagram that was not taken is lost"]
 pub enum Sending {
-    /// It was taken.
+    /// Accepted.
     Taken,
-    /// It was taken, and it is the last one until [`Event::Writable`].
+    /// Accepted, but send no more until [`Event::Writable`].
     Last,
-    /// It was not taken: there is no such link, or its session has used all its counters.
+    /// Rejected: the link does not exist, or its session has run out of counters.
     Gone,
 }
 
@@ -99,7 +99,7 @@ pub struct Endpoint<K> {
     drbg: Drbg,
     gate: Gate,
     peers: Peers,
-    /// When which peer wants to be looked at; each is there once at most.
+    /// The peers' timers, at most one each.
     alarms: BTreeSet<(Instant, At)>,
     outgoing: Outgoing,
     events: VecDeque<Event>,
@@ -174,13 +174,13 @@ impl<K: Keys> Endpoint<K> {
         if full { Sending::Last } else { Sending::Taken }
     }
 
-    /// Says before the packets of each read whether more wait at the socket. Then those in session come first: of
-    /// the strangers among these packets one is asked for a cookie, and the others try again.
+    /// Call this before each batch to say whether more packets are waiting. If so, established sessions come
+    /// first: one stranger per batch is asked for a cookie, and the others must retry.
     pub const fn hurry(&mut self, more: bool) {
         self.cookies = if more { Some(1) } else { None };
     }
 
-    /// This machine has another address: every peer is told where it is now.
+    /// Notifies every peer after this machine's address has changed.
     pub fn moved(&mut self, now: Instant) {
         for peer in self.peers.iter_mut() {
             if let Some(path) = &mut peer.path {
@@ -198,7 +198,7 @@ impl<K: Keys> Endpoint<K> {
         self.alarms.first().map(|(due, _)| *due)
     }
 
-    /// Does what is due. Bounded: what is left over is due still.
+    /// Handles a bounded number of due timers. The rest stay due.
     pub fn tick(&mut self, now: Instant) {
         for _ in 0..LOOKS_PER_TICK {
             let Some((due, at)) = self.alarms.first().copied() else {
@@ -249,18 +249,18 @@ impl<K: Keys> Endpoint<K> {
         self.settle(at, false);
     }
 
-    /// What happened to links since, the oldest first. Call until there is nothing.
+    /// Returns the oldest pending event. Call it until it returns `None`.
     pub fn event(&mut self) -> Option<Event> {
         self.events.pop_front()
     }
 
-    /// The packets to be sent next, if any. Say [`sent`](Self::sent) when the socket has them.
+    /// The next packets to send. Call [`sent`](Self::sent) once the socket has accepted them.
     #[must_use]
     pub fn outgoing(&self) -> Option<&Batch> {
         self.outgoing.first()
     }
 
-    /// From now on the system takes so many packets in one call: some paths take fewer than it said at first.
+    /// Sets the number of packets per system call. Some paths support fewer than the system first reported.
     pub fn takes(&mut self, segments: usize) {
         self.outgoing.takes(segments);
     }

@@ -1,7 +1,7 @@
 //! Packets on their way out, gathered so that one system call takes many.
 //!
-//! Packets of one length to one address, the last one perhaps shorter, are one [`Batch`]: what a kernel
-//! with segmentation offload takes in one call.
+//! A [`Batch`] holds packets of equal length for one address; the last may be shorter. With segmentation
+//! offload, it takes one system call.
 
 use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
@@ -18,7 +18,7 @@ const SPARE: usize = 16;
 pub struct Path {
     /// The other end's address.
     pub remote: SocketAddr,
-    /// The own address, where it is known: answers leave from where the question came to.
+    /// The local address, if known. Replies are sent from the address that received the request.
     pub local: Option<IpAddr>,
 }
 
@@ -38,7 +38,7 @@ pub struct Batch {
     pub path: Path,
     /// The length of each, but for the last, which may be shorter.
     pub each: usize,
-    /// The packets, one behind the other.
+    /// The packets, concatenated.
     pub bytes: Vec<u8>,
 }
 
@@ -81,12 +81,12 @@ impl Outgoing {
         self.waiting < self.limit
     }
 
-    /// Whether so much has left that those who waited for room may go on.
+    /// Whether the queue has drained enough to resume blocked links.
     pub(super) fn is_low(&self) -> bool {
         self.waiting <= self.limit / 2
     }
 
-    /// Adds a packet, room or not: who asks first bounds it.
+    /// Adds a packet even if the queue is full. The caller must check for room.
     pub(super) fn push(&mut self, path: Path, packet: &[u8]) {
         self.waiting += packet.len();
         let most = self.most;

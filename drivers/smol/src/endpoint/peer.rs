@@ -13,20 +13,19 @@ use super::outgoing::Path;
 /// Addresses one peer is dialled at.
 pub(super) const ADDRESSES: usize = 8;
 
-/// An end that dialled and heard nothing for so long asks whether the other is there. It keeps the way open
-/// through address translators too.
+/// The dialling end sends a keep-alive after this much silence. That also keeps NAT mappings open.
 const QUIET: Span = Span::from_secs(25);
 /// The wait for an answer before it asks again.
 const ANSWER: Span = Span::from_secs(5);
-/// Questions without an answer until the link is lost.
+/// The link is lost after this many unanswered keep-alives.
 const QUESTIONS: u8 = 3;
 
 /// Whether a quiet link is still there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Quiet {
-    /// It was heard of lately, or the other end sees to it.
+    /// It was active recently, or the other end checks it.
     Fine,
-    /// Time to ask.
+    /// A keep-alive is due.
     Ask,
     /// Nobody answers.
     Lost,
@@ -41,7 +40,7 @@ pub(super) struct Live {
     pub(super) blocked: bool,
 }
 
-/// The session in use, as far as it says when the next one is due.
+/// The usage of the current session, which determines when it is renewed.
 #[derive(Clone, Copy, Debug)]
 struct Age {
     since: Instant,
@@ -50,8 +49,8 @@ struct Age {
 }
 
 impl Age {
-    /// Whether a new session is the one every old session is followed by. A little early, since the
-    /// other end counts what was lost on the way too.
+    /// Whether a new session is a regular renewal. Allows a margin, because the other end also counts lost
+    /// packets.
     fn is_renewed(&self, now: Instant) -> bool {
         let packets = self.sent.max(self.received);
         let hour = Span::from_secs(3_600);
@@ -64,35 +63,35 @@ impl Age {
 pub(super) struct Peer {
     pub(super) x: XPublic,
     pub(super) noise: NoiseLink,
-    /// Whom this end dials; nobody for who came by itself.
+    /// The identity to dial, or `None` for an incoming peer.
     pub(super) who: Option<PublicKey>,
-    /// A link is wanted always.
+    /// Whether to redial whenever there is no link.
     pub(super) kept: bool,
-    /// A dial is to be answered until then.
+    /// The deadline of the current dial.
     pub(super) until: Option<Instant>,
-    /// The link was closed here: it is not dialled before.
+    /// The earliest redial after a local close.
     pub(super) closed: Option<Instant>,
     /// Where it may be.
     pub(super) addresses: Vec<SocketAddr>,
     /// The newest INIT to it, until a session is there.
     pub(super) init: Option<[u8; INIT_LEN]>,
-    /// Where a packet that authenticated came from last.
+    /// The source of the last authenticated packet.
     pub(super) path: Option<Path>,
-    /// Where the handshake answered last came from: nobody has shown yet that it is there.
+    /// The unverified source of the last answered handshake.
     pub(super) asked_from: Option<Path>,
-    /// The name given in that answer. A packet to it confirms the session.
+    /// The session id in that answer. A packet with this id confirms the session.
     pub(super) answered: Option<LinkSid>,
-    /// The session in use, by its name at this end.
+    /// The local id of the current session.
     using: Option<LinkSid>,
-    /// One that was answered while this end's own handshake was answered too: nobody lost anything.
+    /// A session from a simultaneous handshake. It does not indicate lost state.
     crossed: Option<LinkSid>,
-    /// The names packets to this end may carry: four at most are in use.
+    /// The session ids that incoming packets may carry, at most four.
     pub(super) names: Vec<LinkSid>,
     age: Option<Age>,
     pub(super) live: Option<Live>,
     /// This end began the session.
     pub(super) dialed: bool,
-    /// When a packet authenticated last, how often was asked since, and when.
+    /// The time of the last authenticated packet, then the count and time of keep-alives since.
     pub(super) heard: Instant,
     questions: u8,
     asked: Instant,
@@ -129,7 +128,7 @@ impl Peer {
         }
     }
 
-    /// Somebody who asked, and has yet to show that its address is real.
+    /// Whether this is an incoming peer whose address is not yet verified.
     pub(super) fn is_stranger(&self) -> bool {
         !self.is_wanted() && self.path.is_none()
     }
@@ -143,15 +142,14 @@ impl Peer {
         self.answered.is_some_and(|name| self.noise.owns(name))
     }
 
-    /// When it wants to be looked at.
+    /// Its next deadline.
     pub(super) fn deadline(&self) -> Option<Instant> {
         let own = self.until.into_iter().chain(self.closed);
         let own = own.chain(self.question());
         own.chain(self.noise.deadline()).min()
     }
 
-    /// When to ask whether the other end is there. The end that answered cannot: who dialled answers no
-    /// question (NLK-12).
+    /// When the next keep-alive is due. Only the dialling end sends them, because it answers none (NLK-12).
     fn question(&self) -> Option<Instant> {
         let asks = self.live.is_some() && self.dialed;
         // After each question there is time for the answer, however late the question was.
@@ -175,7 +173,7 @@ impl Peer {
         Quiet::Ask
     }
 
-    /// An empty packet, which says that this end is there, and where. Whoever was dialled answers it.
+    /// Builds a keep-alive: an empty packet, which the dialled end answers.
     pub(super) fn greet<'b>(
         &mut self,
         now: Instant,
@@ -186,8 +184,8 @@ impl Peer {
         Some((self.path?, buf.get(..len)?))
     }
 
-    /// A packet of the session with this name authenticated: this is where the peer is now. Spec: link-noise,
-    /// "On a medium". Who was dialled is reached from whatever address leads there.
+    /// Updates the peer's path after an authenticated packet. Spec: link-noise, "On a medium". The dialling
+    /// end may use any local address.
     pub(super) fn heard(&mut self, now: Instant, path: Path, name: LinkSid, n: u32) {
         let local = if self.dialed { None } else { path.local };
         self.path = Some(Path { local, ..path });
@@ -219,8 +217,8 @@ impl Peer {
         self.turns_over(now) && !crossed
     }
 
-    /// Looks which session is in use now. True: an old one was and not near its end, so one of the two ends
-    /// lost it, by a restart most likely, and knows nothing of what was said before.
+    /// Updates the current session. Returns true if the old one was replaced early, which means that one end
+    /// lost its state, probably in a restart.
     fn turns_over(&mut self, now: Instant) -> bool {
         let Some((name, dialed)) = self.noise.in_use() else {
             return false;
@@ -239,14 +237,14 @@ impl Peer {
         old.is_some_and(|old| !old.is_renewed(now))
     }
 
-    /// What goes to where a handshake came from that lost against this end's own: the peer can be reached there,
-    /// and perhaps nowhere else. Spec NLK-20.
+    /// The reply to a handshake that lost the tie-break against ours. Its source may be the peer's only
+    /// working address. Spec NLK-20.
     pub(super) fn call_back(&self, from: Path) -> Option<&[u8]> {
         let new = self.places().all(|path| path.remote != from.remote);
         self.init.as_ref().filter(|_| new).map(<[u8; _]>::as_slice)
     }
 
-    /// Where a handshake of this end goes: where the peer was last, and wherever it may be.
+    /// The destinations of our handshake: the peer's last address and all its candidates.
     pub(super) fn places(&self) -> impl Iterator<Item = Path> {
         let last = self.path;
         let others = self.addresses.iter().map(|addr| Path::from(*addr));

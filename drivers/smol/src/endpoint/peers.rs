@@ -1,4 +1,4 @@
-//! The table of peers, and the three ways to find one: by a packet's name, by key, by link.
+//! The table of peers, indexed by session id, key and link.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use tom_core::link::LinkSid;
 
 use super::peer::Peer;
 
-/// A place in the table.
+/// An index into the table.
 pub(super) type At = usize;
 
 #[derive(Debug)]
@@ -92,8 +92,8 @@ impl Peers {
         Some(peer)
     }
 
-    /// Notes that packets with this name are for this peer. False: they are for another one, and the
-    /// name must not be used. Spec NLK-2.
+    /// Assigns a session id to a peer. Returns false if another peer has it; it must not be used then. Spec
+    /// NLK-2.
     pub(super) fn name(&mut self, at: At, name: LinkSid) -> bool {
         if let Some(owner) = self.names.get(&name) {
             return *owner == at;

@@ -1,4 +1,4 @@
-//! Packets come in.
+//! Handles incoming packets.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -12,12 +12,11 @@ use tom_core::time::Instant;
 use super::peer::Peer;
 use super::{Datagram, Endpoint, Path};
 
-/// Where Noise message 1 stands in an INIT.
+/// The offset of Noise message 1 in an INIT.
 const NOISE1_AT: usize = 5;
 
 impl<K: Keys> Endpoint<K> {
-    /// Takes a packet from the socket. Take out all events before using the datagram, if there is one: its
-    /// link may be new.
+    /// Processes a packet. Drain all events before using the returned datagram, because its link may be new.
     pub fn receive<'b>(
         &mut self,
         now: Instant,
@@ -108,7 +107,7 @@ impl<K: Keys> Endpoint<K> {
         })
     }
 
-    /// Answers somebody new.
+    /// Answers a new peer.
     fn meet(
         &mut self,
         now: Instant,
@@ -132,7 +131,7 @@ impl<K: Keys> Endpoint<K> {
     }
 }
 
-/// Who sent an INIT: one key agreement. Spoils the copy.
+/// Identifies the sender of an INIT with one key agreement. Overwrites the copy.
 fn sender(keys: &impl Keys, init: &mut [u8; INIT_LEN]) -> Option<XPublic> {
     let own = keys.public();
     let (head, rest) = init.split_at_mut(NOISE1_AT);

@@ -1,4 +1,4 @@
-//! What follows from anything that happened to a peer: packets, events, alarms.
+//! Produces packets, events and timers after a peer's state has changed.
 
 use tom_core::api::LinkId;
 use tom_core::identity::Keys;
@@ -18,8 +18,8 @@ impl<K: Keys> Endpoint<K> {
         }
     }
 
-    /// Does what a peer's link wants after anything happened to it. `lost`: one of the ends lost the
-    /// session before, so the node above has to begin anew too.
+    /// Drains a peer's link. `lost` means that one end lost the previous session, so the node must restart
+    /// the link too.
     pub(super) fn settle(&mut self, at: At, lost: bool) {
         let mut buf = [0; POLL_MAX];
         while let Some(peer) = self.peers.get_mut(at)
@@ -71,7 +71,7 @@ impl<K: Keys> Endpoint<K> {
         }
     }
 
-    /// Sends a packet of the link's own to where it belongs.
+    /// Sends one of the link's control packets.
     fn emit(&mut self, at: At, packet: &[u8]) {
         let Ok(clear) = Packet::parse(packet) else {
             return;
@@ -115,8 +115,7 @@ impl<K: Keys> Endpoint<K> {
         }
     }
 
-    /// Has a peer looked at when it wants to be. An alarm that is early is left: moving it costs more than
-    /// looking for nothing now and then.
+    /// Schedules a peer's timer. An earlier timer stays, because a spurious wake-up is cheaper than a move.
     pub(super) fn arm(&mut self, at: At) {
         let Some(peer) = self.peers.get_mut(at) else {
             return;

@@ -1,4 +1,4 @@
-//! An engine without a driver, and what comes of its inputs.
+//! An engine without a driver, and its outputs.
 
 use tom_core::Node;
 use tom_core::api::{DeliveryId, Event, MessageState, Output};
@@ -10,7 +10,7 @@ use tom_core::time::Instant;
 /// What came out of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Came {
-    /// The frames of each moment, one behind the other: how they share datagrams is a driver's affair.
+    /// The concatenated frames of each instant. Drivers may group them into datagrams differently.
     pub frames: Vec<(Instant, Vec<u8>)>,
     /// Messages for the application.
     pub messages: Vec<(DeliveryId, Vec<u8>)>,
@@ -33,12 +33,12 @@ impl Came {
 pub struct Alone<K: Keys> {
     /// The engine.
     pub node: Node<Heap, K>,
-    /// What came since it was last taken.
+    /// The outputs collected so far.
     pub came: Came,
 }
 
 impl<K: Keys> Alone<K> {
-    /// Feeds an input, and time as long as something is due at its moment.
+    /// Feeds an input, then ticks while anything is due at `now`.
     pub fn play(&mut self, now: Instant, input: &OwnedInput) {
         input.feed(&mut self.node, now);
         self.drain(now);

@@ -1,7 +1,7 @@
 //! Transcripts of the conformance suite, played on drivers: tapes with secrets, made for tests.
 //!
-//! A driver is given the keys, the clocks and the neighbour of a [`Story`], and from outside what its inputs say.
-//! An [`Alone`] engine is given the inputs themselves. [`Came`] has to be the same of both.
+//! A driver gets the keys, clocks and neighbour of a [`Story`], and receives its inputs through real I/O. An
+//! [`Alone`] engine gets the inputs directly. Both must produce the same [`Came`].
 
 mod alone;
 mod read;
