@@ -6,12 +6,12 @@
 use std::io::{BufReader, PipeReader, PipeWriter, Read, Write, pipe};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, UNIX_EPOCH};
-use tom_core::api::{Event, MessageState, Output};
+use tom_core::api::{Event, MessageState::Delivered, Output};
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
 use tom_core::time::{Instant, UnixTime};
 use tom_core::{Node, Settings, api, entropy, storage};
 use tom_framing::{Deframer, Step, encoded};
-type Failure = Box<dyn std::error::Error + std::marker::Send + Sync>;
+type Failure = Box<dyn std::error::Error + Send + Sync>;
 
 /// Datagrams off a pipe, each in a frame as on a serial line, until the other side closes.
 fn listen(line: PipeReader) -> Receiver<Vec<u8>> {
@@ -59,16 +59,12 @@ fn run(me: u8, to: PublicKey, line: PipeReader, mut out: PipeWriter) -> Result<(
                     received = true;
                     node.confirm(now(), id)?;
                 }
-                Output::Notify(Event::Message { state, .. }) => {
-                    proven |= state == MessageState::Delivered
-                }
+                Output::Notify(Event::Message { state, .. }) => proven |= state == Delivered,
                 _ => {}
             }
         }
-        let due = node
-            .next_deadline()
-            .map(|due| due.at.since(now()).as_millis());
-        wait = due.unwrap_or(60_000);
+        let due = node.next_deadline();
+        wait = due.map_or(60_000, |due| due.at.since(now()).as_millis());
     }
     Ok(())
 }

@@ -120,6 +120,13 @@ pub fn seeds() -> Vec<(String, Vec<u8>)> {
             }
         }
     }
+    seeds.extend(plain_seeds());
+    seeds
+}
+
+/// Inputs for the decoders of plaintext, which recorded traffic does not show.
+fn plain_seeds() -> Vec<(String, Vec<u8>)> {
+    let mut seeds = Vec::new();
     let plain: &[(u8, &str, &[u8])] = &[
         (2, "content-bytes", b"\x81hello"),
         (2, "content-orig", b"\xC1refrefrehello"),

@@ -312,16 +312,17 @@ fn in_session_latencies(flood: u64) -> Vec<u64> {
         ..Options::starved(7)
     };
     let mut world = World::new(options);
+    let send = |len| Op::Send {
+        from: 1,
+        to: 0,
+        len,
+        class: 1,
+        trace: false,
+        secs: 0,
+    };
     // A session between 1 and 0, and the flood comes over another neighbour's link.
     for _ in 0..2 {
-        world.apply(&Op::Send {
-            from: 1,
-            to: 0,
-            len: 20,
-            class: 1,
-            trace: false,
-            secs: 0,
-        });
+        world.apply(&send(20));
         world.apply(&Op::Wait(200));
     }
     assert!(world.in_session() > 0);
@@ -340,14 +341,7 @@ fn in_session_latencies(flood: u64) -> Vec<u64> {
         }
         if ms % 20 == 0 {
             let before = world.houses[1].node.stats().delivered;
-            world.apply(&Op::Send {
-                from: 1,
-                to: 0,
-                len: 200,
-                class: 1,
-                trace: false,
-                secs: 0,
-            });
+            world.apply(&send(200));
             sent += 1;
             let from = world.now;
             while world.houses[1].node.stats().delivered == before {

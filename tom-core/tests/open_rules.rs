@@ -1,8 +1,11 @@
 //! What a node of the open network does with a neighbour that says just what a test makes it say.
 //! Spec: overlay.
 
+mod helpers;
+
 use crate::common::node::Size;
 use crate::common::{EPOCH, Village, Wire, small};
+use helpers::*;
 use tom_core::api::{self, Input, LinkId, Outgoing};
 use tom_core::config::{NetworkSettings, Settings};
 use tom_core::error::DropReason;
@@ -14,132 +17,6 @@ use tom_core::wire::open::{
 use tom_core::wire::{
     Candidate, CandidateList, Candidates, Frame, Handle, Hello, Profile, TooShort,
 };
-
-/// A node that is content with one neighbour.
-fn few() -> NetworkSettings {
-    NetworkSettings::default().wanted(1).most(3)
-}
-
-/// House 0 is an open node; nobody else is there yet.
-fn host(open: NetworkSettings) -> Village {
-    let mut village = Village::new(1);
-    village.keep_sent = true;
-    village.add_with(config(open), small());
-    village
-}
-
-fn config(open: NetworkSettings) -> Settings {
-    Settings::default().open(Some(open))
-}
-
-fn keys(n: u8) -> SoftKeys {
-    SoftKeys::from_seed([n; 32])
-}
-
-fn handle(n: u8) -> Handle {
-    keys(n).public().handle()
-}
-
-fn made(write: impl FnOnce(&mut [u8]) -> Result<usize, TooShort>) -> Vec<u8> {
-    let mut out = vec![0; 4_000];
-    let len = write(&mut out).expect("room");
-    out.truncate(len);
-    out
-}
-
-fn hello(features: u32) -> Vec<u8> {
-    let hello = Hello::new(Profile(3), 65_538, None, features);
-    made(|out| Frame::Hello(hello).emit(out))
-}
-
-/// Somebody dials the host, and says nothing by itself. The host's name of the link.
-fn silent(village: &mut Village, n: u8) -> LinkId {
-    let at = village.add_keyed(Settings::default(), Size::Heap(small()), [n; 32], true);
-    village.houses[at].frozen = true;
-    village.link(at, 0, Wire::default()).1
-}
-
-/// The same, with a greeting.
-fn guest(village: &mut Village, n: u8, features: u32) -> LinkId {
-    let link = silent(village, n);
-    village.inject(0, link, &hello(features));
-    link
-}
-
-/// A guest that is the host's neighbour.
-fn neighbour(village: &mut Village, n: u8) -> LinkId {
-    let link = guest(village, n, 1);
-    say(village, link, Attachment::Ask);
-    assert!(answers(village, link).contains(&(Attachment::Yes as u8)));
-    link
-}
-
-fn say(village: &mut Village, link: LinkId, what: Attachment) {
-    village.inject(0, link, &made(|out| OpenFrame::neighbour(out, what)));
-}
-
-/// The bodies of all frames of a type that the host sent over a link.
-fn told(village: &Village, link: LinkId, ftype: u8) -> Vec<Vec<u8>> {
-    let mut bodies = Vec::new();
-    let sent = village.houses[0].sent.iter().filter(|(to, _)| *to == link);
-    for (_, datagram) in sent {
-        let mut rest = datagram.as_slice();
-        while let [kind, low, high, behind @ ..] = rest {
-            let (body, next) = behind.split_at(usize::from(u16::from_le_bytes([*low, *high])));
-            if *kind == ftype {
-                bodies.push(body.to_vec());
-            }
-            rest = next;
-        }
-    }
-    bodies
-}
-
-/// What the host said about being neighbours.
-fn answers(village: &Village, link: LinkId) -> Vec<u8> {
-    told(village, link, 11).concat()
-}
-
-/// A beat of a node that serves.
-fn beat(n: u8) -> Vec<u8> {
-    let head = BeatHead {
-        time: EPOCH as u32,
-        service: 3,
-        serves: true,
-    };
-    let address = Candidate::V4 {
-        address: [198, 51, n, 1],
-        port: 1,
-    };
-    made(|out| {
-        let mut beat = BeatWriter::start(out, keys(n).public(), head)?;
-        beat.addresses([address].into_iter())?;
-        beat.sign(&keys(n))
-    })
-}
-
-fn peers(of: impl Iterator<Item = u8>) -> Vec<u8> {
-    made(|out| {
-        let mut frame = PeersWriter::start(out, false)?;
-        assert!(of.into_iter().all(|n| frame.push(&beat(n))));
-        frame.finish()
-    })
-}
-
-/// An answer that knows nobody.
-fn nobody(nonce: u32) -> Vec<u8> {
-    made(|out| FoundWriter::start(out, nonce)?.finish(|_| ()))
-}
-
-/// The numbers of the host's questions for a handle.
-fn questions(village: &Village, link: LinkId, target: Handle) -> Vec<u32> {
-    let finds = told(village, link, 14).into_iter();
-    let finds = finds.filter_map(|body| match OpenFrame::parse(14, &body) {
-        Ok(OpenFrame::Find { nonce, handle }) if handle == target => Some(nonce),
-        _ => None,
-    });
-    finds.collect()
-}
 
 /// OVL-1.
 #[test]

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use tom::{Builder, Client, Identity, Peer, State};
+use tom::{Builder, Client, Identity, Peer};
 
 const HERE: ([u8; 4], u16) = ([127, 0, 0, 1], 0);
 
@@ -21,13 +21,11 @@ fn at(client: &Client, addr: SocketAddr) -> Peer {
 
 /// A node without QUIC.
 fn foreign(peers: Vec<(tom::Address, Vec<SocketAddr>)>) -> tom_smol::Client {
-    let settings = tom_smol::Settings {
-        listen: HERE.into(),
-        peers,
-        ..tom_smol::Settings::default()
-    };
+    let settings = tom_smol::Options::default()
+        .listen(HERE.into())
+        .peers(peers);
     let identity = tom_smol::Identity::generate().unwrap();
-    let (client, driver) = tom_smol::Driver::new(identity, settings).unwrap();
+    let (client, driver) = tom_smol::Driver::bind(identity, settings).unwrap();
     tokio::spawn(driver.run());
     client
 }
@@ -49,8 +47,11 @@ async fn a_node_on_both_links_relays_from_one_to_the_other() {
     assert!(there.unwrap().is_delivered());
     assert_eq!(arrived.unwrap().bytes, b"to noise");
     let mut messages = a.messages();
-    let (back, arrived) = tokio::join!(foreign.send(a.address(), "to quic"), messages.next());
-    assert_eq!(back.unwrap(), State::Delivered);
+    let (back, arrived) = tokio::join!(
+        foreign.send_message(a.address(), "to quic"),
+        messages.next()
+    );
+    assert_eq!(back.unwrap(), tom_core::api::MessageState::Delivered);
     assert_eq!(arrived.unwrap().bytes, b"to quic");
     let status = relay.report().await.unwrap();
     assert!(status.stats.forwarded >= 2 && status.links.len() == 2);

@@ -90,13 +90,7 @@ async fn run(
                     SendOutcome::Blocked => {}
                     outcome @ (SendOutcome::Gone | SendOutcome::TooLong) => panic!("{outcome:?}"),
                 }
-                batch.clear();
-                while !batch
-                    .iter()
-                    .any(|event| matches!(event, Event::Writable { .. }))
-                {
-                    assert!(from_events.recv_many(&mut batch, 64).await > 0);
-                }
+                writable(from_events, &mut batch).await;
             }
             // An engine shares its thread; without this the receiver would starve on one core.
             if number % 64 == 0 {
@@ -139,6 +133,16 @@ async fn run(
         delivered,
         cpu: cpu_seconds() - cpu,
         wall: (last - begin).as_secs_f64(),
+    }
+}
+
+async fn writable(events: &mut Events, batch: &mut Vec<Event>) {
+    batch.clear();
+    while !batch
+        .iter()
+        .any(|event| matches!(event, Event::Writable { .. }))
+    {
+        assert!(events.recv_many(batch, 64).await > 0);
     }
 }
 
@@ -214,7 +218,12 @@ async fn bench(quick: bool) {
             figures.push(run(&a, link, &mut a_events, &mut b_events, one, false).await);
         }
     }
-    for (one, figures) in work.iter().zip(&figures) {
+    report(&work, &figures);
+    println!("{:?}", a.link_stats(link).unwrap());
+}
+
+fn report(work: &[Workload], figures: &[Vec<Figure>]) {
+    for (one, figures) in work.iter().zip(figures) {
         let per = f64::from(one.bundled.max(1));
         let rate = |f: &Figure| f64::from(f.delivered) * per / f.cpu.max(0.01);
         let bits = |f: &Figure| f64::from(f.delivered) * one.len as f64 * 8e-9 / f.wall.max(1e-9);
@@ -227,7 +236,6 @@ async fn bench(quick: bool) {
             one.name
         );
     }
-    println!("{:?}", a.link_stats(link).unwrap());
 }
 
 fn main() {

@@ -167,108 +167,26 @@ mod tests {
 
     #[test]
     fn settings_that_cannot_work_are_named() {
-        let base = Config::default;
-        let cases = [
-            (
-                Config {
-                    keep_alive: Duration::from_secs(15),
-                    ..base()
-                },
-                "keep_alive",
-            ),
-            (
-                Config {
-                    keep_alive: Duration::ZERO,
-                    ..base()
-                },
-                "keep_alive",
-            ),
-            (
-                Config {
-                    idle_timeout: Duration::MAX,
-                    ..base()
-                },
-                "idle_timeout",
-            ),
-            (
-                Config {
-                    inbox_bytes: 1000,
-                    ..base()
-                },
-                "inbox_bytes",
-            ),
-            (
-                Config {
-                    inbox_bytes: usize::MAX,
-                    ..base()
-                },
-                "inbox_bytes",
-            ),
-            (
-                Config {
-                    datagram_queue_bytes: 0,
-                    ..base()
-                },
-                "datagram_queue_bytes",
-            ),
-            (
-                Config {
-                    message_queue_bytes: 0,
-                    ..base()
-                },
-                "message_queue_bytes",
-            ),
-            (
-                Config {
-                    datagram_receive_bytes: 0,
-                    ..base()
-                },
-                "datagram_receive_bytes",
-            ),
-            (
-                Config {
-                    window_bytes: 0,
-                    ..base()
-                },
-                "window_bytes",
-            ),
-            (
-                Config {
-                    max_streams: 0,
-                    ..base()
-                },
-                "max_streams",
-            ),
-            (
-                Config {
-                    max_dials: usize::MAX,
-                    ..base()
-                },
-                "max_dials",
-            ),
-            (
-                Config {
-                    max_links: 0,
-                    ..base()
-                },
-                "max_links",
-            ),
-            (
-                Config {
-                    initial_mtu: 500,
-                    ..base()
-                },
-                "initial_mtu",
-            ),
-            (
-                Config {
-                    mtu_ceiling: 1199,
-                    ..base()
-                },
-                "mtu_ceiling",
-            ),
+        type Change = fn(&mut Config);
+        let cases: &[(Change, &str)] = &[
+            (|c| c.keep_alive = Duration::from_secs(15), "keep_alive"),
+            (|c| c.keep_alive = Duration::ZERO, "keep_alive"),
+            (|c| c.idle_timeout = Duration::MAX, "idle_timeout"),
+            (|c| c.inbox_bytes = 1000, "inbox_bytes"),
+            (|c| c.inbox_bytes = usize::MAX, "inbox_bytes"),
+            (|c| c.datagram_queue_bytes = 0, "datagram_queue_bytes"),
+            (|c| c.message_queue_bytes = 0, "message_queue_bytes"),
+            (|c| c.datagram_receive_bytes = 0, "datagram_receive_bytes"),
+            (|c| c.window_bytes = 0, "window_bytes"),
+            (|c| c.max_streams = 0, "max_streams"),
+            (|c| c.max_dials = usize::MAX, "max_dials"),
+            (|c| c.max_links = 0, "max_links"),
+            (|c| c.initial_mtu = 500, "initial_mtu"),
+            (|c| c.mtu_ceiling = 1199, "mtu_ceiling"),
         ];
-        for (config, setting) in cases {
+        for (change, setting) in cases {
+            let mut config = Config::default();
+            change(&mut config);
             let error = config.check().unwrap_err();
             assert_eq!(error.kind(), io::ErrorKind::InvalidInput);
             assert!(error.to_string().contains(setting), "{setting}: {error}");

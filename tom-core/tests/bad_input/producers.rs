@@ -1,5 +1,8 @@
 //! What produces each drop reason.
 
+mod helpers;
+
+use helpers::*;
 use tom_core::api::{LinkId, Verdict};
 use tom_core::error::DropReason;
 use tom_core::stats::Stats;
@@ -19,6 +22,20 @@ const HELLO: &[u8] = b"\x81hello";
 
 /// Every reason with its producer.
 pub fn table() -> Vec<(DropReason, Producer)> {
+    [
+        parsing(),
+        forwarding(),
+        links(),
+        decryption(),
+        capacity(),
+        zero_rtt(),
+        answers(),
+        hints(),
+    ]
+    .concat()
+}
+
+fn parsing() -> Vec<(DropReason, Producer)> {
     vec![
         (DropReason::Truncated, || told(&[2, 0])),
         (DropReason::BadLength, || told(&[2, 50, 0, 1])),
@@ -44,6 +61,11 @@ pub fn table() -> Vec<(DropReason, Producer)> {
         }),
         // A read receipt about half a message.
         (DropReason::BadContent, || shot(Shot::new(&[2, 1]))),
+    ]
+}
+
+fn forwarding() -> Vec<(DropReason, Producer)> {
+    vec![
         (DropReason::Expired, || {
             shot(Shot {
                 expiry: EPOCH as u32 - 301,
@@ -87,6 +109,11 @@ pub fn table() -> Vec<(DropReason, Producer)> {
             }
             stats(&lab)
         }),
+    ]
+}
+
+fn links() -> Vec<(DropReason, Producer)> {
+    vec![
         (DropReason::UnknownLink, || {
             let mut lab = near();
             lab.tell(LinkId(99), &[8, 2, 0, 0, 0]);
@@ -116,6 +143,11 @@ pub fn table() -> Vec<(DropReason, Producer)> {
             }
             stats(&lab)
         }),
+    ]
+}
+
+fn decryption() -> Vec<(DropReason, Producer)> {
+    vec![
         (DropReason::BadSeal, || {
             let mut lab = near();
             let (mut seal, _) = Forger::new(2).seal(lab.a.public(), Shot::new(HELLO));
@@ -165,6 +197,11 @@ pub fn table() -> Vec<(DropReason, Producer)> {
                 lab.tell(NEAR, &framed(&session.data(64 * 17, HELLO, false)));
             })
         }),
+    ]
+}
+
+fn capacity() -> Vec<(DropReason, Producer)> {
+    vec![
         (DropReason::SealBudget, || {
             let mut lab = near();
             let mut forger = Forger::new(2);
@@ -207,6 +244,11 @@ pub fn table() -> Vec<(DropReason, Producer)> {
             }
             stats(&lab)
         }),
+    ]
+}
+
+fn zero_rtt() -> Vec<(DropReason, Producer)> {
+    vec![
         (DropReason::UnknownKid, || {
             shot(Shot {
                 kid: 1,
@@ -246,6 +288,11 @@ pub fn table() -> Vec<(DropReason, Producer)> {
         (DropReason::UnknownContent, || {
             shot(Shot::new(&[0x80 | 0x3F, 1]))
         }),
+    ]
+}
+
+fn answers() -> Vec<(DropReason, Producer)> {
+    vec![
         (DropReason::RespUnknown, || {
             let mut lab = near();
             lab.tell(
@@ -297,6 +344,11 @@ pub fn table() -> Vec<(DropReason, Producer)> {
                 }
             })
         }),
+    ]
+}
+
+fn hints() -> Vec<(DropReason, Producer)> {
+    vec![
         (DropReason::NackUnknown, || {
             let mut lab = near();
             lab.tell(NEAR, &forger::nack(Reference([5; 8]), NackCode::Full));
@@ -350,127 +402,4 @@ pub fn table() -> Vec<(DropReason, Producer)> {
         }),
         (DropReason::StaleBeat, || beat(EPOCH - 1_501, |_| {})),
     ]
-}
-
-fn stats(lab: &Lab) -> Stats {
-    crate::tape::check_tables(&lab.a);
-    lab.a.stats().clone()
-}
-
-/// A node with one neighbour.
-fn near() -> Lab {
-    let mut lab = Lab::with(|_| {});
-    lab.link(NEAR, *Forger::new(1).public());
-    lab
-}
-
-/// A node with one neighbour on each side, the far one being the node envelopes are for.
-fn between() -> Lab {
-    let mut lab = near();
-    lab.link(FAR, public(3));
-    lab
-}
-
-fn told(datagram: &[u8]) -> Stats {
-    let mut lab = near();
-    lab.tell(NEAR, datagram);
-    stats(&lab)
-}
-
-/// A good one-shot with one byte of its header changed.
-fn header(at: usize, to: u8) -> Stats {
-    let mut lab = near();
-    let (mut seal, _) = Forger::new(2).seal(lab.a.public(), Shot::new(HELLO));
-    seal[at] = to;
-    lab.tell(NEAR, &framed(&seal));
-    stats(&lab)
-}
-
-fn shot(shot: Shot<'_>) -> Stats {
-    let mut lab = near();
-    let (seal, _) = Forger::new(2).seal(lab.a.public(), shot);
-    lab.tell(NEAR, &framed(&seal));
-    stats(&lab)
-}
-
-/// An envelope on its way through the node, changed, that many times.
-fn passing(change: impl Fn(&mut Vec<u8>), times: usize) -> Stats {
-    let mut lab = between();
-    let (mut seal, _) = Forger::new(2).seal(&public(3), Shot::new(HELLO));
-    change(&mut seal);
-    for _ in 0..times {
-        lab.tell(NEAR, &framed(&seal));
-    }
-    stats(&lab)
-}
-
-/// The node and a hand-made peer with a session.
-fn in_session(then: impl Fn(&mut Lab, &Session)) -> Stats {
-    let mut lab = Lab::with(|_| {});
-    let mut peer = Forger::new(1);
-    lab.link(NEAR, *peer.public());
-    let to = *lab.a.public();
-    let (seal, initiator) = peer.seal(
-        &to,
-        Shot {
-            offer: Some(Sid([7; 4])),
-            ..Shot::new(HELLO)
-        },
-    );
-    lab.tell(NEAR, &framed(&seal));
-    let resp = lab.caught(Kind::Resp).pop().expect("an answer");
-    let session = peer.establish(&to, &initiator, &resp[27..]);
-    then(&mut lab, &session);
-    stats(&lab)
-}
-
-/// The node has sent a one-shot to a hand-made peer.
-fn asked(then: impl Fn(&mut Lab, &[u8], &Forger)) -> Stats {
-    let mut lab = Lab::with(|_| {});
-    let peer = Forger::new(1);
-    lab.link(NEAR, *peer.public());
-    let (_, envelope) = lab.send_sealed(peer.public(), b"first");
-    then(&mut lab, &envelope, &peer);
-    stats(&lab)
-}
-
-impl Lab {
-    fn send_somewhere(&mut self, to: &tom_core::identity::PublicKey) {
-        let verdict = self.feed(OwnedInput::Send {
-            to: *to,
-            payload: vec![1],
-            lifetime: None,
-            class: tom_core::wire::Class::Normal,
-            trace: false,
-        });
-        assert!(matches!(verdict, Verdict::Accepted(Some(_))), "{verdict:?}");
-    }
-}
-
-/// An open node is told to keep a beat signed at `time`, with this change made to it.
-fn beat(time: u64, change: impl FnOnce(&mut Vec<u8>)) -> Stats {
-    let mut lab = Lab::new(Options {
-        open: true,
-        ..Options::starved(9)
-    });
-    lab.link(NEAR, public(1));
-    let head = BeatHead {
-        time: time as u32,
-        service: 3,
-        serves: true,
-    };
-    let mut out = [0; 600];
-    let beat = BeatWriter::start(&mut out, &public(2), head).expect("room");
-    let len = beat.sign(&keys(2)).expect("room");
-    let mut beat = out[..len].to_vec();
-    change(&mut beat);
-    let len = OpenFrame::keep(&mut out, &beat).expect("room");
-    lab.tell(NEAR, &out[..len]);
-    stats(&lab)
-}
-
-fn frame(frame: &Frame<'_>) -> Vec<u8> {
-    let mut out = [0; 64];
-    let len = frame.emit(&mut out).expect("room");
-    out[..len].to_vec()
 }

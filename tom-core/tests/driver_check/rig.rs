@@ -1,5 +1,7 @@
 //! A driver in memory, on a clock of its own, with a switch for each way to get it wrong.
 
+mod outputs;
+
 use std::collections::{BTreeMap, VecDeque};
 
 use tom_core::api::{
@@ -219,128 +221,6 @@ impl Rig {
             self.drain(at, &mut house, now, u32::MAX);
         }
         self.houses[at] = Some(house);
-    }
-
-    /// One record for each millisecond.
-    fn write(&mut self, at: usize, house: &mut House) {
-        let next = match self.fault {
-            Fault::WritesOutOfOrder => house.writes.pop_back(),
-            _ => house.writes.pop_front(),
-        };
-        match next {
-            Some(Some((key, version, bytes))) => {
-                self.first[at]
-                    .entry(key)
-                    .or_insert_with(|| (version, bytes.clone()));
-                self.disks[at].insert(key, (version, bytes));
-                let version = version + u32::from(self.fault == Fault::WrongVersion);
-                if self.fault != Fault::NeverPersists {
-                    house.todo.push_back(Todo::Persisted(key, version));
-                }
-            }
-            Some(None) => {
-                if let Some(key) = house.forgets.pop_front() {
-                    self.disks[at].remove(&key);
-                    self.first[at].remove(&key);
-                }
-            }
-            None => {}
-        }
-    }
-
-    /// Feeds one input, and again after draining if there was no room.
-    fn offer(&mut self, at: usize, house: &mut House, now: u64, mut todo: Todo) {
-        for _ in 0..8 {
-            let refused = Verdict::Refused(Refusal::Backpressure);
-            if feed(&mut house.node, Instant::from_millis(now), &mut todo) != refused {
-                return;
-            }
-            if self.fault == Fault::LosesRefused {
-                return;
-            }
-            self.drain(at, house, now, u32::MAX);
-        }
-        panic!("no room though nothing waits");
-    }
-
-    fn drain(&mut self, at: usize, house: &mut House, now: u64, most: u32) {
-        let fault = self.fault;
-        let mut buf = std::mem::take(&mut house.buf);
-        for _ in 0..most {
-            let output = match house.node.poll_output(&mut buf) {
-                Ok(Some(output)) => output,
-                Ok(None) | Err(_) => break,
-            };
-            match output {
-                Output::Transmit(transmit) => {
-                    house.serial += 1;
-                    if fault == Fault::JoinsDatagrams && house.serial.is_multiple_of(5) {
-                        house.joined = transmit.bytes.to_vec();
-                        continue;
-                    }
-                    if fault == Fault::WrongTicket && house.serial.is_multiple_of(20) {
-                        let mut ticket = transmit.ticket;
-                        ticket.number += 1_000_000;
-                        let result = SendResult::Failed;
-                        let now = Instant::from_millis(now);
-                        house.node.handle_input(now, Input::Sent { ticket, result });
-                        continue;
-                    }
-                    if house.link != Some(transmit.link) {
-                        let (ticket, result) = (transmit.ticket, SendResult::Failed);
-                        let now = Instant::from_millis(now);
-                        house.node.handle_input(now, Input::Sent { ticket, result });
-                        continue;
-                    }
-                    if house.room == 0 {
-                        house.stuck = Some(transmit.bytes.to_vec());
-                        feed(
-                            &mut house.node,
-                            Instant::from_millis(now),
-                            &mut Todo::Blocked(transmit.link),
-                        );
-                        continue;
-                    }
-                    house.room -= 1;
-                    let mut bytes = std::mem::take(&mut house.joined);
-                    bytes.extend_from_slice(transmit.bytes);
-                    self.line[1 - at].push_back((self.now + 5, bytes));
-                }
-                Output::Dial { peer, .. } => match fault {
-                    Fault::IgnoresDial => {}
-                    Fault::BelievesAnyone => {
-                        self.links += 1;
-                        let link = LinkId(self.links);
-                        house.todo.push_back(Todo::Up(link, peer, true));
-                    }
-                    _ => house.todo.push_back(Todo::DialFailed(peer)),
-                },
-                Output::Deliver(delivery) => {
-                    if fault != Fault::LosesDeliveries {
-                        house.delivered.push(delivery.payload.to_vec());
-                    }
-                    let mut id = delivery.id;
-                    if fault == Fault::TakesWhatNeverCame {
-                        id.sender = Handle([7; 8]);
-                        id.reference = Reference([7; 8]);
-                    }
-                    if fault != Fault::NeverTakes {
-                        house.todo.push_back(Todo::Taken(id));
-                    }
-                }
-                Output::Persist(record) => {
-                    let all = (record.key, record.version, record.bytes.to_vec());
-                    house.writes.push_back(Some(all));
-                }
-                Output::Forget(key) => {
-                    house.writes.push_back(None);
-                    house.forgets.push_back(key);
-                }
-                Output::Close(_) | Output::Notify(_) | Output::Heard { .. } => {}
-                _ => panic!("a variant that this test does not know"),
-            }
-        }
-        house.buf = buf;
     }
 }
 

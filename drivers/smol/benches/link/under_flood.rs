@@ -178,7 +178,11 @@ pub(crate) fn run(turns: u32, secs: f64) {
     }
     relay.child.kill().unwrap();
     relay.child.wait().unwrap();
-    let [goodput, tail, pace, cost] = [goodput, tail, pace, cost].map(median);
+    let answers = f64::from(flood.back.0) / f64::from(flood.sent);
+    report([goodput, tail, pace, cost].map(median), answers);
+}
+
+fn report([goodput, tail, pace, cost]: [f64; 4], answers: f64) {
     line(
         "forged INITs per second",
         &format!("{pace:.0}"),
@@ -191,7 +195,6 @@ pub(crate) fn run(turns: u32, secs: f64) {
         "-",
         true,
     );
-    let answers = f64::from(flood.back.0) / f64::from(flood.sent);
     line(
         "  of them answered",
         &format!("{:.0} %", answers * 100.0),

@@ -78,24 +78,7 @@ impl<K: Keys> Endpoint<K> {
             self.outgoing.push(path, init);
         }
         let heard = heard?;
-        let lost = match clear {
-            Packet::Init { .. } | Packet::Init2 { .. } => {
-                peer.asked_from = Some(path);
-                false
-            }
-            Packet::Resp { to, .. } => {
-                let lost = peer.was_answered(now);
-                peer.heard(now, path, to, 0);
-                lost
-            }
-            Packet::Data { to, n } => {
-                let first = peer.answered.take_if(|name| *name == to).is_some();
-                let lost = first && peer.was_confirmed(now, to);
-                peer.heard(now, path, to, n);
-                lost
-            }
-            Packet::Cookie { .. } | _ => false,
-        };
+        let lost = update_peer(peer, now, path, clear);
         self.settle(at, lost);
         let live = self.peers.get(at).and_then(|peer| peer.live);
         Ok(match (heard, live) {
@@ -161,4 +144,26 @@ fn source(remote: SocketAddr) -> [u8; 18] {
         .zip(parts)
         .for_each(|(to, from)| *to = from);
     bytes
+}
+
+/// Updates a peer after an authenticated packet. Returns true if one end lost the previous session.
+fn update_peer(peer: &mut Peer, now: Instant, path: Path, clear: Packet) -> bool {
+    match clear {
+        Packet::Init { .. } | Packet::Init2 { .. } => {
+            peer.asked_from = Some(path);
+            false
+        }
+        Packet::Resp { to, .. } => {
+            let lost = peer.was_answered(now);
+            peer.heard(now, path, to, 0);
+            lost
+        }
+        Packet::Data { to, n } => {
+            let first = peer.answered.take_if(|name| *name == to).is_some();
+            let lost = first && peer.was_confirmed(now, to);
+            peer.heard(now, path, to, n);
+            lost
+        }
+        Packet::Cookie { .. } | _ => false,
+    }
 }

@@ -1,0 +1,255 @@
+//! Carries out the nodes' outputs and advances time.
+
+use super::*;
+
+impl Village {
+    /// What waited for a slow disk becomes durable.
+    pub fn flush(&mut self, house: usize) {
+        for change in std::mem::take(&mut self.houses[house].waiting) {
+            match change {
+                Waiting::Write(key, version, bytes) => {
+                    self.houses[house].store.insert(key, (version, bytes));
+                    let ok = true;
+                    self.input(house, Input::Persisted { key, version, ok });
+                }
+                Waiting::Forget(key) => {
+                    self.houses[house].store.remove(&key);
+                }
+            }
+        }
+    }
+
+    pub(super) fn drain(&mut self, house: usize) {
+        let mut buf = vec![0; 70_000];
+        loop {
+            let now = self.now;
+            let mut answer: Option<Answer> = None;
+            match self.houses[house]
+                .node
+                .poll_output(&mut buf)
+                .expect("a long buffer")
+            {
+                None => break,
+                Some(Output::Transmit(transmit)) => {
+                    let (link, bytes) = (transmit.link, transmit.bytes.to_vec());
+                    self.transmit(house, link, bytes);
+                }
+                Some(Output::Deliver(delivery)) => {
+                    let received = Received {
+                        at: now,
+                        id: delivery.id,
+                        from: delivery.from,
+                        payload: delivery.payload.to_vec(),
+                        in_session: delivery.in_session,
+                        path: delivery.declared_path.to_vec(),
+                    };
+                    self.houses[house].received.push(received);
+                    if self.houses[house].takes {
+                        answer = Some(Answer::Taken(delivery.id));
+                    }
+                }
+                Some(Output::Heard { payload, .. }) => {
+                    self.houses[house].heard.push((now, payload.to_vec()));
+                }
+                Some(Output::Notify(event)) => self.houses[house].events.push((now, event)),
+                Some(Output::Dial { peer, .. }) => {
+                    self.houses[house].dials.push(peer);
+                    let other = self.houses.iter().position(|house| house.key == peer);
+                    match (self.dial, other) {
+                        (Some(after), Some(other))
+                            if !self.houses[other].hidden && !self.houses[other].frozen =>
+                        {
+                            self.pending_dials.push((now.plus(after), house, other));
+                        }
+                        _ => answer = Some(Answer::DialFailed(peer)),
+                    }
+                }
+                Some(Output::Close(link)) => self.close(house, link),
+                Some(Output::Persist(record)) => {
+                    let (key, version, bytes) = (record.key, record.version, record.bytes.to_vec());
+                    answer = self.persist(house, key, version, bytes);
+                }
+                Some(Output::Forget(key)) => match self.houses[house].disk {
+                    Disk::Works | Disk::Fails => {
+                        self.houses[house].store.remove(&key);
+                    }
+                    Disk::Slow => self.houses[house].waiting.push(Waiting::Forget(key)),
+                },
+                Some(_) => panic!("a variant that this test does not know"),
+            }
+            let input = match answer {
+                None => continue,
+                Some(Answer::Taken(id)) => Input::Taken(id),
+                Some(Answer::DialFailed(peer)) => Input::Link(LinkEvent::DialFailed { peer }),
+                Some(Answer::Persisted(key, version, ok)) => Input::Persisted { key, version, ok },
+            };
+            self.houses[house].node.handle_input(now, input);
+        }
+    }
+
+    fn close(&mut self, house: usize, link: LinkId) {
+        if let Some(end) = self.ends.remove(&(house, link.0)) {
+            self.ends.remove(&(end.house, end.link.0));
+            let down = |link| Input::Link(LinkEvent::Down { link });
+            self.houses[house].node.handle_input(self.now, down(link));
+            self.houses[end.house]
+                .node
+                .handle_input(self.now, down(end.link));
+            self.drain(end.house);
+        }
+    }
+
+    fn persist(
+        &mut self,
+        house: usize,
+        key: RecordKey,
+        version: u32,
+        bytes: Vec<u8>,
+    ) -> Option<Answer> {
+        let house = &mut self.houses[house];
+        house.persisted.push((key, bytes.clone()));
+        match house.disk {
+            Disk::Works => {
+                house.store.insert(key, (version, bytes));
+                Some(Answer::Persisted(key, version, true))
+            }
+            Disk::Slow => {
+                house.waiting.push(Waiting::Write(key, version, bytes));
+                None
+            }
+            // Refused once per record: a driver that says so at once, each time, would never end.
+            Disk::Fails => None,
+        }
+    }
+
+    fn transmit(&mut self, house: usize, link: LinkId, mut bytes: Vec<u8>) {
+        if self.keep_sent {
+            self.houses[house].sent.push((link, bytes.clone()));
+        }
+        if self.houses[house].frozen {
+            return;
+        }
+        if self.houses[house].swallows {
+            wire::lose_envelopes(&mut bytes, wire::carries);
+        }
+        self.fly(house, link, bytes);
+    }
+
+    fn fly(&mut self, house: usize, link: LinkId, mut bytes: Vec<u8>) {
+        let Some(end) = self.ends.get(&(house, link.0)).copied() else {
+            return;
+        };
+        if !end.up || self.rng.below(100) < end.wire.loss_percent {
+            return;
+        }
+        if let Some(meddler) = &mut self.meddler {
+            meddler(house, end.house, &mut bytes);
+        }
+        if bytes.is_empty() {
+            return;
+        }
+        let copies = if self.rng.below(100) < end.wire.dup_percent {
+            2
+        } else {
+            1
+        };
+        for _ in 0..copies {
+            let jitter = self.rng.below(end.wire.jitter_ms + 1);
+            let at = self
+                .now
+                .plus(end.wire.delay)
+                .plus(Span::from_millis(jitter));
+            self.number += 1;
+            self.air
+                .insert((at, self.number), (end.house, end.link, bytes.clone()));
+        }
+    }
+
+    /// The next moment anything happens.
+    pub(super) fn next(&self) -> Option<Instant> {
+        let air = self.air.keys().next().map(|(at, _)| *at);
+        let dial = self.pending_dials.iter().map(|(at, _, _)| *at).min();
+        let nodes = self.houses.iter().filter(|house| !house.frozen);
+        let deadline = nodes
+            .filter_map(|house| house.node.next_deadline())
+            .map(|d| d.at)
+            .min();
+        [air, dial, deadline].into_iter().flatten().min()
+    }
+
+    /// Runs for a time, jumping from moment to moment.
+    pub fn run(&mut self, span: Span) {
+        let end = self.now.plus(span);
+        while let Some(next) = self.next().filter(|next| *next <= end) {
+            self.go_to(next);
+            self.step();
+        }
+        self.now = end;
+    }
+
+    /// Runs until `done` or the time is over; says how long it took.
+    pub fn run_until(&mut self, span: Span, mut done: impl FnMut(&Self) -> bool) -> Option<Span> {
+        let start = self.now;
+        let end = start.plus(span);
+        loop {
+            if done(self) {
+                return Some(self.now.since(start));
+            }
+            let Some(next) = self.next().filter(|next| *next <= end) else {
+                self.now = end;
+                return None;
+            };
+            self.go_to(next);
+            self.step();
+        }
+    }
+
+    /// Runs until a message is proven.
+    pub fn run_until_delivered(&mut self, house: usize, id: MessageId, span: Span) -> Option<Span> {
+        self.run_until(span, |v| v.is_delivered(house, id))
+    }
+
+    fn go_to(&mut self, next: Instant) {
+        self.still = if next > self.now { 0 } else { self.still + 1 };
+        assert!(
+            self.still < 10_000,
+            "the time stands still at {:?}",
+            self.now
+        );
+        self.now = self.now.max(next);
+    }
+
+    fn step(&mut self) {
+        while let Some(entry) = self.air.first_entry() {
+            if entry.key().0 > self.now {
+                break;
+            }
+            let (house, link, mut bytes) = entry.remove();
+            self.delivered_bytes += bytes.len() as u64;
+            if self.houses[house].frozen || !self.ends.contains_key(&(house, link.0)) {
+                continue;
+            }
+            let bytes = bytes.as_mut_slice();
+            self.input(house, Input::Datagram { link, bytes });
+        }
+        let due: Vec<_> = self
+            .pending_dials
+            .iter()
+            .copied()
+            .filter(|(at, _, _)| *at <= self.now)
+            .collect();
+        self.pending_dials.retain(|(at, _, _)| *at > self.now);
+        for (_, from, to) in due {
+            self.link(from, to, Wire::default());
+        }
+        for house in 0..self.houses.len() {
+            let due = self.houses[house]
+                .node
+                .next_deadline()
+                .is_some_and(|d| d.at <= self.now);
+            if due && !self.houses[house].frozen {
+                self.input(house, Input::Tick);
+            }
+        }
+    }
+}
