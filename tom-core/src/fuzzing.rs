@@ -1,5 +1,5 @@
-//! Thin doors for the fuzz targets to what is private. Only with the feature `fuzzing`; not part of
-//! the crate's promises.
+//! Exposes private parts to the fuzz targets. It needs the feature `fuzzing` and is not a stable
+//! API.
 
 use crate::crypto::{Key, Tom1};
 use crate::error::DropReason;
@@ -34,22 +34,22 @@ impl Receiver {
         self.0.widen(n16)
     }
 
-    /// Receives a counter whose message authenticated; false when it cannot be.
+    /// Marks an authenticated counter as received. Returns `false` if it cannot be received.
     pub fn commit(&mut self, n: u32, now: Instant) -> bool {
         self.0.commit::<Tom1>(n, now)
     }
 
-    /// Gives up what stayed open too long.
+    /// Forgets epochs whose gaps are too old.
     pub fn expire(&mut self, now: Instant) {
         self.0.expire(now);
     }
 
-    /// Writes the chain; its length.
+    /// Writes the chain and returns its length.
     pub fn export(&self, now: Instant, out: &mut [u8]) -> Option<usize> {
         self.0.export(now, out)
     }
 
-    /// Reads a chain; `None` when the bytes are no record of one.
+    /// Reads a chain. Returns `None` if the record is invalid.
     #[must_use]
     pub fn import(bytes: &[u8], now: Instant) -> Option<Self> {
         RxChain::import(bytes, now).map(Self)
@@ -72,7 +72,7 @@ impl Sender {
         self.0.take::<Tom1>().map(|(n, key)| (n, *key.as_bytes()))
     }
 
-    /// Jumps ahead; false when that is too far.
+    /// Skips ahead. Returns `false` if that is too far.
     pub fn skip_to(&mut self, n: u32) -> bool {
         self.0.skip_to::<Tom1>(n)
     }

@@ -1,14 +1,16 @@
 //! ToM, The Open Messaging: bytes from A to B without a server.
 //!
-//! B is a public key. A message is sealed for it, crosses whatever neighbours there are, and counts as
-//! delivered when B itself has acknowledged it and not before. This crate is the protocol as a state
-//! machine: [`Node`] does no I/O, reads no clock and draws no randomness. It is told what happened and
-//! says what to do; a *driver* does it. `no_std`, no allocator needed, no `unsafe`. Not audited.
+//! B is a public key. A message is sealed to it, travels through any relays, and counts as
+//! delivered only when B acknowledges it. This crate is the protocol as a state machine. A [`Node`]
+//! does no I/O, reads no clock and draws no randomness. A *driver* tells it what happened and
+//! carries out its outputs. The crate is `no_std`, needs no allocator and has no `unsafe`. It has
+//! not been audited.
 //!
 //! # The run loop
 //!
-//! All there is to a driver: three calls, here over one link. Who is at its other end must be proven: by
-//! QUIC, by [`link`], by a cable nobody else can hold.
+//! A driver feeds inputs, polls outputs and sleeps until the deadline. This one serves one link.
+//! The link's other end must be authenticated, for example by QUIC, by [`link`] or by a private
+//! cable.
 //!
 //! ```
 //! use std::{io, net::UdpSocket, time};
@@ -64,55 +66,72 @@
 //! # drive(&mut alice, LinkId(1), &at_a, delivered).unwrap();
 //! ```
 //!
-//! [`Node::handle_input`] takes every [`Input`](api::Input); the typed calls above each build one. Runnable:
-//! `examples/two_nodes.rs` without any I/O, `examples/custom_io.rs` over pipes, `examples/firmware` on a
-//! Cortex-M4 without an allocator. Ready drivers: `tom-quinn` (QUIC), `tom` (the node for computers).
-//! Yours can be checked: `driver_check`, behind the feature `driver-check`, names the rule it breaks.
+//! [`Node::handle_input`] accepts every [`Input`](api::Input), and the typed calls above are
+//! shortcuts for it. For complete programs, see `examples/two_nodes.rs` (no I/O),
+//! `examples/custom_io.rs` (pipes) and `examples/firmware` (a Cortex-M4 without an allocator). The
+//! crates `tom-quinn` (QUIC) and `tom` (the node for computers) are ready-made drivers. To test
+//! your own, use `driver_check` with the feature `driver-check`.
 //!
 //! # The contract
 //!
-//! Seven clauses; `tests/contract.rs` has a property over random inputs for each.
+//! The node makes seven guarantees. `tests/contract.rs` has a property test for each.
 //!
-//! 1. *Any order is safe.* Inputs before draining are legal; when the outbox lacks room the input is refused or dropped with `Backpressure` and nothing else changes.
-//! 2. *An empty outbox always has room for one input* (a compile-time relation between capacities).
-//! 3. *Progress*: after a drained `handle(now, Tick)`, `deadline()` is `None` or later than `now`.
-//! 4. *Completeness*: waking only at deadlines yields the same outputs as waking every millisecond.
-//! 5. *Monotone*: a `now` earlier than the last one counts as the last one, and is counted.
-//! 6. *Bounded work*: `handle` is bounded by the capacities, `poll` encodes one datagram.
-//! 7. *Purity*: storage, seed and tape determine every output byte.
+//! 1. *Any order is safe.* You may feed inputs before draining. If the output queues lack room, the
+//!    input is refused or dropped with `Backpressure`, and nothing else changes.
+//! 2. *A drained node always has room for one input.* The capacities are checked for this at
+//!    compile time.
+//! 3. *Progress.* After a `Tick` at `now` and a drain, the deadline is `None` or later than `now`.
+//! 4. *Completeness.* Waking only at deadlines gives the same outputs as waking every millisecond.
+//! 5. *Monotonic time.* A `now` earlier than the last one is treated as the last one, and counted.
+//! 6. *Bounded work.* The capacities bound the work per input, and a poll encodes one datagram.
+//! 7. *Determinism.* The storage, the seed and the inputs determine every output byte.
 //!
-//! Two notes. One tick works on at most 64 entries: when more are due at one moment, clause 3 holds after
-//! as many rounds of tick and drain as it takes to get through them, and one. And `Heap` storage checks
-//! the relation of clause 2 when the node is built, since its capacities are known only then.
+//! One tick processes at most 64 entries. If more are due at once, clause 3 holds after enough
+//! rounds of tick and drain to process them, plus one. With `Heap` storage, clause 2 is checked
+//! when the node is built, because the capacities are not known earlier.
 //!
 //! # Errors, by whose fault
 //!
-//! | what | whose | afterwards |
+//! | type | whose fault | effect |
 //! |---|---|---|
 //! | [`ConfigError`](error::ConfigError) | the configuration's | nothing was built |
 //! | [`Refusal`](error::Refusal) | the caller's, or there is no room yet | nothing changed |
 //! | [`DropReason`](error::DropReason) | the network's | counted under its number; each says what changed |
 //! | [`Event::Bug`](api::Event::Bug) | ours | the input was dropped; tests panic instead |
 //!
-//! Bytes from the network never make `handle` fail.
+//! Bytes from the network never cause an error.
 //!
 //! # Map
 //!
 //! | module | what is in it |
 //! |---|---|
-//! | [`node`], [`api`] | the state machine, what goes in, what comes out |
+//! | [`node`], [`api`] | the state machine, its inputs and its outputs |
 //! | [`config`], [`storage`] | its settings; its memory, in arrays or on the heap, sized once |
 //! | [`identity`] | keys, addresses `tom1...` |
-//! | [`time`], [`entropy`] | moments and seeds, both given by the driver |
-//! | `tape` (with `alloc`) | inputs that own their bytes: a run as data |
-//! | [`error`], [`stats`], [`report`], [`invariant`] | faults, counters, the way a message took |
-//! | [`link`] | a link for any medium that carries packets: Noise IK, beside the node |
-//! | [`wire`], [`crypto`] | every byte on the wire; every cryptographic step, with explicit secrets |
-//! | [`bounded`] | the containers: nothing grows, full is an ordinary answer |
+//! | [`time`], [`entropy`] | instants and seeds, both from the driver |
+//! | `tape` (with `alloc`) | inputs that own their bytes, to record and replay a run |
+//! | [`error`], [`stats`], [`report`], [`invariant`] | faults, counters, a message's path |
+//! | [`link`] | an authenticated link over any packet medium, independent of the node |
+//! | [`wire`], [`crypto`] | the wire format and the cryptography, usable without a node |
+//! | [`bounded`] | containers of fixed capacity |
 //!
-//! Behind them, not public: `session` (end-to-end keys), `delivery` (the truth about each message) and
-//! `routing` (which neighbour is next), which do not know each other; `dispatch` is the only place where
-//! they meet. The protocol itself is written down in `spec/`, rule by rule; code cites its chapters.
+//! The protocol's logic is private, with one folder per concern: `session` (end-to-end keys),
+//! `delivery` (the state of each message), `routing` (the next hop), `neighbour` (HELLO, PING and
+//! time) and `open` (overlay, broadcast, custody and prekeys). `dispatch` passes inputs to them and
+//! connects them. `src/concern.rs` defines what each concern offers, and which lower concerns it may
+//! borrow. The code cites the chapters and rules of the specification in `spec/`.
+//!
+//! # Features
+//!
+//! | feature | adds |
+//! |---|---|
+//! | `records` (default) | durable nodes |
+//! | `relay` (default) | forwarding for other nodes |
+//! | `heap` | tables on the heap, sized at run time |
+//! | `open` | the open network: lookups, broadcasts, custody and prekeys; implies `heap` |
+//! | `alloc` | both `heap` and `open` |
+//! | `tables` | precomputed curve tables, which are faster but take more flash |
+//! | `driver-check` | the test kit for drivers |
 #![no_std]
 #![cfg_attr(
     not(feature = "open"),

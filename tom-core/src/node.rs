@@ -1,4 +1,4 @@
-//! The node: a state machine that is told what happens and says what to do.
+//! The node: a state machine that turns inputs into outputs.
 
 use core::marker::PhantomData;
 
@@ -26,8 +26,8 @@ use crate::wire::{Handle, MAX_FRAMED_ENVELOPE, MessageId};
 /// `S` is where its tables live, `K` holds its identity, `C` is the cipher suite. It does no I/O and
 /// reads no clock; see the crate's documentation for the contract. Spec: driver.
 ///
-/// Not `Clone`: a copy would spend the same counters and draw the same secrets. A simulator takes
-/// snapshots and goes on from them, so with feature `sim-suites` it is.
+/// A clone would reuse counters and secrets. So a node is `Clone` only with the feature
+/// `sim-suites`, for the simulator's snapshots.
 #[derive(Debug)]
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Node<S: Storage, K: Keys = SoftKeys, C: Suite = Tom1> {
@@ -54,7 +54,7 @@ impl<S: Storage, K: Keys> Node<S, K, Tom1> {
     /// Builds a node with the protocol's own cipher suite.
     ///
     /// # Errors
-    /// The configuration or the storage's capacities break a rule; nothing was built.
+    /// The settings or the storage's capacities are invalid.
     pub fn with_settings(
         storage: S,
         keys: K,
@@ -70,7 +70,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// Builds a node with a given cipher suite. `seed` must be fresh at every start.
     ///
     /// # Errors
-    /// The configuration or the storage's capacities break a rule; nothing was built.
+    /// The settings or the storage's capacities are invalid.
     pub fn build(
         mut storage: S,
         keys: K,
@@ -137,9 +137,9 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         }
     }
 
-    /// Tells the node what happened. The only way anything changes.
+    /// Tells the node what happened. Every input goes through this call.
     ///
-    /// `now` earlier than the last one counts as the last one.
+    /// A `now` earlier than the last one is treated as the last one.
     pub fn handle_input(&mut self, now: Instant, input: Input<'_>) -> Verdict {
         #[cfg(feature = "driver-check")]
         if let Some(verdict) = self.slot.enter(now, &input) {
@@ -171,7 +171,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// Spec DRV-9.
     ///
     /// # Errors
-    /// `buf` is shorter than [`Node::max_output`]; nothing was taken out.
+    /// `buf` is shorter than [`Node::max_output`]. No output is consumed.
     pub fn poll_output<'b>(
         &mut self,
         buf: &'b mut [u8],
@@ -202,7 +202,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.storage.capacities().max_output()
     }
 
-    /// When to feed [`Input::Tick`], and who asked; `None`: not until something else happens.
+    /// When to feed the next [`Input::Tick`], and why. Returns `None` if no timer is running.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Deadline> {
         #[cfg(feature = "driver-check")]
@@ -216,13 +216,13 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         &mut self.slot
     }
 
-    /// What the node has counted.
+    /// The node's counters.
     #[must_use]
     pub const fn stats(&self) -> &Stats {
         &self.stats
     }
 
-    /// How full each table is and was at most.
+    /// The current and peak use of each table.
     pub fn table_usage(&self) -> impl Iterator<Item = TableUsage> {
         let tables = self.storage.table_usage().into_iter();
         #[cfg(feature = "open")]
@@ -242,8 +242,8 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         &self.config
     }
 
-    /// By how many seconds the driver's clock is ahead of the time this node goes by: 0 unless its neighbours'
-    /// clocks say that it is wrong. Spec CON-15.
+    /// How many seconds the driver's clock is ahead of the time that this node uses. It is 0 unless
+    /// the neighbours' clocks contradict the driver's. Spec CON-15.
     #[cfg(feature = "open")]
     #[must_use]
     pub const fn clock_ahead(&self) -> i64 {
@@ -256,14 +256,14 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.world().max_payload()
     }
 
-    /// What is known about the way of one of this node's messages; `None` when it is forgotten.
+    /// What is known about the path of one of this node's messages, or `None` if it is forgotten.
     #[must_use]
     pub fn message_path(&mut self, id: MessageId) -> Option<MessagePath> {
         self.world().path(id)
     }
 
-    /// When the life of a message ends that was delivered here and not taken yet, by its sender's clock.
-    /// Most live for [`Settings::max_lifetime`], so that this tells when they were written.
+    /// The expiry of a received, unconfirmed message, by its sender's clock. Most messages live for
+    /// [`Settings::max_lifetime`], so this also tells when they were written.
     #[must_use]
     pub fn end_of(&mut self, id: DeliveryId) -> Option<UnixTime> {
         let inbox = self.storage.parts().delivery.inbox;
@@ -278,7 +278,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.world().unsettled()
     }
 
-    /// Everybody of the open network whose word is known here, longest known first. Spec OVL-9.
+    /// All nodes whose peer record is stored here, oldest entry first. Spec OVL-9.
     #[cfg(feature = "open")]
     #[must_use]
     pub fn known_peers(&mut self) -> alloc::vec::Vec<crate::open::overlay::PeerInfo> {
@@ -292,20 +292,19 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.world().vitals()
     }
 
-    /// Storage as it is, for tests that look for remains.
+    /// The node's storage, for tests that search it for leftover secrets.
     #[doc(hidden)]
     pub const fn storage(&self) -> &S {
         &self.storage
     }
 
-    /// Gives the random values of the inputs that follow one by one, until others are given.
-    /// Spec CNF-4.
+    /// Supplies the values that the following inputs use instead of random draws. Spec CNF-4.
     #[cfg(feature = "named-draws")]
     pub fn name_draws(&mut self, named: crate::entropy::Named) {
         self.world().streams(|rng| rng.name(named.clone()));
     }
 
-    /// What was drawn of the values given.
+    /// The draws that used a supplied value.
     #[cfg(feature = "named-draws")]
     pub fn drawn(&mut self) -> alloc::vec::Vec<crate::entropy::Draw> {
         let mut drawn = alloc::vec::Vec::new();
@@ -314,7 +313,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         drawn
     }
 
-    /// What was drawn beyond the values given.
+    /// The first draw for which no value was supplied.
     #[cfg(feature = "named-draws")]
     pub fn starved(&mut self) -> Option<crate::entropy::Draw> {
         let mut starved = None;

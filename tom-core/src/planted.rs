@@ -1,9 +1,8 @@
-//! Bugs planted on purpose, so that whoever looks for bugs can prove that they find some.
+//! Deliberate bugs, to show that the simulator and the tests can find bugs.
 //!
-//! Only a build with `RUSTFLAGS='--cfg tom_planted'` has this module; in every other build each site is
-//! `false` and gone. It is no feature, so no build gets it because another crate asked for it. The
-//! selection is one for the whole process, and none at its start: such a build behaves like any other
-//! until [`set`] is called.
+//! This module exists only with `RUSTFLAGS='--cfg tom_planted'`. In other builds each site is a
+//! constant `false`. It is not a Cargo feature, so no other crate can turn it on. The active bug
+//! applies to the whole process, and there is none until [`set`] is called.
 //!
 //! | bug | what is wrong | breaks |
 //! |---|---|---|
@@ -24,19 +23,19 @@ use core::sync::atomic::{AtomicU8, Ordering};
 pub enum Bug {
     /// A recipient forgets what it has delivered.
     SkipDedup = 1,
-    /// Messages are sent and accepted past their end.
+    /// Expired messages are still sent and accepted.
     ForgetExpiry,
-    /// A secret is accepted that is not the message's.
+    /// A wrong secret is accepted as a proof.
     StaleAck,
     /// A copy is acknowledged while its message waits.
     AckWaiting,
-    /// A message without a next hop is never looked at again by itself.
+    /// A message without a next hop gets no timer.
     NowhereSleeps,
-    /// Answers to a later attempt go the way of the first.
+    /// Answers to a later attempt take the first attempt's return route.
     FirstWayBack,
-    /// What waits for a blocked link is held without limit.
+    /// A copy waits for a blocked link forever.
     HoldBlocked,
-    /// A held message is sent as it is after a restart.
+    /// After a restart, a message that waited for a session is sent unsealed.
     RestoredHeld,
 }
 

@@ -23,7 +23,7 @@ impl<'a> RecordWriter<'a> {
         Ok(self)
     }
 
-    /// The next `len` bytes, to be filled by somebody else.
+    /// Reserves the next `len` bytes for the caller to fill.
     pub(crate) fn space(&mut self, len: usize) -> Result<&mut [u8], TooShort> {
         let end = self.at.checked_add(len).ok_or(TooShort)?;
         let space = self.out.get_mut(self.at..end).ok_or(TooShort)?;
@@ -45,7 +45,7 @@ impl<'a> RecordWriter<'a> {
 pub(crate) struct RecordReader<'a>(&'a [u8]);
 
 impl<'a> RecordReader<'a> {
-    /// `None`: another version wrote it.
+    /// Returns `None` if the record has another version.
     pub(crate) fn new(bytes: &'a [u8]) -> Option<Self> {
         let (version, rest) = bytes.split_first()?;
         (*version == RECORD_VERSION).then_some(Self(rest))

@@ -1,4 +1,4 @@
-//! What tests of several concerns build entries from.
+//! Test helpers that several concerns share.
 
 use crate::api::LinkId;
 use crate::bounded::Idx;
@@ -9,7 +9,7 @@ pub(crate) const fn now(ms: u64) -> Instant {
     Instant::from_millis(ms)
 }
 
-/// A link that is nowhere but in the entry that names it.
+/// A reference to a link that does not exist.
 pub(crate) const fn link(id: u32) -> LinkRef {
     LinkRef {
         idx: Idx::NONE,

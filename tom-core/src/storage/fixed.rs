@@ -59,10 +59,10 @@ pub type Leaf = Fixed<2, 16, 4, 2, 8, 16, 4, 64, 64, 1, 1, 8, 1, 64, 13, 1_200>;
 /// A microcontroller that forwards for others too.
 pub type RelayMcu = Fixed<8, 32, 16, 8, 16, 48, 16, 64, 64, 8, 256, 64, 8, 192, 60, 1_200>;
 
-/// The most a whole `leaf` takes, keys included, in a build without an allocator, in bytes.
+/// The size limit of a whole `leaf` node without an allocator, in bytes and including keys.
 #[cfg(any(test, not(feature = "heap")))]
 pub(crate) const LEAF_BUDGET: usize = 28 * 1_024;
-/// The same of a `relay-mcu`.
+/// The same limit for a `relay-mcu`.
 #[cfg(any(test, not(feature = "heap")))]
 pub(crate) const RELAY_MCU_BUDGET: usize = 96 * 1_024;
 
@@ -110,8 +110,8 @@ macro_rules! implement {
                 scratch: SCRATCH as u32,
             };
 
-            /// Empty tables. Capacities that break a relation do not compile. All of it is zeros where
-            /// the compiler allows, so that in a static it takes no room in flash.
+            /// Empty tables. Invalid capacities do not compile. The value is all zeros where the
+            /// compiler allows, so that a static takes no flash.
             #[must_use]
             pub const fn new() -> Self {
                 const { assert!(Self::CAPACITIES.broken().is_none(), "capacities break a relation") };

@@ -1,4 +1,4 @@
-//! Tables on the heap: capacities once, from [`Capacities`], and never changed.
+//! Tables on the heap, whose [`Capacities`] are set once at run time.
 
 use alloc::boxed::Box;
 
@@ -24,7 +24,7 @@ type Joined = ();
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Heap {
     limits: Capacities,
-    /// Memory is taken as entries are first used.
+    /// Whether entries are allocated on first use.
     lazy: bool,
     states: States,
     links: HeapTable<Link>,
@@ -54,7 +54,7 @@ pub struct Heap {
 #[derive(Clone, Debug)]
 struct Scratch {
     bytes: Grown<u8>,
-    /// Its memory is given back before the next input.
+    /// Whether it is freed before the next input.
     lazy: bool,
 }
 
@@ -68,8 +68,8 @@ impl Scratch {
 }
 
 impl Heap {
-    /// Empty tables of these capacities; the relations between them are checked by the node. All memory
-    /// is taken here, none afterwards.
+    /// Empty tables with these capacities, which the node validates. All memory is allocated here,
+    /// and none later.
     #[must_use]
     pub fn with_capacities(limits: Capacities) -> Self {
         Self {
@@ -102,13 +102,12 @@ impl Heap {
         }
     }
 
-    /// The same tables, entry for entry, but each entry's memory is taken when it is first used, given
-    /// back by housekeeping when it is not, and that of the scratch buffer lasts until the next input. The capacities are those given, and
-    /// nothing a node puts out tells the difference.
+    /// Like [`Self::with_capacities`], but allocates each entry on first use. Housekeeping frees
+    /// unused entries, and the scratch buffer is freed at the next input. The capacities and the
+    /// node's outputs are the same.
     ///
-    /// For simulators with very many nodes that do little. Never in a node that talks to people: growing
-    /// leaves copies of keys and payloads in memory that was given back, and takes memory when there
-    /// may be none.
+    /// This is for simulators with many idle nodes. Never use it for real messages: growing a table
+    /// leaves keys and payloads in freed memory, and the allocation can fail.
     #[must_use]
     pub fn on_demand(limits: Capacities) -> Self {
         Self {

@@ -1,10 +1,10 @@
 //! Where a node's tables live. Spec: memory.
 //!
-//! [`Fixed`] is arrays sized at compile time, for firmware; `Heap` (feature `alloc`) takes its
+//! [`Fixed`] is arrays sized at compile time, for firmware; `Heap` (feature `heap`) takes its
 //! capacities from [`Capacities`]. Both lend the same type-erased views, so the protocol is compiled once.
 
-/// The methods both storages share word for word: they differ in who owns the slots only, and in how
-/// the scratch buffer is lent.
+/// The methods that both kinds of storage share. They differ only in who owns the slots, and in how
+/// they lend the scratch buffer and the open network.
 macro_rules! storage_methods {
     ($lend_scratch:path, $lend_open:path) => {
         fn parts(&mut self) -> Parts<'_> {
@@ -152,7 +152,8 @@ pub trait Storage: sealed::Sealed {
     /// Seeds the random streams and the tables' hashes. Done once, by the node.
     #[doc(hidden)]
     fn seed(&mut self, seed: &Seed, opens_per_second: u32);
-    /// Makes the tables of the open network; `false`: this storage has none. Done once, by the node.
+    /// Creates the open network's tables, or returns `false` if this storage cannot. The node calls
+    /// this once.
     #[cfg(feature = "open")]
     #[doc(hidden)]
     fn join(
@@ -170,13 +171,13 @@ pub trait Storage: sealed::Sealed {
         alloc::vec::Vec::new()
     }
 
-    /// Gives back memory that no entry uses, where that is wished. Done with housekeeping.
+    /// Frees unused memory, if this storage allocates on demand. Called during housekeeping.
     #[cfg(feature = "heap")]
     #[doc(hidden)]
     fn give_back(&mut self) {}
     /// The capacities.
     fn capacities(&self) -> Capacities;
-    /// How full each table is and was at most.
+    /// The current and peak use of each table.
     #[doc(hidden)]
     fn table_usage(&self) -> [TableUsage; 15];
 
@@ -200,7 +201,7 @@ pub trait Storage: sealed::Sealed {
 
 impl<S: Storage> sealed::Sealed for &mut S {}
 
-/// Tables that lie elsewhere, in a static for example, so that they never cross the stack.
+/// Lets the tables live elsewhere, such as in a static, so that they never pass through the stack.
 impl<S: Storage> Storage for &mut S {
     fn parts(&mut self) -> Parts<'_> {
         (**self).parts()
