@@ -1,10 +1,10 @@
-//! Vector files, in the shape of Wycheproof's: groups of cases, each with what is asked, what is
-//! expected, the place in the book, and the ways in which it is special.
+//! Vector files in Wycheproof's format. Each case has a request, the expected reply, a section of
+//! the book and flags.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
+use anyhow::{Context, Result, bail, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -16,7 +16,7 @@ use crate::profile::{Addon, Profile};
 pub struct File {
     /// What it is about.
     pub algorithm: String,
-    /// The name of the schema it keeps.
+    /// The name of its schema.
     pub schema: String,
     /// How many cases.
     pub number_of_tests: u32,
@@ -30,14 +30,14 @@ pub struct File {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Group {
-    /// What is asked: `inspect`, or of a `node`, a reset and steps.
+    /// `inspect` for single requests, or `node` for stories.
     #[serde(rename = "type")]
     pub kind: String,
-    /// What is inspected, or what the stories are about; the area in reports.
+    /// The function inspected, or the subject of the stories. Reports call it the area.
     pub what: String,
-    /// The least profile that has to answer.
+    /// The smallest profile that must pass these cases.
     pub profile: Profile,
-    /// The add-on they belong to: asked only of those who want it.
+    /// If set, the cases run only when this add-on is requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub addon: Option<Addon>,
     /// The cases.
@@ -56,21 +56,21 @@ pub struct Case {
     pub spec_ref: String,
     /// The rules it is about.
     pub rules: Vec<String>,
-    /// The ways in which it is special; of an invalid one, how it is wrong.
+    /// What is special about the case, or what makes it invalid.
     pub flags: Vec<String>,
     /// Whether the book accepts it.
     pub result: Expected,
-    /// The request, without `id`, `do` and `what`; of a story `reset` and `steps`.
+    /// The request without `id`, `do` and `what`. A story has `reset` and `steps`.
     pub ask: Map<String, Value>,
-    /// The reply, without `id`; of a story what has to stand in the last one.
+    /// The reply without `id`. For a story: fields of the last reply.
     pub expect: Map<String, Value>,
-    /// What the book allows beside it: of an acceptable case, and of no other.
+    /// Other replies that the book allows. Only acceptable cases have them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub also: Vec<Map<String, Value>>,
 }
 
 impl Case {
-    /// It asks for a node that no profile has: with tables of other sizes, or of the open network.
+    /// Whether the case needs more than a profile offers: small tables or the open network.
     #[must_use]
     pub fn asks_for_more(&self) -> bool {
         let Some(config) = self.ask.get("reset").map(|reset| &reset["config"]) else {
@@ -103,20 +103,18 @@ pub(crate) fn request(what: &str, fields: &Value) -> Map<String, Value> {
 /// The requests of a story, in their order: the reset, then each step.
 ///
 /// # Errors
-/// It has none.
-pub fn story(ask: &Value) -> anyhow::Result<Vec<Map<String, Value>>> {
+/// The story has no steps.
+pub fn story(ask: &Value) -> Result<Vec<Map<String, Value>>> {
     let steps = ask["steps"].as_array().context("a story without steps")?;
     let steps = steps.iter().map(|step| request("step", step));
-    Ok([request("reset", &ask["reset"])]
-        .into_iter()
-        .chain(steps)
-        .collect())
+    let reset = request("reset", &ask["reset"]);
+    Ok(std::iter::once(reset).chain(steps).collect())
 }
 
 /// A file that cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum Unreadable {
-    /// It is not there, or not readable.
+    /// It is missing or unreadable.
     #[error("{}: {source}", path.display())]
     Io {
         /// Which file.
@@ -124,7 +122,7 @@ pub enum Unreadable {
         /// Why.
         source: std::io::Error,
     },
-    /// It is not as the schema says.
+    /// It does not match the schema.
     #[error("{}: {what}; `tom-conformance generate` writes such files", path.display())]
     Shape {
         /// Which file.
@@ -140,53 +138,43 @@ const SCHEMA: &str = include_str!("../schema/vectors.json");
 /// Reads a file and checks it against its schema and its own counts.
 ///
 /// # Errors
-/// It cannot be read, or is not what it should be.
+/// The file is unreadable or malformed.
 pub fn read(path: &Path) -> Result<File, Unreadable> {
-    let io = |source| Unreadable::Io {
-        path: path.to_owned(),
-        source,
-    };
-    let shape = |what: String| Unreadable::Shape {
-        path: path.to_owned(),
-        what,
-    };
-    let text = std::fs::read_to_string(path).map_err(io)?;
-    let value: Value = serde_json::from_str(&text).map_err(|error| shape(error.to_string()))?;
-    let schema: Value =
-        serde_json::from_str(SCHEMA).map_err(|error| shape(format!("the schema: {error}")))?;
-    let schema = jsonschema::validator_for(&schema).map_err(|error| shape(error.to_string()))?;
+    parse(path, checked)
+}
+
+/// Reads a file and parses it. Errors name the file.
+pub(crate) fn parse<T>(path: &Path, parser: fn(&str) -> Result<T>) -> Result<T, Unreadable> {
+    let path = path.to_owned();
+    match std::fs::read_to_string(&path) {
+        Ok(text) => parser(&text).map_err(|error| Unreadable::Shape {
+            path,
+            what: error.to_string(),
+        }),
+        Err(source) => Err(Unreadable::Io { path, source }),
+    }
+}
+
+fn checked(text: &str) -> Result<File> {
+    let value: Value = serde_json::from_str(text)?;
+    let schema = jsonschema::validator_for(&serde_json::from_str(SCHEMA)?)?;
     if let Err(error) = schema.validate(&value) {
-        return Err(shape(format!("{} at `{}`", error, error.instance_path())));
+        bail!("{error} at `{}`", error.instance_path());
     }
-    let file: File = serde_json::from_value(value).map_err(|error| shape(error.to_string()))?;
-    let mut number = 0;
-    for case in file.cases() {
-        number += 1;
-        if case.tc_id != number {
-            return Err(shape(format!(
-                "tcId {} stands in place {number}",
-                case.tc_id
-            )));
-        }
-        if (case.result == Expected::Acceptable) == case.also.is_empty() {
-            return Err(shape(format!(
-                "tcId {number}: `also` belongs to what is acceptable, and to nothing else"
-            )));
-        }
-        if let Some(flag) = case
-            .flags
-            .iter()
-            .find(|flag| !file.notes.contains_key(*flag))
-        {
-            return Err(shape(format!("tcId {number}: no note says what {flag} is")));
+    let file: File = serde_json::from_value(value)?;
+    for (number, case) in (1..).zip(file.cases()) {
+        let id = case.tc_id;
+        ensure!(id == number, "tcId {id} stands in place {number}");
+        ensure!(
+            (case.result == Expected::Acceptable) != case.also.is_empty(),
+            "tcId {id}: `also` belongs to what is acceptable, and to nothing else"
+        );
+        if let Some(flag) = case.flags.iter().find(|it| !file.notes.contains_key(*it)) {
+            bail!("tcId {id}: no note says what {flag} is");
         }
     }
-    if number != file.number_of_tests {
-        let said = file.number_of_tests;
-        return Err(shape(format!(
-            "numberOfTests is {said}, and there are {number}"
-        )));
-    }
+    let (said, all) = (file.number_of_tests as usize, file.cases().count());
+    ensure!(said == all, "numberOfTests is {said}, and there are {all}");
     Ok(file)
 }
 
@@ -202,20 +190,6 @@ impl File {
 /// # Errors
 /// The directory cannot be read.
 pub fn files(directory: &Path) -> Result<Vec<PathBuf>, Unreadable> {
-    let io = |source| Unreadable::Io {
-        path: directory.to_owned(),
-        source,
-    };
-    let mut paths = Vec::new();
-    for entry in std::fs::read_dir(directory).map_err(io)? {
-        let path = entry.map_err(io)?.path();
-        if path
-            .extension()
-            .is_some_and(|extension| extension == "json")
-        {
-            paths.push(path);
-        }
-    }
-    paths.sort();
-    Ok(paths)
+    let path = directory.to_owned();
+    crate::files::list(directory, "json").map_err(|source| Unreadable::Io { path, source })
 }

@@ -1,4 +1,4 @@
-//! An answer against what is expected: the first place where they part.
+//! Compares a reply with the expected one and finds the first difference.
 
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
@@ -13,15 +13,15 @@ use crate::cases::Case;
 pub enum Status {
     /// As the book says.
     Pass,
-    /// Not what is expected first, and allowed by the book.
+    /// The book allows the reply, but another one is preferred.
     NonStrict,
-    /// Not as the book says it MUST be.
+    /// The reply breaks a rule.
     Fail,
     /// The port cannot do it.
     Unsupported,
-    /// It fails, and a known list says that it does.
+    /// The case fails and is listed as a known failure.
     Xfail,
-    /// It passes, and a known list says that it fails: the list is wrong.
+    /// The case passes although it is listed as a known failure.
     Xpass,
 }
 
@@ -36,7 +36,7 @@ impl Status {
         Self::Fail,
     ];
 
-    /// Its word in reports.
+    /// Its name in reports.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -50,42 +50,45 @@ impl Status {
     }
 }
 
-/// The first place where an answer parts from what is expected.
+/// The first difference between a reply and the expected one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Diff {
-    /// Where: `is.proofs[0].secret`, with the byte and its field in the layout where it is bytes.
+    /// A path such as `is.proofs[0].secret`. For bytes it includes the offset and the field.
     pub at: String,
     /// What is expected there.
     pub expected: String,
-    /// What came.
+    /// What the port replied.
     pub got: String,
+}
+
+impl Diff {
+    pub(crate) fn new(at: impl ToString, expected: impl ToString, got: impl ToString) -> Self {
+        Self {
+            at: at.to_string(),
+            expected: expected.to_string(),
+            got: got.to_string(),
+        }
+    }
+
+    /// Three indented lines for a terminal.
+    pub(crate) fn lines(&self) -> String {
+        let Self { at, expected, got } = self;
+        format!("  at       {at}\n  expected {expected}\n  got      {got}\n")
+    }
 }
 
 /// Judges a reply.
 #[must_use]
 pub fn judge(case: &Case, reply: &Value) -> (Status, Option<Diff>) {
     if let Some(why) = reply["unsupported"].as_str() {
-        let diff = Diff {
-            at: "unsupported".to_owned(),
-            expected: shown(&Value::Object(case.expect.clone())),
-            got: why.to_owned(),
-        };
+        let diff = Diff::new("unsupported", shown(&case.expect.clone().into()), why);
         return (Status::Unsupported, Some(diff));
     }
+    let allowed = |also| first_diff(also, reply).is_none();
     match first_diff(&case.expect, reply) {
         None => (Status::Pass, None),
-        Some(diff) => {
-            let allowed = case
-                .also
-                .iter()
-                .any(|also| first_diff(also, reply).is_none());
-            let status = if allowed {
-                Status::NonStrict
-            } else {
-                Status::Fail
-            };
-            (status, Some(diff))
-        }
+        diff if case.also.iter().any(allowed) => (Status::NonStrict, diff),
+        diff => (Status::Fail, diff),
     }
 }
 
@@ -101,11 +104,7 @@ fn first_diff(expect: &Map<String, Value>, reply: &Value) -> Option<Diff> {
             continue;
         }
         if got.is_null() && !expected.is_null() {
-            return Some(Diff {
-                at: name.clone(),
-                expected: shown(expected),
-                got: shown(&without_id(reply)),
-            });
+            return Some(Diff::new(name, shown(expected), shown(&without_id(reply))));
         }
         if let Some(diff) = part(name, expected, got) {
             return Some(diff);
@@ -116,16 +115,12 @@ fn first_diff(expect: &Map<String, Value>, reply: &Value) -> Option<Diff> {
 
 /// The numbers of a list, the lowest first.
 fn sorted(list: &Value) -> Option<Vec<u64>> {
-    let mut numbers: Vec<u64> = list
-        .as_array()?
-        .iter()
-        .map(Value::as_u64)
-        .collect::<Option<_>>()?;
+    let mut numbers: Vec<u64> = Vec::deserialize(list).ok()?;
     numbers.sort_unstable();
     Some(numbers)
 }
 
-fn without_id(reply: &Value) -> Value {
+pub(crate) fn without_id(reply: &Value) -> Value {
     let mut reply = reply.clone();
     if let Some(reply) = reply.as_object_mut() {
         reply.remove("id");
@@ -135,40 +130,26 @@ fn without_id(reply: &Value) -> Value {
 
 fn part(at: &str, expected: &Value, got: &Value) -> Option<Diff> {
     match (expected, got) {
-        (Value::Object(expected), Value::Object(got)) => expected
+        (Value::Object(expected), Value::Object(_)) => expected
             .iter()
-            .find_map(|(name, value)| part(&format!("{at}.{name}"), value, member(got, name))),
+            .find_map(|(name, value)| part(&format!("{at}.{name}"), value, &got[name])),
         (Value::Array(expected), Value::Array(got)) => {
-            let same = expected.iter().zip(got).enumerate();
-            let inside = same
-                .map(|(place, (expected, got))| part(&format!("{at}[{place}]"), expected, got))
-                .find_map(|diff| diff);
-            let longer = || {
-                (expected.len() != got.len()).then(|| Diff {
-                    at: format!("{at}: how many"),
-                    expected: expected.len().to_string(),
-                    got: got.len().to_string(),
+            let (want, have) = (expected.len(), got.len());
+            (0..want.min(have))
+                .find_map(|it| part(&format!("{at}[{it}]"), &expected[it], &got[it]))
+                .or_else(|| {
+                    (want != have).then(|| Diff::new(format!("{at}: how many"), want, have))
                 })
-            };
-            inside.or_else(longer)
         }
         (Value::String(expected), Value::String(got)) if expected != got => {
             Some(text(at, expected, got))
         }
         _ if expected == got => None,
-        _ => Some(Diff {
-            at: at.to_owned(),
-            expected: shown(expected),
-            got: shown(got),
-        }),
+        _ => Some(Diff::new(at, shown(expected), shown(got))),
     }
 }
 
-fn member<'a>(object: &'a Map<String, Value>, name: &str) -> &'a Value {
-    object.get(name).unwrap_or(&Value::Null)
-}
-
-/// Two texts that differ: of bytes, the first byte that does, and the field of the layout it is in.
+/// Describes two different strings. For hex it names the first differing byte and its field.
 fn text(at: &str, expected: &str, got: &str) -> Diff {
     let unhex = |text: &str| HEXLOWER.decode(text.as_bytes()).ok();
     let place = match (unhex(expected), unhex(got)) {
@@ -180,11 +161,7 @@ fn text(at: &str, expected: &str, got: &str) -> Diff {
         }
         _ => at.to_owned(),
     };
-    Diff {
-        at: place,
-        expected: expected.to_owned(),
-        got: got.to_owned(),
-    }
+    Diff::new(place, expected, got)
 }
 
 /// Short enough for a line.

@@ -1,22 +1,24 @@
-//! Whether an implementation in any language is ToM: it answers questions on standard input and
-//! output, and this crate asks them. Spec: conformance.
+//! Checks that an implementation in any language conforms to ToM. The implementation, a *port*,
+//! answers requests on standard input and output. Spec: conformance.
 //!
 //! | module | subject |
 //! |---|---|
 //! | `process` | the port as a subprocess: time, length and order of its answers |
 //! | `cases` | vector files: read, checked, written |
-//! | `judge` | an answer against what is expected |
-//! | `run` | all cases of a profile put to a port |
+//! | `judge` | compares a reply with the expected one |
+//! | `run` | runs all cases of a profile against a port |
 //! | `report` | results as JSON, JUnit, Markdown and one page |
-//! | `generate` | where vectors come from |
-//! | `transcript` | courses of a node: read, played, compared |
-//! | `record` | where transcripts come from |
+//! | `generate` | generates the vectors |
+//! | `transcript` | reads, replays and shrinks transcripts |
+//! | `record` | records the transcripts |
 //! | `mutants` | broken variants of the reference, and what noticed each |
-//! | `musts` | every rule of the book, and what notices a break of it |
+//! | `musts` | how each rule of the book is tested |
 //! | `profile` | what a port can claim |
 
 pub mod cases;
 pub mod cli;
+mod craft;
+mod files;
 pub mod generate;
 pub mod judge;
 pub mod musts;

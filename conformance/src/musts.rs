@@ -1,13 +1,14 @@
-//! Every rule of the book, and what notices a break of it. Spec: conventions, "Rules".
+//! The table of how each rule of the book is tested. Spec: conventions, "Rules".
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
 use std::path::Path;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 
-/// A rule, and where it stands.
+use crate::files;
+
+/// A rule and its section.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rule {
     /// `SES-1`.
@@ -20,7 +21,7 @@ pub struct Rule {
 ///
 /// # Errors
 /// A chapter cannot be read.
-pub fn rules(book: &Path) -> anyhow::Result<Vec<Rule>> {
+pub fn rules(book: &Path) -> Result<Vec<Rule>> {
     let summary = std::fs::read_to_string(book.join("SUMMARY.md"))?;
     let chapters = summary
         .split("](")
@@ -56,7 +57,7 @@ fn anchor(heading: &str) -> String {
     kept.map(|c| if c == ' ' { '-' } else { c }).collect()
 }
 
-/// What shows a rule where the suite cannot, written by hand.
+/// An entry of `outside.toml`: evidence for rules that the suite cannot observe.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Outside {
@@ -65,7 +66,7 @@ pub struct Outside {
     /// Tests as `path: function`, checks as `path`.
     #[serde(default)]
     proofs: Vec<String>,
-    /// Why the suite sees nothing of it, or why nothing can.
+    /// Why the suite, or any test, cannot observe them.
     #[serde(default)]
     why: String,
 }
@@ -75,12 +76,12 @@ struct Written {
     rule: Vec<Outside>,
 }
 
-/// Reads the proofs outside the suite; each names a test or a check that is there.
+/// Reads `outside.toml`.
 ///
 /// # Errors
-/// One does not, or says nothing.
-pub fn outside(path: &Path, root: &Path) -> anyhow::Result<Vec<Outside>> {
-    let text = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
+/// An entry names a missing test or file, repeats a rule, or has neither proof nor reason.
+pub fn outside(path: &Path, root: &Path) -> Result<Vec<Outside>> {
+    let text = files::read(path)?;
     let written: Written = toml::from_str(&text).with_context(|| path.display().to_string())?;
     let mut ids = BTreeSet::new();
     for rule in &written.rule {
@@ -106,25 +107,19 @@ pub fn outside(path: &Path, root: &Path) -> anyhow::Result<Vec<Outside>> {
     Ok(written.rule)
 }
 
-/// What is known of the rules, by id.
+/// The evidence for each rule, by id.
 #[derive(Debug, Default)]
 pub struct Known {
-    /// Mutants that break one, each with the case that noticed it.
+    /// The mutants that break a rule, each with the case that detected it.
     pub mutants: BTreeMap<String, Vec<(String, String)>>,
-    /// The cases and transcripts that name one.
+    /// The cases and transcripts that cite a rule.
     pub named: BTreeMap<String, Vec<String>>,
-    /// What shows one outside the suite.
+    /// Evidence outside the suite.
     pub outside: Vec<Outside>,
 }
 
-/// How the rules are shown, in numbers.
-#[derive(Debug, Default)]
-struct Census {
-    noticed: usize,
-    named: usize,
-    tested: usize,
-    reasoned: usize,
-}
+/// How many rules have a mutant, or else a case, or else a test elsewhere, or only a reason.
+type Census = [usize; 4];
 
 const HEAD: &str = "# What notices a break of each rule
 
@@ -134,11 +129,11 @@ elsewhere is what the suite cannot see: a test or a check that is in this reposi
 
 ";
 
-/// Draws the table.
+/// Renders the table.
 ///
 /// # Errors
-/// A rule has nothing, or something is said of a rule that is not there.
-pub fn table(rules: &[Rule], known: &Known) -> anyhow::Result<String> {
+/// A rule has no evidence, or evidence names an unknown rule.
+pub fn table(rules: &[Rule], known: &Known) -> Result<String> {
     let is_rule = |id: &str| rules.iter().any(|rule| rule.id == id);
     let said = known.mutants.keys().chain(known.named.keys());
     let said = said.chain(known.outside.iter().flat_map(|it| &it.ids));
@@ -154,12 +149,7 @@ pub fn table(rules: &[Rule], known: &Known) -> anyhow::Result<String> {
     if !bare.is_empty() {
         bail!("nothing notices a break of {}", bare.join(", "));
     }
-    let Census {
-        noticed,
-        named,
-        tested,
-        reasoned,
-    } = census;
+    let [noticed, named, tested, reasoned] = census;
     let mutants: usize = known.mutants.values().map(Vec::len).sum();
     Ok(format!(
         "{HEAD}{} rules. {noticed} are broken by {mutants} mutants, all noticed. Of the others {named} are named by a case, {tested} are shown by tests and \
@@ -172,12 +162,13 @@ fn line(rule: &Rule, known: &Known, census: &mut Census) -> Option<String> {
     let mutants = known.mutants.get(&rule.id).map_or(&[][..], Vec::as_slice);
     let named = known.named.get(&rule.id).map_or(&[][..], Vec::as_slice);
     let outside = known.outside.iter().find(|it| it.ids.contains(&rule.id));
+    let [noticed, cited, tested, reasoned] = census;
     match (mutants, named, outside) {
         ([], [], None) => return None,
-        ([_, ..], _, _) => census.noticed += 1,
-        ([], [_, ..], _) => census.named += 1,
-        ([], [], Some(outside)) if !outside.proofs.is_empty() => census.tested += 1,
-        ([], [], Some(_)) => census.reasoned += 1,
+        ([_, ..], _, _) => *noticed += 1,
+        ([], [_, ..], _) => *cited += 1,
+        ([], [], Some(outside)) if !outside.proofs.is_empty() => *tested += 1,
+        ([], [], Some(_)) => *reasoned += 1,
     }
     let mutants: Vec<String> = mutants
         .iter()
@@ -194,16 +185,11 @@ fn line(rule: &Rule, known: &Known, census: &mut Census) -> Option<String> {
         let parts: Vec<String> = proofs.into_iter().chain(why).collect();
         parts.join("; ")
     });
-    let mut out = String::new();
-    let _ = writeln!(
-        out,
-        "| [{}](../spec/src/{}) | {} | {named} | {} |",
-        rule.id,
-        rule.place,
-        mutants.join("; "),
-        elsewhere.unwrap_or_default()
-    );
-    Some(out)
+    let Rule { id, place } = rule;
+    let (mutants, elsewhere) = (mutants.join("; "), elsewhere.unwrap_or_default());
+    Some(format!(
+        "| [{id}](../spec/src/{place}) | {mutants} | {named} | {elsewhere} |\n"
+    ))
 }
 
 /// A proof as a link to its file.

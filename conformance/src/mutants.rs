@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 
-/// The proofs outside the suite, which stand beside the lists and are none.
+use crate::files;
+
+/// The one TOML file in the folder that is not a list of mutants.
 pub const OUTSIDE: &str = "outside.toml";
 const RESULTS: &str = "RESULTS.json";
 
@@ -20,12 +22,12 @@ pub struct Mutant {
     pub rule: String,
     /// The file, under `tom-core/src`.
     pub file: String,
-    /// The file is one of the port's instead.
+    /// Whether the file belongs to the Rust port instead.
     #[serde(default)]
     pub port: bool,
-    /// What stands there once.
+    /// The text to replace. It must occur exactly once.
     pub find: String,
-    /// What stands there in the variant.
+    /// The replacement.
     pub replace: String,
 }
 
@@ -41,11 +43,11 @@ impl Mutant {
         Path::new(folder).join(&self.file)
     }
 
-    /// The broken source, of the whole one.
+    /// Applies the change to the text of the file.
     ///
     /// # Errors
-    /// What it changes does not stand there once.
-    pub fn of(&self, whole: &str) -> anyhow::Result<String> {
+    /// `find` does not occur exactly once.
+    pub fn of(&self, whole: &str) -> Result<String> {
         ensure!(
             whole.matches(&self.find).count() == 1,
             "{}: `{}` does not stand once in {}",
@@ -62,7 +64,7 @@ struct List {
     mutant: Vec<Mutant>,
 }
 
-/// Where the lists are: beside this crate's source.
+/// The folder with the lists of mutants.
 #[must_use]
 pub fn home() -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/mutants"))
@@ -71,19 +73,11 @@ pub fn home() -> PathBuf {
 /// The variants of all lists, in the order of the lists' names.
 ///
 /// # Errors
-/// A list cannot be read, or a name stands twice.
-pub fn read(directory: &Path) -> anyhow::Result<Vec<Mutant>> {
-    let mut paths = Vec::new();
-    for entry in std::fs::read_dir(directory).with_context(|| directory.display().to_string())? {
-        let path = entry?.path();
-        let is_list = path.extension().is_some_and(|it| it == "toml");
-        if is_list && path.file_name().is_some_and(|it| it != OUTSIDE) {
-            paths.push(path);
-        }
-    }
-    paths.sort();
+/// A list is unreadable, or a name occurs twice.
+pub fn read(directory: &Path) -> Result<Vec<Mutant>> {
+    let paths = files::list(directory, "toml").with_context(|| directory.display().to_string())?;
     let mut all: Vec<Mutant> = Vec::new();
-    for path in paths {
+    for path in paths.into_iter().filter(|it| !it.ends_with(OUTSIDE)) {
         let text = std::fs::read_to_string(&path)?;
         let list: List = toml::from_str(&text).with_context(|| path.display().to_string())?;
         for mutant in list.mutant {
@@ -104,14 +98,14 @@ pub struct Noticed {
     pub by: String,
 }
 
-/// By the names of the variants.
+/// Results by the name of the mutant.
 pub type Results = BTreeMap<String, Noticed>;
 
-/// What is known of the variants.
+/// Reads the recorded results.
 ///
 /// # Errors
-/// The file is there and cannot be read.
-pub fn results(directory: &Path) -> anyhow::Result<Results> {
+/// The file exists but is unreadable.
+pub fn results(directory: &Path) -> Result<Results> {
     let path = directory.join(RESULTS);
     if !path.exists() {
         return Ok(Results::new());
@@ -120,15 +114,15 @@ pub fn results(directory: &Path) -> anyhow::Result<Results> {
     serde_json::from_str(&text).with_context(|| path.display().to_string())
 }
 
-/// Writes what is known: a line per variant.
+/// Writes the results, one line per mutant.
 ///
 /// # Errors
 /// It cannot be written.
-pub fn keep(directory: &Path, results: &Results) -> anyhow::Result<()> {
+pub fn keep(directory: &Path, results: &Results) -> Result<()> {
     let lines: Vec<String> = results
         .iter()
         .map(|(name, it)| Ok(format!("\"{name}\": {}", serde_json::to_string(it)?)))
-        .collect::<anyhow::Result<_>>()?;
+        .collect::<Result<_>>()?;
     let text = format!("{{\n{}\n}}\n", lines.join(",\n"));
     std::fs::write(directory.join(RESULTS), text)?;
     Ok(())

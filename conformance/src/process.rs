@@ -1,4 +1,4 @@
-//! The port as a subprocess: one line in, one line out, in time. Spec CNF-1.
+//! Runs a port as a subprocess. Each request must get one line back in time. Spec CNF-1.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::{Child, Command, Stdio};
@@ -10,10 +10,10 @@ use serde_json::{Map, Value};
 
 /// The longest line a port may write, in bytes.
 const LONGEST: u64 = 4 << 20;
-/// Lines that may wait to be read: one more than any port should ever have written.
+/// How many unread lines are buffered. A correct port never has more than one.
 const WAITING: usize = 16;
 
-/// What a port did wrong beside what it answered.
+/// A failure of the port's process, as opposed to a wrong reply.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
     /// It could not be started.
@@ -25,10 +25,10 @@ pub enum Fault {
     /// It is gone.
     #[error("the port ended ({0})")]
     Crash(String),
-    /// It wrote what nobody asked for, or a line without end.
+    /// It wrote without being asked, or wrote too long a line.
     #[error("the port writes without being asked, or a line of over {LONGEST} bytes")]
     Flood,
-    /// What it wrote is no answer.
+    /// Its output is not a valid reply.
     #[error("the port wrote no answer: {0}")]
     Rubbish(String),
 }
@@ -37,7 +37,7 @@ pub enum Fault {
 #[derive(Debug)]
 pub struct Process {
     child: Child,
-    /// Written by a thread of its own: a port that does not read must not keep the runner waiting.
+    /// A separate thread writes these, so a port that does not read cannot block the runner.
     requests: Option<SyncSender<String>>,
     lines: Receiver<Vec<u8>>,
     schema: Validator,
@@ -103,10 +103,10 @@ impl Process {
         })
     }
 
-    /// Asks one thing. After a fault the port is of no use any more.
+    /// Sends a request and waits for the reply. After a fault the process is unusable.
     ///
     /// # Errors
-    /// No answer, or none that is an answer.
+    /// No valid reply came in time.
     pub fn ask(&mut self, request: &Map<String, Value>) -> Result<Value, Fault> {
         match self.lines.try_recv() {
             Ok(_) => return Err(Fault::Flood),
@@ -148,7 +148,7 @@ impl Process {
     }
 
     fn ended(&mut self) -> Fault {
-        // Its output has ended: give it a moment to end itself, so that its status is known.
+        // Its output is closed. Wait briefly for the exit status.
         for _ in 0..50 {
             if let Ok(Some(status)) = self.child.try_wait() {
                 return Fault::Crash(status.to_string());

@@ -1,5 +1,4 @@
-//! Profiles: what a port can claim, each holding the one before, and add-ons beside them. Spec:
-//! conformance, "Profiles".
+//! The profiles and add-ons that a port can claim. Spec: conformance, "Profiles".
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -10,7 +9,7 @@ use serde::{Deserialize, Serialize};
 /// The version of all profiles of this suite.
 pub const VERSION: &str = "0.1";
 
-/// A profile, the smallest first.
+/// A profile. Each includes the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Profile {
@@ -28,7 +27,7 @@ impl Profile {
     /// All of them.
     pub const ALL: [Self; 4] = [Self::Codec, Self::Leaf, Self::Relay, Self::Full];
 
-    /// Its word.
+    /// Its name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -52,16 +51,16 @@ impl fmt::Display for Profile {
 pub enum Addon {
     /// Packets on byte streams.
     Stream,
-    /// Frames and beats of the open network.
+    /// The open network.
     Open,
-    /// Envelopes kept for those who are away.
+    /// Storing envelopes for offline recipients.
     Custody,
-    /// Links of few bytes. The book has nothing to ask of it yet.
+    /// Low-bandwidth links. The book has no requirements for them yet.
     Radio,
 }
 
 impl Addon {
-    /// Its word.
+    /// Its name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

@@ -1,4 +1,4 @@
-//! All cases of a profile put to a port.
+//! Runs all cases of a profile against a port.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -11,9 +11,9 @@ use crate::cases::{Case, File, Group, request, story};
 use crate::judge::{Diff, Status, judge};
 use crate::process::{Fault, Process};
 use crate::profile::{Addon, Profile, Wanted};
-use crate::transcript::{self, Transcript};
+use crate::transcript::{self, Seat as _, Transcript};
 
-/// How often a port that fell over is started again.
+/// How often a port is restarted after a fault.
 const RESTARTS: u32 = 20;
 
 /// What to run.
@@ -27,13 +27,31 @@ pub struct Plan<'a> {
     pub patience: Duration,
     /// Cases that are known to fail, as `file:number`, and transcripts, by file.
     pub known: BTreeSet<String>,
-    /// Stop at the first failure: what comes after is not of interest.
+    /// Stop at the first failure.
     pub first: bool,
     /// Only cases whose `file:number` or comment has this in it.
     pub only: Option<&'a str>,
 }
 
-/// What a port says of itself.
+impl<'a> Plan<'a> {
+    /// A plan that runs every case of a profile and allows five seconds for each reply.
+    pub(crate) const fn new(port: &'a str, profile: Wanted) -> Self {
+        Self {
+            port,
+            profile,
+            patience: Duration::from_secs(5),
+            known: BTreeSet::new(),
+            first: false,
+            only: None,
+        }
+    }
+
+    fn includes(&self, profile: Profile, addon: Option<Addon>) -> bool {
+        profile <= self.profile.profile && addon.is_none_or(|it| self.profile.addons.contains(&it))
+    }
+}
+
+/// How a port describes itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hello {
     /// Its name.
@@ -68,7 +86,7 @@ pub struct Outcome {
     pub area: String,
     /// What it is.
     pub comment: String,
-    /// Where in the book it stands.
+    /// Its section of the book.
     pub spec_ref: String,
     /// The rules it is about.
     pub rules: Vec<String>,
@@ -86,7 +104,7 @@ pub struct Results {
     pub suite: String,
     /// The profile asked for.
     pub profile: String,
-    /// Who was asked.
+    /// The port's reply to `hello`.
     pub port: Hello,
     /// Wall time of the whole, in milliseconds.
     pub took_ms: u64,
@@ -95,7 +113,7 @@ pub struct Results {
 }
 
 impl Results {
-    /// How many cases came out so.
+    /// The number of cases with this status.
     #[must_use]
     pub fn count(&self, status: Status) -> usize {
         let same = self.cases.iter().filter(|case| case.status == status);
@@ -109,14 +127,16 @@ impl Results {
     }
 }
 
-/// A port on its way through the cases.
+/// A port that is restarted after a fault.
 struct Seat<'a> {
     plan: &'a Plan<'a>,
     process: Option<Process>,
     restarts: u32,
 }
 
-impl Seat<'_> {
+impl transcript::Seat for Seat<'_> {
+    type Fault = Fault;
+
     fn ask(&mut self, request: &Map<String, Value>) -> Result<Value, Fault> {
         let mut process = match self.process.take() {
             Some(process) => process,
@@ -128,19 +148,6 @@ impl Seat<'_> {
             Err(_) => self.restarts += 1,
         }
         reply
-    }
-
-    /// It fell over too often to be asked again.
-    const fn is_lost(&self) -> bool {
-        self.restarts > RESTARTS
-    }
-}
-
-impl transcript::Seat for Seat<'_> {
-    type Fault = Fault;
-
-    fn ask(&mut self, request: &Map<String, Value>) -> Result<Value, Fault> {
-        Seat::ask(self, request)
     }
 }
 
@@ -171,11 +178,7 @@ pub fn run(
         let groups = file.test_groups.iter();
         groups.map(move |group| (path, group))
     });
-    let wanted = |group: &Group| {
-        let addons = &plan.profile.addons;
-        group.profile <= plan.profile.profile && group.addon.is_none_or(|it| addons.contains(&it))
-    };
-    for (path, group) in groups.filter(|(_, group)| wanted(group)) {
+    for (path, group) in groups.filter(|(_, it)| plan.includes(it.profile, it.addon)) {
         for case in &group.tests {
             if !ended(&cases) {
                 cases.extend(one(&mut seat, &hello, path, group, case));
@@ -183,10 +186,7 @@ pub fn run(
         }
     }
     for (path, transcript) in transcripts {
-        let addons = &plan.profile.addons;
-        let wanted = transcript.profile <= plan.profile.profile
-            && transcript.addon.is_none_or(|it| addons.contains(&it));
-        if wanted && !ended(&cases) {
+        if plan.includes(transcript.profile, transcript.addon) && !ended(&cases) {
             cases.extend(course(&mut seat, &hello, path, transcript));
         }
     }
@@ -211,12 +211,10 @@ fn now() -> Instant {
 /// The name of a case: `envelope:12`.
 #[must_use]
 pub fn name(path: &Path, case: &Case) -> String {
-    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
-    format!("{stem}:{}", case.tc_id)
+    format!("{}:{}", crate::files::stem(path), case.tc_id)
 }
 
-/// The answer that is judged: to the question, or to the last step of a story. A story ends where the
-/// port cannot go on.
+/// The reply to judge. For a story it is the last one, or the first that ends the story early.
 fn answer(seat: &mut Seat<'_>, group: &Group, case: &Case) -> Result<Value, Fault> {
     if group.kind != "node" {
         let mut asked = request(&group.kind, &Value::Object(case.ask.clone()));
@@ -228,10 +226,8 @@ fn answer(seat: &mut Seat<'_>, group: &Group, case: &Case) -> Result<Value, Faul
     let mut last = Value::Null;
     for request in requests {
         last = seat.ask(&request)?;
-        if ["unsupported", "error", "starved"]
-            .iter()
-            .any(|end| !last[end].is_null())
-        {
+        let ends = ["unsupported", "error", "starved"];
+        if ends.iter().any(|end| !last[end].is_null()) {
             break;
         }
     }
@@ -268,37 +264,26 @@ fn one(
     })
 }
 
-/// Puts something to the port; that it falls over is a failure.
+/// Runs one case. A fault of the port counts as a failure.
 fn put(
     seat: &mut Seat<'_>,
     what: impl FnOnce(&mut Seat<'_>) -> Result<(Status, Option<Diff>), Fault>,
 ) -> (Status, Option<Diff>) {
     let failed = |fault: &dyn std::fmt::Display| {
-        let diff = Diff {
-            at: "the port".to_owned(),
-            expected: "an answer".to_owned(),
-            got: fault.to_string(),
-        };
+        let diff = Diff::new("the port", "an answer", fault);
         (Status::Fail, Some(diff))
     };
-    if seat.is_lost() {
+    if seat.restarts > RESTARTS {
         return failed(&"it fell over too often and is asked no more");
     }
     what(seat).unwrap_or_else(|fault| failed(&fault))
 }
 
-/// A status in the light of what the port claims and what is known of it.
+/// Adjusts a status for the port's claims and its known failures.
 fn counted(plan: &Plan<'_>, claimed: bool, name: &str, status: Status) -> Status {
-    // What a port claims to do it has to do.
-    let status = match status {
-        Status::Unsupported if claimed => Status::Fail,
-        Status::Unsupported
-        | Status::Pass
-        | Status::NonStrict
-        | Status::Fail
-        | Status::Xfail
-        | Status::Xpass => status,
-    };
+    // A port must support what it claims.
+    let broken = claimed && status == Status::Unsupported;
+    let status = if broken { Status::Fail } else { status };
     if !plan.known.contains(name) {
         return status;
     }
@@ -321,16 +306,12 @@ fn course(
     }
     let (status, diff) = put(seat, |seat| transcript::play(seat, transcript));
     // Nodes of the open network belong to no profile.
-    let claimed = hello.claims(transcript.profile, None) && transcript.addon.is_none();
+    let Transcript { profile, addon, .. } = *transcript;
+    let claimed = hello.claims(profile, None) && addon.is_none();
     Some(Outcome {
         status: counted(seat.plan, claimed, &name, status),
         case: name,
-        area: format!(
-            "courses, {}",
-            transcript
-                .addon
-                .map_or(transcript.profile.name(), Addon::name)
-        ),
+        area: format!("courses, {}", addon.map_or(profile.name(), Addon::name)),
         comment: format!("{}: {}", transcript.name, transcript.seat),
         spec_ref: transcript.spec_ref.clone(),
         rules: transcript.rules.clone(),

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
+use anyhow::{Context, Result};
 
+use crate::files;
 use crate::judge::Status;
 use crate::run::Results;
 
@@ -16,39 +17,24 @@ pub(super) struct Args {
     new: PathBuf,
 }
 
-fn read(path: &Path) -> anyhow::Result<Results> {
-    let text = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
+fn read(path: &Path) -> Result<Results> {
+    let text = files::read(path)?;
     serde_json::from_str(&text).with_context(|| path.display().to_string())
 }
 
-pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
+pub(super) fn run(args: &Args) -> Result<u8> {
     let (old, new) = (read(&args.old)?, read(&args.new)?);
-    let before: BTreeMap<&str, Status> = old
-        .cases
-        .iter()
-        .map(|case| (case.case.as_str(), case.status))
-        .collect();
+    let mut before = BTreeMap::from_iter(old.cases.iter().map(|it| (&it.case, it.status)));
     let mut worse = false;
     for case in &new.cases {
-        let was = before.get(case.case.as_str());
-        if was == Some(&case.status) {
-            continue;
+        let was = before.remove(&case.case);
+        if was != Some(case.status) {
+            worse |= case.status == Status::Fail;
+            let (was, now) = (was.map_or("new", Status::word), case.status.word());
+            println!("{}: {was} -> {now}: {}", case.case, case.comment);
         }
-        worse |= case.status == Status::Fail;
-        let was = was.map_or("new", |status| status.word());
-        println!(
-            "{}: {was} -> {}: {}",
-            case.case,
-            case.status.word(),
-            case.comment
-        );
     }
-    let now: BTreeMap<&str, ()> = new
-        .cases
-        .iter()
-        .map(|case| (case.case.as_str(), ()))
-        .collect();
-    for gone in before.keys().filter(|name| !now.contains_key(*name)) {
+    for gone in before.keys() {
         println!("{gone}: gone");
     }
     Ok(u8::from(worse))

@@ -1,8 +1,9 @@
-//! `tom-conformance explain`: one case, with its place in the book.
+//! `tom-conformance explain`: shows one case and the rules that it cites.
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, bail};
+use anyhow::{Context, Result};
+use serde_json::json;
 
 use crate::cases;
 
@@ -18,45 +19,32 @@ pub(super) struct Args {
     book: Option<PathBuf>,
 }
 
-pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
-    let directory = args.vectors.clone().unwrap_or_else(super::vectors);
+pub(super) fn run(args: &Args) -> Result<u8> {
+    let directory = super::or_home(args.vectors.as_ref(), "vectors");
     let (stem, _) = args.case.split_once(':').context("write FILE:NUMBER")?;
     let path = directory.join(format!("{stem}.json"));
     let file = cases::read(&path)?;
-    for group in &file.test_groups {
-        for case in &group.tests {
-            if crate::run::name(&path, case) != args.case {
-                continue;
-            }
-            println!("{}: {}", args.case, case.comment);
-            println!("profile  {}@{}", group.profile, crate::profile::VERSION);
-            println!(
-                "asked    {} {} {}",
-                group.kind,
-                group.what,
-                serde_json::to_string(&case.ask)?
-            );
-            println!("expected {}", serde_json::to_string(&case.expect)?);
-            for also in &case.also {
-                println!("or       {}", serde_json::to_string(also)?);
-            }
-            for flag in &case.flags {
-                println!(
-                    "{flag}: {}",
-                    file.notes.get(flag).map_or("", String::as_str)
-                );
-            }
-            println!("book     spec/src/{}", case.spec_ref);
-            let book = args.book.clone().unwrap_or_else(|| {
-                PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/src"))
-            });
-            for rule in &case.rules {
-                println!("{}", clause(&book, rule).unwrap_or_else(|| rule.clone()));
-            }
-            return Ok(0);
-        }
+    let groups = file.test_groups.iter();
+    let (group, case) = groups
+        .flat_map(|group| group.tests.iter().map(move |case| (group, case)))
+        .find(|(_, case)| crate::run::name(&path, case) == args.case)
+        .with_context(|| format!("{}: there is no such case", args.case))?;
+    println!("{}: {}", args.case, case.comment);
+    println!("profile  {}@{}", group.profile, crate::profile::VERSION);
+    println!("asked    {} {} {}", group.kind, group.what, json!(case.ask));
+    println!("expected {}", json!(case.expect));
+    for also in &case.also {
+        println!("or       {}", json!(also));
     }
-    bail!("{}: there is no such case", args.case)
+    for flag in &case.flags {
+        println!("{flag}: {}", file.notes[flag]);
+    }
+    println!("book     spec/src/{}", case.spec_ref);
+    let book = super::or_home(args.book.as_ref(), "../spec/src");
+    for rule in &case.rules {
+        println!("{}", clause(&book, rule).unwrap_or_else(|| rule.clone()));
+    }
+    Ok(0)
 }
 
 /// The line of the book with this rule.

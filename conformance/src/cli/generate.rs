@@ -1,6 +1,4 @@
-//! `tom-conformance generate`: the vectors against what their generator makes.
-
-use std::path::PathBuf;
+//! `tom-conformance generate`: checks or rewrites the vectors and transcripts.
 
 use crate::cases;
 use crate::generate::{census, generate};
@@ -8,20 +6,15 @@ use crate::record::record;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// Where the vectors are
-    #[arg(long, value_name = "DIR")]
-    vectors: Option<PathBuf>,
-    /// Where the transcripts are
-    #[arg(long, value_name = "DIR")]
-    transcripts: Option<PathBuf>,
+    #[command(flatten)]
+    sources: super::Sources,
     /// Write what differs
     #[arg(long)]
     bless: bool,
 }
 
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
-    let directory = args.vectors.clone().unwrap_or_else(super::vectors);
-    let courses = args.transcripts.clone().unwrap_or_else(super::transcripts);
+    let (directory, courses) = args.sources.directories();
     let different = generate(&directory, args.bless)? + record(&courses, args.bless)?;
     let mut files = Vec::new();
     for path in cases::files(&directory)? {

@@ -1,6 +1,6 @@
 //! The command line.
 //!
-//! Exit codes: 0 green; 1 something failed; 2 wrong input; 3 the port does not speak at all.
+//! Exit codes: 0 success; 1 something failed; 2 bad input; 3 the port does not answer `hello`.
 
 mod diff;
 mod explain;
@@ -15,12 +15,14 @@ mod watch;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use anyhow::Result;
 use clap::{Parser, Subcommand};
 
 use crate::cases::{self, File};
+use crate::files;
 use crate::transcript::{self, Transcript};
 
-/// Whether an implementation in any language is ToM.
+/// Checks that an implementation in any language conforms to ToM.
 #[derive(Debug, Parser)]
 #[command(name = "tom-conformance", version, arg_required_else_help = true)]
 struct Cli {
@@ -30,53 +32,62 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum What {
-    /// Put all cases of a profile to a port
+    /// Run all cases of a profile against a port
     Run(run::Args),
-    /// Put them to a port again whenever one of its files is saved
+    /// Run the cases again whenever a file of the port is saved
     Watch(watch::Args),
-    /// Put the port into every seat of random networks, beside the reference
+    /// Compare a port with the reference in random networks
     Wander(wander::Args),
-    /// Say all about one case: what is asked, what is expected, where the book says so
+    /// Show a case: its request, the expected reply and the rules it cites
     Explain(explain::Args),
     /// Compare two results
     Diff(diff::Args),
-    /// Begin a port in another language
+    /// Write a skeleton for a port in another language
     NewPort(new_port::Args),
-    /// Try the suite on broken variants of the reference: what it does not notice is a missing case
+    /// Check that the suite detects broken variants of the reference
     Mutants(mutants::Args),
-    /// Draw the table of all rules and what notices a break of each, or compare it with the one kept
+    /// Check or write the table of how each rule is tested
     Musts(musts::Args),
-    /// Compare the vectors with what their generator makes, or write them
+    /// Check or write the generated vectors and transcripts
     Generate(generate::Args),
-}
-
-/// Where the vectors are, if nobody says otherwise: beside this crate's source.
-fn vectors() -> PathBuf {
-    PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/vectors"))
-}
-
-/// Where the transcripts are, if nobody says otherwise.
-fn transcripts() -> PathBuf {
-    PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/transcripts"))
 }
 
 /// Vectors and transcripts, each with its file.
 type Loaded = (Vec<(PathBuf, File)>, Vec<(PathBuf, Transcript)>);
 
-/// All vectors and transcripts of these directories.
-fn load(vectors: Option<&PathBuf>, courses: Option<&PathBuf>) -> anyhow::Result<Loaded> {
-    let (mut files, mut transcripts) = (Vec::new(), Vec::new());
-    let directory = vectors.cloned().unwrap_or_else(self::vectors);
-    for path in cases::files(&directory)? {
-        let file = cases::read(&path)?;
-        files.push((path, file));
+/// The directories of the cases. By default they are next to the source of this crate.
+#[derive(Debug, Default, clap::Args)]
+struct Sources {
+    /// Where the vectors are
+    #[arg(long, value_name = "DIR")]
+    vectors: Option<PathBuf>,
+    /// Where the transcripts are
+    #[arg(long, value_name = "DIR")]
+    transcripts: Option<PathBuf>,
+}
+
+fn or_home(given: Option<&PathBuf>, default: &str) -> PathBuf {
+    given.cloned().unwrap_or_else(|| files::home(default))
+}
+
+impl Sources {
+    fn directories(&self) -> (PathBuf, PathBuf) {
+        let vectors = or_home(self.vectors.as_ref(), "vectors");
+        (vectors, or_home(self.transcripts.as_ref(), "transcripts"))
     }
-    anyhow::ensure!(!files.is_empty(), "{}: no vectors", directory.display());
-    for path in cases::files(&courses.cloned().unwrap_or_else(self::transcripts))? {
-        let transcript = transcript::read(&path)?;
-        transcripts.push((path, transcript));
+
+    fn load(&self) -> Result<Loaded> {
+        let (vectors, courses) = self.directories();
+        let (mut files, mut transcripts) = Loaded::default();
+        for path in cases::files(&vectors)? {
+            files.push((path.clone(), cases::read(&path)?));
+        }
+        anyhow::ensure!(!files.is_empty(), "{}: no vectors", vectors.display());
+        for path in cases::files(&courses)? {
+            transcripts.push((path.clone(), transcript::read(&path)?));
+        }
+        Ok((files, transcripts))
     }
-    Ok((files, transcripts))
 }
 
 /// Runs the command line of this process.

@@ -1,9 +1,8 @@
-//! `tom-conformance musts`: the table of all rules and what notices a break of each.
+//! `tom-conformance musts`: checks or writes the table of how each rule is tested.
 
-use std::path::Path;
+use anyhow::{Context, Result, ensure};
 
-use anyhow::{Context, ensure};
-
+use crate::files;
 use crate::musts::{Known, outside, rules, table};
 use crate::mutants;
 use crate::run::name;
@@ -15,8 +14,8 @@ pub(super) struct Args {
     bless: bool,
 }
 
-pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+pub(super) fn run(args: &Args) -> Result<u8> {
+    let root = files::home("..");
     let mut known = Known {
         outside: outside(&mutants::home().join(mutants::OUTSIDE), &root)?,
         ..Known::default()
@@ -34,14 +33,13 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         let of = known.mutants.entry(mutant.rule).or_default();
         of.push((mutant.name, noticed.by.clone()));
     }
-    let (files, transcripts) = super::load(None, None)?;
+    let (files, transcripts) = super::Sources::default().load()?;
     let mut all: Vec<(String, &[String])> = Vec::new();
     for (path, file) in &files {
         all.extend(file.cases().map(|case| (name(path, case), &case.rules[..])));
     }
     for (path, transcript) in &transcripts {
-        let stem = path.file_stem().unwrap_or_default().to_string_lossy();
-        all.push((stem.into_owned(), &transcript.rules));
+        all.push((files::stem(path), &transcript.rules));
     }
     for (mutant, by) in known.mutants.values().flatten() {
         let there = all.iter().any(|(case, _)| case == by);

@@ -1,19 +1,16 @@
-//! `tom-conformance mutants`: how good the suite is, by the share of broken variants it notices.
+//! `tom-conformance mutants`: checks that the suite detects broken variants of the reference.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::str::FromStr;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 
 use super::Loaded;
 use crate::cases::Case;
+use crate::files;
 use crate::judge::Status;
 use crate::mutants::{self, Mutant, Noticed, Results};
-use crate::profile::{Addon, Profile, Wanted};
 use crate::run::{Plan, name, run as play};
 
 #[derive(Debug, clap::Args)]
@@ -21,77 +18,53 @@ pub(super) struct Args {
     /// Only mutants with this in their name or rule
     #[arg(long)]
     only: Option<String>,
-    /// Only mutants of which it is not written down yet what noticed them
+    /// Only mutants without a recorded result
     #[arg(long)]
     missing: bool,
-    /// Only a part of them, 1/8 to 8/8 for instance, and those of which nothing is written down
-    #[arg(long, value_name = "K/N")]
-    part: Option<Part>,
+    /// Only one part of the mutants, such as 1/8, plus those without a recorded result
+    #[arg(long, value_name = "K/N", value_parser = part)]
+    part: Option<(usize, usize)>,
     /// Where the sources are copied to and built
     #[arg(long, value_name = "DIR")]
     tree: Option<PathBuf>,
-    /// How many are tried side by side, each in a tree of its own
+    /// How many mutants to try in parallel, each in its own copy of the sources
     #[arg(long, default_value_t = 2)]
     jobs: usize,
-    /// Write what noticed each
+    /// Record which case detected each mutant
     #[arg(long)]
     bless: bool,
 }
 
-/// Each n-th, beginning with the k-th.
-#[derive(Clone, Copy, Debug)]
-struct Part {
-    k: usize,
-    n: usize,
+/// Parses `K/N`: every n-th mutant, starting with the k-th.
+fn part(text: &str) -> Result<(usize, usize)> {
+    let (k, n) = text.split_once('/').context("two numbers: K/N")?;
+    let (k, n) = (k.parse()?, n.parse()?);
+    ensure!((1..=n).contains(&k), "K is 1 to N");
+    Ok((k, n))
 }
 
-impl Part {
-    fn has(self, index: usize) -> bool {
-        index % self.n == self.k - 1
-    }
-}
-
-impl FromStr for Part {
-    type Err = anyhow::Error;
-
-    fn from_str(text: &str) -> anyhow::Result<Self> {
-        let (k, n) = text.split_once('/').context("two numbers: K/N")?;
-        let part = Self {
-            k: k.parse()?,
-            n: n.parse()?,
-        };
-        ensure!((1..=part.n).contains(&part.k), "K is 1 to N");
-        Ok(part)
-    }
-}
-
-pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
-    let home = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let tree = args
-        .tree
-        .clone()
-        .unwrap_or_else(|| home.join("target/mutants"));
+pub(super) fn run(args: &Args) -> Result<u8> {
+    let home = files::home("..");
+    let tree = super::or_home(args.tree.as_ref(), "../target/mutants");
     let list = mutants::read(&mutants::home())?;
     let known = mutants::results(&mutants::home())?;
-    let all = super::load(None, None)?;
+    let all = super::Sources::default().load()?;
     let wanted = |(index, mutant): &(usize, &Mutant)| {
         let only = args.only.as_ref();
         let named =
             only.is_none_or(|only| mutant.name.contains(only.as_str()) || mutant.rule == *only);
         let new = !known.contains_key(&mutant.name);
-        named && (new || !args.missing && args.part.is_none_or(|part| part.has(*index)))
+        named && (new || !args.missing && args.part.is_none_or(|(k, n)| index % n == k - 1))
     };
-    // Whoever changed the sources learns at once which variant that concerns.
+    // Fail early if a mutant no longer matches the sources.
     for mutant in &list {
-        let path = home.join(mutant.path());
-        let whole = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
-        mutant.of(&whole)?;
+        mutant.of(&files::read(&home.join(mutant.path()))?)?;
     }
     let wanted = list.iter().enumerate().filter(wanted);
     let wanted: Vec<&Mutant> = wanted.map(|(_, mutant)| mutant).collect();
     let next = AtomicUsize::new(0);
     println!("| mutant | breaks | noticed by |\n|---|---|---|");
-    // A tree for each: most of what one costs is its build.
+    // Building takes most of the time, so each worker has its own tree.
     let workers = (0..args.jobs.max(1)).map(|number| tree.join(number.to_string()));
     let tried = std::thread::scope(|scope| {
         let (home, next, wanted, known, all) = (&home, &next, &wanted, &known, &all);
@@ -109,40 +82,32 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         let threads: Vec<_> = workers
             .map(|tree| scope.spawn(move || work(tree)))
             .collect();
-        let ended = threads.into_iter().map(|thread| {
-            let done: anyhow::Result<Vec<_>> = match thread.join() {
-                Ok(done) => done,
-                Err(_) => bail!("a worker fell over"),
-            };
-            done
-        });
-        ended.collect::<anyhow::Result<Vec<_>>>()
+        let ended = threads.into_iter().map(|thread| thread.join().ok());
+        ended
+            .map(|done| done.context("a worker fell over")?)
+            .collect::<Result<Vec<_>>>()
     })?;
     let mut results = known.clone();
     results.retain(|name, _| list.iter().any(|mutant| mutant.name == *name));
-    let (mut noticed, mut survived) = (0, 0);
+    let mut survived = 0;
     for (mutant, by) in tried.into_iter().flatten() {
         let rule = mutant.rule.clone();
+        survived += usize::from(by.is_none());
         match by {
-            Some(by) => {
-                noticed += 1;
-                results.insert(mutant.name.clone(), Noticed { rule, by });
-            }
-            None => {
-                survived += 1;
-                results.remove(&mutant.name);
-            }
-        }
+            Some(by) => results.insert(mutant.name.clone(), Noticed { rule, by }),
+            None => results.remove(&mutant.name),
+        };
     }
-    println!("\n{noticed} of {} noticed", noticed + survived);
+    println!("\n{} of {} noticed", wanted.len() - survived, wanted.len());
     if args.bless {
         mutants::keep(&mutants::home(), &results)?;
     }
-    Ok(u8::from(survived > 0 || !is_kept(&results, args.bless)?))
+    let fine = survived == 0 && (args.bless || is_recorded(&results, &known));
+    Ok(u8::from(!fine))
 }
 
-/// The sources in a tree of their own, of which the unbroken reference passes.
-fn prepare(home: &Path, tree: &Path, all: &Loaded) -> anyhow::Result<()> {
+/// Copies the sources to `tree` and checks that the unchanged reference passes.
+fn prepare(home: &Path, tree: &Path, all: &Loaded) -> Result<()> {
     copy(home, tree)?;
     let port = build(tree)?.context("the unbroken reference does not build")?;
     if let Some(case) = first_failure(&port, all)? {
@@ -151,29 +116,27 @@ fn prepare(home: &Path, tree: &Path, all: &Loaded) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Whether the table can rest on what is written down of the variants.
-fn is_kept(results: &Results, bless: bool) -> anyhow::Result<bool> {
-    let known = mutants::results(&mutants::home())?;
-    let same = results.iter().all(|(name, it)| {
-        let known = known.get(name);
-        known.is_some_and(|known| known.rule == it.rule)
-    });
-    if !same && !bless {
+/// Whether `RESULTS.json` lists every mutant that was noticed, under the same rule.
+fn is_recorded(results: &Results, known: &Results) -> bool {
+    let same = results
+        .iter()
+        .all(|(name, it)| known.get(name).is_some_and(|known| known.rule == it.rule));
+    if !same {
         eprintln!("tom-conformance: mutants/RESULTS.json lacks a mutant; --bless writes it");
     }
-    Ok(same || bless)
+    same
 }
 
-/// Builds one variant and says what notices it: the case that did before, else one about its rule, else
-/// any. The tree is as it was afterwards.
+/// Builds a mutant and returns a case that detects it. Tries the recorded case, then those that
+/// cite its rule, then all. Restores the tree afterwards.
 fn attempt(
     mutant: &Mutant,
     tree: &Path,
     all: &Loaded,
     known: Option<&Noticed>,
-) -> anyhow::Result<Option<String>> {
+) -> Result<Option<String>> {
     let path = tree.join(mutant.path());
-    let whole = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
+    let whole = files::read(&path)?;
     std::fs::write(&path, mutant.of(&whole)?)?;
     let noticed = build(tree).and_then(|port| {
         let Some(port) = port else {
@@ -196,7 +159,7 @@ fn attempt(
     noticed
 }
 
-/// The cases and transcripts of these names or rules.
+/// The cases and transcripts whose name and rules pass a filter.
 fn some(all: &Loaded, keep: impl Fn(&str, &[String]) -> bool) -> Loaded {
     let (mut files, mut transcripts) = all.clone();
     for (path, file) in &mut files {
@@ -205,25 +168,14 @@ fn some(all: &Loaded, keep: impl Fn(&str, &[String]) -> bool) -> Loaded {
             group.tests.retain(kept);
         }
     }
-    transcripts.retain(|(path, it)| {
-        let stem = path.file_stem().unwrap_or_default().to_string_lossy();
-        keep(&stem, &it.rules)
-    });
+    transcripts.retain(|(path, it)| keep(&files::stem(path), &it.rules));
     (files, transcripts)
 }
 
-fn first_failure(port: &str, (files, transcripts): &Loaded) -> anyhow::Result<Option<String>> {
-    let plan = Plan {
-        port,
-        profile: Wanted {
-            profile: Profile::Full,
-            addons: [Addon::Stream, Addon::Open, Addon::Custody].into(),
-        },
-        patience: Duration::from_secs(5),
-        known: BTreeSet::new(),
-        first: true,
-        only: None,
-    };
+fn first_failure(port: &str, (files, transcripts): &Loaded) -> Result<Option<String>> {
+    let all = "full+stream+open+custody".parse();
+    let mut plan = Plan::new(port, all.map_err(anyhow::Error::msg)?);
+    plan.first = true;
     let results = play(&plan, files, transcripts)?;
     let mut cases = results.cases.into_iter();
     let failed = cases.find(|case| case.status == Status::Fail);
@@ -233,8 +185,8 @@ fn first_failure(port: &str, (files, transcripts): &Loaded) -> anyhow::Result<Op
 /// The packages the port is built of.
 const BUILT: [&str; 3] = ["tom-core", "drivers/framing", "conformance/ports/rust"];
 
-/// Their sources, in a workspace of their own.
-fn copy(home: &Path, tree: &Path) -> anyhow::Result<()> {
+/// Copies those packages into a separate workspace.
+fn copy(home: &Path, tree: &Path) -> Result<()> {
     for package in BUILT {
         let (package, there) = (home.join(package), tree.join(package));
         if there.exists() {
@@ -254,7 +206,7 @@ fn copy(home: &Path, tree: &Path) -> anyhow::Result<()> {
     workspace.insert("members".to_owned(), members.to_vec().into());
     workspace.remove("exclude");
     std::fs::write(tree.join("Cargo.toml"), manifest.to_string())?;
-    // What the manifest of the core names and nobody builds here.
+    // These parts of the core are not copied.
     let core = tree.join("tom-core/Cargo.toml");
     let text = std::fs::read_to_string(&core)?;
     let mut table: toml::Table = toml::from_str(&text)?;
@@ -265,7 +217,7 @@ fn copy(home: &Path, tree: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn folder(from: &Path, to: &Path) -> anyhow::Result<()> {
+fn folder(from: &Path, to: &Path) -> Result<()> {
     std::fs::create_dir_all(to)?;
     for entry in std::fs::read_dir(from).with_context(|| from.display().to_string())? {
         let entry = entry?;
@@ -279,14 +231,14 @@ fn folder(from: &Path, to: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Builds the port; `None`: it does not compile.
-fn build(tree: &Path) -> anyhow::Result<Option<String>> {
+/// Builds the port. Returns `None` if it does not compile.
+fn build(tree: &Path) -> Result<Option<String>> {
     let built = Command::new("cargo")
         .args(["build", "--quiet", "-p", "tom-port"])
         .current_dir(tree)
         .env("CARGO_TARGET_DIR", "build")
         .env("RUSTFLAGS", "-Awarnings")
-        // What is built is asked a few questions and thrown away.
+        // Each binary runs only briefly, so optimising does not pay.
         .env("CARGO_PROFILE_DEV_OPT_LEVEL", "0")
         .env("CARGO_PROFILE_DEV_DEBUG", "false")
         .status()

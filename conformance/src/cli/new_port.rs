@@ -1,14 +1,16 @@
-//! `tom-conformance new-port`: a skeleton that answers the suite, and does nothing yet.
+//! `tom-conformance new-port`: writes a skeleton that answers `unsupported`.
 
 use std::path::PathBuf;
 
-use anyhow::{Context, ensure};
+use anyhow::{Result, ensure};
+
+use crate::files;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
     /// The language
     language: Language,
-    /// Where it goes; never over a file that is there
+    /// The file to create; an existing one is never overwritten
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
 }
@@ -21,7 +23,7 @@ enum Language {
     Go,
 }
 
-pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
+pub(super) fn run(args: &Args) -> Result<u8> {
     let (name, text) = match args.language {
         Language::Python => ("port.py", include_str!("../../skeletons/port.py")),
         Language::Typescript => ("port.ts", include_str!("../../skeletons/port.ts")),
@@ -30,7 +32,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     };
     let path = args.out.clone().unwrap_or_else(|| PathBuf::from(name));
     ensure!(!path.exists(), "{}: is there already", path.display());
-    std::fs::write(&path, text).with_context(|| path.display().to_string())?;
+    files::write(&path, text)?;
     println!("{}", path.display());
     Ok(0)
 }

@@ -1,11 +1,12 @@
-//! `tom-conformance run`: all cases of a profile put to a port.
+//! `tom-conformance run`: runs all cases of a profile against a port.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, Result};
 
+use crate::files;
 use crate::judge::Status;
 use crate::profile::Wanted;
 use crate::report;
@@ -19,19 +20,15 @@ pub(super) struct Args {
     /// The profile to ask for, with add-ons: `relay`, `relay+stream@0.1`
     #[arg(long, default_value = "codec")]
     profile: Wanted,
-    /// Where the vectors are
-    #[arg(long, value_name = "DIR")]
-    vectors: Option<PathBuf>,
-    /// Where the transcripts are
-    #[arg(long, value_name = "DIR")]
-    transcripts: Option<PathBuf>,
+    #[command(flatten)]
+    sources: super::Sources,
     /// Only cases with this in their name or comment
     #[arg(long)]
     only: Option<String>,
     /// Stop at the first failure
     #[arg(long)]
     fail_fast: bool,
-    /// A file with the names of cases that are known to fail, one in a line; one that passes fails the run
+    /// A file of known failures, one case per line; the run fails if one of them passes
     #[arg(long, value_name = "FILE")]
     known: Option<PathBuf>,
     /// Milliseconds an answer may take
@@ -40,35 +37,26 @@ pub(super) struct Args {
     /// Write results.json, results.md, results.xml (JUnit), results.html and badge.json there
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Show at most so many failures
+    /// Show at most this many failures
     #[arg(long, default_value_t = 10)]
     show: usize,
 }
 
 /// The names in a list of known failures.
-fn known(path: &PathBuf) -> anyhow::Result<BTreeSet<String>> {
-    let text = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
-    let lines = text
-        .lines()
-        .map(|line| line.split('#').next().unwrap_or("").trim());
-    Ok(lines
-        .filter(|line| !line.is_empty())
-        .map(str::to_owned)
-        .collect())
+fn known(path: Option<&Path>) -> Result<BTreeSet<String>> {
+    let text = path.map(files::read).transpose()?.unwrap_or_default();
+    let names = text.lines().filter_map(|line| line.split('#').next());
+    let names = names.map(|name| name.trim().to_owned());
+    Ok(names.filter(|name| !name.is_empty()).collect())
 }
 
-pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
-    let (files, transcripts) = super::load(args.vectors.as_ref(), args.transcripts.as_ref())?;
+pub(super) fn run(args: &Args) -> Result<u8> {
+    let (files, transcripts) = args.sources.load()?;
     let plan = Plan {
         port: &args.port,
         profile: args.profile.clone(),
         patience: Duration::from_millis(args.patience),
-        known: args
-            .known
-            .as_ref()
-            .map(known)
-            .transpose()?
-            .unwrap_or_default(),
+        known: known(args.known.as_deref())?,
         first: args.fail_fast,
         only: args.only.as_deref(),
     };
@@ -83,15 +71,11 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     println!("{}", report::markdown(&results));
     if let Some(out) = &args.out {
         std::fs::create_dir_all(out).with_context(|| out.display().to_string())?;
-        let colour = if results.is_green() {
-            "brightgreen"
-        } else {
-            "red"
-        };
         let passed = results.count(Status::Pass);
         let badge = serde_json::json!({
             "schemaVersion": 1, "label": format!("ToM {}", results.profile),
-            "message": format!("{passed} of {}", results.cases.len()), "color": colour,
+            "message": format!("{passed} of {}", results.cases.len()),
+            "color": if results.is_green() { "brightgreen" } else { "red" },
         });
         for (name, text) in [
             ("results.json", serde_json::to_string_pretty(&results)?),
@@ -100,8 +84,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
             ("results.html", report::page(std::slice::from_ref(&results))),
             ("badge.json", badge.to_string()),
         ] {
-            let path = out.join(name);
-            std::fs::write(&path, text).with_context(|| path.display().to_string())?;
+            files::write(&out.join(name), &text)?;
         }
     }
     Ok(u8::from(!results.is_green()))

@@ -1,11 +1,11 @@
-//! `tom-conformance wander`: random networks. The port sits in each of their seats beside the reference,
-//! and then lives with it, and with itself.
+//! `tom-conformance wander`: random networks in which the port plays no, some or all nodes.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, Result};
 
+use crate::files;
 use crate::judge::{Diff, Status};
 use crate::process::Process;
 use crate::profile::Profile;
@@ -23,88 +23,52 @@ pub(super) struct Args {
     /// How many networks
     #[arg(long, default_value_t = 20)]
     runs: u64,
-    /// The first network; without it one that nobody has seen
+    /// The seed of the first network; random by default
     #[arg(long)]
     salt: Option<u64>,
-    /// Where the shortest course that parts from the reference goes; where something is not true of a network, the
-    /// courses of its nodes go beside it
+    /// The file for the shortest diverging transcript; if an invariant fails, the transcripts of
+    /// all nodes are written next to it
     #[arg(long, value_name = "FILE", default_value = "divergence.json")]
     out: PathBuf,
 }
 
-/// Who sits where.
-#[derive(Clone, Copy, Debug)]
-enum Seating {
-    /// The reference everywhere; the port walks each course for itself.
-    Beside,
-    /// The port in the even seats, the reference in the others.
-    Even,
-    /// The port in the odd seats.
-    Odd,
-    /// The port everywhere.
-    All,
-}
+/// A description, and whether the port plays the even and the odd nodes.
+type Seating = (&'static str, [bool; 2]);
 
-impl Seating {
-    const ALL: [Self; 4] = [Self::Beside, Self::Even, Self::Odd, Self::All];
+const SEATINGS: [Seating; 4] = [
+    ("the reference in every seat", [false, false]),
+    ("the port in the even seats", [true, false]),
+    ("the port in the odd seats", [false, true]),
+    ("the port in every seat", [true, true]),
+];
 
-    const fn seats_port(self, at: usize) -> bool {
-        match self {
-            Self::Beside => false,
-            Self::Even => at.is_multiple_of(2),
-            Self::Odd => !at.is_multiple_of(2),
-            Self::All => true,
-        }
-    }
-
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Beside => "the reference in every seat",
-            Self::Even => "the port in the even seats",
-            Self::Odd => "the port in the odd seats",
-            Self::All => "the port in every seat",
-        }
-    }
-}
-
-/// A salt nobody knows beforehand.
+/// An unpredictable salt.
 fn fresh() -> u64 {
     use std::hash::{BuildHasher, RandomState};
     RandomState::new().hash_one("salt")
 }
 
-/// Where a course of a node parts from the book.
-struct Parting {
-    /// The course as the reference walks it.
-    course: Transcript,
-    diff: Option<Diff>,
-}
-
-/// Whether the port walks this course as the reference does; the course is its own, or the reference's.
-fn parts(process: &mut Process, course: &Transcript, own: bool) -> anyhow::Result<Option<Parting>> {
-    let course = if own {
-        let again = recorded(course, &course.steps);
-        let Some(again) = again else {
-            let diff = Diff {
-                at: "the course".to_owned(),
-                expected: "one the reference can walk".to_owned(),
-                got: "one at whose end it gives no ordinary answer".to_owned(),
-            };
-            let course = course.clone();
-            return Ok(Some(Parting {
-                course,
-                diff: Some(diff),
-            }));
+/// Replays a course with the port. If the port diverges, returns the reference's transcript and
+/// the difference. `own` says that the port itself produced the course.
+fn divergence(
+    port: &mut Process,
+    course: &Transcript,
+    own: bool,
+) -> Result<Option<(Transcript, Option<Diff>)>> {
+    let mut course = course.clone();
+    if own {
+        let Some(again) = recorded(&course, &course.steps) else {
+            let got = "one at whose end it gives no ordinary answer";
+            let diff = Diff::new("the course", "one the reference can walk", got);
+            return Ok(Some((course, Some(diff))));
         };
-        again
-    } else {
-        course.clone()
-    };
-    let (status, diff) = play(process, &course)?;
-    Ok((status != Status::Pass).then_some(Parting { course, diff }))
+        course = again;
+    }
+    let (status, diff) = play(port, &course)?;
+    Ok((status != Status::Pass).then_some((course, diff)))
 }
 
-/// What ran, for the last line.
+/// Totals for the summary.
 #[derive(Default)]
 struct Tally {
     networks: u64,
@@ -112,17 +76,17 @@ struct Tally {
     steps: usize,
 }
 
-/// One network: what is wrong with it, if anything, in words.
+/// Runs one network. Returns a description of what went wrong, if anything did.
 fn network(
     args: &Args,
     salt: u64,
-    seating: Seating,
+    (seating, plays): Seating,
     processes: &mut Vec<Process>,
     tally: &mut Tally,
-) -> anyhow::Result<Option<String>> {
-    let place = format!("salt {salt}, {}", seating.name());
-    let player = |at| {
-        Ok(if seating.seats_port(at) {
+) -> Result<Option<String>> {
+    let place = format!("salt {salt}, {seating}");
+    let player = |at: usize| {
+        Ok(if plays[at % 2] {
             Player::Port(Box::new(processes.pop().context("no port is left")?))
         } else {
             Player::reference()
@@ -134,28 +98,24 @@ fn network(
     tally.networks += 1;
     let beside = processes.first_mut().context("no port is left")?;
     for (course, port) in wandered.courses.iter().zip(ports) {
-        let walks = match seating {
-            Seating::Beside => true,
-            Seating::Even | Seating::Odd | Seating::All => port,
-        };
-        if !walks {
+        // A port that played no node replays all of them.
+        if !port && plays.contains(&true) {
             continue;
         }
         tally.seats += 1;
         tally.steps += course.steps.len();
-        if let Some(parting) = parts(beside, course, port)? {
-            let small = shrink(beside, &parting.course)?;
-            std::fs::write(&args.out, text(&small)?)
-                .with_context(|| args.out.display().to_string())?;
+        if let Some((expected, diff)) = divergence(beside, course, port)? {
+            let small = shrink(beside, &expected)?;
+            files::write(&args.out, &text(&small)?)?;
             let (_, shown) = play(beside, &small)?;
             return Ok(Some(format!(
                 "parts from the reference: {place}, {}, {} steps\n{}{} steps do as well: {}\n{}",
                 course.seat,
                 course.steps.len(),
-                lines(parting.diff.as_ref()),
+                diff.as_ref().map(Diff::lines).unwrap_or_default(),
                 small.steps.len(),
                 args.out.display(),
-                lines(shown.as_ref()),
+                shown.as_ref().map(Diff::lines).unwrap_or_default(),
             )));
         }
     }
@@ -164,7 +124,7 @@ fn network(
     }
     for (at, course) in wandered.courses.iter().enumerate() {
         let path = args.out.with_extension(format!("node-{at}.json"));
-        std::fs::write(&path, text(course)?).with_context(|| path.display().to_string())?;
+        files::write(&path, &text(course)?)?;
     }
     let wrong = wandered.wrong.join("\n  ");
     let courses = args.out.with_extension("node-*.json");
@@ -174,20 +134,13 @@ fn network(
     )))
 }
 
-fn lines(diff: Option<&Diff>) -> String {
-    diff.map_or_else(String::new, |diff| {
-        let Diff { at, expected, got } = diff;
-        format!("  at       {at}\n  expected {expected}\n  got      {got}\n")
-    })
-}
-
-pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
+pub(super) fn run(args: &Args) -> Result<u8> {
     let salt = args.salt.unwrap_or_else(fresh);
     let start = |_| Process::start(&args.port, Duration::from_secs(10));
     let mut processes = (0..MOST).map(start).collect::<Result<Vec<_>, _>>()?;
     let mut tally = Tally::default();
     for number in 0..args.runs {
-        for seating in Seating::ALL {
+        for seating in SEATINGS {
             let salt = salt.wrapping_add(number);
             if let Some(wrong) = network(args, salt, seating, &mut processes, &mut tally)? {
                 println!("{wrong}");

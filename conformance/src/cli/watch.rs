@@ -1,11 +1,10 @@
-//! `tom-conformance watch`: all cases again whenever a file of the port is saved.
+//! `tom-conformance watch`: runs the cases again whenever a file of the port is saved.
 
-use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
-use std::sync::mpsc::{Receiver, RecvError, channel};
+use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, Result};
 use notify_debouncer_mini::notify::RecursiveMode;
 use notify_debouncer_mini::{DebounceEventResult, new_debouncer};
 
@@ -31,7 +30,7 @@ pub(super) struct Args {
     /// The command that starts the port; one that builds first is `sh -c 'make && ./port'`
     #[arg(long, value_name = "COMMAND")]
     port: String,
-    /// The folder whose files are watched, with all below
+    /// The folder to watch, including its subfolders
     #[arg(long, value_name = "DIR", default_value = ".")]
     folder: PathBuf,
     /// The profile to ask for, with add-ons: `relay`, `relay+stream@0.1`
@@ -40,10 +39,10 @@ pub(super) struct Args {
     /// Only cases with this in their name or comment
     #[arg(long)]
     only: Option<String>,
-    /// Show at most so many failures
+    /// Show at most this many failures
     #[arg(long, default_value_t = 3)]
     show: usize,
-    /// End after so many runs
+    /// Exit after this many runs
     #[arg(long, value_name = "N")]
     runs: Option<u64>,
 }
@@ -60,15 +59,11 @@ fn is_source(folder: &Path, path: &Path) -> bool {
     })
 }
 
-/// One run: what fails, and a line that sums it up.
+/// Runs the cases, prints a summary and returns the number of failures.
 fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
     let plan = Plan {
-        port: &args.port,
-        profile: args.profile.clone(),
-        patience: Duration::from_secs(5),
-        known: BTreeSet::new(),
-        first: false,
         only: args.only.as_deref(),
+        ..Plan::new(&args.port, args.profile.clone())
     };
     let results = match play(&plan, &loaded.0, &loaded.1) {
         Ok(results) => results,
@@ -93,23 +88,19 @@ fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
     Some(failed)
 }
 
-/// Waits for a save that matters; `false`: nobody watches any more.
-fn saved(folder: &Path, changes: &Receiver<DebounceEventResult>) -> anyhow::Result<bool> {
-    loop {
-        match changes.recv() {
-            Ok(Ok(events)) => {
-                if events.iter().any(|event| is_source(folder, &event.path)) {
-                    return Ok(true);
-                }
-            }
-            Ok(Err(error)) => return Err(error).context("watching"),
-            Err(RecvError) => return Ok(false),
+/// Waits until a source file changes. Returns `false` if the watcher has stopped.
+fn saved(folder: &Path, changes: &Receiver<DebounceEventResult>) -> Result<bool> {
+    for events in changes {
+        let events = events.context("watching")?;
+        if events.iter().any(|event| is_source(folder, &event.path)) {
+            return Ok(true);
         }
     }
+    Ok(false)
 }
 
-pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
-    let loaded = super::load(None, None)?;
+pub(super) fn run(args: &Args) -> Result<u8> {
+    let loaded = super::Sources::default().load()?;
     let folder = args
         .folder
         .canonicalize()

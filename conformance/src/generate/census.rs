@@ -1,88 +1,54 @@
-//! How many cases there are of what, and whether that is enough.
+//! Counts the cases and checks that there are enough of each kind.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
+use serde_json::json;
 
 use crate::cases::{Case, Expected, File};
 
-/// The chapter whose numbers have to be in the vectors.
+/// The chapter that lists the drop reasons.
 const DROPS: &str = include_str!("../../../spec/src/drops.md");
 
-/// In how many cases every number has to stand.
+/// Every drop reason must occur in this many cases.
 const LEAST: usize = 3;
 
-/// Cases of one area, by what the book says of them.
-#[derive(Clone, Copy, Debug, Default)]
-struct Area {
-    valid: usize,
-    invalid: usize,
-    acceptable: usize,
-}
-
-impl Area {
-    const fn count(&mut self, result: Expected) {
-        match result {
-            Expected::Valid => self.valid += 1,
-            Expected::Invalid => self.invalid += 1,
-            Expected::Acceptable => self.acceptable += 1,
-        }
-    }
-
-    const fn all(self) -> usize {
-        self.valid + self.invalid + self.acceptable
-    }
-
-    fn row(self, name: &str) -> String {
-        let Self {
-            valid,
-            invalid,
-            acceptable,
-        } = self;
-        format!("| {name} | {valid} | {invalid} | {acceptable} |\n")
-    }
-}
-
-/// How many cases there are, by area and result; and whether they are enough of each kind.
+/// Returns a table of the cases by area and result.
 ///
 /// # Errors
-/// Too few cases are invalid, a way of being wrong makes more than 15 % of them, or a drop reason stands in
-/// too few.
-pub fn census(files: &[(String, File)]) -> anyhow::Result<String> {
-    let mut areas: BTreeMap<&str, Area> = BTreeMap::new();
-    let mut all = Area::default();
+/// Under 35 % of the cases are invalid, over 15 % of those share a flag, or a drop reason occurs in
+/// too few cases.
+pub fn census(files: &[(String, File)]) -> Result<String> {
+    let cases = || files.iter().flat_map(|(_, file)| file.cases());
+    // The counts of valid, invalid and acceptable cases.
+    let mut areas: BTreeMap<&str, [usize; 3]> = BTreeMap::new();
+    let mut sums = [0; 3];
     for group in files.iter().flat_map(|(_, file)| &file.test_groups) {
         for case in &group.tests {
-            areas.entry(&group.what).or_default().count(case.result);
-            all.count(case.result);
+            areas.entry(&group.what).or_default()[case.result as usize] += 1;
+            sums[case.result as usize] += 1;
         }
     }
+    let (all, invalid) = (cases().count(), sums[Expected::Invalid as usize]);
     let mut out = String::from("| area | valid | invalid | acceptable |\n|---|---:|---:|---:|\n");
-    for (name, area) in &areas {
-        out.push_str(&area.row(name));
+    let last = format!("all {all}");
+    for (name, [valid, invalid, acceptable]) in areas.into_iter().chain([(&*last, sums)]) {
+        writeln!(out, "| {name} | {valid} | {invalid} | {acceptable} |")?;
     }
-    out.push_str(&all.row(&format!("all {}", all.all())));
     ensure!(
-        all.invalid * 100 >= all.all() * 35,
-        "{} of {} cases are invalid: less than 35 %",
-        all.invalid,
-        all.all()
+        invalid * 100 >= all * 35,
+        "{invalid} of {all} cases are invalid: less than 35 %"
     );
-    let cases = || files.iter().flat_map(|(_, file)| file.cases());
-    ways(cases(), all.invalid)?;
+    ways(cases(), invalid)?;
     let drops = drops(cases())?;
     let least = drops.values().min().copied().unwrap_or_default();
-    let _ = writeln!(
-        out,
-        "\n{} drop reasons, each in {least} cases or more",
-        drops.len()
-    );
-    Ok(out)
+    let count = drops.len();
+    Ok(out + &format!("\n{count} drop reasons, each in {least} cases or more\n"))
 }
 
-/// No way of being wrong is too common.
-fn ways<'a>(cases: impl Iterator<Item = &'a Case>, invalid: usize) -> anyhow::Result<()> {
+/// Checks that no flag dominates the invalid cases.
+fn ways<'a>(cases: impl Iterator<Item = &'a Case>, invalid: usize) -> Result<()> {
     let mut ways: BTreeMap<&str, usize> = BTreeMap::new();
     for case in cases.filter(|case| case.result == Expected::Invalid) {
         for flag in case.flags.iter().filter(|flag| *flag != "Hand") {
@@ -97,8 +63,8 @@ fn ways<'a>(cases: impl Iterator<Item = &'a Case>, invalid: usize) -> anyhow::Re
     Ok(())
 }
 
-/// In how many cases each number of the book stands.
-fn drops<'a>(cases: impl Iterator<Item = &'a Case>) -> anyhow::Result<BTreeMap<u8, usize>> {
+/// Counts the cases for each drop reason.
+fn drops<'a>(cases: impl Iterator<Item = &'a Case>) -> Result<BTreeMap<u8, usize>> {
     let mut counts: BTreeMap<u8, usize> = BTreeMap::new();
     for number in numbers(DROPS)? {
         counts.insert(number, 0);
@@ -119,7 +85,7 @@ fn drops<'a>(cases: impl Iterator<Item = &'a Case>) -> anyhow::Result<BTreeMap<u
 }
 
 /// The numbers in the rows of the chapter's tables.
-fn numbers(chapter: &str) -> anyhow::Result<Vec<u8>> {
+fn numbers(chapter: &str) -> Result<Vec<u8>> {
     let rows = chapter.lines().filter_map(|line| {
         let (number, rest) = line.strip_prefix("| ")?.split_once(" | ")?;
         rest.starts_with('`').then_some(number)
@@ -128,22 +94,12 @@ fn numbers(chapter: &str) -> anyhow::Result<Vec<u8>> {
         .collect()
 }
 
-/// Each number that a case expects, once: the reply's own, those a step counts, those of frames.
+/// The drop reasons that a case expects: for the request, a step or a frame.
 fn named(case: &Case) -> std::collections::BTreeSet<u8> {
-    let frames = case
-        .expect
-        .get("is")
-        .and_then(|is| is["frames"].as_array())
-        .into_iter()
-        .flatten()
-        .map(|frame| &frame["drop"]);
-    let counted = case
-        .expect
-        .get("drops")
-        .and_then(|drops| drops.as_array())
-        .into_iter()
-        .flatten();
-    let numbers = frames.chain(counted).chain(case.expect.get("drop"));
+    let expect = json!(case.expect);
+    let frames = expect["is"]["frames"].as_array().into_iter().flatten();
+    let counted = expect["drops"].as_array().into_iter().flatten();
+    let numbers = frames.chain([&expect]).map(|it| &it["drop"]).chain(counted);
     numbers
         .filter_map(|number| u8::try_from(number.as_u64()?).ok())
         .collect()

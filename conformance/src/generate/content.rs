@@ -1,185 +1,126 @@
 //! Contents, and what the two handshake messages carry.
 
+use std::net::IpAddr;
+
+use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::build::{BAD_CONTENT, UNKNOWN_CONTENT, hex, of, with};
+use super::frames::{Layout, counted, opaque};
 use super::hand;
-use super::sheet::Sheet;
-use crate::cases::File;
+use super::sheet::{PLAIN, Sheet};
+use crate::craft::*;
 
-const NOTES: &[(&str, &str)] = &[
-    ("BadList", "a candidate list that is none"),
-    ("BadRefs", "references that are none, or not whole"),
-    ("CutOrig", "orig is announced and not all there"),
-    ("CutPayload", "shorter than its fixed part"),
-    ("Edge", "at the edge of what is allowed"),
-    ("Empty", "nothing at all"),
-    (
-        "Hand",
-        "from the script beside tom-core, not from this tool",
-    ),
-    ("ReservedBit", "a bit that has no meaning"),
-    ("Trailing", "bytes behind the end"),
-    ("UnknownType", "a type nobody knows, or a reserved one"),
-];
-
-/// A candidate list with what it says.
-pub(super) fn candidates(sheet: &mut Sheet, count: u8) -> (Vec<u8>, Value) {
-    let mut bytes = vec![count];
-    let mut said = Vec::new();
-    for _ in 0..count {
+pub(super) fn candidates(sheet: &mut Sheet, count: u8) -> Layout {
+    counted(count, || {
         let port = sheet.below(65_536) as u16;
-        let ip = if sheet.below(2) == 0 {
+        let (entry, ip) = if sheet.below(2) == 0 {
             let address: [u8; 4] = sheet.array();
-            bytes.extend([4, 6]);
-            bytes.extend(address);
-            std::net::IpAddr::from(address)
+            (cat![[4, 6], address], IpAddr::from(address))
         } else {
             let address: [u8; 16] = sheet.array();
-            bytes.extend([6, 18]);
-            bytes.extend(address);
-            std::net::IpAddr::from(address)
+            (cat![[6, 18], address], IpAddr::from(address))
         };
-        bytes.extend(port.to_le_bytes());
-        said.push(json!({ "ip": ip.to_string(), "port": port }));
-    }
-    (bytes, said.into())
+        let fields = json!({ "ip": ip, "port": port });
+        (cat![entry, port.to_le_bytes()], fields)
+    })
 }
 
 /// A content of a type, with its fields.
-fn made(sheet: &mut Sheet, kind: u8) -> (Vec<u8>, Value) {
+fn made(sheet: &mut Sheet, kind: u8) -> Layout {
     let (asks, orig) = (sheet.below(2) == 1, sheet.below(2) == 1);
     let orig: Option<Vec<u8>> = orig.then(|| sheet.bytes(8));
     let mut bytes = vec![kind | u8::from(asks) << 7 | u8::from(orig.is_some()) << 6];
     bytes.extend(orig.iter().flatten());
     let head = json!({ "type": kind, "asksAck": asks, "orig": orig.map(|orig| hex(&orig)) });
-    let body = match kind {
-        0 | 1 => {
-            let len = sheet.below(40) as usize;
-            let body = sheet.bytes(len);
-            bytes.extend(&body);
-            json!({ "bytes": hex(&body) })
-        }
+    let (name, (body, value)) = match kind {
+        0 | 1 => ("bytes", opaque(sheet.some_bytes(0, 40))),
         2 => {
-            let refs: Vec<[u8; 8]> = (0..1 + sheet.below(4)).map(|_| sheet.array()).collect();
-            bytes.extend(refs.concat());
-            json!({ "refs": refs.iter().map(|r| hex(r)).collect::<Vec<_>>() })
+            let (list, refs) = counted(1 + sheet.below(4) as u8, || opaque(sheet.bytes(8)));
+            ("refs", (list[1..].to_vec(), refs))
         }
         _ => {
             let count = sheet.below(4) as u8;
-            let (list, said) = candidates(sheet, count);
-            bytes.extend(list);
-            json!({ "candidates": said })
+            ("candidates", candidates(sheet, count))
         }
     };
-    (bytes, with(head, body))
+    (cat![bytes, body], with(head, json!({ name: value })))
 }
 
-const PLACES: [&str; 4] = ["content", "bytes", "read", "candidates"];
+fn section(kind: u8) -> String {
+    let headings = ["content", "bytes", "read", "candidates"];
+    format!("content.md#{}", headings[usize::from(kind)])
+}
 
-pub(super) fn file() -> anyhow::Result<File> {
-    let mut sheet = Sheet::new("ToM content", NOTES);
+pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sheet.group("content");
-    hand::take(&mut sheet, "content")?;
+    hand::take(sheet, "content")?;
     for kind in 0..4_u8 {
-        let place = format!("content.md#{}", PLACES[usize::from(kind)]);
         for number in 1..=10 {
-            sheet.at(&place, &["CNT-1"]);
-            let (bytes, fields) = made(&mut sheet, kind);
-            sheet.valid(
-                &format!("type {kind}, drawn, {number}"),
-                &[],
-                of(&bytes),
-                fields,
-            )?;
+            sheet.at(&section(kind), &["CNT-1"]);
+            let (bytes, fields) = made(sheet, kind);
+            let ask = of(&bytes);
+            sheet.valid(&format!("type {kind}, drawn, {number}"), PLAIN, ask, fields)?;
         }
     }
-    bad_contents(&mut sheet)?;
+    bad_contents(sheet)?;
     sheet.group("encode");
     for kind in 0..4_u8 {
         for number in 1..=5 {
-            sheet.at(
-                &format!("content.md#{}", PLACES[usize::from(kind)]),
-                &["CON-5"],
-            );
-            let (bytes, fields) = made(&mut sheet, kind);
-            let ask = json!({ "as": "content", "fields": fields });
+            sheet.at(&section(kind), &["CON-5"]);
+            let layout = made(sheet, kind);
             let comment = format!("type {kind}, written, {number}");
-            sheet.valid(&comment, &[], ask, json!({ "bytes": hex(&bytes) }))?;
+            sheet.encoded(&comment, "content", layout)?;
         }
     }
-    payloads(&mut sheet)?;
-    Ok(sheet.done())
+    payloads(sheet)
 }
 
-fn bad_contents(sheet: &mut Sheet) -> anyhow::Result<()> {
+fn bad_contents(sheet: &mut Sheet) -> Result<()> {
     sheet.at("content.md#content", &["CNT-1"]);
-    sheet.dropped("nothing", &["Empty"], of(&[]), BAD_CONTENT)?;
+    sheet.dropped("nothing", "Empty", of(&[]), BAD_CONTENT)?;
     for kind in 0..4_u8 {
         for len in [0_usize, 3, 7] {
-            let bytes = [&[kind | 0x40][..], &sheet.bytes(len)].concat();
+            let bytes = cat![[kind | 0x40], sheet.bytes(len)];
             let comment = format!("type {kind}: {len} bytes of orig");
             sheet.at("content.md#orig", &["CNT-1"]);
-            sheet.dropped(&comment, &["CutOrig"], of(&bytes), BAD_CONTENT)?;
+            sheet.dropped(&comment, "CutOrig", of(&bytes), BAD_CONTENT)?;
         }
     }
     sheet.at("content.md#read", &["CNT-1"]);
     for len in [0_usize, 1, 7, 9, 15, 17] {
-        let bytes = [&[0x82][..], &sheet.bytes(len)].concat();
+        let bytes = cat![[0x82], sheet.bytes(len)];
         let comment = format!("READ of {len} bytes");
-        sheet.dropped(&comment, &["BadRefs"], of(&bytes), BAD_CONTENT)?;
+        sheet.dropped(&comment, "BadRefs", of(&bytes), BAD_CONTENT)?;
     }
     sheet.at("content.md#content", &["CNT-2"]);
     for kind in [4_u8, 5, 6, 9, 31, 62, 63] {
         for head in [kind, kind | 0x80] {
-            let bytes = [&[head][..], &sheet.bytes(9)].concat();
+            let bytes = cat![[head], sheet.bytes(9)];
             let comment = format!("type {kind}, head {head:#04x}");
-            sheet.dropped(&comment, &["UnknownType"], of(&bytes), UNKNOWN_CONTENT)?;
+            sheet.dropped(&comment, "UnknownType", of(&bytes), UNKNOWN_CONTENT)?;
         }
     }
     sheet.at("content.md#candidates", &["LNK-26", "CNT-1"]);
     let (good, _) = candidates(sheet, 2);
-    let listed = |list: &[u8]| of(&[&[0x83][..], list].concat());
-    let bad: [(&str, &str, Vec<u8>); 7] = [
-        ("no count", "BadList", Vec::new()),
-        ("nine announced", "BadList", [&[9][..], &good[1..]].concat()),
-        (
-            "an entry less than announced",
-            "BadList",
-            [&[3][..], &good[1..]].concat(),
-        ),
-        (
-            "a byte behind the list",
-            "Trailing",
-            [&good[..], &[0]].concat(),
-        ),
-        (
-            "IPv4 of 18 bytes",
-            "BadList",
-            vec![1, 4, 18].into_iter().chain([7; 18]).collect(),
-        ),
-        (
-            "IPv6 of 6 bytes",
-            "BadList",
-            vec![1, 6, 6, 1, 2, 3, 4, 5, 6],
-        ),
-        (
-            "a length that leaves the list",
-            "BadList",
-            vec![1, 9, 200, 1, 2, 3],
-        ),
-    ];
-    for (comment, flag, list) in bad {
-        sheet.dropped(comment, &[flag], listed(&list), BAD_CONTENT)?;
-    }
-    Ok(())
+    let mut case = |comment: &str, flag: &str, list: &[u8]| {
+        sheet.dropped(comment, flag, of(&cat![[0x83], list]), BAD_CONTENT)
+    };
+    case("no count", "BadList", &[])?;
+    case("nine announced", "BadList", &cat![[9], good[1..]])?;
+    let comment = "an entry less than announced";
+    case(comment, "BadList", &cat![[3], good[1..]])?;
+    case("a byte behind the list", "Trailing", &cat![good, [0]])?;
+    case("IPv4 of 18 bytes", "BadList", &cat![[1, 4, 18], [7; 18]])?;
+    case("IPv6 of 6 bytes", "BadList", &[1, 6, 6, 1, 2, 3, 4, 5, 6])?;
+    let comment = "a length that leaves the list";
+    case(comment, "BadList", &[1, 9, 200, 1, 2, 3])
 }
 
 const WINDOWS: [u32; 2] = [128, 1_024];
 const LONGEST: [u32; 4] = [1_200, 4_096, 16_384, 65_535];
 
-/// The bits of terms with what they say.
-fn terms(bits: u8) -> Value {
+/// The session terms that these flag bits encode.
+pub(super) fn terms(bits: u8) -> Value {
     json!({
         "persists": bits & 4 != 0,
         "window": WINDOWS[usize::from(bits >> 3 & 1)],
@@ -187,29 +128,25 @@ fn terms(bits: u8) -> Value {
     })
 }
 
-fn payloads(sheet: &mut Sheet) -> anyhow::Result<()> {
+fn payloads(sheet: &mut Sheet) -> Result<()> {
     let mut made: Vec<(&str, Vec<u8>, Value)> = Vec::new();
     for bits in (0..0x40_u8).step_by(3) {
         let sid: [u8; 4] = sheet.array();
-        let len = 1 + sheet.below(20) as usize;
-        let content = sheet.bytes(len);
+        let content = sheet.some_bytes(1, 20);
         let offered: &[u8] = if bits & 2 == 2 { &sid } else { &[] };
         let fields = json!({
             "sign": bits & 1 == 1,
             "sid": (bits & 2 == 2).then(|| hex(&sid)),
             "content": hex(&content),
         });
-        let bytes = [&[bits][..], offered, &content].concat();
+        let bytes = cat![[bits], offered, content];
         made.push(("sealPayload", bytes, with(fields, terms(bits))));
     }
     for bits in (0..0x40_u8).step_by(4) {
         let sid: [u8; 4] = sheet.array();
-        let bytes = [&[bits][..], &sid].concat();
-        made.push((
-            "respPayload",
-            bytes,
-            with(json!({ "sid": hex(&sid) }), terms(bits)),
-        ));
+        let bytes = cat![[bits], sid];
+        let fields = json!({ "sid": hex(&sid) });
+        made.push(("respPayload", bytes, with(fields, terms(bits))));
     }
     for what in ["sealPayload", "respPayload"] {
         sheet.group(what);
@@ -217,7 +154,7 @@ fn payloads(sheet: &mut Sheet) -> anyhow::Result<()> {
         sheet.at("envelope.md#pflags", &["ENV-12"]);
         for (_, bytes, fields) in made.iter().filter(|(kind, _, _)| *kind == what) {
             let comment = format!("flags {:#04x}", bytes[0]);
-            sheet.valid(&comment, &[], of(bytes), fields.clone())?;
+            sheet.valid(&comment, PLAIN, of(bytes), fields.clone())?;
         }
         bad_payloads(sheet, what)?;
     }
@@ -225,44 +162,36 @@ fn payloads(sheet: &mut Sheet) -> anyhow::Result<()> {
     sheet.at("envelope.md#pflags", &["ENV-12"]);
     for (what, bytes, fields) in made.into_iter().step_by(2) {
         let comment = format!("{what} of flags {:#04x}", bytes[0]);
-        let ask = json!({ "as": what, "fields": fields });
-        sheet.valid(&comment, &[], ask, json!({ "bytes": hex(&bytes) }))?;
+        sheet.encoded(&comment, what, (bytes, fields))?;
     }
     Ok(())
 }
 
-fn bad_payloads(sheet: &mut Sheet, what: &str) -> anyhow::Result<()> {
+fn bad_payloads(sheet: &mut Sheet, what: &str) -> Result<()> {
     let seal = what == "sealPayload";
-    for reserved in [0x40, 0x80, 0xC0] {
-        let bytes = [&[reserved][..], &sheet.bytes(4)].concat();
-        let comment = format!("flags {reserved:#04x}");
-        sheet.dropped(&comment, &["ReservedBit"], of(&bytes), BAD_CONTENT)?;
+    // The flags, and how many random bytes follow them.
+    let mut case = |comment: &str, flag: &str, head: &[u8], len| {
+        let bytes = cat![head, sheet.bytes(len)];
+        sheet.dropped(comment, flag, of(&bytes), BAD_CONTENT)
+    };
+    for bits in [0x40, 0x80, 0xC0] {
+        case(&format!("flags {bits:#04x}"), "ReservedBit", &[bits], 4)?;
     }
     if !seal {
         for bits in [1, 2, 3] {
-            let bytes = [&[bits][..], &sheet.bytes(4)].concat();
             let comment = format!("flags {bits:#04x}, a SEAL's");
-            sheet.dropped(&comment, &["ReservedBit"], of(&bytes), BAD_CONTENT)?;
+            case(&comment, "ReservedBit", &[bits], 4)?;
         }
-        let bytes = [&[4][..], &sheet.bytes(5)].concat();
-        sheet.dropped("a byte behind it", &["Trailing"], of(&bytes), BAD_CONTENT)?;
+        case("a byte behind it", "Trailing", &[4], 5)?;
     }
-    sheet.dropped("nothing", &["Empty"], of(&[]), BAD_CONTENT)?;
-    let head = if seal { 2 } else { 0 };
-    for len in [0_usize, 2, 3] {
-        let bytes = [&[head][..], &sheet.bytes(len)].concat();
+    case("nothing", "Empty", &[], 0)?;
+    for len in [0, 2, 3] {
         let comment = format!("{len} bytes of the sid");
-        sheet.dropped(&comment, &["CutPayload"], of(&bytes), BAD_CONTENT)?;
+        case(&comment, "CutPayload", &[if seal { 2 } else { 0 }], len)?;
     }
     if seal {
-        let bytes = [&[2][..], &sheet.bytes(4)].concat();
-        sheet.dropped("no content", &["CutPayload"], of(&bytes), BAD_CONTENT)?;
-        sheet.dropped(
-            "no content and no sid",
-            &["CutPayload"],
-            of(&[0]),
-            BAD_CONTENT,
-        )?;
+        case("no content", "CutPayload", &[2], 4)?;
+        case("no content and no sid", "CutPayload", &[0], 0)?;
     }
     Ok(())
 }

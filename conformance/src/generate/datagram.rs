@@ -1,77 +1,48 @@
-//! Datagrams: frames in their places.
+//! Datagrams and link frames.
 
+use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::build::{
-    BAD_COUNT, BAD_HOP, BAD_LENGTH, BAD_VERSION, NOT_CANONICAL, TRUNCATED, UNKNOWN_FRAME, frame,
-    hex, of, varint, with,
-};
 use super::content::candidates;
+use super::frames::{BadFrames, Layout, counted, datagram, opaque, skipped, typed};
 use super::hand;
-use super::sheet::Sheet;
-use crate::cases::{Expected, File};
-
-const NOTES: &[(&str, &str)] = &[
-    ("BadCount", "a count of none or of too many"),
-    ("BadHop", "a question that would go too far"),
-    ("BadLength", "a length that is not that of the bytes there"),
-    ("BadList", "a candidate list that is none"),
-    ("BadTrailer", "trailers that are none"),
-    ("BadVersion", "a HELLO of another version"),
-    ("Cut", "ends early"),
-    ("Edge", "at the edge of what is allowed"),
-    (
-        "Hand",
-        "from the script beside tom-core, not from this tool",
-    ),
-    ("Middle", "a bad frame between good ones, which count"),
-    (
-        "NotCanonical",
-        "a number or an option that is not written the one way",
-    ),
-    ("Trailing", "bytes behind the end"),
-    ("UnknownFrame", "a type nobody knows, skipped by its length"),
-];
+use super::sheet::{PLAIN, Sheet};
+use crate::craft::*;
 
 /// A frame of a type, with its fields.
-fn made(sheet: &mut Sheet, ftype: u8) -> (Vec<u8>, Value) {
+fn made(sheet: &mut Sheet, ftype: u8) -> Layout {
     let (body, fields) = match ftype {
-        1 => {
+        HELLO => {
             let profile = 1 + sheet.below(3) as u8;
             let max_frame = 1_205 + sheet.below(64_334);
             let unix = (sheet.below(2) == 1).then(|| 1_800_000_000 + sheet.below(1_000_000));
             let features = sheet.below(4) * sheet.below(100_000);
-            let said = unix.map_or(vec![0], |unix| [vec![1], varint(unix)].concat());
-            let body = [vec![1, profile], varint(max_frame), said, varint(features)].concat();
+            let body = hello(profile, max_frame, unix, features).split_off(3);
             let fields = json!({
                 "version": 1, "profile": profile, "maxFrame": max_frame,
                 "unix": unix, "features": features,
             });
             (body, fields)
         }
-        2 => enveloped(sheet),
-        3 => {
-            let refs: Vec<[u8; 8]> = (0..1 + sheet.below(5)).map(|_| sheet.array()).collect();
-            let body = [vec![refs.len() as u8], refs.concat()].concat();
-            (
-                body,
-                json!({ "refs": refs.iter().map(|r| hex(r)).collect::<Vec<_>>() }),
-            )
+        ENVELOPE => enveloped(sheet),
+        TAKEN => {
+            let (body, refs) = counted(1 + sheet.below(5) as u8, || opaque(sheet.bytes(8)));
+            (body, json!({ "refs": refs }))
         }
-        4 => {
+        PASSED => {
             let reference = sheet.bytes(8);
             let fields = json!({ "ref": hex(&reference) });
             (reference, fields)
         }
-        5 | 6 => {
+        REACH_ASK | REACH_ANSWER => {
             let handle = sheet.bytes(8);
             let nonce = sheet.below(u32::MAX) >> sheet.below(32);
             let last = sheet.below(3) as u8;
             let name = if ftype == 5 { "ttl" } else { "distance" };
             let fields = json!({ "handle": hex(&handle), "nonce": nonce, name: last });
-            ([handle, varint(nonce), vec![last]].concat(), fields)
+            (cat![handle, varint(nonce), [last]], fields)
         }
-        7 => {
+        CANDIDATES => {
             let count = sheet.below(9) as u8;
             let (body, list) = candidates(sheet, count);
             (body, json!({ "candidates": list }))
@@ -79,17 +50,16 @@ fn made(sheet: &mut Sheet, ftype: u8) -> (Vec<u8>, Value) {
         _ => {
             let nonce = sheet.below(u32::MAX) >> sheet.below(32);
             let reply = sheet.below(2) == 1;
-            let body = [varint(nonce), vec![u8::from(reply)]].concat();
+            let body = cat![varint(nonce), [u8::from(reply)]];
             (body, json!({ "nonce": nonce, "reply": reply }))
         }
     };
-    (frame(ftype, &body), with(json!({ "ftype": ftype }), fields))
+    typed(ftype, &body, fields)
 }
 
-/// An ENVELOPE's body: the bytes in it are not looked at.
-fn enveloped(sheet: &mut Sheet) -> (Vec<u8>, Value) {
-    let len = sheet.below(60) as usize;
-    let inner = sheet.bytes(len);
+/// The body of an ENVELOPE frame. The frame codec does not parse the envelope.
+fn enveloped(sheet: &mut Sheet) -> Layout {
+    let inner = sheet.some_bytes(0, 60);
     let mut body = (inner.len() as u16).to_le_bytes().to_vec();
     body.extend(&inner);
     let mut trace = Value::Null;
@@ -116,367 +86,197 @@ fn enveloped(sheet: &mut Sheet) -> (Vec<u8>, Value) {
     (body, fields)
 }
 
-const PLACES: [&str; 9] = [
-    "frame",
-    "hello",
-    "envelope",
-    "taken-and-passed",
-    "taken-and-passed",
-    "reach-and-reach",
-    "reach-and-reach",
-    "candidates",
-    "ping",
-];
-
-fn place(ftype: u8) -> String {
-    format!("link.md#{}", PLACES[usize::from(ftype)])
+fn section(ftype: u8) -> &'static str {
+    match ftype {
+        HELLO => "link.md#hello",
+        ENVELOPE => "link.md#envelope",
+        TAKEN | PASSED => "link.md#taken-and-passed",
+        REACH_ASK | REACH_ANSWER => "link.md#reach-and-reach",
+        CANDIDATES => "link.md#candidates",
+        _ => "link.md#ping",
+    }
 }
 
-pub(super) fn file() -> anyhow::Result<File> {
-    let mut sheet = Sheet::new("ToM link frames", NOTES);
+pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sheet.group("datagram");
-    hand::take(&mut sheet, "datagram")?;
-    for ftype in 1..=8_u8 {
+    hand::take(sheet, "datagram")?;
+    for ftype in HELLO..=PING {
         for number in 1..=8 {
-            sheet.at(&place(ftype), &["LNK-3"]);
-            let (bytes, fields) = made(&mut sheet, ftype);
-            let comment = format!("type {ftype}, drawn, {number}");
-            sheet.valid(&comment, &[], of(&bytes), json!({ "frames": [fields] }))?;
+            sheet.at(section(ftype), &["LNK-3"]);
+            let frame = made(sheet, ftype);
+            sheet.good_frame(&format!("type {ftype}, drawn, {number}"), PLAIN, frame)?;
         }
     }
     for number in 1..=20 {
         sheet.at("link.md#frame", &["LNK-3"]);
-        let (mut bytes, mut frames) = (Vec::new(), Vec::new());
+        let mut frames = Vec::new();
         for _ in 0..2 + sheet.below(4) {
             let ftype = 1 + sheet.below(8) as u8;
-            let (frame, fields) = made(&mut sheet, ftype);
-            bytes.extend(frame);
-            frames.push(fields);
+            frames.push(made(sheet, ftype));
         }
         let comment = format!("{} frames together, {number}", frames.len());
-        sheet.valid(&comment, &[], of(&bytes), json!({ "frames": frames }))?;
+        let (bytes, is) = datagram(&frames);
+        sheet.valid(&comment, PLAIN, of(&bytes), is)?;
     }
-    bad_frames(&mut sheet)?;
-    in_the_middle(&mut sheet)?;
+    bad_frames(sheet)?;
+    in_the_middle(sheet)?;
     sheet.group("encode");
-    for ftype in 1..=8_u8 {
+    for ftype in HELLO..=PING {
         for number in 1..=4 {
-            sheet.at(&place(ftype), &["LNK-3", "LNK-7"]);
-            let (bytes, fields) = made(&mut sheet, ftype);
+            sheet.at(section(ftype), &["LNK-3", "LNK-7"]);
+            let (bytes, fields) = made(sheet, ftype);
             let comment = format!("type {ftype}, written, {number}");
             let ask = json!({ "as": "datagram", "fields": { "frames": [fields] } });
-            // What is read may be more than what was written: HELLO's frames grow to what is usable.
-            if sheet.is("encode", &ask)?["bytes"] == hex(&bytes) {
-                sheet.valid(&comment, &[], ask, json!({ "bytes": hex(&bytes) }))?;
+            // The encoder raises a HELLO's `max_frame` if it is too small. Skip those.
+            if inspect("encode", &ask)?["bytes"] == hex(&bytes) {
+                sheet.valid(&comment, PLAIN, ask, of(&bytes))?;
             }
         }
     }
-    Ok(sheet.done())
+    Ok(())
 }
 
-/// A datagram of which each frame is told or dropped.
-fn bad(
-    sheet: &mut Sheet,
-    comment: &str,
-    flag: &str,
-    bytes: &[u8],
-    frames: Value,
-) -> anyhow::Result<()> {
-    let expect = json!({ "is": { "frames": frames } });
-    sheet.put(comment, &[flag], Expected::Invalid, of(bytes), expect)
+fn bad_bodies(sheet: &mut Sheet) -> BadFrames {
+    let (handle, entry) = (sheet.bytes(8), sheet.bytes(6));
+    let mut bad = BadFrames::default();
+    bad_hellos_and_envelopes(&mut bad, &entry);
+    bad_control_frames(&mut bad, &handle);
+    bad
 }
 
-/// Bodies that are not their type's, each as the only frame.
-fn bad_bodies(sheet: &mut Sheet) -> Vec<(u8, &'static str, &'static str, Vec<u8>, u8)> {
-    let handle = sheet.bytes(8);
-    let reach = |rest: &[u8]| [&handle[..], rest].concat();
-    let hello = |rest: &[u8]| [&[1, 3][..], rest].concat();
-    let size = varint(65_538);
-    let entry: Vec<u8> = sheet.bytes(6);
-    let trailed = |rest: &[u8]| [&[0, 0][..], rest].concat();
-    vec![
-        (1, "nothing", "Cut", Vec::new(), TRUNCATED),
-        (
-            1,
-            "version 0",
-            "BadVersion",
-            [&[0, 3][..], &size, &[0, 0]].concat(),
-            BAD_VERSION,
-        ),
-        (
-            1,
-            "version 2",
-            "BadVersion",
-            [&[2, 3][..], &size, &[0, 0]].concat(),
-            BAD_VERSION,
-        ),
-        (
-            1,
-            "version 255 and no more",
-            "BadVersion",
-            vec![255],
-            BAD_VERSION,
-        ),
-        (1, "no profile", "Cut", vec![1], TRUNCATED),
-        (1, "half a number", "Cut", hello(&[0x82]), TRUNCATED),
-        (
-            1,
-            "no features",
-            "Cut",
-            hello(&[&size[..], &[0]].concat()),
-            TRUNCATED,
-        ),
-        (
-            1,
-            "a zero too many",
-            "NotCanonical",
-            hello(&[0x82, 0x80, 0x84, 0x00, 0, 0]),
-            NOT_CANONICAL,
-        ),
-        (
-            1,
-            "an option of 2",
-            "NotCanonical",
-            hello(&[&size[..], &[2, 5, 0]].concat()),
-            NOT_CANONICAL,
-        ),
-        (
-            1,
-            "a byte behind it",
-            "Trailing",
-            hello(&[&size[..], &[0, 0, 0]].concat()),
-            BAD_LENGTH,
-        ),
-        (2, "no length", "Cut", Vec::new(), TRUNCATED),
-        (2, "half a length", "Cut", vec![3], TRUNCATED),
-        (
-            2,
-            "an envelope that leaves the frame",
-            "BadLength",
-            vec![5, 0, 1, 2],
-            BAD_LENGTH,
-        ),
-        (
-            2,
-            "a tag without a length",
-            "BadTrailer",
-            trailed(&[2]),
-            TRUNCATED,
-        ),
-        (
-            2,
-            "a trailer that leaves the frame",
-            "BadTrailer",
-            trailed(&[2, 8, 1]),
-            BAD_LENGTH,
-        ),
-        (
-            2,
-            "a tag twice",
-            "BadTrailer",
-            trailed(&[3, 0, 3, 0]),
-            NOT_CANONICAL,
-        ),
-        (
-            2,
-            "tags that descend",
-            "BadTrailer",
-            trailed(&[9, 0, 3, 0]),
-            NOT_CANONICAL,
-        ),
-        (
-            2,
-            "a trace of 5 bytes",
-            "BadTrailer",
-            trailed(&[&[1, 5][..], &entry[..5]].concat()),
-            BAD_LENGTH,
-        ),
-        (
-            2,
-            "a trace of none",
-            "BadTrailer",
-            trailed(&[1, 0]),
-            BAD_COUNT,
-        ),
-        (
-            2,
-            "a trace of nine",
-            "BadTrailer",
-            trailed(&[&[1, 54][..], &entry.repeat(9)].concat()),
-            BAD_COUNT,
-        ),
-        (
-            2,
-            "a stamp of 7 bytes",
-            "BadTrailer",
-            trailed(&[2, 7, 1, 2, 3, 4, 5, 6, 7]),
-            BAD_LENGTH,
-        ),
-        (3, "nothing", "Cut", Vec::new(), TRUNCATED),
-        (3, "none", "BadCount", vec![0], BAD_COUNT),
-        (
-            3,
-            "two, and one there",
-            "BadLength",
-            [&[2][..], &handle].concat(),
-            BAD_LENGTH,
-        ),
-        (
-            3,
-            "one, and a byte behind it",
-            "Trailing",
-            [&[1][..], &handle, &[0]].concat(),
-            BAD_LENGTH,
-        ),
-        (4, "7 bytes", "Cut", handle[..7].to_vec(), TRUNCATED),
-        (4, "9 bytes", "Trailing", reach(&[0]), BAD_LENGTH),
-        (5, "half a handle", "Cut", handle[..5].to_vec(), TRUNCATED),
-        (5, "no ttl", "Cut", reach(&[7]), TRUNCATED),
-        (5, "a ttl of 3", "BadHop", reach(&[7, 3]), BAD_HOP),
-        (5, "a ttl of 255", "BadHop", reach(&[7, 255]), BAD_HOP),
-        (
-            5,
-            "a nonce too long",
-            "NotCanonical",
-            reach(&[0x87, 0x00, 1]),
-            NOT_CANONICAL,
-        ),
-        (
-            5,
-            "a byte behind it",
-            "Trailing",
-            reach(&[7, 1, 0]),
-            BAD_LENGTH,
-        ),
-        (6, "no distance", "Cut", reach(&[0x87, 0x01]), TRUNCATED),
-        (
-            6,
-            "a nonce too long",
-            "NotCanonical",
-            reach(&[0x80, 0x80, 0x00, 1]),
-            NOT_CANONICAL,
-        ),
-        (
-            6,
-            "a byte behind it",
-            "Trailing",
-            reach(&[7, 1, 9]),
-            BAD_LENGTH,
-        ),
-        (7, "nothing", "Cut", Vec::new(), TRUNCATED),
-        (7, "nine", "BadCount", vec![9], BAD_COUNT),
-        (7, "one without a length", "BadList", vec![1, 4], TRUNCATED),
-        (
-            7,
-            "one that leaves the list",
-            "BadList",
-            vec![1, 4, 6, 1, 2],
-            BAD_LENGTH,
-        ),
-        (
-            7,
-            "an IPv4 of 7 bytes",
-            "BadList",
-            vec![1, 4, 7, 1, 2, 3, 4, 5, 6, 7],
-            BAD_LENGTH,
-        ),
-        (7, "a byte behind it", "Trailing", vec![0, 0], BAD_LENGTH),
-        (8, "nothing", "Cut", Vec::new(), TRUNCATED),
-        (8, "no answer", "Cut", vec![7], TRUNCATED),
-        (
-            8,
-            "an answer of 2",
-            "NotCanonical",
-            vec![7, 2],
-            NOT_CANONICAL,
-        ),
-        (
-            8,
-            "a nonce too long",
-            "NotCanonical",
-            vec![0x87, 0x80, 0x00, 1],
-            NOT_CANONICAL,
-        ),
-        (8, "a byte behind it", "Trailing", vec![7, 1, 1], BAD_LENGTH),
-    ]
+fn bad_hellos_and_envelopes(bad: &mut BadFrames, entry: &[u8]) {
+    let size = varint(MAX_FRAME);
+    let hello = |rest: &[u8]| cat![[1, 3], rest];
+    let trailed = |rest: &[u8]| cat![[0, 0], rest];
+
+    bad.ftype = HELLO;
+    bad.flagged("nothing", "Cut", &[], TRUNCATED);
+    let body = cat![[0, 3], size, [0, 0]];
+    bad.flagged("version 0", "BadVersion", &body, BAD_VERSION);
+    let body = cat![[2, 3], size, [0, 0]];
+    bad.flagged("version 2", "BadVersion", &body, BAD_VERSION);
+    bad.flagged("version 255 and no more", "BadVersion", &[255], BAD_VERSION);
+    bad.flagged("no profile", "Cut", &[1], TRUNCATED);
+    bad.flagged("half a number", "Cut", &hello(&[0x82]), TRUNCATED);
+    bad.flagged("no features", "Cut", &hello(&cat![size, [0]]), TRUNCATED);
+    let body = hello(&[0x82, 0x80, 0x84, 0x00, 0, 0]);
+    bad.flagged("a zero too many", "NotCanonical", &body, NOT_CANONICAL);
+    let body = hello(&cat![size, [2, 5, 0]]);
+    bad.flagged("an option of 2", "NotCanonical", &body, NOT_CANONICAL);
+    let body = hello(&cat![size, [0, 0, 0]]);
+    bad.flagged("a byte behind it", "Trailing", &body, BAD_LENGTH);
+
+    bad.ftype = ENVELOPE;
+    bad.flagged("no length", "Cut", &[], TRUNCATED);
+    bad.flagged("half a length", "Cut", &[3], TRUNCATED);
+    let comment = "an envelope that leaves the frame";
+    bad.flagged(comment, "BadLength", &[5, 0, 1, 2], BAD_LENGTH);
+    let body = trailed(&[2]);
+    bad.flagged("a tag without a length", "BadTrailer", &body, TRUNCATED);
+    let comment = "a trailer that leaves the frame";
+    bad.flagged(comment, "BadTrailer", &trailed(&[2, 8, 1]), BAD_LENGTH);
+    let body = trailed(&[3, 0, 3, 0]);
+    bad.flagged("a tag twice", "BadTrailer", &body, NOT_CANONICAL);
+    let body = trailed(&[9, 0, 3, 0]);
+    bad.flagged("tags that descend", "BadTrailer", &body, NOT_CANONICAL);
+    let body = trailed(&cat![[1, 5], entry[..5]]);
+    bad.flagged("a trace of 5 bytes", "BadTrailer", &body, BAD_LENGTH);
+    let body = trailed(&[1, 0]);
+    bad.flagged("a trace of none", "BadTrailer", &body, BAD_COUNT);
+    let body = trailed(&cat![[1, 54], entry.repeat(9)]);
+    bad.flagged("a trace of nine", "BadTrailer", &body, BAD_COUNT);
+    let body = trailed(&[2, 7, 1, 2, 3, 4, 5, 6, 7]);
+    bad.flagged("a stamp of 7 bytes", "BadTrailer", &body, BAD_LENGTH);
 }
 
-fn bad_frames(sheet: &mut Sheet) -> anyhow::Result<()> {
-    for (ftype, comment, flag, body, drop) in bad_bodies(sheet) {
-        sheet.at(&place(ftype), &["LNK-7"]);
+fn bad_control_frames(bad: &mut BadFrames, handle: &[u8]) {
+    let reach = |rest: &[u8]| cat![handle, rest];
+
+    bad.ftype = TAKEN;
+    bad.flagged("nothing", "Cut", &[], TRUNCATED);
+    bad.flagged("none", "BadCount", &[0], BAD_COUNT);
+    let body = cat![[2], handle];
+    bad.flagged("two, and one there", "BadLength", &body, BAD_LENGTH);
+    let body = cat![[1], handle, [0]];
+    bad.flagged("one, and a byte behind it", "Trailing", &body, BAD_LENGTH);
+
+    bad.ftype = PASSED;
+    bad.flagged("7 bytes", "Cut", &handle[..7], TRUNCATED);
+    bad.flagged("9 bytes", "Trailing", &reach(&[0]), BAD_LENGTH);
+
+    bad.ftype = REACH_ASK;
+    bad.flagged("half a handle", "Cut", &handle[..5], TRUNCATED);
+    bad.flagged("no ttl", "Cut", &reach(&[7]), TRUNCATED);
+    bad.flagged("a ttl of 3", "BadHop", &reach(&[7, 3]), BAD_HOP);
+    bad.flagged("a ttl of 255", "BadHop", &reach(&[7, 255]), BAD_HOP);
+    let body = reach(&[0x87, 0x00, 1]);
+    bad.flagged("a nonce too long", "NotCanonical", &body, NOT_CANONICAL);
+    let body = reach(&[7, 1, 0]);
+    bad.flagged("a byte behind it", "Trailing", &body, BAD_LENGTH);
+
+    bad.ftype = REACH_ANSWER;
+    bad.flagged("no distance", "Cut", &reach(&[0x87, 0x01]), TRUNCATED);
+    let body = reach(&[0x80, 0x80, 0x00, 1]);
+    bad.flagged("a nonce too long", "NotCanonical", &body, NOT_CANONICAL);
+    let body = reach(&[7, 1, 9]);
+    bad.flagged("a byte behind it", "Trailing", &body, BAD_LENGTH);
+
+    bad.ftype = CANDIDATES;
+    bad.flagged("nothing", "Cut", &[], TRUNCATED);
+    bad.flagged("nine", "BadCount", &[9], BAD_COUNT);
+    bad.flagged("one without a length", "BadList", &[1, 4], TRUNCATED);
+    let body = [1, 4, 6, 1, 2];
+    bad.flagged("one that leaves the list", "BadList", &body, BAD_LENGTH);
+    let body = [1, 4, 7, 1, 2, 3, 4, 5, 6, 7];
+    bad.flagged("an IPv4 of 7 bytes", "BadList", &body, BAD_LENGTH);
+    bad.flagged("a byte behind it", "Trailing", &[0, 0], BAD_LENGTH);
+
+    bad.ftype = PING;
+    bad.flagged("nothing", "Cut", &[], TRUNCATED);
+    bad.flagged("no answer", "Cut", &[7], TRUNCATED);
+    bad.flagged("an answer of 2", "NotCanonical", &[7, 2], NOT_CANONICAL);
+    let body = [0x87, 0x80, 0x00, 1];
+    bad.flagged("a nonce too long", "NotCanonical", &body, NOT_CANONICAL);
+    bad.flagged("a byte behind it", "Trailing", &[7, 1, 1], BAD_LENGTH);
+}
+
+fn bad_frames(sheet: &mut Sheet) -> Result<()> {
+    for (ftype, comment, flag, frame) in bad_bodies(sheet).rows {
+        sheet.at(section(ftype), &["LNK-7"]);
         let comment = format!("type {ftype}: {comment}");
-        bad(
-            sheet,
-            &comment,
-            flag,
-            &frame(ftype, &body),
-            json!([{ "drop": drop }]),
-        )?;
+        sheet.bad_datagram(&comment, flag, &[frame])?;
     }
     sheet.at("link.md#frame", &["LNK-4"]);
     for cut in [1_usize, 2] {
         let bytes = sheet.bytes(cut);
         let comment = format!("{cut} bytes of a frame's head");
-        bad(
-            sheet,
-            &comment,
-            "Cut",
-            &bytes,
-            json!([{ "drop": TRUNCATED }]),
-        )?;
+        sheet.bad_datagram(&comment, "Cut", &[skipped(bytes, TRUNCATED)])?;
     }
     for (announced, there) in [(1_u8, 0_usize), (9, 8), (255, 100)] {
-        let bytes = [&[8, announced, 0][..], &sheet.bytes(there)].concat();
+        let bytes = cat![[8, announced, 0], sheet.bytes(there)];
         let comment = format!("{announced} bytes announced, {there} there");
-        bad(
-            sheet,
-            &comment,
-            "BadLength",
-            &bytes,
-            json!([{ "drop": BAD_LENGTH }]),
-        )?;
+        sheet.bad_datagram(&comment, "BadLength", &[skipped(bytes, BAD_LENGTH)])?;
     }
     sheet.at("link.md#frame", &["LNK-5"]);
     for ftype in [0_u8, 9, 10, 11, 64, 127, 128, 255] {
         let body = sheet.bytes(usize::from(ftype) % 7);
-        let comment = format!("type {ftype}");
-        let frames = json!([{ "drop": UNKNOWN_FRAME }]);
-        bad(
-            sheet,
-            &comment,
-            "UnknownFrame",
-            &frame(ftype, &body),
-            frames,
-        )?;
+        let frame = skipped(frame(ftype, &body), UNKNOWN_FRAME);
+        sheet.bad_datagram(&format!("type {ftype}"), "UnknownFrame", &[frame])?;
     }
     Ok(())
 }
 
-/// A bad frame ends nothing but itself; a head that is cut ends the datagram.
-fn in_the_middle(sheet: &mut Sheet) -> anyhow::Result<()> {
-    for (ftype, comment, _, body, drop) in bad_bodies(sheet).into_iter().step_by(2) {
+/// A bad frame affects only itself. A bad frame length ends the datagram.
+fn in_the_middle(sheet: &mut Sheet) -> Result<()> {
+    sheet.at("link.md#frame", &["LNK-3"]);
+    for (ftype, what, _, bad) in bad_bodies(sheet).rows.into_iter().step_by(2) {
         let (first, last) = (1 + sheet.below(8) as u8, 1 + sheet.below(8) as u8);
-        let ((before, told), (after, later)) = (made(sheet, first), made(sheet, last));
-        let bytes = [before, frame(ftype, &body), after].concat();
-        sheet.at("link.md#frame", &["LNK-3"]);
-        let comment = format!("between two: type {ftype}: {comment}");
-        bad(
-            sheet,
-            &comment,
-            "Middle",
-            &bytes,
-            json!([told, { "drop": drop }, later]),
-        )?;
+        let frames = [made(sheet, first), bad, made(sheet, last)];
+        let comment = format!("between two: type {ftype}: {what}");
+        sheet.bad_datagram(&comment, "Middle", &frames)?;
     }
-    let (before, told) = made(sheet, 8);
-    let bytes = [&before[..], &[3, 200, 0, 1]].concat();
     sheet.at("link.md#frame", &["LNK-4"]);
-    let frames = json!([told, { "drop": BAD_LENGTH }]);
-    bad(
-        sheet,
-        "one, then a length that leaves the datagram",
-        "Middle",
-        &bytes,
-        frames,
-    )
+    let frames = [made(sheet, PING), skipped(vec![3, 200, 0, 1], BAD_LENGTH)];
+    let comment = "one, then a length that leaves the datagram";
+    sheet.bad_datagram(comment, "Middle", &frames)
 }

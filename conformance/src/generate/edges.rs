@@ -1,30 +1,12 @@
-//! Edges: keys at the ends of the field, which are read in one form only, and messages as long as can be.
+//! Edge cases: keys near the bounds of the field, and messages of maximum length.
 
-use anyhow::Context;
-use data_encoding::HEXLOWER;
-use serde_json::{Value, json};
+use anyhow::Result;
+use serde_json::json;
 use tom_core::crypto::{Suite, Tom1};
 
-use super::build::{WEAK_KEY, hex};
 use super::forge::forged;
 use super::sheet::Sheet;
-use crate::cases::File;
-
-const NOTES: &[(&str, &str)] = &[
-    (
-        "Canonical",
-        "at an end of the field, and in the one form it has",
-    ),
-    ("Longest", "a length or life that is just allowed"),
-    (
-        "NonCanonical",
-        "a number of 2^255 - 19 or more, or with its top bit set",
-    ),
-    ("NotOnCurve", "a number that no point of the curve has"),
-    ("SmallOrder", "a key of small order"),
-    ("TooLong", "a length or life that is just not allowed"),
-    ("TooShort", "a life that is none in whole seconds"),
-];
+use crate::craft::*;
 
 /// Points with y near an end of the field, and their u: (1 + y) / (1 - y), computed with integers.
 const POINTS: &[(&str, &str)] = &[
@@ -71,7 +53,7 @@ const POINTS: &[(&str, &str)] = &[
     ),
 ];
 
-/// Numbers near the ends that are no y of the curve: 2, 7, 8, p - 2, p - 7, p - 8.
+/// Values of y that are not on the curve: 2, 7, 8, p - 2, p - 7, p - 8.
 const NO_POINTS: [&str; 6] = [
     "02",
     "07",
@@ -81,7 +63,7 @@ const NO_POINTS: [&str; 6] = [
     "e5ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
 ];
 
-/// u near the ends, of points of the curve, and their y: (u - 1) / (u + 1).
+/// Points with u near an end of the field, and their y: (u - 1) / (u + 1).
 const SENDERS: &[(&str, &str)] = &[
     (
         "04",
@@ -105,7 +87,7 @@ const SENDERS: &[(&str, &str)] = &[
     ),
 ];
 
-/// u of no point of the curve, all on its twist: 2, 3, 5, p - 3, p - 5, p - 6.
+/// Values of u on the twist: 2, 3, 5, p - 3, p - 5, p - 6.
 const TWIST: [&str; 6] = [
     "02",
     "03",
@@ -124,13 +106,9 @@ const WEAK: [&str; 5] = [
     "5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157",
 ];
 
-/// 32 bytes of which the first are given.
-fn number(text: &str) -> anyhow::Result<[u8; 32]> {
-    let bytes = HEXLOWER.decode(text.as_bytes())?;
-    let mut number = [0; 32];
-    let there = number.get_mut(..bytes.len()).context("a long number")?;
-    there.copy_from_slice(&bytes);
-    Ok(number)
+/// Pads a little-endian number to 32 bytes.
+fn number(text: &str) -> Result<[u8; 32]> {
+    Ok(unhex(&format!("{text:0<64}").into())?[..].try_into()?)
 }
 
 /// 2^255 - 19 and a little more.
@@ -141,21 +119,19 @@ fn over(more: u8) -> [u8; 32] {
     number
 }
 
-/// With the bit that is the sign of a key, and of no u.
+/// Sets the top bit. It is the sign of a key, and is never set in a u.
 fn topped(mut number: [u8; 32]) -> [u8; 32] {
     number[31] |= 0x80;
     number
 }
 
-pub(super) fn file() -> anyhow::Result<File> {
-    let mut sheet = Sheet::new("ToM edges", NOTES);
-    keys(&mut sheet)?;
-    senders(&mut sheet)?;
-    super::lengths::stories(&mut sheet)?;
-    Ok(sheet.done())
+pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
+    keys(sheet)?;
+    senders(sheet)?;
+    super::stories::lengths::cases(sheet)
 }
 
-fn keys(sheet: &mut Sheet) -> anyhow::Result<()> {
+fn keys(sheet: &mut Sheet) -> Result<()> {
     sheet.group("key");
     for (y, u) in POINTS {
         for sign in [false, true] {
@@ -165,7 +141,7 @@ fn keys(sheet: &mut Sheet) -> anyhow::Result<()> {
             let is = json!({ "xPk": hex(&number(u)?), "handle": hex(&handle[..8]) });
             sheet.at("identity.md#identity", &["IDN-1", "IDN-2"]);
             let comment = format!("y = {}, sign {}", hex(&y), u8::from(sign));
-            sheet.valid(&comment, &["Canonical"], json!({ "pk": hex(&pk) }), is)?;
+            sheet.valid(&comment, "Canonical", json!({ "pk": hex(&pk) }), is)?;
         }
     }
     sheet.at("identity.md#identity", &["IDN-1"]);
@@ -177,33 +153,31 @@ fn keys(sheet: &mut Sheet) -> anyhow::Result<()> {
             over(more)
         };
         let comment = format!("y = 2^255 - 19 + {more}");
-        sheet.refused(&comment, &["NonCanonical"], json!({ "pk": hex(&pk) }))?;
+        sheet.refused(&comment, "NonCanonical", json!({ "pk": hex(&pk) }))?;
     }
     for y in NO_POINTS {
         let pk = hex(&number(y)?);
         let comment = format!("y = {pk}");
-        sheet.refused(&comment, &["NotOnCurve"], json!({ "pk": pk }))?;
+        sheet.refused(&comment, "NotOnCurve", json!({ "pk": pk }))?;
     }
     Ok(())
 }
 
-fn senders(sheet: &mut Sheet) -> anyhow::Result<()> {
+fn senders(sheet: &mut Sheet) -> Result<()> {
     sheet.group("open");
     for (u, y) in SENDERS {
         for sign in [false, true] {
-            let made = forged(sheet, number(u)?, sign)?;
+            let (ask, secret) = forged(sheet, number(u)?, sign)?;
             let y = number(y)?;
             let from = if sign { topped(y) } else { y };
             let payload = json!({
                 "sign": sign, "sid": null, "persists": false, "window": 128,
                 "maxEnvelope": 1_200, "content": "00",
             });
-            let is = json!({
-                "from": hex(&from), "payload": payload, "ackSecret": hex(&made.secret),
-            });
+            let is = json!({ "from": hex(&from), "payload": payload, "ackSecret": secret });
             sheet.at("identity.md#identity", &["IDN-5", "SES-3"]);
             let comment = format!("a sender's u of {u}, sign {}", u8::from(sign));
-            sheet.valid(&comment, &["Canonical"], made.ask, is)?;
+            sheet.valid(&comment, "Canonical", ask, is)?;
         }
     }
     let mut weak: Vec<(String, &str, [u8; 32])> = Vec::new();
@@ -225,16 +199,9 @@ fn senders(sheet: &mut Sheet) -> anyhow::Result<()> {
     }
     for (comment, flag, x) in weak {
         sheet.at("identity.md#identity", &["IDN-5", "SES-3", "SES-4"]);
-        let made = forged(sheet, x, comment.len() % 2 == 0)?;
+        let (ask, _) = forged(sheet, x, comment.len() % 2 == 0)?;
         let comment = format!("a sender's u of {comment}");
-        sheet.dropped(&comment, &[flag], made.ask, WEAK_KEY)?;
+        sheet.dropped(&comment, flag, ask, WEAK_KEY)?;
     }
     Ok(())
-}
-
-/// A message to this key.
-pub(super) fn send(to: &Value, len: usize, lifetime: Option<u64>) -> Value {
-    json!({
-        "is": "send", "to": to, "payload": hex(&vec![0x61; len]), "lifetime": lifetime, "class": 2,
-    })
 }

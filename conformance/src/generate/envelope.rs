@@ -1,285 +1,160 @@
 //! Envelopes: header and bodies.
 
-use serde_json::{Value, json};
+use anyhow::Result;
+use serde_json::json;
 
-use super::build::{
-    ACK, BAD_COUNT, BAD_DST, BAD_FLAGS, BAD_HOP, BAD_KIND, BAD_LENGTH, BAD_NACK, BAD_VERSION, DATA,
-    Head, NACK, P, RESP, SEAL, TOO_BIG, TRACE, TRUNCATED, flipped, hex, of, with,
-};
+use super::frames::{Layout, counted};
 use super::hand;
-use super::sheet::Sheet;
-use crate::cases::File;
+use super::sheet::{PLAIN, Sheet};
+use crate::craft::*;
 
-const NOTES: &[(&str, &str)] = &[
-    ("BadCount", "an ACK of none or of too many"),
-    (
-        "BadDst",
-        "a destination where none may be, or none where one must be",
-    ),
-    ("BadFlags", "a reserved flag, or flags on an answer"),
-    ("BadHop", "more hops left than there may be"),
-    ("BadKind", "a kind nobody knows"),
-    ("BadNack", "a code nobody knows"),
-    ("BadVersion", "another version"),
-    ("CutBody", "the body ends early"),
-    ("CutHead", "the header ends early"),
-    ("Edge", "at the edge of what is allowed"),
-    (
-        "Hand",
-        "from the script beside tom-core, not from this tool",
-    ),
-    ("Order", "wrong in two ways: the one checked first counts"),
-    ("TooBig", "longer than an envelope can be"),
-    ("Trailing", "bytes behind the end"),
-];
+const NAMES: [&str; 6] = ["", "SEAL", "RESP", "DATA", "ACK", "NACK"];
 
-/// An envelope of a kind, whole, with its fields.
-struct Made {
-    bytes: Vec<u8>,
-    fields: Value,
+/// Draws an envelope of this kind. The fields lack `msgId`.
+fn made(sheet: &mut Sheet, kind: u8) -> Layout {
+    let answers = matches!(kind, RESP | ACK | NACK);
+    let expiry = UNIX + sheet.below(100_000_000);
+    let flags = (sheet.below(4) as u8) << 4 | [0, P, TRACE, P | TRACE][sheet.below(4) as usize];
+    let flags = if answers { 0 } else { flags };
+    let (number, hop) = (sheet.below(16) as u8, sheet.below(9) as u8);
+    let dst = if answers { [0; 8] } else { sheet.array() };
+    let head = attempt(&header(kind, flags, hop, expiry, &dst), number);
+    let fields = json!({
+        "kind": NAMES[usize::from(kind)], "class": flags >> 4, "trace": flags & TRACE != 0,
+        "attempt": number, "hop": hop, "expiry": expiry, "dst": hex(&dst),
+    });
+    let (body, more) = body(sheet, kind, flags & P != 0);
+    (cat![head, body], with(fields, more))
 }
 
-fn made(sheet: &mut Sheet, kind: u8) -> Made {
-    let answers = matches!(kind, RESP | ACK | NACK);
-    let expiry = 1_800_000_000 + sheet.below(100_000_000);
-    let class = sheet.below(4) as u8;
-    let flags = match (answers, sheet.below(4)) {
-        (true, _) => 0,
-        (false, more) => {
-            class << 4 | if more & 1 == 1 { P } else { 0 } | if more & 2 == 2 { TRACE } else { 0 }
-        }
-    };
-    let head = Head {
-        kind,
-        flags,
-        attempt: sheet.below(16) as u8,
-        hop: sheet.below(9) as u8,
-        expiry,
-        dst: if answers { [0; 8] } else { sheet.array() },
-    };
-    let mut bytes = head.bytes();
-    let commit: Option<[u8; 8]> = (flags & P != 0).then(|| sheet.array());
-    let said = commit.map(|commit| hex(&commit));
-    let more = match kind {
+fn body(sheet: &mut Sheet, kind: u8, commits: bool) -> Layout {
+    let commit = sheet.bytes(if commits { 8 } else { 0 });
+    let shown = commits.then(|| hex(&commit));
+    match kind {
         SEAL => {
             let len = 98 + sheet.below(40) as usize;
             let (kid, noise) = (sheet.below(2) as u8 * 7, sheet.bytes(len));
-            bytes.push(kid);
-            bytes.extend(commit.iter().flatten());
-            bytes.extend(&noise);
-            json!({ "kid": kid, "commit": said, "noise": hex(&noise) })
+            let is = json!({ "kid": kid, "commit": shown, "noise": hex(&noise) });
+            (cat![[kid], commit, noise], is)
         }
         RESP => {
             let (reference, sid, noise) = (sheet.bytes(8), sheet.bytes(4), sheet.bytes(53));
-            bytes.extend([&reference[..], &sid, &noise].concat());
-            json!({ "ref": hex(&reference), "sid": hex(&sid), "noise": hex(&noise) })
+            let is = json!({ "ref": hex(&reference), "sid": hex(&sid), "noise": hex(&noise) });
+            (cat![reference, sid, noise], is)
         }
         DATA => {
             let len = 17 + sheet.below(60) as usize;
-            let (sid, n16, sealed) = (sheet.bytes(4), sheet.below(65_536) as u16, sheet.bytes(len));
-            bytes.extend(&sid);
-            bytes.extend(n16.to_le_bytes());
-            bytes.extend(commit.iter().flatten());
-            bytes.extend(&sealed);
-            json!({ "sid": hex(&sid), "n16": n16, "commit": said, "sealed": hex(&sealed) })
+            let (sid, n16, text) = (sheet.bytes(4), sheet.below(65_536) as u16, sheet.bytes(len));
+            let is = json!({ "sid": hex(&sid), "n16": n16, "commit": shown, "sealed": hex(&text) });
+            (cat![sid, n16.to_le_bytes(), commit, text], is)
         }
         ACK => {
-            let count = 1 + sheet.below(5) as u8;
-            bytes.push(count);
-            let mut proofs = Vec::new();
-            for _ in 0..count {
+            let (bytes, proofs) = counted(1 + sheet.below(5) as u8, || {
                 let (reference, secret) = (sheet.bytes(8), sheet.bytes(16));
-                bytes.extend([&reference[..], &secret].concat());
-                proofs.push(json!({ "ref": hex(&reference), "secret": hex(&secret) }));
-            }
-            json!({ "proofs": proofs })
+                let is = json!({ "ref": hex(&reference), "secret": hex(&secret) });
+                (cat![reference, secret], is)
+            });
+            (bytes, json!({ "proofs": proofs }))
         }
         _ => {
             let (reference, code) = (sheet.bytes(8), 1 + sheet.below(4) as u8);
             let arg = if code == 2 { sheet.below(60_000) } else { 0 };
-            bytes.extend(&reference);
-            bytes.push(code);
-            bytes.extend(arg.to_le_bytes());
-            json!({ "ref": hex(&reference), "code": code, "arg": arg })
+            let is = json!({ "ref": hex(&reference), "code": code, "arg": arg });
+            (cat![reference, [code], arg.to_le_bytes()], is)
         }
-    };
-    Made {
-        bytes,
-        fields: with(head.fields(), more),
     }
 }
 
-/// Chapter headings of the bodies.
-const PLACES: [&str; 6] = ["header", "seal", "resp", "data", "ack", "nack"];
-
-fn place(kind: u8) -> String {
-    format!("envelope.md#{}", PLACES[usize::from(kind)])
+fn section(kind: u8) -> String {
+    format!("envelope.md#{}", NAMES[usize::from(kind)].to_lowercase())
 }
 
-pub(super) fn file() -> anyhow::Result<File> {
-    let mut sheet = Sheet::new("ToM envelope", NOTES);
+pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sheet.group("envelope");
-    hand::take(&mut sheet, "envelope")?;
+    hand::take(sheet, "envelope")?;
     for kind in [SEAL, RESP, DATA, ACK, NACK] {
-        sheet.at(&place(kind), &["ENV-9", "ENV-19"]);
+        sheet.at(&section(kind), &["ENV-9", "ENV-19"]);
         for number in 1..=12 {
-            let made = made(&mut sheet, kind);
-            // The id is a hash: the reference's, which the worked example and every port check.
-            let id = sheet.is("envelope", &of(&made.bytes))?["msgId"].clone();
-            let is = with(made.fields, json!({ "msgId": id }));
-            sheet.valid(
-                &format!("kind {kind}, drawn, {number}"),
-                &[],
-                of(&made.bytes),
-                is,
-            )?;
+            let (bytes, fields) = made(sheet, kind);
+            // The reference computes the id. The worked example and every port check this hash.
+            let id = inspect("envelope", &of(&bytes))?["msgId"].clone();
+            let is = with(fields, json!({ "msgId": id }));
+            let ask = of(&bytes);
+            sheet.valid(&format!("kind {kind}, drawn, {number}"), PLAIN, ask, is)?;
         }
     }
-    bad_heads(&mut sheet)?;
-    bad_bodies(&mut sheet)?;
+    bad_heads(sheet)?;
+    bad_bodies(sheet)?;
     sheet.group("encode");
     for kind in [SEAL, RESP, DATA, ACK, NACK] {
-        sheet.at(&place(kind), &["CON-3", "CON-5"]);
+        sheet.at(&section(kind), &["CON-3", "CON-5"]);
         for number in 1..=6 {
-            let made = made(&mut sheet, kind);
-            let ask = json!({ "as": "envelope", "fields": made.fields });
-            let comment = format!("kind {kind}, written, {number}");
-            sheet.valid(&comment, &[], ask, json!({ "bytes": hex(&made.bytes) }))?;
+            let made = made(sheet, kind);
+            sheet.encoded(&format!("kind {kind}, written, {number}"), "envelope", made)?;
         }
     }
-    Ok(sheet.done())
+    Ok(())
 }
 
-fn bad_heads(sheet: &mut Sheet) -> anyhow::Result<()> {
+fn bad_heads(sheet: &mut Sheet) -> Result<()> {
     for kind in [SEAL, RESP, DATA, ACK, NACK] {
-        let good = made(sheet, kind).bytes;
-        let mut bad = |place: &str, rules: &[&str], what: String, flag, bytes: Vec<u8>, drop| {
-            sheet.at(place, rules);
-            sheet.dropped(&format!("kind {kind}: {what}"), &[flag], of(&bytes), drop)
+        let good = made(sheet, kind).0;
+        let mut case = |what: &str, rule: &str, flag: &str, bytes: &[u8], drop| {
+            sheet.at("envelope.md#header", &[rule]);
+            sheet.dropped(&format!("kind {kind}: {what}"), flag, of(bytes), drop)
         };
         for cut in [1, 3, 7, 14] {
-            let cut_off = good.get(..cut).unwrap_or_default().to_vec();
-            let what = format!("{cut} bytes of the header");
-            bad(
-                "envelope.md#header",
-                &["ENV-9"],
-                what,
-                "CutHead",
-                cut_off,
-                TRUNCATED,
-            )?;
+            let comment = format!("{cut} bytes of the header");
+            case(&comment, "ENV-9", "CutHead", &good[..cut], TRUNCATED)?;
         }
-        for version in [0_u8, 2, 15] {
-            let mut bytes = good.clone();
-            bytes[0] = version << 4 | kind;
-            let what = format!("version {version}");
-            bad(
-                "envelope.md#header",
-                &["ENV-1"],
-                what,
-                "BadVersion",
-                bytes,
-                BAD_VERSION,
-            )?;
+        for version in [0, 2, 15] {
+            let bytes = patched(&good, 0, &[version << 4 | kind]);
+            let comment = format!("version {version}");
+            case(&comment, "ENV-1", "BadVersion", &bytes, BAD_VERSION)?;
         }
         for reserved in [0x01, 0x08, 0x40, 0x80] {
-            let mut bytes = good.clone();
-            bytes[1] |= reserved;
-            let what = format!("flag {reserved:#04x}");
-            bad(
-                "envelope.md#header",
-                &["ENV-2"],
-                what,
-                "BadFlags",
-                bytes,
-                BAD_FLAGS,
-            )?;
+            let bytes = flipped(&good, 1, reserved);
+            let comment = format!("flag {reserved:#04x}");
+            case(&comment, "ENV-2", "BadFlags", &bytes, BAD_FLAGS)?;
         }
         for hop in [9, 15] {
-            let mut bytes = good.clone();
-            bytes[2] = bytes[2] & 0xF0 | hop;
-            let what = format!("{hop} hops left");
-            bad(
-                "envelope.md#header",
-                &["ENV-4"],
-                what,
-                "BadHop",
-                bytes,
-                BAD_HOP,
-            )?;
+            let bytes = patched(&good, 2, &[good[2] & 0xF0 | hop]);
+            let comment = format!("{hop} hops left");
+            case(&comment, "ENV-4", "BadHop", &bytes, BAD_HOP)?;
         }
-        let mut bytes = good.clone();
         let answers = matches!(kind, RESP | ACK | NACK);
-        bytes[7..15].fill(0);
-        if answers {
-            bytes[14] = 1;
-        }
-        let what = "the other kind of destination".to_owned();
-        bad(
-            "envelope.md#header",
-            &["ENV-5"],
-            what,
-            "BadDst",
-            bytes,
-            BAD_DST,
-        )?;
+        let bytes = patched(&good, 7, &u64::from(answers).to_be_bytes());
+        let comment = "the other kind of destination";
+        case(comment, "ENV-5", "BadDst", &bytes, BAD_DST)?;
         if answers {
             for flags in [P, TRACE, 0x10, 0x30] {
-                let mut bytes = good.clone();
-                bytes[1] = flags;
-                let what = format!("flags {flags:#04x} on an answer");
-                bad(
-                    "envelope.md#header",
-                    &["ENV-2"],
-                    what,
-                    "BadFlags",
-                    bytes,
-                    BAD_FLAGS,
-                )?;
+                let bytes = patched(&good, 1, &[flags]);
+                let comment = format!("flags {flags:#04x} on an answer");
+                case(&comment, "ENV-2", "BadFlags", &bytes, BAD_FLAGS)?;
             }
         }
-        // Two faults at once: the one that is checked first names the drop.
-        let mut both = good.clone();
-        both[0] = 0x20 | kind;
-        both[1] |= 0x80;
-        let what = "version and flags".to_owned();
-        bad(
-            "envelope.md#header",
-            &["ENV-9"],
-            what,
-            "Order",
-            both,
-            BAD_VERSION,
-        )?;
-        let mut both = good.clone();
-        both[1] |= 0x40;
-        both[2] |= 0x0F;
-        let what = "flags and hops".to_owned();
-        bad(
-            "envelope.md#header",
-            &["ENV-9"],
-            what,
-            "Order",
-            both,
-            BAD_FLAGS,
-        )?;
+        // With two faults, the one that is checked first decides the drop.
+        let both = patched(&good, 0, &[0x20 | kind, good[1] | 0x80]);
+        case("version and flags", "ENV-9", "Order", &both, BAD_VERSION)?;
+        let both = patched(&good, 1, &[good[1] | 0x40, good[2] | 0x0F]);
+        case("flags and hops", "ENV-9", "Order", &both, BAD_FLAGS)?;
     }
     for kind in [0_u8, 6, 7, 8, 9, 10, 15] {
-        let mut bytes = made(sheet, SEAL).bytes;
+        let mut bytes = made(sheet, SEAL).0;
         bytes[0] = 0x10 | kind;
         sheet.at("envelope.md#header", &["ENV-1"]);
-        sheet.dropped(&format!("kind {kind}"), &["BadKind"], of(&bytes), BAD_KIND)?;
+        sheet.dropped(&format!("kind {kind}"), "BadKind", of(&bytes), BAD_KIND)?;
     }
-    let mut long = made(sheet, DATA).bytes;
+    let mut long = made(sheet, DATA).0;
     long.resize(65_536, 0xAB);
     sheet.at("envelope.md#header", &["ENV-6"]);
-    sheet.dropped("65,536 bytes", &["TooBig"], of(&long), TOO_BIG)
+    sheet.dropped("65,536 bytes", "TooBig", of(&long), TOO_BIG)
 }
 
-fn bad_bodies(sheet: &mut Sheet) -> anyhow::Result<()> {
+fn bad_bodies(sheet: &mut Sheet) -> Result<()> {
     for kind in [SEAL, RESP, DATA, ACK, NACK] {
-        let good = made(sheet, kind).bytes;
-        sheet.at(&place(kind), &["ENV-9"]);
+        let good = made(sheet, kind).0;
+        sheet.at(&section(kind), &["ENV-9"]);
         // Where the fixed part of each kind ends, commitment included.
         let commit = if good[1] & P != 0 { 8 } else { 0 };
         let fixed = match kind {
@@ -289,11 +164,11 @@ fn bad_bodies(sheet: &mut Sheet) -> anyhow::Result<()> {
             _ => good.len(),
         };
         for cut in [15, 16, fixed - 1] {
-            // An ACK that is cut behind its count has a wrong length and is not cut.
+            // An ACK that ends after its count is `BadLength`, not `Truncated`.
             if cut < fixed {
                 let bytes = of(good.get(..cut).unwrap_or_default());
                 let comment = format!("kind {kind}: {cut} bytes of it");
-                sheet.dropped(&comment, &["CutBody"], bytes, TRUNCATED)?;
+                sheet.dropped(&comment, "CutBody", bytes, TRUNCATED)?;
             }
         }
         if matches!(kind, RESP | ACK | NACK) {
@@ -301,48 +176,32 @@ fn bad_bodies(sheet: &mut Sheet) -> anyhow::Result<()> {
                 let mut bytes = good.clone();
                 bytes.resize(good.len() + more, 0x5A);
                 let comment = format!("kind {kind}: {more} bytes behind it");
-                sheet.dropped(&comment, &["Trailing"], of(&bytes), BAD_LENGTH)?;
+                sheet.dropped(&comment, "Trailing", of(&bytes), BAD_LENGTH)?;
             }
         }
     }
-    let ack = made(sheet, ACK).bytes;
+    let ack = made(sheet, ACK).0;
     sheet.at("envelope.md#ack", &["ENV-15"]);
     for count in [0_u8, 50, 255] {
-        let mut bytes = ack.clone();
-        bytes[15] = count;
-        sheet.dropped(
-            &format!("an ACK of {count}"),
-            &["BadCount"],
-            of(&bytes),
-            BAD_COUNT,
-        )?;
+        let bytes = patched(&ack, 15, &[count]);
+        let ask = of(&bytes);
+        sheet.dropped(&format!("an ACK of {count}"), "BadCount", ask, BAD_COUNT)?;
     }
     for count in [1_usize, 48, 49] {
-        let mut bytes = ack.get(..15).unwrap_or_default().to_vec();
-        bytes.push(count as u8);
-        bytes.extend(sheet.bytes(24 * count));
-        sheet.computed(&format!("an ACK of {count}"), &["Edge"], of(&bytes))?;
+        let mut bytes = cat![ack[..15], [count as u8], sheet.bytes(24 * count)];
+        sheet.computed(&format!("an ACK of {count}"), "Edge", of(&bytes))?;
         bytes.pop();
         let comment = format!("an ACK of {count}, a byte short");
-        sheet.dropped(&comment, &["Trailing"], of(&bytes), BAD_LENGTH)?;
+        sheet.dropped(&comment, "Trailing", of(&bytes), BAD_LENGTH)?;
     }
-    let nack = made(sheet, NACK).bytes;
+    let nack = made(sheet, NACK).0;
     sheet.at("envelope.md#nack", &["ENV-17"]);
     for code in [0_u8, 5, 6, 255] {
-        let mut bytes = nack.clone();
-        bytes[23] = code;
-        sheet.dropped(
-            &format!("a NACK of code {code}"),
-            &["BadNack"],
-            of(&bytes),
-            BAD_NACK,
-        )?;
+        let bytes = patched(&nack, 23, &[code]);
+        let ask = of(&bytes);
+        sheet.dropped(&format!("a NACK of code {code}"), "BadNack", ask, BAD_NACK)?;
     }
-    let both = flipped(&[&nack[..], &[0]].concat(), 23, 0xF0);
-    sheet.dropped(
-        "a NACK too long and of no code",
-        &["Order"],
-        of(&both),
-        BAD_LENGTH,
-    )
+    let both = flipped(&cat![nack, [0]], 23, 0xF0);
+    let ask = of(&both);
+    sheet.dropped("a NACK too long and of no code", "Order", ask, BAD_LENGTH)
 }

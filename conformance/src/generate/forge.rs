@@ -1,22 +1,16 @@
-//! The first handshake message, written from the book, with any 32 bytes as the sender's key. Only the
-//! primitives are the reference's, which Wycheproof's vectors check: no node would send such a key.
+//! Builds the first handshake message from the book, with any 32 bytes as the sender's key. Only
+//! the primitives come from the reference; Wycheproof's vectors check those.
 
-use anyhow::Context;
+use anyhow::Result;
 use serde_json::{Value, json};
 use tom_core::crypto::{Suite, Tom1};
 use tom_core::identity::{Keys, SoftKeys, XPublic};
 
-use super::build::{Head, SEAL, hex};
-use super::node::unhex;
 use super::sheet::Sheet;
+use super::stories::SOON;
+use crate::craft::*;
 
-/// A SEAL of which whoever opens it learns this key of its sender.
-pub(super) struct Forged {
-    pub(super) ask: Value,
-    pub(super) secret: [u8; 16],
-}
-
-/// A CipherState of one message, and the hash of all so far.
+/// Noise's SymmetricState.
 struct Symmetric {
     h: [u8; 32],
     ck: [u8; 32],
@@ -24,15 +18,6 @@ struct Symmetric {
 }
 
 impl Symmetric {
-    fn new() -> Self {
-        let name = *b"Noise_IK_25519_ChaChaPoly_SHA256";
-        Self {
-            h: name,
-            ck: name,
-            key: [0; 32],
-        }
-    }
-
     fn hash(&mut self, bytes: &[u8]) {
         self.h = Tom1::sha256(&[&self.h, bytes]);
     }
@@ -55,45 +40,28 @@ impl Symmetric {
 }
 
 /// Seals a content that asks for nothing to a new identity; `sign` is bit 0 of `pflags`.
-pub(super) fn forged(sheet: &mut Sheet, x: [u8; 32], sign: bool) -> anyhow::Result<Forged> {
+/// Returns the request to decrypt it, and its ACK secret in hex.
+pub(super) fn forged(sheet: &mut Sheet, x: [u8; 32], sign: bool) -> Result<(Value, String)> {
     let (seed, ephemeral): ([u8; 32], [u8; 32]) = (sheet.array(), sheet.array());
-    let me = sheet.is("identity", &json!({ "seed": hex(&seed) }))?;
+    let me = inspect("identity", &json!({ "seed": hex(&seed) }))?;
     let (pk, handle) = (unhex(&me["pk"])?, unhex(&me["handle"])?);
-    let their: [u8; 32] = unhex(&me["xPk"])?
-        .as_slice()
-        .try_into()
-        .context("a short key")?;
-    let head = Head {
-        kind: SEAL,
-        flags: 0x20,
-        attempt: 0,
-        hop: 8,
-        expiry: 1_800_000_600,
-        dst: handle.as_slice().try_into().context("a short handle")?,
-    };
-    let prologue = [
-        b"ToM1-seal",
-        &[0x10 | SEAL, head.flags][..],
-        &head.expiry.to_le_bytes(),
-        &[0],
-        &pk,
-    ];
-    let mut noise = Symmetric::new();
-    noise.hash(&prologue.concat());
+    let their: [u8; 32] = unhex(&me["xPk"])?[..].try_into()?;
+    let head = header(SEAL, 0x20, 8, SOON, &handle);
+    let (h, key) = (*b"Noise_IK_25519_ChaChaPoly_SHA256", [0; 32]);
+    let mut noise = Symmetric { h, ck: h, key };
+    noise.hash(&cat![b"ToM1-seal", head[..2], SOON.to_le_bytes(), [0], pk]);
     noise.hash(&their);
     let e = Tom1::x25519_base(&ephemeral);
     noise.hash(&e);
     noise.mix(&Tom1::x25519(&ephemeral, &their));
     let sealed_key = noise.encrypt(&x);
-    // Of a weak key there is no agreement; what stands behind it is not looked at.
+    // Key agreement fails for a weak key, and the recipient reads no further.
     let agreed = SoftKeys::from_seed(seed).agree(&XPublic(x));
     let agreed = agreed.map_or([0; 32], |secret| *secret.as_bytes());
     noise.mix(&agreed);
     let sealed = noise.encrypt(&[u8::from(sign), 0x00]);
-    let bytes = [&head.bytes()[..], &[0], &e, &sealed_key, &sealed].concat();
+    let bytes = cat![head, [0], e, sealed_key, sealed];
     let proof = Tom1::hmac(&noise.ck, &[b"tom-ack"]);
-    Ok(Forged {
-        ask: json!({ "seed": hex(&seed), "bytes": hex(&bytes) }),
-        secret: *proof.first_chunk().context("a short secret")?,
-    })
+    let ask = json!({ "seed": hex(&seed), "bytes": hex(&bytes) });
+    Ok((ask, hex(&proof[..16])))
 }

@@ -1,16 +1,18 @@
-//! Cases that a script beside tom-core writes, which shares nothing with tom-core or with this tool.
+//! Imports `codec.json`. Its generator shares no code with tom-core or with this crate.
 
-use anyhow::{Context, bail};
+use std::net::IpAddr;
+
+use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
-use super::build::with;
 use super::sheet::Sheet;
-use crate::cases::Expected;
+use crate::cases::Expected::{Invalid, Valid};
+use crate::craft::*;
 
 const CODEC: &str = include_str!("../../../tom-core/tests/vectors/codec.json");
 
 /// All of one kind.
-pub(super) fn take(sheet: &mut Sheet, kind: &str) -> anyhow::Result<()> {
+pub(super) fn take(sheet: &mut Sheet, kind: &str) -> Result<()> {
     let file: Value = serde_json::from_str(CODEC).context("codec.json")?;
     let groups = file["groups"].as_array().context("codec.json: groups")?;
     for group in groups.iter().filter(|group| group["type"] == kind) {
@@ -20,11 +22,7 @@ pub(super) fn take(sheet: &mut Sheet, kind: &str) -> anyhow::Result<()> {
             let comment = test["comment"].as_str().context("codec.json: comment")?;
             let ask = json!({ "bytes": test["bytes"] });
             let invalid = test["result"] == "invalid";
-            let result = if invalid {
-                Expected::Invalid
-            } else {
-                Expected::Valid
-            };
+            let result = if invalid { Invalid } else { Valid };
             let expect = match kind {
                 "datagram" => json!({ "is": { "frames": frames(&test["frames"])? } }),
                 _ if invalid => json!({ "drop": test["drop"] }),
@@ -36,45 +34,35 @@ pub(super) fn take(sheet: &mut Sheet, kind: &str) -> anyhow::Result<()> {
                 Some(drop) => {
                     let way = format!("HandDrop{drop}");
                     sheet.note(&way, &format!("by hand: dropped under number {drop}"));
-                    sheet.put(comment, &["Hand", &way], result, ask, expect)?;
+                    sheet.add(comment, &["Hand", &way], result, ask, &[expect])?;
                 }
-                None => sheet.put(comment, &["Hand"], result, ask, expect)?,
+                None => sheet.add(comment, &["Hand"], result, ask, &[expect])?,
             }
         }
     }
     Ok(())
 }
 
-fn frames(frames: &Value) -> anyhow::Result<Value> {
+fn frames(frames: &Value) -> Result<Value> {
     let frames = frames.as_array().context("codec.json: frames")?;
-    frames
-        .iter()
-        .map(|frame| {
-            let version = if frame["ftype"] == 1 {
-                json!({ "version": 1 })
-            } else {
-                json!({})
-            };
-            Ok(with(named(frame)?, version))
-        })
-        .collect()
+    let named = frames.iter().map(|frame| match frame["ftype"].as_u64() {
+        Some(1) => Ok(with(named(frame)?, json!({ "version": 1 }))),
+        _ => named(frame),
+    });
+    named.collect()
 }
 
-/// Candidates are written as addresses there are: everything else is alike.
-fn named(fields: &Value) -> anyhow::Result<Value> {
+/// Rewrites the addresses of candidates from hex to text.
+fn named(fields: &Value) -> Result<Value> {
     let Some(list) = fields["candidates"].as_array() else {
         return Ok(fields.clone());
     };
     let mut named = Vec::new();
     for candidate in list {
-        let bytes = candidate["address"].as_str().map(str::as_bytes);
-        let bytes = data_encoding::HEXLOWER.decode(bytes.unwrap_or_default())?;
-        let ip = if let Ok(v4) = <[u8; 4]>::try_from(bytes.as_slice()) {
-            std::net::IpAddr::from(v4)
-        } else if let Ok(v6) = <[u8; 16]>::try_from(bytes.as_slice()) {
-            std::net::IpAddr::from(v6)
-        } else {
-            bail!("codec.json: {candidate}");
+        let bytes = unhex(&candidate["address"])?;
+        let ip = match <[u8; 4]>::try_from(&bytes[..]) {
+            Ok(v4) => IpAddr::from(v4),
+            Err(_) => IpAddr::from(<[u8; 16]>::try_from(&bytes[..])?),
         };
         named.push(json!({ "ip": ip.to_string(), "port": candidate["port"] }));
     }

@@ -1,32 +1,10 @@
 //! Identities, addresses, commitments, entropy.
 
+use anyhow::Result;
 use serde_json::json;
 
-use super::build::hex;
-use super::sheet::Sheet;
-use crate::cases::File;
-
-const NOTES: &[(&str, &str)] = &[
-    (
-        "BadChecksum",
-        "a checksum that is not that of the characters",
-    ),
-    ("Bech32", "the checksum of bech32, which is not bech32m's"),
-    ("Case", "upper case, which is read and never written"),
-    ("Edge", "at the edge of what is allowed"),
-    ("MixedCase", "both cases in one address"),
-    ("NoAddress", "nothing like an address"),
-    ("OtherPart", "another human-readable part"),
-    ("OtherVersion", "another version of address"),
-    ("Padding", "padding bits that are not 0"),
-    ("Reseed", "with fresh entropy mixed in after the first draw"),
-    ("SmallOrder", "a key of small order"),
-    (
-        "NotOnCurve",
-        "bytes that are no point; drawn, and the reference says so",
-    ),
-    ("WrongLength", "a key that has not 32 bytes"),
-];
+use super::sheet::{PLAIN, Sheet};
+use crate::craft::*;
 
 /// Points of small order, canonical and not: the eight of the curve, with either sign bit.
 const SMALL_ORDER: [&str; 10] = [
@@ -94,20 +72,18 @@ fn address(bytes: &[u8]) -> String {
     coded("tom", &digits(bytes, 0), BECH32M)
 }
 
-pub(super) fn file() -> anyhow::Result<File> {
-    let mut sheet = Sheet::new("ToM keys", NOTES);
+pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sheet.group("identity");
     sheet.at("identity.md#identity", &["IDN-2"]);
     let mut keys = Vec::new();
     for number in 1..=20 {
         let seed = sheet.bytes(32);
         let ask = json!({ "seed": hex(&seed) });
-        let is = sheet.computed(&format!("drawn, {number}"), &[], ask)?;
-        let pk = is["pk"].as_str().map(str::as_bytes).unwrap_or_default();
-        keys.push(data_encoding::HEXLOWER.decode(pk)?);
+        let is = sheet.computed(&format!("drawn, {number}"), PLAIN, ask)?;
+        keys.push(unhex(&is["pk"])?);
     }
-    addresses(&mut sheet, &keys)?;
-    public_keys(&mut sheet, &keys)?;
+    addresses(sheet, &keys)?;
+    public_keys(sheet, &keys)?;
     sheet.group("commit");
     sheet.at("envelope.md#commitment", &["ENV-20"]);
     for number in 1..=15 {
@@ -118,77 +94,58 @@ pub(super) fn file() -> anyhow::Result<File> {
         };
         let (dst, secret) = (sheet.bytes(8), sheet.bytes(16));
         let ask = json!({ "expiry": expiry, "dst": hex(&dst), "secret": hex(&secret) });
-        sheet.computed(&format!("drawn, {number}"), &[], ask)?;
+        sheet.computed(&format!("drawn, {number}"), PLAIN, ask)?;
     }
-    draws(&mut sheet)?;
-    Ok(sheet.done())
+    draws(sheet)
 }
 
-fn addresses(sheet: &mut Sheet, keys: &[Vec<u8>]) -> anyhow::Result<()> {
+fn addresses(sheet: &mut Sheet, keys: &[Vec<u8>]) -> Result<()> {
     sheet.group("address");
     for (number, key) in keys.iter().take(12).enumerate() {
-        let text = address(&[&[0][..], key].concat());
-        let handle = sheet.is("key", &json!({ "pk": hex(key) }))?["handle"].clone();
+        let text = address(&cat![[0], key]);
+        let handle = inspect("key", &json!({ "pk": hex(key) }))?["handle"].clone();
         let is = json!({ "pk": hex(key), "handle": handle });
         sheet.at("identity.md#address", &["IDN-7", "IDN-8"]);
         let comment = format!("drawn, {}", number + 1);
-        sheet.valid(&comment, &[], json!({ "text": text }), is.clone())?;
+        sheet.valid(&comment, PLAIN, json!({ "text": text }), is.clone())?;
         if number < 6 {
             let upper = json!({ "text": text.to_uppercase() });
-            sheet.valid(&format!("{comment}, in upper case"), &["Case"], upper, is)?;
+            sheet.valid(&format!("{comment}, in upper case"), "Case", upper, is)?;
         }
     }
-    let key = |place: usize| keys.get(place).cloned().unwrap_or_default();
-    let mut bad = |comment: String, flag: &str, text: String| {
-        sheet.refused(&comment, &[flag], json!({ "text": text }))
+    bad_addresses(sheet, keys)
+}
+
+fn bad_addresses(sheet: &mut Sheet, keys: &[Vec<u8>]) -> Result<()> {
+    let versioned = |at: usize| cat![[0], keys[at]];
+    let mut bad = |comment: &str, flag: &str, text: String| {
+        sheet.refused(comment, flag, json!({ "text": text }))
     };
-    let good = address(&[&[0][..], &key(0)].concat());
-    for place in [4, 5, 20, 40, 56, 57, 62] {
-        let mut letters: Vec<u8> = good.clone().into_bytes();
-        letters[place] = if letters[place] == b'q' { b'p' } else { b'q' };
-        let text = String::from_utf8(letters)?;
-        bad(
-            format!("another letter in place {place}"),
-            "BadChecksum",
-            text,
-        )?;
+    let good = address(&versioned(0));
+    for at in [4, 5, 20, 40, 56, 57, 62] {
+        let mut text = good.clone();
+        text.replace_range(at..=at, if &good[at..=at] == "q" { "p" } else { "q" });
+        let comment = format!("another letter in place {at}");
+        bad(&comment, "BadChecksum", text)?;
     }
-    for place in 1..4 {
-        let bytes = [&[0][..], &key(place)].concat();
-        bad(
-            format!("bech32, {place}"),
-            "Bech32",
-            coded("tom", &digits(&bytes, 0), BECH32),
-        )?;
+    for at in 1..4 {
+        let text = coded("tom", &digits(&versioned(at), 0), BECH32);
+        bad(&format!("bech32, {at}"), "Bech32", text)?;
     }
     for part in ["tor", "to", "tomm", "bc"] {
-        let bytes = [&[0][..], &key(4)].concat();
-        bad(
-            format!("`{part}`"),
-            "OtherPart",
-            coded(part, &digits(&bytes, 0), BECH32M),
-        )?;
+        let text = coded(part, &digits(&versioned(4), 0), BECH32M);
+        bad(&format!("`{part}`"), "OtherPart", text)?;
     }
-    for version in [1_u8, 2, 16, 128, 255] {
-        let bytes = [&[version][..], &key(5)].concat();
-        bad(
-            format!("version {version}"),
-            "OtherVersion",
-            address(&bytes),
-        )?;
+    for version in [1, 2, 16, 128, 255] {
+        let text = address(&cat![[version], keys[5]]);
+        bad(&format!("version {version}"), "OtherVersion", text)?;
     }
-    for len in [0_usize, 1, 16, 31, 33, 40] {
-        let mut bytes = [&[0][..], &key(6)].concat();
-        bytes.resize(1 + len, 0x77);
-        bad(
-            format!("{len} bytes of key"),
-            "WrongLength",
-            address(&bytes),
-        )?;
+    for len in [0, 1, 16, 31, 33, 40] {
+        let text = address(&cat![versioned(6), [0x77; 8]][..=len]);
+        bad(&format!("{len} bytes of key"), "WrongLength", text)?;
     }
-    let bytes = [&[0][..], &key(7)].concat();
-    let text = coded("tom", &digits(&bytes, 1), BECH32M);
-    bad("a padding of 1".to_owned(), "Padding", text)?;
+    let text = coded("tom", &digits(&versioned(7), 1), BECH32M);
+    bad("a padding of 1", "Padding", text)?;
     for place in [0, 4, 30, 45] {
         let mut letters = good.clone().into_bytes();
         let letter = (place..letters.len()).find(|at| letters[*at].is_ascii_lowercase());
@@ -196,11 +153,8 @@ fn addresses(sheet: &mut Sheet, keys: &[Vec<u8>]) -> anyhow::Result<()> {
             letters[at] = letters[at].to_ascii_uppercase();
         }
         let text = String::from_utf8(letters)?;
-        bad(
-            format!("one capital, from place {place} on"),
-            "MixedCase",
-            text,
-        )?;
+        let comment = format!("one capital, from place {place} on");
+        bad(&comment, "MixedCase", text)?;
     }
     let longer = format!("{good}q");
     let spaced = format!(" {good}");
@@ -216,41 +170,38 @@ fn addresses(sheet: &mut Sheet, keys: &[Vec<u8>]) -> anyhow::Result<()> {
         "tom1b",
         "hello world",
     ] {
-        bad(format!("`{text}`"), "NoAddress", text.to_owned())?;
+        bad(&format!("`{text}`"), "NoAddress", text.to_owned())?;
     }
     for small in SMALL_ORDER.iter().step_by(3) {
         let key = data_encoding::HEXLOWER.decode(small.as_bytes())?;
-        let text = address(&[&[0][..], &key].concat());
-        bad(format!("of the key {small}"), "SmallOrder", text)?;
+        let text = address(&cat![[0], key]);
+        bad(&format!("of the key {small}"), "SmallOrder", text)?;
     }
     Ok(())
 }
 
-fn public_keys(sheet: &mut Sheet, keys: &[Vec<u8>]) -> anyhow::Result<()> {
+fn public_keys(sheet: &mut Sheet, keys: &[Vec<u8>]) -> Result<()> {
     sheet.group("key");
     sheet.at("identity.md#identity", &["IDN-1", "IDN-2"]);
     for (number, key) in keys.iter().take(15).enumerate() {
-        sheet.computed(
-            &format!("drawn, {}", number + 1),
-            &[],
-            json!({ "pk": hex(key) }),
-        )?;
+        let is = json!({ "pk": hex(key) });
+        sheet.computed(&format!("drawn, {}", number + 1), PLAIN, is)?;
     }
     for small in SMALL_ORDER {
-        sheet.refused(small, &["SmallOrder"], json!({ "pk": small }))?;
+        sheet.refused(small, "SmallOrder", json!({ "pk": small }))?;
     }
     let mut found = 0;
     while found < 14 {
-        let ask = json!({ "pk": hex(&sheet.bytes(32)) });
-        if sheet.answer(&ask)?.contains_key("refused") {
+        let ask = json!({ "pk": sheet.hex(32) });
+        if reply_to("key", &ask)["refused"] == true {
             found += 1;
-            sheet.refused(&format!("no point, {found}"), &["NotOnCurve"], ask)?;
+            sheet.refused(&format!("no point, {found}"), "NotOnCurve", ask)?;
         }
     }
     Ok(())
 }
 
-fn draws(sheet: &mut Sheet) -> anyhow::Result<()> {
+fn draws(sheet: &mut Sheet) -> Result<()> {
     sheet.group("draw");
     sheet.at("entropy.md#entropy", &["ENT-2", "ENT-3"]);
     let sizes: [&[u32]; 8] = [
@@ -267,14 +218,14 @@ fn draws(sheet: &mut Sheet) -> anyhow::Result<()> {
         let label = ["session", "delivery", "routing", ""][number % 4];
         let seed = sheet.bytes(32);
         let ask = json!({ "seed": hex(&seed), "label": label, "sizes": sizes });
-        sheet.computed(&format!("of `{label}`: {sizes:?}"), &[], ask)?;
+        sheet.computed(&format!("of `{label}`: {sizes:?}"), PLAIN, ask)?;
         if sizes.len() > 1 {
             let reseed = sheet.bytes(32);
             let ask = json!({
                 "seed": hex(&seed), "label": label, "sizes": sizes, "reseed": hex(&reseed),
             });
             let comment = format!("of `{label}`, mixed: {sizes:?}");
-            sheet.computed(&comment, &["Reseed"], ask)?;
+            sheet.computed(&comment, "Reseed", ask)?;
         }
     }
     Ok(())

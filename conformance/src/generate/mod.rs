@@ -1,108 +1,101 @@
-//! Where vectors come from: structures built here byte by byte, each with what the book says of it. The
-//! reference has to agree before anything is written, so a vector is never what one program
-//! happens to do: its builder and the reference say the same, independently.
+//! Generates the vectors. Each case is built from the book, together with its expected result, and
+//! the reference must agree before the case is written.
 //!
-//! | file | area |
+//! Most modules make the vector file of the same name. The others are:
+//!
+//! | module | subject |
 //! |---|---|
-//! | `build.rs` | bytes of layouts, from the book |
-//! | `sheet.rs` | cases as they are collected and checked |
-//! | `census.rs` | how many cases there are of what, and whether that is enough |
-//! | `hand.rs` | cases from `codec.json`, which a script that shares nothing with any port writes |
-//! | `envelope.rs`, `content.rs`, `datagram.rs` | layouts |
-//! | `keys.rs` | identities, addresses, commitments, entropy |
-//! | `oneshot.rs`, `session.rs` | what is sealed |
-//! | `rules.rs` | what no other file shows of a rule |
-//! | `open.rs` and its folder | the open network: frames, beats good and forged |
-//! | `gossip.rs` | broadcasts: frames and ids |
-//! | `custody.rs`, `prekeys.rs` | custody: frames, places and proofs; one-shots to prekeys |
-//! | `node.rs`, `opening.rs`, `replies.rs` | stories of nodes that end in a drop |
-//! | `scene.rs` | more of a story: other neighbours, small tables, several frames at once |
-//! | `tables.rs`, `budgets.rs`, `ways.rs` | stories of nodes that run short of something |
-//! | `edges.rs`, `forge.rs`, `lengths.rs` | keys at the ends of the field; messages as long as can be |
-//! | `mixed.rs` | stories of datagrams of which a part is used |
-//! | `choices.rs` | stories in which the book leaves a choice |
+//! | `sheet` | collects cases and checks them against the reference |
+//! | `frames` | cases that all families of frames share |
+//! | `stories` | cases that drive a whole node |
+//! | `hand` | cases imported from `codec.json` |
+//! | `forge` | SEALs with sender keys that no node would use |
+//! | `census` | checks that there are enough cases of each kind |
 
-mod budgets;
-mod build;
 mod census;
-mod choices;
 mod content;
 mod custody;
 mod datagram;
 mod edges;
 mod envelope;
 mod forge;
+mod frames;
 mod gossip;
 mod hand;
 mod keys;
-mod lengths;
-mod mixed;
-mod node;
 mod oneshot;
 mod open;
-mod opening;
 mod prekeys;
-mod replies;
 mod rules;
-mod scene;
 mod session;
 mod sheet;
+mod stories;
 mod stream;
-mod tables;
-mod ways;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
-use anyhow::Context;
+use anyhow::Result;
+use serde_json::json;
 
 use crate::cases::File;
 
 pub use census::census;
 
-/// All files, by name.
+type Generator = fn(&mut sheet::Sheet) -> Result<()>;
+
+/// The name, title and generator of each vector file.
+const FILES: &[(&str, &str, Generator)] = &[
+    ("envelope", "ToM envelope", envelope::cases),
+    ("content", "ToM content", content::cases),
+    ("datagram", "ToM link frames", datagram::cases),
+    ("keys", "ToM keys", keys::cases),
+    ("oneshot", "ToM one-shots and handshakes", oneshot::cases),
+    ("session", "ToM sessions", session::cases),
+    ("stream", "packets on byte streams", stream::cases),
+    ("open", "the open network", open::cases),
+    ("gossip", "broadcast", gossip::cases),
+    ("custody", "custody", custody::cases),
+    ("prekeys", "one-shots to prekeys", prekeys::cases),
+    ("stories", "ToM nodes", stories::drops::cases),
+    ("shortage", "ToM shortage", stories::tables::cases),
+    ("choices", "ToM choices", stories::choices::cases),
+    ("mixed", "ToM mixed datagrams", stories::mixed::cases),
+    ("edges", "ToM edges", edges::cases),
+    ("rules", "ToM rules", rules::cases),
+];
+
+/// Generates all vector files, each with its name.
 ///
 /// # Errors
-/// The reference does not agree with a case.
-pub fn all() -> anyhow::Result<Vec<(&'static str, File)>> {
-    Ok(vec![
-        ("envelope", envelope::file()?),
-        ("content", content::file()?),
-        ("datagram", datagram::file()?),
-        ("keys", keys::file()?),
-        ("oneshot", oneshot::file()?),
-        ("session", session::file()?),
-        ("stream", stream::file()?),
-        ("open", open::file()?),
-        ("gossip", gossip::file()?),
-        ("custody", custody::file()?),
-        ("prekeys", prekeys::file()?),
-        ("stories", node::file()?),
-        ("shortage", tables::file()?),
-        ("choices", choices::file()?),
-        ("mixed", mixed::file()?),
-        ("edges", edges::file()?),
-        ("rules", rules::file()?),
-    ])
+/// The reference disagrees with a case.
+pub fn all() -> Result<Vec<(&'static str, File)>> {
+    let notes: BTreeMap<String, BTreeMap<_, _>> = toml::from_str(include_str!("notes.toml"))?;
+    let files = FILES.iter().map(|&(name, title, cases)| {
+        let tables = [notes.get("common"), notes.get(name)].into_iter().flatten();
+        let mut sheet = sheet::Sheet::new(title, tables.flat_map(Clone::clone).collect());
+        cases(&mut sheet)?;
+        Ok((name, sheet.done()))
+    });
+    files.collect()
 }
 
-/// Compares the files of a directory with what would be generated, and with `bless` writes them.
-/// Says how many differ.
+/// Returns how many files in `directory` differ from the generated vectors. `bless` rewrites them.
 ///
 /// # Errors
 /// The reference does not agree with a case, or a file cannot be written.
-pub fn generate(directory: &Path, bless: bool) -> anyhow::Result<usize> {
+pub fn generate(directory: &Path, bless: bool) -> Result<usize> {
     let files = all()?.into_iter();
     let texts = files.map(|(name, file)| Ok((name.to_owned(), text(&file)?)));
     keep(directory, bless, texts)
 }
 
-/// Compares texts with the files of their names, and with `bless` writes those that differ. Says how
-/// many do.
+/// Returns how many files differ from their texts. `bless` rewrites them.
 pub(crate) fn keep(
     directory: &Path,
     bless: bool,
-    texts: impl Iterator<Item = anyhow::Result<(String, String)>>,
-) -> anyhow::Result<usize> {
+    texts: impl Iterator<Item = Result<(String, String)>>,
+) -> Result<usize> {
     let mut different = 0;
     for named in texts {
         let (name, text) = named?;
@@ -112,39 +105,31 @@ pub(crate) fn keep(
         }
         different += 1;
         if bless {
-            std::fs::write(&path, text).with_context(|| path.display().to_string())?;
+            crate::files::write(&path, &text)?;
         }
     }
     Ok(different)
 }
 
-/// One line per case: a change shows as what it is.
-fn text(file: &File) -> anyhow::Result<String> {
-    let mut out = format!(
-        "{{\n\"algorithm\": {},\n\"schema\": {},\n\"numberOfTests\": {},\n\"notes\": {},\n\"testGroups\": [\n",
-        serde_json::to_string(&file.algorithm)?,
-        serde_json::to_string(&file.schema)?,
-        file.number_of_tests,
-        serde_json::to_string(&file.notes)?
-    );
-    for (place, group) in file.test_groups.iter().enumerate() {
-        out.push_str(if place == 0 { "" } else { ",\n" });
-        let addon = match group.addon {
-            Some(addon) => format!(" \"addon\": {},", serde_json::to_string(&addon)?),
-            None => String::new(),
-        };
-        out.push_str(&format!(
-            "{{\"type\": {}, \"what\": {}, \"profile\": {},{addon} \"tests\": [\n",
-            serde_json::to_string(&group.kind)?,
-            serde_json::to_string(&group.what)?,
-            serde_json::to_string(&group.profile)?
+/// Formats a file with one line per case, so that diffs are readable.
+fn text(file: &File) -> Result<String> {
+    let mut groups = Vec::new();
+    for group in &file.test_groups {
+        let (kind, what, profile) = (json!(group.kind), json!(group.what), json!(group.profile));
+        let addon = group.addon.map(|it| format!(" \"addon\": {},", json!(it)));
+        let cases = group.tests.iter().map(serde_json::to_string);
+        groups.push(format!(
+            "{{\"type\": {kind}, \"what\": {what}, \"profile\": {profile},{} \"tests\": [\n{}\n]}}",
+            addon.unwrap_or_default(),
+            cases.collect::<Result<Vec<_>, _>>()?.join(",\n")
         ));
-        for (place, case) in group.tests.iter().enumerate() {
-            out.push_str(if place == 0 { "" } else { ",\n" });
-            out.push_str(&serde_json::to_string(case)?);
-        }
-        out.push_str("\n]}");
     }
-    out.push_str("\n]\n}\n");
-    Ok(out)
+    Ok(format!(
+        "{{\n\"algorithm\": {},\n\"schema\": {},\n\"numberOfTests\": {},\n\"notes\": {},\n\"testGroups\": [\n{}\n]\n}}\n",
+        json!(file.algorithm),
+        json!(file.schema),
+        file.number_of_tests,
+        json!(file.notes),
+        groups.join(",\n")
+    ))
 }

@@ -1,85 +1,36 @@
-//! One-shots to prekeys.
+//! 0-RTT messages to prekeys.
 
-use anyhow::Context;
-use data_encoding::HEXLOWER;
-use serde_json::{Value, json};
+use anyhow::Result;
+use serde_json::json;
 use tom_core::crypto::{Suite, Tom1};
 
-use super::build::{BAD_SEAL, hex, with};
-use super::sheet::Sheet;
-use crate::cases::File;
+use super::sheet::{PLAIN, Sheet};
+use crate::craft::*;
 use crate::profile::Addon;
 
-const NOTES: &[(&str, &str)] = &[
-    (
-        "OtherKey",
-        "opened by another key than the one it was sealed to",
-    ),
-    ("OtherKid", "the number of another key"),
-];
-
-const KID_AT: usize = 15;
-
-/// A SEAL to a prekey: what it was made from, and the recipient's two secrets.
-struct Made {
-    ask: Value,
-    seed: Vec<u8>,
-    secret: [u8; 32],
-    bytes: Vec<u8>,
-}
-
-fn made(sheet: &mut Sheet, kid: u8) -> anyhow::Result<Made> {
-    let (sender, seed, ephemeral) = (sheet.bytes(32), sheet.bytes(32), sheet.bytes(32));
-    let to = sheet.is("identity", &json!({ "seed": hex(&seed) }))?["pk"].clone();
-    let secret = sheet.array();
-    let content = sheet.bytes(20);
-    let fields = json!({
-        "sid": null, "persists": true, "window": 128, "maxEnvelope": 1_200, "content": hex(&content),
-    });
-    let ask = json!({
-        "seed": hex(&sender), "to": to, "ephemeral": hex(&ephemeral), "class": 2, "trace": false,
-        "prove": true, "expiry": 1_800_000_000, "hop": 8, "attempt": 0, "fields": fields,
-        "prekey": { "kid": kid, "spk": hex(&Tom1::x25519_base(&secret)) },
-    });
-    let bytes = sheet.is("seal", &ask)?["bytes"].clone();
-    let bytes = HEXLOWER.decode(bytes.as_str().context("no bytes")?.as_bytes())?;
-    Ok(Made {
-        ask,
-        seed,
-        secret,
-        bytes,
-    })
-}
-
-pub(super) fn file() -> anyhow::Result<File> {
-    let mut sheet = Sheet::new("one-shots to prekeys", NOTES);
-    let place = "prekeys.md#prekeys";
+pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sheet.addon("seal", Addon::Custody);
-    sheet.at(place, &["PRE-5", "SES-1"]);
+    sheet.at("prekeys.md#prekeys", &["PRE-5", "SES-1"]);
     let mut all = Vec::new();
     for kid in [1, 2, 255] {
-        let made = made(&mut sheet, kid)?;
-        sheet.computed(&format!("to prekey {kid}"), &[], made.ask.clone())?;
-        all.push(made);
+        let (from, to) = (sheet.peer()?, sheet.peer()?);
+        let (ephemeral, secret) = (sheet.hex(32), sheet.array());
+        let mut ask = from.seal(&to, &ephemeral, UNIX, &sheet.bytes(20));
+        ask["fields"]["persists"] = true.into();
+        ask["prekey"] = json!({ "kid": kid, "spk": hex(&Tom1::x25519_base(&secret)) });
+        let is = sheet.computed(&format!("to prekey {kid}"), PLAIN, ask)?;
+        all.push((kid, to, secret, unhex(&is["bytes"])?));
     }
     sheet.addon("open", Addon::Custody);
-    sheet.at(place, &["PRE-6", "SES-1"]);
-    for made in &all {
-        let kid = made.bytes.get(KID_AT).context("a short SEAL")?;
-        let ask = json!({ "seed": hex(&made.seed), "bytes": hex(&made.bytes) });
-        let good = with(ask.clone(), json!({ "prekey": hex(&made.secret) }));
-        sheet.computed(&format!("by prekey {kid}"), &[], good)?;
+    sheet.at("prekeys.md#prekeys", &["PRE-6", "SES-1"]);
+    for (kid, to, secret, seal) in all {
+        let by_prekey = |seal: &[u8]| with(to.receiving(seal), json!({ "prekey": hex(&secret) }));
+        sheet.computed(&format!("by prekey {kid}"), PLAIN, by_prekey(&seal))?;
         let comment = format!("to prekey {kid}, by the identity key");
-        sheet.dropped(&comment, &["OtherKey"], ask, BAD_SEAL)?;
-        let mut other = made.bytes.clone();
-        if let Some(kid) = other.get_mut(KID_AT) {
-            *kid ^= 64;
-        }
-        let ask = json!({
-            "seed": hex(&made.seed), "bytes": hex(&other), "prekey": hex(&made.secret),
-        });
+        sheet.dropped(&comment, "OtherKey", to.receiving(&seal), BAD_SEAL)?;
         let comment = format!("to prekey {kid}, and says another number");
-        sheet.dropped(&comment, &["OtherKid"], ask, BAD_SEAL)?;
+        let ask = by_prekey(&flipped(&seal, KID_AT, 64));
+        sheet.dropped(&comment, "OtherKid", ask, BAD_SEAL)?;
     }
-    Ok(sheet.done())
+    Ok(())
 }

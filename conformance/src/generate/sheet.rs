@@ -1,342 +1,202 @@
-//! Cases as they are collected: numbered, described, and checked with the reference.
+//! Collects the cases of one vector file, and checks each against the reference.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::{bail, ensure};
+use anyhow::{Context, Result, ensure};
 use rand_chacha::ChaCha8Rng;
-use rand_core::{Rng, SeedableRng};
 use serde_json::{Map, Value, json};
 use tom_port::Port;
 
-use crate::cases::{Case, Expected, File, Group, story};
+use super::stories::Story;
+use crate::cases::Expected::{Invalid, Valid};
+use crate::cases::{Case, Expected, File, Group};
+use crate::craft::*;
 use crate::profile::{Addon, Profile};
+use crate::transcript::Seat;
 
-/// A file on its way.
+/// The flag of an ordinary case. It is replaced with one that fits the group.
+pub(super) const PLAIN: &str = "";
+
+/// A vector file under construction.
 pub(super) struct Sheet {
     file: File,
-    port: Port,
     rng: ChaCha8Rng,
-    place: String,
+    section: String,
     rules: Vec<String>,
+    /// The current story, in groups of type `node`.
+    pub(super) story: Story,
+}
+
+impl Draw for Sheet {
+    fn rng(&mut self) -> &mut ChaCha8Rng {
+        &mut self.rng
+    }
 }
 
 impl Sheet {
-    /// Begins a file. The name is the seed of what is drawn for it.
-    pub(super) fn new(algorithm: &str, notes: &[(&str, &str)]) -> Self {
-        let mut seed = [0; 32];
-        for (to, from) in seed.iter_mut().zip(algorithm.bytes()) {
-            *to = from;
-        }
+    /// Starts a file. Its title seeds all random values in it.
+    pub(super) fn new(title: &str, notes: BTreeMap<String, String>) -> Self {
         Self {
             file: File {
-                algorithm: algorithm.to_owned(),
+                algorithm: title.to_owned(),
                 schema: "vectors.json".to_owned(),
                 number_of_tests: 0,
-                notes: notes
-                    .iter()
-                    .map(|(flag, note)| ((*flag).to_owned(), (*note).to_owned()))
-                    .collect(),
+                notes,
                 test_groups: Vec::new(),
             },
-            port: Port::default(),
-            rng: ChaCha8Rng::from_seed(seed),
-            place: String::new(),
+            rng: seeded(title, 0),
+            section: String::new(),
             rules: Vec::new(),
+            story: Story::default(),
         }
     }
 
-    /// What another flag means.
+    /// Explains a flag that is not in `notes.toml`.
     pub(super) fn note(&mut self, flag: &str, note: &str) {
         self.file.notes.insert(flag.to_owned(), note.to_owned());
     }
 
-    /// What is inspected from here on.
+    /// Starts a group of `inspect` cases.
     pub(super) fn group(&mut self, what: &str) {
+        self.start("inspect", what, Profile::Codec, None);
+    }
+
+    /// Starts a group of `inspect` cases that belong to an add-on.
+    pub(super) fn addon(&mut self, what: &str, addon: Addon) {
+        self.start("inspect", what, Profile::Codec, Some(addon));
+    }
+
+    /// Starts a group of stories.
+    pub(super) fn node(&mut self, what: &str, profile: Profile) {
+        self.start("node", what, profile, None);
+    }
+
+    pub(super) fn start(&mut self, kind: &str, what: &str, profile: Profile, addon: Option<Addon>) {
         self.file.test_groups.push(Group {
-            kind: "inspect".to_owned(),
+            kind: kind.to_owned(),
             what: what.to_owned(),
-            profile: Profile::Codec,
-            addon: None,
+            profile,
+            addon,
             tests: Vec::new(),
         });
     }
 
-    /// The same, of an add-on.
-    pub(super) fn addon(&mut self, what: &str, addon: Addon) {
-        self.group(what);
-        self.takes(addon);
+    /// Sets the section of the book and the rules that the next cases cite.
+    pub(super) fn at(&mut self, section: &str, rules: &[&str]) {
+        section.clone_into(&mut self.section);
+        self.rules = rules.iter().map(ToString::to_string).collect();
     }
 
-    /// The group that was just begun is an add-on's.
-    pub(super) fn takes(&mut self, addon: Addon) {
-        if let Some(group) = self.file.test_groups.last_mut() {
-            group.addon = Some(addon);
-        }
+    /// Adds a valid case whose result is exactly `is`.
+    pub(super) fn valid(&mut self, comment: &str, flag: &str, ask: Value, is: Value) -> Result<()> {
+        self.add(comment, &[flag], Valid, ask, &[json!({ "is": is })])
     }
 
-    /// Stories of nodes from here on: what the last of their inputs comes to.
-    pub(super) fn node(&mut self, what: &str, profile: Profile) {
-        self.group(what);
-        if let Some(group) = self.file.test_groups.last_mut() {
-            "node".clone_into(&mut group.kind);
-            group.profile = profile;
-        }
-    }
-
-    /// The reference's answer to the last step of a story.
-    pub(super) fn play(&mut self, ask: &Value) -> anyhow::Result<Map<String, Value>> {
-        let mut last = Map::new();
-        for request in story(ask)? {
-            let mut line = Value::Object(request);
-            line["id"] = 1.into();
-            let Value::Object(reply) = self.port.answer(&line.to_string()) else {
-                bail!("the reference answers nothing");
-            };
-            ensure!(!reply.contains_key("error"), "{line} gives {reply:?}");
-            last = reply;
-        }
-        last.remove("id");
-        Ok(last)
-    }
-
-    /// The place in the book from here on, and the rules that stand there.
-    pub(super) fn at(&mut self, place: &str, rules: &[&str]) {
-        place.clone_into(&mut self.place);
-        self.rules = rules.iter().map(|rule| (*rule).to_owned()).collect();
-    }
-
-    pub(super) fn bytes(&mut self, len: usize) -> Vec<u8> {
-        let mut bytes = vec![0; len];
-        self.rng.fill_bytes(&mut bytes);
-        bytes
-    }
-
-    pub(super) fn array<const N: usize>(&mut self) -> [u8; N] {
-        let mut bytes = [0; N];
-        self.rng.fill_bytes(&mut bytes);
-        bytes
-    }
-
-    /// From 0 to below `bound`.
-    pub(super) fn below(&mut self, bound: u32) -> u32 {
-        ((u64::from(self.rng.next_u32()) * u64::from(bound)) >> 32) as u32
-    }
-
-    /// The reference's answer, without its id.
-    pub(super) fn answer(&mut self, ask: &Value) -> anyhow::Result<Map<String, Value>> {
-        let Some(what) = self.file.test_groups.last().map(|group| group.what.clone()) else {
-            bail!("no group was begun");
-        };
-        self.ask(&what, ask)
-    }
-
-    /// The reference's answer to another question.
-    pub(super) fn ask(&mut self, what: &str, ask: &Value) -> anyhow::Result<Map<String, Value>> {
-        let mut line = ask.clone();
-        line["id"] = 1.into();
-        line["do"] = "inspect".into();
-        line["what"] = what.into();
-        let Value::Object(mut reply) = self.port.answer(&line.to_string()) else {
-            bail!("the reference answers nothing");
-        };
-        reply.remove("id");
-        Ok(reply)
-    }
-
-    /// What the reference says `is`, whatever else is asked with it.
-    pub(super) fn is(&mut self, what: &str, ask: &Value) -> anyhow::Result<Value> {
-        let mut reply = self.ask(what, ask)?;
-        match reply.remove("is") {
-            Some(is) => Ok(is),
-            None => bail!("{what} {ask} gives {reply:?}"),
-        }
-    }
-
-    /// A case that the book accepts, with just these fields in the answer.
-    pub(super) fn valid(
-        &mut self,
-        comment: &str,
-        flags: &[&str],
-        ask: Value,
-        is: Value,
-    ) -> anyhow::Result<()> {
-        self.put(comment, flags, Expected::Valid, ask, json!({ "is": is }))
-    }
-
-    /// A case that the book accepts, whose answer only computing can tell: the reference's.
-    pub(super) fn computed(
-        &mut self,
-        comment: &str,
-        flags: &[&str],
-        ask: Value,
-    ) -> anyhow::Result<Value> {
-        let reply = self.answer(&ask)?;
-        ensure!(reply.contains_key("is"), "{comment}: {ask} gives {reply:?}");
-        let is = reply["is"].clone();
-        self.valid(comment, flags, ask, is.clone())?;
+    /// Adds a valid case whose result the reference computes, and returns that result.
+    pub(super) fn computed(&mut self, comment: &str, flag: &str, ask: Value) -> Result<Value> {
+        let group = self.file.test_groups.last().context("no group")?;
+        let is = inspect(&group.what, &ask).with_context(|| comment.to_owned())?;
+        self.valid(comment, flag, ask, is.clone())?;
         Ok(is)
     }
 
-    /// A case that the book drops under a number.
     pub(super) fn dropped(
         &mut self,
         comment: &str,
-        flags: &[&str],
+        flag: &str,
         ask: Value,
         drop: u8,
-    ) -> anyhow::Result<()> {
-        self.put(
-            comment,
-            flags,
-            Expected::Invalid,
-            ask,
-            json!({ "drop": drop }),
-        )
+    ) -> Result<()> {
+        self.add(comment, &[flag], Invalid, ask, &[json!({ "drop": drop })])
     }
 
-    /// A case that the book refuses.
-    pub(super) fn refused(
-        &mut self,
-        comment: &str,
-        flags: &[&str],
-        ask: Value,
-    ) -> anyhow::Result<()> {
-        self.put(
-            comment,
-            flags,
-            Expected::Invalid,
-            ask,
-            json!({ "refused": true }),
-        )
+    pub(super) fn refused(&mut self, comment: &str, flag: &str, ask: Value) -> Result<()> {
+        let expect = json!({ "refused": true });
+        self.add(comment, &[flag], Invalid, ask, &[expect])
     }
 
-    /// A case, once the reference says the same.
-    pub(super) fn put(
+    /// Adds a case. The first answer is expected and the others are allowed. Fails unless the
+    /// reference gives one of them.
+    pub(super) fn add(
         &mut self,
         comment: &str,
         flags: &[&str],
         result: Expected,
         ask: Value,
-        expect: Value,
-    ) -> anyhow::Result<()> {
-        self.add(comment, flags, result, ask, vec![expect])
-    }
-
-    /// A case in which the book leaves a choice: what is expected, and behind it what else is allowed.
-    /// The reference says one of these.
-    pub(super) fn either(
-        &mut self,
-        comment: &str,
-        flags: &[&str],
-        ask: Value,
-        answers: Vec<Value>,
-    ) -> anyhow::Result<()> {
-        self.add(comment, flags, Expected::Acceptable, ask, answers)
-    }
-
-    fn add(
-        &mut self,
-        comment: &str,
-        flags: &[&str],
-        result: Expected,
-        ask: Value,
-        answers: Vec<Value>,
-    ) -> anyhow::Result<()> {
-        let groups = &self.file.test_groups;
-        let node = groups.last().is_some_and(|group| group.kind == "node");
-        let reply = if node {
-            self.play(&ask)?
+        answers: &[Value],
+    ) -> Result<()> {
+        let group = self.file.test_groups.last_mut().context("no group")?;
+        let mut allowed: Vec<Map<String, Value>> = serde_json::from_value(answers.into())?;
+        let is_story = group.kind == "node";
+        let reply = if is_story {
+            last_reply(&ask)?
         } else {
-            self.answer(&ask)?
+            reply_to(&group.what, &ask)
         };
-        let Value::Object(ask) = ask else {
-            bail!("{comment}: no question");
-        };
-        let mut allowed = Vec::new();
-        for answer in answers {
-            let Value::Object(answer) = answer else {
-                bail!("{comment}: no answer");
-            };
-            allowed.push(answer);
-        }
         ensure!(
-            allowed.iter().any(|answer| agrees(&reply, answer, node)),
-            "{comment}: the reference says {reply:?}, the builder {allowed:?}"
+            allowed.iter().any(|it| agrees(&reply, it, is_story)),
+            "{comment}: the reference says {reply}, the builder {allowed:?}"
         );
-        let what = self.file.test_groups.last().map(|group| &group.what);
-        let (plain, note) = ordinary(what.map_or("", String::as_str));
-        let plain = [plain];
-        let flags = if flags.is_empty() {
-            self.note(plain[0], note);
-            &plain
-        } else {
-            flags
-        };
+        let plain = [ordinary(&group.what)];
+        let flags = if flags == [PLAIN] { &plain } else { flags };
         for flag in flags {
             ensure!(self.file.notes.contains_key(*flag), "{flag} has no note");
         }
         self.file.number_of_tests += 1;
-        let expect = allowed.remove(0);
-        let case = Case {
+        group.tests.push(Case {
             tc_id: self.file.number_of_tests,
             comment: comment.to_owned(),
-            spec_ref: self.place.clone(),
+            spec_ref: self.section.clone(),
             rules: self.rules.clone(),
-            flags: flags.iter().map(|flag| (*flag).to_owned()).collect(),
+            flags: flags.iter().map(ToString::to_string).collect(),
             result,
-            ask,
-            expect,
+            ask: serde_json::from_value(ask)?,
+            expect: allowed.remove(0),
             also: allowed,
-        };
-        match self.file.test_groups.last_mut() {
-            Some(group) => group.tests.push(case),
-            None => bail!("no group was begun"),
-        }
+        });
         Ok(())
     }
 
-    /// The whole file.
-    pub(super) fn done(mut self) -> File {
-        let used: BTreeMap<String, ()> = self
-            .file
-            .cases()
-            .flat_map(|case| case.flags.iter().cloned().map(|flag| (flag, ())))
-            .collect();
-        self.file.notes.retain(|flag, _| used.contains_key(flag));
-        self.file
-            .test_groups
-            .retain(|group| !group.tests.is_empty());
-        self.file
+    /// The finished file, without unused notes and empty groups.
+    pub(super) fn done(self) -> File {
+        let mut file = self.file;
+        let used: BTreeSet<String> = file.cases().flat_map(|case| case.flags.clone()).collect();
+        file.notes.retain(|flag, _| used.contains(flag));
+        file.test_groups.retain(|group| !group.tests.is_empty());
+        file
     }
 }
 
-/// The way of a case about which nothing is special.
-fn ordinary(what: &str) -> (&'static str, &'static str) {
+/// The reference's reply to the last step of a story.
+pub(super) fn last_reply(ask: &Value) -> Result<Value> {
+    let (mut port, mut last) = (Port::default(), Value::Null);
+    for request in crate::cases::story(ask)? {
+        last = port.ask(&request)?;
+        ensure!(last["error"].is_null(), "{request:?} gives {last}");
+    }
+    Ok(last)
+}
+
+fn ordinary(what: &str) -> &'static str {
     match what {
-        "encode" => (
-            "Written",
-            "fields as they are, and the bytes of their layout",
-        ),
-        "envelope" | "content" | "datagram" | "openDatagram" | "sealPayload" | "respPayload" => (
-            "WellFormed",
-            "bytes of a layout, with fields that are drawn or run through all there are",
-        ),
-        _ => ("Drawn", "nothing is special about it: its values are drawn"),
+        "encode" => "Written",
+        "envelope" | "content" | "datagram" | "openDatagram" | "sealPayload" | "respPayload" => {
+            "WellFormed"
+        }
+        _ => "Drawn",
     }
 }
 
-/// Whether the reference says just this. Of a story only what the case is about is looked at, and what is
-/// expected not to be there is not.
-fn agrees(reply: &Map<String, Value>, answer: &Map<String, Value>, node: bool) -> bool {
-    if !node {
-        return reply == answer;
+/// Whether the reply is this answer. For a story only the answer's fields count, and `null` means absent.
+fn agrees(reply: &Value, answer: &Map<String, Value>, is_story: bool) -> bool {
+    let mut reply = crate::judge::without_id(reply);
+    if !is_story {
+        return reply.as_object() == Some(answer);
     }
-    let mut reply = reply.clone();
-    let out = reply.get_mut("out").and_then(Value::as_array_mut);
-    for output in out.into_iter().flatten().filter_map(Value::as_object_mut) {
-        // A number of the port's own choice.
+    let out = reply["out"].as_array_mut().into_iter().flatten();
+    for output in out.filter_map(Value::as_object_mut) {
+        // A port chooses its own ticket numbers.
         output.remove("ticket");
     }
-    let same = |(name, value): (&String, &Value)| reply.get(name).unwrap_or(&Value::Null) == value;
-    answer.iter().all(same)
+    answer.iter().all(|(name, value)| reply[name] == *value)
 }

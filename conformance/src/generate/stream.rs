@@ -1,32 +1,16 @@
-//! Packets on byte streams. The known answers are the examples under which COBS is taught everywhere;
-//! the rest is stuffed here, by the definition of Cheshire and Baker.
+//! Packets on byte streams. The known answers are the standard COBS examples. The other packets are
+//! encoded here, following Cheshire and Baker.
 
+use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::build::hex;
 use super::sheet::Sheet;
-use crate::cases::File;
+use crate::craft::*;
 use crate::profile::Addon;
 
-const NOTES: &[(&str, &str)] = &[
-    ("Drawn", "packets drawn at random"),
-    ("Empty", "zero bytes with nothing before them"),
-    (
-        "KnownAnswer",
-        "from the examples under which COBS is taught",
-    ),
-    ("Lost", "a count that points beyond its frame"),
-    ("Unfinished", "no zero byte has come yet"),
-];
-
-/// From the first byte of a run to the last one.
-fn run(from: u8, to: u8) -> Vec<u8> {
-    (from..=to).collect()
-}
-
-/// A packet and its frame, as they are taught.
+/// The standard examples: a packet and its frame.
 fn known() -> Vec<(Vec<u8>, Vec<u8>)> {
-    let long = |from: u8, to: u8| run(from, to);
+    let long = |from: u8, to: u8| Vec::from_iter(from..=to);
     vec![
         (vec![0], vec![1, 1]),
         (vec![0, 0], vec![1, 1, 1]),
@@ -37,28 +21,18 @@ fn known() -> Vec<(Vec<u8>, Vec<u8>)> {
             vec![5, 0x11, 0x22, 0x33, 0x44],
         ),
         (vec![0x11, 0, 0, 0], vec![2, 0x11, 1, 1, 1]),
-        (long(1, 254), [vec![255], long(1, 254)].concat()),
+        (long(1, 254), cat![[255], long(1, 254)]),
+        (cat![[0], long(1, 254)], cat![[1, 255], long(1, 254)]),
+        (long(1, 255), cat![[255], long(1, 254), [2, 255]]),
+        (cat![long(2, 255), [0]], cat![[255], long(2, 255), [1, 1]]),
         (
-            [vec![0], long(1, 254)].concat(),
-            [vec![1, 255], long(1, 254)].concat(),
-        ),
-        (
-            long(1, 255),
-            [vec![255], long(1, 254), vec![2, 255]].concat(),
-        ),
-        (
-            [long(2, 255), vec![0]].concat(),
-            [vec![255], long(2, 255), vec![1, 1]].concat(),
-        ),
-        (
-            [long(3, 255), vec![0, 1]].concat(),
-            [vec![254], long(3, 255), vec![2, 1]].concat(),
+            cat![long(3, 255), [0, 1]],
+            cat![[254], long(3, 255), [2, 1]],
         ),
     ]
 }
 
-/// The frame of a packet: runs without a zero, each behind its length plus one; one of 254 stands for
-/// no zero after it.
+/// COBS: each run of non-zero bytes follows its length plus one. A run of 254 implies no zero.
 fn stuffed(packet: &[u8]) -> Vec<u8> {
     let mut frame = Vec::new();
     let mut run = Vec::new();
@@ -85,53 +59,32 @@ fn stuffed(packet: &[u8]) -> Vec<u8> {
     frame
 }
 
-fn said(packets: &[Vec<u8>]) -> Value {
-    packets.iter().map(|packet| hex(packet)).collect()
+fn said(packets: &[impl AsRef<[u8]>]) -> Value {
+    let packets: Value = packets.iter().map(|it| hex(it.as_ref())).collect();
+    json!({ "packets": packets })
 }
 
-pub(super) fn file() -> anyhow::Result<File> {
-    let mut sheet = Sheet::new("packets on byte streams", NOTES);
-    let place = "link-noise.md#on-a-medium";
+pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sheet.addon("stream", Addon::Stream);
-    sheet.at(place, &["NLK-25"]);
-    for (number, (packet, frame)) in known().into_iter().enumerate() {
-        let ask = json!({ "bytes": hex(&[frame, vec![0]].concat()) });
-        let is = json!({ "packets": said(&[packet]) });
-        sheet.valid(
-            &format!("known answer {}", number + 1),
-            &["KnownAnswer"],
-            ask,
-            is,
-        )?;
+    sheet.at("link-noise.md#on-a-medium", &["NLK-25"]);
+    for (number, (packet, frame)) in (1..).zip(known()) {
+        let (ask, is) = (of(&cat![frame, [0]]), said(&[packet]));
+        sheet.valid(&format!("known answer {number}"), "KnownAnswer", ask, is)?;
     }
     for number in 1..=8 {
-        let packets: Vec<Vec<u8>> = (0..3).map(|_| drawn(&mut sheet)).collect();
-        let frames = packets
-            .iter()
-            .map(|packet| [stuffed(packet), vec![0]].concat());
-        let bytes: Vec<u8> = frames.flatten().collect();
-        let is = json!({ "packets": said(&packets) });
-        sheet.valid(
-            &format!("three packets, {number}"),
-            &["Drawn"],
-            json!({ "bytes": hex(&bytes) }),
-            is,
-        )?;
+        let packets = [drawn(sheet), drawn(sheet), drawn(sheet)];
+        let frames = packets.each_ref().map(|it| cat![stuffed(it), [0]]);
+        let (ask, is) = (of(&frames.concat()), said(&packets));
+        sheet.valid(&format!("three packets, {number}"), "Drawn", ask, is)?;
     }
-    odd_streams(&mut sheet)?;
+    odd_streams(sheet)?;
     sheet.addon("encode", Addon::Stream);
-    sheet.at(place, &["NLK-25"]);
-    for (number, (packet, frame)) in known().into_iter().enumerate() {
-        let ask = json!({ "as": "stream", "fields": { "packets": said(&[packet]) } });
-        let is = json!({ "bytes": hex(&[frame, vec![0]].concat()) });
-        sheet.valid(
-            &format!("known answer {}", number + 1),
-            &["KnownAnswer"],
-            ask,
-            is,
-        )?;
+    for (number, (packet, frame)) in (1..).zip(known()) {
+        let ask = json!({ "as": "stream", "fields": said(&[packet]) });
+        let is = of(&cat![frame, [0]]);
+        sheet.valid(&format!("known answer {number}"), "KnownAnswer", ask, is)?;
     }
-    Ok(sheet.done())
+    Ok(())
 }
 
 /// A packet in which zeros are frequent, or rare.
@@ -147,55 +100,22 @@ fn drawn(sheet: &mut Sheet) -> Vec<u8> {
     packet
 }
 
-/// What it is, its flag, the stream, the packets in it.
-type Odd = (
-    &'static str,
-    &'static str,
-    &'static [u8],
-    &'static [&'static [u8]],
-);
-
-/// What is no packet is dropped, and what follows is read.
-fn odd_streams(sheet: &mut Sheet) -> anyhow::Result<()> {
-    let cases: [Odd; 8] = [
-        ("nothing at all", "Empty", &[], &[]),
-        ("zero bytes alone", "Empty", &[0, 0, 0], &[]),
-        (
-            "a zero byte between two packets",
-            "Empty",
-            &[2, 7, 0, 0, 2, 8, 0],
-            &[&[7], &[8]],
-        ),
-        (
-            "the frame of an empty packet",
-            "Empty",
-            &[1, 0, 2, 7, 0],
-            &[&[7]],
-        ),
-        ("no zero byte yet", "Unfinished", &[2, 7], &[]),
-        (
-            "one packet, and the beginning of another",
-            "Unfinished",
-            &[2, 7, 0, 3, 8],
-            &[&[7]],
-        ),
-        (
-            "a count of three bytes and one is there",
-            "Lost",
-            &[4, 7, 0, 2, 8, 0],
-            &[&[8]],
-        ),
-        (
-            "a count that is lost in the middle",
-            "Lost",
-            &[2, 7, 9, 8, 0, 2, 8, 0],
-            &[&[8]],
-        ),
-    ];
-    for (comment, flag, bytes, packets) in cases {
-        let packets: Vec<Vec<u8>> = packets.iter().map(|packet| packet.to_vec()).collect();
-        let ask = json!({ "bytes": hex(bytes) });
-        sheet.valid(comment, &[flag], ask, json!({ "packets": said(&packets) }))?;
-    }
-    Ok(())
+/// The decoder skips an empty or broken frame and reads the next one.
+fn odd_streams(sheet: &mut Sheet) -> Result<()> {
+    let mut case = |comment: &str, flag: &str, bytes: &[u8], packets: &[&[u8]]| {
+        sheet.valid(comment, flag, of(bytes), said(packets))
+    };
+    case("nothing at all", "Empty", &[], &[])?;
+    case("zero bytes alone", "Empty", &[0, 0, 0], &[])?;
+    let comment = "a zero byte between two packets";
+    case(comment, "Empty", &[2, 7, 0, 0, 2, 8, 0], &[&[7], &[8]])?;
+    let bytes = [1, 0, 2, 7, 0];
+    case("the frame of an empty packet", "Empty", &bytes, &[&[7]])?;
+    case("no zero byte yet", "Unfinished", &[2, 7], &[])?;
+    let comment = "one packet, and the beginning of another";
+    case(comment, "Unfinished", &[2, 7, 0, 3, 8], &[&[7]])?;
+    let comment = "a count of three bytes and one is there";
+    case(comment, "Lost", &[4, 7, 0, 2, 8, 0], &[&[8]])?;
+    let comment = "a count that is lost in the middle";
+    case(comment, "Lost", &[2, 7, 9, 8, 0, 2, 8, 0], &[&[8]])
 }

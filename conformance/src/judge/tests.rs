@@ -1,4 +1,4 @@
-//! A difference is told where it is.
+//! Differences are reported with their location.
 
 use serde_json::{Value, json};
 

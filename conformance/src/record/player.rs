@@ -1,4 +1,4 @@
-//! Who sits in a seat of a network: the reference, or a port.
+//! A node is played by the reference or by a port.
 
 use serde_json::{Map, Value};
 use tom_port::Port;
@@ -6,7 +6,7 @@ use tom_port::Port;
 use crate::process::{Fault, Process};
 use crate::transcript::Seat;
 
-/// Whoever answers for a node.
+/// The implementation that plays a node.
 pub enum Player {
     /// The reference, in this process.
     Reference(Box<Port>),
@@ -42,10 +42,7 @@ impl Seat for Player {
 
     fn ask(&mut self, request: &Map<String, Value>) -> Result<Value, Fault> {
         match self {
-            Self::Reference(port) => match Seat::ask(port.as_mut(), request) {
-                Ok(reply) => Ok(reply),
-                Err(never) => match never {},
-            },
+            Self::Reference(port) => port.ask(request).map_err(|never| match never {}),
             Self::Port(process) => process.ask(request),
         }
     }

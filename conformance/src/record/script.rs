@@ -1,188 +1,138 @@
-//! One node of the reference among neighbours made by hand: each story says what it has to put out.
+//! Drives one node of the reference step by step, and records its outputs.
 
 use std::collections::BTreeSet;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result};
 use rand_chacha::ChaCha8Rng;
-use rand_core::{Rng, SeedableRng};
-use serde_json::{Map, Value, json};
-use tom_port::Port;
+use serde_json::{Value, json};
 
-use super::craft::Peer;
-use super::made::{bodies, envelopes, frame, framed, hex};
-use crate::cases::request;
+use super::player::Player;
+use super::recording::{Recording, Title, answered};
+use crate::craft::*;
 use crate::profile::{Addon, Profile};
-use crate::transcript::{Outputs, Seat, Step, Stepped, Transcript, since, step};
+use crate::transcript::{Outputs, Step, Transcript, since, step};
 
-/// Wall time at the start.
-pub(super) const UNIX: u32 = 1_800_000_000;
-pub(super) const START: u64 = 1_000;
-
-/// A node and its course.
-pub(super) struct Script {
-    port: Port,
-    profile: Profile,
-    pub(super) pk: String,
-    reset: Map<String, Value>,
-    pub(super) now: u64,
-    steps: Vec<Step>,
+/// A node among scripted peers.
+pub(crate) struct Script {
+    title: Title,
+    node: Recording,
     rng: ChaCha8Rng,
-    /// What the last step came to.
+    pub(super) me: Peer,
+    pub(super) now: u64,
+    /// The outputs and drops of the last step.
     pub(super) out: Outputs,
     pub(super) drops: Vec<u8>,
-    wake: Option<u64>,
-    /// Of an open node: the types of frames that its course is about.
-    watch: Option<BTreeSet<u8>>,
+    /// For a node of the open network: the frame types that are compared.
+    pub(super) watch: Option<BTreeSet<u8>>,
+}
+
+impl Draw for Script {
+    fn rng(&mut self) -> &mut ChaCha8Rng {
+        &mut self.rng
+    }
 }
 
 impl Script {
-    /// A node. `settings` may have `unix` (or null), `limits`, `maxEnvelope`.
-    pub(super) fn new(name: &str, profile: Profile, settings: &Value) -> anyhow::Result<Self> {
-        let mut seed = [0xA5; 32];
-        for (to, from) in seed.iter_mut().zip(name.bytes()) {
-            *to = from;
-        }
-        let mut rng = ChaCha8Rng::from_seed(seed);
-        let mut identity = [0; 32];
-        rng.fill_bytes(&mut identity);
-        let unix = settings.get("unix").cloned().unwrap_or(UNIX.into());
-        let mut config = json!({
-            "skew": 300, "durable": settings.get("durable") == Some(&Value::Bool(true)), "maxEnvelope": settings["maxEnvelope"],
-            "limits": settings.get("limits").cloned().unwrap_or_else(|| json!({})),
-        });
-        if let Some(open) = settings.get("open") {
-            config["open"] = open.clone();
-        }
-        let reset = json!({
-            "profile": profile, "seed": hex(&identity), "now": START, "unix": unix, "config": config,
-        });
-        let reset = reset.as_object().cloned().unwrap_or_default();
-        let mut port = Port::default();
-        let Ok(reply) = port.ask(&request("reset", &Value::Object(reset.clone())));
+    pub(super) fn new(name: &str, profile: Profile) -> Result<Self> {
+        let mut rng = seeded(name, 0xA5);
+        let me = rng.peer()?;
         Ok(Self {
-            pk: reply["pk"].as_str().context("no reset")?.to_owned(),
-            port,
-            profile,
-            reset,
-            now: START,
-            steps: Vec::new(),
+            title: Title::new(name),
+            node: Recording::start(Player::reference(), input::reset(profile, &me.seed))?,
             rng,
+            me,
+            now: START,
             out: Outputs::default(),
             drops: Vec::new(),
-            wake: None,
             watch: None,
         })
     }
 
-    pub(super) fn bytes(&mut self, len: usize) -> Vec<u8> {
-        let mut bytes = vec![0; len];
-        self.rng.fill_bytes(&mut bytes);
-        bytes
+    /// Sets the section of the book and the rules that the story shows.
+    pub(super) const fn cites(&mut self, section: &'static str, rules: &'static [&str]) {
+        self.title.cites = (section, rules);
     }
 
-    /// What a function of the book says of this.
-    pub(super) fn is(&mut self, what: &str, ask: &Value) -> anyhow::Result<Value> {
-        let mut fields = request("inspect", ask);
-        fields.insert("what".to_owned(), what.into());
-        let Ok(reply) = self.port.ask(&fields);
-        ensure!(!reply["is"].is_null(), "{what} {ask} gives {reply}");
-        Ok(reply["is"].clone())
+    /// Changes a field of the `reset`. Call it before the first input.
+    pub(super) fn set(&mut self, path: &str, value: Value) -> Result<()> {
+        self.node.set(path, value)
+    }
+
+    /// A setting for the open network.
+    fn open(&self, name: &str) -> &Value {
+        &self.node.reset["config"]["open"][name]
     }
 
     fn entropy(&mut self) -> Value {
-        let open = self.watch.is_some();
-        // Who keeps for others, and looks for what is kept, asks more often.
-        let finds = if self.keeps() { 12 } else { 4 };
-        let mut list = |count: usize, len| {
-            (0..count)
-                .map(|_| hex(&self.bytes(len)))
-                .collect::<Vec<_>>()
-        };
-        let (e, sid, id, nonce) = (list(2, 32), list(2, 4), list(1, 16), list(3, 4));
-        let find = open.then(|| list(finds, 4));
-        let mut entropy = json!({ "e": e, "sid": sid, "id": id, "nonce": nonce });
-        if let Some(find) = find {
-            entropy["find"] = find.into();
+        let mut entropy = json!({
+            "e": self.hex_list(2, 32), "sid": self.hex_list(2, 4), "id": self.hex_list(1, 16),
+            "nonce": self.hex_list(3, 4),
+        });
+        if self.watch.is_some() {
+            // Custody needs more lookups.
+            let holds = !self.open("custody").is_null();
+            entropy["find"] = self.hex_list(if holds { 12 } else { 4 }, 4).into();
         }
-        if self.has_prekeys() {
-            entropy["prekey"] = json!([hex(&self.bytes(32))]);
+        if self.open("prekeys") == true {
+            entropy["prekey"] = self.hex_list(1, 32).into();
         }
         entropy
     }
 
-    /// Whether the node takes part in custody.
-    fn keeps(&self) -> bool {
-        let config = self.reset.get("config");
-        config.is_some_and(|config| !config["open"]["custody"].is_null())
+    /// Makes the node part of the open network. Only frames of the types in `watch` are compared.
+    pub(super) fn take_part(&mut self, settings: &str, watch: &[u8]) -> Result<()> {
+        self.watch = Some(watch.iter().copied().collect());
+        self.node.reset["config"]["open"] = serde_json::from_str(settings)?;
+        // Only durable nodes have prekeys.
+        self.set("/config/durable", (self.open("prekeys") == true).into())
     }
 
-    fn has_prekeys(&self) -> bool {
-        let config = self.reset.get("config");
-        config.is_some_and(|config| config["open"]["prekeys"] == true)
+    /// One input, a millisecond later.
+    pub(super) fn then(&mut self, input: Value) -> Result<()> {
+        self.now += 1;
+        self.input(input)
     }
 
-    /// A node of the open network, of whose frames those of these types are looked at.
-    pub(super) fn taking_part(name: &str, open: &Value, watch: &[u8]) -> anyhow::Result<Self> {
-        // Prekeys are for those who keep records.
-        let settings = json!({ "open": open, "durable": open.get("prekeys") });
-        let mut script = Self::new(name, Profile::Full, &settings)?;
-        script.watch = Some(watch.iter().copied().collect());
-        Ok(script)
-    }
-
-    /// Time passes; what an open node does meanwhile stands in this one step.
-    pub(super) fn wait(&mut self, ms: u64) -> anyhow::Result<()> {
+    /// Advances time in a single step. For nodes of the open network, whose timers are random.
+    pub(super) fn wait(&mut self, ms: u64) -> Result<()> {
         self.now += ms;
-        self.input(json!({ "is": "tick" }))
+        self.input(input::tick())
     }
 
     /// One input, now.
-    pub(super) fn input(&mut self, input: Value) -> anyhow::Result<()> {
+    pub(super) fn input(&mut self, input: Value) -> Result<()> {
         let entropy = self.entropy();
         self.input_with(input, entropy)
     }
 
-    pub(super) fn input_with(&mut self, input: Value, entropy: Value) -> anyhow::Result<()> {
+    pub(super) fn input_with(&mut self, input: Value, entropy: Value) -> Result<()> {
         let done = match &self.watch {
-            None => step(&mut self.port, self.now, &entropy, &input),
+            None => step(&mut self.node.player, self.now, &entropy, &input),
             Some(watch) => {
                 let asked = (self.now, &entropy, &input);
-                since(&mut self.port, self.wake, asked, watch)
+                since(&mut self.node.player, self.node.wake, asked, watch)
             }
         };
-        let Ok(done) = done else {
-            bail!("{input}: no ordinary answer");
-        };
-        let Stepped {
-            out, drops, wake, ..
-        } = done;
-        (self.out, self.drops, self.wake) = (out.clone(), drops.clone(), wake);
-        let now = self.now;
-        self.steps.push(Step {
-            now,
-            entropy,
-            input: Some(input),
-            unix: None,
-            disk: None,
-            out,
-            drops,
-        });
+        let done = answered(done).with_context(|| input.to_string())?;
+        let recorded = done.recorded(self.now, entropy, input);
+        self.node.steps.push(recorded);
+        (self.out, self.drops, self.node.wake) = (done.out, done.drops, done.wake);
         Ok(())
     }
 
-    /// Time passes, and what is due then runs then. Says what was put out meanwhile.
-    pub(super) fn run(&mut self, ms: u64) -> anyhow::Result<Vec<(u64, Outputs)>> {
+    /// Advances time with a tick at each deadline. Returns the outputs and their times.
+    pub(super) fn run(&mut self, ms: u64) -> Result<Vec<(u64, Outputs)>> {
         let end = self.now + ms;
         let mut all = Vec::new();
-        while let Some(wake) = self.wake.filter(|wake| *wake <= end) {
+        while let Some(wake) = self.node.wake.filter(|wake| *wake <= end) {
             let before = self.now;
             self.now = before.max(wake);
-            self.input(json!({ "is": "tick" }))?;
-            let last = self.steps.pop().filter(|_| !self.quiet());
-            // Housekeeping that nobody sees is no part of the course.
+            self.input(input::tick())?;
+            let last = self.node.steps.pop().filter(|_| !self.quiet());
+            // Ticks without outputs are not recorded.
             let Some(last) = last else { continue };
             if before + 1 < last.now {
-                // A moment before it was not due yet.
+                // Checks that nothing happens a millisecond earlier.
                 let quiet = Step {
                     now: last.now - 1,
                     entropy: self.entropy(),
@@ -190,105 +140,92 @@ impl Script {
                     drops: Vec::new(),
                     ..last.clone()
                 };
-                self.steps.push(quiet);
+                self.node.steps.push(quiet);
             }
             all.push((self.now, self.out.clone()));
-            self.steps.push(last);
+            self.node.steps.push(last);
         }
         self.now = end;
-        self.input(json!({ "is": "tick" }))?;
+        self.input(input::tick())?;
         Ok(all)
     }
 
-    pub(super) fn datagram(&mut self, link: u32, bytes: &[u8]) -> anyhow::Result<()> {
-        self.now += 1;
-        self.input(json!({ "is": "datagram", "link": link, "bytes": hex(bytes) }))
+    pub(super) fn datagram(&mut self, link: u32, bytes: &[u8]) -> Result<()> {
+        self.then(input::datagram(link, bytes))
     }
 
     /// An envelope over a link.
-    pub(super) fn arrives(&mut self, link: u32, envelope: &[u8]) -> anyhow::Result<()> {
+    pub(super) fn arrives(&mut self, link: u32, envelope: &[u8]) -> Result<()> {
         self.datagram(link, &framed(envelope))
     }
 
-    /// A link, still without its HELLO.
-    pub(super) fn link(&mut self, link: u32, peer: &Peer, dialed: bool) -> anyhow::Result<()> {
-        self.now += 1;
-        let pk = peer.pk.clone();
-        self.input(json!({
-            "is": "up", "link": link, "pk": pk, "mtu": 1_200, "maxFrame": 65_538, "dialed": dialed,
-        }))
+    /// A link comes up. The peer sends no HELLO yet.
+    pub(super) fn link(&mut self, link: u32, peer: &Peer, dialed: bool) -> Result<()> {
+        self.then(input::up(link, &peer.pk, MAX_FRAME, dialed))
     }
 
-    /// A link whose neighbour said HELLO: profile and longest frame.
+    /// A link is `down`, `blocked` or `writable`.
+    pub(super) fn link_is(&mut self, link: u32, is: &str) -> Result<()> {
+        self.then(input::link(link, is))
+    }
+
+    /// A link comes up, and the peer sends a HELLO with this profile and frame limit.
     pub(super) fn up_as(
         &mut self,
         link: u32,
         peer: &Peer,
         profile: u8,
         longest: u32,
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         self.link(link, peer, false)?;
         self.hello(link, profile, longest)
     }
 
     /// A link to a full node.
-    pub(super) fn up(&mut self, link: u32, peer: &Peer) -> anyhow::Result<()> {
+    pub(super) fn up(&mut self, link: u32, peer: &Peer) -> Result<()> {
         self.up_as(link, peer, 3, 65_538)
     }
 
-    /// A full node of its own on each of these links.
-    pub(super) fn relays(&mut self, links: impl IntoIterator<Item = u32>) -> anyhow::Result<()> {
+    /// Connects a new full node over each of these links.
+    pub(super) fn relays(&mut self, links: impl IntoIterator<Item = u32>) -> Result<()> {
         for link in links {
-            let relay = self.peer()?;
-            self.up(link, &relay)?;
+            self.connect(link)?;
         }
         Ok(())
     }
 
-    pub(super) fn hello(&mut self, link: u32, profile: u8, longest: u32) -> anyhow::Result<()> {
-        let mut body = vec![1, profile];
-        let mut left = longest;
-        while left > 0x7F {
-            body.push((left & 0x7F) as u8 | 0x80);
-            left >>= 7;
-        }
-        body.extend([left as u8, 0, 0]);
-        self.datagram(link, &frame(1, &body))
+    pub(super) fn hello(&mut self, link: u32, profile: u8, longest: u32) -> Result<()> {
+        self.datagram(link, &hello(profile, longest, None, 0))
     }
 
-    pub(super) fn send(&mut self, to: &Peer, payload: &[u8]) -> anyhow::Result<()> {
-        self.now += 1;
-        let send = json!({
-            "is": "send", "to": to.pk, "payload": hex(payload), "lifetime": null, "class": 2,
-        });
-        self.input(send)
+    pub(super) fn send(&mut self, to: &Peer, payload: &[u8]) -> Result<()> {
+        self.then(input::send(&to.pk, payload, None))
     }
 
-    pub(super) fn taken(&mut self, from: &Peer, message: &[u8]) -> anyhow::Result<()> {
-        self.now += 1;
-        self.input(json!({ "is": "taken", "from": from.pk, "message": hex(message) }))
+    pub(super) fn confirm(&mut self, from: &Peer, message: &[u8]) -> Result<()> {
+        self.then(input::confirm(&from.pk, hex(message)))
     }
 
     /// The envelopes of a kind that the last step put out over a link.
     pub(super) fn sent(&self, link: u32, kind: u8) -> Vec<Vec<u8>> {
-        envelopes(&self.out, link, kind)
+        self.out.envelopes(link, kind)
     }
 
     /// The bodies of frames of a type that the last step put out over a link.
     pub(super) fn frames(&self, link: u32, ftype: u8) -> Vec<Vec<u8>> {
-        bodies(&self.out, link, ftype)
+        self.out.bodies(link, ftype)
     }
 
-    /// Whom the question that the last step put out over a link is about, and its nonce.
-    pub(super) fn asked(&self, link: u32) -> anyhow::Result<Vec<u8>> {
-        let mut body = self.frames(link, 5).concat();
+    /// The handle and nonce of the probe that left over a link in the last step.
+    pub(super) fn asked(&self, link: u32) -> Result<Vec<u8>> {
+        let mut body = self.frames(link, REACH_ASK).concat();
         body.pop().context("no question")?;
         Ok(body)
     }
 
-    /// A neighbour's answer to it: how far that is.
-    pub(super) fn answers(&mut self, link: u32, asked: &[u8], far: u8) -> anyhow::Result<()> {
-        self.datagram(link, &frame(6, &[asked, &[far]].concat()))
+    /// A neighbour answers that probe with a distance.
+    pub(super) fn answers(&mut self, link: u32, asked: &[u8], far: u8) -> Result<()> {
+        self.datagram(link, &frame(REACH_ANSWER, &cat![asked, [far]]))
     }
 
     /// Whether the last step put out an event of this kind.
@@ -306,45 +243,12 @@ impl Script {
         self.out == Outputs::default() && self.drops.is_empty()
     }
 
-    /// The course so far as a story, without what came of it.
-    pub(super) fn story(&self) -> Value {
-        let steps = self
-            .steps
-            .iter()
-            .map(|step| json!({ "now": step.now, "entropy": step.entropy, "in": step.input }));
-        json!({ "reset": self.reset, "steps": steps.collect::<Vec<_>>() })
-    }
-
-    pub(super) fn transcript(mut self, name: &str, place: &str, rules: &[&str]) -> Transcript {
-        let Ok(tables) = self
-            .port
-            .ask(&request("inspect", &json!({ "what": "node" })));
-        let watched = ["outbox", "inbox", "forwards"];
-        let end = watched
-            .iter()
-            .map(|it| ((*it).to_owned(), tables["is"][*it].clone()));
-        Transcript {
-            name: name.replace('-', " "),
-            seat: "node".to_owned(),
-            spec_ref: place.to_owned(),
-            rules: rules.iter().map(|rule| (*rule).to_owned()).collect(),
-            profile: self.profile,
-            addon: self.watch.as_ref().map(|_| {
-                if self.keeps() {
-                    Addon::Custody
-                } else {
-                    Addon::Open
-                }
-            }),
-            watch: self.watch,
-            reset: self.reset,
-            taken: self
-                .steps
-                .iter()
-                .flat_map(|it| it.out.taken.clone())
-                .collect(),
-            steps: self.steps,
-            end: end.collect(),
-        }
+    pub(crate) fn transcript(mut self) -> Result<Transcript> {
+        let mut transcript = self.node.transcript(&self.title, "node")?;
+        let holds = !self.open("custody").is_null();
+        let addon = if holds { Addon::Custody } else { Addon::Open };
+        transcript.addon = self.watch.is_some().then_some(addon);
+        transcript.watch = self.watch;
+        Ok(transcript)
     }
 }

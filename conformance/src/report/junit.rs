@@ -9,32 +9,19 @@ use crate::run::Results;
 #[must_use]
 pub fn junit(results: &Results) -> String {
     let mut out = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n");
-    for area in super::by_area(results).keys() {
-        let cases: Vec<_> = results
-            .cases
-            .iter()
-            .filter(|case| case.area == **area)
-            .collect();
-        let count = |wanted: &[Status]| {
-            let hit = cases.iter().filter(|case| wanted.contains(&case.status));
-            hit.count()
-        };
+    for (area, row) in super::by_area(results) {
+        let count = |of: &[Status]| of.iter().filter_map(|it| row.get(it)).sum::<usize>();
+        let class = xml(area);
         let _ = writeln!(
             out,
-            "<testsuite name=\"{}\" tests=\"{}\" failures=\"{}\" skipped=\"{}\">",
-            xml(area),
-            cases.len(),
+            "<testsuite name=\"{class}\" tests=\"{}\" failures=\"{}\" skipped=\"{}\">",
+            count(&Status::ALL),
             count(&[Status::Fail, Status::Xpass]),
-            count(&[Status::Unsupported, Status::Xfail]),
+            count(&[Status::Unsupported, Status::Xfail])
         );
-        for case in cases {
-            let name = format!("{} {}", case.case, case.comment);
-            let _ = write!(
-                out,
-                "<testcase classname=\"{}\" name=\"{}\"",
-                xml(area),
-                xml(&name)
-            );
+        for case in results.cases.iter().filter(|case| case.area == area) {
+            let name = xml(&format!("{} {}", case.case, case.comment));
+            let _ = write!(out, "<testcase classname=\"{class}\" name=\"{name}\"");
             let told = case
                 .diff
                 .as_ref()
@@ -58,7 +45,7 @@ pub fn junit(results: &Results) -> String {
     out
 }
 
-/// Text that stands in XML: what XML cannot hold becomes a question mark.
+/// Escapes text for XML. Control characters become spaces or question marks.
 pub(super) fn xml(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for char in text.chars() {

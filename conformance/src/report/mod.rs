@@ -1,4 +1,4 @@
-//! Results, drawn: `results.json` is the source, everything else is made of it.
+//! Reports. All formats are rendered from the data of `results.json`.
 //!
 //! | file | what |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! One static page: ports by areas, and what lies behind each number.
+//! A static HTML page: a table of ports by area, and the details of each case.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -66,31 +66,16 @@ pub fn page(all: &[Results]) -> String {
 fn cases(out: &mut String, results: &Results, area: &str) {
     for case in results.cases.iter().filter(|case| case.area == area) {
         let word = case.status.word();
-        let _ = write!(
-            out,
-            "<details class=\"{word}\"{}><summary>{word} {} {}</summary>",
-            if case.status == Status::Fail {
-                " open"
-            } else {
-                ""
-            },
-            xml(&case.case),
-            xml(&case.comment)
-        );
-        let _ = write!(
-            out,
-            "<p><code>spec/src/{}</code> {}",
-            xml(&case.spec_ref),
-            xml(&case.rules.join(", "))
-        );
+        let failed = case.status == Status::Fail;
+        let open = if failed { " open" } else { "" };
+        let title = xml(&format!("{word} {} {}", case.case, case.comment));
+        let (section, rules) = (xml(&case.spec_ref), xml(&case.rules.join(", ")));
+        *out += &format!("<details class=\"{word}\"{open}><summary>{title}</summary>");
+        *out += &format!("<p><code>spec/src/{section}</code> {rules}");
         if let Some(diff) = &case.diff {
-            let _ = write!(
-                out,
-                "<br>at {}<br>expected <code>{}</code><br>got <code>{}</code>",
-                xml(&diff.at),
-                xml(&diff.expected),
-                xml(&diff.got)
-            );
+            let (at, expected, got) = (xml(&diff.at), xml(&diff.expected), xml(&diff.got));
+            *out += &format!("<br>at {at}<br>expected <code>{expected}</code>");
+            *out += &format!("<br>got <code>{got}</code>");
         }
         out.push_str("</p></details>\n");
     }

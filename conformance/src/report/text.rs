@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::by_area;
-use crate::judge::Status;
+use crate::judge::{Diff, Status};
 use crate::run::Results;
 
 /// A table: areas by statuses.
@@ -41,7 +41,7 @@ pub fn markdown(results: &Results) -> String {
     out
 }
 
-/// The first failures, each with where it parts from the book.
+/// Lists up to `most` failures, each with its first difference.
 #[must_use]
 pub fn failures(results: &Results, most: usize) -> String {
     let mut out = String::new();
@@ -51,16 +51,12 @@ pub fn failures(results: &Results, most: usize) -> String {
         .iter()
         .filter(|case| bad(case.status))
         .collect();
-    // What the book allows may not hide what it does not.
+    // Real failures come first.
     all.sort_by_key(|case| case.status == Status::NonStrict);
     for case in all.iter().take(most) {
         let word = case.status.word();
         let _ = writeln!(out, "{word} {}: {}", case.case, case.comment);
-        if let Some(diff) = &case.diff {
-            let _ = writeln!(out, "  at       {}", diff.at);
-            let _ = writeln!(out, "  expected {}", diff.expected);
-            let _ = writeln!(out, "  got      {}", diff.got);
-        }
+        out.extend(case.diff.as_ref().map(Diff::lines));
         let rules = case.rules.join(", ");
         let _ = writeln!(out, "  book     spec/src/{} {rules}", case.spec_ref);
     }

@@ -1,11 +1,11 @@
-//! Transcripts: a node's course, input by input, with what it has to put out after each.
+//! Transcripts: the inputs of one node, and the outputs expected after each.
 //!
 //! | file | subject |
 //! |---|---|
 //! | `mod.rs` | the file |
-//! | `play.rs` | one played with a port |
-//! | `same.rs` | outputs against outputs, as far as the book orders them |
-//! | `shrink.rs` | one that parts from the reference becomes short |
+//! | `play.rs` | replaying with a port |
+//! | `same.rs` | comparing outputs |
+//! | `shrink.rs` | shortening a diverging transcript |
 
 mod play;
 mod same;
@@ -21,43 +21,43 @@ use crate::cases::Unreadable;
 use crate::profile::{Addon, Profile};
 
 pub use play::{Seat, play};
-pub(crate) use play::{Stepped, Stuck, ask, disk, drawn, nothing, since, step, until};
+pub(crate) use play::{Stuck, ask, disk, drawn, nothing, since, step, until};
 pub use same::{Outputs, difference};
 pub use shrink::{recorded, shrink, without_idle_ticks};
 
-/// A course.
+/// The inputs and expected outputs of one node.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Transcript {
     /// The behaviour, in words.
     pub name: String,
-    /// Which of the nodes that took part this is.
+    /// The node's role in the scenario.
     pub seat: String,
     /// Chapter and heading.
     pub spec_ref: String,
     /// The rules it is about.
     pub rules: Vec<String>,
-    /// The least profile that has to do it.
+    /// The smallest profile that must pass it.
     pub profile: Profile,
-    /// The add-on it belongs to: asked only of those who want it.
+    /// If set, it runs only when this add-on is requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub addon: Option<Addon>,
-    /// The types of frames that are compared, where the node draws what else it says and when. Each step
-    /// then has all that came since the one before.
+    /// For nodes with random timers: the frame types that are compared. Each step then includes all
+    /// outputs since the step before.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watch: Option<BTreeSet<u8>>,
     /// The `reset` that begins it.
     pub reset: Map<String, Value>,
     /// What happens, in order.
     pub steps: Vec<Step>,
-    /// `link:ref` of each envelope that TAKEN was said for, at whatever moment within 20 ms.
+    /// `link:ref` of each TAKEN. These may be up to 20 ms late, so they belong to no step.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub taken: BTreeSet<String>,
-    /// How many entries the tables named have in the end.
+    /// The number of entries in some tables at the end.
     pub end: Map<String, Value>,
 }
 
-/// One input, or a restart, and what comes of it.
+/// An input or a restart, and its outputs.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Step {
@@ -65,13 +65,13 @@ pub struct Step {
     pub now: u64,
     /// What may be drawn.
     pub entropy: Value,
-    /// The input; none: the node restarts with what its disk holds.
+    /// The input. Without one, the step acts on the disk.
     #[serde(rename = "in", skip_serializing_if = "Option::is_none")]
     pub input: Option<Value>,
     /// Wall time at a restart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unix: Option<u64>,
-    /// What is done with the disk where there is no input; none: the node restarts with it.
+    /// What a step without input does. `None` is an ordinary restart.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disk: Option<Disk>,
     /// What has to be put out.
@@ -81,7 +81,7 @@ pub struct Step {
     pub drops: Vec<u8>,
 }
 
-/// What somebody does with a node's disk.
+/// A backup operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Disk {
@@ -94,29 +94,19 @@ pub enum Disk {
 /// Reads a transcript.
 ///
 /// # Errors
-/// It cannot be read, or is none.
+/// The file is unreadable or is not a transcript.
 pub fn read(path: &Path) -> Result<Transcript, Unreadable> {
-    let text = std::fs::read_to_string(path).map_err(|source| Unreadable::Io {
-        path: path.to_owned(),
-        source,
-    })?;
-    serde_json::from_str(&text).map_err(|error| Unreadable::Shape {
-        path: path.to_owned(),
-        what: error.to_string(),
-    })
+    crate::cases::parse(path, |text| Ok(serde_json::from_str(text)?))
 }
 
-/// Writes one: a line per step.
+/// Formats a transcript with one line per step.
 ///
 /// # Errors
 /// It cannot be written as JSON.
 pub fn text(transcript: &Transcript) -> serde_json::Result<String> {
     let mut head = serde_json::to_value(transcript)?;
-    let steps: Vec<String> = transcript
-        .steps
-        .iter()
-        .map(serde_json::to_string)
-        .collect::<Result<_, _>>()?;
+    let steps = transcript.steps.iter().map(serde_json::to_string);
+    let steps = steps.collect::<Result<Vec<_>, _>>()?.join(",\n");
     if let Some(head) = head.as_object_mut() {
         head.remove("steps");
     }
@@ -124,8 +114,5 @@ pub fn text(transcript: &Transcript) -> serde_json::Result<String> {
     for (name, value) in head.as_object().into_iter().flatten() {
         out.push_str(&format!("\"{name}\": {value},\n"));
     }
-    out.push_str("\"steps\": [\n");
-    out.push_str(&steps.join(",\n"));
-    out.push_str("\n]\n}\n");
-    Ok(out)
+    Ok(format!("{out}\"steps\": [\n{steps}\n]\n}}\n"))
 }

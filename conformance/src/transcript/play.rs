@@ -1,7 +1,7 @@
-//! One transcript, played with a port.
+//! Replays a transcript with a port.
 //!
-//! The runner is the port's driver: every transmission is taken by its link at once, every record is
-//! durable at once, and what is due is ticked at once. What comes of that belongs to the step.
+//! The runner acts as the driver. It reports transmissions as sent and records as durable at once,
+//! and ticks while a timer is due. The resulting outputs belong to the same step.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -18,12 +18,12 @@ const ROUNDS: usize = 32;
 /// Ticks that a node may ask for between two steps.
 const IDLE_TICKS: usize = 10_000;
 
-/// Whoever answers: a subprocess, or the reference in this process.
+/// Something that answers requests: a subprocess, or the reference in this process.
 pub trait Seat {
     /// Why it does not answer.
     type Fault;
 
-    /// Asks one thing.
+    /// Sends a request and returns the reply.
     ///
     /// # Errors
     /// It does not answer.
@@ -41,7 +41,7 @@ impl Seat for Port {
     }
 }
 
-/// What a step came to.
+/// The result of a step.
 pub(crate) struct Stepped {
     pub(crate) out: Outputs,
     pub(crate) drops: Vec<u8>,
@@ -55,7 +55,22 @@ pub(crate) struct Stepped {
     pub(crate) rest: Value,
 }
 
-/// Why a step did not come to an end.
+impl Stepped {
+    /// The step of a transcript that expects these outputs.
+    pub(crate) fn recorded(&self, now: u64, entropy: Value, input: Value) -> Step {
+        Step {
+            now,
+            entropy,
+            input: Some(input),
+            unix: None,
+            disk: None,
+            out: self.out.clone(),
+            drops: self.drops.clone(),
+        }
+    }
+}
+
+/// Why a step did not finish.
 pub(crate) enum Stuck<F> {
     /// The port does not answer.
     Fault(F),
@@ -63,7 +78,7 @@ pub(crate) enum Stuck<F> {
     Answer(Value),
 }
 
-/// Asks, and goes on only with an ordinary answer.
+/// Sends a request. `unsupported`, `error` and `starved` become errors.
 pub(crate) fn ask<S: Seat>(
     seat: &mut S,
     what: &str,
@@ -102,11 +117,8 @@ pub(crate) fn step<S: Seat>(
         for reply in replies.drain(..) {
             all.wake = reply["wake"].as_u64();
             let drops = reply["drops"].as_array().into_iter().flatten();
-            all.drops.extend(
-                drops
-                    .filter_map(Value::as_u64)
-                    .filter_map(|it| u8::try_from(it).ok()),
-            );
+            let drops = drops.filter_map(|it| u8::try_from(it.as_u64()?).ok());
+            all.drops.extend(drops);
             for output in reply["out"].as_array().into_iter().flatten() {
                 all.out.add(output);
                 all.raw.push(output.clone());
@@ -142,7 +154,7 @@ fn draw(entropy: &mut Value, reply: &Value) {
     }
 }
 
-/// What of the entropy of a step was drawn.
+/// The part of a step's entropy that was used.
 pub(crate) fn drawn(entropy: &Value, rest: &Value) -> Value {
     let mut drawn = entropy.clone();
     for (name, list) in drawn.as_object_mut().into_iter().flatten() {
@@ -154,7 +166,7 @@ pub(crate) fn drawn(entropy: &Value, rest: &Value) -> Value {
     drawn
 }
 
-/// What the driver says to an output.
+/// The driver's feedback for an output.
 fn answer(output: &Value) -> Option<Value> {
     match output["is"].as_str() {
         Some("transmit") => Some(json!({
@@ -168,7 +180,7 @@ fn answer(output: &Value) -> Option<Value> {
     }
 }
 
-/// What becomes of a node's disk: it is copied, or all that is left after a restart. True for a restart.
+/// Runs a step without input: a backup or a restart. Returns `true` for a restart.
 pub(crate) fn disk<S: Seat>(
     seat: &mut S,
     reset: &Map<String, Value>,
@@ -200,8 +212,7 @@ pub(crate) fn nothing() -> Value {
     json!({ "e": [], "sid": [], "id": [], "nonce": [] })
 }
 
-/// The ticks a node asks for before its next step at `now`: what it puts out at them, where that is
-/// anything.
+/// Ticks at each deadline before `now`. Returns the ticks that had outputs or drops.
 pub(crate) fn until<S: Seat>(
     seat: &mut S,
     mut wake: Option<u64>,
@@ -222,8 +233,8 @@ pub(crate) fn until<S: Seat>(
     Err(too_many_ticks(now))
 }
 
-/// One input, and all that came since the step before: what a node that draws its moments puts out in
-/// between counts for the step behind it. Spec conformance, "Transcripts".
+/// Like `step`, but includes the outputs of all ticks since the step before. This is for nodes with
+/// random timers. Spec conformance, "Transcripts".
 pub(crate) fn since<S: Seat>(
     seat: &mut S,
     mut wake: Option<u64>,
@@ -253,7 +264,7 @@ fn too_many_ticks<F>(now: u64) -> Stuck<F> {
     Stuck::Answer(json!({ "error": what }))
 }
 
-/// Plays a transcript: how it came out, and where it parted from the book.
+/// Replays a transcript. Returns the status and the first difference.
 ///
 /// # Errors
 /// The port does not answer.
@@ -266,22 +277,16 @@ pub fn play<S: Seat>(
         Ok(Some(diff)) => Ok((Status::Fail, Some(diff))),
         Err(Stuck::Fault(fault)) => Err(fault),
         Err(Stuck::Answer(reply)) => {
-            let status = if reply["unsupported"].is_null() {
-                Status::Fail
-            } else {
-                Status::Unsupported
-            };
+            let status = reply["unsupported"]
+                .as_null()
+                .map_or(Status::Unsupported, |()| Status::Fail);
             Ok((status, Some(no_answer("the port", &reply))))
         }
     }
 }
 
 fn no_answer(place: &str, reply: &Value) -> Diff {
-    Diff {
-        at: place.to_owned(),
-        expected: "an ordinary answer".to_owned(),
-        got: reply.to_string(),
-    }
+    Diff::new(place, "an ordinary answer", reply)
 }
 
 fn course<S: Seat>(seat: &mut S, transcript: &Transcript) -> Result<Option<Diff>, Stuck<S::Fault>> {
@@ -327,7 +332,7 @@ fn course<S: Seat>(seat: &mut S, transcript: &Transcript) -> Result<Option<Diff>
     in_the_end(seat, transcript, &taken)
 }
 
-/// Where a step parts from what is expected of it.
+/// The first difference between a step and its expected outputs and drops.
 fn parting(place: &str, (out, drops): (&Outputs, &[u8]), got: &Stepped) -> Option<Diff> {
     if let Some(diff) = difference(out, &got.out) {
         let at = format!("{place}: {}", diff.at);
@@ -348,20 +353,13 @@ fn in_the_end<S: Seat>(
     if *taken != transcript.taken {
         let missing: Vec<&String> = transcript.taken.difference(taken).collect();
         let more: Vec<&String> = taken.difference(&transcript.taken).collect();
-        return Ok(Some(Diff {
-            at: "in the end: TAKEN".to_owned(),
-            expected: json!(missing).to_string(),
-            got: json!(more).to_string(),
-        }));
+        let diff = Diff::new("in the end: TAKEN", json!(missing), json!(more));
+        return Ok(Some(diff));
     }
     let tables = ask(seat, "inspect", &json!({ "what": "node" }))?;
     let counts = transcript.end.iter().find_map(|(name, expected)| {
         let got = &tables["is"][name];
-        (got != expected).then(|| Diff {
-            at: format!("in the end: {name}"),
-            expected: expected.to_string(),
-            got: got.to_string(),
-        })
+        (got != expected).then(|| Diff::new(format!("in the end: {name}"), expected, got))
     });
     Ok(counts)
 }

@@ -1,5 +1,5 @@
-//! Outputs as far as the book orders them: of one moment frames, events and proofs are sets, the
-//! pairs of ACKs and the references of TAKENs one by one, since both may be gathered.
+//! Normalises outputs for comparison. The outputs of one moment have no order. ACKs and TAKENs are
+//! split into their entries, because a node may bundle them.
 
 use std::collections::BTreeSet;
 
@@ -7,14 +7,10 @@ use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::craft::{ACK, ENVELOPE, HELLO, TAKEN, hex, split_frames, unframed, unhex};
 use crate::judge::Diff;
 
-const HELLO: u8 = 1;
-const ENVELOPE: u8 = 2;
-const TAKEN: u8 = 3;
-const ACK: u8 = 4;
-
-/// The fields of outputs that are no transmissions.
+/// The fields that are compared in outputs other than transmissions.
 const NAMED: [&str; 11] = [
     "is",
     "link",
@@ -33,13 +29,13 @@ const NAMED: [&str; 11] = [
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Outputs {
-    /// `link:frame` in hex, ACKs and TAKENs aside; of a HELLO its version and profile alone.
+    /// `link:frame` in hex, except ACKs and TAKENs. A HELLO shows only its version and profile.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub frames: BTreeSet<String>,
     /// `link:head:ref:secret` of each pair, the head without the expiry.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub proofs: BTreeSet<String>,
-    /// A refusal, the id of a message accepted, and everything put out but transmissions and records.
+    /// A refusal, the id of an accepted message, and all outputs except transmissions and records.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<Value>,
     /// `link:ref` of each TAKEN: it may come later by 20 ms, so it is compared in the end.
@@ -48,7 +44,24 @@ pub struct Outputs {
 }
 
 impl Outputs {
-    /// Takes in what became of the input itself, where that is more than that it was used.
+    /// The bodies of the frames of one type that left over a link.
+    pub(crate) fn bodies(&self, link: u32, ftype: u8) -> Vec<Vec<u8>> {
+        let start = format!("{link}:{ftype:02x} ");
+        let bodies = self.frames.iter().filter_map(|it| it.strip_prefix(&start));
+        bodies.filter_map(|it| unhex(&it.into()).ok()).collect()
+    }
+
+    /// The envelopes of one kind that left over a link.
+    pub(crate) fn envelopes(&self, link: u32, kind: u8) -> Vec<Vec<u8>> {
+        let bodies = self.bodies(link, ENVELOPE);
+        bodies.iter().filter_map(|it| unframed(it, kind)).collect()
+    }
+
+    pub(crate) fn event(&self, is: &str) -> Option<&Value> {
+        self.events.iter().find(|it| it["is"] == is)
+    }
+
+    /// Adds a refusal or the id of an accepted message, if the reply has one.
     pub fn verdict(&mut self, reply: &Value) {
         if reply["verdict"] == "refused" {
             self.events.push(json!({ "is": "refused" }));
@@ -59,7 +72,7 @@ impl Outputs {
         }
     }
 
-    /// Takes in what came before.
+    /// Adds earlier outputs.
     pub fn join(&mut self, before: Self) {
         self.frames.extend(before.frames);
         self.proofs.extend(before.proofs);
@@ -68,7 +81,7 @@ impl Outputs {
         self.events.sort_by_cached_key(Value::to_string);
     }
 
-    /// Leaves of the frames those of these types.
+    /// Keeps only frames of these types.
     pub fn watch(&mut self, types: &BTreeSet<u8>) {
         self.frames.retain(|frame| {
             let (_, frame) = frame.split_once(':').unwrap_or_default();
@@ -81,15 +94,14 @@ impl Outputs {
         });
     }
 
-    /// Takes in an output.
+    /// Adds an output.
     pub fn add(&mut self, output: &Value) {
         match output["is"].as_str() {
             Some("transmit") => {
-                let bytes = output["bytes"].as_str().unwrap_or_default();
-                let bytes = HEXLOWER.decode(bytes.as_bytes()).unwrap_or_default();
+                let bytes = unhex(&output["bytes"]).unwrap_or_default();
                 self.datagram(&output["link"], &bytes);
             }
-            // When a record is offered again is the node's own affair.
+            // The timing of records is up to the port.
             Some("persist" | "forget") => {}
             Some(_) | None => {
                 let mut event = output.clone();
@@ -97,7 +109,7 @@ impl Outputs {
                     // A reply may have more fields than the book names.
                     event.retain(|field, _| NAMED.contains(&field.as_str()));
                 }
-                // Of the states a message goes through at one moment the last is enough.
+                // Only the last state of a message in a step counts.
                 let same = |it: &Value| it["is"] == "state" && it["message"] == event["message"];
                 if event["is"] == "state" {
                     self.events.retain(|it| !same(it));
@@ -109,7 +121,7 @@ impl Outputs {
         }
     }
 
-    /// Takes in an ACK; anything else is left to be compared as it is.
+    /// Adds the proofs of an ACK. Returns `false` for any other envelope.
     fn proofs(&mut self, link: &Value, envelope: &[u8]) -> bool {
         let Some(([vt, flags, path, _, _, _, _, dst @ ..], [count, pairs @ ..])) =
             envelope.split_first_chunk::<15>()
@@ -123,33 +135,26 @@ impl Outputs {
         let head = [[*vt, *flags, *path].as_slice(), dst].concat();
         self.proofs.extend(pairs.chunks_exact(24).map(|pair| {
             let (reference, secret) = pair.split_at(8);
-            let [head, reference, secret] =
-                [&head, reference, secret].map(|bytes| HEXLOWER.encode(bytes));
+            let [head, reference, secret] = [&head, reference, secret].map(hex);
             format!("{link}:{head}:{reference}:{secret}")
         }));
         true
     }
 
     fn datagram(&mut self, link: &Value, bytes: &[u8]) {
-        let mut rest = bytes;
-        while let Some(([ftype, low, high], body)) = rest.split_first_chunk::<3>() {
-            let len = usize::from(u16::from_le_bytes([*low, *high])).min(body.len());
-            let (body, more) = body.split_at(len);
-            rest = more;
-            match (*ftype, body) {
+        for (ftype, body) in split_frames(bytes) {
+            match (ftype, body) {
                 (HELLO, [version, profile, ..]) => {
                     self.frames
                         .insert(format!("{link}:HELLO {version} {profile}"));
                 }
                 (TAKEN, [count, refs @ ..]) if usize::from(*count) * 8 == refs.len() => {
-                    let refs = refs
-                        .chunks(8)
-                        .map(|it| format!("{link}:{}", HEXLOWER.encode(it)));
+                    let refs = refs.chunks(8).map(|it| format!("{link}:{}", hex(it)));
                     self.taken.extend(refs);
                 }
                 (ENVELOPE, [_, _, envelope @ ..]) if self.proofs(link, envelope) => {}
                 _ => {
-                    let frame = format!("{ftype:02x} {}", HEXLOWER.encode(body));
+                    let frame = format!("{ftype:02x} {}", hex(body));
                     self.frames.insert(format!("{link}:{frame}"));
                 }
             }
@@ -168,21 +173,15 @@ pub fn difference(expected: &Outputs, got: &Outputs) -> Option<Diff> {
         if expected != got {
             let missing: Vec<&String> = expected.difference(got).collect();
             let more: Vec<&String> = got.difference(expected).collect();
-            return Some(Diff {
-                at: first_byte(what, &missing, &more),
-                expected: json!(missing).to_string(),
-                got: json!(more).to_string(),
-            });
+            let at = first_byte(what, &missing, &more);
+            return Some(Diff::new(at, json!(missing), json!(more)));
         }
     }
-    (expected.events != got.events).then(|| Diff {
-        at: "events".to_owned(),
-        expected: Value::from(expected.events.clone()).to_string(),
-        got: Value::from(got.events.clone()).to_string(),
-    })
+    (expected.events != got.events)
+        .then(|| Diff::new("events", json!(expected.events), json!(got.events)))
 }
 
-/// Of one frame against one: where they part.
+/// If exactly one envelope differs, names the first differing byte.
 fn first_byte(what: &str, missing: &[&String], more: &[&String]) -> String {
     let ([missing], [more]) = (missing, more) else {
         return what.to_owned();

@@ -1,5 +1,4 @@
-//! Courses become short: idle ticks of a recorded one are left out, and of one that parts from the
-//! reference every input without which port and reference still part.
+//! Shortens transcripts: removes idle ticks, and inputs that a divergence does not depend on.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +8,7 @@ use tom_port::Port;
 use super::{Outputs, Seat, Step, Transcript, ask, disk, nothing, play, step, until};
 use crate::judge::Status;
 
-/// What the reference does with these inputs; `None`: it gives no ordinary answer.
+/// Records the reference with these inputs. Returns `None` if it rejects a request.
 #[must_use]
 pub fn recorded(course: &Transcript, steps: &[Step]) -> Option<Transcript> {
     let mut own = Port::default();
@@ -24,15 +23,8 @@ pub fn recorded(course: &Transcript, steps: &[Step]) -> Option<Transcript> {
     for expected in steps {
         for (now, got) in until(&mut own, wake, expected.now).ok()? {
             again.taken.extend(got.out.taken.iter().cloned());
-            again.steps.push(Step {
-                now,
-                entropy: nothing(),
-                input: Some(json!({ "is": "tick" })),
-                unix: None,
-                disk: None,
-                out: got.out,
-                drops: got.drops,
-            });
+            let tick = json!({ "is": "tick" });
+            again.steps.push(got.recorded(now, nothing(), tick));
         }
         let mut done = Step {
             out: Outputs::default(),
@@ -57,7 +49,7 @@ pub fn recorded(course: &Transcript, steps: &[Step]) -> Option<Transcript> {
     Some(again)
 }
 
-/// The course without the ticks at which nothing came of it, if it comes to the same without them.
+/// Removes ticks without outputs, if the reference still passes without them.
 #[must_use]
 pub fn without_idle_ticks(course: Transcript) -> Transcript {
     let idle = |step: &Step| {
@@ -73,7 +65,7 @@ pub fn without_idle_ticks(course: Transcript) -> Transcript {
     }
 }
 
-/// The shortest course found in which this port still parts from the reference.
+/// Searches for the shortest transcript that this port still fails.
 ///
 /// # Errors
 /// The port does not answer.
@@ -86,7 +78,7 @@ pub fn shrink<S: Seat>(seat: &mut S, course: &Transcript) -> Result<Transcript, 
             let end = (at + size).min(best.steps.len());
             let mut steps = best.steps.clone();
             steps.drain(at..end);
-            // A tick that was taken away comes back where something is due.
+            // A removed tick comes back if a timer is due.
             let less = recorded(&best, &steps).filter(|it| it.steps.len() < best.steps.len());
             match less {
                 Some(less) if play(seat, &less)?.0 == Status::Fail => best = less,

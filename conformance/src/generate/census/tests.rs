@@ -1,4 +1,4 @@
-//! A number that stands in too few cases is not passed over.
+//! The census rejects a drop reason with too few cases.
 
 use serde_json::{Value, json};
 

@@ -1,22 +1,21 @@
-//! Beats: what they say, and their form.
+//! The fields and the encoding of peer records.
 
+use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::super::build::{
-    BAD_COUNT, BAD_FLAGS, BAD_LENGTH, NOT_CANONICAL, TOO_BIG, TRUNCATED, hex, with,
-};
-use super::super::content::candidates;
-use super::super::sheet::Sheet;
-use super::{Draft, NOW, contact, contacts};
+use super::{Draft, contact, contacts};
+use crate::craft::*;
+use crate::generate::content::candidates;
+use crate::generate::sheet::{PLAIN, Sheet};
 use crate::profile::Addon;
 
-/// A question about a beat at the time of all cases.
+/// The request to check a peer record.
 pub(super) fn asked(bytes: &[u8]) -> Value {
-    json!({ "bytes": hex(bytes), "unix": NOW, "skew": 300 })
+    json!({ "bytes": hex(bytes), "unix": UNIX, "skew": 300 })
 }
 
-/// What a beat says, with some of its fields.
-pub(super) fn fields(draft: &Draft, more: Value) -> Value {
+/// The fields of a draft. `more` has the optional ones.
+fn fields(draft: &Draft, more: Value) -> Value {
     let none = json!({ "addresses": null, "name": null, "prekey": null, "relays": null });
     let head = json!({
         "time": draft.time,
@@ -26,39 +25,33 @@ pub(super) fn fields(draft: &Draft, more: Value) -> Value {
     with(with(head, none), more)
 }
 
-/// The same of a signed one.
-fn said(draft: &Draft, more: Value) -> Value {
+/// The fields of a draft, with its key and signature.
+pub(super) fn said(draft: &Draft, more: Value) -> Value {
     let bytes = draft.signed();
-    let (_, signature) = bytes.split_at(bytes.len() - 64);
-    let own = json!({ "pk": hex(&draft.pk()), "signature": hex(signature) });
+    let own = json!({ "pk": hex(&draft.pk()), "signature": hex(&bytes[bytes.len() - 64..]) });
     with(fields(draft, more), own)
 }
 
-pub(super) fn cases(sheet: &mut Sheet) -> anyhow::Result<()> {
+pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     let place = "overlay.md#beats";
     sheet.addon("signBeat", Addon::Open);
     sheet.at(place, &["OVL-6"]);
     for (comment, draft, more) in good(sheet) {
         let ask = json!({ "seed": hex(&draft.seed), "fields": fields(&draft, more) });
         let is = json!({ "bytes": hex(&draft.signed()) });
-        sheet.valid(comment, &[], ask, is)?;
+        sheet.valid(comment, PLAIN, ask, is)?;
     }
     sheet.addon("beat", Addon::Open);
     sheet.at(place, &["OVL-3"]);
     for (comment, draft, more) in good(sheet) {
-        sheet.valid(comment, &[], asked(&draft.signed()), said(&draft, more))?;
+        sheet.valid(comment, PLAIN, asked(&draft.signed()), said(&draft, more))?;
     }
-    for (comment, flag, draft, more) in odd(sheet) {
-        let is = said(&draft, more);
-        sheet.valid(comment, &[flag], asked(&draft.signed()), is)?;
-    }
-    for (comment, flag, draft, drop) in bad(sheet) {
-        sheet.dropped(comment, &[flag], asked(&draft.signed()), drop)?;
-    }
+    odd(sheet)?;
+    bad(sheet)?;
     cut(sheet)
 }
 
-/// Beats that any node may send.
+/// Ordinary peer records.
 fn good(sheet: &mut Sheet) -> Vec<(&'static str, Draft, Value)> {
     let plain = Draft::new(sheet);
     let mut serving = Draft::new(sheet);
@@ -91,54 +84,38 @@ fn good(sheet: &mut Sheet) -> Vec<(&'static str, Draft, Value)> {
     ]
 }
 
-/// Beats that are read, though not all of it is.
-fn odd(sheet: &mut Sheet) -> Vec<(&'static str, &'static str, Draft, Value)> {
+/// Valid peer records with unknown fields or extreme values.
+fn odd(sheet: &mut Sheet) -> Result<()> {
     let plain = Draft::new(sheet);
     let name = "n".repeat(32);
     let full = plain.clone().with(5, &[0; 200]).with(6, &[0; 116]);
-    vec![
-        (
-            "a tag of a later version behind a name",
-            "UnknownTag",
-            plain.clone().with(2, b"A").with(255, &[1, 2]),
-            json!({ "name": "A" }),
-        ),
-        (
-            "tag 0 and a name",
-            "UnknownTag",
-            plain.clone().with(0, b"").with(2, b"A"),
-            json!({ "name": "A" }),
-        ),
-        (
-            "a prekey of no number, which counts for nothing",
-            "Edge",
-            plain.clone().with(3, &[0; 37]),
-            json!({ "prekey": { "kid": 0, "created": 0, "spk": hex(&[0; 32]) } }),
-        ),
-        (
-            "an address of an unknown kind",
-            "UnknownTag",
-            plain.clone().with(1, &[1, 9, 2, 0, 0]),
-            json!({ "addresses": [] }),
-        ),
-        (
-            "a list of no addresses",
-            "Edge",
-            plain.clone().with(1, &[0]),
-            json!({ "addresses": [] }),
-        ),
-        (
-            "a name of 32 bytes",
-            "Edge",
-            plain.with(2, name.as_bytes()),
-            json!({ "name": name }),
-        ),
-        ("320 bytes of fields", "Edge", full, json!({})),
-    ]
+    let field = |tag: u8, value: &[u8]| plain.clone().with(tag, value);
+    let mut case = |comment: &str, flag: &str, draft: Draft, more| {
+        sheet.valid(comment, flag, asked(&draft.signed()), said(&draft, more))
+    };
+    let comment = "a tag of a later version behind a name";
+    let draft = field(2, b"A").with(255, &[1, 2]);
+    let is = json!({ "name": "A" });
+    case(comment, "UnknownTag", draft, is)?;
+    let draft = field(0, b"").with(2, b"A");
+    let is = json!({ "name": "A" });
+    case("tag 0 and a name", "UnknownTag", draft, is)?;
+    let comment = "a prekey of no number, which counts for nothing";
+    let draft = field(3, &[0; 37]);
+    let is = json!({ "prekey": { "kid": 0, "created": 0, "spk": hex(&[0; 32]) } });
+    case(comment, "Edge", draft, is)?;
+    let draft = field(1, &[1, 9, 2, 0, 0]);
+    let is = json!({ "addresses": [] });
+    case("an address of an unknown kind", "UnknownTag", draft, is)?;
+    let is = json!({ "addresses": [] });
+    case("a list of no addresses", "Edge", field(1, &[0]), is)?;
+    let is = json!({ "name": name });
+    case("a name of 32 bytes", "Edge", field(2, name.as_bytes()), is)?;
+    case("320 bytes of fields", "Edge", full, json!({}))
 }
 
-/// Beats whose key signed what has no meaning.
-fn bad(sheet: &mut Sheet) -> Vec<(&'static str, &'static str, Draft, u8)> {
+/// Malformed peer records with valid signatures.
+fn bad(sheet: &mut Sheet) -> Result<()> {
     let plain = Draft::new(sheet);
     let field = |tag: u8, value: &[u8]| plain.clone().with(tag, value);
     let raw = |fields: &[u8]| Draft {
@@ -151,177 +128,79 @@ fn bad(sheet: &mut Sheet) -> Vec<(&'static str, &'static str, Draft, u8)> {
     };
     let (five, _) = candidates(sheet, 5);
     let four: Vec<u8> = (0..4).flat_map(|_| contact(sheet, 1).0).collect();
-    let four = [&[4][..], &four].concat();
+    let four = cat![[4], four];
     let (one, _) = contacts(sheet, 1);
     let both = Draft {
         service: 5,
         ..raw(&[0; 321])
     };
-    vec![
-        ("a service of 5", "BadHead", serves(5), BAD_FLAGS),
-        (
-            "a service of 7 that serves",
-            "BadHead",
-            serves(15),
-            BAD_FLAGS,
-        ),
-        ("bit 4 of the service", "BadHead", serves(16), BAD_FLAGS),
-        ("bit 7 of the service", "BadHead", serves(128), BAD_FLAGS),
-        ("321 bytes of fields", "BadHead", raw(&[0; 321]), TOO_BIG),
-        (
-            "a service of 5 and 321 bytes of fields",
-            "Order",
-            both,
-            BAD_FLAGS,
-        ),
-        (
-            "a name before an address",
-            "BadField",
-            field(2, b"A").with(1, &[0]),
-            NOT_CANONICAL,
-        ),
-        (
-            "an unknown tag twice",
-            "BadField",
-            field(9, b"").with(9, b""),
-            NOT_CANONICAL,
-        ),
-        ("a tag alone", "BadField", raw(&[9]), TRUNCATED),
-        (
-            "a field longer than all fields",
-            "BadField",
-            raw(&[9, 2, 0]),
-            BAD_LENGTH,
-        ),
-        (
-            "a second name that is cut",
-            "Order",
-            raw(&[2, 1, 65, 2, 9, 65]),
-            NOT_CANONICAL,
-        ),
-        ("five addresses", "BadField", field(1, &five), BAD_COUNT),
-        (
-            "five addresses, and none is there",
-            "Order",
-            field(1, &[5]),
-            BAD_COUNT,
-        ),
-        (
-            "addresses of no bytes",
-            "BadField",
-            field(1, &[]),
-            TRUNCATED,
-        ),
-        (
-            "an address of seven bytes",
-            "BadField",
-            field(1, &[1, 4, 7, 0, 0, 0, 0, 0, 0, 0]),
-            BAD_LENGTH,
-        ),
-        (
-            "bytes behind the addresses",
-            "BadField",
-            field(1, &[0, 0]),
-            BAD_LENGTH,
-        ),
-        ("a name of no bytes", "BadName", field(2, b""), BAD_LENGTH),
-        (
-            "a name of 33 bytes",
-            "BadName",
-            field(2, &[b'n'; 33]),
-            BAD_LENGTH,
-        ),
-        (
-            "a name with a line's end",
-            "BadName",
-            field(2, b"A\n"),
-            NOT_CANONICAL,
-        ),
-        (
-            "a name with U+007F",
-            "BadName",
-            field(2, b"A\x7f"),
-            NOT_CANONICAL,
-        ),
-        (
-            "a name with U+0085",
-            "BadName",
-            field(2, "A\u{85}".as_bytes()),
-            NOT_CANONICAL,
-        ),
-        (
-            "a name in Latin-1",
-            "BadName",
-            field(2, b"Zo\xeb"),
-            NOT_CANONICAL,
-        ),
-        (
-            "a name with a long form of a letter",
-            "BadName",
-            field(2, b"\xc1\x81"),
-            NOT_CANONICAL,
-        ),
-        (
-            "a prekey cut short",
-            "BadField",
-            field(3, &[7; 36]),
-            TRUNCATED,
-        ),
-        (
-            "a prekey and more",
-            "BadField",
-            field(3, &[7; 38]),
-            BAD_LENGTH,
-        ),
-        ("four relays", "BadField", field(4, &four), BAD_COUNT),
-        (
-            "a relay that is cut",
-            "BadField",
-            field(4, &one[..20]),
-            TRUNCATED,
-        ),
-        (
-            "bytes behind the relays",
-            "BadField",
-            field(4, &[&one[..], &[0]].concat()),
-            BAD_LENGTH,
-        ),
-        (
-            "a bad name before four relays",
-            "Order",
-            field(2, b"").with(4, &four),
-            BAD_LENGTH,
-        ),
-    ]
+    let mut case = |comment: &str, flag: &str, draft: Draft, drop| {
+        sheet.dropped(comment, flag, asked(&draft.signed()), drop)
+    };
+    case("a service of 5", "BadHead", serves(5), BAD_FLAGS)?;
+    let draft = serves(15);
+    case("a service of 7 that serves", "BadHead", draft, BAD_FLAGS)?;
+    case("bit 4 of the service", "BadHead", serves(16), BAD_FLAGS)?;
+    case("bit 7 of the service", "BadHead", serves(128), BAD_FLAGS)?;
+    case("321 bytes of fields", "BadHead", raw(&[0; 321]), TOO_BIG)?;
+    let comment = "a service of 5 and 321 bytes of fields";
+    case(comment, "Order", both, BAD_FLAGS)?;
+    let draft = field(2, b"A").with(1, &[0]);
+    case("a name before an address", "BadField", draft, NOT_CANONICAL)?;
+    let draft = field(9, b"").with(9, b"");
+    case("an unknown tag twice", "BadField", draft, NOT_CANONICAL)?;
+    case("a tag alone", "BadField", raw(&[9]), TRUNCATED)?;
+    let comment = "a field longer than all fields";
+    case(comment, "BadField", raw(&[9, 2, 0]), BAD_LENGTH)?;
+    let draft = raw(&[2, 1, 65, 2, 9, 65]);
+    case("a second name that is cut", "Order", draft, NOT_CANONICAL)?;
+    case("five addresses", "BadField", field(1, &five), BAD_COUNT)?;
+    let comment = "five addresses, and none is there";
+    case(comment, "Order", field(1, &[5]), BAD_COUNT)?;
+    let draft = field(1, &[]);
+    case("addresses of no bytes", "BadField", draft, TRUNCATED)?;
+    let draft = field(1, &[1, 4, 7, 0, 0, 0, 0, 0, 0, 0]);
+    case("an address of seven bytes", "BadField", draft, BAD_LENGTH)?;
+    let draft = field(1, &[0, 0]);
+    case("bytes behind the addresses", "BadField", draft, BAD_LENGTH)?;
+    case("a name of no bytes", "BadName", field(2, b""), BAD_LENGTH)?;
+    let draft = field(2, &[b'n'; 33]);
+    case("a name of 33 bytes", "BadName", draft, BAD_LENGTH)?;
+    let draft = field(2, b"A\n");
+    case("a name with a line's end", "BadName", draft, NOT_CANONICAL)?;
+    let draft = field(2, b"A\x7f");
+    case("a name with U+007F", "BadName", draft, NOT_CANONICAL)?;
+    let draft = field(2, "A\u{85}".as_bytes());
+    case("a name with U+0085", "BadName", draft, NOT_CANONICAL)?;
+    let draft = field(2, b"Zo\xeb");
+    case("a name in Latin-1", "BadName", draft, NOT_CANONICAL)?;
+    let comment = "a name with a long form of a letter";
+    case(comment, "BadName", field(2, b"\xc1\x81"), NOT_CANONICAL)?;
+    let draft = field(3, &[7; 36]);
+    case("a prekey cut short", "BadField", draft, TRUNCATED)?;
+    let draft = field(3, &[7; 38]);
+    case("a prekey and more", "BadField", draft, BAD_LENGTH)?;
+    case("four relays", "BadField", field(4, &four), BAD_COUNT)?;
+    let draft = field(4, &one[..20]);
+    case("a relay that is cut", "BadField", draft, TRUNCATED)?;
+    let draft = field(4, &cat![one, [0]]);
+    case("bytes behind the relays", "BadField", draft, BAD_LENGTH)?;
+    let draft = field(2, b"").with(4, &four);
+    case("a bad name before four relays", "Order", draft, BAD_LENGTH)
 }
 
-/// The bytes of a good beat, too few or too many.
-fn cut(sheet: &mut Sheet) -> anyhow::Result<()> {
+/// Peer records that are truncated or have trailing bytes.
+fn cut(sheet: &mut Sheet) -> Result<()> {
     let good = Draft::new(sheet).with(2, b"Ada").signed();
-    let bad = [&Draft::new(sheet).with(2, b"").signed()[..41], &[0; 63]].concat();
-    for (comment, flag, bytes, drop) in [
-        ("38 bytes", "BadHead", &good[..38], TRUNCATED),
-        ("no end of its fields", "BadHead", &good[..42], BAD_LENGTH),
-        (
-            "63 bytes of a signature",
-            "BadHead",
-            &good[..good.len() - 1],
-            TRUNCATED,
-        ),
-        (
-            "a byte behind the signature",
-            "BadHead",
-            &[&good[..], &[0]].concat(),
-            BAD_LENGTH,
-        ),
-        (
-            "no name, and 63 bytes of a signature",
-            "Order",
-            &bad,
-            BAD_LENGTH,
-        ),
-    ] {
-        sheet.dropped(comment, &[flag], asked(bytes), drop)?;
-    }
-    Ok(())
+    let bad = cat![Draft::new(sheet).with(2, b"").signed()[..41], [0; 63]];
+    let mut case =
+        |comment, flag, bytes: &[u8], drop| sheet.dropped(comment, flag, asked(bytes), drop);
+    case("38 bytes", "BadHead", &good[..38], TRUNCATED)?;
+    case("no end of its fields", "BadHead", &good[..42], BAD_LENGTH)?;
+    let bytes = &good[..good.len() - 1];
+    case("63 bytes of a signature", "BadHead", bytes, TRUNCATED)?;
+    let bytes = cat![good, [0]];
+    case("a byte behind the signature", "BadHead", &bytes, BAD_LENGTH)?;
+    let comment = "no name, and 63 bytes of a signature";
+    case(comment, "Order", &bad, BAD_LENGTH)
 }

@@ -1,18 +1,16 @@
-//! Beats whose form is good: from another time, or signed by nobody.
+//! Well-formed peer records that are stale or badly signed.
 
+use anyhow::Result;
 use serde_json::json;
 
-use super::super::build::{flipped, hex};
-use super::super::sheet::Sheet;
-use super::beats::{asked, fields};
-use super::{Draft, NOW, signed};
+use super::beats::asked;
+use super::{Draft, signed};
+use crate::craft::*;
+use crate::generate::sheet::Sheet;
 use crate::profile::Addon;
 
-pub(super) const BAD_BEAT: u8 = 71;
-pub(super) const STALE_BEAT: u8 = 72;
-
-/// Beats of service 3 without fields, their signatures computed with integers: each would pass one of
-/// the laxer ways to verify.
+/// Records of service 3 without fields. Their signatures were computed with integer arithmetic, and
+/// each would pass some lax verifier.
 const NOT_STRICT: [(&str, &str); 4] = [
     (
         "S is not reduced",
@@ -35,16 +33,16 @@ const NOT_STRICT: [(&str, &str); 4] = [
 /// A key with a part of small order, and a signature that holds without the cofactor.
 const MIXED: &str = "988b8b06afc3abd50c44e1396f4587342176485abb80721cfde8385f5e9320ce00d2496b0300002561dfa96ca90f2865187cd777a131ec4540a8137887f87b6b4dbbed1fbe011e4c6cb9e17b0c15b0de2606e011756b6b8930ec778e690a2d47e2fd94cc24be01";
 
-pub(super) fn cases(sheet: &mut Sheet) -> anyhow::Result<()> {
+pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     times(sheet)?;
     sheet.addon("beat", Addon::Open);
     sheet.at("overlay.md#beats", &["OVL-6", "IDN-4"]);
     for (comment, bytes) in NOT_STRICT {
-        let ask = json!({ "bytes": bytes, "unix": NOW, "skew": 300 });
-        sheet.dropped(comment, &["NotStrict"], ask, BAD_BEAT)?;
+        let ask = json!({ "bytes": bytes, "unix": UNIX, "skew": 300 });
+        sheet.dropped(comment, "NotStrict", ask, BAD_BEAT)?;
     }
-    let ask = json!({ "bytes": MIXED, "unix": NOW, "skew": 300 });
-    sheet.computed("a key with a part of small order signed it", &["Edge"], ask)?;
+    let ask = json!({ "bytes": MIXED, "unix": UNIX, "skew": 300 });
+    sheet.computed("a key with a part of small order signed it", "Edge", ask)?;
     sheet.at("overlay.md#beats", &["OVL-6"]);
     let draft = Draft::new(sheet).with(2, b"Ada");
     let good = draft.signed();
@@ -57,67 +55,53 @@ pub(super) fn cases(sheet: &mut Sheet) -> anyhow::Result<()> {
     ] {
         let bits = if at == 36 { 8 } else { 1 };
         let bytes = flipped(&good, at, bits);
-        sheet.dropped(comment, &["Changed"], asked(&bytes), BAD_BEAT)?;
+        sheet.dropped(comment, "Changed", asked(&bytes), BAD_BEAT)?;
     }
     let said = draft.said();
     let other = sheet.array();
-    let (no_point, beyond) = (
-        [&[2][..], &[0; 31], &said[32..]].concat(),
-        [&[0xFF; 32][..], &said[32..]].concat(),
-    );
+    let under = |label: &[u8]| signed(draft.seed, label, &said);
+    let claiming = |key: &[u8]| signed(draft.seed, b"tom-beat", &patched(&said, 0, key));
     for (comment, bytes) in [
         ("signed by somebody else", signed(other, b"tom-beat", &said)),
-        ("signed without the label", signed(draft.seed, b"", &said)),
-        (
-            "signed under another label",
-            signed(draft.seed, b"tom-hdl", &said),
-        ),
-        (
-            "a key that is no point",
-            signed(draft.seed, b"tom-beat", &no_point),
-        ),
-        (
-            "a key beyond the field",
-            signed(draft.seed, b"tom-beat", &beyond),
-        ),
-        ("signed by nobody", [&said[..], &[0; 64]].concat()),
+        ("signed without the label", under(b"")),
+        ("signed under another label", under(b"tom-hdl")),
+        ("a key that is no point", claiming(&cat![[2], [0; 31]])),
+        ("a key beyond the field", claiming(&[0xFF; 32])),
+        ("signed by nobody", cat![said, [0; 64]]),
     ] {
-        sheet.dropped(comment, &["StrangeKey"], asked(&bytes), BAD_BEAT)?;
+        sheet.dropped(comment, "StrangeKey", asked(&bytes), BAD_BEAT)?;
     }
     Ok(())
 }
 
-/// A beat is good for two epochs, and clocks may differ.
-fn times(sheet: &mut Sheet) -> anyhow::Result<()> {
+/// A peer record is valid for two epochs, plus the clock skew.
+fn times(sheet: &mut Sheet) -> Result<()> {
     sheet.addon("beat", Addon::Open);
     sheet.at("overlay.md#beats", &["OVL-7"]);
     let draft = Draft::new(sheet);
     let bytes = draft.signed();
-    let (_, signature) = bytes.split_at(bytes.len() - 64);
-    let mut is = fields(&draft, json!({}));
-    is["pk"] = hex(&draft.pk()).into();
-    is["signature"] = hex(signature).into();
+    let is = super::beats::said(&draft, json!({}));
     let at = |unix: u32, skew: u32| json!({ "bytes": hex(&bytes), "unix": unix, "skew": skew });
     for (comment, unix, skew) in [
-        ("as far ahead as clocks may differ", NOW - 300, 300),
-        ("two epochs ago, and clocks differ", NOW + 1_500, 300),
+        ("as far ahead as clocks may differ", UNIX - 300, 300),
+        ("two epochs ago, and clocks differ", UNIX + 1_500, 300),
         (
             "half an hour ahead where radio links are",
-            NOW - 1_800,
+            UNIX - 1_800,
             1_800,
         ),
     ] {
-        sheet.valid(comment, &["Edge"], at(unix, skew), is.clone())?;
+        sheet.valid(comment, "Edge", at(unix, skew), is.clone())?;
     }
     for (comment, unix, skew) in [
-        ("a second too far ahead", NOW - 301, 300),
-        ("a second too old", NOW + 1_501, 300),
-        ("an hour old", NOW + 3_600, 1_800),
+        ("a second too far ahead", UNIX - 301, 300),
+        ("a second too old", UNIX + 1_501, 300),
+        ("an hour old", UNIX + 3_600, 1_800),
         ("before there was time", 0, 300),
     ] {
-        sheet.dropped(comment, &["Stale"], at(unix, skew), STALE_BEAT)?;
+        sheet.dropped(comment, "Stale", at(unix, skew), STALE_BEAT)?;
     }
     let forged = flipped(&bytes, bytes.len() - 10, 1);
-    let ask = json!({ "bytes": hex(&forged), "unix": NOW + 9_999, "skew": 300 });
-    sheet.dropped("old and forged", &["Order"], ask, STALE_BEAT)
+    let ask = json!({ "bytes": hex(&forged), "unix": UNIX + 9_999, "skew": 300 });
+    sheet.dropped("old and forged", "Order", ask, STALE_BEAT)
 }

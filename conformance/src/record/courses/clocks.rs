@@ -1,134 +1,106 @@
-//! Wall clocks that step, or are not there.
+//! Wall clocks that jump or are missing.
 
-use anyhow::ensure;
+use anyhow::{Result, ensure};
+use serde_json::Value;
 
-use super::{Course, ENDS, SENDER, Seats, ends_in, lose_first, pair};
+use super::{Course, ENDS, SENDER, Seats, greeted, lose_first};
+use crate::craft::*;
 use crate::profile::Profile::Full;
-use crate::record::village::{Kind, UNIX, Village};
+use crate::record::village::Village;
 
 pub(super) const COURSES: &[Course] = &[
-    Course {
-        name: "clock-steps",
-        place: "conventions.md#time",
-        rules: &["CON-10"],
-        run: clock_steps,
-    },
-    Course {
-        name: "clock-goes-back",
-        place: "conventions.md#a-clock-that-is-wrong",
-        rules: &["CON-16", "DLV-3"],
-        run: clock_goes_back,
-    },
-    Course {
-        name: "clock-is-set-right",
-        place: "conventions.md#a-clock-that-is-wrong",
-        rules: &["CON-16", "SES-33"],
-        run: clock_is_set_right,
-    },
-    Course {
-        name: "recipient-is-ahead",
-        place: "conventions.md#a-clock-that-is-wrong",
-        rules: &["CON-15", "CON-16"],
-        run: recipient_is_ahead,
-    },
-    Course {
-        name: "clock-is-outvoted",
-        place: "conventions.md#a-clock-that-is-wrong",
-        rules: &["CON-15", "CON-17"],
-        run: clock_is_outvoted,
-    },
-    Course {
-        name: "recipient-has-no-clock",
-        place: "conventions.md#time",
-        rules: &["CON-11"],
-        run: recipient_has_no_clock,
-    },
+    ("clock-steps", clock_steps),
+    ("clock-goes-back", clock_goes_back),
+    ("clock-is-set-right", clock_is_set_right),
+    ("recipient-is-ahead", recipient_is_ahead),
+    ("clock-is-outvoted", clock_is_outvoted),
+    ("recipient-has-no-clock", recipient_has_no_clock),
 ];
 
-fn clock_steps(village: &mut Village) -> anyhow::Result<Seats> {
-    pair(village)?;
-    village.run(100)?;
-    lose_first(village, 1, 1);
-    let message = village.send(0, 1, b"timers do not move", None)?;
+fn clock_steps(village: &mut Village) -> Result<Seats> {
+    village.cites("conventions.md#time", &["CON-10"]);
+    greeted(village)?;
+    lose_first(village, SEAL, 1);
+    let message = village.send(0, 1, b"timers do not move")?;
     village.clock(0, 1_800_003_600)?;
     village.run(10_000)?;
-    ends_in(village, &message, "delivered")?;
+    village.ends_in(0, &message, "delivered")?;
     Ok(SENDER)
 }
 
-/// Back by an hour with nobody around: what was accepted lives no longer for it, and no shorter.
-fn clock_goes_back(village: &mut Village) -> anyhow::Result<Seats> {
-    village.add(Full, false)?;
-    village.add(Full, false)?;
-    let message = village.send(0, 1, b"an hour ago", Some(60_000))?;
+/// The clock of an isolated node goes back an hour. Its message's lifetime does not change.
+fn clock_goes_back(village: &mut Village) -> Result<Seats> {
+    village.cites("conventions.md#a-clock-that-is-wrong", &["CON-16", "DLV-3"]);
+    village.add(&[Full, Full])?;
+    let message = village.send_for(0, 1, b"an hour ago", 60_000)?;
     village.run(1_000)?;
     village.clock(0, UNIX - 3_600)?;
     village.run(350_000)?;
-    ensure!(village.states(0, &message)?.is_empty(), "ended early");
+    ensure!(village.states(0, &message).is_empty(), "ended early");
     village.run(20_000)?;
-    ends_in(village, &message, "expired")?;
+    village.ends_in(0, &message, "expired")?;
     Ok(SENDER)
 }
 
-/// The sender's machine started two days behind. Its clock is set right before anybody is there.
-fn clock_is_set_right(village: &mut Village) -> anyhow::Result<Seats> {
-    village.add(Full, false)?;
-    village.add(Full, false)?;
+/// The sender's clock starts two days behind, and is corrected before it has a link.
+fn clock_is_set_right(village: &mut Village) -> Result<Seats> {
+    village.cites(
+        "conventions.md#a-clock-that-is-wrong",
+        &["CON-16", "SES-33"],
+    );
+    village.add(&[Full, Full])?;
     village.clock(0, UNIX - 2 * 86_400)?;
-    let message = village.send(0, 1, b"from the past", None)?;
+    let message = village.send(0, 1, b"from the past")?;
     village.run(10_000)?;
     village.clock(0, UNIX + 10)?;
     village.run(1_000)?;
     village.join(1, 0)?;
     village.run(5_000)?;
-    ends_in(village, &message, "delivered")?;
+    village.ends_in(0, &message, "delivered")?;
     Ok(ENDS)
 }
 
-/// The recipient believes it is two days later: who has dialled it and knows nobody else goes by that.
-fn recipient_is_ahead(village: &mut Village) -> anyhow::Result<Seats> {
-    pair(village)?;
-    village.run(100)?;
+/// The recipient's clock is two days ahead. A node that dialled only this peer adopts its time.
+fn recipient_is_ahead(village: &mut Village) -> Result<Seats> {
+    village.cites(
+        "conventions.md#a-clock-that-is-wrong",
+        &["CON-15", "CON-16"],
+    );
+    greeted(village)?;
     village.clock(1, UNIX + 2 * 86_400)?;
     village.run(100)?;
-    let message = village.send(0, 1, b"are you from the future?", None)?;
-    village.run(5_000)?;
-    ends_in(village, &message, "delivered")?;
-    ensure!(village.delivered(1)? == 1 && village.dropped(1, 20)? == 0);
+    village.deliver(0, 1, b"are you from the future?", 5_000)?;
+    ensure!(village.delivered(1) == 1 && village.dropped(1, EXPIRED) == 0);
     Ok(ENDS)
 }
 
-/// Twelve minutes ahead, and dialled by two whose clocks agree: it goes by theirs, and says that of its own.
-fn clock_is_outvoted(village: &mut Village) -> anyhow::Result<Seats> {
-    for _ in 0..3 {
-        village.add(Full, false)?;
-    }
+/// A node is twelve minutes ahead. Two peers whose clocks agree dial it, and it adopts their time.
+fn clock_is_outvoted(village: &mut Village) -> Result<Seats> {
+    village.cites(
+        "conventions.md#a-clock-that-is-wrong",
+        &["CON-15", "CON-17"],
+    );
+    village.add(&[Full; 3])?;
     village.clock(0, UNIX + 720)?;
     village.join(1, 0)?;
     village.join(2, 0)?;
     village.run(1_000)?;
-    let message = village.send(0, 1, b"so late already?", None)?;
-    village.run(5_000)?;
-    ends_in(village, &message, "delivered")?;
-    ensure!(village.dropped(1, 21)? == 0);
+    village.deliver(0, 1, b"so late already?", 5_000)?;
+    ensure!(village.dropped(1, EXPIRY_TOO_FAR) == 0);
     Ok(ENDS)
 }
 
-/// The recipient does not know the time: it takes what comes, and sends once it does.
-fn recipient_has_no_clock(village: &mut Village) -> anyhow::Result<Seats> {
+/// A node without wall time receives messages. It can send once it knows the time.
+fn recipient_has_no_clock(village: &mut Village) -> Result<Seats> {
+    village.cites("conventions.md#time", &["CON-11"]);
     for _ in 0..2 {
-        village.settle(Kind {
-            clock: false,
-            ..Kind::of(Full)
-        })?;
+        village.add_with(Full, "/unix", Value::Null)?;
     }
     // They greet each other before either knows, so that nobody learns it from a HELLO (CON-12).
     village.join(0, 1)?;
     village.run(100)?;
     village.clock(0, UNIX)?;
-    let message = village.send(0, 1, b"what time is it?", None)?;
-    village.run(2_000)?;
-    ends_in(village, &message, "delivered")?;
+    village.deliver(0, 1, b"what time is it?", 2_000)?;
     ensure!(
         village.try_send(1, 0, b"no idea", None)?.is_none(),
         "sent without a clock"
@@ -136,6 +108,6 @@ fn recipient_has_no_clock(village: &mut Village) -> anyhow::Result<Seats> {
     village.clock(1, UNIX + 2)?;
     ensure!(village.try_send(1, 0, b"two seconds past", None)?.is_some());
     village.run(2_000)?;
-    ensure!(village.delivered(0)? == 1);
+    ensure!(village.delivered(0) == 1);
     Ok(ENDS)
 }

@@ -1,12 +1,12 @@
-//! The behaviours that are recorded. Each says what has to come of it, so that a change of the reference
-//! that breaks it is no new recording.
+//! Courses: scenarios in a small network. Each asserts its outcome, so a regression in the
+//! reference cannot become the new recording.
 //!
 //! | file | subject |
 //! |---|---|
 //! | `ends.rs` | two nodes and what becomes of a message between them |
-//! | `sessions.rs`, `renewal.rs` | handshakes and sessions; new ones for old ones |
-//! | `relays.rs`, `asking.rs` | over relays; which way |
-//! | `meeting.rs` | ends that meet after they talked over a relay |
+//! | `sessions.rs`, `renewal.rs` | handshakes and sessions; their renewal |
+//! | `relays.rs`, `asking.rs` | relays; finding routes |
+//! | `meeting.rs` | introductions |
 //! | `full.rs` | tables at their capacity |
 //! | `restarts.rs`, `clocks.rs` | restarts, wall clocks |
 
@@ -20,13 +20,15 @@ mod renewal;
 mod restarts;
 mod sessions;
 
-use anyhow::ensure;
+use anyhow::{Result, ensure};
+use serde_json::{Value, json};
 
-use super::village::{Kind, Village};
+use super::village::Village;
+use crate::craft::*;
 use crate::profile::Profile::{Full, Leaf, Relay};
 use crate::transcript::{Transcript, without_idle_ticks};
 
-/// The seats that are written down.
+/// The nodes whose transcripts are kept, with their roles.
 type Seats = &'static [(usize, &'static str)];
 
 const ENDS: Seats = &[(0, "sender"), (1, "recipient")];
@@ -34,16 +36,10 @@ const SENDER: Seats = &[(0, "sender")];
 const RECIPIENT: Seats = &[(1, "recipient")];
 const ALL: Seats = &[(0, "sender"), (1, "relay"), (2, "recipient")];
 
-/// A behaviour.
-struct Course {
-    name: &'static str,
-    /// Chapter and heading.
-    place: &'static str,
-    rules: &'static [&'static str],
-    run: fn(&mut Village) -> anyhow::Result<Seats>,
-}
+/// The name, which also seeds the course, and what happens.
+type Course = (&'static str, fn(&mut Village) -> Result<Seats>);
 
-pub(super) fn all() -> anyhow::Result<Vec<(String, Transcript)>> {
+pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
     let files = [
         ends::COURSES,
         sessions::COURSES,
@@ -59,105 +55,93 @@ pub(super) fn all() -> anyhow::Result<Vec<(String, Transcript)>> {
     for course in files.into_iter().flatten() {
         match record(course) {
             Ok(recorded) => all.extend(recorded),
-            Err(error) => wrong.push(format!("{}: {error:#}", course.name)),
+            Err(error) => wrong.push(format!("{}: {error:#}", course.0)),
         }
     }
     ensure!(wrong.is_empty(), "{}", wrong.join("\n"));
     Ok(all)
 }
 
-/// All seats of one course, by file name.
-fn record(course: &Course) -> anyhow::Result<Vec<(String, Transcript)>> {
-    let mut village = Village::new(course.name);
-    let seats = (course.run)(&mut village)?;
-    let words = course.name.replace('-', " ");
-    let courses = village.courses(&words, (course.place, course.rules), seats)?;
-    let named = courses.into_iter().map(|transcript| {
-        let seat = transcript.seat.replace(' ', "-");
-        let name = format!("{}.{seat}", course.name);
-        (name, without_idle_ticks(transcript))
+/// The transcripts of one course, each with its file name.
+fn record((name, run): &Course) -> Result<Vec<(String, Transcript)>> {
+    let mut village = Village::new(name);
+    let named = run(&mut village)?.iter().map(|(at, seat)| {
+        let transcript = without_idle_ticks(village.transcript(*at, seat)?);
+        Ok((format!("{name}.{}", seat.replace(' ', "-")), transcript))
     });
-    Ok(named.collect())
+    named.collect()
 }
 
 /// Two full nodes with a link.
-fn pair(village: &mut Village) -> anyhow::Result<()> {
-    village.add(Full, false)?;
-    village.add(Full, false)?;
+fn pair(village: &mut Village) -> Result<()> {
+    village.add(&[Full, Full])?;
     village.join(0, 1)
 }
 
-fn ends_in(village: &mut Village, message: &str, state: &str) -> anyhow::Result<()> {
-    ends_at(village, 0, message, state)
-}
-
-/// The same for a message of any node.
-fn ends_at(village: &mut Village, from: usize, message: &str, state: &str) -> anyhow::Result<()> {
-    let states = village.states(from, message)?;
-    ensure!(
-        states.last().is_some_and(|last| last == state),
-        "{states:?}"
-    );
-    Ok(())
-}
-
-/// A first message that arrives, with the answer to its handshake.
-fn met(village: &mut Village) -> anyhow::Result<()> {
+/// A pair that has exchanged HELLOs.
+fn greeted(village: &mut Village) -> Result<()> {
     pair(village)?;
-    let message = village.send(0, 1, b"hello", None)?;
-    village.run(2_000)?;
-    ends_in(village, &message, "delivered")
+    village.run(100)
 }
 
-/// Whether a datagram has an envelope of this kind in its first frame.
-fn is_kind(bytes: &[u8], kind: u8) -> bool {
-    bytes.first() == Some(&2) && bytes.get(5).is_some_and(|vt| vt & 15 == kind)
-}
-
-/// Whether a datagram has an envelope of this kind anywhere.
-fn has_kind(bytes: &[u8], kind: u8) -> bool {
-    let mut rest = bytes;
-    while let Some(([_, low, high], more)) = rest.split_first_chunk::<3>() {
-        if is_kind(rest, kind) {
-            return true;
-        }
-        let len = usize::from(u16::from_le_bytes([*low, *high]));
-        rest = more.get(len..).unwrap_or_default();
+/// Node 0 sends `count` messages of `len` bytes, `ms` milliseconds apart.
+fn series(village: &mut Village, to: usize, count: u8, len: usize, ms: u64) -> Result<Vec<String>> {
+    let mut sent = Vec::new();
+    for number in 0..count {
+        sent.push(village.send(0, to, &vec![number; len])?);
+        village.run(ms)?;
     }
-    false
+    Ok(sent)
+}
+
+fn all_delivered(village: &Village, sent: &[String]) -> Result<()> {
+    sent.iter()
+        .try_for_each(|message| village.ends_in(0, message, "delivered"))
+}
+
+/// A pair that has delivered a first message and started a session.
+fn met(village: &mut Village) -> Result<()> {
+    pair(village)?;
+    village.deliver(0, 1, b"hello", 2_000).map(drop)
+}
+
+/// The position of the first frame of a datagram that has an envelope of this kind.
+fn position(bytes: &[u8], kind: u8) -> Option<usize> {
+    split_frames(bytes).position(|(ftype, it)| ftype == ENVELOPE && unframed(it, kind).is_some())
+}
+
+fn has_kind(bytes: &[u8], kind: u8) -> bool {
+    position(bytes, kind).is_some()
 }
 
 /// Loses the first `count` datagrams with an envelope of a kind.
 fn lose_first(village: &mut Village, kind: u8, count: u32) {
     let mut left = count;
     village.lose(move |_, _, bytes| {
-        let hit = left > 0 && is_kind(bytes, kind);
+        let hit = left > 0 && position(bytes, kind) == Some(0);
         left -= u32::from(hit);
         hit
     });
 }
 
 /// A leaf, a relay, another leaf.
-fn chain(village: &mut Village) -> anyhow::Result<()> {
-    chain_over(village, Kind::of(Relay))
+fn chain(village: &mut Village) -> Result<()> {
+    chain_over(village, json!({}))
 }
 
-/// The same, over a relay of this kind.
-fn chain_over(village: &mut Village, relay: Kind) -> anyhow::Result<()> {
-    village.add(Leaf, false)?;
-    village.settle(relay)?;
-    village.add(Leaf, false)?;
+/// A chain whose relay has these table capacities.
+fn chain_over(village: &mut Village, limits: Value) -> Result<()> {
+    village.add(&[Leaf])?;
+    village.add_with(Relay, "/config/limits", limits)?;
+    village.add(&[Leaf])?;
     village.join(0, 1)?;
     village.join(2, 1)?;
     village.run(200)
 }
 
 /// Two relays, both with a link to the recipient.
-fn two_ways(village: &mut Village) -> anyhow::Result<()> {
-    village.add(Leaf, false)?;
-    village.add(Relay, false)?;
-    village.add(Leaf, false)?;
-    village.add(Relay, false)?;
+fn two_ways(village: &mut Village) -> Result<()> {
+    village.add(&[Leaf, Relay, Leaf, Relay])?;
     for relay in [1, 3] {
         village.join(0, relay)?;
         village.join(2, relay)?;

@@ -1,192 +1,155 @@
-//! The applications beside the nodes: what they send and take, and what they saw.
+//! The applications of the nodes: what they send, confirm and see.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Context;
-use data_encoding::HEXLOWER;
+use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 
 use super::Village;
+use crate::craft::*;
+use crate::transcript::Outputs;
 
-/// A message as both ends know it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::record) struct Letter {
-    pub(in crate::record) from: String,
-    pub(in crate::record) to: String,
-    pub(in crate::record) payload: String,
-}
+/// A message as both ends know it: the sender's key, the recipient's key and the payload, in hex.
+pub(crate) type Letter = [String; 3];
 
 fn text(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
 
 impl Village {
-    /// A node's public key.
-    pub(in crate::record) fn pk(&mut self, at: usize) -> anyhow::Result<String> {
-        Ok(self.house(at)?.pk.clone())
+    pub(crate) fn pk(&self, at: usize) -> &str {
+        &self.houses[at].node.pk
     }
 
-    /// Whether a node's application takes what it is given.
-    pub(in crate::record) fn takes(&mut self, at: usize, takes: bool) -> anyhow::Result<()> {
-        self.house(at)?.takes = takes;
-        Ok(())
+    /// Sets whether an application confirms the messages that it gets.
+    pub(crate) fn confirms(&mut self, at: usize, confirms: bool) {
+        self.houses[at].confirms = confirms;
     }
 
-    /// A node's application takes everything it was given, and all that comes.
-    pub(in crate::record) fn take(&mut self, at: usize) -> anyhow::Result<()> {
-        self.takes(at, true)?;
-        let seen = self.house(at)?.seen.clone();
-        for given in seen.iter().filter(|it| it["is"] == "deliver") {
-            let taken =
-                json!({ "is": "taken", "from": given["from"], "message": given["message"] });
-            self.input(at, taken)?;
+    /// An application confirms all messages so far, and all later ones.
+    pub(crate) fn confirm_all(&mut self, at: usize) -> Result<()> {
+        self.confirms(at, true);
+        for given in Vec::from_iter(self.seen(at, "deliver").cloned()) {
+            self.input(at, input::confirm(&given["from"], &given["message"]))?;
         }
         Ok(())
     }
 
-    /// An application wants to send, and may be refused. Answers with the message's id.
-    pub(in crate::record) fn try_send(
+    /// Returns the id of the message, or `None` if the node refuses it.
+    pub(crate) fn try_send(
         &mut self,
         from: usize,
         to: usize,
         payload: &[u8],
         lifetime: Option<u64>,
-    ) -> anyhow::Result<Option<String>> {
-        let pk = self.house(to)?.pk.clone();
-        let send = json!({
-            "is": "send", "to": pk, "payload": HEXLOWER.encode(payload), "lifetime": lifetime, "class": 2,
-        });
-        let reply = self.input(from, send)?;
+    ) -> Result<Option<String>> {
+        let reply = self.input(from, input::send(self.pk(to), payload, lifetime))?;
         Ok(reply["message"].as_str().map(str::to_owned))
     }
 
-    /// An application sends. Answers with the message's id.
-    pub(in crate::record) fn send(
+    /// Returns the id of the message.
+    pub(crate) fn send(&mut self, from: usize, to: usize, payload: &[u8]) -> Result<String> {
+        let id = self.try_send(from, to, payload, None)?;
+        id.context("the message was refused")
+    }
+
+    /// Sends a message that lives for `ms` milliseconds.
+    pub(crate) fn send_for(
         &mut self,
         from: usize,
         to: usize,
         payload: &[u8],
-        lifetime: Option<u64>,
-    ) -> anyhow::Result<String> {
-        let id = self.try_send(from, to, payload, lifetime)?;
+        ms: u64,
+    ) -> Result<String> {
+        let id = self.try_send(from, to, payload, Some(ms))?;
         id.context("the message was refused")
     }
 
-    /// An application sends with a priority of its own.
-    pub(in crate::record) fn send_as(
+    /// Sends a message, runs for `ms` milliseconds, and checks that it was delivered.
+    pub(crate) fn deliver(
         &mut self,
-        (from, to): (usize, usize),
+        from: usize,
+        to: usize,
         payload: &[u8],
-        class: u8,
-    ) -> anyhow::Result<()> {
-        let pk = self.house(to)?.pk.clone();
-        let send = json!({
-            "is": "send", "to": pk, "payload": HEXLOWER.encode(payload), "lifetime": null, "class": class,
-        });
-        self.input(from, send)?;
-        Ok(())
+        ms: u64,
+    ) -> Result<String> {
+        let message = self.send(from, to, payload)?;
+        self.run(ms)?;
+        self.ends_in(from, &message, "delivered").map(|()| message)
     }
 
-    /// An application shows what it was given last, if anything.
-    pub(in crate::record) fn read(&mut self, at: usize) -> anyhow::Result<()> {
-        let seen = self.house(at)?.seen.iter().rev();
-        let last = seen.clone().find(|it| it["is"] == "deliver").cloned();
-        let Some(last) = last else {
+    /// An application marks its latest message as read, if it has one.
+    pub(crate) fn read(&mut self, at: usize) -> Result<()> {
+        let Some(last) = self.seen(at, "deliver").last() else {
             return Ok(());
         };
         let read = json!({ "is": "read", "from": last["from"], "message": last["message"] });
-        self.input(at, read)?;
-        Ok(())
+        self.input(at, read).map(drop)
     }
 
-    /// A node's wall clock is set.
-    pub(in crate::record) fn clock(&mut self, at: usize, unix: u64) -> anyhow::Result<()> {
-        self.input(at, json!({ "is": "clock", "unix": unix }))?;
-        Ok(())
+    /// Sets a node's wall clock.
+    pub(crate) fn clock(&mut self, at: usize, unix: u32) -> Result<()> {
+        self.input(at, json!({ "is": "clock", "unix": unix }))
+            .map(drop)
     }
 
-    /// The states a message went through at its sender.
-    pub(in crate::record) fn states(
-        &mut self,
-        at: usize,
-        message: &str,
-    ) -> anyhow::Result<Vec<String>> {
-        let seen = self.house(at)?.seen.iter();
-        let states = seen.filter(|it| it["is"] == "state" && it["message"] == message);
-        Ok(states
-            .filter_map(|it| it["state"].as_str().map(str::to_owned))
-            .collect())
+    /// A node's outputs of one kind, in order.
+    pub(crate) fn seen(&self, at: usize, is: &'static str) -> impl Iterator<Item = &Value> {
+        self.houses[at].seen.iter().filter(move |it| it["is"] == is)
     }
 
-    /// How many messages an application was given.
-    pub(in crate::record) fn delivered(&mut self, at: usize) -> anyhow::Result<usize> {
+    pub(crate) fn saw(&self, at: usize, is: &'static str) -> usize {
+        self.seen(at, is).count()
+    }
+
+    /// How many messages an application got.
+    pub(crate) fn delivered(&self, at: usize) -> usize {
         self.saw(at, "deliver")
     }
 
-    /// How often a node put out something of this kind.
-    pub(in crate::record) fn saw(&mut self, at: usize, is: &str) -> anyhow::Result<usize> {
-        let seen = self.house(at)?.seen.iter();
-        Ok(seen.filter(|it| it["is"] == is).count())
+    /// The states that a message went through at its sender.
+    pub(crate) fn states(&self, at: usize, message: &str) -> Vec<&str> {
+        let states = self.seen(at, "state").filter(|it| it["message"] == message);
+        states.filter_map(|it| it["state"].as_str()).collect()
     }
 
-    /// How often a node counted a drop under this number.
-    pub(in crate::record) fn dropped(&mut self, at: usize, number: u8) -> anyhow::Result<usize> {
-        let drops = self.house(at)?.steps.iter().flat_map(|step| &step.drops);
-        Ok(drops.filter(|it| **it == number).count())
+    /// Checks the latest state of a message.
+    pub(crate) fn ends_in(&self, from: usize, message: &str, state: &str) -> Result<()> {
+        let states = self.states(from, message);
+        ensure!(states.last() == Some(&state), "{states:?}");
+        Ok(())
     }
 
-    /// The messages a node's application took.
-    pub(in crate::record) fn taken(&mut self, at: usize) -> anyhow::Result<Vec<Letter>> {
-        let house = self.house(at)?;
-        let inputs = house.steps.iter().filter_map(|step| step.input.as_ref());
-        let taken: BTreeSet<(String, String)> = inputs
-            .filter(|it| it["is"] == "taken")
-            .map(|it| (text(&it["from"]), text(&it["message"])))
-            .collect();
-        let given: BTreeMap<(String, String), String> = house
-            .seen
-            .iter()
-            .filter(|it| it["is"] == "deliver")
-            .map(|it| {
-                let id = (text(&it["from"]), text(&it["message"]));
-                (id, text(&it["payload"]))
-            })
-            .collect();
-        let letters = given.into_iter().filter(|(id, _)| taken.contains(id));
-        Ok(letters
-            .map(|((from, _), payload)| Letter {
-                from,
-                to: house.pk.clone(),
-                payload,
-            })
-            .collect())
+    /// How often a node counted this drop.
+    pub(crate) fn dropped(&self, at: usize, number: u8) -> usize {
+        let drops = self.houses[at].node.steps.iter().flat_map(|it| &it.drops);
+        drops.filter(|it| **it == number).count()
     }
 
-    /// The messages of a node's application that the node says are delivered.
-    pub(in crate::record) fn proven(&mut self, at: usize) -> anyhow::Result<Vec<Letter>> {
-        let house = self.house(at)?;
-        let proven: BTreeSet<String> = house
-            .seen
-            .iter()
-            .filter(|it| it["is"] == "state" && it["state"] == "delivered")
-            .map(|it| text(&it["message"]))
-            .collect();
-        let sent = house.steps.iter().filter_map(|step| {
-            let input = step.input.as_ref().filter(|it| it["is"] == "send")?;
-            let accepted = step.out.events.iter().find(|it| it["is"] == "accepted")?;
-            proven
-                .contains(&text(&accepted["message"]))
-                .then(|| Letter {
-                    from: house.pk.clone(),
-                    to: text(&input["to"]),
-                    payload: text(&input["payload"]),
-                })
+    /// A node's inputs of one kind, each with its outputs.
+    fn inputs(&self, at: usize, is: &str) -> impl Iterator<Item = (&Value, &Outputs)> {
+        let steps = self.houses[at].node.steps.iter();
+        let inputs = steps.filter_map(|it| Some((it.input.as_ref()?, &it.out)));
+        inputs.filter(move |(input, _)| input["is"] == is)
+    }
+
+    /// The messages that an application confirmed.
+    pub(crate) fn confirmed(&self, at: usize) -> Vec<Letter> {
+        let id = |it: &Value| (text(&it["from"]), text(&it["message"]));
+        let ids: BTreeSet<_> = self.inputs(at, "taken").map(|(it, _)| id(it)).collect();
+        let given: BTreeMap<_, _> = self.seen(at, "deliver").map(|it| (id(it), it)).collect();
+        let letter = |it: &Value| [text(&it["from"]), self.pk(at).into(), text(&it["payload"])];
+        let letters = ids.iter().filter_map(|id| Some(letter(given.get(id)?)));
+        letters.collect()
+    }
+
+    /// The messages that a sender reports as delivered.
+    pub(crate) fn proven(&self, at: usize) -> Vec<Letter> {
+        let letters = self.inputs(at, "send").filter_map(|(it, out)| {
+            let states = self.states(at, &text(&out.event("accepted")?["message"]));
+            let letter = [self.pk(at).into(), text(&it["to"]), text(&it["payload"])];
+            states.contains(&"delivered").then_some(letter)
         });
-        Ok(sent.collect())
-    }
-
-    /// Everything a node put out for its application and driver, in order.
-    pub(in crate::record) fn seen(&mut self, at: usize) -> anyhow::Result<&[Value]> {
-        Ok(&self.house(at)?.seen)
+        letters.collect()
     }
 }

@@ -1,13 +1,12 @@
-//! Links between nodes, what they dial, and what becomes of datagrams on the way.
+//! Links, dials, delay and loss.
 
-use anyhow::Context;
-use data_encoding::HEXLOWER;
+use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
 use super::{DELAY, Village};
+use crate::craft::*;
 
-/// What becomes of a datagram from one node to another: how long it is under way, or nothing when it is
-/// lost.
+/// Maps sender, receiver and datagram to a delay, or to `None` if the datagram is lost.
 pub(super) type Weather = Box<dyn FnMut(usize, usize, &[u8]) -> Option<u64>>;
 
 /// How long a dial takes.
@@ -32,19 +31,16 @@ fn address(at: usize) -> Value {
 }
 
 impl Village {
-    /// A link between two nodes, up at both ends now; the first one dialled.
-    pub(in crate::record) fn join(&mut self, a: usize, b: usize) -> anyhow::Result<()> {
-        let (at_a, at_b) = (self.house(a)?.next_link, self.house(b)?.next_link);
-        self.house(a)?.next_link += 1;
-        self.house(b)?.next_link += 1;
+    /// Connects two nodes. `a` is the one that dialled.
+    pub(crate) fn join(&mut self, a: usize, b: usize) -> Result<()> {
+        let (at_a, at_b) = (self.houses[a].next_link, self.houses[b].next_link);
+        self.houses[a].next_link += 1;
+        self.houses[b].next_link += 1;
         let link = |id, peer, there| Link { id, peer, there };
-        self.house(a)?.links.push(link(at_a, b, at_b));
-        self.house(b)?.links.push(link(at_b, a, at_a));
+        self.houses[a].links.push(link(at_a, b, at_b));
+        self.houses[b].links.push(link(at_b, a, at_a));
         for (here, there, link, dialed) in [(a, b, at_a, true), (b, a, at_b, false)] {
-            let pk = self.house(there)?.pk.clone();
-            let mut up = json!({
-                "is": "up", "link": link, "pk": pk, "mtu": 1_200, "maxFrame": self.frame, "dialed": dialed,
-            });
+            let mut up = input::up(link, self.pk(there), self.frame, dialed);
             if self.dials.is_some() {
                 up["observed"] = address(there);
             }
@@ -53,73 +49,55 @@ impl Village {
         Ok(())
     }
 
-    /// A link between two nodes, where there is none.
-    pub(in crate::record) fn join_once(&mut self, a: usize, b: usize) -> anyhow::Result<()> {
-        if self.joined(a, b)? > 0 {
-            return Ok(());
-        }
-        self.join(a, b)
+    /// The number of links between two nodes.
+    pub(crate) fn joined(&self, a: usize, b: usize) -> usize {
+        let links = self.houses[a].links.iter();
+        links.filter(|it| it.peer == b).count()
     }
 
-    /// How many links there are between two nodes.
-    pub(in crate::record) fn joined(&mut self, a: usize, b: usize) -> anyhow::Result<usize> {
-        Ok(self
-            .house(a)?
-            .links
-            .iter()
-            .filter(|it| it.peer == b)
-            .count())
-    }
-
-    /// The links between two nodes are gone, at both ends.
-    pub(in crate::record) fn part(&mut self, a: usize, b: usize) -> anyhow::Result<()> {
+    /// Takes down all links between two nodes.
+    pub(crate) fn part(&mut self, a: usize, b: usize) -> Result<()> {
         for (here, there) in [(a, b), (b, a)] {
-            let links = &mut self.house(here)?.links;
-            let gone: Vec<u32> = links
-                .iter()
-                .filter(|it| it.peer == there)
-                .map(|it| it.id)
-                .collect();
-            links.retain(|it| it.peer != there);
-            for link in gone {
-                self.input(here, json!({ "is": "down", "link": link }))?;
+            let links = &mut self.houses[here].links;
+            for link in Vec::from_iter(links.extract_if(.., |it| it.peer == there)) {
+                self.input(here, input::link(link.id, "down"))?;
             }
         }
         Ok(())
     }
 
-    /// One end of a link takes no more for now (`blocked`), or again (`writable`).
-    pub(in crate::record) fn flow(&mut self, a: usize, b: usize, is: &str) -> anyhow::Result<()> {
-        let links = &self.house(a)?.links;
+    /// Makes `a`'s end of a link `blocked` or `writable`.
+    pub(crate) fn flow(&mut self, a: usize, b: usize, is: &str) -> Result<()> {
+        let links = &self.houses[a].links;
         let link = links.iter().find(|it| it.peer == b).context("no link")?.id;
-        self.input(a, json!({ "is": is, "link": link }))?;
+        self.input(a, input::link(link, is))?;
         Ok(())
     }
 
     /// From here on nodes know their own address and the ones they see, and dials succeed, or fail.
-    pub(in crate::record) const fn dials(&mut self, succeed: bool) {
+    pub(crate) const fn dials(&mut self, succeed: bool) {
         self.dials = Some(succeed);
     }
 
     /// A node is told by its driver where it can be dialled.
-    pub(in crate::record) fn knows_its_address(&mut self, at: usize) -> anyhow::Result<()> {
+    pub(crate) fn knows_its_address(&mut self, at: usize) -> Result<()> {
         let list = json!({ "is": "candidates", "candidates": [address(at)] });
         self.input(at, list)?;
         Ok(())
     }
 
-    /// From here on links carry frames of so many bytes.
-    pub(in crate::record) const fn frames(&mut self, longest: u32) {
+    /// Sets the frame limit of new links.
+    pub(crate) const fn frames(&mut self, longest: u32) {
         self.frame = longest;
     }
 
     /// From here on every datagram arrives twice.
-    pub(in crate::record) const fn twice(&mut self) {
+    pub(crate) const fn twice(&mut self) {
         self.copies = 2;
     }
 
     /// From here on datagrams take as long as this says, or are lost.
-    pub(in crate::record) fn weather(
+    pub(crate) fn weather(
         &mut self,
         rule: impl FnMut(usize, usize, &[u8]) -> Option<u64> + 'static,
     ) {
@@ -127,29 +105,25 @@ impl Village {
     }
 
     /// From here on datagrams are lost by this rule.
-    pub(in crate::record) fn lose(
-        &mut self,
-        mut rule: impl FnMut(usize, usize, &[u8]) -> bool + 'static,
-    ) {
+    pub(crate) fn lose(&mut self, mut rule: impl FnMut(usize, usize, &[u8]) -> bool + 'static) {
         self.weather(move |from, to, bytes| (!rule(from, to, bytes)).then_some(DELAY));
     }
 
     /// Nothing is lost any more.
-    pub(in crate::record) fn lose_nothing(&mut self) {
+    pub(crate) fn lose_nothing(&mut self) {
         self.weather = calm();
     }
 
-    pub(super) fn transmit(&mut self, at: usize, output: &Value) -> anyhow::Result<()> {
+    pub(super) fn transmit(&mut self, at: usize, output: &Value) -> Result<()> {
         let id = output["link"].as_u64().context("no link")?;
-        let links = &self.house(at)?.links;
+        let links = &self.houses[at].links;
         let known = links.iter().find(|it| u64::from(it.id) == id).copied();
         let Some(link) = known else {
             return Ok(());
         };
-        let bytes = output["bytes"].as_str().context("no bytes")?;
-        let raw = HEXLOWER.decode(bytes.as_bytes())?;
+        let raw = unhex(&output["bytes"])?;
         if let Some(delay) = (self.weather)(at, link.peer, &raw) {
-            let datagram = json!({ "is": "datagram", "link": link.there, "bytes": bytes });
+            let datagram = input::datagram(link.there, &raw);
             for copy in 0..self.copies {
                 self.later(delay + 7 * copy, link.peer, datagram.clone());
             }
@@ -157,43 +131,38 @@ impl Village {
         Ok(())
     }
 
-    pub(super) fn dialled(&mut self, at: usize, output: &Value) -> anyhow::Result<()> {
-        let Some(succeeds) = self.dials else {
-            return Ok(());
-        };
-        let is = if succeeds { "join" } else { "dialFailed" };
-        self.later(DIALS, at, json!({ "is": is, "pk": output["pk"] }));
-        Ok(())
+    pub(super) fn dialled(&mut self, at: usize, output: &Value) {
+        if let Some(succeeds) = self.dials {
+            let is = if succeeds { "join" } else { "dialFailed" };
+            self.later(DIALS, at, json!({ "is": is, "pk": output["pk"] }));
+        }
     }
 
     /// A node closed a link: its other end hears of it.
-    pub(super) fn closed(&mut self, at: usize, output: &Value) -> anyhow::Result<()> {
+    pub(super) fn closed(&mut self, at: usize, output: &Value) -> Result<()> {
         let id = output["link"].as_u64().context("no link")?;
-        let links = &mut self.house(at)?.links;
+        let links = &mut self.houses[at].links;
         let place = links.iter().position(|it| u64::from(it.id) == id);
         if let Some(place) = place {
             let link = links.remove(place);
-            let gone = json!({ "is": "down", "link": link.there });
+            let gone = input::link(link.there, "down");
             self.later(DELAY, link.peer, gone);
         }
         Ok(())
     }
 
-    /// What was to come comes now, unless its link is gone meanwhile.
-    pub(super) fn happen(&mut self, at: usize, input: Value) -> anyhow::Result<()> {
-        let up = |link: &Value| {
-            let links = self.houses.get(at).map(|house| &house.links);
-            links.is_some_and(|links| links.iter().any(|it| *link == it.id))
-        };
+    /// Feeds a scheduled input, unless its link has gone down.
+    pub(super) fn happen(&mut self, at: usize, input: Value) -> Result<()> {
+        let up = |link: &Value| self.houses[at].links.iter().any(|it| *link == it.id);
         match input["is"].as_str() {
             Some("join") => {
                 let pk = input["pk"].as_str().unwrap_or_default();
-                let other = self.houses.iter().position(|house| house.pk == pk);
+                let other = self.houses.iter().position(|house| house.node.pk == pk);
                 self.join(at, other.context("a dial to nobody")?)
             }
             Some("datagram") if !up(&input["link"]) => Ok(()),
             Some("down") => {
-                let links = &mut self.house(at)?.links;
+                let links = &mut self.houses[at].links;
                 links.retain(|it| input["link"] != it.id);
                 self.input(at, input).map(|_| ())
             }

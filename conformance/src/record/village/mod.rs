@@ -1,10 +1,9 @@
-//! A few nodes, links between them, and a clock. Everything is a function of the village's name and of
-//! what its nodes answer.
+//! A small simulated network. A run depends only on its name and on the nodes' replies.
 //!
 //! | file | subject |
 //! |---|---|
 //! | `mod.rs` | nodes, time, what becomes of outputs |
-//! | `links.rs` | links, dials, the weather |
+//! | `links.rs` | links, dials, delay and loss |
 //! | `app.rs` | applications, wall clocks, what they saw |
 //! | `restart.rs` | nodes that restart |
 
@@ -14,70 +13,30 @@ mod restart;
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context, bail, ensure};
-use data_encoding::HEXLOWER;
+use anyhow::{Context, Result, bail, ensure};
 use rand_chacha::ChaCha8Rng;
-use rand_core::{Rng, SeedableRng};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::player::Player;
-use crate::cases::request;
+use super::recording::{Recording, Title, answered};
+use crate::craft::*;
 use crate::profile::Profile;
-use crate::transcript::{Seat, Step, Stepped, Stuck, Transcript, ask, drawn, step};
+use crate::profile::Profile::Full;
+use crate::transcript::{Transcript, drawn, step};
 use links::{Link, Weather};
 
 pub(super) use app::Letter;
 
-/// Wall time at the start.
-pub(super) const UNIX: u64 = 1_800_000_000;
-/// The start of every clock.
-const START: u64 = 1_000;
 /// How long a packet is under way.
 pub(super) const DELAY: u64 = 20;
-/// How long an application takes to be safe with a message.
-const TAKES: u64 = 5;
-
-/// What a node is like.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Kind {
-    pub(super) profile: Profile,
-    pub(super) durable: bool,
-    /// Whether it is told the wall time at its start.
-    pub(super) clock: bool,
-    /// Capacities, where they are not a desktop's.
-    pub(super) limits: &'static [(&'static str, u32)],
-}
-
-impl Kind {
-    /// A volatile node with a clock and large tables.
-    pub(super) const fn of(profile: Profile) -> Self {
-        Self {
-            profile,
-            durable: false,
-            clock: true,
-            limits: &[],
-        }
-    }
-
-    /// The same with small tables.
-    pub(super) const fn small(profile: Profile, limits: &'static [(&'static str, u32)]) -> Self {
-        Self {
-            limits,
-            ..Self::of(profile)
-        }
-    }
-}
+/// How long an application takes to confirm a message.
+const CONFIRMS: u64 = 5;
 
 struct House {
-    player: Player,
-    profile: Profile,
-    pk: String,
-    reset: Map<String, Value>,
+    node: Recording,
     links: Vec<Link>,
     next_link: u32,
-    wake: Option<u64>,
-    steps: Vec<Step>,
-    takes: bool,
+    confirms: bool,
     restarted: bool,
     /// The last copy of its disk.
     copy: Value,
@@ -87,6 +46,7 @@ struct House {
 
 /// Nodes with links between them.
 pub(super) struct Village {
+    title: Title,
     houses: Vec<House>,
     pub(super) now: u64,
     due: BTreeMap<(u64, u64), (usize, Value)>,
@@ -102,25 +62,15 @@ pub(super) struct Village {
     dials: Option<bool>,
 }
 
-fn answered<T>(done: Result<T, Stuck<crate::process::Fault>>) -> anyhow::Result<T> {
-    done.map_err(|stuck| match stuck {
-        Stuck::Fault(fault) => fault.into(),
-        Stuck::Answer(reply) => anyhow::anyhow!("no ordinary answer: {reply}"),
-    })
-}
-
 impl Village {
     pub(super) fn new(name: &str) -> Self {
-        let mut seed = [0x5E; 32];
-        for (to, from) in seed.iter_mut().zip(name.bytes()) {
-            *to = from;
-        }
         Self {
+            title: Title::new(name),
             houses: Vec::new(),
             now: START,
             due: BTreeMap::new(),
             number: 0,
-            rng: ChaCha8Rng::from_seed(seed),
+            rng: seeded(name, 0x5E),
             weather: links::calm(),
             copies: 1,
             frame: 65_538,
@@ -129,158 +79,94 @@ impl Village {
         }
     }
 
-    /// From here on steps keep all that might have been drawn: somebody else is to walk them too.
+    /// Keeps unused entropy in the steps, so that another implementation can replay them.
     pub(super) const fn keep_entropy(&mut self) {
         self.cuts = false;
     }
 
-    fn hex(&mut self, len: usize) -> String {
-        let mut bytes = vec![0; len];
-        self.rng.fill_bytes(&mut bytes);
-        HEXLOWER.encode(&bytes)
-    }
-
     fn entropy(&mut self) -> Value {
-        // Where everything is kept, everything may be sealed again at once.
+        // In random networks many messages may be sealed again in one step.
         let most = if self.cuts { 4 } else { 32 };
-        let mut list = |count: usize, len| (0..count).map(|_| self.hex(len)).collect::<Vec<_>>();
+        let mut list = |count, len| self.rng.hex_list(count, len);
         let (e, sid, id, nonce) = (list(most, 32), list(most, 4), list(2, 16), list(most, 4));
         json!({ "e": e, "sid": sid, "id": id, "nonce": nonce })
     }
 
-    /// Wall time now, in seconds.
-    const fn unix(&self) -> u64 {
-        UNIX + (self.now - START) / 1_000
+    /// Sets the section of the book and the rules that the course shows.
+    pub(super) const fn cites(&mut self, section: &'static str, rules: &'static [&str]) {
+        self.title.cites = (section, rules);
     }
 
-    /// A new node of the reference.
-    pub(super) fn add(&mut self, profile: Profile, durable: bool) -> anyhow::Result<usize> {
-        let kind = Kind {
-            durable,
-            ..Kind::of(profile)
-        };
-        self.settle(kind)
+    /// Adds volatile nodes that the reference plays. Nodes are numbered from 0.
+    pub(super) fn add(&mut self, profiles: &[Profile]) -> Result<()> {
+        profiles
+            .iter()
+            .try_for_each(|profile| self.seat(*profile, Player::reference()))
     }
 
-    /// A new node of the reference, of any kind.
-    pub(super) fn settle(&mut self, kind: Kind) -> anyhow::Result<usize> {
-        self.seat(kind, Player::reference())
+    /// Adds a node with one field of its `reset` changed.
+    pub(super) fn add_with(&mut self, profile: Profile, path: &str, value: Value) -> Result<()> {
+        let at = self.houses.len();
+        self.add(&[profile])?;
+        self.houses[at].node.set(path, value)
     }
 
-    /// A new node.
-    pub(super) fn seat(&mut self, kind: Kind, mut player: Player) -> anyhow::Result<usize> {
-        let limits: BTreeMap<&str, u32> = kind.limits.iter().copied().collect();
-        let config = json!({
-            "skew": 300, "durable": kind.durable, "maxEnvelope": null, "limits": limits,
-        });
-        let unix = kind.clock.then(|| self.unix());
-        let reset = json!({
-            "profile": kind.profile, "seed": self.hex(32), "now": self.now, "unix": unix,
-            "config": config,
-        });
-        let reset = reset.as_object().cloned().unwrap_or_default();
-        let reply = player.ask(&request("reset", &Value::Object(reset.clone())))?;
-        let pk = reply["pk"].as_str().with_context(|| reply.to_string())?;
+    /// Adds a node that has the same key as another one.
+    pub(super) fn twin(&mut self, of: usize) -> Result<()> {
+        self.add_with(Full, "/seed", self.houses[of].node.reset["seed"].clone())
+    }
+
+    pub(super) fn seat(&mut self, profile: Profile, player: Player) -> Result<()> {
+        let time = json!({ "now": self.now, "unix": unix_at(self.now) });
+        let reset = with(input::reset(profile, &self.rng.hex(32)), time);
         self.houses.push(House {
-            pk: pk.to_owned(),
-            player,
-            profile: kind.profile,
-            reset,
+            node: Recording::start(player, reset)?,
             links: Vec::new(),
             next_link: 1,
-            wake: None,
-            steps: Vec::new(),
-            takes: true,
+            confirms: true,
             restarted: false,
             copy: Value::Null,
             seen: Vec::new(),
         });
-        Ok(self.houses.len() - 1)
+        Ok(())
     }
 
-    /// One more node with the key of another one, and nothing else of it.
-    pub(super) fn twin(&mut self, of: usize) -> anyhow::Result<usize> {
-        let at = self.add(Profile::Full, false)?;
-        let seed = self.house(of)?.reset["seed"].clone();
-        let house = self.house(at)?;
-        house.reset.insert("seed".to_owned(), seed);
-        let reset = Value::Object(house.reset.clone());
-        answered(ask(&mut house.player, "reset", &reset))?;
-        let pk = self.house(of)?.pk.clone();
-        self.house(at)?.pk = pk;
-        Ok(at)
-    }
-
-    /// Everybody goes home.
+    /// Ends the network and returns its players.
     pub(super) fn leave(self) -> impl Iterator<Item = Player> {
-        self.houses.into_iter().map(|house| house.player)
-    }
-
-    fn house(&mut self, at: usize) -> anyhow::Result<&mut House> {
-        self.houses.get_mut(at).context("no such house")
+        self.houses.into_iter().map(|house| house.node.player)
     }
 
     /// One input of one node, now.
-    pub(super) fn input(&mut self, at: usize, input: Value) -> anyhow::Result<Value> {
-        let (now, entropy) = (self.now, self.entropy());
-        let cuts = self.cuts;
-        let house = self.house(at)?;
-        let done = answered(step(&mut house.player, now, &entropy, &input));
-        let Stepped {
-            out,
-            drops,
-            reply,
-            wake,
-            raw,
-            rest,
-        } = done.with_context(|| format!("node {at}, at {now} ms, {input}"))?;
-        house.wake = wake;
-        house.steps.push(Step {
-            now,
-            entropy: if cuts {
-                drawn(&entropy, &rest)
-            } else {
-                entropy
-            },
-            input: Some(input),
-            unix: None,
-            disk: None,
-            out,
-            drops,
-        });
-        for output in raw {
-            self.carry(at, &output)?;
+    pub(super) fn input(&mut self, at: usize, input: Value) -> Result<Value> {
+        let (now, mut entropy) = (self.now, self.entropy());
+        let node = &mut self.houses[at].node;
+        let done = answered(step(&mut node.player, now, &entropy, &input));
+        let done = done.with_context(|| format!("node {at}, at {now} ms, {input}"))?;
+        if self.cuts {
+            entropy = drawn(&entropy, &done.rest);
         }
-        Ok(reply)
+        node.wake = done.wake;
+        node.steps.push(done.recorded(now, entropy, input));
+        for output in done.raw {
+            self.carry(at, output)?;
+        }
+        Ok(done.reply)
     }
 
-    /// What becomes of an output.
-    fn carry(&mut self, at: usize, output: &Value) -> anyhow::Result<()> {
+    /// Acts on an output, as the node's driver and application would.
+    fn carry(&mut self, at: usize, output: Value) -> Result<()> {
         match output["is"].as_str() {
-            Some("transmit") => self.transmit(at, output),
-            Some("dial") => {
-                self.house(at)?.seen.push(output.clone());
-                self.dialled(at, output)
+            Some("transmit") => return self.transmit(at, &output),
+            Some("dial") => self.dialled(at, &output),
+            Some("close") => self.closed(at, &output)?,
+            Some("deliver") if self.houses[at].confirms => {
+                let confirm = input::confirm(&output["from"], &output["message"]);
+                self.later(CONFIRMS, at, confirm);
             }
-            Some("close") => {
-                self.house(at)?.seen.push(output.clone());
-                self.closed(at, output)
-            }
-            Some("deliver") => {
-                self.house(at)?.seen.push(output.clone());
-                if self.house(at)?.takes {
-                    let taken = json!({
-                        "is": "taken", "from": output["from"], "message": output["message"],
-                    });
-                    self.later(TAKES, at, taken);
-                }
-                Ok(())
-            }
-            Some(_) | None => {
-                self.house(at)?.seen.push(output.clone());
-                Ok(())
-            }
+            _ => {}
         }
+        self.houses[at].seen.push(output);
+        Ok(())
     }
 
     fn later(&mut self, after: u64, at: usize, input: Value) {
@@ -290,13 +176,13 @@ impl Village {
     }
 
     /// Time passes.
-    pub(super) fn run(&mut self, ms: u64) -> anyhow::Result<()> {
+    pub(super) fn run(&mut self, ms: u64) -> Result<()> {
         let end = self.now + ms;
         for _ in 0..20_000 {
             let event = self.due.first_key_value().map(|((at, _), _)| *at);
             let wakes = self.houses.iter().enumerate();
             let wake = wakes
-                .filter_map(|(at, house)| Some((house.wake?, at)))
+                .filter_map(|(at, house)| Some((house.node.wake?, at)))
                 .min();
             let next = [event, wake.map(|it| it.0)].into_iter().flatten().min();
             let Some(next) = next.filter(|next| *next <= end) else {
@@ -304,11 +190,9 @@ impl Village {
                 return Ok(());
             };
             self.now = self.now.max(next);
-            if let (Some((due, at)), true) =
-                (wake, event.is_none_or(|it| wake.is_some_and(|w| w.0 < it)))
-            {
-                self.input(at, json!({ "is": "tick" }))?;
-                let again = self.house(at)?.wake;
+            if let Some((due, at)) = wake.filter(|(due, _)| event.is_none_or(|it| *due < it)) {
+                self.input(at, input::tick())?;
+                let again = self.houses[at].node.wake;
                 ensure!(
                     again.is_none_or(|again| again > due),
                     "a tick at {due} changes nothing"
@@ -320,41 +204,7 @@ impl Village {
         bail!("no end")
     }
 
-    /// The courses of some of the nodes.
-    pub(super) fn courses(
-        &mut self,
-        name: &str,
-        (place, rules): (&str, &[&str]),
-        seats: &[(usize, &str)],
-    ) -> anyhow::Result<Vec<Transcript>> {
-        let mut all = Vec::new();
-        for (at, seat) in seats {
-            let house = self.house(*at)?;
-            let tables = house
-                .player
-                .ask(&request("inspect", &json!({ "what": "node" })))?;
-            let watched = ["outbox", "inbox", "forwards"];
-            let end = watched
-                .iter()
-                .map(|name| ((*name).to_owned(), tables["is"][*name].clone()));
-            all.push(Transcript {
-                addon: None,
-                watch: None,
-                name: name.to_owned(),
-                seat: (*seat).to_owned(),
-                spec_ref: place.to_owned(),
-                rules: rules.iter().map(|rule| (*rule).to_owned()).collect(),
-                profile: house.profile,
-                reset: house.reset.clone(),
-                steps: house.steps.clone(),
-                taken: house
-                    .steps
-                    .iter()
-                    .flat_map(|step| step.out.taken.clone())
-                    .collect(),
-                end: end.collect(),
-            });
-        }
-        Ok(all)
+    pub(super) fn transcript(&mut self, at: usize, seat: &str) -> Result<Transcript> {
+        self.houses[at].node.transcript(&self.title, seat)
     }
 }

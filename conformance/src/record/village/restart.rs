@@ -1,44 +1,44 @@
-//! Nodes that restart with what their disks hold, or with what they once held.
+//! Restarts and backups.
 
-use super::{Village, answered};
+use anyhow::Result;
+
+use super::Village;
+use super::links::Link;
+use crate::craft::*;
+use crate::record::recording::answered;
 use crate::transcript::{Disk, Outputs, Step, disk};
 
 impl Village {
     /// A node restarts; its links are gone at the other ends too.
-    pub(in crate::record) fn restart(&mut self, at: usize) -> anyhow::Result<()> {
+    pub(crate) fn restart(&mut self, at: usize) -> Result<()> {
         self.begin_again(at, None)
     }
 
-    /// Somebody copies a node's disk, which goes on.
-    pub(in crate::record) fn back_up(&mut self, at: usize) -> anyhow::Result<()> {
+    /// Copies a node's disk while the node keeps running.
+    pub(crate) fn back_up(&mut self, at: usize) -> Result<()> {
         self.disk(at, Some(Disk::Copied))
     }
 
     /// A node restarts with the last copy of its disk.
-    pub(in crate::record) fn put_back(&mut self, at: usize) -> anyhow::Result<()> {
+    pub(crate) fn put_back(&mut self, at: usize) -> Result<()> {
         self.begin_again(at, Some(Disk::Restored))
     }
 
-    fn begin_again(&mut self, at: usize, from: Option<Disk>) -> anyhow::Result<()> {
-        let others: Vec<(usize, u32)> = self
-            .house(at)?
-            .links
-            .drain(..)
-            .map(|it| (it.peer, it.there))
-            .collect();
+    fn begin_again(&mut self, at: usize, from: Option<Disk>) -> Result<()> {
+        let links = std::mem::take(&mut self.houses[at].links);
         self.due.retain(|_, (node, _)| *node != at);
         self.disk(at, from)?;
-        for (other, link) in others {
-            self.house(other)?.links.retain(|it| it.id != link);
-            self.input(other, serde_json::json!({ "is": "down", "link": link }))?;
+        for Link { peer, there, .. } in links {
+            self.houses[peer].links.retain(|it| it.id != there);
+            self.input(peer, input::link(there, "down"))?;
         }
         Ok(())
     }
 
-    fn disk(&mut self, at: usize, what: Option<Disk>) -> anyhow::Result<()> {
+    fn disk(&mut self, at: usize, what: Option<Disk>) -> Result<()> {
         let entropy = self.entropy();
-        let (now, unix) = (self.now, self.unix());
-        let house = self.house(at)?;
+        let (now, unix) = (self.now, unix_at(self.now).into());
+        let house = &mut self.houses[at];
         let recorded = Step {
             now,
             entropy,
@@ -48,17 +48,17 @@ impl Village {
             out: Outputs::default(),
             drops: Vec::new(),
         };
-        let reset = house.reset.clone();
-        if answered(disk(&mut house.player, &reset, &recorded, &mut house.copy))? {
-            house.wake = Some(now);
+        let reset = serde_json::from_value(house.node.reset.clone())?;
+        let restarted = disk(&mut house.node.player, &reset, &recorded, &mut house.copy);
+        if answered(restarted)? {
+            house.node.wake = Some(now);
             house.restarted = true;
         }
-        house.steps.push(recorded);
+        house.node.steps.push(recorded);
         Ok(())
     }
 
-    /// Whether a node restarted.
-    pub(in crate::record) fn has_restarted(&mut self, at: usize) -> anyhow::Result<bool> {
-        Ok(self.house(at)?.restarted)
+    pub(crate) fn has_restarted(&self, at: usize) -> bool {
+        self.houses[at].restarted
     }
 }

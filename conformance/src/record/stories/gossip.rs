@@ -1,145 +1,76 @@
-//! Broadcasts: what a node hands on to which neighbour, and when it asks for one. Spec: gossip.
+//! Forwarding and requesting broadcasts. Spec: gossip.
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, Result, ensure};
 use serde_json::json;
 
-use super::craft::Peer;
-use super::made::{frame, hex, unhex};
-use super::rules::OpenStory;
-use super::rules_overlay::{ASK, HELLO, NEIGHBOUR};
-use super::script::{START, Script, UNIX};
+use super::Story;
+use super::overlay::ASK;
+use crate::craft::*;
+use crate::profile::Profile::Full;
+use crate::record::script::Script;
 
-const GOSSIP: u8 = 17;
-const IHAVE: u8 = 18;
-const GRAFT: u8 = 19;
-const PRUNE: u8 = 20;
-
-/// How it takes part: it asks nobody by itself once three are there.
+/// Settings: the node wants three neighbours.
 const THREE: &str = r#"{ "wanted": 3, "most": 8, "class": 0 }"#;
 const TREE: &[u8] = &[GOSSIP, IHAVE, GRAFT, PRUNE];
 
-pub(super) const STORIES: &[OpenStory] = &[
-    (
-        "broadcast-goes-on",
-        "gossip.md#the-tree",
-        &["GSP-5", "GSP-6"],
-        THREE,
-        TREE,
-        goes_on,
-    ),
-    (
-        "broadcast-of-its-own",
-        "gossip.md#once",
-        &["GSP-3"],
-        THREE,
-        TREE,
-        of_its_own,
-    ),
-    (
-        "broadcast-that-does-not-come",
-        "gossip.md#the-tree",
-        &["GSP-7"],
-        THREE,
-        TREE,
-        does_not_come,
-    ),
-    (
-        "broadcast-asked-for",
-        "gossip.md#the-tree",
-        &["GSP-5", "GSP-7"],
-        THREE,
-        TREE,
-        asked_for,
-    ),
-    (
-        "broadcast-by-a-shorter-way",
-        "gossip.md#the-tree",
-        &["GSP-8"],
-        THREE,
-        TREE,
-        shorter_way,
-    ),
-    (
-        "broadcasts-for-a-new-neighbour",
-        "gossip.md#the-tree",
-        &["GSP-5"],
-        THREE,
-        TREE,
-        new_neighbour,
-    ),
-    (
-        "broadcast-out-of-time",
-        "gossip.md#once",
-        &["GSP-3", "GSP-4"],
-        THREE,
-        TREE,
-        out_of_time,
-    ),
-    (
-        "broadcast-of-a-stranger",
-        "gossip.md#broadcast",
-        &["GSP-1"],
-        THREE,
-        &[NEIGHBOUR, GOSSIP, PRUNE],
-        of_a_stranger,
-    ),
-    (
-        "broadcast-words-without-end",
-        "gossip.md#bounds",
-        &["GSP-10"],
-        THREE,
-        TREE,
-        without_end,
-    ),
+pub(super) const STORIES: &[Story] = &[
+    ("broadcast-goes-on", Full, goes_on),
+    ("broadcast-of-its-own", Full, of_its_own),
+    ("broadcast-that-does-not-come", Full, does_not_come),
+    ("broadcast-asked-for", Full, asked_for),
+    ("broadcast-by-a-shorter-way", Full, shorter_way),
+    ("broadcasts-for-a-new-neighbour", Full, new_neighbour),
+    ("broadcast-out-of-time", Full, out_of_time),
+    ("broadcast-of-a-stranger", Full, of_a_stranger),
+    ("broadcast-words-without-end", Full, without_end),
 ];
 
 impl Script {
-    /// Somebody of the open network greets over a new link.
-    pub(super) fn greets(&mut self, link: u32, peer: &Peer) -> anyhow::Result<()> {
+    /// A peer of the open network sends HELLO over a new link.
+    pub(super) fn greets(&mut self, link: u32, peer: &Peer) -> Result<()> {
         self.link(link, peer, false)?;
-        self.datagram(link, &frame(HELLO, &[1, 3, 0x82, 0x80, 4, 0, 1]))
+        self.datagram(link, &open_hello())
     }
 
-    /// The same, and becomes a neighbour.
-    pub(super) fn neighbour(&mut self, link: u32) -> anyhow::Result<Peer> {
+    /// A new peer connects and asks to be a neighbour.
+    pub(super) fn neighbour(&mut self, link: u32) -> Result<Peer> {
         let peer = self.peer()?;
         self.greets(link, &peer)?;
         self.datagram(link, &frame(NEIGHBOUR, &[ASK]))?;
         Ok(peer)
     }
 
-    fn neighbours(&mut self, links: impl IntoIterator<Item = u32>) -> anyhow::Result<()> {
+    fn neighbours(&mut self, links: impl IntoIterator<Item = u32>) -> Result<()> {
         for link in links {
             self.neighbour(link)?;
         }
         Ok(())
     }
 
-    /// The end of what is said now.
+    /// The expiry of a broadcast that starts now.
     fn end(&self) -> u32 {
-        UNIX + 90 + ((self.now - START) / 1_000) as u32
+        unix_at(self.now) + 90
     }
 
     /// The id of a broadcast.
-    fn id(&mut self, expiry: u32, payload: &[u8]) -> anyhow::Result<Vec<u8>> {
+    fn id(&mut self, expiry: u32, payload: &[u8]) -> Result<Vec<u8>> {
         let ask = json!({ "expiry": expiry, "payload": hex(payload) });
-        unhex(&self.is("broadcast", &ask)?["id"])
+        unhex(&inspect("broadcast", &ask)?["id"])
     }
 
-    fn announces(&mut self, payload: &[u8]) -> anyhow::Result<()> {
-        self.now += 1;
-        self.input(json!({ "is": "say", "payload": hex(payload) }))
+    fn announces(&mut self, payload: &[u8]) -> Result<()> {
+        self.then(json!({ "is": "say", "payload": hex(payload) }))
     }
 
-    /// Ids come over a link, each with its round.
-    fn names(&mut self, link: u32, had: &[(&[u8], u8)]) -> anyhow::Result<()> {
-        let entries = had.iter().map(|(id, round)| [*id, &[*round]].concat());
-        let body = [vec![had.len() as u8], entries.collect::<Vec<_>>().concat()].concat();
+    /// An IHAVE arrives with these ids and rounds.
+    fn names(&mut self, link: u32, had: &[(&[u8], u8)]) -> Result<()> {
+        let entries = had.iter().map(|(id, round)| cat![*id, [*round]]);
+        let body = cat![[had.len() as u8], entries.collect::<Vec<_>>().concat()];
         self.datagram(link, &frame(IHAVE, &body))
     }
 
-    /// Nothing of what is looked at came.
-    fn silent(&self) -> anyhow::Result<()> {
+    /// Checks that the last step had no watched output and no drop.
+    fn silent(&self) -> Result<()> {
         ensure!(self.quiet(), "{:?} {:?}", self.out, self.drops);
         Ok(())
     }
@@ -155,15 +86,17 @@ impl Script {
 
 /// The body of a GOSSIP.
 fn said(round: u8, expiry: u32, payload: &[u8]) -> Vec<u8> {
-    [&[round][..], &expiry.to_le_bytes(), payload].concat()
+    cat![[round], expiry.to_le_bytes(), payload]
 }
 
 fn gossip(round: u8, expiry: u32, payload: &[u8]) -> Vec<u8> {
     frame(GOSSIP, &said(round, expiry, payload))
 }
 
-/// Whole over eager links; a second copy makes one lazy, and then ids go together.
-fn goes_on(script: &mut Script) -> anyhow::Result<()> {
+/// Eager links get the payload. A duplicate makes a link lazy, and lazy links get batches of ids.
+fn goes_on(script: &mut Script) -> Result<()> {
+    script.cites("gossip.md#the-tree", &["GSP-5", "GSP-6"]);
+    script.take_part(THREE, TREE)?;
     script.neighbours([1, 2, 3])?;
     let end = script.end();
     let first = gossip(4, end, b"first");
@@ -172,9 +105,9 @@ fn goes_on(script: &mut Script) -> anyhow::Result<()> {
     ensure!(script.frames(2, GOSSIP) == [said(5, end, b"first")]);
     ensure!(script.over(GOSSIP) == [2, 3]);
     script.datagram(1, &first)?;
-    ensure!(script.drops == [23] && script.over(PRUNE).is_empty());
+    ensure!(script.drops == [DUPLICATE] && script.over(PRUNE).is_empty());
     script.datagram(2, &first)?;
-    ensure!(script.drops == [23] && script.over(PRUNE) == [2]);
+    ensure!(script.drops == [DUPLICATE] && script.over(PRUNE) == [2]);
     script.datagram(1, &gossip(255, end, b"second"))?;
     ensure!(script.over(GOSSIP) == [3] && script.over(IHAVE).is_empty());
     ensure!(script.frames(3, GOSSIP) == [said(255, end, b"second")]);
@@ -185,14 +118,9 @@ fn goes_on(script: &mut Script) -> anyhow::Result<()> {
     script.wait(28)?;
     script.silent()?;
     script.wait(1)?;
-    let ids = [
-        script.id(end, b"second")?,
-        vec![255],
-        script.id(end, b"third")?,
-        vec![1],
-    ];
-    ensure!(script.frames(2, IHAVE) == [[vec![2], ids.concat()].concat()]);
-    // It has come to be lazy at the other end.
+    let (second, third) = (script.id(end, b"second")?, script.id(end, b"third")?);
+    ensure!(script.frames(2, IHAVE) == [cat![[2], second, [255], third, [1]]]);
+    // The other end makes the link lazy.
     script.datagram(3, &frame(PRUNE, &[]))?;
     script.datagram(1, &gossip(0, end, b"fourth"))?;
     ensure!(script.over(GOSSIP).is_empty());
@@ -201,8 +129,10 @@ fn goes_on(script: &mut Script) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What is said twice in one second is one broadcast.
-fn of_its_own(script: &mut Script) -> anyhow::Result<()> {
+/// The same payload twice in one second is one broadcast.
+fn of_its_own(script: &mut Script) -> Result<()> {
+    script.cites("gossip.md#once", &["GSP-3"]);
+    script.take_part(THREE, TREE)?;
     script.neighbours([1, 2])?;
     let end = script.end();
     script.announces(b"hear, hear")?;
@@ -211,7 +141,7 @@ fn of_its_own(script: &mut Script) -> anyhow::Result<()> {
     script.announces(b"hear, hear")?;
     script.silent()?;
     script.datagram(2, &gossip(1, end, b"hear, hear"))?;
-    ensure!(script.drops == [23] && script.over(PRUNE) == [2]);
+    ensure!(script.drops == [DUPLICATE] && script.over(PRUNE) == [2]);
     script.wait(1_000)?;
     script.announces(b"hear, hear")?;
     ensure!(script.frames(1, GOSSIP) == [said(0, end + 1, b"hear, hear")]);
@@ -220,8 +150,10 @@ fn of_its_own(script: &mut Script) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Whoever named an id is asked for it, each in turn and three times.
-fn does_not_come(script: &mut Script) -> anyhow::Result<()> {
+/// The neighbours that announced an id are asked for it in turn, three times each.
+fn does_not_come(script: &mut Script) -> Result<()> {
+    script.cites("gossip.md#the-tree", &["GSP-7"]);
+    script.take_part(THREE, TREE)?;
     script.neighbours([1, 2, 3])?;
     let end = script.end();
     let id = script.id(end, b"lost")?;
@@ -239,7 +171,7 @@ fn does_not_come(script: &mut Script) -> anyhow::Result<()> {
     }
     script.wait(5_000)?;
     script.silent()?;
-    // It comes at last; its id says nothing any more.
+    // Once the broadcast has arrived, its id is ignored.
     script.datagram(3, &gossip(0, end, b"lost"))?;
     ensure!(script.has("heard"));
     script.names(1, &[(&id, 3)])?;
@@ -247,8 +179,10 @@ fn does_not_come(script: &mut Script) -> anyhow::Result<()> {
     script.silent()
 }
 
-/// GRAFT brings the broadcast it names, and whole ones from then on.
-fn asked_for(script: &mut Script) -> anyhow::Result<()> {
+/// A GRAFT fetches the broadcast that it names and makes the link eager.
+fn asked_for(script: &mut Script) -> Result<()> {
+    script.cites("gossip.md#the-tree", &["GSP-5", "GSP-7"]);
+    script.take_part(THREE, TREE)?;
     script.neighbours([1, 2])?;
     let end = script.end();
     script.datagram(2, &frame(PRUNE, &[]))?;
@@ -270,8 +204,10 @@ fn asked_for(script: &mut Script) -> anyhow::Result<()> {
     script.silent()
 }
 
-/// Seven nodes less are worth a change of the tree, six are not.
-fn shorter_way(script: &mut Script) -> anyhow::Result<()> {
+/// The tree changes for a path that is seven hops shorter, but not for six.
+fn shorter_way(script: &mut Script) -> Result<()> {
+    script.cites("gossip.md#the-tree", &["GSP-8"]);
+    script.take_part(THREE, TREE)?;
     script.neighbours([1, 2])?;
     let end = script.end();
     let (near, far) = (script.id(end, b"near")?, script.id(end, b"far")?);
@@ -287,8 +223,10 @@ fn shorter_way(script: &mut Script) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// It hears of what was said just before, and not of what is over.
-fn new_neighbour(script: &mut Script) -> anyhow::Result<()> {
+/// A new neighbour gets the ids of recent broadcasts, but not of expired ones.
+fn new_neighbour(script: &mut Script) -> Result<()> {
+    script.cites("gossip.md#the-tree", &["GSP-5"]);
+    script.take_part(THREE, TREE)?;
     script.neighbours([1])?;
     let old = script.end() - 60;
     script.datagram(1, &gossip(0, old, b"old"))?;
@@ -297,14 +235,16 @@ fn new_neighbour(script: &mut Script) -> anyhow::Result<()> {
     script.datagram(1, &gossip(0, end, b"new"))?;
     let id = script.id(end, b"new")?;
     script.neighbours([2])?;
-    ensure!(script.frames(2, IHAVE) == [[vec![1], id, vec![1]].concat()]);
+    ensure!(script.frames(2, IHAVE) == [cat![[1], id, [1]]]);
     script.datagram(1, &gossip(0, end, b"newer"))?;
     ensure!(script.over(GOSSIP) == [2]);
     Ok(())
 }
 
 /// Too old, too far ahead, and once more when its id could be forgotten.
-fn out_of_time(script: &mut Script) -> anyhow::Result<()> {
+fn out_of_time(script: &mut Script) -> Result<()> {
+    script.cites("gossip.md#once", &["GSP-3", "GSP-4"]);
+    script.take_part(THREE, TREE)?;
     script.neighbours([1])?;
     let unix = UNIX;
     for (expiry, drop) in [
@@ -320,21 +260,23 @@ fn out_of_time(script: &mut Script) -> anyhow::Result<()> {
     }
     script.wait(688_000)?;
     script.datagram(1, &gossip(0, unix + 390, b"when?"))?;
-    ensure!(script.drops == [23], "{:?}", script.drops);
+    ensure!(script.drops == [DUPLICATE]);
     script.wait(3_000)?;
     script.datagram(1, &gossip(0, unix + 390, b"when?"))?;
-    ensure!(script.drops == [20], "{:?}", script.drops);
+    ensure!(script.drops == [EXPIRED]);
     Ok(())
 }
 
-/// Who is no neighbour hears so; who was asked to be one is one by its first word.
-fn of_a_stranger(script: &mut Script) -> anyhow::Result<()> {
-    let (leaf, asked) = (script.peer()?, script.peer()?);
+/// A broadcast from a non-neighbour gets BYE. From an invited peer it counts as acceptance.
+fn of_a_stranger(script: &mut Script) -> Result<()> {
+    script.cites("gossip.md#broadcast", &["GSP-1"]);
+    script.take_part(THREE, &[NEIGHBOUR, GOSSIP, PRUNE])?;
+    let [leaf, asked] = script.peers(0)?;
     script.link(1, &leaf, false)?;
     script.datagram(1, &frame(HELLO, &[1, 1, 0x82, 0x80, 4, 0, 1]))?;
     let end = script.end();
     script.datagram(1, &gossip(0, end, b"psst"))?;
-    ensure!(script.drops == [28] && script.frames(1, NEIGHBOUR) == [[5]]);
+    ensure!(script.drops == [WRONG_LINK] && script.frames(1, NEIGHBOUR) == [[5]]);
     script.greets(2, &asked)?;
     let need = script.frames(2, NEIGHBOUR);
     need.first().context("it asks nobody")?;
@@ -344,15 +286,17 @@ fn of_a_stranger(script: &mut Script) -> anyhow::Result<()> {
     ensure!(script.over(GOSSIP) == [2]);
     script.datagram(2, &frame(NEIGHBOUR, &[5]))?;
     script.datagram(2, &frame(PRUNE, &[]))?;
-    ensure!(script.drops == [28] && script.frames(2, NEIGHBOUR) == [[5]]);
+    ensure!(script.drops == [WRONG_LINK] && script.frames(2, NEIGHBOUR) == [[5]]);
     Ok(())
 }
 
-/// 256 words at once, and no more.
-fn without_end(script: &mut Script) -> anyhow::Result<()> {
+/// At most 256 control frames are accepted at once.
+fn without_end(script: &mut Script) -> Result<()> {
+    script.cites("gossip.md#bounds", &["GSP-10"]);
+    script.take_part(THREE, TREE)?;
     script.neighbours([1, 2])?;
     script.datagram(1, &frame(PRUNE, &[]).repeat(259))?;
-    ensure!(script.drops == [29; 3], "{:?}", script.drops);
+    ensure!(script.drops == [RATE_LIMITED; 3]);
     script.datagram(2, &frame(PRUNE, &[]))?;
     script.silent()
 }

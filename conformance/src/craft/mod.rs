@@ -1,0 +1,30 @@
+//! What the generators of vectors and transcripts share. They import all of it, like a prelude.
+
+mod draw;
+mod drops;
+pub(crate) mod input;
+mod layout;
+mod peer;
+
+pub(crate) use draw::*;
+pub(crate) use drops::*;
+pub(crate) use layout::*;
+pub(crate) use peer::*;
+
+/// The monotonic time at which every story starts, in milliseconds.
+pub(crate) const START: u64 = 1_000;
+/// The wall time at that moment, in seconds.
+pub(crate) const UNIX: u32 = 1_800_000_000;
+
+/// A JSON object with more fields.
+pub(crate) fn with(mut value: serde_json::Value, more: serde_json::Value) -> serde_json::Value {
+    if let (Some(value), serde_json::Value::Object(more)) = (value.as_object_mut(), more) {
+        value.extend(more);
+    }
+    value
+}
+
+/// The wall time at a moment of a story.
+pub(crate) const fn unix_at(now: u64) -> u32 {
+    UNIX + ((now - START) / 1_000) as u32
+}

@@ -1,0 +1,179 @@
+//! Scripted peers of the node under test. The reference does their cryptography.
+
+use anyhow::{Context, Result, ensure};
+use serde_json::{Value, json};
+use tom_port::Port;
+
+use super::{Draw, ack, expiry, hex, nack, unhex, with};
+use crate::cases::request;
+use crate::transcript::Seat;
+
+/// The reference's whole reply to an `inspect` request.
+pub(crate) fn reply_to(what: &str, ask: &Value) -> Value {
+    let ask = with(ask.clone(), json!({ "what": what }));
+    let Ok(reply) = Port::default().ask(&request("inspect", &ask));
+    reply
+}
+
+/// The reference's result for an `inspect` request that must succeed.
+pub(crate) fn inspect(what: &str, ask: &Value) -> Result<Value> {
+    let mut reply = reply_to(what, ask);
+    ensure!(!reply["is"].is_null(), "{what} {ask} gives {reply}");
+    Ok(reply["is"].take())
+}
+
+/// A request or result whose only field is `bytes`.
+pub(crate) fn of(bytes: &[u8]) -> Value {
+    json!({ "bytes": hex(bytes) })
+}
+
+pub(crate) fn reference_of(envelope: &[u8]) -> Result<Vec<u8>> {
+    let id = unhex(&inspect("envelope", &of(envelope))?["msgId"])?;
+    Ok(id.get(..8).context("a short id")?.to_vec())
+}
+
+pub(crate) fn commitment(expiry: u32, dst: &[u8], secret: &[u8]) -> Result<Vec<u8>> {
+    let ask = json!({ "expiry": expiry, "dst": hex(dst), "secret": hex(secret) });
+    unhex(&inspect("commit", &ask)?["commit"])
+}
+
+/// The usual header fields of a request for a SEAL or a DATA.
+pub(crate) fn usual_header(expiry: u32) -> Value {
+    json!({ "class": 2, "trace": false, "prove": true, "expiry": expiry, "hop": 8, "attempt": 0 })
+}
+
+/// An identity. Seed and public key are in hex.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Peer {
+    pub(crate) seed: String,
+    pub(crate) pk: String,
+    pub(crate) handle: Vec<u8>,
+}
+
+impl Peer {
+    pub(crate) fn from_seed(seed: String) -> Result<Self> {
+        let is = inspect("identity", &json!({ "seed": seed }))?;
+        let pk = is["pk"].as_str().context("no key")?.to_owned();
+        let handle = unhex(&is["handle"])?;
+        Ok(Self { seed, pk, handle })
+    }
+
+    /// The request for a SEAL from this peer that offers no session.
+    pub(crate) fn seal(&self, to: &Self, ephemeral: &str, expiry: u32, content: &[u8]) -> Value {
+        let ends = json!({ "seed": self.seed, "to": to.pk, "ephemeral": ephemeral });
+        let mut ask = with(ends, usual_header(expiry));
+        ask["fields"] = json!({
+            "sid": null, "persists": false, "window": 128, "maxEnvelope": 1_200,
+            "content": hex(content),
+        });
+        ask
+    }
+
+    /// The request to decrypt a SEAL as this peer.
+    pub(crate) fn receiving(&self, seal: &[u8]) -> Value {
+        json!({ "seed": self.seed, "bytes": hex(seal) })
+    }
+
+    /// Decrypts a SEAL that was sent to this peer.
+    pub(crate) fn decrypt(&self, seal: Vec<u8>) -> Result<Sealed> {
+        let is = inspect("open", &self.receiving(&seal))?;
+        Sealed::new(seal, unhex(&is["ackSecret"])?, is["payload"].clone())
+    }
+
+    /// This peer's RESP to a SEAL, and the session that it starts.
+    pub(crate) fn respond(
+        &self,
+        draw: &mut impl Draw,
+        seal: &Sealed,
+        longest: u32,
+    ) -> Result<(Vec<u8>, Session)> {
+        let mut ask = self.receiving(&seal.bytes);
+        ask["fields"] =
+            json!({ "sid": draw.hex(4), "persists": false, "window": 128, "maxEnvelope": longest });
+        ask["ephemeral"] = draw.hex(32).into();
+        let (keys, sid) = (inspect("answer", &ask)?, seal.fields["sid"].clone());
+        Ok((unhex(&keys["bytes"])?, Session { keys, dir: 1, sid }))
+    }
+}
+
+/// A SEAL or DATA, and what is needed to answer it.
+pub(crate) struct Sealed {
+    pub(crate) bytes: Vec<u8>,
+    pub(crate) secret: Vec<u8>,
+    pub(crate) reference: Vec<u8>,
+    pub(crate) expiry: u32,
+    /// The request that made it, or the fields that were decrypted from it.
+    pub(crate) fields: Value,
+}
+
+impl Sealed {
+    pub(crate) fn new(bytes: Vec<u8>, secret: Vec<u8>, fields: Value) -> Result<Self> {
+        Ok(Self {
+            reference: reference_of(&bytes)?,
+            expiry: expiry(&bytes)?,
+            bytes,
+            secret,
+            fields,
+        })
+    }
+
+    /// Has the reference make a `seal` or a `data`.
+    pub(crate) fn make(what: &str, ask: Value) -> Result<Self> {
+        let is = inspect(what, &ask)?;
+        Self::new(unhex(&is["bytes"])?, unhex(&is["ackSecret"])?, ask)
+    }
+
+    pub(crate) fn ack(&self) -> Vec<u8> {
+        ack(self.expiry, &self.reference, &self.secret)
+    }
+
+    pub(crate) fn nack(&self, code: u8) -> Vec<u8> {
+        nack(self.expiry, &self.reference, code)
+    }
+
+    /// The request to read a RESP as the sender of this SEAL.
+    pub(crate) fn answered_by(&self, resp: &[u8]) -> Value {
+        let ask = &self.fields;
+        json!({
+            "seed": ask["seed"], "to": ask["to"], "ephemeral": ask["ephemeral"],
+            "seal": hex(&self.bytes), "bytes": hex(resp),
+        })
+    }
+}
+
+/// A peer's end of a session with the node.
+pub(crate) struct Session {
+    keys: Value,
+    /// The direction in which the peer sends: 0 if it is the initiator.
+    dir: usize,
+    /// The node's id for the session.
+    pub(crate) sid: Value,
+}
+
+impl Session {
+    /// The session that a peer's SEAL and the node's RESP start.
+    pub(crate) fn initiated(seal: &Sealed, resp: &[u8]) -> Result<Self> {
+        let keys = inspect("answered", &seal.answered_by(resp))?;
+        let sid = keys["payload"]["sid"].clone();
+        Ok(Self { keys, dir: 0, sid })
+    }
+
+    fn direction(&self, dir: usize, to: &Peer) -> Value {
+        let key = &self.keys[["kI2r", "kR2i"][dir]];
+        json!({ "key": key, "ackRoot": self.keys["ackRoot"], "dir": dir, "to": to.pk })
+    }
+
+    /// The peer's DATA with the counter `n`.
+    pub(crate) fn data(&self, to: &Peer, n: u32, content: &[u8], expiry: u32) -> Result<Vec<u8>> {
+        let ask = with(self.direction(self.dir, to), usual_header(expiry));
+        let body = json!({ "n": n, "sid": self.sid, "content": hex(content) });
+        unhex(&inspect("data", &with(ask, body))?["bytes"])
+    }
+
+    /// Decrypts a DATA from the node. `top` is the highest counter that the peer has seen.
+    pub(crate) fn decrypt(&self, to: &Peer, data: Vec<u8>, top: Option<u32>) -> Result<Sealed> {
+        let body = json!({ "top": top, "bytes": hex(&data) });
+        let is = inspect("openData", &with(self.direction(1 - self.dir, to), body))?;
+        Sealed::new(data, unhex(&is["ackSecret"])?, is)
+    }
+}

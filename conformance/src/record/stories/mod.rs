@@ -1,0 +1,53 @@
+//! Stories of one node among scripted peers. Each shows a rule that nothing else in the suite shows.
+
+mod custody;
+mod delivery;
+mod gossip;
+pub(super) mod last_reply;
+mod link;
+mod lookup;
+mod overlay;
+mod relay;
+mod routing;
+mod session;
+
+use anyhow::{Context, Result};
+
+use super::script::Script;
+use crate::profile::Profile;
+use crate::transcript::{Outputs, Transcript};
+
+/// The name, which also seeds the story, the node's profile, and what happens.
+type Story = (&'static str, Profile, fn(&mut Script) -> Result<()>);
+
+pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
+    let stories = [
+        delivery::STORIES,
+        link::STORIES,
+        relay::STORIES,
+        routing::STORIES,
+        session::STORIES,
+        custody::STORIES,
+        gossip::STORIES,
+        overlay::STORIES,
+        lookup::STORIES,
+    ];
+    let mut all = Vec::new();
+    for (name, profile, play) in stories.concat() {
+        let mut script = Script::new(name, profile)?;
+        let played = play(&mut script);
+        played.with_context(|| format!("{name}, after {:?} {:?}", script.out, script.drops))?;
+        if script.watch.is_none() {
+            // Records delayed outputs too, such as a proof that waits to be bundled.
+            script.run(1_000)?;
+        }
+        all.push((format!("{name}.node"), script.transcript()?));
+    }
+    Ok(all)
+}
+
+/// The time and bytes of the first envelope of this kind that left over a link.
+fn first_sent(all: &[(u64, Outputs)], link: u32, kind: u8) -> Option<(u64, Vec<u8>)> {
+    all.iter()
+        .find_map(|(at, out)| Some((*at, out.envelopes(link, kind).into_iter().next()?)))
+}
