@@ -1,9 +1,5 @@
 //! A port that misbehaves is told as what it does, in time, and the other cases still run.
 #![cfg(unix)]
-#![expect(
-    clippy::unwrap_used,
-    reason = "a helper of a test that fails is a test that fails"
-)]
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -1,17 +1,11 @@
 //! A port that lies is caught by random networks, and what it is caught at becomes short.
 #![cfg(unix)]
-#![expect(
-    clippy::unwrap_used,
-    reason = "a helper of a test that fails is a test that fails"
-)]
-
-mod common;
 
 use std::path::Path;
 use std::process::{Command, Output};
 use std::time::Duration;
 
-use common::reference;
+use crate::common::reference;
 use tom_conformance::judge::Status;
 use tom_conformance::process::Process;
 use tom_conformance::profile::Profile;

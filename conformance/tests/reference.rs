@@ -1,15 +1,9 @@
 //! The reference passes in its own seat, through the same pipe as any port; a skeleton fails nothing.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a helper of a test that fails is a test that fails"
-)]
-
-mod common;
 
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
-use common::reference;
+use crate::common::reference;
 
 fn suite(arguments: &[&str]) -> Output {
     let suite = env!("CARGO_BIN_EXE_tom-conformance");

@@ -1,8 +1,4 @@
 //! The vectors: what their generator makes, with places in the book that are there, and enough of them.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a helper of a test that fails is a test that fails"
-)]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -1,0 +1,10 @@
+//! All integration tests, in one binary.
+#![expect(clippy::unwrap_used, reason = "a failing helper fails its test")]
+
+mod bad_ports;
+mod common;
+mod lying_ports;
+mod musts;
+mod reference;
+mod vectors;
+mod watch;
