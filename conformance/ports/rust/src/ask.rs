@@ -1,4 +1,4 @@
-//! The fields of a request, each of the type the book gives it.
+//! Typed access to the fields of a request.
 
 use data_encoding::HEXLOWER;
 use serde_json::Value;
@@ -18,9 +18,18 @@ impl<'a> Ask<'a> {
         self.0.get(name).ok_or_else(|| unclear(name, "is missing"))
     }
 
-    /// A field that may be `null`, which is as good as missing.
+    /// An optional field. `null` counts as missing.
     pub(crate) fn maybe(self, name: &str) -> Option<&'a Value> {
         self.0.get(name).filter(|value| !value.is_null())
+    }
+
+    /// Reads a field with `read`, unless it is missing or `null`.
+    pub(crate) fn optional<T>(
+        self,
+        name: &str,
+        read: impl FnOnce(Self, &str) -> Result<T, Not>,
+    ) -> Result<Option<T>, Not> {
+        self.maybe(name).map(|_| read(self, name)).transpose()
     }
 
     pub(crate) fn text(self, name: &str) -> Result<&'a str, Not> {
@@ -39,9 +48,7 @@ impl<'a> Ask<'a> {
     }
 
     pub(crate) fn maybe_number<T: TryFrom<u64>>(self, name: &str) -> Result<Option<T>, Not> {
-        self.maybe(name)
-            .map(|value| number(value, name))
-            .transpose()
+        self.optional(name, Self::number)
     }
 
     pub(crate) fn bytes(self, name: &str) -> Result<Vec<u8>, Not> {
@@ -53,9 +60,7 @@ impl<'a> Ask<'a> {
     }
 
     pub(crate) fn maybe_array<const N: usize>(self, name: &str) -> Result<Option<[u8; N]>, Not> {
-        self.maybe(name)
-            .map(|value| exactly(value, name))
-            .transpose()
+        self.optional(name, Self::array)
     }
 
     pub(crate) fn object(self, name: &str) -> Result<Self, Not> {
@@ -104,7 +109,7 @@ pub(crate) fn unclear(name: &str, what: &str) -> Not {
     Not::Unclear(format!("`{name}` {what}"))
 }
 
-/// Bytes as they stand in answers.
+/// Bytes as replies show them.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     HEXLOWER.encode(bytes)
 }

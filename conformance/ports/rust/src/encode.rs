@@ -1,4 +1,4 @@
-//! JSON as wire structures: the other way round. Spec: conformance, "Fields".
+//! Encodes JSON fields as wire structures. Spec: conformance, "Fields".
 
 use std::net::IpAddr;
 
@@ -12,7 +12,7 @@ use tom_core::wire::{
 use crate::Not;
 use crate::ask::{Ask, unclear};
 
-/// Room for the longest of anything.
+/// A buffer size that fits any structure.
 const ROOM: usize = 70_000;
 
 pub(crate) fn written(
@@ -183,7 +183,7 @@ fn terms(fields: Ask<'_>) -> Result<Terms, Not> {
     })
 }
 
-/// `sign`: of the sender's key, where the fields do not say.
+/// `sign`, if given, is the sign bit of the sender's key and overrides the field.
 pub(crate) fn seal_payload(fields: Ask<'_>, sign: Option<bool>) -> Result<Vec<u8>, Not> {
     let content = fields.bytes("content")?;
     let payload = SealPayload {

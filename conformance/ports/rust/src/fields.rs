@@ -161,7 +161,7 @@ pub(crate) fn frame(frame: &Frame<'_>) -> Value {
     joined(json!({ "ftype": frame.frame_type().code() }), body)
 }
 
-/// Each frame in its place, or the drop it counts.
+/// The fields of each frame in order, or its drop reason.
 pub(crate) fn datagram(bytes: &[u8]) -> Value {
     let frames = Frames::new(bytes).map(|read| match read {
         Ok(read) => frame(&read),

@@ -1,13 +1,13 @@
-//! The reference in the seat of a port. Spec: conformance.
+//! The reference implementation as a port for the conformance suite. Spec: conformance.
 //!
 //! | module | subject |
 //! |---|---|
 //! | `ask` | the fields of a request |
 //! | `fields` | wire structures as JSON |
 //! | `encode` | JSON as wire structures |
-//! | `inspect` | questions about functions |
+//! | `inspect` | requests that need no node |
 //! | `node` | a node, step by step |
-//! | `parts` | what of a datagram stands for itself |
+//! | `parts` | the verdict on a partly used datagram |
 
 mod ask;
 mod encode;
@@ -24,13 +24,13 @@ use node::Seat;
 /// Why a request got no ordinary answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Not {
-    /// The network's bytes are dropped under this number.
+    /// The bytes are dropped for this reason.
     Drop(tom_core::error::Drop),
     /// The book says "refused", without a number.
     Refused,
     /// This port cannot do it.
     Unsupported(&'static str),
-    /// The request is none.
+    /// The request is malformed.
     Unclear(String),
 }
 
@@ -40,10 +40,10 @@ impl From<tom_core::error::Drop> for Not {
     }
 }
 
-/// What is answered, without the id.
+/// A reply without its id.
 type Answer = Result<Value, Not>;
 
-/// What an implementation answers the suite with.
+/// Answers the requests of the suite.
 #[derive(Debug, Default)]
 pub struct Port {
     seat: Option<Seat>,
@@ -98,8 +98,8 @@ impl Port {
     }
 }
 
-/// The field of the wire layout that a byte of an envelope or a datagram lies in; `None` where the
-/// bytes are neither, or there is no such byte.
+/// The name of the field that contains byte `at` of an envelope or datagram. `None` if the bytes
+/// are neither, or are too short.
 #[must_use]
 pub fn field_at(bytes: &[u8], at: usize) -> Option<&'static str> {
     use tom_core::wire::{Envelope, Frames, Visit, describe_datagram, describe_envelope};
@@ -112,7 +112,7 @@ pub fn field_at(bytes: &[u8], at: usize) -> Option<&'static str> {
     };
     let mut field = None;
     describe(bytes, &mut |name, range, _| {
-        // Later ones are inside earlier ones.
+        // Later fields are nested in earlier ones.
         if range.contains(&at) {
             field = Some(name);
         }

@@ -1,11 +1,10 @@
-//! What of a datagram stands for itself: a datagram of which anything was used counts as used. Spec:
-//! conformance, "step".
+//! A datagram counts as used if any of its parts was used. Spec: conformance, "step".
 
 use tom_core::error::Drop;
 use tom_core::output::Verdict;
 use tom_core::wire::{Body, Envelope, Frame, Frames};
 
-/// Frames, an ACK counted by its pairs and a TAKEN by its references. What is cut is one, with all behind it.
+/// Counts frames, the proofs of an ACK and the references of a TAKEN. A truncated rest is one part.
 pub(crate) fn parts(datagram: &[u8]) -> usize {
     let frames = Frames::new(datagram);
     let parts = frames.map(|frame| match frame {
@@ -19,7 +18,7 @@ pub(crate) fn parts(datagram: &[u8]) -> usize {
     parts.sum()
 }
 
-/// The core tells the first drop of a datagram; here it is one only when nothing of it was used.
+/// The core reports a datagram's first drop. A port says `dropped` only if no part was used.
 pub(crate) fn judged(verdict: Verdict, parts: usize, dropped: u64) -> Verdict {
     let some = u64::try_from(parts).is_ok_and(|all| dropped < all);
     match verdict {

@@ -68,7 +68,7 @@ pub(super) fn place(ask: Ask<'_>) -> Result<Value, Not> {
     Ok(json!({ "place": hex(&place.0) }))
 }
 
-/// What shows that an envelope is there.
+/// A holder's proof that it has an envelope.
 pub(super) fn proof(ask: Ask<'_>) -> Result<Value, Not> {
     let envelope = ask.bytes("bytes")?;
     let proof = proof_of(ask.number("nonce")?, [envelope.as_slice()].into_iter());

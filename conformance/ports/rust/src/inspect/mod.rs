@@ -1,4 +1,4 @@
-//! Questions about functions. Spec: conformance, "inspect".
+//! Requests that need no node. Spec: conformance, "inspect".
 //!
 //! | file | subject |
 //! |---|---|

@@ -17,7 +17,7 @@ use crate::ask::{Ask, hex, unclear};
 use crate::encode::{class, resp_payload, seal_payload, written};
 use crate::{Not, fields};
 
-/// The fields of a header a request has.
+/// The header that a request describes.
 pub(super) fn head(ask: Ask<'_>, kind: Kind, to: &PublicKey) -> Result<Head, Not> {
     let flags = Flags::new(class(ask.number("class")?)?)
         .with_commit(ask.truth("prove")?)
@@ -37,11 +37,8 @@ pub(super) fn seal(ask: Ask<'_>) -> Result<Value, Not> {
     let to = public(ask, "to")?;
     let head = head(ask, Kind::Seal, &to)?;
     let payload = seal_payload(ask.object("fields")?, Some(keys.public().sign_bit()))?;
-    let (kid, key) = match ask.maybe("prekey") {
-        Some(_) => {
-            let prekey = ask.object("prekey")?;
-            (prekey.number("kid")?, XPublic(prekey.array("spk")?))
-        }
+    let (kid, key) = match ask.optional("prekey", Ask::object)? {
+        Some(prekey) => (prekey.number("kid")?, XPublic(prekey.array("spk")?)),
         None => (0, to.to_x()),
     };
     let flags = head.flags.byte();
@@ -62,7 +59,7 @@ pub(super) fn seal(ask: Ask<'_>) -> Result<Value, Not> {
     Ok(sent(&bytes, &secret))
 }
 
-/// An envelope that was made.
+/// The result for a newly made envelope.
 pub(super) fn sent(bytes: &[u8], secret: &[u8; 16]) -> Value {
     json!({
         "bytes": hex(bytes),
@@ -85,7 +82,7 @@ struct Opened {
     reference: Reference,
 }
 
-/// An identity that agrees by its prekey.
+/// An identity that uses its prekey for key agreement.
 struct ByPrekey<'a>(&'a SoftKeys, [u8; 32]);
 
 impl Keys for ByPrekey<'_> {
@@ -102,7 +99,7 @@ impl Keys for ByPrekey<'_> {
     }
 }
 
-/// The way of every SEAL: fields, handshake, commitment, sender's key. `x` is the key it was sealed to.
+/// Checks a SEAL's fields, handshake, commitment and sender, in this order. It was sealed to `x`.
 fn opened(keys: &impl Keys, x: &XPublic, bytes: &[u8]) -> Result<Opened, Not> {
     let envelope = Envelope::parse(bytes)?;
     let Body::Seal {
@@ -185,7 +182,7 @@ pub(super) fn answer(ask: Ask<'_>) -> Result<Value, Not> {
     Ok(answer)
 }
 
-/// What both ends hold afterwards.
+/// The keys that both ends have after the handshake.
 fn keyed(split: &Split) -> Value {
     json!({
         "kI2r": hex(split.k_i2r.as_bytes()),
@@ -233,7 +230,7 @@ pub(super) fn answered(ask: Ask<'_>) -> Result<Value, Not> {
 /// Where message 2 begins in a RESP.
 const RESP_NOISE_AT: usize = 15 + 8 + 4;
 
-/// The handshake of a SEAL that these keys made with this ephemeral: what waits for the RESP.
+/// Rebuilds the initiator's handshake state from its SEAL and its ephemeral key.
 fn pending(
     ask: Ask<'_>,
     keys: &SoftKeys,
@@ -249,7 +246,7 @@ fn pending(
         keys.public().to_x(),
         agree(keys, to)?,
     );
-    // Written once over nothing, for the key that opens the payload; then over the payload.
+    // The first pass yields the key that decrypts the payload. The second hashes the real payload.
     let mut payload = noise.to_vec();
     let first = write1::<Tom1>(&mut payload, &prologue, &e, &own, &ss, &to.to_x());
     let mut text = noise.to_vec();

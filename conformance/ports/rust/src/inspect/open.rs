@@ -1,4 +1,4 @@
-//! Frames and beats of the open network. Spec: overlay, "Frames" and "Beats".
+//! Frames and peer records of the open network. Spec: overlay.
 
 use serde_json::{Value, json};
 use tom_core::crypto::Tom1;
@@ -17,10 +17,10 @@ use crate::ask::{Ask, hex, unclear};
 use crate::encode::{candidate_list, candidates, frame, written};
 use crate::fields;
 
-/// Half the life of a beat.
+/// Half the lifetime of a peer record.
 const EPOCH: Span = Span::from_secs(600);
 
-/// Each frame in its place, as a node reads it that takes part.
+/// Decodes a datagram as a node of the open network does.
 pub(super) fn datagram(bytes: &[u8]) -> Value {
     let (mut rest, mut frames) = (bytes, Vec::new());
     while !rest.is_empty() {
@@ -35,7 +35,7 @@ pub(super) fn datagram(bytes: &[u8]) -> Value {
         };
         frames.push(match open {
             Ok(said) => said,
-            // None of the open network's, or cut.
+            // The frame is truncated, or does not belong to the open network.
             Err(Drop::UnknownFrame) => match Frames::new(one).next() {
                 Some(Ok(read)) => fields::frame(&read),
                 Some(Err(drop)) => json!({ "drop": drop.code() }),
@@ -91,7 +91,7 @@ fn said(frame: &OpenFrame<'_>) -> Value {
     }
 }
 
-/// A beat that may be used at this time: its form, its time, its key and signature.
+/// Checks the form, time, key and signature of a peer record, and returns its fields.
 pub(super) fn beat(ask: Ask<'_>) -> Result<Value, Not> {
     let bytes = ask.bytes("bytes")?;
     let beat = Beat::parse(&bytes)?;
@@ -133,7 +133,7 @@ fn prekey(fields: Ask<'_>) -> Result<Prekey, Not> {
     })
 }
 
-/// A beat of one's own.
+/// Signs a peer record.
 pub(super) fn sign(ask: Ask<'_>) -> Result<Value, Not> {
     let keys = SoftKeys::from_seed(ask.array("seed")?);
     let said = ask.object("fields")?;
@@ -142,22 +142,10 @@ pub(super) fn sign(ask: Ask<'_>) -> Result<Value, Not> {
         service: said.number("service")?,
         serves: said.truth("serves")?,
     };
-    let addresses = match said.maybe("addresses") {
-        Some(_) => Some(candidate_list(said.list("addresses")?)?),
-        None => None,
-    };
-    let relays = match said.maybe("relays") {
-        Some(_) => Some(near(said, "relays")?),
-        None => None,
-    };
-    let name = match said.maybe("name") {
-        Some(_) => Some(said.text("name")?),
-        None => None,
-    };
-    let prekey = match said.maybe("prekey") {
-        Some(_) => Some(prekey(said.object("prekey")?)?),
-        None => None,
-    };
+    let addresses = said.optional("addresses", |it, name| candidate_list(it.list(name)?))?;
+    let relays = said.optional("relays", near)?;
+    let name = said.optional("name", Ask::text)?;
+    let prekey = said.optional("prekey", |it, name| prekey(it.object(name)?))?;
     let bytes = written(|out| {
         let mut beat = BeatWriter::start(out, keys.public(), head)?;
         if let Some(list) = &addresses {
@@ -181,14 +169,14 @@ pub(super) fn sign(ask: Ask<'_>) -> Result<Value, Not> {
     Ok(json!({ "bytes": hex(&bytes) }))
 }
 
-/// Whether all of them found room.
+/// Returns whether all contacts fit.
 fn push(out: &mut ContactsWriter<'_, '_>, list: &[Near]) -> bool {
     list.iter().all(|(key, candidates)| {
         Candidates::parse(candidates).is_ok_and(|candidates| out.push(key, candidates))
     })
 }
 
-/// Frames one after another, those of the open network among them.
+/// Encodes frames, including those of the open network.
 pub(super) fn encoded(fields: Ask<'_>) -> Result<Vec<u8>, Not> {
     let mut bytes = Vec::new();
     for one in fields.list("frames")? {

@@ -1,4 +1,4 @@
-//! Parts of datagrams, counted by hand.
+//! Counting the parts of datagrams.
 
 use tom_core::error::Drop;
 use tom_core::output::Verdict;
