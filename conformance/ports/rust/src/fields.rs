@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use serde_json::{Map, Value, json};
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::wire::{
     Body, Candidate, Candidates, Content, ContentBody, Envelope, Frame, Frames, References,
     RespPayload, SealPayload, Terms, message_id,
@@ -22,7 +22,7 @@ fn joined(head: Value, body: Value) -> Value {
     Value::Object(all)
 }
 
-pub(crate) fn envelope(bytes: &[u8]) -> Result<Value, Drop> {
+pub(crate) fn envelope(bytes: &[u8]) -> Result<Value, DropReason> {
     let envelope = Envelope::parse(bytes)?;
     let head = envelope.head;
     let fields = json!({
@@ -87,7 +87,7 @@ fn references(list: References<'_>) -> Value {
         .collect()
 }
 
-pub(crate) fn content(bytes: &[u8]) -> Result<Value, Drop> {
+pub(crate) fn content(bytes: &[u8]) -> Result<Value, DropReason> {
     let content = Content::parse(bytes)?;
     let head = json!({
         "type": content.head().kind.code(),
@@ -110,7 +110,7 @@ fn terms(terms: Terms) -> Value {
     })
 }
 
-pub(crate) fn seal_payload(bytes: &[u8]) -> Result<Value, Drop> {
+pub(crate) fn seal_payload(bytes: &[u8]) -> Result<Value, DropReason> {
     let payload = SealPayload::parse(bytes)?;
     let own = json!({
         "sign": payload.sign,
@@ -120,7 +120,7 @@ pub(crate) fn seal_payload(bytes: &[u8]) -> Result<Value, Drop> {
     Ok(joined(own, terms(payload.terms)))
 }
 
-pub(crate) fn resp_payload(bytes: &[u8]) -> Result<Value, Drop> {
+pub(crate) fn resp_payload(bytes: &[u8]) -> Result<Value, DropReason> {
     let payload = RespPayload::parse(bytes)?;
     Ok(joined(
         json!({ "sid": hex(&payload.sid.0) }),

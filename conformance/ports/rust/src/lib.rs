@@ -25,7 +25,7 @@ use node::Seat;
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Not {
     /// The bytes are dropped for this reason.
-    Drop(tom_core::error::Drop),
+    Drop(tom_core::error::DropReason),
     /// The book says "refused", without a number.
     Refused,
     /// This port cannot do it.
@@ -34,8 +34,8 @@ enum Not {
     Unclear(String),
 }
 
-impl From<tom_core::error::Drop> for Not {
-    fn from(drop: tom_core::error::Drop) -> Self {
+impl From<tom_core::error::DropReason> for Not {
+    fn from(drop: tom_core::error::DropReason) -> Self {
         Self::Drop(drop)
     }
 }

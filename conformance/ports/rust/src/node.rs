@@ -7,13 +7,15 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use tom_core::Node;
-use tom_core::config::Config;
+use tom_core::api::{
+    Command, DeliveryId, Input, LinkEvent, LinkId, Outgoing, Record, RecordKey, RecordKind,
+    SendResult, Ticket, Verdict,
+};
+use tom_core::config::Settings;
 use tom_core::entropy::Seed;
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::identity::{PublicKey, SoftKeys};
-use tom_core::input::{Command, Input, LinkEvent, LinkId, Send, SendResult};
-use tom_core::output::{DeliveryId, Record, RecordKey, RecordKind, Ticket, Verdict};
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::{Capacities, Heap};
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::Reference;
 
@@ -30,8 +32,8 @@ type Disk = Vec<(RecordKey, u32, Vec<u8>)>;
 pub(crate) struct Seat {
     node: Node<Heap>,
     identity: [u8; 32],
-    config: Config,
-    limits: Limits,
+    config: Settings,
+    limits: Capacities,
     disk: Disk,
     /// Records that were output and are not durable yet.
     offered: BTreeMap<(u8, [u8; 16]), (u32, Vec<u8>)>,
@@ -55,7 +57,7 @@ impl Seat {
     /// Creates the node that a `reset` describes.
     pub(crate) fn reset(ask: Ask<'_>) -> Result<Self, Not> {
         let config = settings(ask)?;
-        let limits = limits(ask.object("config")?, Limits::desktop())?;
+        let limits = limits(ask.object("config")?, Capacities::desktop())?;
         let identity = ask.array("seed")?;
         let mut seat = Self {
             node: node(identity, config, limits, at(ask)?)?,
@@ -99,7 +101,7 @@ impl Seat {
         }
         let mut answer = json!({
             "out": out,
-            "wake": self.node.deadline().map(|deadline| deadline.at.as_millis()),
+            "wake": self.node.next_deadline().map(|deadline| deadline.at.as_millis()),
         });
         let mut drew: BTreeMap<&str, u32> = BTreeMap::new();
         for draw in self.node.drawn() {
@@ -128,7 +130,7 @@ impl Seat {
     /// How often each reason was counted.
     fn dropped(&self) -> BTreeMap<u8, u64> {
         let stats = self.node.stats();
-        Drop::ALL
+        DropReason::ALL
             .iter()
             .map(|reason| (reason.code(), stats.drops(*reason)))
             .collect()
@@ -160,13 +162,9 @@ impl Seat {
             "datagram" => return Ok(self.datagram(now, ask.bytes("bytes")?, link()?)),
             "send" => {
                 bytes = ask.bytes("payload")?;
-                let send = Send {
-                    to: peer("to")?,
-                    payload: &bytes,
-                    lifetime: ask.maybe_number("lifetime")?.map(Span::from_millis),
-                    class: class(ask.number("class")?)?,
-                    trace: false,
-                };
+                let send = Outgoing::new(peer("to")?, &bytes)
+                    .lifetime(ask.maybe_number("lifetime")?.map(Span::from_millis))
+                    .class(class(ask.number("class")?)?);
                 Input::Command(Command::Send(send))
             }
             "say" => {
@@ -192,7 +190,7 @@ impl Seat {
             "persisted" => return self.persisted(now, ask),
             _ => return Err(unclear("in", "is nothing of the book's")),
         };
-        Ok(self.node.handle(now, input))
+        Ok(self.node.handle_input(now, input))
     }
 
     fn datagram(&mut self, now: Instant, mut bytes: Vec<u8>, link: LinkId) -> Verdict {
@@ -211,7 +209,7 @@ impl Seat {
         } else {
             SendResult::Failed
         };
-        Ok(self.node.handle(now, Input::Sent { ticket, result }))
+        Ok(self.node.handle_input(now, Input::Sent { ticket, result }))
     }
 
     /// Handles the result of writing a record.
@@ -219,7 +217,7 @@ impl Seat {
         let key = record_key(input)?;
         let version = input.number("version")?;
         let ok = input.truth("ok")?;
-        let offered = self.offered.get(&(key.kind as u8, key.id));
+        let offered = self.offered.get(&(key.kind.code(), key.id));
         if let Some((offered, bytes)) = offered
             && ok
             && *offered == version
@@ -230,7 +228,9 @@ impl Seat {
                 None => self.disk.push(record),
             }
         }
-        Ok(self.node.handle(now, Input::Persisted { key, version, ok }))
+        Ok(self
+            .node
+            .handle_input(now, Input::Persisted { key, version, ok }))
     }
 
     /// What the disk holds.
@@ -238,7 +238,9 @@ impl Seat {
         let records: Vec<Value> = self
             .disk
             .iter()
-            .map(|(key, version, bytes)| json!([key.kind as u8, hex(&key.id), version, hex(bytes)]))
+            .map(|(key, version, bytes)| {
+                json!([key.kind.code(), hex(&key.id), version, hex(bytes)])
+            })
             .collect();
         json!({ "blob": hex(Value::from(records).to_string().as_bytes()) })
     }
@@ -264,7 +266,7 @@ impl Seat {
                 version,
                 bytes: &bytes,
             };
-            let _verdict = self.node.handle(now, Input::Restored(read));
+            let _verdict = self.node.handle_input(now, Input::Restored(read));
             self.disk.push((key, version, bytes));
         }
         Ok(self.public())
@@ -272,8 +274,8 @@ impl Seat {
 
     /// How full each table is.
     pub(crate) fn tables(&self) -> Value {
-        let tables = self.node.tables().map(|table| {
-            let name = format!("{:?}", table.table).to_lowercase();
+        let tables = self.node.table_usage().map(|table| {
+            let name = table.table.name().to_lowercase();
             (name, Value::from(table.len))
         });
         Value::Object(tables.collect())
@@ -282,13 +284,13 @@ impl Seat {
 
 fn node(
     identity: [u8; 32],
-    config: Config,
-    limits: Limits,
+    config: Settings,
+    limits: Capacities,
     now: Instant,
 ) -> Result<Node<Heap>, Not> {
     let keys = SoftKeys::from_seed(identity);
     let seed = Seed::new(UNNAMED);
-    let node = Node::new(Heap::new(limits), keys, config, seed, now);
+    let node = Node::with_settings(Heap::with_capacities(limits), keys, config, seed, now);
     node.map_err(|error| Not::Unclear(error.to_string()))
 }
 
@@ -305,8 +307,7 @@ fn delivery(ask: Ask<'_>, from: &PublicKey) -> Result<DeliveryId, Not> {
 }
 
 fn record_key(ask: Ask<'_>) -> Result<RecordKey, Not> {
-    let number = ask.number::<u8>("kind")?;
-    let kind = RecordKind::ALL.into_iter().find(|it| *it as u8 == number);
+    let kind = RecordKind::from_code(ask.number("kind")?);
     let kind = kind.ok_or_else(|| unclear("kind", "is none"))?;
     Ok(RecordKey {
         kind,

@@ -1,7 +1,7 @@
 //! A datagram counts as used if any of its parts was used. Spec: conformance, "step".
 
-use tom_core::error::Drop;
-use tom_core::output::Verdict;
+use tom_core::api::Verdict;
+use tom_core::error::DropReason;
 use tom_core::wire::{Body, Envelope, Frame, Frames};
 
 /// Counts frames, the proofs of an ACK and the references of a TAKEN. A truncated rest is one part.
@@ -22,7 +22,9 @@ pub(crate) fn parts(datagram: &[u8]) -> usize {
 pub(crate) fn judged(verdict: Verdict, parts: usize, dropped: u64) -> Verdict {
     let some = u64::try_from(parts).is_ok_and(|all| dropped < all);
     match verdict {
-        Verdict::Dropped(reason) if some && reason != Drop::UnknownLink => Verdict::Accepted(None),
+        Verdict::Dropped(reason) if some && reason != DropReason::UnknownLink => {
+            Verdict::Accepted(None)
+        }
         Verdict::Accepted(_) | Verdict::Refused(_) | Verdict::Dropped(_) => verdict,
     }
 }

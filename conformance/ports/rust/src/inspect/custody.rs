@@ -1,7 +1,7 @@
 //! Frames, places and proofs of custody. Spec: custody.
 
 use serde_json::{Value, json};
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::wire::open::{CheckWriter, CustodyFrame, CustodyFrameType, place_of, proof_of};
 use tom_core::wire::{Handle, Reference, TooShort};
 
@@ -10,7 +10,7 @@ use crate::ask::{Ask, hex, unclear};
 use crate::encode::written;
 
 /// What a frame says.
-pub(super) fn said(kind: CustodyFrameType, body: &[u8]) -> Result<Value, Drop> {
+pub(super) fn said(kind: CustodyFrameType, body: &[u8]) -> Result<Value, DropReason> {
     let ftype = kind.code();
     Ok(match CustodyFrame::parse(kind, body)? {
         CustodyFrame::Check { nonce, references } => {

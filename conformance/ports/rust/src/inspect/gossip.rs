@@ -1,7 +1,7 @@
 //! Frames and ids of broadcasts. Spec: gossip, "Frames" and "Once".
 
 use serde_json::{Value, json};
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::wire::TooShort;
 use tom_core::wire::open::{GossipFrame, GossipFrameType, GossipId, HaveWriter};
 
@@ -10,7 +10,7 @@ use crate::ask::{Ask, hex};
 use crate::encode::written;
 
 /// What a frame says.
-pub(super) fn said(kind: GossipFrameType, body: &[u8]) -> Result<Value, Drop> {
+pub(super) fn said(kind: GossipFrameType, body: &[u8]) -> Result<Value, DropReason> {
     let ftype = kind.code();
     Ok(match GossipFrame::parse(kind, body)? {
         GossipFrame::Gossip {

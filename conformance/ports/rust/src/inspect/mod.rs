@@ -25,8 +25,9 @@ use crate::{encode, fields};
 
 /// What is asked for.
 pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
-    let read =
-        |read: fn(&[u8]) -> Result<Value, tom_core::error::Drop>| Ok(read(&ask.bytes("bytes")?)?);
+    let read = |read: fn(&[u8]) -> Result<Value, tom_core::error::DropReason>| {
+        Ok(read(&ask.bytes("bytes")?)?)
+    };
     match ask.text("what")? {
         "envelope" => read(fields::envelope),
         "content" => read(fields::content),

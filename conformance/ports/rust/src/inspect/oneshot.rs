@@ -5,7 +5,7 @@ use tom_core::crypto::noise::{
     Initiator, NoiseError, PAYLOAD1_AT, PAYLOAD2_AT, Read1, Responder, Split, write1,
 };
 use tom_core::crypto::{Suite, TAG_LEN, Tom1, ack_secret_seal, commit, seal_prologue};
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::identity::{Keys, PublicKey, SharedSecret, Signature, SoftKeys, WeakKey, XPublic};
 use tom_core::wire::{
     Body, Commit, Envelope, Flags, Head, Kind, Reference, Sid, emit_resp_head, emit_seal_head,
@@ -118,17 +118,17 @@ fn opened(keys: &impl Keys, x: &XPublic, bytes: &[u8]) -> Result<Opened, Not> {
         .to_vec();
     let read = Read1::start::<Tom1>(keys, x, &prologue, &noise).map_err(bad_seal)?;
     let x = *read.sender_x();
-    let ss = keys.agree(&x).map_err(|WeakKey| Drop::WeakKey)?;
+    let ss = keys.agree(&x).map_err(|WeakKey| DropReason::WeakKey)?;
     let responder = read.finish::<Tom1>(&ss, &mut noise).map_err(bad_seal)?;
     let secret = ack_secret_seal::<Tom1>(responder.ck());
     if said.is_some_and(|said| said.0 != commit::<Tom1>(head.expiry, &own.handle(), &secret)) {
-        return Err(Drop::BadCommit.into());
+        return Err(DropReason::BadCommit.into());
     }
     let end = noise.len().saturating_sub(TAG_LEN);
     let payload = noise.get(PAYLOAD1_AT..end).unwrap_or_default().to_vec();
     let sign = payload.first().is_some_and(|flags| flags & 1 == 1);
-    let from = PublicKey::from_x(&x, sign).map_err(|WeakKey| Drop::WeakKey)?;
-    let id = message_id(bytes).ok_or(Drop::Truncated)?;
+    let from = PublicKey::from_x(&x, sign).map_err(|WeakKey| DropReason::WeakKey)?;
+    let id = message_id(bytes).ok_or(DropReason::Truncated)?;
     Ok(Opened {
         responder,
         secret,
@@ -141,8 +141,8 @@ fn opened(keys: &impl Keys, x: &XPublic, bytes: &[u8]) -> Result<Opened, Not> {
 
 fn bad_seal(error: NoiseError) -> Not {
     match error {
-        NoiseError::WeakKey => Drop::WeakKey.into(),
-        NoiseError::Short | NoiseError::BadTag => Drop::BadSeal.into(),
+        NoiseError::WeakKey => DropReason::WeakKey.into(),
+        NoiseError::Short | NoiseError::BadTag => DropReason::BadSeal.into(),
     }
 }
 
@@ -208,17 +208,17 @@ pub(super) fn answered(ask: Ask<'_>) -> Result<Value, Not> {
         return Err(Not::Refused);
     };
     if message_id(&seal).is_none_or(|id| id.reference() != reference) {
-        return Err(Drop::RespUnknown.into());
+        return Err(DropReason::RespUnknown.into());
     }
     if said != sid || envelope.head.expiry != expiry {
-        return Err(Drop::RespMismatch.into());
+        return Err(DropReason::RespMismatch.into());
     }
     let noise = bytes.get_mut(RESP_NOISE_AT..).unwrap_or_default();
     let split = pending
         .read2::<Tom1>(&keys, noise)
         .map_err(|error| match error {
-            NoiseError::WeakKey => Drop::WeakKey,
-            NoiseError::Short | NoiseError::BadTag => Drop::BadResp,
+            NoiseError::WeakKey => DropReason::WeakKey,
+            NoiseError::Short | NoiseError::BadTag => DropReason::BadResp,
         })?;
     let end = noise.len().saturating_sub(TAG_LEN);
     let mut answer = keyed(&split);

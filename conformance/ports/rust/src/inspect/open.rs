@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tom_core::crypto::Tom1;
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::identity::{Keys, SoftKeys};
 use tom_core::time::Span;
 use tom_core::wire::open::{
@@ -31,12 +31,12 @@ pub(super) fn datagram(bytes: &[u8]) -> Value {
         let (one, behind) = rest.split_at(len.min(rest.len()));
         let open = match one {
             [ftype, _, _, body @ ..] if one.len() == len => open_said(*ftype, body),
-            _ => Err(Drop::UnknownFrame),
+            _ => Err(DropReason::UnknownFrame),
         };
         frames.push(match open {
             Ok(said) => said,
             // The frame is truncated, or does not belong to the open network.
-            Err(Drop::UnknownFrame) => match Frames::new(one).next() {
+            Err(DropReason::UnknownFrame) => match Frames::new(one).next() {
                 Some(Ok(read)) => fields::frame(&read),
                 Some(Err(drop)) => json!({ "drop": drop.code() }),
                 None => Value::Null,
@@ -49,7 +49,7 @@ pub(super) fn datagram(bytes: &[u8]) -> Value {
 }
 
 /// A frame of the open network, of its broadcasts, or of custody.
-fn open_said(ftype: u8, body: &[u8]) -> Result<Value, Drop> {
+fn open_said(ftype: u8, body: &[u8]) -> Result<Value, DropReason> {
     if let Some(kind) = GossipFrameType::from_code(ftype) {
         return gossip::said(kind, body);
     }
@@ -97,7 +97,7 @@ pub(super) fn beat(ask: Ask<'_>) -> Result<Value, Not> {
     let beat = Beat::parse(&bytes)?;
     let skew = Span::from_secs(ask.number("skew")?);
     if !is_fresh(beat.head.time, ask.number("unix")?, EPOCH, skew) {
-        return Err(Drop::StaleBeat.into());
+        return Err(DropReason::StaleBeat.into());
     }
     beat.verify::<Tom1>()?;
     let (_, signature) = bytes.split_at(bytes.len() - 64);

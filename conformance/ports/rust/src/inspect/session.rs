@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tom_core::crypto::{Key, Suite, TAG_LEN, Tom1, ack_secret_data, commit, data_aad};
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::wire::{Body, Commit, Envelope, Kind, Sid, emit_data_head};
 
 use super::keys::public;
@@ -65,7 +65,7 @@ pub(super) fn open_data(ask: Ask<'_>) -> Result<Value, Not> {
     let top = ask.maybe_number::<u32>("top")?.unwrap_or(0);
     let n = nearest(top, n16);
     if n / EPOCH > top / EPOCH + AHEAD {
-        return Err(Drop::TooFarAhead.into());
+        return Err(DropReason::TooFarAhead.into());
     }
     let said_bytes = said.map(|said| said.0);
     let (flags, expiry) = (head.flags.byte(), head.expiry);
@@ -81,7 +81,7 @@ pub(super) fn open_data(ask: Ask<'_>) -> Result<Value, Not> {
     let key = epoch_key(ask.array("key")?, n);
     let (content, tag) = sealed
         .split_last_chunk::<TAG_LEN>()
-        .ok_or(Drop::Truncated)?;
+        .ok_or(DropReason::Truncated)?;
     let mut content = content.to_vec();
     Tom1::aead_open(
         key.as_bytes(),
@@ -90,10 +90,10 @@ pub(super) fn open_data(ask: Ask<'_>) -> Result<Value, Not> {
         &mut content,
         tag,
     )
-    .map_err(|_| Drop::BadTag)?;
+    .map_err(|_| DropReason::BadTag)?;
     let secret = ack_secret_data::<Tom1>(&ask.array("ackRoot")?, ask.number("dir")?, n);
     if said_bytes.is_some_and(|said| said != commit::<Tom1>(expiry, &to.handle(), &secret)) {
-        return Err(Drop::BadCommit.into());
+        return Err(DropReason::BadCommit.into());
     }
     Ok(json!({ "n": n, "content": hex(&content), "ackSecret": hex(&secret) }))
 }

@@ -1,7 +1,7 @@
 //! The outputs of a node, as JSON. Spec: conformance, "step".
 
 use serde_json::{Value, json};
-use tom_core::output::{Event, Output};
+use tom_core::api::{Event, Output};
 use tom_core::wire::Candidates;
 
 use super::Seat;
@@ -13,7 +13,7 @@ impl Seat {
         let mut out = Vec::new();
         let mut buffer = vec![0; self.node.max_output()];
         loop {
-            let polled = self.node.poll(&mut buffer);
+            let polled = self.node.poll_output(&mut buffer);
             let polled = polled.map_err(|_| unclear("poll", "wants a longer buffer"))?;
             let Some(output) = polled else {
                 return Ok(out);
@@ -45,21 +45,22 @@ impl Seat {
                     "is": "heard", "from": hex(neighbour.as_bytes()), "payload": hex(payload),
                 })),
                 Output::Persist(record) => {
-                    let key = (record.key.kind as u8, record.key.id);
+                    let key = (record.key.kind.code(), record.key.id);
                     let bytes = record.bytes.to_vec();
                     self.offered.insert(key, (record.version, bytes));
                     out.push(json!({
-                        "is": "persist", "kind": record.key.kind as u8,
+                        "is": "persist", "kind": record.key.kind.code(),
                         "key": hex(&record.key.id), "version": record.version,
                     }));
                 }
                 Output::Forget(key) => {
-                    self.offered.remove(&(key.kind as u8, key.id));
+                    self.offered.remove(&(key.kind.code(), key.id));
                     self.disk.retain(|(known, _, _)| *known != key);
                     out.push(json!({
-                        "is": "forget", "kind": key.kind as u8, "key": hex(&key.id),
+                        "is": "forget", "kind": key.kind.code(), "key": hex(&key.id),
                     }));
                 }
+                _ => {}
             }
         }
     }

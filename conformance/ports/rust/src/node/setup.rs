@@ -1,14 +1,14 @@
 //! The settings and the entropy that the runner gives a node. Spec: conformance, "reset" and "step".
 
-use tom_core::config::{Config, Open, Profile};
+use tom_core::config::{NetworkSettings, Profile, Settings};
 use tom_core::entropy::{Draw, Named};
-use tom_core::storage::Limits;
+use tom_core::storage::Capacities;
 use tom_core::time::Span;
 
 use crate::Not;
 use crate::ask::{Ask, unclear};
 
-pub(super) fn settings(ask: Ask<'_>) -> Result<Config, Not> {
+pub(super) fn settings(ask: Ask<'_>) -> Result<Settings, Not> {
     let profile = match ask.text("profile")? {
         "leaf" => Profile::Leaf,
         "relay" => Profile::Relay,
@@ -16,39 +16,37 @@ pub(super) fn settings(ask: Ask<'_>) -> Result<Config, Not> {
         _ => return Err(unclear("profile", "is none")),
     };
     let asked = ask.object("config")?;
-    let full = Config::default();
-    let config = Config {
-        profile,
-        skew: Span::from_secs(asked.number("skew")?),
-        durable: asked.truth("durable")?,
-        max_envelope: match asked.maybe_number("maxEnvelope")? {
+    let full = Settings::default();
+    let config = full
+        .profile(profile)
+        .skew(Span::from_secs(asked.number("skew")?))
+        .durable(asked.truth("durable")?)
+        .max_envelope(match asked.maybe_number("maxEnvelope")? {
             Some(most) => most,
             None if profile == Profile::Full => full.max_envelope,
             None => 1_200,
-        },
-        open: open(asked)?,
-        ..full
-    };
+        })
+        .open(open(asked)?);
     Ok(config)
 }
 
 /// The settings for the open network, if the node takes part.
-fn open(asked: Ask<'_>) -> Result<Option<Open>, Not> {
+fn open(asked: Ask<'_>) -> Result<Option<NetworkSettings>, Not> {
     if asked.maybe("open").is_none() {
         return Ok(None);
     }
-    let (asked, usual) = (asked.object("open")?, Open::default());
-    Ok(Some(Open {
-        wanted: asked.number("wanted")?,
-        most: asked.number("most")?,
-        service: asked.maybe_number("class")?.unwrap_or(usual.service),
-        custody: asked.maybe_number("custody")?.unwrap_or(0),
-        prekeys: asked.maybe("prekeys").is_some() && asked.truth("prekeys")?,
-        ..usual
-    }))
+    let (asked, usual) = (asked.object("open")?, NetworkSettings::default());
+    Ok(Some(
+        usual
+            .wanted(asked.number("wanted")?)
+            .most(asked.number("most")?)
+            .service(asked.maybe_number("class")?.unwrap_or(usual.service))
+            .custody(asked.maybe_number("custody")?.unwrap_or(0))
+            .prekeys(asked.maybe("prekeys").is_some() && asked.truth("prekeys")?),
+    ))
 }
 
-pub(super) fn limits(ask: Ask<'_>, mut limits: Limits) -> Result<Limits, Not> {
+pub(super) fn limits(ask: Ask<'_>, mut limits: Capacities) -> Result<Capacities, Not> {
     let Some(asked) = ask.maybe("limits") else {
         return Ok(limits);
     };

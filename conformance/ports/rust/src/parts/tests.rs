@@ -1,7 +1,7 @@
 //! Counting the parts of datagrams.
 
-use tom_core::error::Drop;
-use tom_core::output::Verdict;
+use tom_core::api::Verdict;
+use tom_core::error::DropReason;
 
 use super::{judged, parts};
 
@@ -21,9 +21,9 @@ fn frames_pairs_and_references_stand_for_themselves() {
 
 #[test]
 fn a_datagram_is_dropped_only_when_nothing_of_it_was_used() {
-    let bad = Verdict::Dropped(Drop::UnknownFrame);
+    let bad = Verdict::Dropped(DropReason::UnknownFrame);
     assert_eq!(judged(bad, 2, 1), Verdict::Accepted(None));
     assert_eq!(judged(bad, 2, 2), bad);
-    let nowhere = Verdict::Dropped(Drop::UnknownLink);
+    let nowhere = Verdict::Dropped(DropReason::UnknownLink);
     assert_eq!(judged(nowhere, 2, 1), nowhere);
 }
