@@ -15,7 +15,7 @@ fn made(sheet: &mut Sheet, ftype: u8) -> Layout {
         HELLO => {
             let profile = 1 + sheet.below(3) as u8;
             let max_frame = 1_205 + sheet.below(64_334);
-            let unix = (sheet.below(2) == 1).then(|| 1_800_000_000 + sheet.below(1_000_000));
+            let unix = (sheet.below(2) == 1).then(|| UNIX + sheet.below(1_000_000));
             let features = sheet.below(4) * sheet.below(100_000);
             let body = hello(profile, max_frame, unix, features).split_off(3);
             let fields = json!({
@@ -38,7 +38,11 @@ fn made(sheet: &mut Sheet, ftype: u8) -> Layout {
             let handle = sheet.bytes(8);
             let nonce = sheet.below(u32::MAX) >> sheet.below(32);
             let last = sheet.below(3) as u8;
-            let name = if ftype == 5 { "ttl" } else { "distance" };
+            let name = if ftype == REACH_ASK {
+                "ttl"
+            } else {
+                "distance"
+            };
             let fields = json!({ "handle": hex(&handle), "nonce": nonce, name: last });
             (cat![handle, varint(nonce), [last]], fields)
         }

@@ -114,6 +114,15 @@ fn odd(sheet: &mut Sheet) -> Result<()> {
     case("320 bytes of fields", "Edge", full, json!({}))
 }
 
+/// Names with control characters or invalid UTF-8.
+const UNREADABLE: [(&str, &[u8]); 5] = [
+    ("a name with a line's end", b"A\n"),
+    ("a name with U+007F", b"A\x7f"),
+    ("a name with U+0085", "A\u{85}".as_bytes()),
+    ("a name in Latin-1", b"Zo\xeb"),
+    ("a name with a long form of a letter", b"\xc1\x81"),
+];
+
 /// Malformed peer records with valid signatures.
 fn bad(sheet: &mut Sheet) -> Result<()> {
     let plain = Draft::new(sheet);
@@ -166,16 +175,9 @@ fn bad(sheet: &mut Sheet) -> Result<()> {
     case("a name of no bytes", "BadName", field(2, b""), BAD_LENGTH)?;
     let draft = field(2, &[b'n'; 33]);
     case("a name of 33 bytes", "BadName", draft, BAD_LENGTH)?;
-    let draft = field(2, b"A\n");
-    case("a name with a line's end", "BadName", draft, NOT_CANONICAL)?;
-    let draft = field(2, b"A\x7f");
-    case("a name with U+007F", "BadName", draft, NOT_CANONICAL)?;
-    let draft = field(2, "A\u{85}".as_bytes());
-    case("a name with U+0085", "BadName", draft, NOT_CANONICAL)?;
-    let draft = field(2, b"Zo\xeb");
-    case("a name in Latin-1", "BadName", draft, NOT_CANONICAL)?;
-    let comment = "a name with a long form of a letter";
-    case(comment, "BadName", field(2, b"\xc1\x81"), NOT_CANONICAL)?;
+    for (comment, name) in UNREADABLE {
+        case(comment, "BadName", field(2, name), NOT_CANONICAL)?;
+    }
     let draft = field(3, &[7; 36]);
     case("a prekey cut short", "BadField", draft, TRUNCATED)?;
     let draft = field(3, &[7; 38]);

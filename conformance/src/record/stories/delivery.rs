@@ -109,7 +109,7 @@ fn two_envelopes(script: &mut Script) -> Result<()> {
     ensure!(script.drops == [ALREADY_DELIVERED] && script.out.proofs.is_empty());
     script.confirm(&sender, &first.reference)?;
     for seal in [&first, &second] {
-        ensure!(script.proves(1, &seal));
+        ensure!(script.proves(1, seal));
     }
     Ok(())
 }
