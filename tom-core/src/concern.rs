@@ -10,7 +10,7 @@
 //! | `delivery` | outbox, inbox, retries, proofs | `session`, `routing` |
 //! | `open::overlay` | peer records, active neighbours, lookups | `routing` |
 //! | `open::gossip` | broadcasts | `overlay` |
-//! | `open::custody` | envelopes held for offline recipients | `routing`, `overlay` |
+//! | `open::custody` | envelopes held for offline recipients | `routing`, `overlay`; reads a message of `delivery` |
 //! | `open::prekeys` | short-lived keys for 0-RTT messages | |
 //!
 //! Anything else goes through `dispatch`: as a return value, or through a `Host` trait that the concern

@@ -81,7 +81,7 @@ pub(crate) struct Deadlines(Option<(Instant, Timer)>);
 
 impl Deadlines {
     /// Adds a timer; `None` means that it does not run.
-    #[inline]
+    #[cfg_attr(feature = "heap", inline)]
     pub(crate) fn add(&mut self, timer: Timer, at: Option<Instant>) {
         if let Some(at) = at
             && self.0.is_none_or(|next| (at, timer) < next)

@@ -10,6 +10,7 @@ mod tape;
 mod bad_input;
 mod big_messages;
 mod codec_vectors;
+mod concerns;
 mod contract;
 mod custody;
 mod delivery_truth;

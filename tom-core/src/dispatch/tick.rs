@@ -92,7 +92,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Timer::Housekeeping,
             self.has_ageing().then_some(self.cx.own.housekeeping),
         );
-        next.add(Timer::Twins, self.twins_deadline());
+        if let at @ Some(_) = self.twins_deadline() {
+            next.add(Timer::Twins, at);
+        }
         next.earliest()
     }
 

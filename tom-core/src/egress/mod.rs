@@ -10,10 +10,7 @@ mod link;
 mod open_link;
 
 pub(crate) use encoded::{Encoded, Prepared, emit};
-pub(crate) use job::{
-    CustodyJob, DeliveryJob, GossipJob, LinkJob, LocalJob, OverlayJob, RoutingJob, SessionJob,
-};
-pub(crate) use job::{Job, OpenJob};
+pub(crate) use job::*;
 pub(crate) use link::{FRAME_EXTRA, FRAME_FLOOR, Link, LinkRef, Told};
 pub(crate) use open_link::Twin;
 
@@ -98,7 +95,7 @@ impl Egress<'_> {
     }
 
     /// Queues a job for a link. Returns `false` if the link is gone or over its share. Spec MEM-3.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn push(&mut self, at: LinkRef, queue: Queue, job: impl Into<LinkJob>) -> bool {
         self.push_job(at, queue, job.into())
     }

@@ -1,0 +1,109 @@
+//! No concern is left out of what all of them get, and each imports only what lies below it.
+
+use std::fs;
+use std::path::Path;
+
+use crate::common::{Village, Wire, small};
+use tom_core::api::{Input, RecordKind};
+use tom_core::config::{NetworkSettings, Settings};
+use tom_core::entropy::Seed;
+use tom_core::error::TableName;
+use tom_core::time::Span;
+
+/// Two durable nodes of the open network that have met. The first was reseeded before that.
+fn pair(reseed: u8, prekeys: bool) -> Village {
+    let mut village = Village::new(1);
+    village.keep_sent = true;
+    let network = NetworkSettings::default().prekeys(prekeys);
+    for _ in 0..2 {
+        let settings = Settings::default().open(Some(network)).durable(true);
+        village.add_with(settings, small());
+    }
+    let _accepted = village.input(0, Input::Reseed(Seed::new([reseed; 32])));
+    village.link(0, 1, Wire::default());
+    village.run(Span::from_secs(5));
+    village
+}
+
+#[test]
+fn reseeding_changes_the_next_prekey() {
+    let prekey = |reseed| {
+        let village = pair(reseed, true);
+        let mut records = village.houses[0].persisted.iter();
+        let record = records.find(|(key, _)| key.kind == RecordKind::Prekey);
+        record.expect("a prekey").1.clone()
+    };
+    assert_eq!(prekey(1), prekey(1));
+    assert_ne!(prekey(1), prekey(2));
+}
+
+#[test]
+fn reseeding_changes_the_nonces_of_the_overlay() {
+    let sent = |reseed| pair(reseed, false).houses[0].sent.clone();
+    assert_eq!(sent(1), sent(1));
+    assert_ne!(sent(1), sent(2));
+}
+
+#[test]
+fn a_node_of_the_open_network_reports_every_table() {
+    let village = pair(1, true);
+    let usage = village.houses[0].node.table_usage();
+    let names: Vec<_> = usage.into_iter().map(|it| it.table).collect();
+    assert_eq!(names, TableName::ALL);
+    assert_eq!(village.used(0, TableName::Peers), 1);
+}
+
+/// The modules that the code in a folder names after `crate::`, tests aside.
+fn imports(folder: &Path) -> Vec<String> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(folder).expect("a folder").flatten() {
+        if entry.file_name().to_string_lossy().starts_with("test") {
+            continue;
+        }
+        let Ok(code) = fs::read_to_string(entry.path()) else {
+            found.extend(imports(&entry.path()));
+            continue;
+        };
+        for path in code
+            .replace("crate::open::", "crate::")
+            .split("crate::")
+            .skip(1)
+        {
+            let list = path.strip_prefix('{').and_then(|it| it.split('}').next());
+            let paths = list.map_or(vec![path], |list| list.split(',').collect());
+            let first = |path: &str| {
+                path.trim()
+                    .chars()
+                    .take_while(char::is_ascii_alphabetic)
+                    .collect()
+            };
+            found.extend(paths.into_iter().map(first));
+        }
+    }
+    found
+}
+
+#[test]
+fn no_concern_imports_upwards_and_no_two_import_each_other() {
+    let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    let open = fs::read_dir(src.join("open")).unwrap().flatten();
+    let open = open.map(|it| it.path()).filter(|it| it.is_dir());
+    let base = ["session", "routing", "delivery", "neighbour"].map(|name| src.join(name));
+    let name = |folder: &Path| folder.file_name().unwrap().to_string_lossy().into_owned();
+    let concerns: Vec<_> = open
+        .chain(base)
+        .map(|it| (name(&it), imports(&it)))
+        .collect();
+    for (name, used) in &concerns {
+        assert!(used.iter().any(|it| it == "context"), "{name}: {used:?}");
+        for above in ["dispatch", "node", "storage"] {
+            assert!(used.iter().all(|it| it != above), "{name} imports {above}");
+        }
+        for (other, theirs) in concerns.iter().filter(|(other, _)| other != name) {
+            assert!(
+                !(used.contains(other) && theirs.contains(name)),
+                "{name} and {other}"
+            );
+        }
+    }
+}
