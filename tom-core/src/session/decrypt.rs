@@ -5,16 +5,18 @@
 
 use core::ops::Range;
 
+use super::handshake::Offer;
 use super::keys::{Located, Unusable};
-use super::{Contact, ContactRef, Me, Tables};
+use super::{Contact, ContactRef, Me, Recover, Session, Tables};
 use crate::config::Settings;
 use crate::crypto::noise::{NoiseError, PAYLOAD1_AT, Read1};
 use crate::crypto::{self, Suite, TAG_LEN};
 use crate::error::DropReason;
-use crate::identity::{Keys, PublicKey};
+use crate::identity::{Keys, PublicKey, SharedSecret, XPublic};
 use crate::time::Instant;
 use crate::wire::{
-    Commit, Head, KID_AT, Kind, Reference, SealPayload, Secret, Sid, data_sealed_at, seal_noise_at,
+    Commit, Handle, Head, KID_AT, Kind, Reference, SealPayload, Secret, Sid, data_sealed_at,
+    seal_noise_at,
 };
 
 /// A decrypted 0-RTT message.
@@ -96,16 +98,7 @@ impl Tables<'_> {
         // One curve operation serves all that follows. An invalid key is rejected only after the
         // tag check, which decides the drop reason.
         let claimed = PublicKey::from_x(&sender_x, false).ok();
-        // Only the agreement between identity keys is cached.
-        let known = claimed.filter(|_| kid == 0);
-        let known = known.and_then(|key| self.contact_of_either_sign(key));
-        let ss = match known
-            .and_then(|at| self.contacts.get(at))
-            .and_then(|c| c.ss.clone())
-        {
-            Some(ss) => ss,
-            None => me.keys.agree(&sender_x).map_err(|_| DropReason::WeakKey)?,
-        };
+        let ss = self.agreement(me.keys, claimed.filter(|_| kid == 0), &sender_x)?;
         let responder = first.finish::<C>(&ss, buf).map_err(noise_drop)?;
         let secret = crypto::ack_secret_seal::<C>(responder.ck());
         if let Some(Commit(commit)) = commit
@@ -114,15 +107,8 @@ impl Tables<'_> {
             return Err(DropReason::BadCommit);
         }
 
-        let payload_at = noise_at + PAYLOAD1_AT;
-        let end = bytes
-            .len()
-            .checked_sub(TAG_LEN)
-            .ok_or(DropReason::Truncated)?;
-        let inner = bytes.get(payload_at..end).ok_or(DropReason::BadContent)?;
-        let payload = SealPayload::parse(inner)?;
-        let (sign, offered, terms) = (payload.sign, payload.sid, payload.terms);
-        let content_at = payload_at + payload.head_len();
+        let (payload, content) = seal_payload(bytes, noise_at)?;
+        let sign = payload.sign;
         let sender = claimed.ok_or(DropReason::WeakKey)?.with_sign(sign);
         if sender == *me.public {
             return Err(DropReason::BadContent);
@@ -134,28 +120,36 @@ impl Tables<'_> {
         if let Some(entry) = self.contacts.get_mut(contact).filter(|_| kid == 0) {
             entry.ss.get_or_insert(ss);
         }
-        let answer = match offered {
-            Some(sid) => self.answer::<C>(
-                me.public,
-                now,
-                config,
-                contact,
-                &responder,
-                super::handshake::Offer {
-                    sid,
-                    peer: terms,
-                    reference,
-                    expiry: head.expiry,
-                },
-            ),
-            None => None,
-        };
+        let answer = payload.sid.and_then(|sid| {
+            let offer = Offer {
+                sid,
+                peer: payload.terms,
+                reference,
+                expiry: head.expiry,
+            };
+            self.answer::<C>(me.public, now, config, contact, &responder, offer)
+        });
         Ok(Decrypted {
             contact,
-            content: content_at..end,
+            content,
             secret: Secret(secret),
             answer,
         })
+    }
+
+    /// The static-static agreement with a sender. Only that of two identity keys is cached, so
+    /// `sender` is `None` for a message to a prekey.
+    fn agreement(
+        &self,
+        keys: &impl Keys,
+        sender: Option<PublicKey>,
+        x: &XPublic,
+    ) -> Result<SharedSecret, DropReason> {
+        let known = sender.and_then(|key| self.contact_of_either_sign(key));
+        match known.and_then(|at| self.contacts.get(at)?.ss.clone()) {
+            Some(ss) => Ok(ss),
+            None => keys.agree(x).map_err(|_| DropReason::WeakKey),
+        }
     }
 
     /// Finds the contact with this key under either sign. Both have the same X25519 form.
@@ -181,35 +175,18 @@ impl Tables<'_> {
         commit: Option<Commit>,
         room: bool,
     ) -> Result<DecryptedData, DataRefused> {
-        let idx = self
-            .sessions
-            .find(&sid.0)
-            .ok_or(DropReason::UnknownSession)?;
-        let session = self
-            .sessions
-            .get_mut(idx)
-            .ok_or(DropReason::UnknownSession)?;
-        let dir = session.dir_in();
-        let root = session.ack_root.as_bytes();
-        // Whether the envelope belongs to this session. Its sender may have answered our 0-RTT
-        // message twice across a restart, and be using the other session. Spec SES-31.
-        let proven = |secret: &[u8; 16]| {
-            commit.is_some_and(|Commit(commit)| {
-                crypto::verify_proof::<C>(&commit, head.expiry, &me.handle, secret)
-            })
-        };
+        let idx = self.sessions.find(&sid.0);
+        let session = idx.and_then(|idx| self.sessions.get_mut(idx));
+        let session = session.ok_or(DropReason::UnknownSession)?;
         let (n, key) = match session.rx.locate::<C>(n16) {
             Ok(Located { n, key }) => (n, key),
             Err(Unusable::Replay(n)) => {
-                let secret = crypto::ack_secret_data::<C>(root, dir, n);
-                let proven = proven(&secret);
+                let (secret, proven) = ack_secret::<C>(session, n, commit, head, &me.handle);
                 if commit.is_some() && !proven {
                     return Err(DropReason::UnknownSession.into());
                 }
-                return Err(DataRefused::Again {
-                    contact: session.contact,
-                    secret: proven.then_some(Secret(secret)),
-                });
+                let (contact, secret) = (session.contact, proven.then_some(secret));
+                return Err(DataRefused::Again { contact, secret });
             }
             Err(unusable) => return Err(unusable.reason().into()),
         };
@@ -217,10 +194,6 @@ impl Tables<'_> {
             return Err(DropReason::InboxFull.into());
         }
         let at = data_sealed_at(head.flags);
-        let end = bytes
-            .len()
-            .checked_sub(TAG_LEN)
-            .ok_or(DropReason::Truncated)?;
         let aad = crypto::data_aad(
             Kind::Data.vt(),
             head.flags.byte(),
@@ -230,13 +203,10 @@ impl Tables<'_> {
             n,
             commit.as_ref().map(|commit| &commit.0),
         );
-        let (front, tag) = bytes
-            .split_at_mut_checked(end)
-            .ok_or(DropReason::Truncated)?;
-        let tag: &[u8; TAG_LEN] = (&*tag).try_into().map_err(|_| DropReason::Truncated)?;
+        let (front, tag) = bytes.split_last_chunk_mut().ok_or(DropReason::Truncated)?;
         let body = front.get_mut(at..).ok_or(DropReason::Truncated)?;
-        let value = crypto::ack_secret_data::<C>(root, dir, n);
-        let foreign = commit.is_some() && !proven(&value);
+        let (secret, proven) = ack_secret::<C>(session, n, commit, head, &me.handle);
+        let foreign = commit.is_some() && !proven;
         let unused = session.rx.highest().is_none();
         C::aead_open(key.as_bytes(), u64::from(n), aad.as_bytes(), body, tag).map_err(|_| {
             if unused || foreign {
@@ -248,21 +218,90 @@ impl Tables<'_> {
         if foreign {
             return Err(DropReason::BadCommit.into());
         }
-        let secret = commit.map(|_| Secret(value));
         if !session.rx.commit::<C>(n, now) {
             return Err(DropReason::Replay.into());
         }
-        let confirmed = !session.confirmed;
-        session.confirmed = true;
         session.resp = super::CachedResp::NONE;
         Ok(DecryptedData {
             contact: session.contact,
-            content: at..end,
-            secret,
+            content: at..front.len(),
+            secret: proven.then_some(secret),
             sid,
-            confirmed,
+            confirmed: !core::mem::replace(&mut session.confirmed, true),
         })
     }
+
+    /// Decrypts our own envelope in place, and returns the content's range.
+    pub(crate) fn decrypt_own<C: Suite>(
+        envelope: &mut [u8],
+        recover: &Recover,
+        recipient: &PublicKey,
+    ) -> Option<Range<usize>> {
+        if matches!(recover, Recover::Plain) {
+            return Some(0..envelope.len());
+        }
+        let (head, _) = Head::parse(envelope).ok()?;
+        match recover {
+            Recover::Plain => None,
+            Recover::Seal(key) => {
+                let noise_at = seal_noise_at(head.flags);
+                key.open::<C>(envelope.get_mut(noise_at..)?).ok()?;
+                Some(seal_payload(envelope, noise_at).ok()?.1)
+            }
+            Recover::Data { key, n } => {
+                let at = data_sealed_at(head.flags);
+                let sid: [u8; 4] = envelope.get(15..19)?.try_into().ok()?;
+                let commit: [u8; 8] = envelope.get(21..29)?.try_into().ok()?;
+                let commit = head.flags.has_commit().then_some(commit);
+                let aad = crypto::data_aad(
+                    Kind::Data.vt(),
+                    head.flags.byte(),
+                    head.expiry,
+                    recipient,
+                    &sid,
+                    *n,
+                    commit.as_ref(),
+                );
+                let end = envelope.len().checked_sub(TAG_LEN)?;
+                let (front, tag) = envelope.split_at_mut_checked(end)?;
+                let tag: &[u8; TAG_LEN] = (&*tag).try_into().ok()?;
+                let body = front.get_mut(at..)?;
+                C::aead_open(key.as_bytes(), u64::from(*n), aad.as_bytes(), body, tag).ok()?;
+                Some(at..end)
+            }
+        }
+    }
+}
+
+/// Parses the payload of a decrypted SEAL. Also returns the content's range in the envelope.
+fn seal_payload(
+    bytes: &[u8],
+    noise_at: usize,
+) -> Result<(SealPayload<'_>, Range<usize>), DropReason> {
+    let at = noise_at + PAYLOAD1_AT;
+    let end = bytes
+        .len()
+        .checked_sub(TAG_LEN)
+        .ok_or(DropReason::Truncated)?;
+    let payload = SealPayload::parse(bytes.get(at..end).ok_or(DropReason::BadContent)?)?;
+    let content = at + payload.head_len()..end;
+    Ok((payload, content))
+}
+
+/// The ACK secret of received counter `n`, and whether the envelope commits to it.
+///
+/// Another commitment suggests another session: the sender may have answered our 0-RTT message
+/// twice, across a restart. Spec SES-31.
+fn ack_secret<C: Suite>(
+    session: &Session,
+    n: u32,
+    commit: Option<Commit>,
+    head: &Head,
+    me: &Handle,
+) -> (Secret, bool) {
+    let secret = crypto::ack_secret_data::<C>(session.ack_root.as_bytes(), session.dir_in(), n);
+    let matches = |Commit(commit)| crypto::verify_proof::<C>(&commit, head.expiry, me, &secret);
+    (Secret(secret), commit.is_some_and(matches))
 }
 
 fn seal_commit(bytes: &[u8], head: &Head) -> Option<Commit> {

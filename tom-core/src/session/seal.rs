@@ -6,10 +6,10 @@ use crate::crypto::noise::{self, Reopen};
 use crate::crypto::{self, Key, Suite, TAG_LEN};
 use crate::entropy::Draw;
 use crate::error::{Misuse, Refusal};
-use crate::identity::{Keys, PublicKey, SharedSecret, WeakKey, XPublic};
+use crate::identity::{Keys, SharedSecret, WeakKey, XPublic};
 use crate::time::Instant;
 use crate::wire::{
-    Class, Commit, Flags, Head, Kind, MAX_HOPS, MessageId, SealPayload, Secret, Sid,
+    Class, Commit, Flags, Handle, Head, Kind, MAX_HOPS, MessageId, SealPayload, Secret, Sid,
     data_sealed_at, emit_data_head, emit_seal_head, message_id, seal_noise_at, set_commit,
 };
 
@@ -26,6 +26,22 @@ pub(crate) struct SealRequest {
     /// The prekey for a 0-RTT message. Without one, the identity key is used. Spec PRE-5.
     #[cfg(feature = "open")]
     pub(crate) prekey: Option<crate::wire::open::Prekey>,
+}
+
+impl SealRequest {
+    /// The header of the envelope's first attempt.
+    const fn head(&self, kind: Kind, dst: Handle) -> Head {
+        Head {
+            kind,
+            flags: Flags::new(self.class)
+                .with_commit(true)
+                .with_trace(self.trace),
+            attempt: 0,
+            hop: MAX_HOPS,
+            expiry: self.expiry,
+            dst,
+        }
+    }
 }
 
 /// The key that a 0-RTT message is sealed to, with its number and its agreement with our identity
@@ -170,10 +186,8 @@ impl Tables<'_> {
         let idx = self.sessions.find(&sid.0).ok_or(gone)?;
         let session = self.sessions.get_mut(idx).ok_or(gone)?;
 
-        let flags = Flags::new(request.class)
-            .with_commit(true)
-            .with_trace(request.trace);
-        let at = data_sealed_at(flags);
+        let head = request.head(Kind::Data, handle);
+        let at = data_sealed_at(head.flags);
         let end = at + request.content_len;
         let too_long = too_long(scratch.len(), at + TAG_LEN);
         if end + TAG_LEN > scratch.len() {
@@ -184,20 +198,12 @@ impl Tables<'_> {
         let secret =
             crypto::ack_secret_data::<C>(session.ack_root.as_bytes(), session.dir_out(), n);
         let commit = crypto::commit::<C>(request.expiry, &handle, &secret);
-        let head = Head {
-            kind: Kind::Data,
-            flags,
-            attempt: 0,
-            hop: MAX_HOPS,
-            expiry: request.expiry,
-            dst: handle,
-        };
         let n16 = (n & 0xFFFF) as u16;
         emit_data_head(scratch, &head, session.peer_sid, n16, Some(Commit(commit)))
             .map_err(|_| too_long)?;
         let aad = crypto::data_aad(
             Kind::Data.vt(),
-            flags.byte(),
+            head.flags.byte(),
             request.expiry,
             &recipient,
             &session.peer_sid.0,
@@ -239,10 +245,8 @@ impl Tables<'_> {
         let gone = Refusal::Misuse(Misuse::UnknownId);
         let contact = self.contacts.get_mut(request.contact).ok_or(gone)?;
         let to = sealed_to(me.keys, contact, &request).map_err(|_| gone)?;
-        let flags = Flags::new(request.class)
-            .with_commit(true)
-            .with_trace(request.trace);
-        let noise_at = seal_noise_at(flags);
+        let head = request.head(Kind::Seal, contact.handle);
+        let noise_at = seal_noise_at(head.flags);
         let payload_at = noise_at + noise::PAYLOAD1_AT;
         let payload = SealPayload {
             sign: me.public.sign_bit(),
@@ -257,21 +261,12 @@ impl Tables<'_> {
             return Err(too_long);
         }
         scratch.copy_within(..request.content_len, content_at);
-        payload
-            .emit_head(scratch.get_mut(payload_at..).ok_or(too_long)?)
-            .map_err(|_| too_long)?;
-        let head = Head {
-            kind: Kind::Seal,
-            flags,
-            attempt: 0,
-            hop: MAX_HOPS,
-            expiry: request.expiry,
-            dst: contact.handle,
-        };
+        let space = scratch.get_mut(payload_at..).ok_or(too_long)?;
+        payload.emit_head(space).map_err(|_| too_long)?;
         emit_seal_head(scratch, &head, to.kid).map_err(|_| too_long)?;
         let prologue = crypto::seal_prologue(
             Kind::Seal.vt(),
-            flags.byte(),
+            head.flags.byte(),
             request.expiry,
             to.kid,
             &contact.key,
@@ -326,50 +321,6 @@ impl Tables<'_> {
         self.contacts
             .get(contact)
             .is_some_and(|contact| contact.pending < most)
-    }
-
-    /// Decrypts our own envelope in place, and returns the content's range.
-    pub(crate) fn decrypt_own<C: Suite>(
-        envelope: &mut [u8],
-        recover: &Recover,
-        recipient: &PublicKey,
-    ) -> Option<core::ops::Range<usize>> {
-        if matches!(recover, Recover::Plain) {
-            return Some(0..envelope.len());
-        }
-        let (head, _) = Head::parse(envelope).ok()?;
-        match recover {
-            Recover::Plain => None,
-            Recover::Seal(decrypt_own) => {
-                let noise_at = seal_noise_at(head.flags);
-                let payload_at = noise_at + noise::PAYLOAD1_AT;
-                decrypt_own.open::<C>(envelope.get_mut(noise_at..)?).ok()?;
-                let end = envelope.len().checked_sub(TAG_LEN)?;
-                let payload = SealPayload::parse(envelope.get(payload_at..end)?).ok()?;
-                Some(payload_at + payload.head_len()..end)
-            }
-            Recover::Data { key, n } => {
-                let at = data_sealed_at(head.flags);
-                let sid: [u8; 4] = envelope.get(15..19)?.try_into().ok()?;
-                let commit: [u8; 8] = envelope.get(21..29)?.try_into().ok()?;
-                let commit = head.flags.has_commit().then_some(commit);
-                let aad = crypto::data_aad(
-                    Kind::Data.vt(),
-                    head.flags.byte(),
-                    head.expiry,
-                    recipient,
-                    &sid,
-                    *n,
-                    commit.as_ref(),
-                );
-                let end = envelope.len().checked_sub(TAG_LEN)?;
-                let (front, tag) = envelope.split_at_mut_checked(end)?;
-                let tag: &[u8; TAG_LEN] = (&*tag).try_into().ok()?;
-                let body = front.get_mut(at..)?;
-                C::aead_open(key.as_bytes(), u64::from(*n), aad.as_bytes(), body, tag).ok()?;
-                Some(at..end)
-            }
-        }
     }
 }
 
