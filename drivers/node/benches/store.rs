@@ -18,8 +18,8 @@ use std::time::{Duration, SystemTime};
 
 use tokio::time::Instant;
 use tom::store::{Answer, Store};
-use tom::{Address, Client, Identity, Limits};
-use tom_core::output::{Record, RecordKey, RecordKind};
+use tom::{Address, Capacities, Client, Identity};
+use tom_core::api::{Record, RecordKey, RecordKind};
 
 /// Records put between two looks at the answers.
 const BATCH: u32 = 1_024;
@@ -109,13 +109,13 @@ fn main() {
         let node = Client::builder()
             .identity(owner())
             .store(file("killed"))
-            .limits(Limits::server())
+            .capacities(Capacities::server())
             .listen("127.0.0.1:0".parse().unwrap())
             .open(false);
         let node = node.start().await.unwrap();
         let status = node.report().await.unwrap();
         let took = begin.elapsed();
-        let known = |table: &&tom_core::storage::TableUse| table.len == records;
+        let known = |table: &&tom_core::storage::TableUsage| table.len == records;
         assert!(status.tables.iter().any(|table| known(&table)));
         println!("start  {} ms with {records} records", took.as_millis());
         assert!(took < Duration::from_secs(1), "the bound is one second");

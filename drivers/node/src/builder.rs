@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use tom_core::Config;
-use tom_core::storage::Limits;
+use tom_core::Settings;
+use tom_core::storage::Capacities;
 use tom_host::{Identity, data_dir};
 
 use crate::adversary::Adversary;
@@ -41,8 +41,8 @@ pub struct Builder {
     peers: Vec<Peer>,
     patience: Duration,
     advertise: Advertise,
-    limits: Limits,
-    config: Config,
+    capacities: Capacities,
+    settings: Settings,
     open: Option<bool>,
     name: Option<String>,
     transport: tom_quinn::Config,
@@ -63,8 +63,8 @@ impl Default for Builder {
             peers: Vec::new(),
             patience: Duration::from_secs(10),
             advertise: Advertise::Found,
-            limits: Limits::desktop(),
-            config: Config::default(),
+            capacities: Capacities::desktop(),
+            settings: Settings::default(),
             open: None,
             name: None,
             transport: tom_quinn::Config::default(),
@@ -203,17 +203,17 @@ impl Builder {
         self
     }
 
-    /// The capacities of the engine's tables, and so its memory. Default: [`Limits::desktop`].
+    /// The capacities of the engine's tables, and so its memory. Default: [`Capacities::desktop`].
     #[must_use]
-    pub fn limits(mut self, limits: Limits) -> Self {
-        self.limits = limits;
+    pub fn capacities(mut self, capacities: Capacities) -> Self {
+        self.capacities = capacities;
         self
     }
 
     /// The engine's settings. `durable` is ignored: it follows from [`Builder::store`].
     #[must_use]
-    pub fn engine(mut self, config: Config) -> Self {
-        self.config = config;
+    pub fn settings(mut self, settings: Settings) -> Self {
+        self.settings = settings;
         self
     }
 
@@ -272,7 +272,7 @@ impl Builder {
     /// The identity or the store cannot be used, or a node uses it.
     pub fn outbox(mut self) -> Result<Vec<Waiting>, Error> {
         match self.store.take().filter(|path| path.exists()) {
-            Some(path) => crate::store::outbox(&path, self.take_identity()?, self.limits),
+            Some(path) => crate::store::outbox(&path, self.take_identity()?, self.capacities),
             None => Ok(Vec::new()),
         }
     }

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio::time::Instant;
+use tom_core::api::DeliveryId;
 use tom_core::identity::PublicKey;
-use tom_core::output::DeliveryId;
-use tom_core::report::{PathReport, PeerView};
+use tom_core::report::{MessagePath, PeerInfo};
 use tom_core::time::Span;
 use tom_core::wire::{Class, Handle, MessageId};
 
@@ -215,7 +215,7 @@ impl Client {
     ///
     /// # Errors
     /// The node was shut down.
-    pub async fn path(&self, id: MessageId) -> Result<Option<PathReport>, Error> {
+    pub async fn message_path(&self, id: MessageId) -> Result<Option<MessagePath>, Error> {
         self.ask(|reply| Command::Path { id, reply }).await
     }
 
@@ -251,11 +251,11 @@ impl Client {
     ///
     /// # Errors
     /// The node was shut down.
-    pub async fn peers(&self) -> Result<Vec<PeerView>, Error> {
+    pub async fn known_peers(&self) -> Result<Vec<PeerInfo>, Error> {
         self.ask(|reply| Command::Peers { reply }).await
     }
 
-    /// Starts a lookup of the nodes near a handle. They appear in [`Client::peers`] within seconds.
+    /// Starts a lookup of the nodes near a handle. They appear in [`Client::known_peers`] within seconds.
     ///
     /// # Errors
     /// The node is not in the open network, knows nobody to ask, or was shut down.

@@ -1,8 +1,11 @@
 //! A node's events.
+#![expect(
+    deprecated,
+    reason = "the field `state` was released with the closed type"
+)]
 
 use tokio::sync::broadcast;
 use tom_core::identity::PublicKey;
-use tom_core::output::State;
 use tom_core::wire::MessageId;
 
 /// Something that happened.
@@ -13,8 +16,8 @@ pub enum Event {
     Message {
         /// The message.
         id: MessageId,
-        /// The state.
-        state: State,
+        /// The state. `into()` makes it a [`MessageState`](crate::MessageState).
+        state: crate::State,
     },
     /// Holders have shown that they have one of this node's messages in custody. This does not prove delivery.
     Kept {
@@ -69,10 +72,13 @@ pub enum Event {
 }
 
 impl Event {
-    pub(crate) fn from_core(event: tom_core::output::Event) -> Option<Self> {
-        use tom_core::output::Event as Core;
+    pub(crate) fn from_core(event: tom_core::api::Event) -> Option<Self> {
+        use tom_core::api::Event as Core;
         Some(match event {
-            Core::Message { id, state } => Self::Message { id, state },
+            Core::Message { id, state } => Self::Message {
+                id,
+                state: state.into(),
+            },
             Core::Kept { id, holders } => Self::Kept { id, holders },
             Core::NoPrekey { peer } => Self::NoPrekey { peer },
             Core::Session { peer } => Self::Session { peer },

@@ -9,7 +9,13 @@ use tom_core::identity::{AddressError, PublicKey};
 use tom_core::stats::Stats;
 use tom_core::storage::TableUse;
 
-use crate::{Client, Drop, Error, LinkStatus, ParsePeerError, Peer, StoreHealth, Vitals};
+use crate::{Builder, Client, Error, LinkStatus, MessageId, ParsePeerError, Peer, StoreHealth};
+
+pub use tom_core::Config as EngineConfig;
+pub use tom_core::error::Drop;
+pub use tom_core::output::State;
+pub use tom_core::report::{PathReport, PeerView, Vitals};
+pub use tom_core::storage::Limits;
 
 /// A node at one moment.
 #[derive(Clone, Debug)]
@@ -58,7 +64,46 @@ impl Status {
     }
 }
 
+impl Builder {
+    /// The capacities of the engine's tables.
+    #[deprecated(note = "use `capacities`")]
+    #[must_use]
+    pub fn limits(self, limits: Limits) -> Self {
+        self.capacities(limits.into())
+    }
+
+    /// The engine's settings.
+    #[deprecated(note = "use `settings`")]
+    #[must_use]
+    pub fn engine(self, config: EngineConfig) -> Self {
+        self.settings(config.into())
+    }
+}
+
 impl Client {
+    /// The attempts made for one of this node's messages.
+    ///
+    /// # Errors
+    /// The node was shut down.
+    #[deprecated(note = "use `message_path`")]
+    pub async fn path(&self, id: MessageId) -> Result<Option<PathReport>, Error> {
+        Ok(self.message_path(id).await?.map(Into::into))
+    }
+
+    /// The peer records that this node knows.
+    ///
+    /// # Errors
+    /// The node was shut down.
+    #[deprecated(note = "use `known_peers`")]
+    pub async fn peers(&self) -> Result<Vec<PeerView>, Error> {
+        Ok(self
+            .known_peers()
+            .await?
+            .into_iter()
+            .map(Into::into)
+            .collect())
+    }
+
     /// The node as it is now.
     ///
     /// # Errors
@@ -74,9 +119,9 @@ impl Client {
             links: report.links,
             candidates: report.candidates,
             waiting: report.waiting,
-            vitals: report.vitals,
+            vitals: report.vitals.into(),
             stats: report.stats,
-            tables: report.tables,
+            tables: report.tables.into_iter().map(Into::into).collect(),
             store: match report.store {
                 StoreHealth::Off => StoreState::Off,
                 StoreHealth::Works => StoreState::Works,

@@ -27,7 +27,7 @@
 //!
 //! A new node needs a first contact. Give it a [`Builder::seed`], give it an [`Invite`] with [`Builder::join`], or
 //! let it search the local network with `Builder::lan`. It remembers the peers it meets. A message's progress is a
-//! [`State`]; the protocol is specified in `spec/`. This crate drives `tom-core` on computers: it adds QUIC
+//! [`MessageState`]; the protocol is specified in `spec/`. This crate drives `tom-core` on computers: it adds QUIC
 //! (`tom-quinn`), time, randomness and the identity file. The outbox and the inbox are lost when the process ends,
 //! unless the node has a [`Builder::store`].
 //!
@@ -68,7 +68,7 @@ mod tape;
 #[cfg(not(feature = "tape"))]
 mod tape {
     //! No tape is ever made.
-    use tom_core::{input::Input, output::Output, output::Verdict, time::Instant};
+    use tom_core::{api::Input, api::Output, api::Verdict, time::Instant};
 
     #[derive(Debug)]
     pub(crate) enum Taping {}
@@ -91,12 +91,12 @@ pub use peer::{ParsePeerError, Peer};
 pub use sending::{Delivery, Sending};
 pub use status::{LinkStatus, Report, StoreHealth, Waiting};
 
-pub use tom_core::Config as EngineConfig;
-pub use tom_core::error::{Drop, Refusal};
+pub use tom_core::Settings;
+pub use tom_core::api::{DeliveryId, MessageState};
+pub use tom_core::error::{DropReason, Refusal};
 pub use tom_core::identity::{AddressError, Handle, PublicKey as Address};
-pub use tom_core::output::{DeliveryId, State};
-pub use tom_core::report::{PathReport, PeerView, Vitals};
-pub use tom_core::storage::Limits;
+pub use tom_core::report::{MessagePath, NetworkStatus, PeerInfo};
+pub use tom_core::storage::Capacities;
 pub use tom_core::wire::{Class, MessageId, Reference};
 pub use tom_host::{Error as IdentityError, Identity, data_dir, private_dir};
 pub use tom_quinn::Config as TransportConfig;

@@ -11,8 +11,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use tokio::sync::{Notify, mpsc, oneshot};
+use tom_core::api::DeliveryId;
 use tom_core::identity::PublicKey;
-use tom_core::output::DeliveryId;
 use tom_core::wire::Class;
 use tom_host::clock;
 

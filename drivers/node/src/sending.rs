@@ -1,10 +1,14 @@
 //! The progress of an outgoing message.
+#![expect(
+    deprecated,
+    reason = "the field `state` was released with the closed type"
+)]
 
 use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::Instant;
-use tom_core::output::State;
+use tom_core::api::MessageState;
 use tom_core::wire::MessageId;
 
 /// A message's progress. There is no state "failed": a proof may still arrive, even after the message has expired.
@@ -14,7 +18,7 @@ pub struct Delivery {
     /// The message.
     pub id: MessageId,
     /// The furthest state it has reached.
-    pub state: State,
+    pub state: crate::State,
     /// How many holders have shown that they have it in custody. This does not prove delivery.
     pub holders: u8,
     /// The time since it was submitted.
@@ -22,17 +26,23 @@ pub struct Delivery {
 }
 
 impl Delivery {
+    /// The furthest state it has reached, as the type that can grow.
+    #[must_use]
+    pub fn state(&self) -> MessageState {
+        self.state.into()
+    }
+
     /// Whether the recipient has proven that it has the message.
     #[must_use]
     pub fn is_delivered(&self) -> bool {
-        matches!(self.state, State::Delivered | State::Read)
+        matches!(self.state(), MessageState::Delivered | MessageState::Read)
     }
 }
 
 /// How far a message has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Progress {
-    pub(crate) state: State,
+    pub(crate) state: MessageState,
     pub(crate) holders: u8,
 }
 
@@ -56,7 +66,7 @@ impl Sending {
         let Progress { state, holders } = *self.progress.borrow();
         Delivery {
             id: self.id,
-            state,
+            state: state.into(),
             holders,
             took: self.since.elapsed(),
         }
@@ -71,11 +81,16 @@ impl Sending {
     /// Waits until the message is proven or expires, at most for `limit`, and returns its progress. The node goes on
     /// trying afterwards. Safe to cancel.
     pub async fn wait(&mut self, limit: Duration) -> Delivery {
-        let settled = |progress: &Progress| match progress.state {
-            State::Delivered | State::Read | State::Expired => true,
-            State::Pending | State::Sent | State::Relayed | State::Passed => false,
-        };
+        let settled = |progress: &Progress| is_settled(progress.state);
         let _ = tokio::time::timeout(limit, self.progress.wait_for(settled)).await;
         self.now()
     }
+}
+
+/// Whether the node has stopped sending a message in this state.
+pub(crate) fn is_settled(state: MessageState) -> bool {
+    matches!(
+        state,
+        MessageState::Delivered | MessageState::Read | MessageState::Expired
+    )
 }

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use tom_core::error::Drop;
+use tom_core::api::MessageState;
+use tom_core::error::DropReason;
 use tom_core::identity::PublicKey;
-use tom_core::output::State;
-use tom_core::report::{Unsettled, Vitals};
+use tom_core::report::{NetworkStatus, UnsettledMessage};
 use tom_core::stats::Stats;
-use tom_core::storage::TableUse;
+use tom_core::storage::TableUsage;
 use tom_core::time::{Span, UnixTime};
 use tom_core::wire::MessageId;
 
@@ -43,11 +43,11 @@ pub struct Report {
     /// How many seconds this machine's clock is ahead of the neighbours' (negative: behind), or 0 if they agree.
     pub clock_ahead: i64,
     /// Figures of the open network; all zero for a node outside it.
-    pub vitals: Vitals,
+    pub vitals: NetworkStatus,
     /// What the engine has counted.
     pub stats: Stats,
     /// How full the engine's tables are.
-    pub tables: Vec<TableUse>,
+    pub tables: Vec<TableUsage>,
 }
 
 /// The condition of a node's [store](crate::Builder::store).
@@ -82,7 +82,8 @@ pub struct Waiting {
     /// The recipient.
     pub to: PublicKey,
     /// How far it has come.
-    pub state: State,
+    #[expect(deprecated, reason = "released with this type")]
+    pub state: crate::State,
     /// How long since it was accepted, restarts included.
     pub age: Duration,
     /// The time until it expires.
@@ -94,16 +95,22 @@ pub struct Waiting {
 }
 
 impl Waiting {
+    /// The furthest state it has reached, as the type that can grow.
+    #[must_use]
+    pub fn state(&self) -> MessageState {
+        self.state.into()
+    }
+
     /// Converts the engine's outbox. `before` has the ages of the messages restored from the store.
     pub(crate) fn all(
-        messages: Vec<Unsettled>,
+        messages: Vec<UnsettledMessage>,
         before: &BTreeMap<MessageId, Span>,
         now: UnixTime,
     ) -> Vec<Self> {
-        let show = |message: Unsettled| Self {
+        let show = |message: UnsettledMessage| Self {
             id: message.id,
             to: message.to,
-            state: message.state,
+            state: message.state.into(),
             age: Duration::from_millis(
                 before.get(&message.id).map_or(0, |it| it.as_millis()) + message.age.as_millis(),
             ),
@@ -132,13 +139,13 @@ pub struct LinkStatus {
 
 impl Report {
     /// The drops that were counted: reason and count.
-    pub fn drops(&self) -> impl Iterator<Item = (Drop, u64)> + '_ {
+    pub fn drops(&self) -> impl Iterator<Item = (DropReason, u64)> + '_ {
         drops(&self.stats)
     }
 }
 
-pub(crate) fn drops(stats: &Stats) -> impl Iterator<Item = (Drop, u64)> + '_ {
-    let all = Drop::ALL
+pub(crate) fn drops(stats: &Stats) -> impl Iterator<Item = (DropReason, u64)> + '_ {
+    let all = DropReason::ALL
         .iter()
         .map(|reason| (*reason, stats.drops(*reason)));
     all.filter(|(_, count)| *count > 0)

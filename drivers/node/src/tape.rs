@@ -1,7 +1,6 @@
 //! The flight recorder: what goes into the engine, on a tape. Spec: driver, "Tapes".
 
-use tom_core::input::Input;
-use tom_core::output::{Output, Verdict};
+use tom_core::api::{Input, Output, Verdict};
 use tom_core::time::Instant;
 use tom_tape::{Entry, Recorder, Ring};
 
@@ -16,7 +15,7 @@ pub(crate) struct Taping {
 impl Taping {
     /// Before the engine gets it, which decrypts in place.
     pub(crate) fn before(&mut self, now: Instant, input: &Input<'_>) -> Entry {
-        self.recorder.input(now, input)
+        self.recorder.input_entry(now, input)
     }
 
     pub(crate) fn after(&mut self, mut entry: Entry, verdict: Verdict) {
@@ -25,7 +24,7 @@ impl Taping {
     }
 
     pub(crate) fn output(&mut self, now: Instant, output: &Output<'_>) {
-        if let Some(entry) = self.recorder.output(now, output) {
+        if let Some(entry) = self.recorder.output_entry(now, output) {
             self.put(&entry);
         }
     }

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::common::{Dir, Node, run};
-use tom::{Client, Identity, Outgoing, Peer, State};
+use tom::{Client, Identity, MessageState, Outgoing, Peer};
 
 const PATIENCE: Duration = Duration::from_secs(10);
 
@@ -53,19 +53,22 @@ async fn two_clients_exchange_over_a_relay() {
         (a.address(), &b"there"[..])
     );
     assert_eq!(message.neighbour, relay.address());
-    assert_eq!(sending.wait(PATIENCE).await.state, State::Delivered);
+    assert_eq!(
+        sending.wait(PATIENCE).await.state(),
+        MessageState::Delivered
+    );
     message.read().await.unwrap();
     let read = tom::Event::Message {
         id: sending.id(),
-        state: State::Read,
+        state: MessageState::Read.into(),
     };
     while events.next().await.unwrap() != read {}
     let (back, message) = tokio::join!(b.send(a.address(), "and back"), at_a.next());
     assert!(back.unwrap().is_delivered());
     assert_eq!(message.unwrap().text(), "and back");
-    let path = a.path(sending.id()).await.unwrap().unwrap();
+    let path = a.message_path(sending.id()).await.unwrap().unwrap();
     assert_eq!(
-        path.attempts.last().unwrap().neighbour,
+        path.attempts().last().unwrap().neighbour,
         relay.address().handle()
     );
 }

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
-use tom_core::config::{Name, Open};
+use tom_core::Node;
+use tom_core::api::RecordKey;
+use tom_core::config::{Name, NetworkSettings};
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
-use tom_core::output::RecordKey;
 use tom_core::storage::Heap;
-use tom_core::{Config, Node};
 use tom_host::{Identity, clock, random};
 
 use super::Builder;
@@ -34,18 +34,24 @@ impl Builder {
     /// # Errors
     /// The identity or the store is unusable, the socket cannot be opened, or a setting is invalid.
     pub async fn start(mut self) -> Result<Client, Error> {
-        self.config.open = open(&self)?;
-        self.config.durable = self.store.is_some();
+        self.settings.open = open(&self)?;
+        self.settings.durable = self.store.is_some();
         // A node with explicit addresses advertises no others.
-        self.config.tell_seen &= self.advertise == Advertise::Found;
+        self.settings.tell_seen &= self.advertise == Advertise::Found;
         let identity = self.take_identity()?;
         let inbox = Arc::new(Inbox::default());
         // The store comes first: whoever still has it also has the port that friends know.
         let (store, records) = open_store(self.store.take(), identity.address(), &inbox).await?;
         let (media, events) = self.bind(&identity)?;
         let (now, seed) = (clock::now(), Seed::new(random()?));
-        let node = Node::new(Heap::new(self.limits), identity, self.config, seed, now)
-            .map_err(|why| Error::Settings(format!("{why:?}")))?;
+        let node = Node::with_settings(
+            Heap::with_capacities(self.capacities),
+            identity,
+            self.settings,
+            seed,
+            now,
+        )
+        .map_err(|why| Error::Settings(format!("{why:?}")))?;
         let (posts, take_posts) = mpsc::channel(WAITING);
         let (commands, take_commands) = mpsc::channel(WAITING);
         let advertise = self.advertise.clone();
@@ -54,7 +60,7 @@ impl Builder {
         pump.store = store;
         #[cfg(feature = "tape")]
         if let Some((path, size)) = &self.tape {
-            pump.tape = Some(record(path, *size, &self.config, &self.limits, now)?);
+            pump.tape = Some(record(path, *size, &self.settings, &self.capacities, now)?);
         }
         pump.restore(&records);
         pump.advertise();
@@ -62,7 +68,7 @@ impl Builder {
         let (address, local) = (*pump.node.public(), pump.media.local_addr());
         let (invites, take_invites) = mpsc::channel(1);
         let seeker = bootstrap::Node {
-            open: self.config.open.is_some(),
+            open: self.settings.open.is_some(),
             address,
             commands: commands.downgrade(),
             invites: take_invites,
@@ -107,7 +113,7 @@ impl Builder {
                 .map_err(|source| Error::Bind { addr, source })?;
         }
         self.sources.hidden = self.advertise == Advertise::These(Vec::new());
-        let may_be_found = self.config.open.is_some()
+        let may_be_found = self.settings.open.is_some()
             && self.advertise == Advertise::Found
             && !media.local_addr().ip().is_loopback();
         if self.sources.lan == LocalNetwork::WhenAlone && !may_be_found {
@@ -130,7 +136,7 @@ async fn connect(client: &Client, mut peers: Vec<Peer>) -> Result<(), Error> {
 }
 
 /// How the node takes part in the open network, if it does.
-fn open(builder: &Builder) -> Result<Option<Open>, Error> {
+fn open(builder: &Builder) -> Result<Option<NetworkSettings>, Error> {
     let keeps_to_peers = !builder.peers.is_empty() && !builder.sources.named();
     if !builder.open.unwrap_or(!keeps_to_peers) {
         return Ok(None);
@@ -141,21 +147,18 @@ fn open(builder: &Builder) -> Result<Option<Open>, Error> {
         })?),
         None => None,
     };
-    Ok(Some(Open {
-        name,
-        ..builder.config.open.unwrap_or_default()
-    }))
+    Ok(Some(builder.settings.open.unwrap_or_default().name(name)))
 }
 
 #[cfg(feature = "tape")]
 fn record(
     path: &std::path::Path,
     size: usize,
-    config: &Config,
-    limits: &crate::Limits,
+    settings: &crate::Settings,
+    capacities: &crate::Capacities,
     now: tom_core::time::Instant,
 ) -> Result<crate::tape::Taping, Error> {
-    let header = tom_tape::Recorder::header(config, limits, clock::unix());
+    let header = tom_tape::Recorder::header_for(settings, capacities, clock::unix());
     let ring = tom_tape::Ring::create(path, size, header)
         .map_err(|why| Error::Settings(format!("the tape {}: {why}", path.display())))?;
     Ok(crate::tape::Taping {

@@ -21,7 +21,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, MissedTickBehavior};
-use tom::State;
+use tom::MessageState;
 
 use super::control::{Conversation, Request};
 use super::host::Host;
@@ -149,7 +149,7 @@ impl Chat<'_> {
 
     /// Takes what the node says of a line, and tells what is news.
     fn reached(&mut self, number: u64, delivery: Value) {
-        let state = delivery["state"].as_str().and_then(State::from_name);
+        let state = delivery["state"].as_str().and_then(MessageState::from_name);
         let (Some(state), Some(line)) = (state, self.lines.open.get_mut(&number)) else {
             return;
         };
@@ -165,7 +165,7 @@ impl Chat<'_> {
         if self.json {
             self.screen
                 .print(json!({ "line": number, "sent": line.delivery }));
-        } else if state == State::Expired {
+        } else if state == MessageState::Expired {
             let meaning = say::meaning(state);
             self.screen.print(format_args!("  ? {meaning}: {label}"));
         } else if let Screen::Plain(_) = self.screen

@@ -98,8 +98,8 @@ fn walk(form: Form, bytes: &[u8]) -> Vec<Field> {
             }
             Value::Bytes(bytes) => (say::hex(bytes), json!(say::hex(bytes)), false),
             Value::Bad(drop) => {
-                let text = format!("drop {} {drop:?}", drop.code());
-                let json = json!({ "number": drop.code(), "reason": format!("{drop:?}") });
+                let text = format!("drop {} {}", drop.code(), drop.name());
+                let json = json!({ "number": drop.code(), "reason": drop.name() });
                 (text, json, true)
             }
         };

@@ -126,9 +126,9 @@ fn text(status: &Report) -> String {
     for (name, help, value) in gauges {
         family(&mut out, name, "gauge", help, [("", value)]);
     }
-    let drops = tom::Drop::ALL.iter().map(|reason| {
+    let drops = tom::DropReason::ALL.iter().map(|reason| {
         (
-            format!("{{reason=\"{reason:?}\"}}"),
+            format!("{{reason=\"{}\"}}", reason.name()),
             status.stats.drops(*reason),
         )
     });
@@ -140,8 +140,8 @@ fn text(status: &Report) -> String {
         drops,
     );
     let tables = || status.tables.iter();
-    let label = |name| format!("{{table=\"{name:?}\"}}");
-    let entries = tables().map(|table| (label(table.table), table.len.into()));
+    let label = |name| format!("{{table=\"{name}\"}}");
+    let entries = tables().map(|table| (label(table.table.name()), table.len.into()));
     family(
         &mut out,
         "table_entries",
@@ -149,7 +149,7 @@ fn text(status: &Report) -> String {
         "Entries of a table",
         entries,
     );
-    let room = tables().map(|table| (label(table.table), table.capacity.into()));
+    let room = tables().map(|table| (label(table.table.name()), table.capacity.into()));
     family(&mut out, "table_capacity", "gauge", "Room of a table", room);
     out
 }

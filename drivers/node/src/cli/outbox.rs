@@ -1,7 +1,7 @@
 //! `tom outbox`: what waits, for whom, since when.
 
 use serde_json::{Value, json};
-use tom::{Address, State, Waiting};
+use tom::{Address, MessageState, Waiting};
 
 use super::control::{Conversation, Request};
 use super::{Common, DONE, WrongInput, say, who};
@@ -34,7 +34,7 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
         let secs = |name: &str| say::span(message.get(name).and_then(Value::as_u64).unwrap_or(0));
         let address: Address = text("to").parse()?;
         let to = names.of(&address).unwrap_or(text("to"));
-        let meaning = State::from_name(text("state")).map_or("", say::meaning);
+        let meaning = MessageState::from_name(text("state")).map_or("", say::meaning);
         say::line(format_args!(
             "{}  for {to}, since {}, {} left: {} ({meaning}){}",
             text("id"),
@@ -76,7 +76,7 @@ pub(crate) fn to_json(messages: &[Waiting]) -> Value {
         json!({
             "id": say::id(message.id.reference()),
             "to": message.to.to_string(),
-            "state": message.state.name(),
+            "state": message.state().name(),
             "age_s": message.age.as_secs(),
             "left_s": message.left.as_secs(),
             "bytes": message.len,

@@ -6,7 +6,7 @@ use anyhow::anyhow;
 use clap::Args;
 use serde_json::{Value, json};
 use tom::names::claimed;
-use tom::{Address, PeerView};
+use tom::{Address, PeerInfo};
 
 use super::control::{Conversation, Request};
 use super::{Common, DONE, say, who};
@@ -77,7 +77,7 @@ pub(crate) async fn run(common: &Common, args: &PeersArgs) -> anyhow::Result<u8>
 }
 
 /// What a node knows of others, as JSON.
-pub(crate) fn to_json(peers: &[PeerView]) -> Value {
+pub(crate) fn to_json(peers: &[PeerInfo]) -> Value {
     let peers = peers.iter().map(|peer| {
         let addresses = peer.addresses.as_slice().iter();
         let addresses = addresses.map(|at| std::net::SocketAddr::from(*at).to_string());

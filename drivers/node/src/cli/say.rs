@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use serde_json::{Value, json};
-use tom::{Message, Reference, State};
+use tom::{Message, MessageState, Reference};
 
 use super::WrongInput;
 
@@ -168,15 +168,16 @@ pub(crate) fn printable(text: &str) -> String {
 }
 
 /// What a state means, for people.
-pub(crate) fn meaning(state: State) -> &'static str {
+pub(crate) fn meaning(state: MessageState) -> &'static str {
     match state {
-        State::Pending => "no neighbour has it yet",
-        State::Sent => "on its way to a neighbour",
-        State::Relayed => "a neighbour has it",
-        State::Passed => "a relay says it handed it to the recipient's link",
-        State::Delivered => "the recipient has proven that it has it",
-        State::Read => "the recipient says it was read",
-        State::Expired => "its life is over and no proof came",
+        MessageState::Pending => "no neighbour has it yet",
+        MessageState::Sent => "on its way to a neighbour",
+        MessageState::Relayed => "a neighbour has it",
+        MessageState::Passed => "a relay says it handed it to the recipient's link",
+        MessageState::Delivered => "the recipient has proven that it has it",
+        MessageState::Read => "the recipient says it was read",
+        MessageState::Expired => "its life is over and no proof came",
+        _ => "under way",
     }
 }
 
@@ -193,7 +194,7 @@ pub(crate) fn kept(holders: u64) -> String {
 pub(crate) fn delivery(delivery: &tom::Delivery) -> Value {
     json!({
         "id": id(delivery.id.reference()),
-        "state": delivery.state.name(),
+        "state": delivery.state().name(),
         "delivered": delivery.is_delivered(),
         "holders": delivery.holders,
         "us": u64::try_from(delivery.took.as_micros()).unwrap_or(u64::MAX),

@@ -159,7 +159,7 @@ fn report(common: &Common, delivery: &Value, no_wait: bool, otherwise: &str) -> 
         ));
     } else {
         let state = text("state");
-        let meaning = tom::State::from_name(state).map_or("", say::meaning);
+        let meaning = tom::MessageState::from_name(state).map_or("", say::meaning);
         let kept = say::kept(delivery.get("holders").and_then(Value::as_u64).unwrap_or(0));
         say::line(format_args!(
             "not proven delivered: {state} ({meaning}){kept}; {otherwise}"

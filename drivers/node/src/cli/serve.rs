@@ -16,7 +16,7 @@ use tokio::net::unix::OwnedWriteHalf;
 use tokio::net::{UnixListener, UnixSocket, UnixStream};
 use tokio::sync::watch;
 use tom::adversary::{Adversary, Mischief};
-use tom::{Address, Client, DeliveryId, MessageId, Outgoing, PathReport};
+use tom::{Address, Client, DeliveryId, MessageId, MessagePath, Outgoing};
 
 use super::control::{Request, socket};
 use super::{WrongInput, say};
@@ -193,7 +193,7 @@ async fn answer(
     let value = match request {
         Request::Status => super::status::to_json(&client.report().await?),
         Request::Outbox => super::outbox::to_json(&client.outbox().await?),
-        Request::Peers => super::peers::to_json(&client.peers().await?),
+        Request::Peers => super::peers::to_json(&client.known_peers().await?),
         Request::LookUp { handle } => {
             let handle = say::unhex(&handle).ok().and_then(|it| it.try_into().ok());
             let handle = handle.ok_or(WrongInput("not a handle of 16 digits".into()))?;
@@ -221,7 +221,7 @@ async fn answer(
             json!({ "ok": true })
         }
         Request::Path { id } => client
-            .path(sent(&id)?)
+            .message_path(sent(&id)?)
             .await?
             .map_or(Value::Null, |report| path(&report)),
         Request::Keep { peer } => {
@@ -297,8 +297,8 @@ fn sent(id: &str) -> Result<MessageId, WrongInput> {
     Ok(MessageId(bytes))
 }
 
-fn path(report: &PathReport) -> Value {
-    let attempts = report.attempts.iter().map(|attempt| {
+fn path(report: &MessagePath) -> Value {
+    let attempts = report.attempts().iter().map(|attempt| {
         json!({
             "neighbour": attempt.neighbour.to_string(),
             "direct": attempt.direct,
@@ -313,6 +313,6 @@ fn path(report: &PathReport) -> Value {
         "sends": report.sends,
         "in_session": report.in_session,
         "attempts": attempts.collect::<Vec<_>>(),
-        "backups": report.backups.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        "backups": report.backups().iter().map(ToString::to_string).collect::<Vec<_>>(),
     })
 }

@@ -33,11 +33,11 @@ pub(crate) fn to_json(status: &Report) -> Value {
         })
     });
     let drops = status.drops().map(|(reason, count)| {
-        json!({ "number": reason.code(), "reason": format!("{reason:?}"), "count": count })
+        json!({ "number": reason.code(), "reason": reason.name(), "count": count })
     });
     let tables = status.tables.iter().map(|table| {
         json!({
-            "table": format!("{:?}", table.table),
+            "table": table.table.name(),
             "len": table.len,
             "high_water": table.high_water,
             "capacity": table.capacity,

@@ -100,7 +100,7 @@ fn tell(who: &Who, names: &Names, last: &Value, path: &Value) {
         ));
     } else {
         let state = text(last, "state");
-        let meaning = tom::State::from_name(state).map_or("", say::meaning);
+        let meaning = tom::MessageState::from_name(state).map_or("", say::meaning);
         say::line(format_args!("{shown}: {state} ({meaning}), no proof"));
     }
     let way = |handle: &str| {

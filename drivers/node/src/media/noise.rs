@@ -40,11 +40,11 @@ pub(super) const fn is_noise(link: LinkId) -> bool {
     link.0 & OURS != 0
 }
 
-const fn inner(link: LinkId) -> tom_core::input::LinkId {
-    tom_core::input::LinkId(link.0 & !OURS)
+const fn inner(link: LinkId) -> tom_core::api::LinkId {
+    tom_core::api::LinkId(link.0 & !OURS)
 }
 
-const fn outer(link: tom_core::input::LinkId) -> LinkId {
+const fn outer(link: tom_core::api::LinkId) -> LinkId {
     LinkId(link.0 | OURS)
 }
 

@@ -3,11 +3,10 @@
 use std::net::SocketAddr;
 
 use tokio::sync::{oneshot, watch};
+use tom_core::api::{self, DeliveryId, Input, MessageState, Outgoing, Verdict};
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
-use tom_core::input::{self, Input, Send};
-use tom_core::output::{DeliveryId, State, Verdict};
-use tom_core::report::{PathReport, PeerView};
+use tom_core::report::{MessagePath, PeerInfo};
 use tom_core::time::Span;
 use tom_core::wire::{Class, Handle, MessageId};
 
@@ -53,7 +52,7 @@ pub(crate) enum Command {
     },
     Path {
         id: MessageId,
-        reply: oneshot::Sender<Option<PathReport>>,
+        reply: oneshot::Sender<Option<MessagePath>>,
     },
     Status {
         reply: oneshot::Sender<Report>,
@@ -62,7 +61,7 @@ pub(crate) enum Command {
         reply: oneshot::Sender<Vec<Waiting>>,
     },
     Peers {
-        reply: oneshot::Sender<Vec<PeerView>>,
+        reply: oneshot::Sender<Vec<PeerInfo>>,
     },
     Recall {
         id: MessageId,
@@ -109,19 +108,16 @@ impl Pump {
 
     /// Gives the message back when there is no room for it now.
     fn send(&mut self, post: Post) -> Option<Post> {
-        let send = Send {
-            to: post.to,
-            payload: &post.bytes,
-            lifetime: post.lifetime,
-            class: post.class,
-            trace: post.trace,
-        };
-        let verdict = self.insist(|| Input::Command(input::Command::Send(send)));
+        let send = Outgoing::new(post.to, &post.bytes)
+            .lifetime(post.lifetime)
+            .class(post.class)
+            .trace(post.trace);
+        let verdict = self.insist(|| Input::Command(api::Command::Send(send)));
         match verdict {
             Verdict::Accepted(Some(id)) => {
                 self.links.written_to(post.to);
                 let (progress, watching) = watch::channel(Progress {
-                    state: State::Pending,
+                    state: MessageState::Pending,
                     holders: 0,
                 });
                 self.watched.insert(id, progress);
@@ -146,7 +142,7 @@ impl Pump {
     }
 
     /// Has the engine do something; says why not.
-    fn order(&mut self, command: input::Command<'_>) -> Result<(), Refusal> {
+    fn order(&mut self, command: api::Command<'_>) -> Result<(), Refusal> {
         match self.insist(|| Input::Command(command)) {
             Verdict::Refused(refusal) => Err(refusal),
             Verdict::Accepted(_) | Verdict::Dropped(_) => Ok(()),
@@ -156,25 +152,29 @@ impl Pump {
     pub(super) fn command(&mut self, command: Command, end: &mut Option<oneshot::Sender<()>>) {
         match command {
             Command::Read { from, id, reply } => {
-                let _ = reply.send(self.order(input::Command::Read { from, id }));
+                let _ = reply.send(self.order(api::Command::Read { from, id }));
             }
             Command::Path { id, reply } => {
-                let _ = reply.send(self.node.path(id));
+                let _ = reply.send(self.node.message_path(id));
             }
             Command::Status { reply } => {
                 let _ = reply.send(self.status());
             }
             Command::Outbox { reply } => {
-                let _ = reply.send(Waiting::all(self.node.outbox(), &self.before, self.time()));
+                let _ = reply.send(Waiting::all(
+                    self.node.unsettled(),
+                    &self.before,
+                    self.time(),
+                ));
             }
             Command::Peers { reply } => {
-                let _ = reply.send(self.node.peers());
+                let _ = reply.send(self.node.known_peers());
             }
             Command::Recall { id, reply } => {
-                let _ = reply.send(self.order(input::Command::Recall(id)));
+                let _ = reply.send(self.order(api::Command::Recall(id)));
             }
             Command::LookUp { handle, reply } => {
-                let _ = reply.send(self.order(input::Command::LookUp(handle)));
+                let _ = reply.send(self.order(api::Command::LookUp(handle)));
             }
             Command::Keep { peer, addrs, reply } => {
                 let kept = if self.pinned.get(&peer) == Some(&addrs) {
@@ -203,8 +203,8 @@ impl Pump {
     }
 
     fn status(&mut self) -> Report {
-        let name = self.node.config().open.and_then(|open| open.name);
-        let vitals = self.node.vitals();
+        let name = self.node.settings().open.and_then(|open| open.name);
+        let vitals = self.node.network_status();
         let links = self.links.iter().map(|(link, live)| LinkStatus {
             peer: live.peer,
             remote: live.remote,
@@ -227,7 +227,7 @@ impl Pump {
             clock_ahead: self.node.clock_ahead(),
             vitals,
             stats: self.node.stats().clone(),
-            tables: self.node.tables().collect(),
+            tables: self.node.table_usage().collect(),
         }
     }
 }

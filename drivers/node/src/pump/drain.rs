@@ -3,8 +3,9 @@
 use std::net::SocketAddr;
 use std::time::{Duration, UNIX_EPOCH};
 
-use tom_core::input::{Input, LinkEvent, LinkId, SendResult};
-use tom_core::output::{Event as Fact, Output, State, Transmit};
+use tom_core::api::{
+    Event as Fact, Input, LinkEvent, LinkId, MessageState, Output, SendResult, Transmit,
+};
 use tom_core::time::{Span, UnixTime};
 use tom_core::wire::{Candidates, MessageId, Trace, TraceEntry};
 use tom_host::may_be_dialled;
@@ -28,7 +29,7 @@ impl Pump {
     pub(super) fn drain(&mut self) {
         let mut buf = std::mem::take(&mut self.buf);
         loop {
-            match self.node.poll(&mut buf) {
+            match self.node.poll_output(&mut buf) {
                 Ok(Some(output)) => {
                     if let Some(tape) = &mut self.tape {
                         tape.output(self.now, &output);
@@ -86,7 +87,7 @@ impl Pump {
                 let end = self.node.end_of(delivery.id);
                 let ends = end.map_or(now, UnixTime::as_secs);
                 // Most messages live for as long as they can.
-                let life = self.node.config().max_lifetime().as_secs();
+                let life = self.node.settings().max_lifetime().as_secs();
                 let time = |secs| UNIX_EPOCH + Duration::from_secs(secs);
                 self.inbox.put(Message {
                     id: delivery.id,
@@ -130,15 +131,12 @@ impl Pump {
             Output::Heard { .. } => {}
             Output::Persist(record) => self.persist(&record),
             Output::Forget(key) => self.forget(key),
+            _ => {}
         }
     }
 
-    fn message_reached(&mut self, id: MessageId, state: State) {
-        let settled = match state {
-            State::Delivered | State::Read | State::Expired => true,
-            State::Pending | State::Sent | State::Relayed | State::Passed => false,
-        };
-        if settled {
+    fn message_reached(&mut self, id: MessageId, state: MessageState) {
+        if crate::sending::is_settled(state) {
             if let Some(watched) = self.watched.remove(&id) {
                 watched.send_modify(|progress| progress.state = state);
             }
@@ -151,7 +149,7 @@ impl Pump {
     fn dialable(&self, candidates: &[u8]) -> Vec<SocketAddr> {
         let told = self.links.candidates().iter();
         // An open node that tells nobody its addresses still has to find others on this machine.
-        let open_here = self.node.config().open.is_some() && self.links.at_home();
+        let open_here = self.node.settings().open.is_some() && self.links.at_home();
         let loopback = told.map(SocketAddr::ip).any(|ip| ip.is_loopback()) || open_here;
         let Ok(list) = Candidates::parse(candidates) else {
             return Vec::new();

@@ -1,10 +1,9 @@
 //! Turns transport events into the engine's inputs.
 
+use tom_core::api::{self, Input, LinkEvent, LinkId, Verdict};
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
-use tom_core::input::{self, Input, LinkEvent, LinkId};
-use tom_core::output::Verdict;
-use tom_core::report::PeerView;
+use tom_core::report::PeerInfo;
 use tom_core::wire::{Candidate, CandidateList};
 use tom_quinn::{Event, SendOutcome};
 
@@ -15,10 +14,10 @@ use crate::message::Confirmed;
 impl Pump {
     pub(super) fn input(&mut self, input: Input<'_>) -> Verdict {
         let Some(tape) = &mut self.tape else {
-            return self.node.handle(self.now, input);
+            return self.node.handle_input(self.now, input);
         };
         let entry = tape.before(self.now, &input);
-        let verdict = self.node.handle(self.now, input);
+        let verdict = self.node.handle_input(self.now, input);
         tape.after(entry, verdict);
         verdict
     }
@@ -131,14 +130,14 @@ impl Pump {
             return;
         }
         // In the open network others may take the place of whoever was only passing.
-        if self.node.config().open.is_none() || self.is_neighbour(&live.peer) {
+        if self.node.settings().open.is_none() || self.is_neighbour(&live.peer) {
             self.strays.lost(live.peer, live.remote, self.now);
         }
     }
 
     fn is_neighbour(&mut self, peer: &PublicKey) -> bool {
-        let is = |view: &PeerView| view.near && view.key == *peer;
-        self.node.peers().iter().any(is)
+        let is = |view: &PeerInfo| view.near && view.key == *peer;
+        self.node.known_peers().iter().any(is)
     }
 
     pub(super) fn leave(&mut self, peer: &PublicKey) {
@@ -238,7 +237,7 @@ impl Pump {
         }
         let len = candidates.emit(&mut bytes).unwrap_or(0);
         let list = bytes.get(..len).unwrap_or_default();
-        let verdict = self.input(Input::Command(input::Command::Candidates(list)));
+        let verdict = self.input(Input::Command(api::Command::Candidates(list)));
         if !matches!(verdict, Verdict::Accepted(_)) {
             tracing::warn!(?verdict, "the engine did not take this node's addresses");
         }

@@ -35,8 +35,8 @@ use std::time::Duration;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio::time::{Instant as Moment, MissedTickBehavior, Sleep};
 use tom_core::Node;
+use tom_core::api::Input;
 use tom_core::identity::PublicKey;
-use tom_core::input::Input;
 use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
@@ -241,7 +241,7 @@ impl Pump {
         for _ in 0..1_000 {
             let due = self
                 .node
-                .deadline()
+                .next_deadline()
                 .is_some_and(|deadline| deadline.at <= self.now);
             if !due {
                 return;
@@ -255,7 +255,7 @@ impl Pump {
     /// Sets the alarm to the engine's deadline. An alarm that is early is left: setting it costs
     /// more than waking for nothing now and then.
     fn arm(&self, alarm: &mut Pin<Box<Sleep>>) {
-        let node = self.node.deadline().map(|deadline| deadline.at);
+        let node = self.node.next_deadline().map(|deadline| deadline.at);
         let wait = match node.into_iter().chain(self.media.deadline()).min() {
             // At least a millisecond, so that a deadline that does not move cannot spin.
             Some(at) => at.since(self.now).as_millis().max(1),

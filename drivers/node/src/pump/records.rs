@@ -1,7 +1,6 @@
 //! Writes the engine's records to the store, and restores them. Spec: driver, "Records".
 
-use tom_core::input::Input;
-use tom_core::output::{DeliveryId, Record, RecordKey, RecordKind, Verdict};
+use tom_core::api::{DeliveryId, Input, Record, RecordKey, RecordKind, Verdict};
 use tom_core::time::Span;
 use tom_core::wire::MessageId;
 

@@ -10,11 +10,11 @@
 
 use std::path::Path;
 
-use tom_core::Config;
+use tom_core::Settings;
+use tom_core::api::MessageState;
 use tom_core::entropy::{Named, Seed};
-use tom_core::output::State;
-use tom_core::storage::Limits;
-use tom_core::tape::Owned;
+use tom_core::storage::Capacities;
+use tom_core::tape::OwnedInput;
 use tom_core::wire::{Candidate, CandidateList};
 use tom_quinn::{Events, LinkId, SendOutcome, Transport};
 use tom_tape::transcript::{Alone, Came, Step, Story, stories};
@@ -38,10 +38,14 @@ fn bind(keys: &Identity) -> (Transport, Events) {
 }
 
 fn engine(story: &Story) -> Node<Heap, Identity> {
-    let (heap, config) = (Heap::new(Limits::desktop()), Config::default());
+    let (heap, config) = (
+        Heap::with_capacities(Capacities::desktop()),
+        Settings::default(),
+    );
     let keys = Identity::from_seed(story.identity);
     // Of the seed only the moments of retries are drawn: what leaves the node stands on the tape.
-    let mut node = Node::new(heap, keys, config, Seed::new([0; 32]), story.started).unwrap();
+    let mut node =
+        Node::with_settings(heap, keys, config, Seed::new([0; 32]), story.started).unwrap();
     node.clock(story.started, story.unix);
     let mut all = Named::default();
     for Step { draws, .. } in &story.steps {
@@ -138,7 +142,7 @@ impl Stage {
         }
         let all = self.sent.len();
         self.sent
-            .retain(|progress| progress.borrow().state != State::Delivered);
+            .retain(|progress| progress.borrow().state != MessageState::Delivered);
         self.came.proven += all - self.sent.len();
     }
 
@@ -159,7 +163,7 @@ impl Stage {
     }
 
     /// Has the link come up; gives what the pump has to tell its engine of it.
-    async fn link(&mut self, dialed: bool) -> Owned {
+    async fn link(&mut self, dialed: bool) -> OwnedInput {
         let there = self.transport.local_addr();
         let peer = self.who.address();
         if dialed {
@@ -176,8 +180,8 @@ impl Stage {
         assert!(list.push(Candidate::from(there)));
         let len = list.emit(&mut observed).unwrap();
         observed.truncate(len);
-        Owned::Up {
-            link: tom_core::input::LinkId(1),
+        OwnedInput::Up {
+            link: tom_core::api::LinkId(1),
             peer,
             mtu: 1_200,
             max_frame: 65_538,
@@ -187,14 +191,14 @@ impl Stage {
     }
 
     /// Does from outside what the step says; gives the input that has to become of it.
-    async fn act(&mut self, step: &Step) -> Owned {
-        match &step.input {
-            Owned::Up { dialed, .. } => return self.link(*dialed).await,
-            Owned::Datagram(_, bytes) => {
+    async fn act(&mut self, step: &Step) -> OwnedInput {
+        match &step.to_input() {
+            OwnedInput::Up { dialed, .. } => return self.link(*dialed).await,
+            OwnedInput::Datagram(_, bytes) => {
                 let sent = self.transport.send(self.link.unwrap(), bytes);
                 assert_eq!(sent, SendOutcome::Queued);
             }
-            Owned::Send {
+            OwnedInput::Send {
                 to,
                 payload,
                 lifetime,
@@ -213,13 +217,13 @@ impl Stage {
                 self.posts.send(post).await.unwrap();
                 self.sent.push(posted.await.unwrap().unwrap().progress);
             }
-            Owned::Taken(id) => match self.held.iter().position(|held| held.id == *id) {
+            OwnedInput::Taken(id) => match self.held.iter().position(|held| held.id == *id) {
                 Some(at) => drop(self.held.remove(at).take()),
                 None => self.inbox.confirm(*id, None),
             },
             _ => {}
         }
-        step.input.clone()
+        step.to_input()
     }
 }
 
@@ -230,15 +234,15 @@ async fn play(story: &Story) {
     let mut alone = Alone { node, came };
     let mut stage = Stage::new(story);
     for step in &story.steps {
-        while let Some(due) = alone.node.deadline().filter(|due| due.at <= step.now) {
+        while let Some(due) = alone.node.next_deadline().filter(|due| due.at <= step.now) {
             set(due.at);
             stage.call().await;
             alone.wake(due.at);
             stage.compare(&mut alone.came, &story.name).await;
         }
         set(step.now);
-        if step.input != Owned::Tick {
-            alone.feed(step.now, &stage.act(step).await);
+        if step.to_input() != OwnedInput::Tick {
+            alone.play(step.now, &stage.act(step).await);
             let what = format!("{}, {step:?}", story.name);
             stage.compare(&mut alone.came, &what).await;
         }
@@ -248,9 +252,9 @@ async fn play(story: &Story) {
 
 /// Streams may overtake datagrams.
 fn fits(story: &Story) -> bool {
-    story.steps.iter().all(|step| match &step.input {
-        Owned::Datagram(_, bytes) => bytes.len() <= 1_000,
-        Owned::Send { payload, .. } => payload.len() <= 1_000,
+    story.steps.iter().all(|step| match &step.to_input() {
+        OwnedInput::Datagram(_, bytes) => bytes.len() <= 1_000,
+        OwnedInput::Send { payload, .. } => payload.len() <= 1_000,
         _ => true,
     })
 }

@@ -1,6 +1,6 @@
 //! Wall time: what this machine's clock shows, and the corrected time that the engine uses.
 
-use tom_core::input::Input;
+use tom_core::api::Input;
 use tom_core::time::{Span, UnixTime};
 use tom_host::clock;
 

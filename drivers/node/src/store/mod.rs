@@ -33,8 +33,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
+use tom_core::api::{DeliveryId, Record, RecordKey};
 use tom_core::identity::PublicKey;
-use tom_core::output::{DeliveryId, Record, RecordKey};
 use tom_core::time::UnixTime;
 
 use crate::error::Error;

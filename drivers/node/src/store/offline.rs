@@ -2,13 +2,12 @@
 
 use std::path::Path;
 
+use tom_core::api::{Input, Record, RecordKind};
 use tom_core::entropy::Seed;
-use tom_core::input::Input;
-use tom_core::output::{Record, RecordKind};
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::{Capacities, Heap};
 use tom_core::time::Span;
 use tom_core::wire::MessageId;
-use tom_core::{Config, Node};
+use tom_core::{Node, Settings};
 use tom_host::{Identity, clock, random};
 
 use super::Store;
@@ -19,19 +18,16 @@ use crate::status::Waiting;
 pub(crate) fn outbox(
     path: &Path,
     identity: Identity,
-    limits: Limits,
+    capacities: Capacities,
 ) -> Result<Vec<Waiting>, Error> {
     let (store, kept) = Store::open(path, identity.address(), || {})?;
     let (now, unix) = (clock::now(), store.time());
-    let config = Config {
-        durable: true,
-        ..Config::default()
-    };
+    let settings = Settings::default().durable(true);
     let seed = Seed::new(random()?);
-    let mut node = Node::new(Heap::lazy(limits), identity, config, seed, now)
+    let mut node = Node::with_settings(Heap::on_demand(capacities), identity, settings, seed, now)
         .map_err(|why| Error::Settings(format!("{why:?}")))?;
     let error = Span::ZERO;
-    node.handle(now, Input::Clock { unix, error });
+    node.handle_input(now, Input::Clock { unix, error });
     let mut buf = vec![0; node.max_output()];
     let messages = kept
         .iter()
@@ -42,10 +38,10 @@ pub(crate) fn outbox(
             version: kept.version,
             bytes: &kept.bytes,
         };
-        node.handle(now, Input::Restored(record));
-        while let Ok(Some(_)) = node.poll(&mut buf) {}
+        node.handle_input(now, Input::Restored(record));
+        while let Ok(Some(_)) = node.poll_output(&mut buf) {}
     }
     let before = messages.map(|(key, kept)| (MessageId(key.id), kept.age(unix)));
     let before = before.collect();
-    Ok(Waiting::all(node.outbox(), &before, unix))
+    Ok(Waiting::all(node.unsettled(), &before, unix))
 }

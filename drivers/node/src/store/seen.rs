@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use tom_core::output::DeliveryId;
+use tom_core::api::DeliveryId;
 
 /// So many are remembered; the oldest give way.
 const MOST: usize = 65_536;

@@ -3,7 +3,7 @@
 use std::sync::mpsc;
 use std::time::Duration;
 
-use tom_core::output::RecordKind;
+use tom_core::api::RecordKind;
 
 use super::testing::Place;
 use super::*;

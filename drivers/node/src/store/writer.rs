@@ -7,8 +7,8 @@ use std::path::Path;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use tom_core::api::RecordKey;
 use tom_core::identity::PublicKey;
-use tom_core::output::RecordKey;
 use tom_core::time::{Instant, Span};
 use tom_host::clock;
 

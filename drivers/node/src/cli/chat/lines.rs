@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
-use tom::State;
+use tom::MessageState;
 
 use super::super::control::Request;
 use super::super::host::Host;
@@ -70,11 +70,11 @@ pub(super) struct Line {
     pub(super) text: String,
     pub(super) at: Timestamp,
     since: Instant,
-    pub(super) state: State,
+    pub(super) state: MessageState,
     /// What the node says of it.
     pub(super) delivery: Value,
     /// The last state that people were told of.
-    pub(super) told: Option<State>,
+    pub(super) told: Option<MessageState>,
 }
 
 impl Line {
@@ -83,14 +83,14 @@ impl Line {
             text,
             at,
             since: Instant::now(),
-            state: State::Pending,
+            state: MessageState::Pending,
             delivery: Value::Null,
             told: None,
         }
     }
 
     pub(super) fn is_proven(&self) -> bool {
-        matches!(self.state, State::Delivered | State::Read)
+        matches!(self.state, MessageState::Delivered | MessageState::Read)
     }
 
     pub(super) fn id(&self) -> &str {
@@ -159,16 +159,19 @@ impl Lines {
         }
         let took = line.since.elapsed().as_micros();
         delivery["us"] = json!(u64::try_from(took).unwrap_or(u64::MAX));
-        let state = delivery["state"].as_str().and_then(State::from_name);
-        delivery["delivered"] = json!(matches!(state, Some(State::Delivered | State::Read)));
+        let state = delivery["state"].as_str().and_then(MessageState::from_name);
+        delivery["delivered"] = json!(matches!(
+            state,
+            Some(MessageState::Delivered | MessageState::Read)
+        ));
         Some((*number, delivery))
     }
 
     /// Forgets a line that comes no further.
     pub(super) fn settle(&mut self, number: u64) {
         match self.open.get(&number).map(|line| line.state) {
-            Some(State::Read) => self.read += 1,
-            Some(State::Expired) => self.lost += 1,
+            Some(MessageState::Read) => self.read += 1,
+            Some(MessageState::Expired) => self.lost += 1,
             _ => return,
         }
         self.open.remove(&number);

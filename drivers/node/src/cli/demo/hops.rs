@@ -1,6 +1,6 @@
 //! Step `hops`: eight relays in a row carry a message, a ninth does not.
 
-use tom::Drop;
+use tom::DropReason;
 
 use super::child::Child;
 use super::report::Shown;
@@ -56,7 +56,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let ninth = chain.last();
     let drops = until("the ninth relay's drop", || async {
         let count = match ninth {
-            Some(ninth) => ninth.drops(Drop::NoHops.code()).await?,
+            Some(ninth) => ninth.drops(DropReason::NoHops.code()).await?,
             None => 0,
         };
         Ok((count > 0).then_some(count))
@@ -65,7 +65,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     must(beyond_hears.all().is_empty(), || {
         "a message arrived over nine relays".into()
     })?;
-    let number = Drop::NoHops.code();
+    let number = DropReason::NoHops.code();
     Ok(shown(sent.took, vec![sent.id, too_far.id])
         .line(format!("{MOST} relays in a row, there and back"))
         .line(format!(

@@ -1,6 +1,6 @@
 //! Step `tamper_refused`: a relay alters what it carries; nobody is fooled, and the message arrives.
 
-use tom::Drop;
+use tom::DropReason;
 
 use super::child::Child;
 use super::report::Shown;
@@ -31,7 +31,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         .await?;
         b.linked(2).await?;
     }
-    let number = Drop::BadTag.code();
+    let number = DropReason::BadTag.code();
     let before = b.drops(number).await?;
     evil.ask(&Request::Misbehave {
         how: "tamper".into(),

@@ -107,7 +107,7 @@ pub(super) async fn events(client: &Client, write: &mut OwnedWriteHalf) -> anyho
 fn event_json(event: &Event) -> Value {
     match event {
         Event::Message { id, state } => {
-            json!({ "event": "message", "id": say::id(id.reference()), "state": state.name() })
+            json!({ "event": "message", "id": say::id(id.reference()), "state": tom::MessageState::from(*state).name() })
         }
         Event::Kept { id, holders } => {
             json!({ "event": "kept", "id": say::id(id.reference()), "holders": holders })
