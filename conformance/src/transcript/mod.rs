@@ -59,26 +59,77 @@ pub struct Transcript {
 
 /// An input or a restart, and its outputs.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[serde(from = "StoredStep", into = "StoredStep")]
 pub struct Step {
-    /// When, in milliseconds.
+    /// The time, in milliseconds.
     pub now: u64,
-    /// What may be drawn.
+    /// The random values that the node may use.
     pub entropy: Value,
-    /// The input. Without one, the step acts on the disk.
-    #[serde(rename = "in", skip_serializing_if = "Option::is_none")]
+    /// The input. `None` is a restart, and `{"disk": ..}` is a [backup operation](Self::disk).
     pub input: Option<Value>,
     /// Wall time at a restart.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub unix: Option<u64>,
-    /// What a step without input does. `None` is an ordinary restart.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub disk: Option<Disk>,
-    /// What has to be put out.
+    /// The expected outputs.
     pub out: Outputs,
-    /// The reasons counted.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    /// The expected drop reasons.
     pub drops: Vec<u8>,
+}
+
+impl Step {
+    /// The backup operation, if this step is one.
+    #[must_use]
+    pub fn disk(&self) -> Option<Disk> {
+        Disk::deserialize(self.input.as_ref()?.get("disk")?).ok()
+    }
+
+    /// The input for the node. Restarts and backup operations have none.
+    fn node_input(&self) -> Option<&Value> {
+        self.input.as_ref().filter(|_| self.disk().is_none())
+    }
+}
+
+/// A step as files store it. It can gain fields; a new one in [`Step`] would break struct literals.
+#[derive(Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+struct StoredStep {
+    now: u64,
+    entropy: Value,
+    #[serde(rename = "in", skip_serializing_if = "Option::is_none")]
+    input: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unix: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    disk: Option<Disk>,
+    out: Outputs,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    drops: Vec<u8>,
+}
+
+impl From<StoredStep> for Step {
+    fn from(step: StoredStep) -> Self {
+        Self {
+            now: step.now,
+            entropy: step.entropy,
+            input: step.input.or(step.disk.map(Disk::input)),
+            unix: step.unix,
+            out: step.out,
+            drops: step.drops,
+        }
+    }
+}
+
+impl From<Step> for StoredStep {
+    fn from(step: Step) -> Self {
+        Self {
+            input: step.node_input().cloned(),
+            disk: step.disk(),
+            now: step.now,
+            entropy: step.entropy,
+            unix: step.unix,
+            out: step.out,
+            drops: step.drops,
+        }
+    }
 }
 
 /// A backup operation.
@@ -89,6 +140,13 @@ pub enum Disk {
     Copied,
     /// The last copy takes its place, and the node restarts with that.
     Restored,
+}
+
+impl Disk {
+    /// The operation as a [`Step::input`].
+    pub(crate) fn input(self) -> Value {
+        serde_json::json!({ "disk": self })
+    }
 }
 
 /// Reads a transcript.

@@ -63,7 +63,6 @@ impl Stepped {
             entropy,
             input: Some(input),
             unix: None,
-            disk: None,
             out: self.out.clone(),
             drops: self.drops.clone(),
         }
@@ -188,7 +187,7 @@ pub(crate) fn disk<S: Seat>(
     copy: &mut Value,
 ) -> Result<bool, Stuck<S::Fault>> {
     let mut blob = ask(seat, "snapshot", &json!({}))?["blob"].clone();
-    match step.disk {
+    match step.disk() {
         Some(Disk::Copied) => {
             *copy = blob;
             return Ok(false);
@@ -305,7 +304,7 @@ fn course<S: Seat>(seat: &mut S, transcript: &Transcript) -> Result<Option<Diff>
                 return Ok(Some(diff));
             }
         }
-        let Some(input) = &expected.input else {
+        let Some(input) = expected.node_input() else {
             if disk(seat, &transcript.reset, expected, &mut copy)? {
                 wake = Some(expected.now);
             }

@@ -31,7 +31,7 @@ pub fn recorded(course: &Transcript, steps: &[Step]) -> Option<Transcript> {
             drops: Vec::new(),
             ..expected.clone()
         };
-        match &expected.input {
+        match expected.node_input() {
             None => {
                 if disk(&mut own, &course.reset, expected, &mut copy).ok()? {
                     wake = Some(expected.now);

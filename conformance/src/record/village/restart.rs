@@ -42,9 +42,8 @@ impl Village {
         let recorded = Step {
             now,
             entropy,
-            input: None,
+            input: what.map(Disk::input),
             unix: Some(unix),
-            disk: what,
             out: Outputs::default(),
             drops: Vec::new(),
         };
