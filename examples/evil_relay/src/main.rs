@@ -12,7 +12,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use tom::adversary::{Adversary, Mischief};
-use tom::{Client, Drop, Identity, Peer, State};
+use tom::{Client, DropReason, Identity, MessageState, Peer};
 
 /// Any port of this machine alone.
 fn here() -> SocketAddr {
@@ -54,12 +54,12 @@ async fn show() -> Result<(), Box<dyn Error>> {
         .submit(tom::Outgoing::new(b.address(), b"after".to_vec()))
         .await?;
     let told = sending.wait(Duration::from_secs(2)).await;
-    let drops = b.report().await?.stats.drops(Drop::BadTag);
+    let drops = b.report().await?.stats.drops(DropReason::BadTag);
     let (_, altered) = evil.done();
     println!(
         "it alters {altered} envelopes: A is told {:?}, B drops {drops} (number {})",
         told.state,
-        Drop::BadTag.code()
+        DropReason::BadTag.code()
     );
     let fooled = told.is_delivered() || drops == 0 || altered == 0;
 
@@ -69,7 +69,7 @@ async fn show() -> Result<(), Box<dyn Error>> {
         "it is honest again: the same message is {:?} after {:?}",
         healed.state, healed.took
     );
-    if fooled || healed.state < State::Delivered {
+    if fooled || healed.state() < MessageState::Delivered {
         return Err("the relay got somewhere".into());
     }
     Ok(())
