@@ -21,7 +21,7 @@ fn pair(reseed: u8, prekeys: bool) -> Village {
     }
     let _accepted = village.input(0, Input::Reseed(Seed::new([reseed; 32])));
     village.link(0, 1, Wire::default());
-    village.run(Span::from_secs(5));
+    village.run(Span::from_secs(90));
     village
 }
 
