@@ -43,6 +43,32 @@ impl Bucket {
     }
 }
 
+/// A [`Bucket`] whose capacity is part of its type. Each link has nine, so the four bytes count.
+#[derive(Clone, Copy, Debug)]
+#[repr(Rust, packed(4))]
+pub(crate) struct FixedBucket<const CAPACITY: u32> {
+    level: u32,
+    at: Instant,
+}
+
+impl<const CAPACITY: u32> FixedBucket<CAPACITY> {
+    pub(crate) const FULL: Self = Self {
+        level: CAPACITY * TOKEN,
+        at: Instant::ZERO,
+    };
+
+    pub(crate) fn take(&mut self, now: Instant, per_minute: u32) -> bool {
+        let mut bucket = Bucket {
+            level: self.level,
+            capacity: CAPACITY,
+            at: self.at,
+        };
+        let allowed = bucket.take(now, per_minute);
+        (self.level, self.at) = (bucket.level, bucket.at);
+        allowed
+    }
+}
+
 /// One step of an exponential average with weight 1/4.
 pub(crate) fn smooth(old: Option<Span>, sample: Span) -> Span {
     match old {

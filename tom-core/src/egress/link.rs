@@ -5,7 +5,7 @@ use crate::api::LinkId;
 use crate::bounded::{Entry, Idx, List};
 use crate::config::CARRIED_BY_ALL;
 use crate::identity::PublicKey;
-use crate::policy::Bucket;
+use crate::policy::FixedBucket;
 use crate::time::Span;
 use crate::wire::Handle;
 
@@ -37,13 +37,13 @@ pub(crate) struct Link {
     pub(crate) holding: u32,
     /// Smoothed time from an envelope to its TAKEN.
     pub(crate) rtt: Option<Span>,
-    pub(crate) asks: Bucket,
+    pub(crate) asks: FixedBucket<8>,
     /// The budget of probes to the peer.
-    pub(crate) questions: Bucket,
+    pub(crate) questions: FixedBucket<8>,
     /// The budget of NACK NO_KEY to the peer.
-    pub(crate) nacks: Bucket,
-    pub(crate) seals: Bucket,
-    pub(crate) pings: Bucket,
+    pub(crate) nacks: FixedBucket<8>,
+    pub(crate) seals: FixedBucket<64>,
+    pub(crate) pings: FixedBucket<8>,
     /// What the neighbour has reported about the time.
     pub(crate) told: Told,
     /// The peer's wall time at our monotonic zero, so that links can be compared.
@@ -92,11 +92,11 @@ impl Link {
             queued: 0,
             holding: 0,
             rtt: None,
-            asks: Bucket::full(8),
-            questions: Bucket::full(8),
-            nacks: Bucket::full(8),
-            seals: Bucket::full(64),
-            pings: Bucket::full(8),
+            asks: FixedBucket::FULL,
+            questions: FixedBucket::FULL,
+            nacks: FixedBucket::FULL,
+            seals: FixedBucket::FULL,
+            pings: FixedBucket::FULL,
             told: Told::Nothing,
             epoch: 0,
 

@@ -1,6 +1,6 @@
 //! The part of a link's entry that only builds with the feature `open` have.
 
-use crate::policy::Bucket;
+use crate::policy::FixedBucket;
 use crate::time::Instant;
 
 /// The open network's state for one link.
@@ -28,10 +28,10 @@ pub(crate) struct OpenLink {
     pub(crate) pinged: Option<(u32, Instant)>,
     /// When we last repeated our HELLO.
     pub(crate) greeted_again: Option<Instant>,
-    pub(crate) beats: Bucket,
-    pub(crate) requests: Bucket,
-    pub(crate) stores: Bucket,
-    pub(crate) proofs: Bucket,
+    pub(crate) beats: FixedBucket<64>,
+    pub(crate) requests: FixedBucket<32>,
+    pub(crate) stores: FixedBucket<128>,
+    pub(crate) proofs: FixedBucket<512>,
     /// What the peer's own clock shows, like [`Link::epoch`](super::Link::epoch).
     pub(crate) own_epoch: u32,
     pub(crate) twin: Twin,
@@ -51,10 +51,10 @@ impl OpenLink {
             used: None,
             pinged: None,
             greeted_again: None,
-            beats: Bucket::full(64),
-            requests: Bucket::full(32),
-            stores: Bucket::full(128),
-            proofs: Bucket::full(512),
+            beats: FixedBucket::FULL,
+            requests: FixedBucket::FULL,
+            stores: FixedBucket::FULL,
+            proofs: FixedBucket::FULL,
             own_epoch: 0,
             twin: Twin::None,
         }
