@@ -192,6 +192,8 @@ impl Pump {
             for event in events.drain(..) {
                 self.transport_event(event);
             }
+            // Messages that waited for a new link leave before newer ones.
+            self.tick_if_due();
             self.store_answers();
             for confirmed in confirmed.drain(..) {
                 self.confirm(confirmed);
