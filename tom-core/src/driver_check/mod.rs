@@ -15,13 +15,13 @@
 //! [`Subject`] is also suspended and restarted.
 //!
 //! ```
-//! use tom_core::{Config, Node, driver_check, entropy::Seed, identity::{Keys, SoftKeys}};
-//! use tom_core::{storage::{Heap, Limits}, time::{Instant, UnixTime}};
+//! use tom_core::{Node, Settings, driver_check, entropy::Seed, identity::{Keys, SoftKeys}};
+//! use tom_core::{storage::{Capacities, Heap}, time::{Instant, UnixTime}};
 //! let keys = SoftKeys::from_seed([1; 32]);
 //! let report = driver_check::expect(keys.public(), driver_check::Plan::quiet(7));
 //! // A driver whose clock runs backwards:
-//! let (tables, seed) = (Heap::with_capacities(Limits::desktop()), Seed::new([2; 32]));
-//! let mut node = Node::new(tables, keys, Config::default(), seed, Instant::ZERO).unwrap();
+//! let (tables, seed) = (Heap::with_capacities(Capacities::desktop()), Seed::new([2; 32]));
+//! let mut node = Node::with_settings(tables, keys, Settings::default(), seed, Instant::ZERO).unwrap();
 //! node.clock(Instant::from_millis(5), UnixTime::from_secs(1_800_000_000));
 //! node.tick(Instant::from_millis(4));
 //! assert_eq!(report.clauses(), [driver_check::Clause(11)]);
