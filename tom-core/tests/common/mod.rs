@@ -356,12 +356,6 @@ impl Village {
     }
 }
 
-enum Answer {
-    Taken(DeliveryId),
-    DialFailed(PublicKey),
-    Persisted(RecordKey, u32, bool),
-}
-
 pub fn clock(unix: u64) -> Input<'static> {
     Input::Clock {
         unix: UnixTime::from_secs(unix),

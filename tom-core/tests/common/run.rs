@@ -253,3 +253,9 @@ impl Village {
         }
     }
 }
+
+enum Answer {
+    Taken(DeliveryId),
+    DialFailed(PublicKey),
+    Persisted(RecordKey, u32, bool),
+}

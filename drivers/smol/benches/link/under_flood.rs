@@ -122,9 +122,8 @@ pub(crate) fn run(turns: u32, secs: f64) {
         client
     });
     let listener = b.clone();
-    local
-        .spawn(async move { while listener.next().await.is_some() {} })
-        .detach();
+    let listen = async move { while listener.next().await.is_some() {} };
+    local.spawn(listen).detach();
     block_on(local.run(async {
         linked(&a, 1).await;
         linked(&b, 1).await;

@@ -48,15 +48,10 @@ impl Driver {
             .max_envelope(options.engine.max_envelope.min(longest))
             .durable(false);
         let limits = options.limits.scratch(options.limits.scratch.min(longest));
+        let heap = Heap::with_capacities(limits);
         let seed = || random().map(Seed::new);
-        let engine = Node::with_settings(
-            Heap::with_capacities(limits),
-            identity.clone(),
-            engine,
-            seed()?,
-            now,
-        )
-        .map_err(Error::Config)?;
+        let engine = Node::with_settings(heap, identity.clone(), engine, seed()?, now)
+            .map_err(Error::Config)?;
         let (orders, orders_in) = async_channel::bounded(ORDERS);
         // Both hold no more than the engine's inbox, which refuses messages while it is full.
         let (taken, taken_in) = async_channel::unbounded();
