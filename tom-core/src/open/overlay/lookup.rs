@@ -14,7 +14,7 @@ const HOPS: usize = 30;
 /// fewer. Spec OVL-18.
 const NEAREST: usize = 4;
 const KEEPERS: usize = 2;
-/// The wait for an answer, dial included. Spec OVL-19.
+/// The wait for a dial, and again for the answer. Spec OVL-19.
 pub(crate) const PATIENCE: Span = Span::from_millis(2_500);
 /// The longest a lookup takes.
 pub(crate) const LIFE: Span = Span::from_secs(10);
