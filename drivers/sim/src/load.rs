@@ -88,7 +88,7 @@ impl Loaded {
             }
             scenario.topology.nodes = nodes;
             let name = format!("{} with {nodes} nodes", scenario.scenario.name);
-            let (scenario, _) = parse_text(&scenario.to_toml(), &name)?;
+            let scenario = parse_text(&scenario.to_toml(), &name)?;
             self.scenario = Arc::new(scenario);
         }
         Ok(self)

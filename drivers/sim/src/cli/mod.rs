@@ -88,7 +88,7 @@ pub fn main() -> ExitCode {
     match done {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
-            say::error(&format!("{error:#}"));
+            say::failure(&error);
             ExitCode::from(WRONG_INPUT)
         }
     }

@@ -29,7 +29,7 @@ impl Repro {
         }
         let parts = Parts::cut(text, name)?;
         let head = head(parts.head, name)?;
-        let (scenario, _) = parse_text(&parts.scenario, name)?;
+        let scenario = parse_text(&parts.scenario, name)?;
         let nodes = nodes(&parts.nodes, name, &scenario)?;
         let externals = read_externals(&parts.externals, name)?;
         for external in &externals {

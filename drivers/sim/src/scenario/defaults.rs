@@ -3,8 +3,8 @@
 use crate::draw::Chance;
 use crate::scenario::model::{
     Adversary, AdversaryKind, Assert, Bandwidth, ClockModel, Dist, Head, Jitter, Latency, Loss,
-    Nat, Op, Open, Pattern, Pick, Priority, Profile, Scenario, Shape, Size, SuiteKind, Topology,
-    Traffic, Transport,
+    Nat, Op, Open, Pattern, Pick, Priority, Profile, Radio, Scenario, Shape, Size, SuiteKind,
+    Topology, Traffic, Transport,
 };
 use crate::time::Span;
 
@@ -19,6 +19,62 @@ pub(crate) fn shape(nodes: u32) -> Shape {
         Shape::Complete
     } else {
         Shape::Regular { degree: DEGREE }
+    }
+}
+
+// serde takes a field's default from a function.
+
+pub(super) fn int<const N: u32>() -> u32 {
+    N
+}
+
+pub(super) fn real<const N: u32>() -> f64 {
+    N.into()
+}
+
+pub(super) fn millis<const N: u64>() -> Span {
+    Span::from_millis(N)
+}
+
+pub(super) fn secs<const N: u64>() -> Span {
+    Span::from_secs(N)
+}
+
+pub(super) fn hours<const N: u64>() -> Span {
+    Span::from_secs(N * 3_600)
+}
+
+pub(super) fn per_mille<const N: u32>() -> Chance {
+    Chance::from_unit(f64::from(N) / 1e3)
+}
+
+pub(super) fn sigma() -> f64 {
+    0.1
+}
+
+pub(super) fn no_loss() -> Loss {
+    Loss::Bernoulli(Chance::NEVER)
+}
+
+pub(super) fn zero() -> Dist {
+    Dist::Constant(0.0)
+}
+
+pub(super) fn session() -> Dist {
+    Dist::Weibull(12_000.0, 0.6)
+}
+
+pub(super) fn outage() -> Dist {
+    Dist::Exponential(30.0)
+}
+
+/// EU868: 125 kHz, coding rate 4/5, a duty cycle of 1 %.
+pub(super) fn radio() -> Radio {
+    Radio {
+        sf: 9,
+        bandwidth: 125_000,
+        coding: 5,
+        duty: per_mille::<10>(),
     }
 }
 
@@ -56,8 +112,8 @@ impl Default for Topology {
             dial_within: Span::from_secs(10),
             transport: Transport::Quic,
             latency: Latency::Uniform(Span::from_millis(10), Span::from_millis(150)),
-            jitter: Jitter::Lognormal { sigma: 0.1 },
-            loss: Loss::Bernoulli(Chance::NEVER),
+            jitter: Jitter::Lognormal { sigma: sigma() },
+            loss: no_loss(),
             reorder: Chance::NEVER,
             reorder_by: Span::from_millis(20),
             duplicate: Chance::NEVER,
@@ -95,8 +151,8 @@ impl Default for Bandwidth {
 impl Default for ClockModel {
     fn default() -> Self {
         Self {
-            offset_ms: Dist::Constant(0.0),
-            drift_ppm: Dist::Constant(0.0),
+            offset_ms: zero(),
+            drift_ppm: zero(),
             without: Chance::NEVER,
         }
     }
@@ -115,7 +171,7 @@ impl Default for Profile {
             duty: None,
             bandwidth: None,
             clock: None,
-            takes_after_ms: Dist::Constant(0.0),
+            takes_after_ms: zero(),
             reads: Chance::NEVER,
             radio: None,
         }

@@ -1,9 +1,8 @@
 //! What is wrong with a scenario: one line that names the place and the remedy.
 
-use std::fmt;
-
 /// Why a scenario, or a file it names, cannot be used.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{file}:{line}: {problem}; {remedy}")]
 pub struct ScenarioError {
     /// The file, as it was given.
     pub file: String,
@@ -17,20 +16,9 @@ pub struct ScenarioError {
     pub absent: bool,
 }
 
-impl fmt::Display for ScenarioError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{}:{}: {}; {}",
-            self.file, self.line, self.problem, self.remedy
-        )
-    }
-}
-
-impl std::error::Error for ScenarioError {}
-
 /// What is wrong with a value, before it is known where it stands.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{problem}; {remedy}")]
 pub(crate) struct Bad {
     /// What is wrong.
     pub(crate) problem: String,
@@ -47,7 +35,30 @@ impl Bad {
         }
     }
 
-    /// The same at a place.
+    /// The inverse of `Display`, for errors that were passed on as text.
+    pub(crate) fn from_message(message: &str) -> Self {
+        let (problem, remedy) = message
+            .rsplit_once("; ")
+            .unwrap_or((message, "correct the line"));
+        Self::new(problem, remedy)
+    }
+
+    /// `word` is not among the `known` names of a `what`.
+    pub(crate) fn unknown(what: &str, word: &str, known: &[impl ToString]) -> Self {
+        let known: Vec<_> = known.iter().map(ToString::to_string).collect();
+        let remedy = did_you_mean(word, known.iter().map(String::as_str));
+        Self::new(format!("there is no {what} `{word}`"), remedy)
+    }
+
+    /// A table lacks a required key.
+    pub(crate) fn missing(table: &str, key: &str) -> Self {
+        Self::new(
+            format!("{table} has no `{key}`"),
+            format!("add `{key} = ..`"),
+        )
+    }
+
+    /// Adds the file and the line.
     pub(crate) fn at(self, file: &str, line: usize) -> ScenarioError {
         ScenarioError {
             file: file.to_owned(),

@@ -1,7 +1,6 @@
 //! Scenarios: what is simulated, as a file, as a builder, and as the external events that a seed
 //! makes of it.
 
-mod asserts;
 mod builder;
 mod churn;
 pub mod deed;
@@ -11,20 +10,17 @@ pub(crate) mod error;
 mod expand;
 mod explain;
 mod fault;
-mod fields;
 mod files;
+mod format;
 pub mod graph;
 pub(crate) mod line;
 pub mod model;
 pub mod names;
 pub(crate) mod parse;
 mod readers;
-mod tables;
 mod traffic;
 pub(crate) mod units;
 mod valid;
-mod values;
-mod walk;
 
 #[cfg(test)]
 pub(crate) mod tests;

@@ -369,7 +369,7 @@ fn with_schedule(setup: &Setup, schedule: Schedule) -> Setup {
 
 /// A setup with another scenario; `None`: no file could say it.
 fn with_scenario(setup: &Setup, scenario: Scenario) -> Option<Setup> {
-    let (read, _) = parse_text(&scenario.to_toml(), "shrunk").ok()?;
+    let read = parse_text(&scenario.to_toml(), "shrunk").ok()?;
     (read == scenario && scenario != *setup.scenario).then(|| Setup {
         scenario: Arc::new(scenario),
         ..setup.clone()

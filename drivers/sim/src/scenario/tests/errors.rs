@@ -22,7 +22,7 @@ const MISTAKES: &[(&str, &str)] = &[
     ),
     (
         "[scenario]\nname = \"a\"\n[topology]\nnodes = 50",
-        "a.toml:1: [scenario] says no `duration`; add `duration = ..`",
+        "a.toml:1: [scenario] has no `duration`; add `duration = ..`",
     ),
     (
         "[scenario]\nname = \"a\"\nduration = \"1h\"",
@@ -86,7 +86,7 @@ const MISTAKES: &[(&str, &str)] = &[
     ),
     (
         "LEAST\n[[churn]]\nat = \"3min\"",
-        "a.toml:6: [[churn]] says no `kind`; it is one of sessions, daily, mass, flash-crowd, trace",
+        "a.toml:6: [[churn]] has no `kind`; it is one of sessions, daily, mass, flash-crowd, trace",
     ),
     (
         "LEAST\n[[churn]]\nkind = \"sessions\"\nup = \"weibul(5min,0.6)\"",
@@ -118,7 +118,7 @@ const MISTAKES: &[(&str, &str)] = &[
     ),
     (
         "LEAST\n[[assert]]\nmetric = \"overhead\"\nop = \"<\"",
-        "a.toml:6: [[assert]] says no `value`; add `value = ..`",
+        "a.toml:6: [[assert]] has no `value`; add `value = ..`",
     ),
     (
         "LEAST\n[[assert]]\nmetric = \"overhead\"\nvalue = 2\nwindow = \"10min..30min\"",
@@ -126,7 +126,7 @@ const MISTAKES: &[(&str, &str)] = &[
     ),
     (
         "LEAST\n[[assert]]\nalways = \"ttl\"\nsometimes = \"retry\"",
-        "a.toml:6: [[assert]] says not exactly one of always, sometimes and metric; write one of them, and one table per assertion",
+        "a.toml:6: [[assert]] needs exactly one of always, sometimes and metric; write one of them, and one table per assertion",
     ),
     (
         "LEAST\n[[traffic]]\nkind = \"list\"\nmessages = [\n  [\"1s\", 0, 1],\n  [\"2s\", 0, 50],\n]",

@@ -11,7 +11,7 @@ proptest! {
     fn printed_scenarios_read_back(seed: u64) {
         let scenario = random::scenario(seed, true);
         let text = scenario.to_toml();
-        let (back, _) = parse_text(&text, "random.toml")
+        let back = parse_text(&text, "random.toml")
             .unwrap_or_else(|e| panic!("{e}\n{text}"));
         prop_assert_eq!(&back, &scenario, "{}", text);
         prop_assert_eq!(back.to_toml(), text);

@@ -1,0 +1,38 @@
+//! The TOML form of a scenario. Keys and defaults are serde attributes on the types in `model`.
+
+pub(super) mod assertion;
+pub(super) mod print;
+pub(super) mod read;
+pub(super) mod values;
+
+use toml::Spanned;
+use toml::de::DeValue;
+
+/// A TOML value and its position in the text.
+pub(super) type Item<'a> = Spanned<DeValue<'a>>;
+
+/// The key that selects the variant in the table called `key`, if it has variants.
+fn tag(key: &str) -> Option<&'static str> {
+    match key {
+        "shape" | "churn" | "fault" | "traffic" | "adversary" => Some("kind"),
+        "latency" | "jitter" | "loss" => Some("model"),
+        _ => None,
+    }
+}
+
+/// The variant that a bare value stands for, as in `latency = "20ms"`.
+fn shorthand(key: &str) -> Option<&'static str> {
+    match key {
+        "latency" => Some("constant"),
+        "loss" => Some("bernoulli"),
+        _ => None,
+    }
+}
+
+/// The entries of a table in the order of the text. Other values have none.
+fn entries<'a>(item: &'a Item<'a>) -> Vec<(&'a str, &'a Item<'a>)> {
+    let table = item.get_ref().as_table().into_iter().flatten();
+    let mut entries: Vec<_> = table.map(|(k, v)| (k.get_ref().as_ref(), v)).collect();
+    entries.sort_by_key(|(_, value)| value.span().start);
+    entries
+}

@@ -1,0 +1,58 @@
+//! Prints a scenario: serde writes one inline value, which is then laid out as a file.
+
+use serde::Serialize;
+use toml::de::DeValue;
+
+use super::{Item, entries, shorthand, tag};
+use crate::scenario::model::Scenario;
+
+impl Scenario {
+    /// The scenario as TOML, with all defaults. Reading it gives the same scenario.
+    #[must_use]
+    pub fn to_toml(&self) -> String {
+        let mut text = String::new();
+        self.serialize(toml::ser::ValueSerializer::new(&mut text))
+            .expect("every type of the model has a TOML form");
+        let root = DeValue::parse(&text).expect("toml reads what it wrote");
+        let mut tables = Vec::new();
+        for (key, item) in entries(&root) {
+            let body = |item| pairs(&text, key, item).join("\n");
+            match item.get_ref().as_array() {
+                Some(all) => {
+                    tables.extend(all.iter().map(|it| format!("[[{key}]]\n{}\n", body(it))))
+                }
+                None => tables.push(format!("[{key}]\n{}\n", body(item))),
+            }
+        }
+        tables.join("\n")
+    }
+}
+
+/// Each entry of a table as `key = value`. serde's `{ variant = { .. } }` becomes a tag and fields.
+fn pairs(text: &str, table: &str, item: &Item<'_>) -> Vec<String> {
+    let entries = entries(item);
+    if let (Some(tag), [(variant, fields)]) = (tag(table), &entries[..]) {
+        return [
+            vec![format!("{tag} = \"{variant}\"")],
+            pairs(text, "", fields),
+        ]
+        .concat();
+    }
+    let pair = |(key, item): (&str, &Item<'_>)| match key {
+        "kind" if item.get_ref().is_table() => pairs(text, table, item),
+        _ => vec![format!("{key} = {}", value(text, key, item))],
+    };
+    entries.into_iter().flat_map(pair).collect()
+}
+
+fn value(text: &str, key: &str, item: &Item<'_>) -> String {
+    if let Some(fields) = shorthand(key).and_then(|variant| item.get_ref().get(variant))
+        && let [(key, only)] = entries(fields)[..]
+    {
+        value(text, key, only)
+    } else if item.get_ref().is_table() {
+        format!("{{ {} }}", pairs(text, key, item).join(", "))
+    } else {
+        text[item.span()].trim_end_matches(".0").to_owned()
+    }
+}

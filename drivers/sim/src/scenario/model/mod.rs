@@ -1,0 +1,163 @@
+//! A scenario as plain data. The serde attributes define the keys and defaults of its file.
+
+mod events;
+mod network;
+mod profile;
+
+use serde::{Deserialize, Serialize};
+
+use crate::scenario::defaults;
+use crate::scenario::format::assertion::Keys;
+use crate::scenario::format::values;
+use crate::time::Span;
+
+pub use events::{Adversary, AdversaryKind, Churn, Fault, Pattern, Pick, Priority, Traffic};
+pub use network::{Bandwidth, ClockModel, Jitter, Latency, Loss, Open, Shape, Topology, Transport};
+pub use profile::{Nat, Profile, Radio, Size};
+
+/// A scenario: everything a run needs but its seed.
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Scenario {
+    /// What it is called, how long it lasts, how it is judged.
+    pub scenario: Head,
+    /// How many nodes, joined how, over what.
+    pub topology: Topology,
+    /// How nodes take part in an open network; `None`: they know only the links of the shape, unless
+    /// that is `open`.
+    pub open: Option<Open>,
+    /// The kinds of nodes, drawn by their shares; one `sim-full` profile when empty.
+    #[serde(default)]
+    pub profile: Vec<Profile>,
+    /// Who comes and goes.
+    #[serde(default)]
+    pub churn: Vec<Churn>,
+    /// What breaks.
+    #[serde(default)]
+    pub fault: Vec<Fault>,
+    /// Who writes to whom.
+    #[serde(default)]
+    pub traffic: Vec<Traffic>,
+    /// Who does not play by the rules.
+    #[serde(default)]
+    pub adversary: Vec<Adversary>,
+    /// What must hold.
+    #[serde(default)]
+    pub assert: Vec<Assert>,
+}
+
+/// The frame of a scenario.
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Head {
+    /// A short name, the file's usually.
+    pub name: String,
+    /// One sentence on what it shows.
+    #[serde(default)]
+    pub about: String,
+    /// The version of this format: 1.
+    #[serde(default = "defaults::int::<1>")]
+    pub schema: u32,
+    /// How long the run lasts, in simulated time.
+    pub duration: Span,
+    /// Metrics count from here on.
+    #[serde(default)]
+    pub warmup: Span,
+    /// The safety phase ends here: all faults are mended and all nodes are started. `None`: there
+    /// is no liveness phase.
+    pub faults_until: Option<Span>,
+    /// In the liveness phase everything unexpired must be proven within this time.
+    pub converge_within: Option<Span>,
+    /// The cryptography.
+    #[serde(default)]
+    pub suite: SuiteKind,
+    /// `Some(issue)`: it is expected to fail until that issue is done; passing fails the run.
+    pub xfail: Option<String>,
+}
+
+/// Which cryptography the nodes run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SuiteKind {
+    /// The suite that ships.
+    Real,
+    /// The same bytes, each agreement and each opening computed once for both ends.
+    RealMemo,
+    /// Same lengths and real identities; tags of SipHash, no secrecy.
+    #[default]
+    SimFast,
+}
+
+/// A distribution; the unit is the field's.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Dist {
+    /// Always this.
+    Constant(f64),
+    /// Evenly between the two.
+    Uniform(f64, f64),
+    /// Mean and standard deviation.
+    Normal(f64, f64),
+    /// Mean.
+    Exponential(f64),
+    /// Median and the standard deviation of the logarithm.
+    Lognormal(f64, f64),
+    /// Scale and shape.
+    Weibull(f64, f64),
+}
+
+/// What must hold.
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+#[serde(try_from = "Keys<values::Scalar>", into = "Keys<toml::Value>")]
+pub enum Assert {
+    /// An invariant by name; all of them are checked anyway, naming one makes it show in the table.
+    Always(String),
+    /// A situation that must have come up at least once over the seeds of a run.
+    Sometimes(String),
+    /// A metric compared with a value.
+    Metric {
+        /// Its name.
+        metric: String,
+        /// Of this traffic class only.
+        class: Option<String>,
+        /// Over messages accepted in this part of the run.
+        window: Option<(Span, Span)>,
+        /// How it is compared.
+        op: Op,
+        /// With what: a ratio, a number, or seconds.
+        value: f64,
+    },
+}
+
+/// A comparison.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+pub enum Op {
+    /// `<`
+    #[serde(rename = "<")]
+    Below,
+    /// `<=`
+    #[serde(rename = "<=")]
+    AtMost,
+    /// `>=`
+    #[serde(rename = ">=")]
+    AtLeast,
+    /// `>`
+    #[serde(rename = ">")]
+    Above,
+    /// `==`
+    #[serde(rename = "==")]
+    Equal,
+}
+
+impl Op {
+    /// The operator as it is written.
+    #[must_use]
+    pub fn sign(self) -> &'static str {
+        match self {
+            Self::Below => "<",
+            Self::AtMost => "<=",
+            Self::AtLeast => ">=",
+            Self::Above => ">",
+            Self::Equal => "==",
+        }
+    }
+}

@@ -1,0 +1,242 @@
+//! The network: its shape, its links and its clocks.
+
+use serde::{Deserialize, Serialize};
+
+use super::Dist;
+use crate::draw::Chance;
+use crate::scenario::defaults;
+use crate::scenario::format::values;
+use crate::time::Span;
+
+/// How many nodes, joined how, over what.
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Topology {
+    /// How many nodes.
+    pub nodes: u32,
+    /// Which of them keep a link.
+    pub shape: Shape,
+    /// The links of the shape are dialled within this time from the start.
+    pub dial_within: Span,
+    /// What carries the links.
+    pub transport: Transport,
+    /// One-way delay.
+    pub latency: Latency,
+    /// A random factor on each packet's delay.
+    pub jitter: Jitter,
+    /// Which packets are lost.
+    pub loss: Loss,
+    /// The chance that a packet is held back so that later ones overtake it.
+    pub reorder: Chance,
+    /// How long such a packet is held back at most.
+    pub reorder_by: Span,
+    /// The chance that a packet comes twice.
+    pub duplicate: Chance,
+    /// The chance that a packet is damaged. Links that authenticate drop it; a cable delivers it.
+    pub corrupt: Chance,
+    /// The largest packet a path carries, in bytes.
+    #[serde(with = "values::bytes")]
+    pub mtu: u32,
+    /// The other direction of each link is slower by this factor drawn per link, in percent: 100 is
+    /// symmetric.
+    #[serde(with = "values::factor")]
+    pub asymmetry: u32,
+    /// Access links, unless a profile says otherwise.
+    pub bandwidth: Bandwidth,
+    /// Clocks, unless a profile says otherwise.
+    pub clock: ClockModel,
+}
+
+/// How nodes take part in an open network, in which they find each other. Spec: overlay.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Open {
+    /// Neighbours each wants.
+    pub wanted: u32,
+    /// Neighbours each takes.
+    pub most: u32,
+    /// Others each remembers.
+    pub peers: u32,
+    /// Half the life of what a node says of itself.
+    pub epoch: Span,
+}
+
+/// Which nodes keep a link to each other.
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum Shape {
+    /// No links at first: a contact trace or introductions make them.
+    None,
+    /// 0-1-2-...-n.
+    Line,
+    /// A line whose ends meet.
+    Ring,
+    /// Everybody to node 0.
+    Star,
+    /// A tree in which every node has this many children.
+    Tree {
+        /// Children per node, at least 1.
+        #[serde(default = "defaults::int::<2>")]
+        children: u32,
+    },
+    /// Rows of this width, each node linked to its up to four neighbours.
+    Grid {
+        /// Nodes per row, at least 1.
+        #[serde(default = "defaults::int::<10>")]
+        width: u32,
+    },
+    /// Everybody to everybody.
+    Complete,
+    /// A random graph in which every node has this many links.
+    Regular {
+        /// Links per node, at least 2; nodes * degree is even.
+        #[serde(default = "defaults::int::<8>")]
+        degree: u32,
+    },
+    /// Each leaf keeps links to this many of the relays, which form a regular graph.
+    Core {
+        /// How many nodes, from 0 on, are relays.
+        #[serde(default = "defaults::int::<8>")]
+        relays: u32,
+        /// Links of each relay to others.
+        #[serde(default = "defaults::int::<4>")]
+        degree: u32,
+        /// Relays each other node is linked to.
+        #[serde(default = "defaults::int::<2>")]
+        uplinks: u32,
+    },
+    /// Listed pairs.
+    #[serde(with = "values::pairs")]
+    Pairs(Vec<(u32, u32)>),
+    /// None is wired: a node without a link dials one of the seeds, or somebody it knew in an earlier
+    /// life. All else is the open network's.
+    Open {
+        /// How many nodes, from 0 on, everybody knows the addresses of.
+        #[serde(default = "defaults::int::<3>")]
+        seeds: u32,
+    },
+    /// Links follow a contact trace in the ONE's external event format (`T CONN a b up|down`).
+    Contacts {
+        /// The file, plain or gzip.
+        file: String,
+    },
+}
+
+/// What carries links: decides what a dial costs, what becomes of lost and damaged packets.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Transport {
+    /// QUIC as `tom-quinn` uses it: bundles as datagrams, longer frames reliable on streams.
+    #[default]
+    Quic,
+    /// The Noise link over UDP: datagrams only.
+    Noise,
+    /// A cable nobody else can hold: no handshake, nothing authenticates, damage arrives.
+    Cable,
+    /// A shared radio channel per cell.
+    Radio,
+}
+
+/// One-way delay between two nodes.
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum Latency {
+    /// The same for all.
+    #[serde(with = "values::constant_latency")]
+    Constant(Span),
+    /// Drawn once per pair, both directions alike.
+    #[serde(with = "values::uniform_latency")]
+    Uniform(Span, Span),
+    /// The distance between two random points in a square, scaled so that its diagonal takes
+    /// `across`; at least `least`.
+    Plane {
+        /// The delay along the diagonal.
+        #[serde(default = "defaults::millis::<150>")]
+        across: Span,
+        /// The least delay.
+        #[serde(default = "defaults::millis::<1>")]
+        least: Span,
+    },
+    /// A file of coordinates, `x,y` per line, whose distance is milliseconds one way; nodes draw
+    /// lines. Plain or gzip.
+    Coordinates {
+        /// The file.
+        file: String,
+    },
+    /// A square matrix of round-trip times in milliseconds; nodes draw rows. Plain or gzip.
+    Matrix {
+        /// The file.
+        file: String,
+    },
+}
+
+/// A random factor on each packet's delay.
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum Jitter {
+    /// None.
+    None,
+    /// Up to this much more, evenly.
+    #[serde(with = "values::uniform_jitter")]
+    Uniform(Span),
+    /// The delay times a lognormal factor of median 1.
+    Lognormal {
+        /// The standard deviation of its logarithm.
+        #[serde(default = "defaults::sigma")]
+        sigma: f64,
+    },
+}
+
+/// Which packets are lost.
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum Loss {
+    /// Each packet with this chance.
+    #[serde(with = "values::bernoulli")]
+    Bernoulli(Chance),
+    /// Gilbert and Elliott's two spells, as functions of time: good ones and bad ones of
+    /// exponential length, with a chance of loss in each.
+    Burst {
+        /// Loss in a good spell.
+        #[serde(default = "defaults::per_mille::<1>")]
+        good: Chance,
+        /// Loss in a bad spell.
+        #[serde(default = "defaults::per_mille::<200>")]
+        bad: Chance,
+        /// The mean length of a good spell.
+        #[serde(default = "defaults::secs::<5>")]
+        good_for: Span,
+        /// The mean length of a bad spell.
+        #[serde(default = "defaults::millis::<500>")]
+        bad_for: Span,
+    },
+}
+
+/// An access link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Bandwidth {
+    /// Bits per second towards the network; 0 is unlimited.
+    #[serde(with = "values::speed")]
+    pub up: u64,
+    /// Bits per second from the network; 0 is unlimited.
+    #[serde(with = "values::speed")]
+    pub down: u64,
+    /// Bytes that wait for it at most; more are lost (down) or block the link (up).
+    #[serde(with = "values::bytes")]
+    pub queue: u32,
+}
+
+/// What a node's clocks are like.
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct ClockModel {
+    /// Wall time's offset at the start, in milliseconds.
+    #[serde(rename = "offset", with = "values::dist_ms")]
+    pub offset_ms: Dist,
+    /// How much faster the monotonic clock runs than true time, in parts per million.
+    #[serde(with = "values::dist")]
+    pub drift_ppm: Dist,
+    /// The share of nodes that have no wall time of their own.
+    pub without: Chance,
+}

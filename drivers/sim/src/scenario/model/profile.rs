@@ -1,0 +1,101 @@
+//! The kinds of nodes.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Bandwidth, ClockModel, Dist};
+use crate::draw::Chance;
+use crate::scenario::defaults;
+use crate::scenario::format::values;
+use crate::time::Span;
+
+/// A kind of node.
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Profile {
+    /// What it is called in reports.
+    pub class: String,
+    /// Its share of all nodes; the shares of all profiles sum to 1.
+    #[serde(with = "values::share")]
+    pub share: f64,
+    /// Its tables.
+    pub size: Size,
+    /// It forwards for others.
+    pub relays: bool,
+    /// What it says that it can do for others in an open network: 0 nothing, 4 a server.
+    pub service: u32,
+    /// It keeps records and has them after a restart.
+    pub durable: bool,
+    /// What stands between it and the network.
+    pub nat: Nat,
+    /// It is awake for the first span of each second span, at a phase of its own.
+    #[serde(with = "values::duty")]
+    pub duty: Option<(Span, Span)>,
+    /// Its access link, if not the topology's.
+    pub bandwidth: Option<Bandwidth>,
+    /// Its clocks, if not the topology's.
+    pub clock: Option<ClockModel>,
+    /// Its application takes a message after this long, in milliseconds.
+    #[serde(rename = "takes_after", with = "values::dist_ms")]
+    pub takes_after_ms: Dist,
+    /// The chance that its application says that a message was read.
+    pub reads: Chance,
+    /// Its radio, on transport `radio`.
+    #[serde(deserialize_with = "values::radio")]
+    pub radio: Option<Radio>,
+}
+
+/// Named capacities.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Size {
+    /// A machine that relays for thousands.
+    Server,
+    /// A computer.
+    Desktop,
+    /// A phone.
+    Phone,
+    /// A microcontroller that relays.
+    Mcu,
+    /// A full simulated node: at most 16 KB when idle.
+    #[default]
+    SimFull,
+    /// A light simulated node: at most 8 KB when idle.
+    SimLight,
+    /// Every table at its legal minimum.
+    Starved,
+}
+
+/// What stands between a node and the network (RFC 4787's mapping and filtering).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Nat {
+    /// Nothing.
+    #[default]
+    None,
+    /// One outer port for all destinations; anybody may answer.
+    FullCone,
+    /// One outer port; addresses written to may answer.
+    Restricted,
+    /// One outer port; addresses and ports written to may answer.
+    PortRestricted,
+    /// An outer port per destination; only it may answer.
+    Symmetric,
+    /// A port-restricted one at home behind a symmetric one of the provider.
+    Cgnat,
+    /// No UDP at all.
+    Blocked,
+}
+
+/// A LoRa radio.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(default = "defaults::radio", deny_unknown_fields)]
+pub struct Radio {
+    /// Spreading factor, 7 to 12.
+    pub sf: u8,
+    /// Bandwidth in Hz.
+    pub bandwidth: u32,
+    /// The coding rate's denominator, 5 to 8.
+    pub coding: u8,
+    /// The share of time it may send, in parts of 2^32: 1 % in EU868.
+    pub duty: Chance,
+}
