@@ -49,6 +49,7 @@ pub mod load;
 pub mod net;
 pub mod oracle;
 pub mod paper;
+mod parallel;
 pub mod report;
 pub mod repro;
 pub mod run;

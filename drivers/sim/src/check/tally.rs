@@ -133,6 +133,7 @@ impl Tally {
 }
 
 /// What a reason to drop shows.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the enum is non-exhaustive")]
 fn situation(reason: Drop) -> Option<Situation> {
     match reason {
         Drop::Duplicate | Drop::AlreadyOpened | Drop::AlreadyDelivered | Drop::Replay => {
@@ -148,40 +149,6 @@ fn situation(reason: Drop) -> Option<Situation> {
         | Drop::WrongLink
         | Drop::ReceiptUnknown
         | Drop::AckUnknown => Some(Situation::LieRefused),
-        Drop::Truncated
-        | Drop::BadLength
-        | Drop::UnknownFrame
-        | Drop::NotCanonical
-        | Drop::BadVersion
-        | Drop::BadFlags
-        | Drop::BadKind
-        | Drop::TooBig
-        | Drop::BadCount
-        | Drop::BadHop
-        | Drop::BadDst
-        | Drop::BadContent
-        | Drop::Expired
-        | Drop::ExpiryTooFar
-        | Drop::NoHops
-        | Drop::UnknownLink
-        | Drop::RateLimited
-        | Drop::BadSeal
-        | Drop::BadCommit
-        | Drop::BadTag
-        | Drop::UnknownSession
-        | Drop::TooOld
-        | Drop::TooFarAhead
-        | Drop::SealBudget
-        | Drop::UnknownKid
-        | Drop::WeakKey
-        | Drop::UnknownContent
-        | Drop::RespUnknown
-        | Drop::RespMismatch
-        | Drop::BadResp
-        | Drop::AckRepeat
-        | Drop::NackUnknown
-        | Drop::NackLimited
-        | Drop::ReachUnknown
-        | _ => None,
+        _ => None,
     }
 }

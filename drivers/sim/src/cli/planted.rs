@@ -147,7 +147,7 @@ fn first_failure(args: &Args, loaded: &[Loaded], from: u64) -> Option<u64> {
     let total = args.seeds * scenarios;
     let next = AtomicU64::new(from);
     let first = AtomicU64::new(u64::MAX);
-    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let cores = crate::parallel::threads(0);
     std::thread::scope(|scope| {
         for _ in 0..cores {
             scope.spawn(|| {

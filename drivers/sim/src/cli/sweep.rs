@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use anyhow::Context;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -97,57 +95,15 @@ fn sweep(
         bar.set_style(style);
     }
     bar.set_message(loaded.scenario.scenario.name.clone());
-    let next = AtomicU64::new(first);
-    let outcomes = Mutex::new(Vec::new());
-    let failed = Mutex::new(None);
-    let (done, finished) = std::sync::mpsc::channel();
-    let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let jobs = if args.jobs == 0 { cores } else { args.jobs };
-    std::thread::scope(|scope| {
-        for _ in 0..jobs {
-            let (next, failed, done) = (&next, &failed, done.clone());
-            scope.spawn(move || {
-                loop {
-                    let seed = next.fetch_add(1, Ordering::Relaxed);
-                    if seed > last {
-                        break;
-                    }
-                    match one(loaded, seed, args) {
-                        Ok(outcome) => drop(done.send(outcome)),
-                        Err(error) => {
-                            next.store(u64::MAX, Ordering::Relaxed);
-                            if let Ok(mut failed) = failed.lock() {
-                                failed.get_or_insert(error);
-                            }
-                        }
-                    }
-                }
-            });
-        }
-        drop(done);
-        // Written as they come: what is there stays readable whatever happens later.
-        for outcome in finished {
-            bar.inc(1);
-            if let Some(sink) = sink.as_mut()
-                && let Err(error) = sink.put(&outcome)
-            {
-                next.store(u64::MAX, Ordering::Relaxed);
-                if let Ok(mut failed) = failed.lock() {
-                    failed.get_or_insert(error);
-                }
-            }
-            if let Ok(mut outcomes) = outcomes.lock() {
-                outcomes.push(outcome);
-            }
-        }
-    });
+    // Outcomes are written at once, so that they survive whatever happens later.
+    let finished = |outcome: &Outcome| {
+        bar.inc(1);
+        sink.as_mut().map_or(Ok(()), |sink| sink.put(outcome))
+    };
+    let play = |seed| one(loaded, seed, args);
+    let outcomes = crate::parallel::each_seed(&args.seeds, args.jobs, play, finished);
     bar.finish_and_clear();
-    if let Ok(Some(error)) = failed.into_inner() {
-        return Err(error);
-    }
-    let mut outcomes = outcomes.into_inner().unwrap_or_default();
-    outcomes.sort_by_key(|outcome| outcome.seed);
-    Ok(outcomes)
+    outcomes
 }
 
 /// One seed; twice with both queues, where that is asked for. A failure is kept.
@@ -187,7 +143,7 @@ fn judge(args: &Args, loaded: &Loaded, outcomes: &[Outcome]) -> u8 {
             }
         }
     }
-    let situations = coverage(outcomes);
+    let situations = crate::report::came_up(outcomes);
     let missing: Vec<&str> = loaded
         .scenario
         .assert
@@ -218,17 +174,6 @@ fn judge(args: &Args, loaded: &Loaded, outcomes: &[Outcome]) -> u8 {
     }
 }
 
-/// In how many seeds each situation came up.
-fn coverage(outcomes: &[Outcome]) -> BTreeMap<&str, u64> {
-    let mut seeds: BTreeMap<&str, u64> = BTreeMap::new();
-    for outcome in outcomes {
-        for (name, times) in &outcome.situations {
-            *seeds.entry(name).or_default() += u64::from(*times > 0);
-        }
-    }
-    seeds
-}
-
 fn table(name: &str, outcomes: &[Outcome], situations: &BTreeMap<&str, u64>) {
     let passed = outcomes
         .iter()
@@ -241,19 +186,16 @@ fn table(name: &str, outcomes: &[Outcome], situations: &BTreeMap<&str, u64>) {
         outcomes.len()
     ));
     for metric in ["proven_rate", "latency_p50", "latency_p99", "overhead"] {
-        let mut values: Vec<f64> = outcomes
-            .iter()
-            .filter_map(|outcome| outcome.metrics.get(metric).copied())
-            .collect();
-        values.sort_by(f64::total_cmp);
-        if let (Some(least), Some(most)) = (values.first(), values.last()) {
-            let middle = values.get(values.len() / 2).unwrap_or(least);
-            say::line(&format!(
-                "  {metric:<14} median {middle:.4}, {least:.4} to {most:.4}"
-            ));
-        }
+        spread(&format!("{metric:<14}"), outcomes, |it| {
+            it.metrics.get(metric).copied()
+        });
     }
-    asserted(outcomes);
+    let asserts = outcomes.iter().take(1).flat_map(|first| &first.asserts);
+    for (index, assert) in asserts.filter(|it| it.starts_with("metric ")).enumerate() {
+        spread(&format!("{assert}:"), outcomes, |it| {
+            *it.measured.get(index)?
+        });
+    }
     let came_up: Vec<String> = situations
         .iter()
         .map(|(name, seeds)| format!("{name} {seeds}"))
@@ -264,22 +206,15 @@ fn table(name: &str, outcomes: &[Outcome], situations: &BTreeMap<&str, u64>) {
     ));
 }
 
-/// What the asserted figures came to over all seeds.
-fn asserted(outcomes: &[Outcome]) {
-    let Some(first) = outcomes.first() else {
-        return;
-    };
-    let figures = first.asserts.iter().filter(|it| it.starts_with("metric "));
-    for (place, assert) in figures.enumerate() {
-        let measured = |outcome: &Outcome| *outcome.measured.get(place)?;
-        let mut values: Vec<f64> = outcomes.iter().filter_map(measured).collect();
-        values.sort_by(f64::total_cmp);
-        if let (Some(least), Some(most)) = (values.first(), values.last()) {
-            let middle = values.get(values.len() / 2).unwrap_or(least);
-            say::line(&format!(
-                "  {assert}: median {middle:.4}, {least:.4} to {most:.4}"
-            ));
-        }
+/// Prints the median and the range of a value over all seeds.
+fn spread(label: &str, outcomes: &[Outcome], value: impl Fn(&Outcome) -> Option<f64>) {
+    let mut values: Vec<f64> = outcomes.iter().filter_map(value).collect();
+    values.sort_by(f64::total_cmp);
+    if let (Some(least), Some(most)) = (values.first(), values.last()) {
+        let middle = values[values.len() / 2];
+        say::line(&format!(
+            "  {label} median {middle:.4}, {least:.4} to {most:.4}"
+        ));
     }
 }
 
@@ -315,14 +250,14 @@ impl Sink {
 
     fn put(&mut self, outcome: &Outcome) -> anyhow::Result<()> {
         let line = serde_json::to_string(outcome)?;
-        let verdict = serde_json::to_string(&outcome.verdict)?;
+
         let mut row = format!(
             "{},{},{},{},{},{},{},{:.3}",
             outcome.scenario,
             outcome.seed,
             outcome.suite,
             outcome.hash,
-            verdict.trim_matches('"'),
+            crate::repro::verdict_word(outcome.verdict),
             outcome.nodes,
             outcome.events,
             outcome.cpu_s

@@ -2,8 +2,6 @@
 
 use std::ops::RangeInclusive;
 use std::path::Path;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::{Estimate, Row};
 use crate::draw::Stream;
@@ -130,28 +128,7 @@ pub(super) fn each<T: Send>(
     seeds: &Seeds,
     of: impl Fn(u64) -> Result<T, ScenarioError> + Sync,
 ) -> Result<Vec<T>, ScenarioError> {
-    let next = AtomicU64::new(*seeds.start());
-    let done = Mutex::new(Vec::new());
-    let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    std::thread::scope(|scope| {
-        for _ in 0..cores {
-            scope.spawn(|| {
-                loop {
-                    let seed = next.fetch_add(1, Ordering::Relaxed);
-                    if seed > *seeds.end() {
-                        break;
-                    }
-                    let came = of(seed);
-                    if let Ok(mut done) = done.lock() {
-                        done.push((seed, came));
-                    }
-                }
-            });
-        }
-    });
-    let mut done = done.into_inner().unwrap_or_default();
-    done.sort_by_key(|(seed, _)| *seed);
-    done.into_iter().map(|(_, came)| came).collect()
+    crate::parallel::each_seed(seeds, 0, of, |_| Ok(()))
 }
 
 /// The median of some values and its percentile bootstrap interval: the same for the same values on

@@ -4,9 +4,10 @@ use std::fmt::Write;
 
 use super::compare::{list, paired, same, turned};
 use super::outcomes::Runs;
-use super::sheet::{Asserts, Seeds, VERDICTS, came_up, count, grouped, pace, shown, values, word};
+use super::sheet::{Asserts, Seeds, came_up, count, grouped, pace, shown, values};
 use super::stats::bootstrap;
 use crate::check::Metric;
+use crate::repro::{VERDICTS, verdict_word as word};
 use crate::run::Verdict;
 
 /// So many failed seeds of a scenario are told of.
@@ -62,7 +63,7 @@ fn scenario(out: &mut String, name: &str, seeds: &Seeds, before: Option<&Seeds>)
     let asserts = Asserts::of(seeds);
     let _never = write!(out, "\n#### {}\n\n", cell(name));
     failed(out, seeds);
-    let never: Vec<&str> = came_up(seeds)
+    let never: Vec<&str> = came_up(seeds.values())
         .into_iter()
         .filter(|(situation, count)| *count == 0 && asserts.wants(situation))
         .map(|(situation, _)| situation)

@@ -36,6 +36,7 @@ pub use markdown::markdown;
 pub use outcomes::{Runs, Unread, Why, read};
 pub use page::page;
 pub use perfetto::perfetto;
+pub(crate) use sheet::came_up;
 pub use sheet::sheet;
 pub use stats::{Interval, bootstrap, mean, quantile};
 

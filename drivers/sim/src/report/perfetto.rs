@@ -15,7 +15,7 @@ use crate::trace::{Fact, Seen};
 /// The thread of what is not about a neighbour.
 const OWN: u32 = 0;
 
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 struct Event {
     name: String,
     cat: &'static str,
@@ -89,11 +89,8 @@ impl Out {
             ts: at.0 / 1_000,
             pid: process(node),
             tid,
-            dur: None,
-            id: None,
             s: (ph == "i").then_some("t"),
-            bp: None,
-            args: Value::Null,
+            ..Event::default()
         };
         self.events.push(event);
         // What was just pushed is there.
@@ -130,14 +127,10 @@ impl Out {
                 name: what.to_owned(),
                 cat: "__metadata",
                 ph: "M",
-                ts: 0,
                 pid,
                 tid,
-                dur: None,
-                id: None,
-                s: None,
-                bp: None,
                 args: json!({ "name": name }),
+                ..Event::default()
             });
         };
         name("process_name", 0, 0, "the run".to_owned());

@@ -9,6 +9,7 @@ use super::outcomes::Runs;
 use super::plot;
 use super::stats::{bootstrap, mean, quantile};
 use crate::check::Metric;
+use crate::repro::{VERDICTS, verdict_word as word};
 use crate::run::{Outcome, Verdict};
 use crate::scenario::names::Measure;
 
@@ -16,15 +17,6 @@ const TEMPLATE: &str = include_str!("page/report.html");
 const STYLE: &str = include_str!("page/report.css");
 /// So many failed seeds are told of in words.
 const MOST_FAILED: usize = 50;
-
-/// All verdicts, the best first.
-pub(super) const VERDICTS: [Verdict; 5] = [
-    Verdict::Passed,
-    Verdict::Failed,
-    Verdict::Liveness,
-    Verdict::Safety,
-    Verdict::Crash,
-];
 
 /// The runs of one scenario with one suite, by seed.
 pub(super) type Seeds = BTreeMap<u64, Outcome>;
@@ -97,16 +89,6 @@ impl Asserts {
             let (_, value) = text.split_once(' ')?;
             value.parse().ok()
         })
-    }
-}
-
-pub(super) const fn word(verdict: Verdict) -> &'static str {
-    match verdict {
-        Verdict::Passed => "passed",
-        Verdict::Failed => "failed",
-        Verdict::Liveness => "liveness",
-        Verdict::Safety => "safety",
-        Verdict::Crash => "crash",
     }
 }
 
@@ -250,34 +232,18 @@ fn metrics(body: &mut String, scenario: &str, seeds: &Seeds, asserts: &Asserts) 
         let interval = bootstrap(&values, &format!("{scenario} {name}"));
         let median = quantile(&sorted, 0.5).unwrap_or(average);
         let flat = sorted.first() == sorted.last();
+        let show = |value| shown(*metric, value);
         let range = match interval {
-            Some(range) if !flat => {
-                format!(
-                    "{} .. {}",
-                    shown(*metric, range.low),
-                    shown(*metric, range.high)
-                )
-            }
+            Some(range) if !flat => format!("{} .. {}", show(range.low), show(range.high)),
             _ => String::new(),
         };
-        let ends = |at: Option<&f64>| shown(*metric, at.copied().unwrap_or(average));
+        let (least, most) = (show(sorted[0]), show(sorted[sorted.len() - 1]));
         let picture = if flat {
-            format!(
-                r#"<span class="dim">always {}</span>"#,
-                ends(sorted.first())
-            )
+            format!(r#"<span class="dim">always {least}</span>"#)
         } else {
-            let label = format!(
-                "{name} from {} to {}",
-                ends(sorted.first()),
-                ends(sorted.last())
-            );
+            let label = format!("{name} from {least} to {most}");
             plot::strip(&values, interval, asserts.limit(name), &label)
-                + &format!(
-                    "<div class=ends><span>{}</span><span>{}</span></div>",
-                    ends(sorted.first()),
-                    ends(sorted.last())
-                )
+                + &format!("<div class=ends><span>{least}</span><span>{most}</span></div>")
         };
         let own = asserts.of_metric(name);
         let class = if own.is_empty() {
@@ -321,9 +287,9 @@ fn held(text: &str, metric: &str, seeds: &Seeds) -> String {
 }
 
 /// In how many seeds each situation came up.
-pub(super) fn came_up(seeds: &Seeds) -> BTreeMap<&str, u64> {
+pub(crate) fn came_up<'a>(runs: impl IntoIterator<Item = &'a Outcome>) -> BTreeMap<&'a str, u64> {
     let mut all: BTreeMap<&str, u64> = BTreeMap::new();
-    for outcome in seeds.values() {
+    for outcome in runs {
         for (name, times) in &outcome.situations {
             *all.entry(name).or_default() += u64::from(*times > 0);
         }
@@ -336,7 +302,7 @@ fn coverage(body: &mut String, seeds: &Seeds, asserts: &Asserts) {
         "<div><h3>Situations that came up</h3><table><tr><th>situation<th class=n>seeds<th></tr>",
     );
     let all = seeds.len() as u64;
-    for (name, count) in came_up(seeds) {
+    for (name, count) in came_up(seeds.values()) {
         let wanted = asserts.wants(name);
         let class = if wanted { " class=asserted" } else { "" };
         let tone = match (count, wanted) {

@@ -88,6 +88,17 @@ pub struct Expect {
 }
 
 impl Expect {
+    /// A run that passes, with no known hash.
+    pub(crate) const BLANK: Self = Self {
+        verdict: Verdict::Passed,
+        what: String::new(),
+        node: None,
+        at: None,
+        message: None,
+        hash: String::new(),
+        detail: String::new(),
+    };
+
     /// What a run came to.
     #[must_use]
     pub fn of(outcome: &Outcome) -> Self {
@@ -215,8 +226,8 @@ pub const fn verdict_word(verdict: Verdict) -> &'static str {
     }
 }
 
-/// All of them.
-const VERDICTS: [Verdict; 5] = [
+/// All verdicts, the best first.
+pub(crate) const VERDICTS: [Verdict; 5] = [
     Verdict::Passed,
     Verdict::Failed,
     Verdict::Liveness,

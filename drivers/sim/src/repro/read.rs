@@ -119,15 +119,7 @@ fn head(text: &str, name: &str) -> Result<Head, ScenarioError> {
     let mut seed = None;
     let mut table = None;
     let mut verdict = None;
-    let mut expect = Expect {
-        verdict: Verdict::Passed,
-        what: String::new(),
-        node: None,
-        at: None,
-        message: None,
-        hash: String::new(),
-        detail: String::new(),
-    };
+    let mut expect = Expect::BLANK;
     let mut seen: Vec<&str> = Vec::new();
     let mut last = 1;
     for (at, line) in text.lines().enumerate().skip(1) {
@@ -196,10 +188,9 @@ fn time(text: &str) -> Result<Time, Bad> {
 
 fn read_verdict(text: &str) -> Result<Verdict, Bad> {
     let known = VERDICTS.iter().find(|v| verdict_word(**v) == text);
-    known.copied().ok_or_else(|| {
-        let remedy = did_you_mean(text, VERDICTS.map(verdict_word));
-        Bad::new(format!("there is no verdict `{text}`"), remedy)
-    })
+    known
+        .copied()
+        .ok_or_else(|| Bad::unknown("verdict", text, &VERDICTS.map(verdict_word)))
 }
 
 /// What the section of nodes says.

@@ -151,7 +151,7 @@ fn what_is_wrong_is_said_with_its_line_and_a_remedy() {
         (
             "12.000 s  crash 3",
             "12.000 s  crush 3",
-            "a.repro:21: nothing is called `crush`; did you mean `crash`?",
+            "a.repro:21: there is no event `crush`; did you mean `crash`?",
         ),
         (
             "12.000 s  crash 3",

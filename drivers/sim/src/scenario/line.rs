@@ -4,28 +4,23 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
+use strum::VariantNames;
+
 use super::deed::{Deed, External};
-use super::error::{Bad, ScenarioError, did_you_mean};
+use super::error::{Bad, ScenarioError};
 use super::model::{AdversaryKind, Loss, Priority};
 use super::units::{read_share, read_span, show_chance, show_span};
 use crate::draw::Chance;
 use crate::time::Time;
 
 /// Why a line is no external event.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct LineError(pub String);
-
-impl fmt::Display for LineError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for LineError {}
 
 impl From<Bad> for LineError {
     fn from(bad: Bad) -> Self {
-        Self(format!("{}; {}", bad.problem, bad.remedy))
+        Self(bad.to_string())
     }
 }
 
@@ -33,62 +28,8 @@ impl Deed {
     /// The word its line begins with.
     #[must_use]
     pub fn word(&self) -> &'static str {
-        match self {
-            Self::Send { .. } => "send",
-            Self::Crash { .. } => "crash",
-            Self::Start { .. } => "start",
-            Self::Cut { .. } => "cut",
-            Self::Mend { .. } => "mend",
-            Self::Break { .. } => "break",
-            Self::Repair { .. } => "repair",
-            Self::Meet { .. } => "meet",
-            Self::Part { .. } => "part",
-            Self::Weather(_) => "weather",
-            Self::ClockStep { .. } => "clock-step",
-            Self::Suspend { .. } => "suspend",
-            Self::Mtu(_) => "mtu",
-            Self::Disk { .. } => "disk",
-            Self::Restore { .. } => "restore",
-            Self::Turn { .. } => "turn",
-            Self::Calm => "calm",
-        }
+        self.into()
     }
-}
-
-/// All words of lines.
-pub(crate) const WORDS: [&str; 17] = [
-    "send",
-    "crash",
-    "start",
-    "cut",
-    "mend",
-    "break",
-    "repair",
-    "meet",
-    "part",
-    "weather",
-    "clock-step",
-    "suspend",
-    "mtu",
-    "disk",
-    "restore",
-    "turn",
-    "calm",
-];
-
-/// Words of priorities on lines.
-const PRIORITIES: [(&str, Priority); 4] = [
-    ("control", Priority::Control),
-    ("interactive", Priority::Interactive),
-    ("normal", Priority::Normal),
-    ("bulk", Priority::Bulk),
-];
-
-fn priority_word(priority: Priority) -> &'static str {
-    PRIORITIES
-        .iter()
-        .find(|(_, p)| *p == priority)
-        .map_or("normal", |(word, _)| word)
 }
 
 impl fmt::Display for Deed {
@@ -104,7 +45,6 @@ impl fmt::Display for Deed {
                 priority,
                 traffic,
             } => {
-                let priority = priority_word(*priority);
                 write!(
                     f,
                     " {number} from {from} to {to} {len}B {priority} traffic {traffic}"
@@ -153,38 +93,32 @@ impl fmt::Display for Deed {
             }
             Self::Turn { node, into } => {
                 write!(f, " {node} ")?;
-                match into {
-                    None => f.write_str("honest"),
-                    Some(AdversaryKind::BlackHole) => f.write_str("black-hole"),
-                    Some(AdversaryKind::Delay(by)) => write!(f, "delay {}", show_span(*by)),
-                    Some(AdversaryKind::Replay(c)) => write!(f, "replay {}", show_chance(*c)),
-                    Some(AdversaryKind::Spam(n)) => write!(f, "spam {n}"),
-                    Some(AdversaryKind::Corrupt(c)) => write!(f, "corrupt {}", show_chance(*c)),
-                    Some(AdversaryKind::Lie) => f.write_str("lie"),
-                }
+                adversary(f, *into)
             }
             Self::Calm => Ok(()),
         }
     }
 }
 
-/// ` 0-24 26 30-49`: sorted numbers as runs.
-fn ranges(f: &mut fmt::Formatter<'_>, nodes: &[u32]) -> fmt::Result {
-    let mut rest = nodes;
-    while let [first, ..] = rest {
-        let run = rest
-            .iter()
-            .zip(*first..)
-            .take_while(|(node, want)| **node == *want)
-            .count()
-            .max(1);
-        match run {
-            1 => write!(f, " {first}")?,
-            n => write!(f, " {first}-{}", first + (n as u32 - 1))?,
+fn adversary(f: &mut fmt::Formatter<'_>, kind: Option<AdversaryKind>) -> fmt::Result {
+    f.write_str(kind.map_or("honest", Into::into))?;
+    match kind {
+        None | Some(AdversaryKind::BlackHole | AdversaryKind::Lie) => Ok(()),
+        Some(AdversaryKind::Delay(by)) => write!(f, " {}", show_span(by)),
+        Some(AdversaryKind::Replay(c) | AdversaryKind::Corrupt(c)) => {
+            write!(f, " {}", show_chance(c))
         }
-        rest = rest.get(run..).unwrap_or(&[]);
+        Some(AdversaryKind::Spam(n)) => write!(f, " {n}"),
     }
-    Ok(())
+}
+
+/// Sorted numbers as ranges: ` 0-24 26 30-49`.
+fn ranges(f: &mut fmt::Formatter<'_>, nodes: &[u32]) -> fmt::Result {
+    let mut runs = nodes.chunk_by(|a, b| a.checked_add(1) == Some(*b));
+    runs.try_for_each(|run| match run {
+        [first, .., last] => write!(f, " {first}-{last}"),
+        _ => write!(f, " {}", run[0]),
+    })
 }
 
 /// Seconds with at least three decimals, and as many as it takes.
@@ -214,10 +148,9 @@ pub fn read_externals(text: &str, name: &str) -> Result<Vec<External>, ScenarioE
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        let event: External = line.parse().map_err(|LineError(why)| {
-            let (problem, remedy) = why.split_once("; ").unwrap_or((&why, "correct the line"));
-            Bad::new(problem, remedy).at(name, at + 1)
-        })?;
+        let event: External = line
+            .parse()
+            .map_err(|LineError(why)| Bad::from_message(&why).at(name, at + 1))?;
         if events.last().is_some_and(|last| last.at > event.at) {
             let bad = Bad::new(
                 "this is before the line above",
@@ -337,18 +270,9 @@ fn deed(words: &mut Words<'_>) -> Result<Deed, LineError> {
             let one_way = words.flag("one-way");
             Deed::Break { a, b, one_way }
         }
-        "repair" => {
-            let (a, b) = words.pair()?;
-            Deed::Repair { a, b }
-        }
-        "meet" => {
-            let (a, b) = words.pair()?;
-            Deed::Meet { a, b }
-        }
-        "part" => {
-            let (a, b) = words.pair()?;
-            Deed::Part { a, b }
-        }
+        "repair" => words.pair().map(|(a, b)| Deed::Repair { a, b })?,
+        "meet" => words.pair().map(|(a, b)| Deed::Meet { a, b })?,
+        "part" => words.pair().map(|(a, b)| Deed::Part { a, b })?,
         "weather" => Deed::Weather(weather(words)?),
         "clock-step" => Deed::ClockStep {
             node: words.number("a node")?,
@@ -376,10 +300,7 @@ fn deed(words: &mut Words<'_>) -> Result<Deed, LineError> {
             into: turn(words)?,
         },
         "calm" => Deed::Calm,
-        other => {
-            let remedy = did_you_mean(other, WORDS);
-            return Err(LineError(format!("nothing is called `{other}`; {remedy}")));
-        }
+        other => return Err(Bad::unknown("event", other, Deed::VARIANTS).into()),
     })
 }
 
@@ -391,13 +312,8 @@ fn send(words: &mut Words<'_>) -> Result<Deed, LineError> {
     let to = words.number("a node")?;
     let len = words.number("bytes")?;
     let word = words.next("a priority")?;
-    let priority = PRIORITIES.iter().find(|(p, _)| *p == word);
-    let Some((_, priority)) = priority else {
-        let remedy = did_you_mean(word, PRIORITIES.map(|(word, _)| word));
-        return Err(LineError(format!(
-            "there is no priority `{word}`; {remedy}"
-        )));
-    };
+    let unknown = |_| Bad::unknown("priority", word, Priority::VARIANTS);
+    let priority = word.parse().map_err(unknown)?;
     words.expect("traffic")?;
     let traffic = words.number("an entry of traffic")?;
     let lifetime = match words.flag("life") {
@@ -410,7 +326,7 @@ fn send(words: &mut Words<'_>) -> Result<Deed, LineError> {
         to,
         len,
         lifetime,
-        priority: *priority,
+        priority,
         traffic,
     })
 }
@@ -426,25 +342,12 @@ fn weather(words: &mut Words<'_>) -> Result<Option<Loss>, LineError> {
             good_for: words.span()?,
             bad_for: words.span()?,
         }),
-        other => {
-            let remedy = did_you_mean(other, known);
-            return Err(LineError(format!(
-                "there is no weather `{other}`; {remedy}"
-            )));
-        }
+        other => return Err(Bad::unknown("weather", other, &known).into()),
     })
 }
 
 fn turn(words: &mut Words<'_>) -> Result<Option<AdversaryKind>, LineError> {
-    let known = [
-        "honest",
-        "black-hole",
-        "delay",
-        "replay",
-        "spam",
-        "corrupt",
-        "lie",
-    ];
+    let known = [&["honest"], AdversaryKind::VARIANTS].concat();
     Ok(Some(match words.next("what it turns into")? {
         "honest" => return Ok(None),
         "black-hole" => AdversaryKind::BlackHole,
@@ -453,11 +356,6 @@ fn turn(words: &mut Words<'_>) -> Result<Option<AdversaryKind>, LineError> {
         "spam" => AdversaryKind::Spam(words.number("packets a second")?),
         "corrupt" => AdversaryKind::Corrupt(words.chance()?),
         "lie" => AdversaryKind::Lie,
-        other => {
-            let remedy = did_you_mean(other, known);
-            return Err(LineError(format!(
-                "there is no adversary `{other}`; {remedy}"
-            )));
-        }
+        other => return Err(Bad::unknown("adversary", other, &known).into()),
     }))
 }

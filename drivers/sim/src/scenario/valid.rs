@@ -3,6 +3,9 @@
 
 mod events;
 
+use std::fmt::Display;
+use std::ops::RangeInclusive;
+
 use super::error::Bad;
 use super::model::{
     Bandwidth, ClockModel, Dist, Head, Jitter, Latency, Open, Profile, Radio, Scenario, Shape,
@@ -36,7 +39,18 @@ fn ensure(
     }
 }
 
-/// Everything.
+/// `Err` unless `value` is in `range`.
+fn in_range<T: PartialOrd + Display>(
+    path: impl Display,
+    value: T,
+    range: RangeInclusive<T>,
+) -> Check {
+    let problem = format!("{path} cannot be {value}");
+    let remedy = format!("write {} to {}", range.start(), range.end());
+    ensure(range.contains(&value), path.to_string(), problem, remedy)
+}
+
+/// Checks a whole scenario.
 pub(super) fn check(s: &Scenario) -> Check {
     head(&s.scenario)?;
     topology(&s.topology)?;
@@ -81,7 +95,7 @@ fn head(h: &Head) -> Check {
     ensure(
         h.duration > Span::ZERO && h.duration <= LONGEST_RUN,
         "scenario.duration",
-        "a run of this length cannot be",
+        "this duration is out of range",
         "write more than 0s and at most 3660d",
     )?;
     let all = show_span(h.duration);
@@ -124,12 +138,7 @@ fn head(h: &Head) -> Check {
 }
 
 fn topology(t: &Topology) -> Check {
-    ensure(
-        (2..=MOST_NODES).contains(&t.nodes),
-        "topology.nodes",
-        format!("a run cannot have {} nodes", t.nodes),
-        format!("write 2 to {MOST_NODES}"),
-    )?;
+    in_range("topology.nodes", t.nodes, 2..=MOST_NODES)?;
     shape(t.nodes, &t.shape)?;
     match t.latency {
         Latency::Uniform(from, to) => ensure(
@@ -147,12 +156,7 @@ fn topology(t: &Topology) -> Check {
         Latency::Constant(_) | Latency::Coordinates { .. } | Latency::Matrix { .. } => {}
     }
     if let Jitter::Lognormal { sigma } = t.jitter {
-        ensure(
-            (0.0..=3.0).contains(&sigma),
-            "topology.jitter.sigma",
-            format!("sigma {sigma} is out of range"),
-            "write 0 to 3",
-        )?;
+        in_range("topology.jitter.sigma", sigma, 0.0..=3.0)?;
     }
     mtu("topology.mtu", t.mtu)?;
     ensure(
@@ -167,24 +171,9 @@ fn topology(t: &Topology) -> Check {
 
 /// What the core takes for its settings.
 fn open(open: &Open) -> Check {
-    ensure(
-        (1..=32).contains(&open.wanted),
-        "open.wanted",
-        format!("a node cannot want {} neighbours", open.wanted),
-        "write 1 to 32",
-    )?;
-    ensure(
-        (open.wanted..=64).contains(&open.most),
-        "open.most",
-        format!("a node cannot take {} neighbours", open.most),
-        "write as many as it wants, up to 64",
-    )?;
-    ensure(
-        (16..=65_536).contains(&open.peers),
-        "open.peers",
-        format!("a node cannot remember {} others", open.peers),
-        "write 16 to 65536",
-    )?;
+    in_range("open.wanted", open.wanted, 1..=32)?;
+    in_range("open.most", open.most, open.wanted..=64)?;
+    in_range("open.peers", open.peers, 16..=65_536)?;
     ensure(
         (10..=86_400).contains(&open.epoch.as_secs()),
         "open.epoch",
@@ -194,12 +183,7 @@ fn open(open: &Open) -> Check {
 }
 
 fn mtu(path: &str, mtu: u32) -> Check {
-    ensure(
-        (64..=65_535).contains(&mtu),
-        path,
-        format!("no path carries packets of {mtu} bytes"),
-        "write 64B to 65535B",
-    )
+    in_range(path, mtu, 64..=65_535)
 }
 
 fn bandwidth(path: &str, b: &Bandwidth) -> Check {
@@ -242,7 +226,7 @@ fn dist(path: &str, d: &Dist, positive: bool) -> Check {
     ensure(
         right,
         path,
-        "this distribution cannot be, or cannot be here",
+        "the parameters of this distribution are out of range",
         remedy,
     )
 }
@@ -252,48 +236,23 @@ fn shape(nodes: u32, shape: &Shape) -> Check {
     let many = u64::from(nodes);
     match shape {
         Shape::None | Shape::Line | Shape::Ring | Shape::Star | Shape::Contacts { .. } => Ok(()),
-        Shape::Open { seeds } => ensure(
-            (1..=nodes).contains(seeds),
-            path("seeds"),
-            format!("{seeds} seeds of {nodes} nodes cannot be"),
-            "write 1 to the number of nodes",
-        ),
-        Shape::Tree { children } => ensure(
-            *children >= 1,
-            path("children"),
-            "a tree without children",
-            "write 1 or more",
-        ),
-        Shape::Grid { width } => ensure(
-            (1..=nodes).contains(width),
-            path("width"),
-            format!("a row of {width} of {nodes} nodes cannot be"),
-            "write 1 to the number of nodes",
-        ),
+        Shape::Open { seeds } => in_range(path("seeds"), *seeds, 1..=nodes),
+        Shape::Tree { children } => in_range(path("children"), *children, 1..=u32::MAX),
+        Shape::Grid { width } => in_range(path("width"), *width, 1..=nodes),
         Shape::Complete => ensure(
             many * (many - 1) / 2 <= MOST_LINKS,
             "topology.shape",
             "everybody to everybody is too many links for so many nodes",
             "write at most 10000 nodes, or another shape",
         ),
-        Shape::Regular { degree } => regular("degree", "nodes", nodes, *degree),
+        Shape::Regular { degree } => regular("nodes", nodes, *degree),
         Shape::Core {
             relays,
             degree,
             uplinks,
         } => {
-            ensure(
-                (1..=nodes).contains(relays),
-                path("relays"),
-                format!("{relays} relays of {nodes} nodes cannot be"),
-                "write 1 to the number of nodes",
-            )?;
-            ensure(
-                (1..=*relays).contains(uplinks),
-                path("uplinks"),
-                format!("{uplinks} links to {relays} relays cannot be"),
-                "write 1 to the number of relays",
-            )?;
+            in_range(path("relays"), *relays, 1..=nodes)?;
+            in_range(path("uplinks"), *uplinks, 1..=*relays)?;
             match relays {
                 1 => ensure(
                     *degree == 0,
@@ -301,7 +260,7 @@ fn shape(nodes: u32, shape: &Shape) -> Check {
                     "the only relay has no other to be linked to",
                     "write 0",
                 ),
-                _ => regular("degree", "relays", *relays, *degree),
+                _ => regular("relays", *relays, *degree),
             }
         }
         Shape::Pairs(links) => {
@@ -319,19 +278,14 @@ fn shape(nodes: u32, shape: &Shape) -> Check {
 }
 
 /// A graph in which each of `nodes` has `degree` links.
-fn regular(key: &str, what: &str, nodes: u32, degree: u32) -> Check {
-    let path = format!("topology.shape.{key}");
+fn regular(what: &str, nodes: u32, degree: u32) -> Check {
+    let path = "topology.shape.degree";
     let least = if nodes == 2 { 1 } else { 2 };
-    ensure(
-        degree >= least && degree < nodes,
-        path.clone(),
-        format!("{nodes} {what} cannot have {degree} links each"),
-        format!("write {least} to {}", nodes - 1),
-    )?;
+    in_range(path, degree, least..=nodes - 1)?;
     let product = u64::from(degree) * u64::from(nodes);
     ensure(
         product.is_multiple_of(2),
-        path.clone(),
+        path,
         format!("{nodes} {what} of {degree} links each have {product} ends, an odd number"),
         "make one of the two even",
     )?;
@@ -380,12 +334,7 @@ fn profile(s: &Scenario, p: &Profile, path: impl Fn(&str) -> String) -> Check {
     if let Some(c) = &p.clock {
         clock(&path("clock"), c)?;
     }
-    ensure(
-        p.service <= 4,
-        path("service"),
-        format!("there is no service {}", p.service),
-        "write 0 to 4",
-    )?;
+    in_range(path("service"), p.service, 0..=4)?;
     dist(&path("takes_after"), &p.takes_after_ms, true)?;
     let Some(radio) = &p.radio else { return Ok(()) };
     ensure(
@@ -398,23 +347,12 @@ fn profile(s: &Scenario, p: &Profile, path: impl Fn(&str) -> String) -> Check {
 }
 
 fn radio(radio: &Radio, path: &str) -> Check {
-    ensure(
-        (7..=12).contains(&radio.sf),
-        format!("{path}.sf"),
-        format!("there is no spreading factor {}", radio.sf),
-        "write 7 to 12",
-    )?;
-    ensure(
-        (5..=8).contains(&radio.coding),
-        format!("{path}.coding"),
-        format!("there is no coding rate 4/{}", radio.coding),
-        "write 5 to 8",
-    )?;
-    ensure(
-        (7_800..=500_000).contains(&radio.bandwidth),
+    in_range(format!("{path}.sf"), radio.sf, 7..=12)?;
+    in_range(format!("{path}.coding"), radio.coding, 5..=8)?;
+    in_range(
         format!("{path}.bandwidth"),
-        format!("no LoRa channel is {} Hz wide", radio.bandwidth),
-        "write 7800 to 500000",
+        radio.bandwidth,
+        7_800..=500_000,
     )?;
     ensure(
         radio.duty.0 > 0,

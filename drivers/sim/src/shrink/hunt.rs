@@ -1,6 +1,6 @@
 //! Probes: runs of smaller setups, side by side, each only once.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::hash::Hasher;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -25,7 +25,7 @@ pub(super) struct Hunt<'a> {
     /// Where a failure begins in a world in parts, parts say nothing against a smaller one.
     in_parts: bool,
     /// Setups that do not fail: whatever does is taken at once.
-    cache: BTreeMap<u128, ()>,
+    cache: BTreeSet<u128>,
     begun: Instant,
 }
 
@@ -40,18 +40,9 @@ fn now() -> Instant {
 
 /// What is the same for all setups that play the same run, nearly.
 fn fingerprint(setup: &Setup) -> u128 {
-    let expect = Expect {
-        verdict: crate::run::Verdict::Passed,
-        what: String::new(),
-        node: None,
-        at: None,
-        message: None,
-        hash: String::new(),
-        detail: String::new(),
-    };
     let repro = Repro {
         seed: setup.seed,
-        expect,
+        expect: Expect::BLANK,
         scenario: setup.scenario.clone(),
         schedule: setup.schedule.clone(),
         absent: setup.absent.clone(),
@@ -77,7 +68,7 @@ impl<'a> Hunt<'a> {
             options,
             stage: "begin",
             probes: 0,
-            cache: BTreeMap::new(),
+            cache: BTreeSet::new(),
             begun: now(),
         }
     }
@@ -107,7 +98,7 @@ impl<'a> Hunt<'a> {
             let (at, setup, outcome) = self.search(count, make)?;
             if self.options.another.is_some_and(|another| another(&setup)) {
                 // Known now, so it is passed over.
-                self.cache.insert(fingerprint(&setup), ());
+                self.cache.insert(fingerprint(&setup));
                 continue;
             }
             self.best = setup;
@@ -142,27 +133,24 @@ impl<'a> Hunt<'a> {
                     continue;
                 };
                 let print = fingerprint(&setup);
-                if this.cache.contains_key(&print) {
+                if this.cache.contains(&print) {
                     continue;
                 }
                 let outcome = this.predicate.play(&setup);
-                if this.predicate.holds(&outcome) {
+                let holds = this.predicate.holds(&outcome);
+                if holds {
                     least.fetch_min(at, Ordering::SeqCst);
                     let mut found = found.lock().unwrap_or_else(PoisonError::into_inner);
                     if found.as_ref().is_none_or(|(known, _, _)| at < *known) {
                         *found = Some((at, setup, outcome));
                     }
-                    // Counted below with those that do not fail.
-                    failed
-                        .lock()
-                        .unwrap_or_else(PoisonError::into_inner)
-                        .push(0);
-                } else {
-                    failed
-                        .lock()
-                        .unwrap_or_else(PoisonError::into_inner)
-                        .push(print);
                 }
+                // A hit is counted, but not cached.
+                let print = if holds { 0 } else { print };
+                failed
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .push(print);
                 this.tell();
             }
         };
@@ -178,8 +166,7 @@ impl<'a> Hunt<'a> {
         }
         let played = failed.into_inner().unwrap_or_else(PoisonError::into_inner);
         self.probes += played.len() as u64;
-        self.cache
-            .extend(played.into_iter().map(|print| (print, ())));
+        self.cache.extend(played);
         found.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -79,7 +79,7 @@ impl Default for Options<'_> {
     fn default() -> Self {
         Self {
             budget: Duration::from_secs(600),
-            jobs: std::thread::available_parallelism().map_or(1, usize::from),
+            jobs: crate::parallel::threads(0),
             predicate: None,
             another: None,
             stop: None,

@@ -36,10 +36,8 @@ impl Hunt<'_> {
             needed.extend(needed_by(&external.deed));
         }
         let base = self.best.clone();
-        let (kept, free): (Vec<u32>, Vec<u32>) = present(&base)
-            .into_iter()
-            .partition(|node| needed.contains(node));
-        let _ = kept;
+        let mut free = present(&base);
+        free.retain(|node| !needed.contains(node));
         self.ddmin(free.clone(), &|left| {
             let left: BTreeSet<u32> = left.iter().copied().collect();
             let gone: Vec<u32> = free.iter().copied().filter(|n| !left.contains(n)).collect();

@@ -233,6 +233,8 @@ pub struct Traffic {
 /// A message's priority on the wire.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
+#[derive(strum::Display, strum::EnumString, strum::VariantNames)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Priority {
     /// Protocol traffic.
     Control,
@@ -314,6 +316,8 @@ pub struct Adversary {
 /// What an adversary does.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
+#[derive(strum::IntoStaticStr, strum::VariantNames)]
+#[strum(serialize_all = "kebab-case")]
 pub enum AdversaryKind {
     /// Takes envelopes for others, says TAKEN, hands nothing on.
     BlackHole,

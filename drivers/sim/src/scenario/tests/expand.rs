@@ -312,7 +312,7 @@ fn lines_are_for_people() {
     let fails = "1.000 s  crahs 17".parse::<External>().unwrap_err();
     assert_eq!(
         fails.to_string(),
-        "nothing is called `crahs`; did you mean `crash`?"
+        "there is no event `crahs`; did you mean `crash`?"
     );
 }
 

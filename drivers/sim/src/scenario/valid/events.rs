@@ -1,6 +1,6 @@
 //! Whether what comes from outside, and what must hold, can be in this run.
 
-use super::{Check, dist, ensure};
+use super::{Check, dist, ensure, in_range};
 use crate::scenario::churn::DAY;
 use crate::scenario::defaults::LONGEST_LIFE;
 use crate::scenario::error::did_you_mean;
@@ -85,12 +85,7 @@ pub(super) fn pick(s: &Scenario, path: &str, pick: &Pick) -> Check {
 
 /// Not negative, and finite.
 fn rate(path: String, rate: f64) -> Check {
-    ensure(
-        (0.0..=1e9).contains(&rate),
-        path,
-        format!("a rate of {rate} cannot be"),
-        "write 0 or more",
-    )
+    in_range(path, rate, 0.0..=1e9)
 }
 
 pub(super) fn churn(s: &Scenario, path: &str, churn: &Churn) -> Check {
@@ -167,7 +162,7 @@ pub(super) fn fault(s: &Scenario, path: &str, fault: &Fault) -> Check {
             ensure(
                 every.is_none_or(|every| every >= Span::from_secs(1)),
                 key("every"),
-                "nobody does that so often",
+                "this interval is too short",
                 "write 1s or more",
             )?;
             at
@@ -192,7 +187,7 @@ pub(super) fn traffic(s: &Scenario, path: &str, traffic: &Traffic) -> Check {
         ensure(
             life >= Span::from_secs(1) && life <= LONGEST_LIFE,
             key("lifetime"),
-            "no message may live so long",
+            "this lifetime is out of range",
             "write 1s to 24h",
         )?;
     }
@@ -200,21 +195,11 @@ pub(super) fn traffic(s: &Scenario, path: &str, traffic: &Traffic) -> Check {
         Pattern::Uniform { per_hour } => rate(key("per_hour"), *per_hour),
         Pattern::Conversations { pairs, per_hour } => {
             let nodes = u64::from(s.topology.nodes);
-            ensure(
-                u64::from(*pairs) <= nodes * (nodes - 1) / 2,
-                key("pairs"),
-                format!("{nodes} nodes do not make {pairs} pairs"),
-                "write less",
-            )?;
+            in_range(key("pairs"), (*pairs).into(), 0..=nodes * (nodes - 1) / 2)?;
             rate(key("per_hour"), *per_hour)
         }
         Pattern::Friends { each, per_hour } => {
-            ensure(
-                (1..s.topology.nodes).contains(each),
-                key("each"),
-                format!("nobody has {each} friends among {} nodes", s.topology.nodes),
-                "write 1 or more, and less than topology.nodes",
-            )?;
+            in_range(key("each"), *each, 1..=s.topology.nodes - 1)?;
             rate(key("per_hour"), *per_hour)
         }
         Pattern::Broadcast { source, per_hour } => {
@@ -229,14 +214,14 @@ pub(super) fn traffic(s: &Scenario, path: &str, traffic: &Traffic) -> Check {
             ensure(
                 m.1 != m.2,
                 path,
-                "nobody writes to itself",
+                "a node cannot send to itself",
                 "write two nodes",
             )
         }),
         Pattern::Trace { speedup, .. } => ensure(
             *speedup > 0.0 && *speedup <= 1e12,
             key("speedup"),
-            format!("a speed-up of {speedup} cannot be"),
+            format!("a speed-up of {speedup} is out of range"),
             "write more than 0",
         ),
     }
