@@ -6,7 +6,7 @@
     reason = "a test looks for one kind of thing"
 )]
 
-#[path = "suites_agree/village.rs"]
+mod bytes;
 mod village;
 
 use tom_sim::draw::mix;

@@ -39,6 +39,10 @@ pub struct Figures {
 }
 
 impl Figures {
+    fn node_seconds(&self) -> f64 {
+        f64::from(self.nodes) * seconds(self.lasted.since(Time::ZERO))
+    }
+
     fn straight_of(&self, told: &Told) -> Option<(u64, u64)> {
         let at = told.number.checked_sub(1)?;
         self.straight.get(at as usize).copied()
@@ -135,92 +139,46 @@ impl Checks {
             (class.is_none() || class == Some(told.traffic))
                 && (window.0..window.1).contains(&told.accepted)
         };
-        let of = |part: &dyn Fn(&Told) -> bool| {
-            let mut all = 0_u64;
-            let mut some = 0_u64;
-            let honest = |node: u32| figures.adverse.binary_search(&node).is_err();
-            let fair = |told: &&Told| {
-                let all = !matches!(metric, Metric::HonestRate | Metric::MetRate);
-                (all || honest(told.from) && honest(told.to))
-                    && (metric != Metric::MetRate || self.truth.met(told) >= MET)
-                    && self.truth.could_arrive(told)
-                    && !(told.orphaned && told.delivered.is_none())
-                    && !(metric == Metric::TakenRate && self.truth.erased(told))
-            };
-            for told in self.truth.all().filter(counts).filter(fair) {
-                all += 1;
-                some += u64::from(part(told));
-            }
-            (all > 0).then(|| some as f64 / all as f64)
+        let counted = || self.truth.all().filter(counts);
+        let delivered = || counted().filter(|told| told.delivered.is_some());
+        let of = |part: fn(&Told) -> bool| {
+            share(
+                counted().filter(|told| self.is_fair(told, metric, figures)),
+                part,
+            )
         };
-        let spans = |span: &dyn Fn(&Told) -> Option<f64>| {
-            let mut list: Vec<f64> = self.truth.all().filter(counts).filter_map(span).collect();
-            list.sort_by(f64::total_cmp);
-            list
+        let rank = |q, value: fn(&Figures, &Told) -> Option<f64>| {
+            quantile(counted().filter_map(|told| value(figures, told)), q)
         };
-        let latency = || spans(&|told| Some(seconds(told.delivered?.since(told.accepted))));
-        let proof = || spans(&|told| Some(seconds(told.proven?.since(told.accepted))));
         let sent = self.tally.sent.max(1) as f64;
         match metric {
             Metric::DeliveryRate | Metric::HonestRate | Metric::MetRate => {
-                of(&|told| told.delivered.is_some())
+                of(|told| told.delivered.is_some())
             }
-            Metric::TakenRate => of(&|told| told.taken),
-            Metric::ProvenRate => of(&|told| told.proven.is_some()),
-            Metric::UnprovenRate => of(&|told| told.delivered.is_some() && told.proven.is_none()),
-            Metric::ExpiredRate => of(&|told| told.state == tom_core::output::State::Expired),
-            Metric::LatencyP50 => quantile(&latency(), 0.5),
-            Metric::LatencyP99 => quantile(&latency(), 0.99),
-            Metric::LatencyP999 => quantile(&latency(), 0.999),
-            Metric::LatencyMax => latency().last().copied(),
-            Metric::ProofLatencyP50 => quantile(&proof(), 0.5),
-            Metric::ProofLatencyP99 => quantile(&proof(), 0.99),
+            Metric::TakenRate => of(|told| told.taken),
+            Metric::ProvenRate => of(|told| told.proven.is_some()),
+            Metric::UnprovenRate => of(|told| told.delivered.is_some() && told.proven.is_none()),
+            Metric::ExpiredRate => of(|told| told.state == tom_core::output::State::Expired),
+            Metric::LatencyP50 => rank(0.5, latency),
+            Metric::LatencyP99 => rank(0.99, latency),
+            Metric::LatencyP999 => rank(0.999, latency),
+            Metric::LatencyMax => rank(1.0, latency),
+            Metric::ProofLatencyP50 => rank(0.5, proof),
+            Metric::ProofLatencyP99 => rank(0.99, proof),
             Metric::Overhead => self.per_payload(|bytes| bytes.all, figures),
             Metric::FrameOverhead => self.per_payload(|bytes| bytes.all - bytes.own, figures),
-            Metric::Duplicates => {
-                let again = |told: &Told| u64::from(told.deliveries.saturating_sub(1));
-                Some(self.truth.all().map(again).sum::<u64>() as f64)
-            }
+            Metric::Duplicates => Some(self.duplicates() as f64),
             Metric::RetriesPerMessage => Some(self.tally.retries as f64 / sent),
             Metric::Resealed => Some(self.tally.resealed as f64),
-            Metric::RelayedShare => share(self.truth.all().filter(counts), |told| !told.direct),
-            Metric::DirectShare => share(self.truth.all().filter(counts), |told| told.direct),
+            Metric::RelayedShare => share(delivered(), |told| !told.direct),
+            Metric::DirectShare => share(delivered(), |told| told.direct),
             Metric::ConvergeTime => self.truth.converged_after().map(seconds),
-            Metric::EventsPerNodeSecond => {
-                let node_seconds =
-                    f64::from(figures.nodes) * seconds(figures.lasted.since(Time::ZERO));
-                (node_seconds > 0.0).then(|| figures.events as f64 / node_seconds)
-            }
-            Metric::StretchP50 => {
-                let list = spans(&|told| {
-                    let (straight, _) = figures.straight_of(told)?;
-                    let took = told.delivered?.since(told.accepted).0;
-                    (straight > 0).then(|| took as f64 / straight as f64)
-                });
-                quantile(&list, 0.5)
-            }
-            Metric::DetourP99 => {
-                let list = spans(&|told| {
-                    let (_, back) = figures.straight_of(told)?;
-                    let far = if back > FAR.0 { back } else { 0 };
-                    let took = told.delivered?.since(told.accepted).0;
-                    Some(seconds(Span(took.saturating_sub(far))))
-                });
-                quantile(&list, 0.99)
-            }
-            Metric::RoundTripsP50 => {
-                let list = spans(&|told| {
-                    let (_, back) = figures.straight_of(told)?;
-                    let took = told.proven?.since(told.accepted).0;
-                    (back > 0).then(|| took as f64 / back as f64)
-                });
-                quantile(&list, 0.5)
-            }
-            Metric::FirstTryRate => of(&|told| told.delivered.is_some() && !told.again),
-            Metric::LookUpRate => {
-                let (found, all) = self.tally.looked_up;
-                (all > 0).then(|| found as f64 / all as f64)
-            }
+            Metric::EventsPerNodeSecond => per(figures.events, figures.node_seconds()),
+            Metric::StretchP50 => rank(0.5, stretch),
+            Metric::DetourP99 => rank(0.99, detour),
+            Metric::RoundTripsP50 => rank(0.5, round_trips),
+            Metric::FirstTryRate => of(|told| told.delivered.is_some() && !told.again),
+            Metric::LookUpRate => per(self.tally.looked_up.0, self.tally.looked_up.1 as f64),
             Metric::Maintenance => figures.upkeep.rate(figures.upkeep.bytes),
             Metric::DialsPerMinute => figures.upkeep.rate(figures.upkeep.dials * 60),
             Metric::Neighbours => (figures.upkeep.up > Span::ZERO).then_some(figures.neighbours),
@@ -236,14 +194,24 @@ impl Checks {
                 Some(1.0 - left as f64 / most.max(1) as f64)
             }
             Metric::GiniLoad => gini(&figures.load),
-            Metric::Goodput => {
-                let delivered = self.truth.all().filter(counts);
-                let delivered = delivered.filter(|told| told.delivered.is_some());
-                let payload: u64 = delivered.map(|told| u64::from(told.len)).sum();
-                let lasted = seconds(window.1.since(window.0));
-                (lasted > 0.0).then(|| payload as f64 / lasted)
-            }
+            Metric::Goodput => per(payload(delivered()), seconds(window.1.since(window.0))),
         }
+    }
+
+    /// Whether a message had a chance to arrive, and so counts in this rate.
+    fn is_fair(&self, told: &Told, metric: Metric, figures: &Figures) -> bool {
+        let honest = |node: u32| figures.adverse.binary_search(&node).is_err();
+        let all = !matches!(metric, Metric::HonestRate | Metric::MetRate);
+        (all || honest(told.from) && honest(told.to))
+            && (metric != Metric::MetRate || self.truth.met(told) >= MET)
+            && self.truth.could_arrive(told)
+            && !(told.orphaned && told.delivered.is_none())
+            && !(metric == Metric::TakenRate && self.truth.erased(told))
+    }
+
+    fn duplicates(&self) -> u64 {
+        let again = |told: &Told| u64::from(told.deliveries.saturating_sub(1));
+        self.truth.all().map(again).sum()
     }
 
     /// Bytes on links by bytes of payload delivered, both from the warm-up on.
@@ -251,9 +219,8 @@ impl Checks {
         let (warm, before) = self.tally.warm_links;
         let counts = |told: &&Told| told.delivered.is_some() && told.accepted >= warm;
         let delivered = self.truth.all().filter(counts);
-        let payload: u64 = delivered.map(|told| u64::from(told.len)).sum();
         let bytes = of(figures.bytes).saturating_sub(of(before));
-        (payload > 0).then(|| bytes as f64 / payload as f64)
+        per(bytes, payload(delivered) as f64)
     }
 
     fn broke(&self, invariant: super::Invariant) -> f64 {
@@ -270,6 +237,39 @@ const MET: Span = Span::from_secs(60);
 
 /// A round trip above this is the distance's and not the network's.
 const FAR: Span = Span::from_millis(150);
+
+fn per(count: u64, whole: f64) -> Option<f64> {
+    (whole > 0.0).then(|| count as f64 / whole)
+}
+
+fn payload<'a>(messages: impl Iterator<Item = &'a Told>) -> u64 {
+    messages.map(|told| u64::from(told.len)).sum()
+}
+
+fn latency(_: &Figures, told: &Told) -> Option<f64> {
+    Some(seconds(told.delivered?.since(told.accepted)))
+}
+
+fn proof(_: &Figures, told: &Told) -> Option<f64> {
+    Some(seconds(told.proven?.since(told.accepted)))
+}
+
+fn stretch(figures: &Figures, told: &Told) -> Option<f64> {
+    let (straight, _) = figures.straight_of(told)?;
+    per(told.delivered?.since(told.accepted).0, straight as f64)
+}
+
+fn detour(figures: &Figures, told: &Told) -> Option<f64> {
+    let (_, back) = figures.straight_of(told)?;
+    let far = if back > FAR.0 { back } else { 0 };
+    let took = told.delivered?.since(told.accepted).0;
+    Some(seconds(Span(took.saturating_sub(far))))
+}
+
+fn round_trips(figures: &Figures, told: &Told) -> Option<f64> {
+    let (_, back) = figures.straight_of(told)?;
+    per(told.proven?.since(told.accepted).0, back as f64)
+}
 
 fn seconds(span: Span) -> f64 {
     span.0 as f64 / 1e9
@@ -290,16 +290,18 @@ fn growth(values: &[f64]) -> Option<f64> {
     (mean > half).then(|| (mean + half) / (mean - half))
 }
 
-/// The value below which a share of a sorted list lies (the nearest rank).
-fn quantile(sorted: &[f64], share: f64) -> Option<f64> {
+/// The value below which a share of the values lies (the nearest rank).
+fn quantile(values: impl Iterator<Item = f64>, share: f64) -> Option<f64> {
+    let mut sorted: Vec<f64> = values.collect();
+    sorted.sort_by(f64::total_cmp);
     let rank = (sorted.len() as f64 * share).ceil() as usize;
     sorted.get(rank.saturating_sub(1)).copied()
 }
 
-/// The share of the delivered messages that something holds of.
+/// The share of messages for which a condition holds.
 fn share<'a>(told: impl Iterator<Item = &'a Told>, holds: impl Fn(&Told) -> bool) -> Option<f64> {
     let (mut all, mut some) = (0_u64, 0_u64);
-    for told in told.filter(|told| told.delivered.is_some()) {
+    for told in told {
         all += 1;
         some += u64::from(holds(told));
     }

@@ -15,6 +15,8 @@
 //! | `tally.rs` | counts, and the situations that came up |
 //! | `metrics.rs` | the figures of a run, and the assertions about them |
 
+mod faults;
+mod io;
 mod metrics;
 mod pace;
 mod proofs;
@@ -26,11 +28,9 @@ mod wire;
 use std::collections::{BTreeMap, BTreeSet};
 
 use tom_core::error::{Drop, Refusal};
-use tom_core::output::{Delivery, DeliveryId, Event, Output, State, Verdict};
-use tom_core::stats::Stats;
+use tom_core::output::{Delivery, DeliveryId, Event, State, Verdict};
 use tom_core::wire::{Handle, MessageId, Reference};
 
-use crate::scenario::Deed;
 use crate::time::{Span, Time};
 
 pub use crate::scenario::names::{Invariant, Metric, Situation};
@@ -174,107 +174,6 @@ impl Checks {
         self.hushed = None;
     }
 
-    /// A node puts something out. Answers with the references of own envelopes nobody knows yet.
-    /// `over`: the neighbour that bytes are for.
-    pub(crate) fn output(
-        &mut self,
-        node: u32,
-        now: Time,
-        output: &Output<'_>,
-        over: Option<u32>,
-    ) -> Option<Own> {
-        if self.hushed == Some(node) {
-            let what = format!("woken before its deadline, it put out {output:?}");
-            self.violate(Invariant::DeadlinesComplete, now, node, what);
-        }
-        match output {
-            Output::Transmit(transmit) => {
-                let bytes = transmit.bytes;
-                if let Err((invariant, what, about)) = self.wire.leaves(node, now, bytes) {
-                    let number = about.and_then(|reference| self.proofs.carried(reference));
-                    self.violate_about(invariant, now, node, what, number);
-                }
-                let mut replaced = self.truth.replaced_at(node);
-                let claimed = replaced.find(|(lost, from)| self.proofs.proves(bytes, *from, *lost));
-                drop(replaced);
-                if let Some((number, _)) = claimed {
-                    let what = format!(
-                        "message {number} is proven by a node that does not have it any more"
-                    );
-                    self.violate_about(Invariant::NoFalseDelivered, now, node, what, Some(number));
-                }
-                let own = wire::own_envelope(bytes)?;
-                if own.attempt >= 2 {
-                    self.tally.saw(Situation::SecondRetry, now);
-                }
-                let unknown = self.unknown(node, own);
-                if let Some(number) = self.proofs.number(node, own.reference) {
-                    self.truth.leaves(number);
-                }
-                if over.is_some_and(|over| self.proofs.turns(node, own.reference, over)) {
-                    self.tally.saw(Situation::Failover, now);
-                }
-                unknown
-            }
-            Output::Persist(record) => {
-                if self.wire.shows(record.bytes) && !self.truth.is_end(node) {
-                    let what = "a record of a node that has no part in it holds a payload".into();
-                    self.violate(Invariant::NoPlaintext, now, node, what);
-                }
-                None
-            }
-            Output::Dial { .. }
-            | Output::Close(_)
-            | Output::Deliver(_)
-            | Output::Heard { .. }
-            | Output::Notify(_)
-            | Output::Forget(_) => None,
-        }
-    }
-
-    /// Whether this own envelope still has to be put down to a message.
-    fn unknown(&mut self, node: u32, own: Own) -> Option<Own> {
-        if self.proofs.knows(node, own.reference) {
-            return None;
-        }
-        if let Some(number) = self.truth.by_reference(node, own.reference) {
-            self.proofs.expect(node, &own, number);
-            return None;
-        }
-        Some(own)
-    }
-
-    /// The messages of a node that are not settled.
-    pub(crate) fn open_of(&self, node: u32) -> Vec<(u32, MessageId)> {
-        self.truth.open_of(node)
-    }
-
-    /// An own envelope carries this message, sealed again.
-    pub(crate) fn carries(&mut self, node: u32, own: &Own, number: u32, now: Time) {
-        self.tally.saw(Situation::Resealed, now);
-        self.truth.leaves(number);
-        self.proofs.expect(node, own, number);
-    }
-
-    /// Bytes are about to be an input of a node.
-    pub(crate) fn incoming<C: tom_core::crypto::Suite>(
-        &mut self,
-        node: u32,
-        now: Time,
-        bytes: &[u8],
-    ) {
-        self.wire.comes(node, now, bytes);
-        let came = self.proofs.arrive::<C>(node, bytes);
-        for number in came.proven {
-            self.truth.proof_came(number, now);
-        }
-        for number in came.answered {
-            if let Some(told) = self.truth.get(number) {
-                self.answered(node, told.to, now);
-            }
-        }
-    }
-
     /// The payload of a message.
     pub(crate) fn fill(&self, number: u32, out: &mut [u8]) {
         self.wire.fill(number, out);
@@ -380,133 +279,6 @@ impl Checks {
         if let Err((invariant, what, number)) = self.truth.state(node, now, id, state) {
             self.violate_about(invariant, now, node, what, number);
         }
-    }
-
-    /// An external event happens.
-    pub(crate) fn deed(&mut self, now: Time, deed: &Deed) {
-        match deed {
-            Deed::ClockStep { by_ms, .. } => {
-                self.tally.saw(Situation::ClockStepped, now);
-                self.wire.clock_error(by_ms.unsigned_abs());
-            }
-            Deed::Suspend { .. } => self.tally.saw(Situation::Suspended, now),
-            Deed::Cut { cut, side, .. } => {
-                self.tally.cuts.push((*cut, now));
-                self.tally
-                    .sides
-                    .insert(*cut, side.iter().copied().collect());
-            }
-            Deed::Mend { cut } => {
-                self.tally.mended = Some(now);
-                self.tally.healed = self.tally.sides.remove(cut);
-            }
-            Deed::Calm => {
-                if let Some((_, side)) = self.tally.sides.pop_last() {
-                    self.tally.healed = Some(side);
-                }
-                self.tally.sides.clear();
-            }
-            Deed::Send { .. }
-            | Deed::Crash { .. }
-            | Deed::Start { .. }
-            | Deed::Break { .. }
-            | Deed::Repair { .. }
-            | Deed::Meet { .. }
-            | Deed::Part { .. }
-            | Deed::Weather(_)
-            | Deed::Mtu(_)
-            | Deed::Disk { .. }
-            | Deed::Restore { .. }
-            | Deed::Turn { .. } => {}
-        }
-    }
-
-    /// Some wall clock is this far off.
-    pub(crate) fn clock_error(&mut self, ms: u64) {
-        self.wire.clock_error(ms);
-    }
-
-    /// A node is gone; what it counted is kept. `keeps` says which of its messages its disk has.
-    pub(crate) fn crashed(
-        &mut self,
-        node: u32,
-        now: Time,
-        stats: &Stats,
-        keeps: &dyn Fn(MessageId) -> bool,
-    ) {
-        self.tally.add(stats);
-        for number in self.truth.down(node, now, keeps) {
-            self.proofs.forget(node, number);
-        }
-        self.wire.released(node);
-    }
-
-    /// A node has started.
-    pub(crate) fn started(&mut self, node: u32, now: Time, again: bool, forgot: bool) {
-        if again {
-            self.tally.saw(
-                if forgot {
-                    Situation::RestartWithoutState
-                } else {
-                    Situation::RestartWithState
-                },
-                now,
-            );
-        }
-        if forgot {
-            self.truth.wiped(node);
-            for number in self.truth.forgotten(node, &|_| false) {
-                self.proofs.forget(node, number);
-            }
-        }
-        self.truth.up(node, now);
-    }
-
-    /// A node takes nothing in until then.
-    pub(crate) fn asleep(&mut self, node: u32, until: Time) {
-        self.truth.asleep(node, until);
-    }
-
-    /// All faults are over.
-    pub(crate) fn calm(&mut self, now: Time) {
-        self.truth.calm(now);
-    }
-
-    /// An inbox record is durable: the message in it is safe.
-    pub(crate) fn kept(&mut self, now: Time, record: &[u8]) {
-        if let Some(number) = self.wire.number_within(record) {
-            self.truth.safe(number, now);
-        }
-    }
-
-    /// An inbox record is gone for good: its application has the message.
-    pub(crate) fn over(&mut self, record: &[u8]) {
-        if let Some(number) = self.wire.number_within(record) {
-            self.truth.over(number);
-        }
-    }
-
-    /// An inbox record is gone with a disk that was put back from an older copy.
-    pub(crate) fn replaced(&mut self, record: &[u8]) {
-        if let Some(number) = self.wire.number_within(record) {
-            self.truth.replaced(number);
-        }
-    }
-
-    /// An inbox record is there again: its application may get the message a second time.
-    pub(crate) fn back(&mut self, record: &[u8]) {
-        if let Some(number) = self.wire.number_within(record) {
-            self.truth.back(number);
-        }
-    }
-
-    /// A node's disk was put back from an older copy. `keeps` says which of its messages that has.
-    pub(crate) fn restored(&mut self, node: u32, now: Time, keeps: &dyn Fn(MessageId) -> bool) {
-        self.tally.saw(Situation::Restored, now);
-        for number in self.truth.forgotten(node, keeps) {
-            self.proofs.forget(node, number);
-        }
-        self.truth.reopened(node, keeps);
     }
 
     /// Once a simulated second: whatever can be said only from time to time.

@@ -7,7 +7,7 @@ use super::dist::span_of_seconds;
 use super::error::{Bad, ScenarioError};
 use super::expand::Draft;
 use super::model::{Churn, Pick};
-use crate::draw::Stream;
+use crate::draw::{Chance, Stream};
 use crate::time::{Span, Time};
 
 /// No node is up, or down, for less than this: a distribution of zeros ends, too.
@@ -24,8 +24,6 @@ pub(super) fn draw(draft: &mut Draft<'_>) -> Result<(), ScenarioError> {
 }
 
 fn one(draft: &mut Draft<'_>, churn: &Churn, stream: &mut Stream) -> Result<(), ScenarioError> {
-    // Whose addresses are in every program do not come and go, though they may crash with others.
-    let seeds = draft.scenario.seeds();
     match churn {
         Churn::Sessions {
             up_s,
@@ -33,10 +31,7 @@ fn one(draft: &mut Draft<'_>, churn: &Churn, stream: &mut Stream) -> Result<(), 
             share,
             forget,
         } => {
-            let mut who = draft.pick(&Pick::Uniform, draft.count(*share), stream);
-            who.retain(|node| *node >= seeds);
-            who.sort_unstable();
-            for node in who {
+            for node in BTreeSet::from_iter(movers(draft, *share, stream)) {
                 let mut at = Time::ZERO;
                 loop {
                     at = at.plus(up_s.sample_span(stream).max(LEAST));
@@ -51,10 +46,7 @@ fn one(draft: &mut Draft<'_>, churn: &Churn, stream: &mut Stream) -> Result<(), 
             }
         }
         Churn::Daily { away, share } => {
-            let mut who = draft.pick(&Pick::Uniform, draft.count(*share), stream);
-            who.retain(|node| *node >= seeds);
-            who.sort_unstable();
-            for node in who {
+            for node in BTreeSet::from_iter(movers(draft, *share, stream)) {
                 let mut at = Time(stream.below(DAY.0));
                 while at < draft.calm && !draft.is_full() {
                     draft.add_fault(at, Deed::Crash { node });
@@ -86,9 +78,7 @@ fn one(draft: &mut Draft<'_>, churn: &Churn, stream: &mut Stream) -> Result<(), 
             within,
             fraction,
         } => {
-            let mut who = draft.pick(&Pick::Uniform, draft.count(*fraction), stream);
-            who.retain(|node| *node >= seeds);
-            for node in who {
+            for node in movers(draft, *fraction, stream) {
                 let after = span_of_seconds(within.0 as f64 / 1e9 * stream.unit());
                 let forget = true;
                 draft.add_fault(Time::ZERO, Deed::Crash { node });
@@ -98,6 +88,13 @@ fn one(draft: &mut Draft<'_>, churn: &Churn, stream: &mut Stream) -> Result<(), 
         Churn::Trace { file } => trace(draft, file)?,
     }
     Ok(())
+}
+
+/// A random share of the nodes, without seed nodes: those only go down in mass crashes.
+fn movers(draft: &Draft<'_>, share: Chance, stream: &mut Stream) -> Vec<u32> {
+    let mut nodes = draft.pick(&Pick::Uniform, draft.count(share), stream);
+    nodes.retain(|node| *node >= draft.scenario.seeds());
+    nodes
 }
 
 /// Those whose first event is that they come are down until then.

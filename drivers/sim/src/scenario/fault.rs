@@ -46,6 +46,21 @@ fn one(draft: &mut Draft<'_>, cut: u32, fault: &Fault, stream: &mut Stream) {
             draft.add_fault(at, Deed::Weather(Some(*loss)));
             draft.add_fault(at.plus(*lasts), Deed::Weather(None));
         }
+        Fault::Mtu { at, mtu } => draft.add_fault(Time(at.0), Deed::Mtu(*mtu)),
+        Fault::ClockStep { .. }
+        | Fault::Suspend { .. }
+        | Fault::Disk { .. }
+        | Fault::Restored { .. } => of_nodes(draft, fault, stream),
+    }
+}
+
+/// Faults that strike single nodes.
+fn of_nodes(draft: &mut Draft<'_>, fault: &Fault, stream: &mut Stream) {
+    match fault {
+        Fault::Partition { .. }
+        | Fault::Links { .. }
+        | Fault::Weather { .. }
+        | Fault::Mtu { .. } => {}
         Fault::ClockStep {
             at,
             fraction,
@@ -67,7 +82,6 @@ fn one(draft: &mut Draft<'_>, cut: u32, fault: &Fault, stream: &mut Stream) {
                 draft.add_fault(at, Deed::Suspend { node, lasts });
             }
         }
-        Fault::Mtu { at, mtu } => draft.add_fault(Time(at.0), Deed::Mtu(*mtu)),
         Fault::Disk {
             at,
             lasts,

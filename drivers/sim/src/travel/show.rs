@@ -166,7 +166,16 @@ pub fn show_message<C: SimSuite + Clone, Q: Queue<Item>>(
     out += &when("safe", told.safe);
     out += &when("proven", told.proven);
     out.push('\n');
-    // Asking takes a core that may be changed: a copy.
+    out + &show_path(world, told)
+}
+
+/// The attempts that the sender of a message remembers.
+fn show_path<C: SimSuite + Clone, Q: Queue<Item>>(
+    world: &World<C, Q>,
+    told: &crate::check::Told,
+) -> String {
+    let mut out = String::new();
+    // The query needs a mutable core, so it gets a copy.
     let core = world.members().get(told.from as usize);
     let report = core
         .and_then(|member| member.core().cloned())

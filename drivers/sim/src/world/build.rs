@@ -87,41 +87,9 @@ impl Setup {
         C::begin();
         let topology = &self.scenario.topology;
         let profiles: Arc<[Profile]> = self.scenario.profiles().into();
-        let profile_of = |node: u32| {
-            let place = self.schedule.profiles.get(node as usize).copied();
-            profiles.get(usize::from(place.unwrap_or(0)))
-        };
-        let mut bandwidth = |node| profile_of(node).and_then(|profile| profile.bandwidth);
+        let mut bandwidth = |node| self.profile_of(&profiles, node)?.bandwidth;
         let air = Path::new(topology, self.seed, &self.table, &mut bandwidth)?;
-        let mut identities = Stream::new(self.seed, "identities");
-        let mut identity = || {
-            let mut seed = [0; 32];
-            identities.fill(&mut seed);
-            seed
-        };
-        let mut members: Vec<Member<C>> = (0..topology.nodes)
-            .map(|node| {
-                let model = profile_of(node).and_then(|profile| profile.clock);
-                let clock = Clock::drawn(&model.unwrap_or(topology.clock), self.seed, node);
-                let place = self.schedule.profiles.get(node as usize).copied();
-                let durable = profile_of(node).is_some_and(|profile| profile.durable);
-                let mut member =
-                    Member::new(C::keys(identity()), place.unwrap_or(0), clock, durable);
-                let kind = profile_of(node).map_or(Nat::None, |profile| profile.nat);
-                member.nat = nat::gate(kind, topology.transport, node);
-                member.join = (self.scenario.seeds() > 0).then(Box::default);
-                member.absent = self.absent.binary_search(&node).is_ok();
-                member
-            })
-            .collect();
-        for external in &self.schedule.externals {
-            if let Deed::Restore { node, age } = external.deed
-                && let Some(member) = members.get_mut(node as usize)
-                && let Some(disk) = &mut member.disk
-            {
-                disk.reach = disk.reach.max(age);
-            }
-        }
+        let members = self.members::<C>(&profiles);
         let scenario = &self.scenario.scenario;
         let converge = scenario.faults_until.and(scenario.converge_within);
         let nodes = topology.nodes;
@@ -159,6 +127,47 @@ impl Setup {
         };
         world.begin();
         Ok(world)
+    }
+
+    fn profile_of<'a>(&self, profiles: &'a [Profile], node: u32) -> Option<&'a Profile> {
+        let index = self.schedule.profiles.get(node as usize).copied();
+        profiles.get(usize::from(index.unwrap_or(0)))
+    }
+
+    /// All nodes, with their keys, clocks, NATs and disks.
+    fn members<C: SimSuite>(&self, profiles: &[Profile]) -> Vec<Member<C>> {
+        let topology = &self.scenario.topology;
+        let profile_of = |node| self.profile_of(profiles, node);
+        let mut identities = Stream::new(self.seed, "identities");
+        let mut identity = || {
+            let mut seed = [0; 32];
+            identities.fill(&mut seed);
+            seed
+        };
+        let mut members: Vec<Member<C>> = (0..topology.nodes)
+            .map(|node| {
+                let model = profile_of(node).and_then(|profile| profile.clock);
+                let clock = Clock::drawn(&model.unwrap_or(topology.clock), self.seed, node);
+                let place = self.schedule.profiles.get(node as usize).copied();
+                let durable = profile_of(node).is_some_and(|profile| profile.durable);
+                let mut member =
+                    Member::new(C::keys(identity()), place.unwrap_or(0), clock, durable);
+                let kind = profile_of(node).map_or(Nat::None, |profile| profile.nat);
+                member.nat = nat::gate(kind, topology.transport, node);
+                member.join = (self.scenario.seeds() > 0).then(Box::default);
+                member.absent = self.absent.binary_search(&node).is_ok();
+                member
+            })
+            .collect();
+        for external in &self.schedule.externals {
+            if let Deed::Restore { node, age } = external.deed
+                && let Some(member) = members.get_mut(node as usize)
+                && let Some(disk) = &mut member.disk
+            {
+                disk.reach = disk.reach.max(age);
+            }
+        }
+        members
     }
 }
 

@@ -6,7 +6,7 @@ use crate::check::Situation;
 use crate::engine::Wheel;
 use crate::net::latency::Table;
 use crate::scenario::model::Priority;
-use crate::scenario::{Deed, External, Schedule, parse};
+use crate::scenario::{Deed, External, Schedule, parse, read_externals};
 use crate::suite::Fast;
 use crate::time::{Span, Time};
 use crate::world::{Item, Setup, Stop, World};
@@ -26,25 +26,7 @@ bandwidth = { up = "20kbit/s", down = "100kbit/s", queue = "1500B" }
 #[test]
 fn a_rough_run_shows_what_it_went_through() {
     let scenario = parse(TEXT, "rough.toml").expect("a scenario");
-    let cut = [
-        (
-            60,
-            Deed::Cut {
-                cut: 0,
-                side: Arc::new([4, 6, 8]),
-                one_way: false,
-            },
-        ),
-        (90, Deed::Mend { cut: 0 }),
-        (120, Deed::Crash { node: 5 }),
-        (
-            130,
-            Deed::Start {
-                node: 5,
-                forget: true,
-            },
-        ),
-    ];
+    let faults = "60 s cut 0 side 4 6 8\n90 s mend 0\n120 s crash 5\n130 s start 5 forget";
     let sends = (1..=200).map(|number| {
         let deed = Deed::Send {
             number,
@@ -60,11 +42,11 @@ fn a_rough_run_shows_what_it_went_through() {
     let own = |deed: &Deed| matches!(deed, Deed::Send { from, to, .. } if from == to);
     let mut externals: Vec<External> = sends
         .filter(|(_, deed)| !own(deed))
-        .chain(cut)
         .map(|(at, deed)| External {
             at: Time::ZERO.plus(Span::from_secs(at)),
             deed,
         })
+        .chain(read_externals(faults, "faults").expect("events"))
         .collect();
     externals.sort_by_key(|external| external.at);
     let relays = (0..4_u32).flat_map(|a| (a + 1..4).map(move |b| (a, b)));

@@ -1,7 +1,6 @@
 //! A handful of nodes in memory, and a tape of what is done to them.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
 use tom_core::config::Config;
 use tom_core::entropy::Seed;
@@ -11,9 +10,11 @@ use tom_core::node::Node;
 use tom_core::output::{DeliveryId, Event, Output, State, Verdict};
 use tom_core::storage::{Heap, Limits};
 use tom_core::time::{Instant, Span, UnixTime};
-use tom_core::wire::{Envelope, Frame, Frames, MessageId};
+use tom_core::wire::MessageId;
 use tom_sim::draw::mix;
 use tom_sim::suite::SimSuite;
+
+use super::bytes::{bytes32, damage, digest, kinds};
 
 const EPOCH: u64 = 1_800_000_000;
 
@@ -83,43 +84,6 @@ struct Village<'t, C: SimSuite> {
     seen: Seen,
 }
 
-/// Changes one bit of what is sealed in a datagram. Elsewhere one bit can make a length wrong, and
-/// then sealed bytes are read as frames: what they seem to be does depend on the suite.
-fn damage(datagram: &mut [u8], number: u64) {
-    let mut frames = Frames::new(datagram);
-    let mut at = 0;
-    let mut sealed = None;
-    while let Some(frame) = frames.next() {
-        let end = datagram.len() - frames.rest().len();
-        if let Ok(Frame::Envelope { bytes, .. }) = frame
-            && bytes.len() > 40
-        {
-            sealed = Some((at + 5 + 40, bytes.len() - 40));
-        }
-        at = end;
-    }
-    if let Some((at, len)) = sealed {
-        let bit = mix(number ^ 5 << 40) as usize % (len * 8);
-        datagram[at + bit / 8] ^= 1 << (bit % 8);
-    }
-}
-
-/// A payload in few characters.
-fn digest(payload: &[u8]) -> String {
-    let sum = payload
-        .iter()
-        .fold(0, |sum, byte| mix(sum ^ u64::from(*byte)));
-    format!("{} bytes {sum:016x}", payload.len())
-}
-
-fn bytes32(seed: u64, n: u64) -> [u8; 32] {
-    let mut out = [0; 32];
-    for (at, chunk) in out.chunks_mut(8).enumerate() {
-        chunk.copy_from_slice(&mix(mix(seed ^ n << 32) ^ at as u64).to_le_bytes());
-    }
-    out
-}
-
 fn limits() -> Limits {
     Limits {
         links: 8,
@@ -139,23 +103,6 @@ fn limits() -> Limits {
         blocks: 2_048,
         scratch: 65_533,
     }
-}
-
-/// The kinds of a datagram's frames, and of the envelopes in them.
-fn kinds(datagram: &[u8]) -> String {
-    let mut text = String::new();
-    for frame in Frames::new(datagram) {
-        match frame {
-            Ok(Frame::Envelope { bytes, .. }) => match Envelope::parse(bytes) {
-                Ok(envelope) => write!(text, " {:?}", envelope.body.kind()),
-                Err(error) => write!(text, " {error:?}"),
-            },
-            Ok(other) => write!(text, " {:?}", other.frame_type()),
-            Err(error) => write!(text, " {error:?}"),
-        }
-        .expect("a string");
-    }
-    text
 }
 
 impl<'t, C: SimSuite> Village<'t, C> {

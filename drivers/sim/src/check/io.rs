@@ -1,0 +1,110 @@
+//! Checks the bytes that go into a node and the outputs that come out.
+
+use tom_core::output::Output;
+use tom_core::wire::MessageId;
+
+use super::{Checks, Invariant, Own, Situation, wire};
+use crate::time::Time;
+
+impl Checks {
+    /// A node puts something out. Answers with the references of own envelopes nobody knows yet.
+    /// `over`: the neighbour that bytes are for.
+    pub(crate) fn output(
+        &mut self,
+        node: u32,
+        now: Time,
+        output: &Output<'_>,
+        over: Option<u32>,
+    ) -> Option<Own> {
+        if self.hushed == Some(node) {
+            let what = format!("woken before its deadline, it put out {output:?}");
+            self.violate(Invariant::DeadlinesComplete, now, node, what);
+        }
+        match output {
+            Output::Transmit(transmit) => {
+                let bytes = transmit.bytes;
+                if let Err((invariant, what, about)) = self.wire.leaves(node, now, bytes) {
+                    let number = about.and_then(|reference| self.proofs.carried(reference));
+                    self.violate_about(invariant, now, node, what, number);
+                }
+                let mut replaced = self.truth.replaced_at(node);
+                let claimed = replaced.find(|(lost, from)| self.proofs.proves(bytes, *from, *lost));
+                drop(replaced);
+                if let Some((number, _)) = claimed {
+                    let what = format!(
+                        "message {number} is proven by a node that does not have it any more"
+                    );
+                    self.violate_about(Invariant::NoFalseDelivered, now, node, what, Some(number));
+                }
+                let own = wire::own_envelope(bytes)?;
+                if own.attempt >= 2 {
+                    self.tally.saw(Situation::SecondRetry, now);
+                }
+                let unknown = self.unknown(node, own);
+                if let Some(number) = self.proofs.number(node, own.reference) {
+                    self.truth.leaves(number);
+                }
+                if over.is_some_and(|over| self.proofs.turns(node, own.reference, over)) {
+                    self.tally.saw(Situation::Failover, now);
+                }
+                unknown
+            }
+            Output::Persist(record) => {
+                if self.wire.shows(record.bytes) && !self.truth.is_end(node) {
+                    let what = "a record of a node that has no part in it holds a payload".into();
+                    self.violate(Invariant::NoPlaintext, now, node, what);
+                }
+                None
+            }
+            Output::Dial { .. }
+            | Output::Close(_)
+            | Output::Deliver(_)
+            | Output::Heard { .. }
+            | Output::Notify(_)
+            | Output::Forget(_) => None,
+        }
+    }
+
+    /// Whether this own envelope still has to be put down to a message.
+    fn unknown(&mut self, node: u32, own: Own) -> Option<Own> {
+        if self.proofs.knows(node, own.reference) {
+            return None;
+        }
+        if let Some(number) = self.truth.by_reference(node, own.reference) {
+            self.proofs.expect(node, &own, number);
+            return None;
+        }
+        Some(own)
+    }
+
+    /// The messages of a node that are not settled.
+    pub(crate) fn open_of(&self, node: u32) -> Vec<(u32, MessageId)> {
+        self.truth.open_of(node)
+    }
+
+    /// An own envelope carries this message, sealed again.
+    pub(crate) fn carries(&mut self, node: u32, own: &Own, number: u32, now: Time) {
+        self.tally.saw(Situation::Resealed, now);
+        self.truth.leaves(number);
+        self.proofs.expect(node, own, number);
+    }
+
+    /// Bytes are about to be an input of a node.
+    pub(crate) fn incoming<C: tom_core::crypto::Suite>(
+        &mut self,
+        node: u32,
+        now: Time,
+        bytes: &[u8],
+    ) {
+        self.wire.comes(node, now, bytes);
+        let came = self.proofs.arrive::<C>(node, bytes);
+        for number in came.proven {
+            self.truth.proof_came(number, now);
+        }
+        for number in came.answered {
+            if let Some(told) = self.truth.get(number) {
+                self.answered(node, told.to, now);
+            }
+        }
+    }
+}

@@ -1,0 +1,5 @@
+//! All integration tests, in one binary so that they are linked once.
+
+mod bad_input;
+mod suites_agree;
+mod tape_replays;
