@@ -1,8 +1,7 @@
-//! Randomness: what a link draws is a pure function of what it is drawn for, what a scenario draws
-//! comes from one named stream per generator.
+//! Randomness. A link's draws are pure functions of their purpose. Each generator of a scenario has its
+//! own named stream.
 //!
-//! So taking one event out of a run changes no other draw, and a new generator shifts no other one:
-//! that is what makes a failing run shrink.
+//! Removing an event or adding a generator therefore changes no other draw. Shrinking relies on this.
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng, SeedableRng};
@@ -45,8 +44,7 @@ pub const fn mix(n: u64) -> u64 {
     n ^ (n >> 31)
 }
 
-/// The 64 bits a link or a node draws: of the run's seed, the two ends, a number of the source's own
-/// counting, and the purpose.
+/// 64 random bits, derived from the seed, the two ends, the source's sequence number and the purpose.
 #[must_use]
 pub const fn draw(seed: u64, src: u32, dst: u32, sequence: u64, purpose: Purpose) -> u64 {
     let ends = (src as u64) << 32 | dst as u64;
@@ -65,7 +63,7 @@ pub const fn happens(draw: u64, chance: Chance) -> bool {
     draw >> 32 < chance.0
 }
 
-/// A probability in parts of 2^32: comparing integers, every machine decides alike.
+/// A probability in units of 2^-32. It is an integer, so that every machine decides alike.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Chance(pub u64);
 
@@ -93,7 +91,7 @@ impl Chance {
     }
 }
 
-/// The stream of one generator of a scenario, named: `churn 0`, `traffic 2`.
+/// A generator's named random stream, such as `churn 0` or `traffic 2`.
 #[derive(Clone, Debug)]
 pub struct Stream(ChaCha8Rng);
 

@@ -1,6 +1,6 @@
 //! `tom-sim`: thousands of ToM nodes from one seed, faults included.
 //!
-//! The nodes are the core that ships; this crate is their driver, network, clocks and disks, and knows
+//! The nodes run the real core. This crate is their driver, network, clocks and disks, and knows
 //! the truth about every message. The same scenario and seed give the same run on every machine.
 //!
 //! ```
@@ -26,15 +26,15 @@
 //!
 //! | module | what is in it |
 //! |---|---|
-//! | [`scenario`], [`load`] | what is simulated, as a file; what a seed makes of it |
+//! | [`scenario`], [`load`] | scenario files and their schedules |
 //! | [`run`], [`world`] | one run: nodes, links, external events |
 //! | [`engine`], [`draw`], [`time`] | the order of events; randomness; simulated time |
-//! | [`net`], [`adversary`], [`suite`] | what is between nodes; who does not play by the rules; cryptography |
-//! | [`check`] | what must hold, and what a run is worth |
-//! | [`repro`], [`travel`], [`shrink`], [`tape`] | failures kept, walked through, made small; real nodes played again |
-//! | [`trace`], [`report`] | what to look at |
-//! | [`oracle`] | results that are known beforehand |
-//! | [`paper`] | the claims beside what others have published |
+//! | [`net`], [`adversary`], [`suite`] | network models; misbehaving nodes; cryptography |
+//! | [`check`] | invariants and metrics |
+//! | [`repro`], [`travel`], [`shrink`], [`tape`] | saving, debugging and shrinking failures; replaying real nodes |
+//! | [`trace`], [`report`] | traces and reports |
+//! | [`oracle`] | validation against known results |
+//! | [`paper`] | comparison with published results |
 #![expect(
     clippy::float_arithmetic,
     reason = "scenarios and statistics are in real numbers; what decides the order of events is integers"

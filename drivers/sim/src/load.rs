@@ -1,5 +1,4 @@
-//! Scenarios become setups: from a file, or from a text and a seed. What the command and the bindings
-//! to other languages share.
+//! Loads a scenario and prepares runs of it. The command line and the Python module both use this.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -15,7 +14,7 @@ use crate::world::Setup;
 /// A scenario, read once, for any number of seeds.
 #[derive(Debug)]
 pub struct Loaded {
-    /// What it says.
+    /// The scenario.
     pub scenario: Arc<Scenario>,
     /// The data files it names.
     pub files: Files,
@@ -23,7 +22,7 @@ pub struct Loaded {
 }
 
 impl Loaded {
-    /// Reads and checks a scenario file, and the files it names; `suite` instead of its own.
+    /// Reads and checks a scenario file and its data files. `suite` overrides the scenario's suite.
     ///
     /// # Errors
     /// A file cannot be read, or is wrong.
@@ -71,10 +70,10 @@ impl Loaded {
         })
     }
 
-    /// The same scenario with so many nodes, if a number is given.
+    /// Scales the scenario to this number of nodes, if one is given.
     ///
     /// # Errors
-    /// It cannot be with so many.
+    /// It cannot be with this many.
     pub fn of_size(mut self, nodes: Option<u32>) -> Result<Self, ScenarioError> {
         if let Some(nodes) = nodes {
             let mut scenario = (*self.scenario).clone();
@@ -94,7 +93,7 @@ impl Loaded {
         Ok(self)
     }
 
-    /// The same scenario in which everybody writes so many times as often.
+    /// Multiplies the rates of `uniform` and `friends` traffic.
     #[must_use]
     pub fn busier(mut self, times: f64) -> Self {
         let mut scenario = (*self.scenario).clone();
@@ -109,7 +108,7 @@ impl Loaded {
         self
     }
 
-    /// What this seed makes of it.
+    /// Prepares a run with this seed.
     ///
     /// # Errors
     /// A data file cannot be read, or there are too many events.
@@ -118,7 +117,7 @@ impl Loaded {
         Ok(self.setup_of(seed, schedule))
     }
 
-    /// A run of a given schedule.
+    /// Prepares a run with a given schedule.
     #[must_use]
     pub fn setup_of(&self, seed: u64, schedule: Schedule) -> Setup {
         Setup::new(

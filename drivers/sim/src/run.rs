@@ -1,4 +1,4 @@
-//! One run: a scenario, a seed, and what came of it.
+//! Runs one scenario with one seed and returns the outcome.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -24,7 +24,7 @@ pub enum QueueKind {
     Heap,
 }
 
-/// What a run came to.
+/// The result of the run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Outcome {
     /// The scenario's name.
@@ -39,7 +39,7 @@ pub struct Outcome {
     pub verdict: Verdict,
     /// What is wrong, in words; empty when nothing is.
     pub wrong: Vec<Wrong>,
-    /// Nodes.
+    /// The number of nodes.
     pub nodes: u32,
     /// Simulated seconds.
     pub simulated_s: f64,
@@ -53,7 +53,7 @@ pub struct Outcome {
     pub situations: BTreeMap<String, u64>,
     /// Packets that did not arrive, by reason.
     pub lost: BTreeMap<String, u64>,
-    /// Bytes on links, by what they were for.
+    /// Bytes on links, by purpose.
     #[serde(default)]
     pub spent: BTreeMap<String, u64>,
     /// External events that were played.
@@ -61,7 +61,7 @@ pub struct Outcome {
     /// What the scenario asserts, in words: `metric overhead <= 20`, `sometimes failover`.
     #[serde(default)]
     pub asserts: Vec<String>,
-    /// What the figures among them came to, in their order.
+    /// The measured value of each metric assertion, in order.
     #[serde(default)]
     pub measured: Vec<Option<f64>>,
 }
@@ -82,16 +82,16 @@ pub enum Verdict {
     Crash,
 }
 
-/// One thing that is wrong.
+/// A violation, a failed assertion or a panic.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Wrong {
     /// The invariant, or the assertion.
     pub what: String,
     /// When, in simulated seconds, where it has a moment.
     pub at_s: Option<f64>,
-    /// At which node.
+    /// The node.
     pub node: Option<u32>,
-    /// In words.
+    /// A description.
     pub detail: String,
     /// The message it is about.
     pub message: Option<u32>,
@@ -126,7 +126,7 @@ impl From<&Judged> for Wrong {
 }
 
 impl Verdict {
-    /// What a violation means: its invariant says whether it is one of safety or of liveness.
+    /// Classifies a violation as safety or liveness.
     #[must_use]
     pub fn of(violation: &Violation) -> Self {
         match violation.invariant {
@@ -183,7 +183,7 @@ fn guarded<C: SimSuite, Q: Queue<Item>>(setup: &Setup) -> Outcome {
 }
 
 impl Outcome {
-    /// Of a run of which nothing is known yet.
+    /// An empty outcome for a run that has not started.
     #[must_use]
     pub fn blank(setup: &Setup, suite: SuiteKind) -> Self {
         Self {
@@ -207,7 +207,7 @@ impl Outcome {
         }
     }
 
-    /// A panic, at the moment of the event it came of where that is known.
+    /// Records a panic and, if known, its time.
     pub fn crashed(&mut self, panic: &(dyn std::any::Any + Send), at: Option<Time>) {
         let text = panic
             .downcast_ref::<String>()
@@ -287,7 +287,7 @@ fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup) -> Outcome {
     outcome
 }
 
-/// Fills in what a finished world came to.
+/// Fills in the outcome from a finished world.
 pub fn conclude<C: SimSuite, Q: Queue<Item>>(
     outcome: &mut Outcome,
     scenario: &Scenario,

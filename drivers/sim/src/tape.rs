@@ -1,10 +1,8 @@
-//! A tape of a real node, played again: what was done to it from outside, among simulated peers.
+//! Replays the tape of a real node among simulated peers.
 //!
-//! A tape holds no keys and no bytes (spec: driver, "Tapes"), so the run is not the same bytes again. It
-//! is the same life: links to the same number of peers come and go when they did, messages of the same
-//! lengths go to and come from the same ones, the clock steps as it did. The node is number 0; alias `n` of
-//! the tape is another number, first come first served. Left out: links that were full, sizes of bundles,
-//! what peers said to each other.
+//! A tape has no keys and no payloads (spec: driver, "Tapes"), so the bytes differ. The links, message
+//! sizes, peers and clock steps are the same. The node gets number 0, and its peers are numbered in
+//! order of appearance. Blocked links, bundle sizes and traffic between peers are not reproduced.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

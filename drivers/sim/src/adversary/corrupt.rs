@@ -1,4 +1,4 @@
-//! Damages what it hands on.
+//! An adversary that corrupts the envelopes it forwards.
 
 use tom_core::wire::ENVELOPE_AT;
 
@@ -8,7 +8,7 @@ use crate::draw::Chance;
 use crate::time::Span;
 
 impl Adversary {
-    /// Changes one bit of any byte of an envelope that it hands on.
+    /// Changes one bit of any byte of an envelope that it forwards.
     pub(super) fn damage(
         &mut self,
         scene: Scene<'_>,

@@ -1,4 +1,4 @@
-//! Hands on late.
+//! An adversary that forwards envelopes late.
 
 use std::collections::VecDeque;
 

@@ -1,4 +1,4 @@
-//! Datagrams taken apart.
+//! Splits datagrams into frames.
 
 use tom_core::identity::Handle;
 use tom_core::wire::{Envelope, FRAME_HEAD_LEN, Frame, Frames, Kind, MAX_HOPS};

@@ -1,4 +1,4 @@
-//! Takes what it should hand on, says so, and hands nothing on.
+//! A black hole: it accepts envelopes, answers TAKEN and forwards nothing.
 
 use tom_core::wire::{Reference, TakenWriter, message_id};
 

@@ -1,5 +1,5 @@
-//! Claims what is not so: that it passed what it drops, that everybody is next to it, that what it
-//! saw was delivered, or got no further; and that envelopes took ways they did not take.
+//! An adversary that lies. It claims to have forwarded what it dropped and to be everyone's neighbour.
+//! It also forges ACKs, NACKs and trace entries.
 
 use tom_core::wire::{
     AckWriter, Body, Envelope, Frame, Head, Kind, NackCode, Proof, ReachAnswer, Reference, Secret,
@@ -87,7 +87,7 @@ impl Adversary {
         }
     }
 
-    /// Adds relays that never were to whatever it hands on, as long as it fits.
+    /// Adds relays that never were to whatever it forwards, as long as it fits.
     pub(super) fn lie_outward(
         &mut self,
         scene: Scene<'_>,

@@ -1,20 +1,8 @@
-//! Nodes that do not play by the rules: the same core, its inputs and outputs interfered with.
+//! Misbehaving nodes. Each runs the normal core, with its inputs and outputs tampered with.
 //!
-//! An adversary is a legitimate neighbour: it proves its identity, keeps its links, sends and gets
-//! messages of its own. It never reads keys. What it does wrong is a function of the run's seed and
-//! of the bytes that pass through its hands, and what it remembers is bounded.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `mod.rs` | what it is asked, and whom it asks |
-//! | `frames.rs` | datagrams taken apart |
-//! | `seen.rs` | what it remembers of others' envelopes |
-//! | `hole.rs` | takes, and hands nothing on |
-//! | `delay.rs` | hands on late |
-//! | `replay.rs` | sends again what it saw |
-//! | `corrupt.rs` | damages what it hands on |
-//! | `spam.rs` | sends rubbish |
-//! | `lie.rs` | claims what is not so |
+//! An adversary is a legitimate neighbour: it proves its identity, keeps its links and has messages of
+//! its own. It never reads keys. Its behaviour depends only on the seed and on the bytes it sees, and
+//! its memory is bounded.
 
 mod corrupt;
 mod delay;
@@ -47,12 +35,12 @@ pub struct Adversary {
     spam: spam::Pace,
 }
 
-/// How often an adversary has done what it does.
+/// Counts of an adversary's actions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Did {
-    /// Envelopes taken and not handed on.
+    /// Envelopes accepted but not forwarded.
     pub swallowed: u64,
-    /// Envelopes handed on late.
+    /// Envelopes forwarded late.
     pub delayed: u64,
     /// Datagrams sent again.
     pub replayed: u64,
@@ -64,12 +52,12 @@ pub struct Did {
     pub lies: u64,
 }
 
-/// What an adversary makes of a datagram.
+/// An adversary's reaction to a datagram.
 #[derive(Clone, Debug, Default)]
 pub struct Doing {
-    /// What its own core is to see; nothing when empty.
+    /// The bytes for its own core, if any.
     pub inward: Vec<u8>,
-    /// What goes out, when, over which of its links.
+    /// The datagrams to send, each with its time and link.
     pub outward: Vec<(Span, u32, Vec<u8>)>,
 }
 
@@ -138,7 +126,7 @@ impl Draws<'_> {
 }
 
 impl Adversary {
-    /// A node turns into an adversary of this kind.
+    /// Creates an adversary of this kind.
     #[must_use]
     pub fn new(kind: AdversaryKind, now: Time) -> Self {
         Self {

@@ -1,4 +1,4 @@
-//! Sends again what it saw.
+//! An adversary that replays datagrams.
 
 use std::collections::VecDeque;
 

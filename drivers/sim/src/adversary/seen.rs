@@ -1,4 +1,4 @@
-//! What an adversary remembers of others' envelopes: enough to speak about them.
+//! What an adversary remembers about envelopes, so that it can refer to them later.
 
 use std::collections::VecDeque;
 

@@ -1,4 +1,4 @@
-//! Sends rubbish: well-formed frames that mean nothing, and some that are not well-formed.
+//! An adversary that sends meaningless or malformed frames.
 
 use tom_core::identity::Handle;
 use tom_core::wire::{
@@ -21,7 +21,7 @@ pub(super) struct Pace {
 }
 
 impl Adversary {
-    /// What a spammer sends now, and when it sends next: so many packets a second in all, to its
+    /// What a spammer sends now, and when it sends next: this many packets a second in all, to its
     /// neighbours in turn. `None`: it is not its moment, or it is no spammer.
     pub(crate) fn spam(&mut self, scene: Scene<'_>) -> Option<(Doing, Span)> {
         let AdversaryKind::Spam(per_second) = self.kind else {

@@ -1,4 +1,4 @@
-//! The figures of a run, and what a scenario asserts of them.
+//! Computes the metrics of a run and evaluates assertions about them.
 
 use super::truth::Told;
 use super::{Checks, Metric, Upkeep};
@@ -11,10 +11,10 @@ use crate::time::{Span, Time};
 /// do not count.
 const TAIL: Span = Span::from_secs(30);
 
-/// What a run knows of itself beside its messages.
+/// The totals of a run that metrics are computed from.
 #[derive(Clone, Debug, Default)]
 pub struct Figures {
-    /// How many nodes.
+    /// The number of nodes.
     pub nodes: u32,
     /// How long it lasted.
     pub lasted: Time,
@@ -22,19 +22,19 @@ pub struct Figures {
     pub events: u64,
     /// Bytes on links.
     pub bytes: OnLinks,
-    /// Envelopes handed on for others, by node.
+    /// Envelopes forwarded, by node.
     pub load: Vec<u64>,
-    /// The straight path's delay of each message, by number, one way and there and back, in nanoseconds.
+    /// Each message's one-way and round-trip delay on the direct path, in nanoseconds.
     pub straight: Vec<(u64, u64)>,
-    /// In an open network: what nodes have spent on being there since the warm-up.
+    /// The open network's maintenance cost since the warm-up.
     pub upkeep: Upkeep,
     /// Neighbours per node at the end.
     pub neighbours: f64,
-    /// The share of nodes in the largest part at the end.
+    /// The share of nodes in the largest component at the end.
     pub connected: f64,
-    /// Who does not play by the rules, in the order of numbers.
+    /// The adversaries, sorted.
     pub adverse: Vec<u32>,
-    /// Entries that outlived everything they could be about, and the most there were.
+    /// Stale table entries at the end, and the peak number of entries.
     pub residue: (u64, u64),
 }
 
@@ -52,13 +52,13 @@ impl Figures {
 /// Bytes that went over links.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OnLinks {
-    /// All, links' own included.
+    /// All bytes, including link overhead.
     pub all: u64,
-    /// Of them those of handshakes and keep-alives.
+    /// The bytes of handshakes and keep-alives.
     pub own: u64,
 }
 
-/// An assertion and its figure.
+/// An assertion and its measured value.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Judged {
     /// What is asserted.
@@ -67,8 +67,7 @@ pub struct Judged {
     pub measured: Option<f64>,
 }
 
-/// What each assertion about a figure measured, in their order, and whether it holds. Situations are
-/// judged over all seeds of a sweep.
+/// Evaluates each metric assertion, in order. Situations are judged over a whole sweep instead.
 #[must_use]
 pub fn judge(scenario: &Scenario, checks: &Checks, figures: &Figures) -> Vec<(Judged, bool)> {
     let mut judged = Vec::new();
@@ -111,7 +110,7 @@ pub(crate) fn window_of(scenario: &Scenario, window: Option<(Span, Span)>) -> (T
 }
 
 impl Op {
-    /// Whether `left` compares so with `right`.
+    /// Applies the comparison.
     #[must_use]
     pub fn holds(self, left: f64, right: f64) -> bool {
         match self {

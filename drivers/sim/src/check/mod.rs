@@ -1,19 +1,7 @@
-//! The checks: what must hold at every moment, and what the run is worth.
+//! Checks invariants and collects metrics.
 //!
-//! The simulator knows what no node can: who sent what to whom, whether it arrived, and which proofs
-//! came back. So it can say of each claim of a node whether it is true. The first invariant that does
-//! not hold stops the run.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `mod.rs` | what the world tells the checks, and what they answer |
-//! | `truth.rs` | every message: sent, delivered, proven, expired |
-//! | `proofs.rs` | which proofs have been inputs: when Expired is false |
-//! | `wire.rs` | what may not be seen on links: plaintext, envelopes past their end |
-//! | `pace.rs` | no node is busy without time passing |
-//! | `spent.rs` | what the bytes on links were for |
-//! | `tally.rs` | counts, and the situations that came up |
-//! | `metrics.rs` | the figures of a run, and the assertions about them |
+//! The simulator knows who sent each message, whether it arrived and which proofs came back. So it can
+//! verify every claim that a node makes. The first violation stops the run.
 
 mod faults;
 mod io;
@@ -42,10 +30,10 @@ pub use tally::Tally;
 pub use truth::{Fate, Told};
 pub use wire::Own;
 
-/// The shortest payload: a marker, the message's number, and what makes forging show.
+/// The shortest payload: a marker, the message's number and a check value.
 pub const PAYLOAD_LEAST: usize = 16;
 
-/// How far a node's `SKEW` reaches: what the core's default configuration says.
+/// The clock skew that the core tolerates by default.
 pub const SKEW: Span = Span::from_secs(300);
 
 /// Between the end of a message and the event that says so lies housekeeping at most.
@@ -57,11 +45,11 @@ const CROSSED: Span = Span::from_secs(120);
 /// An invariant that did not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// Which.
+    /// The invariant.
     pub invariant: Invariant,
-    /// When.
+    /// When it happens.
     pub at: Time,
-    /// At which node.
+    /// The node.
     pub node: u32,
     /// What happened, in words.
     pub what: String,
@@ -69,7 +57,7 @@ pub struct Violation {
     pub number: Option<u32>,
 }
 
-/// All that is known of a run beside the world itself.
+/// The state of all checks in a run.
 #[derive(Clone, Debug)]
 pub struct Checks {
     pub(crate) truth: truth::Truth,
@@ -88,7 +76,7 @@ pub struct Checks {
 }
 
 impl Checks {
-    /// Checks of a run of so many nodes and messages.
+    /// Creates the checks for a run of this size.
     #[must_use]
     pub fn new(seed: u64, nodes: u32, messages: usize, converge_within: Option<Span>) -> Self {
         Self {
@@ -121,7 +109,7 @@ impl Checks {
         self.truth.by_reference(node, id.reference())
     }
 
-    /// An invariant does not hold. The first one counts.
+    /// Records a violation. Only the first one is kept.
     pub fn violate(&mut self, invariant: Invariant, at: Time, node: u32, what: String) {
         self.violate_about(invariant, at, node, what, None);
     }
@@ -301,7 +289,7 @@ impl Checks {
         }
     }
 
-    /// How often a reason to drop was given.
+    /// The number of drops with this reason.
     #[must_use]
     pub fn drops(&self, reason: Drop) -> u64 {
         self.tally.drops(reason)

@@ -1,4 +1,4 @@
-//! No node is busy without time passing, and no tick leaves a deadline where it was.
+//! Detects livelocks, and ticks that do not advance a node's deadline.
 
 use crate::time::{Span, Time};
 

@@ -1,5 +1,5 @@
-//! Which proofs have been inputs of whom. Expired is false only if a valid proof had come before; so
-//! the checks open every ACK as the node should, and remember for which message it was.
+//! Tracks the proofs that each node has received. Expired is only false if a valid proof arrived before
+//! it, so the checks verify every ACK just as the node should.
 
 use std::collections::BTreeMap;
 

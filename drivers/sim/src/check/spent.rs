@@ -1,4 +1,4 @@
-//! What the bytes on links were for.
+//! Counts bytes on links by purpose.
 
 use tom_core::wire::{FRAME_HEAD_LEN, FrameType};
 
@@ -9,7 +9,7 @@ const TYPES: usize = 22;
 /// The frame that carries a whole broadcast. Spec: gossip, "Frames".
 const GOSSIP: usize = 17;
 
-/// Bytes by what they were for, all headers included.
+/// Bytes by purpose, including headers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Spent {
     /// Handshakes of links, and their ends.
@@ -24,7 +24,7 @@ pub struct Spent {
 }
 
 impl Spent {
-    /// A datagram that took so many bytes on the wire.
+    /// A datagram that took this many bytes on the wire.
     pub(crate) fn datagram(&mut self, bytes: &[u8], wire: u64) {
         let mut rest = bytes;
         let (mut told, mut first) = (0, None);
@@ -50,20 +50,20 @@ impl Spent {
         }
     }
 
-    /// Those of envelopes.
+    /// The bytes of envelopes.
     #[must_use]
     pub fn envelopes(&self) -> u64 {
         let at = usize::from(FrameType::Envelope.code());
         self.frames.get(at).copied().unwrap_or(0)
     }
 
-    /// All that are no envelope's.
+    /// All bytes except those of envelopes.
     #[must_use]
     pub fn upkeep(&self) -> u64 {
         self.dials + self.keep_alive + self.frames.iter().sum::<u64>() - self.envelopes()
     }
 
-    /// Everything that was spent on, by name.
+    /// The bytes for each purpose, by name.
     pub fn by_name(&self) -> impl Iterator<Item = (&'static str, u64)> + '_ {
         let links = [("dials", self.dials), ("keep-alive", self.keep_alive)];
         let frames = NAMES.iter().copied().zip(self.frames);
@@ -97,19 +97,19 @@ const NAMES: [&str; TYPES] = [
     "others",
 ];
 
-/// What nodes have spent on being there, and for how long they were.
+/// Maintenance cost and uptime.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Upkeep {
-    /// Bytes of no envelope.
+    /// All bytes except those of envelopes.
     pub bytes: u64,
-    /// Time up, over all nodes.
+    /// The total uptime of all nodes.
     pub up: Span,
     /// Links dialled.
     pub dials: u64,
 }
 
 impl Upkeep {
-    /// What came after an earlier moment.
+    /// The difference from an earlier value.
     #[must_use]
     pub const fn since(self, before: Self) -> Self {
         Self {
@@ -119,7 +119,7 @@ impl Upkeep {
         }
     }
 
-    /// So much per node and second; `None`: nobody was up.
+    /// Converts a count to a rate per node and second. `None` if no node was up.
     #[must_use]
     pub fn rate(self, sum: u64) -> Option<f64> {
         (self.up > Span::ZERO).then(|| sum as f64 * 1e9 / self.up.0 as f64)

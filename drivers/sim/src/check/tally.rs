@@ -9,34 +9,34 @@ use super::{OnLinks, Situation, Spent, Upkeep};
 use crate::net::Counts;
 use crate::time::Time;
 
-/// What was counted.
+/// The counters of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Tally {
     /// Messages accepted by their senders.
     pub sent: u64,
     /// Messages refused by their senders' nodes.
     pub refused: u64,
-    /// Messages whose senders were not there.
+    /// Messages whose senders were offline.
     pub absent: u64,
     /// Sessions that became usable, counted at each end.
     pub sessions: u64,
     /// Links dialled.
     pub dials: u64,
-    /// Dials that came to nothing.
+    /// Failed dials.
     pub dial_failures: u64,
-    /// Bytes sent on links, links' own included.
+    /// All bytes, including link overhead.
     pub bytes: u64,
-    /// The same by what they were for.
+    /// Bytes on links, by purpose.
     pub spent: Spent,
     /// What nodes had spent on being there when the warm-up was over.
     pub(crate) warm: Upkeep,
     /// When that was, and what had gone over links by then.
     pub(crate) warm_links: (Time, OnLinks),
-    /// Look-ups of nodes that were there: those that found them, and all.
+    /// Lookups of running nodes: the successful ones, and all.
     pub looked_up: (u64, u64),
     /// What nodes that were up kept for others, in bytes per node, and when it was looked at.
     kept: Vec<(Time, f64)>,
-    /// Envelopes handed on for others.
+    /// Envelopes forwarded.
     pub forwarded: u64,
     /// Attempts beyond each message's first.
     pub retries: u64,
@@ -44,7 +44,7 @@ pub struct Tally {
     pub resealed: u64,
     /// Messages that came again and were acknowledged again.
     pub duplicates: u64,
-    /// Proofs that came after the end.
+    /// Proofs that arrived after expiry.
     pub late: u64,
     /// Packets that did not arrive, by reason.
     pub lost: Counts,
@@ -83,7 +83,7 @@ impl Tally {
         side.is_some_and(|side| side.contains(&one) != side.contains(&other))
     }
 
-    /// How often a reason to drop was given.
+    /// The number of drops with this reason.
     #[must_use]
     pub fn drops(&self, reason: Drop) -> u64 {
         self.drops.get(&reason.code()).copied().unwrap_or(0)
@@ -96,7 +96,7 @@ impl Tally {
         }
     }
 
-    /// Nodes that are up keep so many bytes for others, each on average.
+    /// Nodes that are up keep this many bytes for others, each on average.
     pub(crate) fn keeps(&mut self, now: Time, bytes: f64) {
         self.kept.push((now, bytes));
     }

@@ -1,4 +1,4 @@
-//! Every message of a run: what is true of it, beside what nodes say of it.
+//! The ground truth about every message, and what nodes reported about it.
 
 mod restarts;
 
@@ -15,11 +15,11 @@ use crate::time::{Span, Time};
 pub struct Told {
     /// Its number in the run, from 1.
     pub number: u32,
-    /// Who sent it.
+    /// The sender.
     pub from: u32,
-    /// To whom.
+    /// The recipient.
     pub to: u32,
-    /// The sender's name for it.
+    /// The id that the sender gave it.
     pub id: MessageId,
     /// Bytes of payload.
     pub len: u32,
@@ -27,13 +27,13 @@ pub struct Told {
     pub traffic: u16,
     /// When its sender accepted it.
     pub accepted: Time,
-    /// When its life ends.
+    /// When it expires.
     pub ends: Time,
     /// What its sender was told last.
     pub state: State,
     /// When the recipient's application got it first.
     pub delivered: Option<Time>,
-    /// It came over a link of both ends.
+    /// It arrived over a direct link.
     pub direct: bool,
     /// A copy of it left.
     left: bool,
@@ -43,9 +43,9 @@ pub struct Told {
     pub deliveries: u32,
     /// The recipient's start at which it was delivered last.
     in_start: u16,
-    /// When it was safe at the recipient: taken by its application, or durable in its inbox.
+    /// When the recipient's application confirmed it or its inbox record became durable.
     pub safe: Option<Time>,
-    /// Its application took it.
+    /// The recipient's application confirmed it.
     pub taken: bool,
     /// Its application took it, and the recipient's disk shows that: it never comes again.
     over: bool,
@@ -53,7 +53,7 @@ pub struct Told {
     revived: bool,
     /// When its sender was told that it was delivered.
     pub proven: Option<Time>,
-    /// When a valid proof of it was last an input of its sender.
+    /// When its sender last received a valid proof.
     pub proof_came: Option<Time>,
     /// Its sender lost its memory while it was under way.
     pub orphaned: bool,
@@ -141,7 +141,7 @@ pub(crate) struct Truth {
 
 type Broken = (Invariant, String);
 
-/// After a restart a durable node knows at least so many of the messages it delivered in session from each
+/// After a restart a durable node knows at least this many of the messages it delivered in session from each
 /// contact, the newest: older ones that are sealed again it may deliver again (DLV-20).
 const KNOWN_AGAIN: usize = 4;
 

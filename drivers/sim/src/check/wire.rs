@@ -1,5 +1,5 @@
-//! What may not be seen on links: plaintext, and envelopes past their end. And the payloads that make
-//! plaintext show.
+//! Checks that links carry no plaintext and no expired envelopes. Also generates payloads that are easy
+//! to recognise.
 
 use std::collections::BTreeMap;
 
@@ -13,16 +13,16 @@ use crate::draw::mix;
 use crate::net::clock::true_wall_ms;
 use crate::time::{Span, Time};
 
-/// An envelope that its sender sends.
+/// An envelope as it leaves its original sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Own {
     /// Its reference.
     pub reference: Reference,
     /// The commitment a proof of it must open.
     pub commit: Commit,
-    /// When it ends, in Unix seconds.
+    /// Its expiry, in Unix seconds.
     pub expiry: u32,
-    /// Whom it is for.
+    /// The recipient.
     pub dst: Handle,
     /// Which attempt it is, from 0.
     pub attempt: u8,
@@ -35,7 +35,7 @@ pub(crate) struct Wire {
     finder: Finder<'static>,
     /// The furthest any wall clock has been off, in milliseconds.
     clock_error_ms: u64,
-    /// When relays got what they have not handed on: node, reference, attempt.
+    /// When relays got what they have not forwarded: node, reference, attempt.
     held: BTreeMap<(u32, Reference, u8), Time>,
 }
 
@@ -188,7 +188,7 @@ pub(crate) fn own_envelope(bytes: &[u8]) -> Option<Own> {
     own_envelopes(bytes).next()
 }
 
-/// All of them. A relay takes one hop away before it hands on, so all hops left means the sender.
+/// All of them. A relay takes one hop away before it forwards, so all hops left means the sender.
 pub(crate) fn own_envelopes(bytes: &[u8]) -> impl Iterator<Item = Own> + '_ {
     Frames::new(bytes).flatten().filter_map(|frame| {
         let Frame::Envelope { bytes, .. } = frame else {

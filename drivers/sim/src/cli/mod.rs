@@ -1,8 +1,8 @@
 //! The command line.
 //!
-//! Exit codes: 0 everything held; 1 a figure is not what the scenario asserts; 2 wrong input; 3 an
-//! invariant did not hold; 4 not everything was proven in time after the last fault; 5 a run panicked.
-//! `replay` of a failure's file ends with 0 when the same came again, else with 1.
+//! Exit codes: 0 passed; 1 an assertion failed; 2 invalid input; 3 a safety violation; 4 a liveness
+//! violation; 5 a panic. `replay` of a `.repro` file exits with 0 if the failure was reproduced, and
+//! with 1 otherwise.
 
 mod bench;
 mod explain;

@@ -1,5 +1,5 @@
-//! `tom-sim planted`, in builds with `--cfg tom_planted` only: how soon each bug that was planted in
-//! the core is found, and how small the failure gets.
+//! `tom-sim planted` measures how soon each planted bug is found and how far its failure shrinks. It
+//! exists only in builds with `--cfg tom_planted`.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,4 +1,4 @@
-//! `tom-sim replay`: a failure again, and what the world looked like on the way.
+//! `tom-sim replay` reproduces a failure and shows the state at any moment.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

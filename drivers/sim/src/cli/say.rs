@@ -1,4 +1,4 @@
-//! What is printed. A closed pipe ends the program quietly.
+//! Prints results and errors. A closed pipe ends the program quietly.
 
 use std::io::{ErrorKind, IsTerminal, Write};
 

@@ -1,4 +1,4 @@
-//! A run to be looked at: `run --html FILE` and `run --perfetto FILE`.
+//! Exports a run for viewing: `run --html FILE` and `run --perfetto FILE`.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! A walk through a run: stop at a moment, look, go on by single events, go back.
+//! Steps through a run, forwards and backwards.
 
 use std::io::BufRead;
 

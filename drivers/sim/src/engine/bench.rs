@@ -1,4 +1,4 @@
-//! How fast the engine is: the wheel beside the heap, each with the same result or no figure at all.
+//! Benchmarks the timing wheel against the heap. Timings count only if both give the same result.
 
 use std::fmt;
 use std::time::Duration;
@@ -19,7 +19,7 @@ pub enum Size {
     Full,
 }
 
-/// All that was measured.
+/// The results of the benchmark.
 #[derive(Clone, Debug, Default)]
 pub struct Bench {
     /// Queues by themselves.
@@ -28,7 +28,7 @@ pub struct Bench {
     pub toys: Vec<ToyRow>,
 }
 
-/// A queue that always holds as many events: one is taken out, one is put in later.
+/// The hold model: each step removes one event and inserts a later one.
 #[derive(Clone, Copy, Debug)]
 pub struct HoldRow {
     /// How many events are pending.
@@ -42,7 +42,7 @@ pub struct HoldRow {
 /// A network of toy nodes.
 #[derive(Clone, Copy, Debug)]
 pub struct ToyRow {
-    /// What goes on.
+    /// The network's parameters.
     pub toy: Toy,
     /// Simulated time that was measured.
     pub simulated: Span,
@@ -60,15 +60,15 @@ pub struct ToyRow {
     pub resident: Option<u64>,
 }
 
-/// The two queues had events happen in different orders.
+/// The two queues ordered events differently.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{what}: the wheel and the heap came to different results")]
 pub struct Disagree {
-    /// Where.
+    /// The benchmark in which they differed.
     pub what: String,
 }
 
-/// Measures; every result is checked before its speed counts.
+/// Runs the benchmark and checks each result.
 ///
 /// # Errors
 ///

@@ -1,9 +1,8 @@
-//! The hash of a run: two runs of one seed have to have the same.
+//! The hash of a run. Two runs with the same seed must have the same hash.
 //!
-//! Each node chains what happens to it, so the order at one node counts; what the nodes chain is
-//! added up, so the order between nodes that do not reach each other does not. A run cut into parts
-//! has the same hash, and so has a part of a run: every window of time keeps a fingerprint, and where
-//! two runs part ways is found by window, then by node, then by event.
+//! Each node has a hash chain, so the order of its events matters. The chains are summed, so the order
+//! between independent nodes does not, and a partitioned run has the same hash. Each time window has
+//! its own fingerprint. A divergence is located by window, then by node, then by event.
 
 use std::collections::BTreeMap;
 use std::hash::Hasher;
@@ -41,13 +40,13 @@ pub struct Window {
 pub struct Seen {
     /// When it happened and who caused it.
     pub key: Key,
-    /// To whom.
+    /// The node.
     pub node: u32,
     /// What kind it was.
     pub kind: u32,
     /// The hash of its bytes.
     pub bytes: u64,
-    /// What the node has chained, with this event.
+    /// The node's hash chain after this event.
     pub chain: u64,
 }
 
@@ -71,7 +70,7 @@ impl RunHash {
         self
     }
 
-    /// Something of this kind happened to `node`, with these bytes.
+    /// Adds an event at `node` to the hash.
     pub fn event(&mut self, node: u32, key: Key, kind: u32, bytes: &[u8]) {
         let bytes = if bytes.is_empty() {
             0
@@ -146,7 +145,7 @@ impl RunHash {
         seen
     }
 
-    /// What has happened to a node so far, in one number.
+    /// A node's hash chain.
     #[must_use]
     pub fn node(&self, node: u32) -> u64 {
         self.chains.get(node as usize).copied().unwrap_or(0)
@@ -185,8 +184,7 @@ pub fn first_difference(a: &BTreeMap<u64, Window>, b: &BTreeMap<u64, Window>) ->
         .copied()
 }
 
-/// Where two runs of which the same window was watched part ways: for each node that differs the
-/// first event that does, in the one run and in the other, earliest first.
+/// The first differing event of each node in the watched window, from both runs, earliest first.
 #[must_use]
 pub fn parting(a: &[Seen], b: &[Seen]) -> Vec<(Option<Seen>, Option<Seen>)> {
     let by_node = |seen: &[Seen]| {

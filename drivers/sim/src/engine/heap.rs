@@ -6,7 +6,7 @@ use std::collections::BinaryHeap;
 use super::{Key, Queue};
 use crate::time::Time;
 
-/// A binary heap of events: slow when much is pending, too simple to be wrong.
+/// A binary heap of events: the slow, simple reference.
 #[derive(Clone, Debug)]
 pub struct Heap<T>(BinaryHeap<Reverse<Entry<T>>>);
 

@@ -1,13 +1,11 @@
-//! The pending events of a run and the order they happen in.
+//! The event queue.
 //!
-//! What comes first is said by an event's [`Key`] alone: its time, then who caused it, then that
-//! source's own count. It is never the order in which events were put in, so the order is the same
-//! however the work is cut up, and two queues can be held against each other: [`Wheel`] is the fast
-//! one, [`Heap`] the plain one it has to agree with.
+//! Events are ordered by [`Key`] alone: time, then source, then the source's sequence number. Insertion
+//! order never matters. [`Wheel`] is the fast queue, and [`Heap`] is the reference that it must agree
+//! with.
 //!
-//! A network could so be cut into parts with a queue each, which run side by side for as long as the
-//! fastest link between two parts takes ([`run`] stops before a moment) and then hand each other what
-//! they sent. Two seeds side by side use two cores better, so nothing does that yet.
+//! This would allow a parallel simulation: each partition could [`run`] ahead by the shortest delay
+//! between partitions. That is not implemented, because running two seeds uses two cores better.
 
 pub mod bench;
 pub mod hash;
@@ -107,13 +105,13 @@ pub trait Queue<T: Copy>: Clone + Default {
     }
 }
 
-/// What happens to the events of a run.
+/// Handles the events of a run.
 pub trait World<T: Copy> {
     /// Lets one event happen; what follows from it goes into `queue`.
     fn handle<Q: Queue<T>>(&mut self, key: Key, item: T, queue: &mut Q);
 }
 
-/// Lets everything before `until` happen; how many events that was.
+/// Runs all events before `until` and returns their number.
 pub fn run<T: Copy, Q: Queue<T>, W: World<T>>(queue: &mut Q, world: &mut W, until: Time) -> u64 {
     let mut events = 0;
     while let Some((key, item)) = queue.pop_before(until) {

@@ -1,8 +1,7 @@
-//! The bytes that events carry: one buffer for all the copies of a packet that are under way.
+//! Reference-counted buffers for packets in flight.
 //!
-//! An event holds a [`Handle`] of four bytes; a broadcast to six neighbours holds six references to
-//! one buffer. Buffers lie in arenas, one for each size, so that a copy of the whole (a snapshot) is
-//! a few long copies, and what is freed is used again at once.
+//! An event holds a four-byte [`Handle`], and all copies of a packet share one buffer. There is one
+//! arena per buffer size, so snapshots are cheap and freed buffers are reused at once.
 
 /// The bytes of an event, by number. It stands for one reference: give each to [`Payloads::free`] or
 /// [`Payloads::take`] once.
@@ -32,7 +31,7 @@ fn class_of(len: usize) -> usize {
     if len <= size(least) { least } else { least + 1 }
 }
 
-/// Buffers with counts of who still needs them.
+/// Reference-counted buffers.
 #[derive(Clone, Debug)]
 pub struct Payloads {
     arenas: [Arena; CLASSES],
@@ -123,8 +122,7 @@ impl Payloads {
         self.arenas[handle.class()].mark(handle).refs
     }
 
-    /// The bytes, to be changed for this reference alone: copied first if there are others, and the
-    /// handle is then another one.
+    /// Mutable access to the bytes. A shared buffer is copied first, which changes the handle.
     pub fn change(&mut self, handle: &mut Handle) -> &mut [u8] {
         if self.references(*handle) > 1 {
             *handle = self.copy(*handle);
@@ -142,7 +140,7 @@ impl Payloads {
         self.live.bytes -= (old - len) as u64;
     }
 
-    /// Gives a reference back; the buffer goes with the last one.
+    /// Releases a reference. The last one frees the buffer.
     pub fn free(&mut self, handle: Handle) {
         let arena = &mut self.arenas[handle.class()];
         let free = arena.free;

@@ -11,9 +11,9 @@ use crate::time::Time;
 enum Step {
     /// Push so much later than the last event that was popped (or earlier).
     Push { later: i64, source: u32 },
-    /// Pop up to so many events.
+    /// Pop up to this many events.
     Pop(usize),
-    /// Pop what comes within so many nanoseconds.
+    /// Pop what comes within this many nanoseconds.
     Until(u64),
     /// Go on with copies.
     Copy,

@@ -1,9 +1,8 @@
-//! A network that does next to nothing, to see how fast the engine is.
+//! A minimal network for benchmarking the engine.
 //!
-//! Every node knows six others; now and then it pings one of them, which answers. Somewhere a message
-//! starts, and whoever gets it for the first time sends it to all the nodes they know. One packet in
-//! a hundred is lost, and a packet takes as long as its way is far. There is no cryptography and no
-//! protocol: what the real nodes cost comes on top.
+//! Each node knows six others and sometimes pings one. Messages start at random nodes and are flooded.
+//! One packet in a hundred is lost, and delay grows with distance. There is no cryptography and no
+//! protocol.
 
 use super::payload::{Handle, Payloads};
 use super::{Key, Queue, World, run};
@@ -29,7 +28,7 @@ const OUTSIDE: u32 = u32::MAX;
 /// How many events ahead the nodes that are next are looked at.
 const AHEAD: usize = 8;
 
-/// A network and what goes on in it.
+/// The parameters of a toy network.
 #[derive(Clone, Copy, Debug)]
 pub struct Toy {
     /// How many nodes, at least one.
@@ -38,11 +37,11 @@ pub struct Toy {
     pub ping: Span,
     /// How often a message starts; never when there is none.
     pub flood: Option<Span>,
-    /// What everything is drawn from.
+    /// The seed.
     pub seed: u64,
 }
 
-/// What a run came to.
+/// The result of the run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Outcome {
     /// How many events happened.
@@ -159,7 +158,7 @@ impl Toy {
 }
 
 impl<Q: Queue<Event>> Running<Q> {
-    /// Lets everything before `until` happen.
+    /// Runs all events before `until`.
     pub fn go_on(&mut self, until: Time) {
         self.events += run(&mut self.queue, &mut self.network, until);
     }
@@ -181,7 +180,7 @@ impl<Q: Queue<Event>> Running<Q> {
             + payloads.memory()
     }
 
-    /// What it has come to.
+    /// The result so far.
     #[must_use]
     pub fn outcome(&self) -> Outcome {
         let hashes = self.network.nodes.iter().map(|node| node.hash);

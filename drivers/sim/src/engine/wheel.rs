@@ -1,11 +1,11 @@
 //! The fast queue: a hierarchical timing wheel.
 //!
-//! Eight levels of 64 slots, in ticks of 131 µs. An event goes to the level of the highest digit (in
-//! base 64) in which its tick differs from the present one, so a slot of level 0 holds one tick and
-//! is sorted by key when its turn comes; a slot of a higher level is dealt out to the levels below.
-//! Whatever happens at the present tick or before it goes to a small heap beside.
+//! There are eight levels of 64 slots, and a tick is 131 µs. An event's level is the highest base-64
+//! digit in which its tick differs from the current one. A slot of level 0 holds one tick and is sorted
+//! when it is due. Higher slots cascade to lower levels. Events at or before the current tick go to a
+//! small heap.
 //!
-//! Events lie in chunks of 32 that all slots share: a slot that was full once keeps nothing.
+//! Events are stored in chunks of 32 from a shared pool, so an empty slot holds no memory.
 
 use super::heap::Heap;
 use super::{Key, Queue};

@@ -1,5 +1,4 @@
-//! A node's clocks: one that only goes forward, at a speed of its own, and one that says the time of
-//! day, which may be wrong, step, or be missing.
+//! A node's two clocks. The monotonic clock drifts. The wall clock may be wrong, step or be missing.
 
 use crate::draw::{Purpose, draw, happens};
 use crate::net::nth;
@@ -10,14 +9,14 @@ use crate::time::Time;
 /// The time of day at the start of every run, in milliseconds since 1970: 2026-01-01 00:00 UTC.
 pub const DAWN_MS: u64 = 1_767_225_600_000;
 
-/// No clock is further off its speed, in parts per billion: a tenth.
+/// The largest drift, in parts per billion: 10 %.
 pub const MOST_DRIFT_PPB: i64 = 100_000_000;
 
 const PPB: u64 = 1_000_000_000;
 /// Nanoseconds per millisecond, in parts per billion.
 const STEP: u128 = 1_000_000 * PPB as u128;
 
-/// A node's clocks, as functions of true time. Neither stops while the node stands still.
+/// A node's clocks, as functions of true time. Both keep running while the node is suspended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Clock {
     /// Parts per billion of true time that pass on it.
@@ -27,8 +26,8 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// A clock that runs so many parts per billion faster than true time, and whose time of day is
-    /// so many milliseconds ahead; without any for `None`.
+    /// Creates a clock from its drift in parts per billion and its wall offset in milliseconds. `None`
+    /// means no wall clock.
     #[must_use]
     pub fn new(drift_ppb: i64, offset_ms: Option<i64>) -> Self {
         let drift = drift_ppb.clamp(-MOST_DRIFT_PPB, MOST_DRIFT_PPB);
@@ -48,7 +47,7 @@ impl Clock {
         Self::new(drift as i64, (!without).then_some(offset))
     }
 
-    /// What the clock that only goes forward shows, in milliseconds since the start of the run.
+    /// The monotonic time, in milliseconds since the start of the run.
     #[must_use]
     pub const fn local_ms(&self, at: Time) -> u64 {
         (at.0 as u128 * self.rate as u128 / STEP) as u64
@@ -72,7 +71,7 @@ impl Clock {
         Some(wall.clamp(0, i128::from(u64::MAX)) as u64)
     }
 
-    /// The time of day steps by so many milliseconds; nothing happens to one that has none.
+    /// Steps the wall clock, if there is one, by this many milliseconds.
     pub const fn step(&mut self, by_ms: i64) {
         if let Some(wall) = &mut self.wall {
             *wall = wall.saturating_add(by_ms);

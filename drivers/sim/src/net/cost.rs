@@ -20,8 +20,8 @@ pub const DIAL_TIMEOUT: Span = Span::from_secs(10);
 /// A link that hears nothing for this long is down: `idle_timeout` of `tom-quinn`'s defaults.
 pub const IDLE_TIMEOUT: Span = Span::from_secs(15);
 
-/// A Noise end whose datagrams went unanswered for this long has a link that is down (NLK-22). One
-/// that sends nothing never is.
+/// A Noise link is down when its datagrams go unanswered for this long (NLK-22). An end that sends
+/// nothing never times out.
 pub const NOISE_DEAD: Span = Span::from_secs(60);
 
 /// A Noise end that received a datagram and sent nothing for this long sends an empty one (NLK-22);
@@ -52,11 +52,11 @@ pub const QUIC_PROBES: [u32; 4] = [
 /// How an idle link is kept alive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeepAlive {
-    /// After so long without a packet either end sends one.
+    /// The idle time after which either end sends a keep-alive.
     pub every: Span,
     /// Its bytes, headers included.
     pub ask: u32,
-    /// Those of the answer.
+    /// The bytes of the answer.
     pub answer: u32,
 }
 
@@ -79,8 +79,8 @@ pub const fn flights(transport: Transport) -> &'static [&'static [u32]] {
     }
 }
 
-/// How long after the first time the packets of a turn are sent for the `n`th time again, `n` from
-/// 1; `None` when the dial has failed by then.
+/// The time from a flight's first transmission to its `n`th retry, counted from 1. `None` if the dial
+/// has failed by then.
 ///
 /// 1, 3 and 7 s: QUIC's first timeout is three times 333 ms (RFC 9002, 6.2.2) and doubles; Noise's
 /// is 1 s and doubles (NLK-19, its random eighth left out).
@@ -126,13 +126,13 @@ pub const fn overhead(transport: Transport) -> u32 {
     }
 }
 
-/// Bytes on the wire of a datagram with so many bytes in it.
+/// The size on the wire of a datagram with this payload length.
 #[must_use]
 pub const fn packet(transport: Transport, datagram: u32) -> u32 {
     datagram.saturating_add(overhead(transport))
 }
 
-/// The longest datagram that goes in one packet where paths carry packets of so many bytes.
+/// The longest datagram that fits in one packet at this MTU.
 #[must_use]
 pub const fn longest(transport: Transport, mtu: u32) -> u32 {
     let most = match transport {
@@ -144,8 +144,7 @@ pub const fn longest(transport: Transport, mtu: u32) -> u32 {
     whole.saturating_sub(overhead(transport))
 }
 
-/// Packets and their bytes with headers of a message that goes as a QUIC stream over paths of so
-/// many bytes per packet: acknowledgements not counted.
+/// The packets and bytes of a message on a QUIC stream, with headers but without acknowledgements.
 #[must_use]
 pub const fn stream(len: u32, mtu: u32) -> (u32, u64) {
     let most = if mtu < IP_UDP + QUIC_LARGEST {
@@ -165,7 +164,7 @@ pub const fn stream(len: u32, mtu: u32) -> (u32, u64) {
     )
 }
 
-/// What one handshake takes to compute on either end.
+/// The CPU time of one handshake at either end.
 ///
 /// On one core of a server's processor (AMD EPYC, portable builds) an X25519 key takes 10.4 us, an
 /// agreement 34.5, an Ed25519 signature 12.6 and its check 31.2. QUIC: a key, an agreement, a

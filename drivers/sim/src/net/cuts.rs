@@ -1,4 +1,4 @@
-//! Which paths carry nothing: cuts between two sides, several at once, and single broken paths.
+//! Network partitions and broken paths.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -58,13 +58,13 @@ impl Cuts {
         }
     }
 
-    /// Makes the path between two nodes whole, both ways, however often it was broken.
+    /// Repairs the path between two nodes in both directions, however often it was broken.
     pub fn repair(&mut self, a: u32, b: u32) {
         self.broken.remove(&(a, b));
         self.broken.remove(&(b, a));
     }
 
-    /// Everything passes again.
+    /// Removes all cuts and breaks.
     pub fn clear(&mut self) {
         self.cuts.clear();
         self.broken.clear();

@@ -1,4 +1,4 @@
-//! What else a path does to packets: holds one back, brings one twice, damages one.
+//! Reordering, duplication and corruption of packets.
 
 use crate::draw::{Chance, happens, mix};
 use crate::time::Span;
@@ -18,7 +18,7 @@ pub enum Damage {
 }
 
 impl Damage {
-    /// Does to `bytes` what happened.
+    /// Applies the damage to `bytes`.
     pub fn apply(self, bytes: &mut [u8]) {
         if let Self::Flip(bit) = self
             && let Some(byte) = bytes.get_mut(bit as usize / 8)
@@ -40,7 +40,7 @@ pub fn twice(chance: Chance, draw: u64) -> Option<Span> {
     happens(draw, chance).then(|| below(draw, TWICE_WITHIN))
 }
 
-/// What happens to a packet of so many bytes.
+/// Draws the damage to a packet of this length.
 #[must_use]
 pub fn damage(chance: Chance, bytes: u32, draw: u64) -> Damage {
     if bytes == 0 || !happens(draw, chance) {

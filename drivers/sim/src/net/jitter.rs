@@ -25,7 +25,7 @@ pub fn jittered(jitter: Jitter, base: Span, draw: u64) -> Span {
     }
 }
 
-/// The least that [`jittered`] makes of a delay.
+/// The lower bound of [`jittered`] for a delay.
 #[must_use]
 pub const fn least(jitter: Jitter, base: Span) -> Span {
     match jitter {

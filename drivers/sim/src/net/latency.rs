@@ -11,7 +11,7 @@ use crate::time::Span;
 /// guess at what a city's own network takes.
 pub const SAME_PLACE: Span = Span::from_micros(500);
 
-/// What a latency that names a file needs, parsed.
+/// The parsed contents of a latency file.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Table {
     /// Nothing: the latency names no file.
@@ -58,7 +58,7 @@ enum Model {
 impl Distances {
     /// The delays of a latency in the run with this seed.
     ///
-    /// `asymmetry` is in percent: each path has one direction that takes between 100 and so many
+    /// `asymmetry` is in percent: each path has one direction that takes between 100 and this many
     /// percent of the other, drawn evenly; at most 100 is none.
     pub fn new(
         latency: &Latency,
@@ -122,7 +122,7 @@ impl Distances {
         self.slanted(a, b, base)
     }
 
-    /// No path between two nodes is shorter.
+    /// The shortest delay between any two nodes.
     #[must_use]
     pub const fn least(&self) -> Span {
         self.least

@@ -5,16 +5,14 @@ use crate::net::sample::spell;
 use crate::scenario::model::Loss;
 use crate::time::{Span, Time};
 
-/// After so many times the mean of a good and a bad spell together, the spells of a link are drawn
-/// anew. A query costs at most about twice as many draws, with nothing remembered; one spell in as
-/// many is cut short.
+/// A link's spells restart after this many mean cycles of a good and a bad spell. This bounds an
+/// uncached query to about twice as many draws, and cuts one spell short each time.
 pub const EPOCH_SPELLS: u64 = 64;
 
 /// The most links whose place in their spells is remembered: 14 MB.
 const REMEMBERED: u32 = 1 << 18;
 
-/// Which packets are lost: a function of seed, ends, number and time alone. What it remembers makes
-/// it faster and changes no answer.
+/// Packet loss as a function of seed, ends, sequence number and time. Its cache affects only speed.
 #[derive(Clone, Debug)]
 pub struct Losses {
     model: Loss,
@@ -48,7 +46,7 @@ const FORGOTTEN: Spell = Spell {
 };
 
 impl Losses {
-    /// The losses of a run with this seed, over so many nodes.
+    /// Creates the loss model for a run.
     #[must_use]
     pub fn new(model: Loss, nodes: u32, seed: u64) -> Self {
         let slots = match model {
@@ -73,13 +71,13 @@ impl Losses {
         self.met
     }
 
-    /// From here on losses are those of another seed.
+    /// Uses another seed from now on.
     pub fn reseed(&mut self, seed: u64) {
         self.seed = seed;
         self.spells.fill(FORGOTTEN);
     }
 
-    /// Whether the packet of this number is lost that starts at `at`.
+    /// Whether the packet with this number, sent at `at`, is lost.
     pub fn lost(&mut self, src: u32, dst: u32, sequence: u64, at: Time) -> bool {
         let chance = match self.model {
             Loss::Bernoulli(chance) => chance,

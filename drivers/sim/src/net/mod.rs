@@ -1,8 +1,7 @@
-//! Models of networks: how long a packet takes, whether it comes at all, what a node's clock shows,
-//! what a link costs. Each is a pure function of what it is asked, or bounded plain state.
+//! Network models: delay, loss, clocks and link overhead. Each is a pure function or has bounded state.
 //!
-//! Integers decide. Real numbers appear where a distribution is sampled, and only with operations
-//! that are the same bits everywhere: IEEE's own, and `libm`.
+//! Decisions use integers. Floats appear only in sampling, and only with operations that give the same
+//! bits everywhere: basic IEEE arithmetic and `libm`.
 
 pub mod clock;
 pub mod cost;
@@ -41,7 +40,7 @@ pub mod nth {
     pub const FREE: u64 = 64;
 }
 
-/// What became of a packet that did not arrive.
+/// Why a packet did not arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum Why {
@@ -97,7 +96,7 @@ impl Why {
 pub struct Counts([u64; Why::ALL.len()]);
 
 impl Counts {
-    /// One more.
+    /// Counts one lost packet.
     pub const fn add(&mut self, why: Why) {
         self.0[why as usize] += 1;
     }

@@ -1,5 +1,4 @@
-//! What stands between a node and the network: address translation in the terms of RFC 4787, as a
-//! function of addresses and time.
+//! Network address translation, in the terms of RFC 4787.
 
 use crate::draw::mix;
 use crate::scenario::model::Nat;
@@ -9,7 +8,7 @@ use crate::time::{Span, Time};
 /// least; many home routers forget after 30 s, and a protocol must live with those.
 pub const TIMEOUT: Span = Span::from_secs(30);
 
-/// Mappings of one NAT at most; the one unused for longest makes room.
+/// The most mappings that a NAT holds. It evicts the least recently used.
 pub const TABLE: usize = 256;
 
 /// An IPv4 address and a UDP port.
@@ -48,8 +47,7 @@ struct Entry {
     used: Time,
 }
 
-/// All that stands between one node and the network: nothing, one translator, two in a row, or a
-/// wall.
+/// A node's gateway: none, one NAT, two NATs in a row, or a firewall.
 #[derive(Clone, Debug)]
 pub struct Gate {
     kind: Nat,
@@ -181,9 +179,8 @@ impl Translator {
     }
 }
 
-/// Whether two nodes that know each other's outer endpoints from a third get through by both sending
-/// at once, a few times. The closed form: one whose port depends on the destination meets one that
-/// asks for the port.
+/// Whether hole punching works between two kinds of NAT. It fails when one maps ports by destination
+/// and the other filters by port.
 #[must_use]
 pub const fn punches(a: Nat, b: Nat) -> bool {
     const fn moves(nat: Nat) -> bool {

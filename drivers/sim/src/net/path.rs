@@ -1,4 +1,4 @@
-//! What the world asks for each packet: whether it arrives, when, and what of it.
+//! Decides whether each packet arrives, when, and in what condition.
 
 pub mod stream;
 
@@ -19,14 +19,14 @@ use crate::time::{Span, Time};
 pub struct Flight {
     /// The copies that arrive, in order of time, at the far end's access link.
     pub arrivals: [Option<Arrival>; 2],
-    /// Why none does.
+    /// Why a packet did not arrive.
     pub lost: Option<Why>,
 }
 
 /// A packet at the far end's access link; [`Path::land`] says when it is through that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Arrival {
-    /// When.
+    /// The arrival time.
     pub at: Time,
     /// What happened to its bytes.
     pub damage: Damage,
@@ -154,8 +154,8 @@ impl Path {
         }
     }
 
-    /// A packet of so many bytes, all headers included, leaves now. `sequence` is the source's own
-    /// counting: all draws of the packet hang on it.
+    /// Sends a packet. Its length includes all headers. All its draws depend on `sequence`, the
+    /// source's counter.
     ///
     /// Cuts and loss are those of now: what is on its way when a cut begins arrives.
     pub fn fly(&mut self, src: u32, dst: u32, sequence: u64, now: Time, bytes: u32) -> Flight {
@@ -238,8 +238,8 @@ impl Path {
         }
     }
 
-    /// A packet is at the receiver's access link, now: when it is through, or `Why::Queue`. Calls are
-    /// in the order of time.
+    /// Queues a packet on the receiver's access link. Returns when it is through, or `Why::Queue`.
+    /// Calls must be in time order.
     pub fn land(&mut self, dst: u32, now: Time, bytes: u32) -> Result<Time, Why> {
         let Some((rate, queue)) = self.lines.down(dst) else {
             return Ok(now);
@@ -250,14 +250,14 @@ impl Path {
         })
     }
 
-    /// When a node's access link has room for so many bytes towards the network: now or later.
+    /// The earliest time at which a node's uplink has room for this many bytes.
     pub fn room_at(&mut self, src: u32, now: Time, bytes: u32) -> Time {
         self.lines
             .up(src)
             .map_or(now, |(rate, queue)| queue.room_at(rate, now, bytes))
     }
 
-    /// Does what an external event does to paths; the others do nothing here.
+    /// Applies an external event, if it affects paths.
     pub fn befall(&mut self, deed: &Deed) {
         match deed {
             Deed::Cut { cut, side, one_way } => self.cuts.cut(*cut, side, *one_way),

@@ -1,15 +1,15 @@
-//! One direction of an access link: a first-in first-out queue, all of it one moment in time.
+//! One direction of an access link: a FIFO queue, stored as the time at which it will be empty.
 
 use crate::time::{Span, Time};
 
 /// There is no room for the packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Full {
-    /// When there is, if nothing else comes.
+    /// When there will be room, if no other packet arrives.
     pub room_at: Time,
 }
 
-/// How fast a line is and how much waits for it.
+/// A line's speed and queue size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rate {
     /// Bits per second; 0 is unlimited.
@@ -19,7 +19,7 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// How long so many bytes take, rounded up.
+    /// The transmission time of this many bytes, rounded up.
     #[must_use]
     pub const fn takes(self, bytes: u32) -> Span {
         if self.bits_per_second == 0 {
@@ -38,12 +38,12 @@ impl Rate {
 /// The state of one direction of an access link.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Queue {
-    /// All it has taken is through by then.
+    /// When the queue will be empty.
     pub busy_until: Time,
 }
 
 impl Queue {
-    /// When a packet that comes now is through; it is queued. Calls are in the order of time.
+    /// Queues a packet and returns when it will have been sent. Calls must be in time order.
     pub const fn depart(&mut self, rate: Rate, now: Time, bytes: u32) -> Result<Time, Full> {
         if rate.bits_per_second == 0 {
             return Ok(now);
@@ -61,7 +61,7 @@ impl Queue {
         Ok(self.busy_until)
     }
 
-    /// When there is room for so many bytes: `now` or later. An idle line takes any packet, however
+    /// When there is room for this many bytes: `now` or later. An idle line takes any packet, however
     /// small its queue.
     #[must_use]
     pub const fn room_at(&self, rate: Rate, now: Time, bytes: u32) -> Time {

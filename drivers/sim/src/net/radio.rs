@@ -1,4 +1,4 @@
-//! LoRa: how long a packet is on the air, how much of it a node may send, and who hears it.
+//! LoRa: airtime, duty cycle and range.
 
 pub mod air;
 
@@ -23,7 +23,7 @@ pub const fn symbol(radio: &Radio) -> Span {
     symbols(radio, 4)
 }
 
-/// How long a packet of so many bytes is on the air: Semtech AN1200.13, explicit header, checksum,
+/// How long a packet of this many bytes is on the air: Semtech AN1200.13, explicit header, checksum,
 /// low-data-rate optimisation for symbols of 16 ms and more.
 #[must_use]
 pub const fn airtime(radio: &Radio, bytes: u32) -> Span {
@@ -39,7 +39,7 @@ pub const fn airtime(radio: &Radio, bytes: u32) -> Span {
     symbols(radio, 4 * (PREAMBLE + payload) + 17)
 }
 
-/// So many quarters of a symbol.
+/// This many quarters of a symbol.
 const fn symbols(radio: &Radio, quarters: u32) -> Span {
     let ns = (quarters as u128 * 1_000_000_000) << radio.sf;
     Span((ns / (4 * radio.bandwidth as u128)) as u64)
@@ -68,8 +68,8 @@ impl Default for Budget {
 }
 
 impl Budget {
-    /// Takes `air` out of the share `duty` of an hour, or says when there is enough of it. In no hour
-    /// more is sent than the share; minutes count whole.
+    /// Reserves `air` from the hourly `duty` budget, or returns when enough will be available. Usage is
+    /// counted in whole minutes.
     pub fn take(&mut self, duty: Chance, now: Time, air: Span) -> Result<(), Time> {
         let most = ((OBSERVED.0 as u128 * duty.0 as u128) >> 32) as u64 / 1_000;
         let air = air.0.div_ceil(1_000);

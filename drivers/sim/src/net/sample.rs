@@ -1,4 +1,4 @@
-//! One number of a distribution from one draw, by inversion: the same bits on every machine.
+//! Inverse transform sampling that gives the same bits on every machine.
 
 use crate::scenario::model::Dist;
 use crate::time::Span;

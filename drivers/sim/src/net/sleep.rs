@@ -2,7 +2,7 @@
 
 use crate::time::{Span, Time};
 
-/// The first part of each period, and the period. A part as long as the period is always.
+/// The time awake and the period. If they are equal, the node never sleeps.
 pub type Duty = (Span, Span);
 
 /// Whether it is awake.

@@ -1,8 +1,7 @@
-//! A trace of who met whom, and messages that can only be handed over at meetings.
+//! Message delivery over a contact trace.
 //!
-//! What other programs deliver on the same trace has to be delivered here: with no limit on anything
-//! the flood comes exactly to whom it can come, and who carries their message to the end themselves
-//! meets exactly those they meet.
+//! The results must match those of other simulators on the same trace. Without resource limits, both
+//! epidemic routing and direct delivery have exact answers.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -21,18 +20,18 @@ const ORACLE: &str = "school contacts";
 /// How long it takes to hand a message over: next to nothing.
 const HAND_OVER: Span = Span(1);
 
-/// How messages go.
+/// The routing strategy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Routing {
     /// To everyone met.
     Epidemic,
     /// To the receiver alone.
     Direct,
-    /// Half of so many copies to everyone met who has none, the last copy to the receiver alone.
+    /// Half of this many copies to everyone met who has none, the last copy to the receiver alone.
     SprayAndWait(u16),
 }
 
-/// What a trace came to.
+/// The result of running a trace.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Outcome {
     /// How many messages there were.
@@ -177,7 +176,7 @@ impl Trace {
         })
     }
 
-    /// What comes of it when messages go this way.
+    /// Runs the trace with this routing strategy.
     #[must_use]
     pub fn run(&self, routing: Routing) -> Outcome {
         let mut queue = Wheel::default();

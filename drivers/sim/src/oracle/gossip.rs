@@ -1,7 +1,7 @@
-//! Infect and die: who hears a message for the first time tells `f` others at random, once.
+//! Infect-and-die gossip: a node that first hears a message tells `f` random nodes, once.
 //!
-//! Known: it comes to a share `p = 1 - e^(-f p)` of all, and to every one of `n` nodes with a chance
-//! of `e^(-e^(-(f - ln n)))`.
+//! In theory it reaches a share `p = 1 - e^(-f p)` of the nodes. It reaches all `n` with probability
+//! `e^(-e^(-(f - ln n)))`.
 
 use super::{Effort, Row, mean};
 use crate::draw::{Purpose, draw};

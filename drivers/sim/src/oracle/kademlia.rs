@@ -1,4 +1,4 @@
-//! Greedy lookups in full, static Kademlia tables: how many hops to a node that is there.
+//! Hop counts of greedy lookups in full, static Kademlia tables.
 
 use super::{Effort, Row, mean};
 use crate::draw::{Purpose, Stream, draw};
@@ -35,7 +35,7 @@ pub(super) fn rows(effort: Effort) -> Vec<Row> {
     cases.map(row).collect()
 }
 
-/// The mean hops of so many lookups from a node for another.
+/// The mean hops of this many lookups from a node for another.
 pub(crate) fn mean_hops(nodes: u32, bucket: u32, lookups: u32) -> f64 {
     let mut stream = Stream::new(1, &format!("kademlia {nodes} {bucket}"));
     let mut ids: Vec<u64> = (0..nodes).map(|_| stream.bits()).collect();
@@ -109,7 +109,7 @@ impl Network {
     }
 }
 
-/// So many different places of a bucket, always the same for one node and one bucket.
+/// This many different places of a bucket, always the same for one node and one bucket.
 struct Drawn {
     node: u32,
     bucket: u32,

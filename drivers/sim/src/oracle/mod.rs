@@ -1,8 +1,7 @@
-//! Results that are known beforehand, reproduced by the engine with plain nodes.
+//! Validates the engine against known results, using simple nodes.
 //!
-//! What can be worked out on paper, or was measured by other programs on the same input, has to come
-//! out here too, through the same queue as a real run: only then are figures worth something that
-//! nobody knows beforehand.
+//! The results come from theory or from other simulators. They are reproduced with the same event queue
+//! as a real run.
 
 pub mod contacts;
 pub mod gossip;
@@ -24,11 +23,11 @@ pub struct Row {
     pub case: String,
     /// The known result.
     pub published: f64,
-    /// What came out; nothing where the input was not there.
+    /// The measured result, or `None` if the input file is missing.
     pub measured: Option<f64>,
-    /// How far the two may be apart: three standard deviations where chance is in it.
+    /// The tolerance: three standard deviations for random results.
     pub band: f64,
-    /// Whether they are no further apart; so also where nothing was measured.
+    /// Whether the result is within the tolerance. Also true if nothing was measured.
     pub ok: bool,
     /// Why nothing was measured.
     pub note: Option<String>,

@@ -1,8 +1,8 @@
-//! A message floods a random regular graph of which a part was removed, and nothing repairs it.
+//! Floods a random regular graph after a share `f` of its nodes was removed.
 //!
-//! Known: who survives is reached if they and the source are in the giant component, whose share is
-//! `1 - u^d` where `u = f + (1-f) u^(d-1)`; above `f = 1 - 1/(d-1)` there is none, and whoever is
-//! reached is one of `1 + d (1-f) / (1 - (d-1)(1-f))` on average.
+//! In theory a survivor is reached if it and the source are in the giant component. Its share is `1 -
+//! u^d`, where `u = f + (1-f) u^(d-1)`. Above `f = 1 - 1/(d-1)` there is no giant component, and a
+//! flood reaches `1 + d (1-f) / (1 - (d-1)(1-f))` nodes on average.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! What is claimed of messages to those who are away.
+//! Claims about messages to offline nodes.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! The claims about what is said to everybody.
+//! Claims about broadcasts.
 
 use super::hall::{Hall, Round};
 use super::play::{Seeds, each, estimate};
@@ -39,7 +39,7 @@ const TOOK: Figure = Figure {
     of: |round| round.took_ms,
 };
 
-/// Rows of `nodes` nodes, all that is published about so many.
+/// Rows of `nodes` nodes, all that is published about this many.
 struct Table<'a> {
     /// The claim, as it is asked for.
     claim: &'a str,
@@ -82,7 +82,7 @@ struct Played {
     crashes: Vec<(Round, Round)>,
 }
 
-/// What is known of broadcasts when so many of all nodes, in percent, crash at once.
+/// What is known of broadcasts when this many of all nodes, in percent, crash at once.
 struct Crash {
     share: u32,
     /// Reached by a flood over eight links each that nobody mends: `tom-sim oracles`, percolation.
@@ -91,7 +91,7 @@ struct Crash {
     healed: f64,
 }
 
-/// HyParView's figures are of so many nodes: larger networks only speak.
+/// HyParView's figures are of this many nodes: larger networks only speak.
 const CRASHED: u32 = 10_000;
 
 const CRASHES: [Crash; 5] = [
@@ -122,7 +122,7 @@ const CRASHES: [Crash; 5] = [
     },
 ];
 
-/// What is played with so many nodes.
+/// What is played with this many nodes.
 const fn crashes(nodes: u32) -> &'static [Crash] {
     if nodes > CRASHED { &[] } else { &CRASHES }
 }
@@ -146,7 +146,7 @@ fn play(nodes: u32, seed: u64) -> Result<Played, ScenarioError> {
     })
 }
 
-/// All rows, for so many nodes. iroh-gossip's figures are of 30 broadcasts over links of 10 to 50 ms, among
+/// All rows, for this many nodes. iroh-gossip's figures are of 30 broadcasts over links of 10 to 50 ms, among
 /// 1,000 nodes and among 20,000.
 pub(super) fn rows(claim: &str, nodes: u32, seeds: &Seeds) -> Result<Vec<Row>, ScenarioError> {
     let played = each(seeds, |seed| play(nodes, seed))?;

@@ -1,4 +1,4 @@
-//! The claim about what is left of a network that is asked for too much.
+//! The claim about goodput under overload.
 
 use super::play::{Seeds, estimate, play};
 use super::{Estimate, Row};

@@ -1,4 +1,4 @@
-//! What is claimed, and against what.
+//! The claims, and the published results they are compared with.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use crate::scenario::model::{Op, Open};
 /// A group of rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Claim {
-    /// How many nodes a look-up asks in a row.
+    /// How many nodes a lookup asks in a row.
     LookUp,
     /// What arrives in the minute after many nodes are gone at once.
     Crash,
@@ -52,7 +52,7 @@ impl Claim {
         Self::Month,
     ];
 
-    /// As it is written.
+    /// The name as it is written.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -71,7 +71,7 @@ impl Claim {
     }
 }
 
-/// How large the networks are that are played.
+/// The size of the simulated networks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Extent {
     /// Up to 10,000 nodes.
@@ -121,7 +121,7 @@ const BROADCAST: u32 = 1_000;
 const CROWD: u32 = 10_000;
 const FULL_CROWD: u32 = 20_000;
 
-/// How many each part of the handles gets in a full table of so many. Spec OVL-9.
+/// How many each part of the handles gets in a full table of this many. Spec OVL-9.
 fn part(nodes: u32, table: u32) -> u32 {
     let known = |each: u32| (1..32).map(|bit| (nodes >> bit).min(each)).sum::<u32>();
     (1..=table)
@@ -130,7 +130,7 @@ fn part(nodes: u32, table: u32) -> u32 {
         .unwrap_or(1)
 }
 
-/// Greedy look-ups in static tables as full as a node's are, by the engine of the oracles.
+/// Greedy lookups in static tables as full as a node's are, by the engine of the oracles.
 fn hops() -> Vec<Row> {
     let table = Open::default().peers;
     let kademlia = [(1_000, 1.97), (10_000, 2.57), (100_000, 3.16)];
@@ -148,7 +148,7 @@ fn hops() -> Vec<Row> {
     kademlia.into_iter().map(row).collect()
 }
 
-/// Look-ups whose hops are counted.
+/// Lookups whose hops are counted.
 const LOOK_UPS: u32 = 10_000;
 
 fn crash(seeds: &Seeds) -> Result<Vec<Row>, ScenarioError> {

@@ -1,5 +1,4 @@
-//! Broadcasts over whole nodes: who hears them, over how many others, and how many copies are in vain;
-//! and what is left of that right after many nodes are gone.
+//! Measures the reach, hops and redundancy of broadcasts, also just after a mass crash.
 
 use crate::draw::Stream;
 use crate::engine::Wheel;
@@ -70,7 +69,7 @@ impl Hall {
         }
     }
 
-    /// So many of all nodes are gone at once, without a word.
+    /// This many of all nodes are gone at once, without a word.
     pub(super) fn crash(&mut self, count: u32) {
         for _ in 0..count {
             let node = self.anybody();
@@ -78,7 +77,7 @@ impl Hall {
         }
     }
 
-    /// So many nodes say something, one after the other.
+    /// This many nodes say something, one after the other.
     pub(super) fn broadcasts(&mut self, count: usize) -> Round {
         let first = self.world.said().len();
         let before = self.world.checks().tally.spent.broadcasts;

@@ -1,17 +1,4 @@
-//! The claims beside what others have published: one table, each row with the command that gives its
-//! figure again.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `mod.rs` | rows, and the table of them |
-//! | `claims.rs` | what is claimed, and against what |
-//! | `play.rs` | one scenario with many seeds, and a figure of them |
-//! | `size.rs` | what is claimed of a network that grows |
-//! | `plot.rs` | figures over the number of nodes as SVG |
-//! | `hall.rs` | a network in which somebody speaks up |
-//! | `broadcast.rs` | what is claimed about broadcasts |
-//! | `busy.rs` | what is claimed of a network that is asked for too much |
-//! | `away.rs` | what is claimed of messages to those who are away |
+//! Compares ToM with published results. Each row names the command that reproduces it.
 
 mod away;
 mod broadcast;
@@ -33,16 +20,16 @@ pub use size::Growth;
 pub struct Row {
     /// What is measured.
     pub what: String,
-    /// What others measured, or worked out, and who.
+    /// The published result and its source.
     pub published: String,
     /// What came out here: the median and the range it lies in with 95 % confidence. `None`: nothing
     /// was measured, and `published` says why.
     pub ours: Option<Estimate>,
     /// Over how many seeds.
     pub seeds: usize,
-    /// Whether it is as good as what is published; `None` where the two are only to be seen together.
+    /// Whether ours matches or beats the published result. `None` if they are shown only for context.
     pub holds: Option<bool>,
-    /// What to type to see it again.
+    /// The command that reproduces it.
     pub command: String,
 }
 
@@ -58,7 +45,7 @@ pub struct Estimate {
 }
 
 impl Estimate {
-    /// Of one value that does not hang on a seed.
+    /// An estimate of a value that does not depend on the seed.
     #[must_use]
     pub const fn exact(value: f64) -> Self {
         Self {

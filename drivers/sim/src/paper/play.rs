@@ -1,4 +1,4 @@
-//! One scenario with many seeds, and a figure of them.
+//! Runs a scenario with many seeds and estimates a metric.
 
 use std::ops::RangeInclusive;
 use std::path::Path;

@@ -1,5 +1,5 @@
-//! Figures over the number of nodes as one SVG document, on a ground of its own: readable on light and dark
-//! pages, in the colours of the book's other pictures.
+//! Plots metrics against network size as SVG, in the book's colours. The plot has its own background,
+//! so it works on light and dark pages.
 
 use std::fmt::Write;
 

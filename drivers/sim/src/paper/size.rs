@@ -41,7 +41,7 @@ const MEASURES: [Measure; 3] = [
     },
 ];
 
-/// What changes for those who write when the network grows.
+/// How the metrics change as the network grows.
 #[derive(Debug)]
 pub struct Growth {
     curves: Vec<Curve>,

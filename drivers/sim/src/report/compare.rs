@@ -1,4 +1,4 @@
-//! Two commits compared: the same scenario on the same seeds, seed by seed.
+//! Compares two commits on the same scenario, seed by seed.
 
 use std::fmt::Write;
 

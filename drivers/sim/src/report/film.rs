@@ -1,4 +1,4 @@
-//! A run played with everything kept that is shown.
+//! Records a run for display.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -12,14 +12,14 @@ use crate::time::Time;
 use crate::trace::Trace;
 use crate::world::{Item, Setup, World};
 
-/// A run that can be looked at.
+/// A recorded run.
 #[derive(Clone, Debug)]
 pub struct Film {
-    /// What it came to.
+    /// The result of the run.
     pub outcome: Outcome,
     /// What was simulated.
     pub scenario: Arc<Scenario>,
-    /// What was done to it.
+    /// The profiles, links and external events generated from the seed.
     pub schedule: Arc<Schedule>,
     /// Its last moment.
     pub end: Time,
@@ -42,8 +42,8 @@ pub struct FilmNode {
     pub point: Option<(i64, i64)>,
 }
 
-/// Plays a setup to its end and keeps at most so many facts, the latest ones. The film is there even
-/// when the run panics, and not when the world could not be built.
+/// Runs a setup and keeps the latest facts, up to a limit. There is a film even after a panic, but not
+/// if the world could not be built.
 #[must_use]
 pub fn watch(setup: &Setup, queue: QueueKind, most: usize) -> (Outcome, Option<Film>) {
     struct Job(Setup, QueueKind);

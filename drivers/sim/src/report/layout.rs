@@ -1,4 +1,4 @@
-//! Where nodes are drawn: the same on every machine.
+//! A deterministic layout of nodes on the map.
 
 use std::f64::consts::TAU;
 
@@ -9,7 +9,7 @@ use crate::scenario::model::Shape;
 pub const SIDE: u32 = 10_000;
 /// Room between the nodes and the square's sides.
 const RIM: f64 = 300.0;
-/// So many nodes fit on a ring before another one is drawn around it.
+/// This many nodes fit on a ring before another one is drawn around it.
 const RING: usize = 160;
 
 /// A place on the map for each node.

@@ -1,4 +1,4 @@
-//! The report as a comment: what is wrong and what has changed, no more.
+//! A short Markdown report of failures and changes.
 
 use std::fmt::Write;
 
@@ -10,7 +10,7 @@ use crate::check::Metric;
 use crate::repro::{VERDICTS, verdict_word as word};
 use crate::run::Verdict;
 
-/// So many failed seeds of a scenario are told of.
+/// This many failed seeds of a scenario are told of.
 const MOST_FAILED: usize = 10;
 
 /// The report in GitHub's Markdown.

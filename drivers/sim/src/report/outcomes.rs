@@ -14,7 +14,7 @@ pub struct Runs {
     pub by: BTreeMap<(String, String), BTreeMap<u64, Outcome>>,
 }
 
-/// A line that is no outcome, or a file that cannot be read.
+/// An unreadable file, or a line that is not an outcome.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}{}: {why}", file.display(), line.map(|line| format!(":{line}")).unwrap_or_default())]
 pub struct Unread {

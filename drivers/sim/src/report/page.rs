@@ -31,7 +31,7 @@ const SCRIPT: &str = concat!(
     include_str!("page/node.js"),
 );
 
-/// The page: one file that needs no other.
+/// Renders a run as a self-contained HTML page.
 ///
 /// # Errors
 /// Its data cannot be written as JSON.

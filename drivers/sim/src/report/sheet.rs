@@ -15,13 +15,13 @@ use crate::scenario::names::Measure;
 
 const TEMPLATE: &str = include_str!("page/report.html");
 const STYLE: &str = include_str!("page/report.css");
-/// So many failed seeds are told of in words.
+/// This many failed seeds are told of in words.
 const MOST_FAILED: usize = 50;
 
 /// The runs of one scenario with one suite, by seed.
 pub(super) type Seeds = BTreeMap<u64, Outcome>;
 
-/// The report as a page: one file that needs no other.
+/// Renders a report as a self-contained HTML page.
 #[must_use]
 pub fn sheet(runs: &Runs, against: Option<&Runs>) -> String {
     let mut body = String::new();

@@ -17,20 +17,20 @@ pub struct Interval {
 }
 
 impl Interval {
-    /// Whether 0 is outside: as a difference, it is one.
+    /// Whether the interval excludes 0, which makes a difference significant.
     #[must_use]
     pub fn excludes_zero(&self) -> bool {
         self.low > 0.0 || self.high < 0.0
     }
 }
 
-/// The mean; none of nothing.
+/// The mean, or `None` if there are no values.
 #[must_use]
 pub fn mean(values: &[f64]) -> Option<f64> {
     (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
 }
 
-/// The quantile `q` in 0..=1 of sorted values, between two of them by their distance; none of nothing.
+/// The linearly interpolated quantile `q` (0 to 1) of sorted values, or `None` if there are none.
 #[must_use]
 pub fn quantile(sorted: &[f64], q: f64) -> Option<f64> {
     let last = sorted.len().checked_sub(1)?;
@@ -40,8 +40,7 @@ pub fn quantile(sorted: &[f64], q: f64) -> Option<f64> {
     Some(below + (above - below) * (at - at.floor()))
 }
 
-/// The mean with its percentile bootstrap interval: the same for the same values and name on every
-/// machine. None of fewer than two values.
+/// The mean with a deterministic percentile bootstrap interval. `None` for fewer than two values.
 #[must_use]
 pub fn bootstrap(values: &[f64], name: &str) -> Option<Interval> {
     let mean_of_all = mean(values).filter(|_| values.len() > 1)?;

@@ -264,7 +264,7 @@ fn outcome(seed: u64, latency: f64) -> Outcome {
     outcome
 }
 
-/// Outcomes of so many seeds, whose latency grows with the seed and by `more`.
+/// Outcomes of this many seeds, whose latency grows with the seed and by `more`.
 fn runs(seeds: u64, more: f64) -> Runs {
     let base = outcome(1, 0.1);
     let mut runs = Runs {

@@ -51,16 +51,16 @@ pub const MAGIC: &str = "tom-sim repro 1";
 /// Sections, in their order.
 const SECTIONS: [&str; 4] = ["scenario", "nodes", "externals", "end"];
 
-/// A failure and everything it takes to play it again.
+/// A failure and everything needed to reproduce it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Repro {
     /// The seed.
     pub seed: u64,
-    /// What is expected to come of it.
+    /// The expected result.
     pub expect: Expect,
     /// What is simulated.
     pub scenario: Arc<Scenario>,
-    /// What the seed made of it.
+    /// The profiles, links and external events generated from the seed.
     pub schedule: Arc<Schedule>,
     /// Nodes that never start, sorted.
     pub absent: Arc<[u32]>,
@@ -71,19 +71,19 @@ pub struct Repro {
 /// How a run is expected to end.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Expect {
-    /// How.
+    /// The verdict.
     pub verdict: Verdict,
     /// The invariant, or the assertion, or `panic`; empty when nothing was wrong.
     pub what: String,
-    /// At which node.
+    /// The node.
     pub node: Option<u32>,
-    /// When.
+    /// When it happens.
     pub at: Option<Time>,
     /// The message it is about.
     pub message: Option<u32>,
     /// The run's fingerprint, in hex; empty when it is not known.
     pub hash: String,
-    /// In words.
+    /// A description.
     pub detail: String,
 }
 
@@ -99,7 +99,7 @@ impl Expect {
         detail: String::new(),
     };
 
-    /// What a run came to.
+    /// Expects this outcome again.
     #[must_use]
     pub fn of(outcome: &Outcome) -> Self {
         let wrong = outcome.wrong.first();
@@ -151,7 +151,7 @@ pub fn moment(wrong: &Wrong) -> Option<Time> {
 }
 
 impl Repro {
-    /// A run, and what it came to.
+    /// Captures a run and its outcome.
     #[must_use]
     pub fn of(setup: &Setup, outcome: &Outcome) -> Self {
         let setup = normal(setup);
@@ -311,8 +311,8 @@ fn by_dialler(links: &[(u32, u32)], nodes: u32) -> Vec<Vec<u32>> {
     dials
 }
 
-/// The setup as its file would have it: links by dialler, and nothing of nodes that are absent. It
-/// plays the same run.
+/// Normalises a setup as its file does: links are ordered by dialler, and absent nodes have no data.
+/// The run is unchanged.
 #[must_use]
 pub fn normal(setup: &Setup) -> Setup {
     let nodes = setup.scenario.topology.nodes;

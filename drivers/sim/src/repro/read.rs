@@ -17,7 +17,7 @@ const KEYS: [&str; 9] = [
 ];
 
 impl Repro {
-    /// Reads what [`Repro`]'s text form says; `name` is the file's, for what is wrong with it.
+    /// Parses the text form of a [`Repro`]. Errors use `name` as the file name.
     ///
     /// # Errors
     /// The first thing that is wrong, with its line and what would be right.

@@ -1,4 +1,4 @@
-//! Scenarios as Rust: the same structs, filled in one expression.
+//! Builds scenarios in Rust.
 
 use super::error::ScenarioError;
 use super::model::{
@@ -69,15 +69,15 @@ setters! {
     warmup(span: Span) scenario.warmup = span;
     /// Faults end here.
     faults_until(span: Span) scenario.faults_until = Some(span);
-    /// After them everything is proven within this time.
+    /// The time allowed for proving all messages after faults end.
     converge_within(span: Span) scenario.converge_within = Some(span);
     /// The cryptography.
     suite(suite: SuiteKind) scenario.suite = suite;
-    /// It fails until this is done.
+    /// Marks the scenario as an expected failure, with the reason.
     xfail(why: &str) scenario.xfail = Some(why.to_owned());
     /// How nodes find each other.
     open(open: Open) open = Some(open);
-    /// How many nodes.
+    /// The number of nodes.
     nodes(nodes: u32) topology.nodes = nodes;
     /// One-way delay.
     latency(latency: Latency) topology.latency = latency;
@@ -100,17 +100,17 @@ macro_rules! adders {
 }
 
 adders! {
-    /// One more kind of node.
+    /// Adds a kind of node.
     profile(Profile) profile;
-    /// One more way to come and go.
+    /// Adds churn.
     churn(Churn) churn;
-    /// One more thing that breaks.
+    /// Adds a fault.
     fault(Fault) fault;
-    /// One more who writes.
+    /// Adds traffic.
     traffic(Traffic) traffic;
-    /// One more who does not play by the rules.
+    /// Adds adversaries.
     adversary(Adversary) adversary;
-    /// One more thing that must hold.
+    /// Adds an assertion.
     assert(Assert) assert;
 }
 
@@ -132,7 +132,7 @@ impl Builder {
         self
     }
 
-    /// Each node writes to a random other one so often an hour.
+    /// Adds traffic from each node to random nodes, at this rate per hour.
     #[must_use]
     pub fn everybody_writes(self, per_hour: f64) -> Self {
         self.traffic(Traffic {
@@ -141,7 +141,7 @@ impl Builder {
         })
     }
 
-    /// So many pairs write to each other in turn, so often an hour.
+    /// Adds pairs that write to each other in turn, at this rate per hour.
     #[must_use]
     pub fn conversations(self, pairs: u32, per_hour: f64) -> Self {
         self.traffic(Traffic {
@@ -150,7 +150,7 @@ impl Builder {
         })
     }
 
-    /// This share of all nodes does not play by the rules, from the start on.
+    /// Makes this share of the nodes adversaries from the start.
     #[must_use]
     pub fn some_are(self, kind: AdversaryKind, fraction: f64) -> Self {
         self.adversary(Adversary {
@@ -184,7 +184,7 @@ impl Builder {
         })
     }
 
-    /// The scenario, if it can be.
+    /// Validates and returns the scenario.
     ///
     /// # Errors
     /// What a file of it would give; the line is the one of [`Scenario::to_toml`].

@@ -1,4 +1,4 @@
-//! Who comes and goes.
+//! Generates the crashes and restarts of `[[churn]]`.
 
 use std::collections::BTreeSet;
 

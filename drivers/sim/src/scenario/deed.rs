@@ -1,5 +1,5 @@
-//! What is done to a run from outside: the external events, all drawn from scenario and seed before
-//! the run begins, so that they can be printed, taken out one by one, and played again.
+//! External events. All are generated before the run starts, so they can be printed, removed one by one
+//! and replayed.
 
 use std::sync::Arc;
 
@@ -9,9 +9,9 @@ use crate::time::{Span, Time};
 /// One external event.
 #[derive(Clone, Debug, PartialEq)]
 pub struct External {
-    /// When.
+    /// When it happens.
     pub at: Time,
-    /// What.
+    /// What happens.
     pub deed: Deed,
 }
 
@@ -23,9 +23,9 @@ pub enum Deed {
     Send {
         /// Names the message in the whole run.
         number: u32,
-        /// Who.
+        /// The sender.
         from: u32,
-        /// To whom.
+        /// The recipient.
         to: u32,
         /// Bytes of payload, at least 16: it begins with a tag.
         len: u32,
@@ -36,14 +36,14 @@ pub enum Deed {
         /// Which entry of `traffic` it belongs to.
         traffic: u16,
     },
-    /// A node is gone at once, without a word.
+    /// A node stops without warning.
     Crash {
-        /// Which.
+        /// The node.
         node: u32,
     },
-    /// A node starts, if it is down; with what its disk holds, or without.
+    /// A node starts if it is down, with or without its stored records.
     Start {
-        /// Which.
+        /// The node.
         node: u32,
         /// Its disk is empty.
         forget: bool,
@@ -59,74 +59,74 @@ pub enum Deed {
     },
     /// A cut is over.
     Mend {
-        /// Which.
+        /// The cut.
         cut: u32,
     },
     /// The path between two nodes carries nothing.
     Break {
-        /// One.
+        /// One node.
         a: u32,
-        /// The other.
+        /// The other node.
         b: u32,
         /// From `b` to `a` packets still pass.
         one_way: bool,
     },
-    /// The path between two nodes is whole again.
+    /// The path between two nodes works again.
     Repair {
-        /// One.
+        /// One node.
         a: u32,
-        /// The other.
+        /// The other node.
         b: u32,
     },
-    /// Two nodes meet: they get a link. Of a contact trace.
+    /// Two nodes of a contact trace meet and get a link.
     Meet {
-        /// One.
+        /// One node.
         a: u32,
-        /// The other.
+        /// The other node.
         b: u32,
     },
     /// Two nodes part: their link is gone.
     Part {
-        /// One.
+        /// One node.
         a: u32,
-        /// The other.
+        /// The other node.
         b: u32,
     },
-    /// Another loss on all links; `None`: the topology's again.
+    /// Overrides the loss on all links. `None` restores the topology's loss.
     Weather(Option<Loss>),
     /// A node's wall clock steps.
     ClockStep {
-        /// Which.
+        /// The node.
         node: u32,
-        /// By so many milliseconds; negative is back.
+        /// The step in milliseconds. A negative step goes backwards.
         by_ms: i64,
     },
-    /// A node stands still: it handles nothing, what comes to it is lost.
+    /// A node is suspended. It handles nothing, and packets to it are lost.
     Suspend {
-        /// Which.
+        /// The node.
         node: u32,
         /// For how long.
         lasts: Span,
     },
-    /// All paths carry packets of at most so many bytes.
+    /// Sets the MTU of all paths, in bytes.
     Mtu(u32),
     /// A node's storage fails (`true`) or works again.
     Disk {
-        /// Which.
+        /// The node.
         node: u32,
         /// It fails.
         fails: bool,
     },
-    /// A durable node's storage is put back from a copy; one that is up ends, and starts with that.
+    /// A durable node's storage is restored from a backup. A running node restarts.
     Restore {
-        /// Which.
+        /// The node.
         node: u32,
         /// How old the copy is.
         age: Span,
     },
     /// A node turns into an adversary, or back (`None`).
     Turn {
-        /// Which.
+        /// The node.
         node: u32,
         /// What it does from now on.
         into: Option<AdversaryKind>,

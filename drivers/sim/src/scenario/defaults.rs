@@ -1,4 +1,4 @@
-//! What a scenario says when it does not say it.
+//! The defaults of a scenario.
 
 use crate::draw::Chance;
 use crate::scenario::model::{
@@ -224,7 +224,7 @@ impl Scenario {
         self.open.or_else(found)
     }
 
-    /// How many nodes, from 0 on, everybody knows the addresses of.
+    /// The number of seed nodes. They are numbered from 0, and every node knows their addresses.
     #[must_use]
     pub const fn seeds(&self) -> u32 {
         if let Shape::Open { seeds } = self.topology.shape {
@@ -234,7 +234,7 @@ impl Scenario {
         }
     }
 
-    /// The kinds of nodes: those given, or the one there is when none is.
+    /// The scenario's profiles, or the default profile if it has none.
     #[must_use]
     pub fn profiles(&self) -> Vec<Profile> {
         if self.profile.is_empty() {

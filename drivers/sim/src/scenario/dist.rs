@@ -6,7 +6,7 @@ use crate::draw::Stream;
 use crate::time::Span;
 
 impl Dist {
-    /// The number below which the share `p` of all are; `p` is in 0..1.
+    /// The quantile `p`, from 0 to 1.
     #[must_use]
     pub fn quantile(&self, p: f64) -> f64 {
         match *self {
@@ -19,7 +19,7 @@ impl Dist {
         }
     }
 
-    /// The mean of all.
+    /// The mean.
     #[must_use]
     pub fn mean(&self) -> f64 {
         match *self {
@@ -30,14 +30,14 @@ impl Dist {
         }
     }
 
-    /// One number.
+    /// Draws a value.
     pub fn sample(&self, stream: &mut Stream) -> f64 {
         // A draw in any case: another distribution shifts no later draw.
         let p = stream.unit();
         self.quantile(p)
     }
 
-    /// One length of time, of a distribution in seconds; negative ones are none.
+    /// Draws a duration from a distribution in seconds. Negative values become zero.
     pub fn sample_span(&self, stream: &mut Stream) -> Span {
         span_of_seconds(self.sample(stream))
     }

@@ -1,4 +1,4 @@
-//! What is wrong with a scenario: one line that names the place and the remedy.
+//! Scenario errors. Each names a file, a line, the problem and a remedy.
 
 /// Why a scenario, or a file it names, cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -10,9 +10,9 @@ pub struct ScenarioError {
     pub line: usize,
     /// What is wrong.
     pub problem: String,
-    /// What would be right.
+    /// How to fix it.
     pub remedy: String,
-    /// Nothing is wrong but that a data file is not there: a test may skip.
+    /// The only problem is a missing data file, so a test may skip the scenario.
     pub absent: bool,
 }
 

@@ -1,6 +1,5 @@
-//! A scenario and a seed become a schedule: what each node is, which links there are, and every
-//! external event. Each generator draws from its own stream, named by kind and place, so that one more
-//! shifts no other.
+//! Expands a scenario and a seed into a schedule of profiles, links and external events. Each generator
+//! has its own random stream, so adding one does not affect the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,7 +17,7 @@ use crate::time::{Span, Time};
 /// The most external events a run may have: memory.
 const MOST: usize = 20_000_000;
 
-/// What a seed makes of a scenario.
+/// The profiles, links and external events generated from the seed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Schedule {
     /// Everything that comes from outside, in order.
@@ -27,7 +26,7 @@ pub struct Schedule {
     pub profiles: Vec<u16>,
     /// The links of the shape, sorted, the lesser end first.
     pub links: Vec<(u32, u32)>,
-    /// Per node: how far into its first turn of being awake and asleep it starts; zero without duty.
+    /// Each node's initial offset in its duty cycle, or zero if it has none.
     pub phases: Vec<Span>,
 }
 
@@ -51,7 +50,7 @@ pub(super) struct Draft<'a> {
     pub(super) calm: Time,
 }
 
-/// Everything that is drawn before a run, from `seed`.
+/// Generates the schedule for `seed`.
 ///
 /// # Errors
 /// A data file cannot be read, or there are too many events.

@@ -1,4 +1,4 @@
-//! What a scenario says in full, and what a seed makes of it.
+//! Prints a scenario with all defaults and the schedule for a seed.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -12,8 +12,8 @@ use super::units::{Unit, show_dist, show_number};
 /// How many of the first and last external events are shown.
 const SHOWN: usize = 10;
 
-/// The scenario with all defaults as TOML, and as comments what `seed` makes of it; every external
-/// event when `all`, else the first and last. What comes out reads as a scenario again.
+/// Prints the scenario as valid TOML with all defaults. Comments describe the schedule for `seed`. They
+/// list only the first and last events unless `all` is set.
 ///
 /// # Errors
 /// A data file it names cannot be read.

@@ -1,4 +1,4 @@
-//! What breaks.
+//! Generates the events of `[[fault]]`.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Data files a scenario names: where they are, and what was read from them, once for all seeds.
+//! Finds and caches the data files that a scenario names.
 
 use std::collections::BTreeMap;
 use std::io::Read;

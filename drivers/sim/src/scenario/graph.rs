@@ -191,7 +191,7 @@ pub(crate) fn parts(nodes: u32, links: &[Link]) -> Vec<u32> {
     (0..nodes).map(|node| root(&mut part, node)).collect()
 }
 
-/// Whether there is a way from each node to each.
+/// Whether the graph is connected.
 #[must_use]
 pub fn is_connected(nodes: u32, links: &[Link]) -> bool {
     parts(nodes, links).iter().all(|part| *part == 0)

@@ -1,4 +1,4 @@
-//! External events as lines, `12.345 s  crash 17`, and back: what a shrunk failure is kept as.
+//! The text form of external events, such as `12.345 s  crash 17`. `.repro` files use it.
 
 use std::fmt;
 use std::str::FromStr;
@@ -13,7 +13,7 @@ use super::units::{read_share, read_span, show_chance, show_span};
 use crate::draw::Chance;
 use crate::time::Time;
 
-/// Why a line is no external event.
+/// Why a line is not a valid external event.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct LineError(pub String);
@@ -137,7 +137,7 @@ impl fmt::Display for External {
     }
 }
 
-/// The external events of a file, one per line; empty lines and those that begin with `#` say nothing.
+/// Parses external events, one per line. Empty lines and `#` comments are ignored.
 ///
 /// # Errors
 /// A line is no external event, or is before the one above it.

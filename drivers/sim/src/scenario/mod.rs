@@ -1,5 +1,4 @@
-//! Scenarios: what is simulated, as a file, as a builder, and as the external events that a seed
-//! makes of it.
+//! Scenarios: the file format, a builder, and their expansion into external events.
 
 mod builder;
 mod churn;

@@ -1,5 +1,4 @@
-//! The names a scenario's assertions may use: what is measured, which situations are noticed, which
-//! invariants are checked.
+//! The metrics, situations and invariants that assertions can name.
 
 /// An enum of names with the words they are written as.
 macro_rules! named {
@@ -13,13 +12,13 @@ macro_rules! named {
             /// All of them, in order.
             pub const ALL: &'static [Self] = &[$(Self::$variant,)+];
 
-            /// As it is written.
+            /// The name as it is written.
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$variant => $word,)+ }
             }
 
-            /// The one of this name.
+            /// Looks up a name.
             #[must_use]
             pub fn from_name(name: &str) -> Option<Self> {
                 Self::ALL.iter().copied().find(|it| it.name() == name)
@@ -37,16 +36,16 @@ macro_rules! named {
 named! {
     /// What is measured.
     Metric {
-        /// Delivered of those sent to a receiver that was up within their life.
+        /// The share delivered, among messages whose recipient was up during their lifetime.
         DeliveryRate = "delivery_rate",
-        /// Taken by their applications of those sent to such a receiver; but for what restored disks no longer
-        /// show, neither the sender's nor the receiver's.
+        /// The share of those messages that applications confirmed. Messages erased by a restore at
+        /// either end do not count.
         TakenRate = "taken_rate",
-        /// Proven to the sender of those sent to such a receiver.
+        /// The share of those messages that was proven to the sender.
         ProvenRate = "proven_rate",
-        /// Delivered but never proven, of those sent.
+        /// The share delivered but never proven.
         UnprovenRate = "unproven_rate",
-        /// Reported as expired of those sent.
+        /// The share reported as expired.
         ExpiredRate = "expired_rate",
         /// Median time from sending to delivery.
         LatencyP50 = "latency_p50",
@@ -60,9 +59,9 @@ named! {
         ProofLatencyP50 = "proof_latency_p50",
         /// Its 99th percentile.
         ProofLatencyP99 = "proof_latency_p99",
-        /// All bytes on links, keeping them included, by bytes of payload delivered, from the warm-up on.
+        /// Bytes on links, including maintenance, per byte of payload delivered after the warm-up.
         Overhead = "overhead",
-        /// The same of datagrams that carry frames, all headers included.
+        /// The same, counting only datagrams that carry frames, with their headers.
         FrameOverhead = "frame_overhead",
         /// Messages an application got twice.
         Duplicates = "duplicates",
@@ -70,36 +69,36 @@ named! {
         RetriesPerMessage = "retries_per_message",
         /// Messages sealed again for a new session.
         Resealed = "resealed",
-        /// Delivered over relays, of those delivered.
+        /// The share of deliveries that used relays.
         RelayedShare = "relayed_share",
-        /// Delivered over a link of both ends, of those delivered.
+        /// The share of deliveries that used a direct link.
         DirectShare = "direct_share",
         /// From the end of faults until everything unexpired is proven.
         ConvergeTime = "converge_time",
         /// Events handled per node and simulated second.
         EventsPerNodeSecond = "events_per_node_second",
-        /// Median of delivery time by the delay of the straight path.
+        /// The median ratio of delivery time to the direct path's delay.
         StretchP50 = "stretch_p50",
         /// 99th percentile of the delivery time beyond what the distance takes: the straight path's round
         /// trip, where that is over 150 ms.
         DetourP99 = "detour_p99",
         /// Links dialled.
         Dials = "dials",
-        /// Of them in vain.
+        /// Failed dials.
         DialFailures = "dial_failures",
-        /// Said to be delivered and were not.
+        /// 1 if a message was falsely reported as delivered, otherwise 0.
         FalseDelivered = "false_delivered",
-        /// Said to be expired and were proven.
+        /// 1 if a proven message was reported as expired, otherwise 0.
         FalseExpired = "false_expired",
-        /// 1 less the copies left after their life by the most there were.
+        /// 1 minus the ratio of copies left after expiry to the peak number of copies.
         PurgeCompleteness = "purge_completeness",
-        /// Gini coefficient of bytes forwarded per node.
+        /// The Gini coefficient of envelopes forwarded per node.
         GiniLoad = "gini_load",
-        /// Median of the time from sending to proof by the straight path's round trip.
+        /// The median time to proof, in round trips of the direct path.
         RoundTripsP50 = "round_trips_p50",
-        /// Delivered without having been sent again, of those sent to a receiver that was up.
+        /// The share delivered without a retry, among messages whose recipient was up.
         FirstTryRate = "first_try_rate",
-        /// In an open network: look-ups of nodes that were there and not known, that found them.
+        /// In an open network: the success rate of lookups for running, unknown nodes.
         LookUpRate = "look_up_rate",
         /// In an open network: bytes per second and node that carry no envelope, links included, from
         /// the warm-up on.
@@ -112,15 +111,13 @@ named! {
         Connected = "connected",
         /// Bytes of payload delivered per second, of messages accepted in the window.
         Goodput = "goodput",
-        /// Delivered of those that one honest node sent another, which was up within their life.
+        /// The delivery rate between honest nodes.
         HonestRate = "honest_rate",
-        /// The same of those whose receiver was up for a minute in all within their life.
+        /// The same, for recipients that were up for at least a minute of the message's lifetime.
         MetRate = "met_rate",
-        /// In an open network: bytes kept for others who are away, per node that is up, the mean over the
-        /// window.
+        /// In an open network: the mean bytes in custody per running node, over the window.
         Kept = "kept",
-        /// What the trend of that comes to: the end of the straight line through the window's figures, by its
-        /// beginning.
+        /// The trend of `kept`: the end of its regression line divided by the start.
         KeptGrowth = "kept_growth",
     }
 }
@@ -186,16 +183,15 @@ impl Metric {
 }
 
 named! {
-    /// What may come up in a run; a set of runs that should have shown it and did not has tested less
-    /// than it says.
+    /// A coverage point. A sweep that never reaches an expected situation tests less than it claims.
     Situation {
         /// A message was delivered over a relay.
         RelayUsed = "relay_used",
-        /// A message took another way than at first.
+        /// A message switched to another route.
         Failover = "failover",
         /// A message was sent again.
         Retry = "retry",
-        /// And a third time.
+        /// A message was sent a third time.
         SecondRetry = "second_retry",
         /// A message was sealed again for a new session.
         Resealed = "resealed",
@@ -217,7 +213,7 @@ named! {
         TableFull = "table_full",
         /// A node came back with its records.
         RestartWithState = "restart_with_state",
-        /// A node came back without.
+        /// A node came back without its records.
         RestartWithoutState = "restart_without_state",
         /// A node went on from an older copy of its records.
         Restored = "restored",
@@ -225,11 +221,11 @@ named! {
         PartitionHealed = "partition_healed",
         /// Two nodes began a session with each other at the same time.
         CrossedHandshakes = "crossed_handshakes",
-        /// A relay said that it knows no way.
+        /// A relay reported that it has no route.
         NoRouteNack = "no_route_nack",
         /// A wall clock stepped.
         ClockStepped = "clock_stepped",
-        /// A node stood still and went on.
+        /// A node was suspended.
         Suspended = "suspended",
         /// A damaged packet was dropped.
         DamagedDropped = "damaged_dropped",
@@ -237,7 +233,7 @@ named! {
         LieRefused = "lie_refused",
         /// A sender learned that a message was read.
         ReadReceipt = "read_receipt",
-        /// A dial came to nothing.
+        /// A dial failed.
         DialFailed = "dial_failed",
         /// A link had a bad spell.
         Burst = "burst",
@@ -257,11 +253,11 @@ named! {
     Invariant {
         /// No application gets a message twice.
         NoDuplicateDelivery = "no_duplicate_delivery",
-        /// Nothing is said to be delivered that was not.
+        /// A message is only reported as delivered if it was.
         NoFalseDelivered = "no_false_delivered",
-        /// Nothing is said to be expired that was proven.
+        /// A proven message is never reported as expired.
         NoFalseExpired = "no_false_expired",
-        /// Nothing is delivered after its life.
+        /// No message is delivered after its expiry.
         Ttl = "ttl",
         /// Nobody but the two ends sees a payload.
         NoPlaintext = "no_plaintext",
@@ -273,11 +269,11 @@ named! {
         DeadlinesComplete = "deadlines_complete",
         /// No node reports a bug of its own.
         NoBug = "no_bug",
-        /// No application is given what nobody sent it.
+        /// Applications only receive messages that were sent to them.
         NothingForged = "nothing_forged",
-        /// Every message is told of its end, delivered or not.
+        /// The sender learns the final state of every message.
         EveryMessageEnds = "every_message_ends",
-        /// No relay holds what it hands on for longer than it may.
+        /// Relays forward or drop envelopes in time.
         RelaysForget = "relays_forget",
         /// After the last fault everything is proven in time: liveness.
         Converges = "converges",

@@ -11,8 +11,8 @@ use super::format::{Item, read};
 use super::model::{Churn, Latency, Pattern, Scenario, Shape};
 use super::valid;
 
-/// Reads a scenario; `name` is its file's path, beside which the files it names are looked for, and
-/// then in the directory `TOM_SIM_DATA`.
+/// Parses and validates a scenario. `name` is its path. Data files are looked for beside it, then in
+/// the directory `TOM_SIM_DATA`.
 ///
 /// # Errors
 /// The first thing that is wrong, with its line; `absent` when it is only that a data file is not

@@ -1,5 +1,4 @@
-//! What is in data files: comma-separated, tab-separated or blank-separated lines; `#` begins a
-//! comment.
+//! Parses data files. Cells are separated by commas, tabs or spaces, and `#` starts a comment.
 
 use super::dist::span_of_seconds;
 use super::error::{Bad, ScenarioError};
@@ -36,9 +35,9 @@ impl Matrix {
 pub struct Contact {
     /// When, since the start of the trace.
     pub at: Span,
-    /// One.
+    /// One node.
     pub a: u32,
-    /// The other.
+    /// The other node.
     pub b: u32,
     /// They meet.
     pub up: bool,
@@ -51,7 +50,7 @@ pub struct Contact {
 pub struct UpDown {
     /// When, since the start of the trace.
     pub at: Span,
-    /// Who.
+    /// The node.
     pub node: u32,
     /// It comes.
     pub up: bool,
@@ -59,14 +58,14 @@ pub struct UpDown {
     pub line: usize,
 }
 
-/// Somebody writes.
+/// A message in a traffic trace.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Write {
     /// When, in seconds since the start of the trace.
     pub at_s: f64,
     /// Who, by the trace's number.
     pub from: u32,
-    /// To whom.
+    /// The recipient.
     pub to: u32,
 }
 

@@ -1,4 +1,4 @@
-//! Who writes to whom.
+//! Generates the messages of `[[traffic]]`.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use super::model::{Pattern, Traffic};
 use crate::draw::Stream;
 use crate::time::Time;
 
-/// A payload begins with a tag of so many bytes.
+/// A payload begins with a tag of this many bytes.
 const LEAST: f64 = 16.0;
 /// The longest payload that is drawn: what a node with the largest tables takes.
 const MOST: f64 = 60_000.0;
@@ -139,7 +139,7 @@ fn two(nodes: u32, stream: &mut Stream) -> (u32, u32) {
     (a, if b >= a { b + 1 } else { b })
 }
 
-/// So many different pairs, the first to write first.
+/// This many different pairs, the first to write first.
 fn different_pairs(nodes: u32, pairs: u32, stream: &mut Stream) -> Vec<(u32, u32)> {
     let all = u64::from(nodes) * u64::from(nodes.saturating_sub(1)) / 2;
     let want = u64::from(pairs).min(all);

@@ -1,5 +1,4 @@
-//! Whether what a scenario says can be: ranges, sums, names that belong together, times within the
-//! run. Each finding names the path of its key.
+//! Validates a scenario's ranges, sums, names and times. Each finding has the path of its key.
 
 mod events;
 

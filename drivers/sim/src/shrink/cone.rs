@@ -1,5 +1,4 @@
-//! Which nodes can have had a part in a failure: its causal cone, walked back through whatever
-//! arrived.
+//! The causal cone of a failure: the nodes whose packets could have contributed to it.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Probes: runs of smaller setups, side by side, each only once.
+//! Tries smaller setups in parallel, by delta debugging (Zeller and Hildebrandt, 2002).
 
 use std::collections::BTreeSet;
 use std::hash::Hasher;

@@ -1,22 +1,9 @@
-//! A failure becomes small: fewer external events, fewer nodes, simpler models, rounder numbers, and
-//! at each step the same failure still.
+//! Shrinks a failure: fewer events, fewer nodes, simpler models and rounder numbers. Each step must
+//! preserve the failure.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod.rs` | the order of things |
-//! | `predicate.rs` | what the same failure is |
-//! | `hunt.rs` | probes side by side, and delta debugging (Zeller and Hildebrandt, 2002) |
-//! | `story.rs` | one certain fault instead of many lucky ones |
-//! | `units.rs` | which external events belong together |
-//! | `cone.rs` | which nodes can have had a part in it |
-//! | `nodes.rs` | nodes and links away |
-//! | `models.rs` | the simplest network |
-//! | `numbers.rs` | round times and sizes |
-//!
-//! A node that is taken away leaves its number behind: it is absent, and all others are who they were.
-//! Every draw of a link hangs on the numbers of its ends, so what is left behaves as before: that is
-//! what makes nodes go by the hundred. Only at the very end all nodes get new numbers from 0 on, and
-//! that is kept if the failure happens to survive it.
+//! A removed node is only marked absent. A link's draws depend on the numbers of its ends, so the other
+//! nodes behave as before, and hundreds can be removed at once. Nodes are renumbered at the very end,
+//! if the failure survives that.
 
 mod cone;
 mod edit;
@@ -49,30 +36,30 @@ const FEW: usize = 16;
 /// How far all of it is repeated while it still helps.
 const ROUNDS: usize = 4;
 
-/// Who is told of a smaller setup and what its run came to.
+/// A callback for a smaller setup and its outcome.
 pub type Better<'a> = dyn Fn(&Setup, &Outcome) + Sync + 'a;
-/// Who is told how far it is.
+/// A callback for progress.
 pub type Watch<'a> = dyn Fn(&Progress) + Sync + 'a;
 
-/// Who knows whether a failing setup fails for another reason than the one that is looked for.
+/// A callback that says whether a setup fails for an unrelated reason.
 pub type Another<'a> = dyn Fn(&Setup) -> bool + Sync + 'a;
 
 /// How to shrink.
 pub struct Options<'a> {
-    /// How long, in real time.
+    /// The time limit, in real time.
     pub budget: Duration,
-    /// Runs at a time. What comes of it is the same for any number, unless the budget ends it.
+    /// The number of parallel runs. It does not affect the result unless time runs out.
     pub jobs: usize,
-    /// What has to come again; `None`: what the setup's own run ends in.
+    /// The failure to preserve. `None` means the setup's own failure.
     pub predicate: Option<Predicate>,
-    /// Says of a smaller setup that fails the same way that it does so for another reason, so that it
-    /// is not taken: as when a program without the bug fails too. Never asked while a probe runs.
+    /// Rejects a setup that fails the same way for another reason, for example even without the bug. It
+    /// is never called while a probe runs.
     pub another: Option<&'a Another<'a>>,
-    /// Somebody wants to stop.
+    /// Set this flag to stop early.
     pub stop: Option<&'a AtomicBool>,
-    /// Told of each probe.
+    /// Called after each probe.
     pub progress: Option<&'a Watch<'a>>,
-    /// Told of each setup that is smaller than all before.
+    /// Called for each new smallest setup.
     pub better: Option<&'a Better<'a>>,
 }
 
@@ -100,12 +87,12 @@ impl std::fmt::Debug for Options<'_> {
     }
 }
 
-/// How far it is.
+/// The progress of shrinking.
 #[derive(Clone, Copy, Debug)]
 pub struct Progress {
     /// What is tried.
     pub stage: &'static str,
-    /// Runs before the ones under way.
+    /// Completed runs.
     pub probes: u64,
     /// External events of the smallest failure so far.
     pub externals: usize,
@@ -115,12 +102,12 @@ pub struct Progress {
     pub seconds: f64,
 }
 
-/// What came of it.
+/// The result of shrinking.
 #[derive(Clone, Debug)]
 pub struct Shrunk {
     /// The smallest setup that fails the same way.
     pub setup: Setup,
-    /// What its run came to.
+    /// The result of the run.
     pub outcome: Outcome,
     /// Its external events.
     pub externals: Vec<External>,
@@ -130,7 +117,7 @@ pub struct Shrunk {
     pub probes: u64,
     /// Real seconds it took.
     pub seconds: f64,
-    /// Nothing more could be taken away; else the budget was over.
+    /// True if nothing more could be removed, false if time ran out.
     pub done: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Nodes and links away.
+//! Removes nodes and links.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Round numbers.
+//! Rounds times and sizes.
 
 use super::hunt::Hunt;
 use super::with_externals;

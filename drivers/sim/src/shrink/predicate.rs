@@ -1,4 +1,4 @@
-//! What has to come again for a smaller run to be the same failure.
+//! Decides whether a smaller run shows the same failure.
 
 use crate::check::Invariant;
 use crate::run::{Outcome, QueueKind, Verdict, run};
@@ -83,7 +83,7 @@ impl Predicate {
         }
     }
 
-    /// Plays a run as this failure has to be looked for.
+    /// Runs a setup in the way needed to detect this failure.
     #[must_use]
     pub fn play(&self, setup: &Setup) -> Outcome {
         let mut outcome = run(setup, QueueKind::Wheel);

@@ -1,6 +1,6 @@
-//! Short stories about one message: a single fault, at the worst moment and for good, or a crowd, may
-//! do for certain what a thousand little things did by chance. A failure that hangs on luck loses it
-//! with whatever is taken away; one that a story tells does not.
+//! Replaces many random faults with one deliberate cause: a permanent fault at the worst moment, or a
+//! burst of messages. A failure that depends on luck disappears when anything is removed. A deliberate
+//! one can be shrunk further.
 
 use super::hunt::Hunt;
 use super::{FEW, Predicate, with_externals};

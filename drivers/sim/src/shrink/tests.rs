@@ -17,7 +17,7 @@ use crate::time::{Span, Time};
 use crate::world::Setup;
 use crate::world::sabotage::Sabotage;
 
-/// Messages, crashes, stand-stills, stepping clocks and weather among so many nodes.
+/// Messages, crashes, stand-stills, stepping clocks and weather among this many nodes.
 fn setup(nodes: u32, seconds: u64, seed: u64) -> Setup {
     let text = format!(
         "[scenario]\nname = \"lively\"\nduration = \"{seconds}s\"\n[topology]\nnodes = {nodes}\n\

@@ -1,4 +1,4 @@
-//! How external events belong together.
+//! Groups related external events.
 
 use std::collections::BTreeMap;
 
@@ -69,8 +69,8 @@ fn fault(deed: &Deed) -> Option<(Fault, bool)> {
     })
 }
 
-/// External events, by their places, of which one makes no sense without the others: a fault and its
-/// end. Every place is in one unit.
+/// Groups the indices of events that belong together, such as a fault and its end. Each index is in one
+/// group.
 #[must_use]
 pub fn units(externals: &[External]) -> Vec<Vec<usize>> {
     let mut units: Vec<Vec<usize>> = Vec::new();
@@ -100,7 +100,7 @@ pub(super) enum Grouping {
     Kind,
     /// By the first node that is named.
     Node,
-    /// By time, in so many spans.
+    /// By time, in this many spans.
     Time(usize),
     /// Each unit for itself.
     Unit,

@@ -40,7 +40,7 @@ pub fn bench() -> Vec<Row> {
     rows(1)
 }
 
-/// The same with so many times fewer operations.
+/// The same with this many times fewer operations.
 pub(super) fn rows(fewer: u64) -> Vec<Row> {
     let kinds = [SuiteKind::Real, SuiteKind::RealMemo, SuiteKind::SimFast];
     let rows = kinds.into_iter().flat_map(|kind| kind.run(Bench { fewer }));

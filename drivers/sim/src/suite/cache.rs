@@ -1,4 +1,4 @@
-//! A table of fixed size that forgets: four places per bucket, the oldest of a bucket goes first.
+//! A fixed-size, four-way cache that evicts the oldest entry of a bucket.
 
 use crate::draw::mix;
 

@@ -18,7 +18,7 @@ use tom_core::identity::{Keys, PublicKey, SharedSecret, Signature, SoftKeys, Wea
 use super::{SimKeys, SimSuite, SuiteKind};
 use crate::draw::mix;
 
-/// The suite for great numbers: the lengths and identities of the real one, and no secrecy.
+/// A fast suite for large runs. It has real lengths and identities, but no secrecy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fast;
 

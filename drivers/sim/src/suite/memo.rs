@@ -1,8 +1,7 @@
-//! The bytes of the real suite at a part of its cost: what one end computed, the other looks up.
+//! The real suite with memoisation: one end looks up what the other computed.
 //!
-//! A simulation holds both ends of every handshake and of every sealed packet. An agreement is
-//! remembered under its two public keys, a packet under all that its opening depends on, a signature
-//! under all that its check does: one beat is checked by hundreds of nodes. Whatever is not found is computed. So a result never depends on what is remembered, only its cost does.
+//! Key agreements, decryptions and signature checks are cached under all their inputs. Hundreds of
+//! nodes verify the same peer record, for example. A miss is computed, so the cache affects only speed.
 
 use std::cell::RefCell;
 use std::hash::Hasher;
@@ -14,7 +13,7 @@ use tom_core::identity::{Keys, PublicKey, SharedSecret, Signature, SoftKeys, Wea
 use super::cache::{Cache, Spread};
 use super::{SimKeys, SimSuite, SuiteKind};
 
-/// The real suite, with a memory of this thread's agreements and sealed packets.
+/// The real suite, with a cache per thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Memo;
 
@@ -121,14 +120,14 @@ impl Spread for Signed {
     }
 }
 
-/// How much of its work a thread was spared since its run began.
+/// This thread's cache statistics since its run began.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MemoUse {
     /// Agreements computed.
     pub agreed: u64,
     /// Agreements looked up.
     pub agreed_before: u64,
-    /// Packets opened.
+    /// Packets decrypted.
     pub opened: u64,
     /// Packets whose plaintext was looked up.
     pub opened_before: u64,
@@ -192,7 +191,7 @@ thread_local! {
 }
 
 impl Memo {
-    /// What this thread was spared since its run began.
+    /// This thread's cache statistics since its run began.
     #[must_use]
     pub fn used() -> MemoUse {
         MEMORY.with_borrow(|memory| MemoUse {

@@ -1,10 +1,8 @@
-//! Three suites for one protocol. [`Real`] is what ships. [`Memo`] gives the same bytes and computes
-//! each agreement and each opening once for both ends. [`Fast`] gives the same lengths and the same
-//! identities and keeps nothing secret: it is for counting, not for trusting.
+//! Three cryptographic suites. [`Real`] is the production suite. [`Memo`] gives the same bytes but
+//! shares work between both ends. [`Fast`] keeps lengths and identities but has no secrecy.
 //!
-//! Where no decision of the core depends on a ciphertext, an id or a hash, a run takes the same
-//! course under all three; `tests/suites_agree.rs` compares. One thing does: what
-//! a damaged length makes of sealed bytes.
+//! A run takes the same course under all three, as `tests/suites_agree.rs` checks. The one exception is
+//! a corrupted length that makes the core parse sealed bytes.
 
 #[cfg(unix)]
 mod bench;
@@ -24,7 +22,7 @@ pub use memo::{Memo, MemoUse};
 
 pub use crate::scenario::model::SuiteKind;
 
-/// The suite that ships.
+/// The production suite.
 pub type Real = Tom1;
 
 /// A suite that simulated nodes can run.

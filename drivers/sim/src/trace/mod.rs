@@ -1,4 +1,4 @@
-//! What happened in a run, kept to be looked at: a bounded ring of facts.
+//! A bounded ring buffer of what happened in a run.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -11,11 +11,11 @@ use crate::time::Time;
 /// One thing that happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// When.
+    /// When it happens.
     pub at: Time,
-    /// Where.
+    /// The node.
     pub node: u32,
-    /// What.
+    /// What happens.
     pub fact: Fact,
 }
 
@@ -86,7 +86,7 @@ pub enum Fact {
         /// It started.
         up: bool,
     },
-    /// A node stands still or sleeps.
+    /// A node is suspended or sleeps.
     Still {
         /// Until then.
         until: Time,
@@ -112,14 +112,14 @@ pub struct Seen {
     pub attempt: u8,
 }
 
-/// What entries that made room have left behind: as much as there are nodes and links.
+/// The state that evicted entries left behind. Its size is bounded by the number of nodes and links.
 #[derive(Clone, Debug, Default)]
 pub struct Before {
     /// Nodes that were up.
     pub up: BTreeSet<u32>,
     /// Ends of links that were up: whose, and to whom; with how many there were.
     pub links: BTreeMap<(u32, u32), u32>,
-    /// Nodes that stood still, and until when.
+    /// Suspended nodes, and when they resume.
     pub still: BTreeMap<u32, Time>,
     /// The external event that came last.
     pub deed: Option<u32>,
@@ -163,7 +163,7 @@ impl Before {
 pub struct Trace {
     entries: VecDeque<Entry>,
     most: usize,
-    /// Entries that made room for later ones.
+    /// The number of evicted entries.
     pub dropped: u64,
     /// What was so when the oldest entry happened.
     before: Before,
@@ -172,7 +172,7 @@ pub struct Trace {
 }
 
 impl Trace {
-    /// A trace of at most so many entries; the oldest go.
+    /// Creates a trace with this capacity. It evicts the oldest entries.
     #[must_use]
     pub const fn new(most: usize) -> Self {
         Self {
@@ -201,7 +201,7 @@ impl Trace {
         self.entries.iter()
     }
 
-    /// What was so before the first of them.
+    /// The state before the first entry.
     #[must_use]
     pub const fn before(&self) -> &Before {
         &self.before

@@ -1,5 +1,5 @@
-//! When a failure was decided: from moments further and further before it, the run goes on with other
-//! draws. Where the failure stops coming, its cause lies.
+//! Finds when a failure became inevitable. The run is continued with other seeds from ever earlier
+//! moments. The cause lies where the failure stops recurring.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -14,7 +14,7 @@ use crate::suite::SimSuite;
 use crate::time::{Span, Time};
 use crate::world::{Item, Setup, World};
 
-/// What came of other draws from one moment on.
+/// The result of continuing from one moment with other seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Blame {
     /// How long before the failure.
@@ -115,8 +115,7 @@ fn fails<C: SimSuite, Q: Queue<Item>>(
     predicate.holds(&outcome)
 }
 
-/// The two neighbours between which the failure stops being certain by the most: the cause lies
-/// between their moments.
+/// The adjacent moments between which the failure rate drops most. The cause lies between them.
 #[must_use]
 pub fn knee(rows: &[Blame]) -> Option<(Blame, Blame)> {
     rows.windows(2)

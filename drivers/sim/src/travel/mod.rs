@@ -1,8 +1,8 @@
-//! To any moment of a run and back.
+//! Time travel within a run.
 //!
-//! A [`Traveller`] keeps whole worlds: the first one, and up to [`MOST`] more, close together near where
-//! it is and further and further apart behind. To go back it takes the nearest of them and plays on
-//! from there. Every world is a function of setup and moment, so the way taken makes no difference.
+//! A [`Traveller`] keeps the initial world and up to [`MOST`] snapshots, densest near the current
+//! moment. To go back, it replays from the nearest one. The result depends only on the setup and the
+//! moment.
 
 mod blame;
 mod show;
@@ -20,10 +20,10 @@ pub use show::{describe, show_message, show_node};
 /// The most worlds that are kept beside the first.
 pub const MOST: usize = 16;
 
-/// The run is cut into so many parts, of which worlds are kept at the seams.
+/// The run is cut into this many parts, of which worlds are kept at the seams.
 const PARTS: u64 = 128;
 
-/// A run that can be gone through in both directions.
+/// A run that can move forwards and backwards in time.
 pub struct Traveller<C: SimSuite, Q = Wheel<Item>> {
     first: World<C, Q>,
     /// Worlds before the present one, in the order of time.
@@ -34,7 +34,7 @@ pub struct Traveller<C: SimSuite, Q = Wheel<Item>> {
 }
 
 impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
-    /// At the first moment of a run.
+    /// Starts at the beginning of a run.
     ///
     /// # Errors
     /// The scenario names a latency file and there is no table.
@@ -97,7 +97,7 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
         &self.here
     }
 
-    /// Goes back by so much.
+    /// Goes back by this duration.
     pub fn back(&mut self, by: Span) -> &World<C, Q> {
         self.go(Time(self.now().0.saturating_sub(by.0)))
     }

@@ -1,4 +1,4 @@
-//! What a world looks like at one moment, in lines.
+//! Describes nodes, messages and events as text.
 
 use std::fmt::Write as _;
 
@@ -12,7 +12,7 @@ use crate::time::Time;
 use crate::trace::seen_in;
 use crate::world::{EndState, Item, Member, What, World};
 
-/// Everything about one node that helps to see why it does what it does.
+/// Describes a node's state for debugging.
 #[must_use]
 pub fn show_node<C: SimSuite + Clone, Q: Queue<Item>>(world: &World<C, Q>, node: u32) -> String {
     let mut out = String::new();
@@ -140,7 +140,7 @@ fn counters(out: &mut String, stats: &tom_core::stats::Stats) {
     let _ = writeln!(out, "  counters  {}", some.join(", "));
 }
 
-/// What is true of a message, and what its sender knows of its way.
+/// Describes a message and the path that its sender knows.
 #[must_use]
 pub fn show_message<C: SimSuite + Clone, Q: Queue<Item>>(
     world: &World<C, Q>,

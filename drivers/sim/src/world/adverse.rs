@@ -1,4 +1,4 @@
-//! What passes through an adversary's hands on its way in and out.
+//! Passes an adversary's traffic through its filter.
 
 use super::item::Flight;
 use super::member::EndState;

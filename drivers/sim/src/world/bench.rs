@@ -1,4 +1,4 @@
-//! How fast whole nodes run, and what they take: each figure of a run whose result was checked.
+//! Benchmarks the speed and memory of full nodes. Each run's result is checked.
 
 use std::fmt;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ const RELAYS: u32 = 32;
 pub struct RunRow {
     /// The cryptography.
     pub suite: SuiteKind,
-    /// Nodes.
+    /// The number of nodes.
     pub nodes: u32,
     /// Inputs handled in the measured part.
     pub events: u64,
@@ -28,18 +28,18 @@ pub struct RunRow {
     pub checked: f64,
     /// The same without looking at every envelope.
     pub bare: f64,
-    /// Simulated seconds per second of processor time, without.
+    /// Simulated seconds per CPU second, without checks.
     pub speed: f64,
     /// Inputs per node and simulated second.
     pub pace: f64,
 }
 
-/// What idle nodes take.
+/// The resource use of idle nodes.
 #[derive(Clone, Debug)]
 pub struct IdleRow {
     /// Their tables.
     pub size: Size,
-    /// How many.
+    /// The number of nodes.
     pub nodes: u32,
     /// Resident memory per node, in bytes, where the system tells.
     pub bytes: Option<u64>,
@@ -198,7 +198,7 @@ pub fn runs(quick: bool) -> Result<Vec<RunRow>, Wrong> {
     Ok(rows)
 }
 
-/// Nodes with four links each and nothing to say, after ten minutes.
+/// Measures idle nodes with four links each, after ten minutes.
 ///
 /// # Errors
 /// The run came to something else than it must.

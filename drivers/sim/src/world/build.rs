@@ -1,4 +1,4 @@
-//! A scenario and a seed become a world.
+//! Builds a world from a scenario and a seed.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,25 +31,25 @@ use crate::trace::Trace;
 /// How long the windows are by which two runs are compared.
 const WINDOW: Span = Span::from_secs(10);
 
-/// What a world is made of.
+/// Everything needed to build a world.
 #[derive(Clone, Debug)]
 pub struct Setup {
     /// What is simulated.
     pub scenario: Arc<Scenario>,
-    /// What a seed makes of it.
+    /// The profiles, links and external events generated from the seed.
     pub schedule: Arc<Schedule>,
     /// The seed.
     pub seed: u64,
     /// The latency file's content, where one is named.
     pub table: Arc<Table>,
-    /// Keep so many facts.
+    /// The capacity of the trace, if one is kept.
     pub trace: Option<usize>,
     /// Record this node's tape.
     pub record: Option<u32>,
-    /// Look at every envelope; off, a run is a measure of speed and nothing else.
+    /// Whether to check every envelope. Turn this off only for benchmarks.
     pub checked: bool,
-    /// Nodes that never start, sorted: what a shrunk failure can do without. All others keep their
-    /// numbers, and so everything that is drawn for them.
+    /// Nodes that never start, sorted. Shrinking uses this so that other nodes keep their numbers and
+    /// draws.
     pub absent: Arc<[u32]>,
     /// A fault of the world itself, for tests of what finds faults.
     #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The external events: what the schedule does to the world.
+//! Applies external events to the world.
 
 use std::sync::Arc;
 
@@ -226,7 +226,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// A node stands still: it hears nothing and does nothing until the time is over.
+    /// A node is suspended: it hears nothing and does nothing until the time is over.
     pub(super) fn suspend(&mut self, node: u32, lasts: Span) {
         let now = self.now;
         let Some(member) = self.members.get_mut(node as usize) else {

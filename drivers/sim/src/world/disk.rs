@@ -1,4 +1,4 @@
-//! What durable nodes keep: records become durable, and go, in the order they were put out.
+//! The disks of durable nodes. Writes and deletions take effect in order.
 
 use std::collections::{BTreeMap, VecDeque};
 

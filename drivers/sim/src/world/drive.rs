@@ -1,4 +1,4 @@
-//! What every driver does: inputs go in, outputs are done, and the node is woken when it asked to be.
+//! The driver loop: feeds inputs, carries out outputs and wakes nodes at their deadlines.
 
 use tom_core::input::{Command, Input, LinkEvent, LinkId, SendResult};
 use tom_core::output::{Delivery, DeliveryId, Event, Output, Ticket, Transmit, Verdict};

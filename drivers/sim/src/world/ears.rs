@@ -1,4 +1,4 @@
-//! Who hears what is said to everybody, when, and over how many nodes.
+//! Tracks who receives each broadcast, when, and over how many hops.
 
 use tom_core::identity::PublicKey;
 use tom_core::input::{Command, Input};
@@ -15,7 +15,7 @@ pub struct Said {
     /// What was said: the number of the broadcast, so that no two are the same.
     payload: [u8; 8],
     at: Time,
-    /// How many nodes were up when it was said, the speaker left out.
+    /// The number of other nodes that were up when it was sent.
     pub others: u32,
     /// By node: how many nodes handed it on, the speaker counted; 0 where it was not heard.
     hops: Vec<u16>,
@@ -23,7 +23,7 @@ pub struct Said {
     pub heard: u32,
     /// The way of the last one that heard it.
     pub last_hop: u16,
-    /// How long it took to whoever heard it last.
+    /// The time until the last node received it.
     pub took: Span,
 }
 

@@ -55,7 +55,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         true
     }
 
-    /// When a node has room for a packet of so many bytes: now, later, or nobody knows yet.
+    /// When a node has room for a packet of this many bytes: now, later, or nobody knows yet.
     pub(super) fn room_at(&mut self, node: u32, wire: u32) -> Time {
         match self.radio_room_at(node) {
             Some(at) => at,

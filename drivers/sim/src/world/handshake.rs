@@ -1,6 +1,5 @@
-//! The handshake that makes a link, flight by flight, and what becomes of one that nobody answers.
-//! The dialler's end and the answerer's come up a round trip and a half apart, as in QUIC and in the
-//! Noise link.
+//! Link handshakes and their timeouts. The two ends come up one and a half round trips apart, as in
+//! QUIC and the Noise link.
 
 use tom_core::input::{Input, LinkEvent};
 

@@ -1,4 +1,4 @@
-//! What can be due.
+//! The items in the event queue.
 
 use crate::engine::payload::Handle;
 use crate::net::disorder::Damage;
@@ -6,9 +6,9 @@ use crate::net::disorder::Damage;
 /// Something due at one node.
 #[derive(Clone, Copy, Debug)]
 pub struct Item {
-    /// Where.
+    /// The node.
     pub target: u32,
-    /// What.
+    /// What happens.
     pub what: What,
 }
 

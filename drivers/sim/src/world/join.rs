@@ -1,8 +1,8 @@
-//! How a node of an open network comes to its first link, and to one again when all are gone: it
-//! dials one of the seeds, then somebody it knew in its last life, and so on in turn, each after a pause
-//! that doubles and however long the others take. With the first link this stops; then it visits the other
-//! seeds one by one, since those who came over them may not have heard of it. Whom it has links to otherwise
-//! is the core's own affair.
+//! Bootstrapping in the open network.
+//!
+//! A node without links dials seed nodes and previously known peers in turn, with exponential backoff
+//! and without waiting for earlier dials. After its first link it visits the other seed nodes, whose
+//! neighbours may not know it yet. The core manages all other links.
 
 use super::{By, Item, What, World};
 use crate::draw::{Purpose, draw};

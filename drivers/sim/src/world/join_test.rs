@@ -12,7 +12,7 @@ use crate::world::{Item, Setup, Stop, World};
 
 type Open = World<Fast, Wheel<Item>>;
 
-/// So many nodes and two seeds; those of `gone` crash after a minute, and `back` of them come back
+/// This many nodes and two seeds; those of `gone` crash after a minute, and `back` of them come back
 /// after another one.
 fn world(nodes: u32, gone: &[u32], back: bool) -> Open {
     let scenario = Scenario::builder("open")

@@ -1,4 +1,4 @@
-//! What the checks look at from time to time, and what a run comes to.
+//! Periodic checks, and the totals at the end of a run.
 
 use tom_core::error::TableName;
 use tom_core::input::Input;
@@ -12,7 +12,7 @@ use crate::scenario::graph;
 use crate::suite::SimSuite;
 use crate::time::Time;
 
-/// Each node's tables are looked at once in so many checks.
+/// Each node's tables are looked at once in this many checks.
 const ROUND: u32 = 32;
 /// Seconds between two looks at what is kept for others.
 const KEPT_EVERY: u64 = 60;
@@ -145,7 +145,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         (of_all(near), of_all(largest))
     }
 
-    /// What the run comes to. To be asked at its end.
+    /// The totals of the run. Call this at its end.
     #[must_use]
     pub fn figures(&mut self) -> Figures {
         let mut figures = Figures {

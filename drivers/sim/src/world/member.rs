@@ -39,7 +39,7 @@ pub struct Member<C: SimSuite> {
     pub(crate) packets: u64,
     /// When the core's deadline is due; [`Time::NEVER`] without one.
     pub(crate) wake_at: Time,
-    /// It stands still until then; [`Time::ZERO`] when it does not.
+    /// It is suspended until then; [`Time::ZERO`] when it does not.
     pub(crate) still_until: Time,
     /// Since when it has stood still.
     pub(crate) stood_since: Time,
@@ -153,7 +153,7 @@ impl<C: SimSuite> Member<C> {
         self.core.as_deref()
     }
 
-    /// What has got into the node, if anything has.
+    /// The node's adversary, if it is one.
     #[must_use]
     pub fn adversary(&self) -> Option<&Adversary> {
         self.adversary.as_deref()

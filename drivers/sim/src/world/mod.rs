@@ -1,34 +1,7 @@
-//! The world: nodes of the core that ships, the links between them, and what is done to them.
+//! The simulated world: real nodes, their links and the event loop.
 //!
-//! Each file has one subject:
-//!
-//! | file | subject |
-//! |---|---|
-//! | `mod.rs` | the loop: one event at a time, in the order of their keys |
-//! | `item.rs` | what can be due |
-//! | `build.rs` | a scenario and a seed become a world |
-//! | `member.rs` | one node and what its driver knows |
-//! | `drive.rs` | inputs go in, outputs are done: what every driver does |
-//! | `links.rs` | what a link costs, and how its ends come up and go |
-//! | `handshake.rs` | the handshake that makes one |
-//! | `silence.rs` | how an end notices that it hears nothing any more |
-//! | `redial.rs` | who dials whom, again and again |
-//! | `join.rs` | the first link of a node of an open network |
-//! | `nat.rs` | addresses, and the NATs between them |
-//! | `flight.rs` | bytes on their way |
-//! | `radio.rs` | links over a shared radio channel |
-//! | `adverse.rs` | bytes that pass through an adversary's hands |
-//! | `deeds.rs` | the external events |
-//! | `probe.rs` | look-ups whose end is known |
-//! | `ears.rs` | who hears what is said to everybody |
-//! | `look.rs` | what the checks look at from time to time, and what a run comes to |
-//! | `disk.rs` | what durable nodes keep |
-//! | `recorder.rs` | a node's tape, and its playing on a plain core |
-//! | `bench.rs` | how fast whole nodes run, and what they take |
-//! | `size.rs` | named capacities |
-//!
-//! What happens is a function of scenario, seed and schedule. An *event* is one input handled by a
-//! node; what the world does for itself (timers of links, checks) is not counted.
+//! A run depends only on its scenario, seed and schedule. An *event* is one input handled by a node.
+//! The world's own work, such as link timers and checks, is not counted.
 
 mod adverse;
 pub mod bench;
@@ -127,7 +100,7 @@ pub struct World<C: SimSuite, Q> {
     pub(crate) trace: Option<Trace>,
     /// Records one node, where that is asked for.
     pub(crate) recorder: Option<recorder::Recorder>,
-    /// Look-ups under way, the oldest first.
+    /// Lookups under way, the oldest first.
     probes: Vec<probe::Probe>,
     /// What was said to everybody.
     said: Vec<Said>,
@@ -190,7 +163,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.trace.as_ref()
     }
 
-    /// The trace of a world that is done with.
+    /// Consumes the world and returns its trace.
     #[must_use]
     pub fn into_trace(self) -> Option<Trace> {
         self.trace

@@ -1,5 +1,5 @@
-//! Look-ups whose end is known: now and then a node of an open network looks up one that is there and
-//! that it does not know, and has found it if it knows it when the look-up is over.
+//! Test lookups. Now and then a node looks up a running node that it does not know. The lookup succeeds
+//! if it knows that node afterwards.
 
 use tom_core::input::{Command, Input};
 use tom_core::output::Verdict;
@@ -12,14 +12,14 @@ use crate::time::{Span, Time};
 
 /// Both ends have been up for so long: the beat of one that has just come is nowhere yet.
 const SETTLED: Span = Span::from_secs(20);
-/// A look-up ends after 10 s at the latest.
+/// A lookup ends after 10 s at the latest.
 const OVER: Span = Span::from_secs(11);
-/// Each node does it about once in so many seconds: often enough to count, too seldom to cost much.
+/// Each node does it about once in this many seconds: often enough to count, too seldom to cost much.
 const EVERY: u64 = 1_200;
 /// How often two such nodes are drawn before there are none.
 const TRIES: u32 = 20;
 
-/// One look-up under way.
+/// One lookup under way.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Probe {
     since: Time,
@@ -83,7 +83,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         core.is_some_and(|core| core.peers().iter().any(|peer| peer.key == key))
     }
 
-    /// Counts a look-up of one that was there all the time.
+    /// Counts a lookup of one that was there all the time.
     fn conclude_probe(&mut self, probe: Probe) {
         let ran = |node| self.checks.truth.ran(node, probe.since);
         if ran(probe.from) && ran(probe.to) {

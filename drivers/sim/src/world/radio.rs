@@ -58,7 +58,7 @@ struct Sender {
     /// Its next moment is due already.
     busy: bool,
     on_air: Option<AirSlot>,
-    /// Counts its attempts to send: what they draw hangs on it.
+    /// Counts its attempts to send: what they draw depends on it.
     attempts: u64,
 }
 
@@ -78,7 +78,7 @@ struct Going {
 }
 
 impl Waves {
-    /// The radios of so many nodes, if that is what carries links.
+    /// The radios of this many nodes, if that is what carries links.
     pub(super) fn new(transport: Transport, seed: u64, nodes: u32) -> Option<Box<Self>> {
         let made = || {
             Box::new(Self {

@@ -1,5 +1,5 @@
-//! A node's tape: everything that was done to its core, in order, and a hash of all it put out. Played
-//! on a plain core without any simulator it must give the same.
+//! Records a node's inputs and hashes its outputs. A core outside the simulator must give the same
+//! outputs.
 
 use std::hash::Hasher;
 
@@ -24,7 +24,7 @@ pub enum Done {
 /// The tape of one life of a node.
 #[derive(Clone, Debug)]
 pub struct Recorder {
-    /// Whose.
+    /// The node.
     pub node: u32,
     /// How the core was built: its settings, its seed, when.
     pub born: Option<(Config, [u8; 32], Instant)>,
@@ -87,7 +87,7 @@ impl Recorder {
         self.outputs.total()
     }
 
-    /// Plays the tape on a plain core: the count and the hash of what it puts out.
+    /// Replays the tape on a plain core and returns the count and hash of its outputs.
     ///
     /// # Errors
     /// Nothing was recorded, or no core can be built of it.

@@ -1,4 +1,4 @@
-//! Who dials whom: the peers a node keeps a link to, again and again, and nodes that meet and part.
+//! Redials the configured peers of a node, and links nodes that meet in a contact trace.
 
 use super::{By, Item, What, World};
 use crate::draw::{Purpose, draw};

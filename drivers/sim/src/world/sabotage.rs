@@ -1,5 +1,5 @@
-//! A fault of the world itself, for tests of what finds faults: a coincidence of external events after
-//! which one message is handed out twice.
+//! A deliberate fault for testing the checks and the shrinker. A certain combination of events delivers
+//! one message twice.
 
 use crate::scenario::Deed;
 use crate::time::{Span, Time};
@@ -9,7 +9,7 @@ use crate::time::{Span, Time};
 pub(crate) struct Sabotage {
     /// Who crashes.
     pub(crate) crash: u32,
-    /// Who stands still soon after.
+    /// Who is suspended soon after.
     pub(crate) still: u32,
     /// How soon.
     pub(crate) within: Span,

@@ -1,6 +1,5 @@
-//! How an end notices that it hears nothing any more. That a link still carries is not simulated packet
-//! by packet: an end looks whether it can still hear the other one when something has happened that
-//! could have cut it off.
+//! Detects dead links. Keep-alives are not simulated one by one. Instead, an end checks its link after
+//! anything that could have cut it.
 
 use super::member::EndState;
 use super::{By, Item, What, World};

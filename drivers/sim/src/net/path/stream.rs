@@ -1,4 +1,4 @@
-//! Messages that go as a QUIC stream: in several packets, each sent again until it is there.
+//! QUIC streams: a message is split into packets, and lost ones are retransmitted.
 
 use crate::draw::{Purpose, draw, mix};
 use crate::net::cost::{self, IDLE_TIMEOUT};
@@ -13,8 +13,8 @@ use super::{Arrival, Flight, Path};
 const ACK_DELAY: Span = Span::from_millis(25);
 
 impl Path {
-    /// A message of so many bytes leaves now as a stream: it arrives whole, late by as many attempts
-    /// as its unluckiest packet needs, or not at all when the link would have gone down before.
+    /// Sends a message on a stream. It arrives whole once its slowest packet does, unless the link
+    /// times out first.
     ///
     /// The n-th attempt of a packet follows after 1.5 round trips and 25 ms, then twice that, and so
     /// on. Windows, acknowledgements and the order of streams among each other are left out.

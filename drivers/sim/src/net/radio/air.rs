@@ -1,4 +1,4 @@
-//! The shared channel: who hears whom, what destroys what.
+//! The shared radio channel: range and collisions.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +9,10 @@ use crate::time::{Span, Time};
 
 use super::{Budget, LONGEST, PREAMBLE, airtime, symbol};
 
-/// Packets remembered per cell at most; while there are so many, nobody else sends.
+/// Packets remembered per cell at most; while there are this many, nobody else sends.
 pub const CELL: usize = 1_024;
 
-/// What all cells are like.
+/// The parameters shared by all cells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ground {
     /// The side of a cell's square, in metres, at most 10^6; nodes stand evenly in it.
@@ -37,13 +37,13 @@ impl Default for Ground {
 /// A packet on the air.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AirSlot {
-    /// Where.
+    /// The cell.
     pub cell: u32,
-    /// Who sends.
+    /// The sender.
     pub node: u32,
-    /// From when.
+    /// The start time.
     pub from: Time,
-    /// Until when: it is received, or not, at this moment.
+    /// The end time, at which reception is decided.
     pub until: Time,
     /// From here on it must not be disturbed: the last five symbols of the preamble are enough to
     /// lock onto it (Bor et al., MSWiM 2016, section 4).
@@ -84,7 +84,7 @@ impl Air {
         }
     }
 
-    /// Sends so many bytes from now on, if the channel sounds free and the node may.
+    /// Starts a transmission, if the channel seems free and the duty cycle allows it.
     ///
     /// Calls are in the order of time. `sequence` is the node's own counting, for its draws.
     pub fn transmit(

@@ -8,7 +8,7 @@ use crate::scenario::defaults;
 use crate::scenario::format::values;
 use crate::time::Span;
 
-/// Who comes and goes.
+/// How nodes go offline and return.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Churn {
@@ -24,49 +24,48 @@ pub enum Churn {
             with = "values::dist_s"
         )]
         down_s: Dist,
-        /// Which nodes take part.
+        /// The share of all nodes that is affected.
         #[serde(default = "defaults::per_mille::<1000>")]
         share: Chance,
         /// Its state is gone when it comes back.
         #[serde(default)]
         forget: bool,
     },
-    /// Each is away for the same hours of every day, and each for others: the network is the same on
-    /// every day but the first.
+    /// Each node is offline at its own fixed hours, so every day after the first is the same.
     Daily {
         /// How long it is away.
         #[serde(default = "defaults::hours::<8>")]
         away: Span,
-        /// Which nodes take part.
+        /// The share of all nodes that is affected.
         #[serde(default = "defaults::per_mille::<1000>")]
         share: Chance,
     },
-    /// Many at once.
+    /// Many nodes crash at once.
     Mass {
-        /// When.
+        /// When it happens.
         #[serde(default)]
         at: Span,
-        /// How many of all.
+        /// The share of all nodes that is affected.
         #[serde(default)]
         fraction: Chance,
-        /// Which.
+        /// How the nodes are chosen.
         #[serde(default)]
         pick: Pick,
         /// When they come back; `None`: never.
         back_after: Option<Span>,
-        /// Their state is gone then.
+        /// They return without their state.
         #[serde(default)]
         forget: bool,
     },
-    /// Nodes that start late: this share of all, all within a span.
+    /// Many nodes join late, within a short time.
     FlashCrowd {
         /// When the first comes.
         #[serde(default)]
         at: Span,
-        /// Over how long.
+        /// The time over which they join.
         #[serde(default = "defaults::secs::<10>")]
         within: Span,
-        /// How many of all.
+        /// The share of all nodes that is affected.
         #[serde(default)]
         fraction: Chance,
     },
@@ -77,7 +76,7 @@ pub enum Churn {
     },
 }
 
-/// Which nodes.
+/// How the nodes are chosen.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Pick {
     /// At random.
@@ -85,13 +84,13 @@ pub enum Pick {
     Uniform,
     /// Those with the most links first.
     ByDegree,
-    /// All of a class, then at random among them.
+    /// At random among the nodes of a class.
     Class(String),
-    /// These.
+    /// The listed nodes.
     Nodes(Vec<u32>),
 }
 
-/// What breaks.
+/// A failure of the network, of clocks or of storage.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Fault {
@@ -113,7 +112,7 @@ pub enum Fault {
         #[serde(default)]
         one_way: bool,
     },
-    /// Links go and come back at random.
+    /// Links fail and recover at random.
     Links {
         /// When it begins.
         #[serde(default)]
@@ -121,7 +120,7 @@ pub enum Fault {
         /// How long it goes on.
         #[serde(default = "defaults::secs::<60>")]
         lasts: Span,
-        /// Links that go per simulated minute, over all.
+        /// Link failures per simulated minute, in the whole network.
         #[serde(default = "defaults::real::<1>")]
         per_minute: f64,
         /// How long one is gone, in seconds.
@@ -131,7 +130,7 @@ pub enum Fault {
         #[serde(default)]
         one_way: bool,
     },
-    /// Another loss for a while, on all links.
+    /// All links have a different loss for a while.
     Weather {
         /// When it begins.
         #[serde(default)]
@@ -145,22 +144,22 @@ pub enum Fault {
     },
     /// Wall clocks step.
     ClockStep {
-        /// When.
+        /// When it happens.
         #[serde(default)]
         at: Span,
-        /// How many of all nodes.
+        /// The share of all nodes that is affected.
         #[serde(default)]
         fraction: Chance,
-        /// By how much, in milliseconds; negative is back.
+        /// The step in milliseconds. A negative step goes backwards.
         #[serde(rename = "by", default = "defaults::zero", with = "values::dist_ms")]
         by_ms: Dist,
     },
-    /// Nodes stand still, links and all, and go on.
+    /// Nodes and their links are suspended and later resume.
     Suspend {
-        /// When.
+        /// When it happens.
         #[serde(default)]
         at: Span,
-        /// How many of all nodes.
+        /// The share of all nodes that is affected.
         #[serde(default)]
         fraction: Chance,
         /// How long, in seconds.
@@ -173,7 +172,7 @@ pub enum Fault {
     },
     /// Paths carry smaller packets from now on.
     Mtu {
-        /// When.
+        /// When it happens.
         #[serde(default)]
         at: Span,
         /// The largest packet, in bytes.
@@ -188,11 +187,11 @@ pub enum Fault {
         /// How long it lasts.
         #[serde(default = "defaults::secs::<60>")]
         lasts: Span,
-        /// How many of all nodes.
+        /// The share of all nodes that is affected.
         #[serde(default)]
         fraction: Chance,
     },
-    /// Storage of durable nodes is put back from an older copy, and they go on from that.
+    /// Durable nodes continue from an older backup of their storage.
     Restored {
         /// When it is put back.
         #[serde(default)]
@@ -200,9 +199,9 @@ pub enum Fault {
         /// How old the copy is then; one from before the run is empty.
         #[serde(default = "defaults::secs::<60>")]
         age: Span,
-        /// Again and again after this long, others each time, until faults are over; `None`: once.
+        /// Repeats at this interval, with newly chosen nodes, until faults end. `None` means once.
         every: Option<Span>,
-        /// How many of all nodes each time.
+        /// The share of all nodes that is affected each time.
         #[serde(default)]
         fraction: Chance,
     },
@@ -214,10 +213,10 @@ pub enum Fault {
 pub struct Traffic {
     /// Its name in metrics.
     pub class: String,
-    /// Which pairs, how often.
+    /// The senders, recipients and rate.
     #[serde(rename = "kind")]
     pub pattern: Pattern,
-    /// From when on.
+    /// The start time.
     pub from: Span,
     /// Until when; `None`: to the end of the run.
     pub until: Option<Span>,
@@ -247,11 +246,11 @@ pub enum Priority {
     Bulk,
 }
 
-/// Which pairs write, how often.
+/// The senders, recipients and rate.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Pattern {
-    /// Each node writes to a random other one so often on average.
+    /// Each node writes to random nodes.
     Uniform {
         /// Messages per node and hour.
         #[serde(default = "defaults::real::<6>")]
@@ -266,25 +265,25 @@ pub enum Pattern {
         #[serde(default = "defaults::real::<60>")]
         per_hour: f64,
     },
-    /// Each node has so many friends, the same in every entry, and writes to one of them so often on average.
+    /// Each node writes to its friends, which are the same in every traffic entry.
     Friends {
-        /// How many, and each is one's friend in turn.
+        /// Friends per node. Friendship is mutual.
         #[serde(default = "defaults::int::<5>")]
         each: u32,
         /// Messages per node and hour.
         #[serde(default = "defaults::real::<60>")]
         per_hour: f64,
     },
-    /// One node to all others, so often.
+    /// One node writes to all others.
     Broadcast {
-        /// Who.
+        /// The sender.
         #[serde(default)]
         source: u32,
         /// Broadcasts per hour.
         #[serde(default = "defaults::real::<6>")]
         per_hour: f64,
     },
-    /// Listed: when, from, to.
+    /// Explicit messages: time, sender and recipient.
     #[serde(with = "values::list")]
     List(Vec<(Span, u32, u32)>),
     /// A trace of `seconds,from,to` per line, times divided by `speedup`, ids folded onto the nodes.
@@ -297,17 +296,17 @@ pub enum Pattern {
     },
 }
 
-/// Who does not play by the rules: the same core, its inputs and outputs interfered with.
+/// Misbehaving nodes: the normal core, with its inputs and outputs tampered with.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Adversary {
     /// What it does.
     pub kind: AdversaryKind,
-    /// How many of all nodes.
+    /// The share of all nodes that is affected.
     pub fraction: Chance,
-    /// Which.
+    /// How the nodes are chosen.
     pub pick: Pick,
-    /// From when on.
+    /// The start time.
     pub from: Span,
     /// Until when; `None`: to the end of the run, or of the safety phase.
     pub until: Option<Span>,
@@ -319,20 +318,20 @@ pub struct Adversary {
 #[derive(strum::IntoStaticStr, strum::VariantNames)]
 #[strum(serialize_all = "kebab-case")]
 pub enum AdversaryKind {
-    /// Takes envelopes for others, says TAKEN, hands nothing on.
+    /// Accepts envelopes, answers TAKEN and forwards nothing.
     BlackHole,
-    /// Hands on late.
+    /// Forwards after this delay.
     #[serde(with = "values::delay")]
     Delay(Span),
-    /// Sends what it saw again, so often per packet.
+    /// Replays each packet with this probability.
     #[serde(with = "values::per_packet")]
     Replay(Chance),
-    /// Sends well-formed rubbish to each neighbour, so many packets a second.
+    /// Sends each neighbour this many meaningless packets per second.
     #[serde(with = "values::spam")]
     Spam(u32),
-    /// Damages what it hands on, with this chance.
+    /// Corrupts forwarded envelopes with this probability.
     #[serde(with = "values::per_packet")]
     Corrupt(Chance),
-    /// Claims: PASSED without handing on, REACH! for everybody, false ACKs and NACKs.
+    /// Sends false PASSED, REACH!, ACK and NACK messages.
     Lie,
 }

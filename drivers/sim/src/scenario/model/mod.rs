@@ -19,9 +19,9 @@ pub use profile::{Nat, Profile, Radio, Size};
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
-    /// What it is called, how long it lasts, how it is judged.
+    /// The name, duration and phases of a scenario.
     pub scenario: Head,
-    /// How many nodes, joined how, over what.
+    /// The size, shape and link properties of the network.
     pub topology: Topology,
     /// How nodes take part in an open network; `None`: they know only the links of the shape, unless
     /// that is `open`.
@@ -29,16 +29,16 @@ pub struct Scenario {
     /// The kinds of nodes, drawn by their shares; one `sim-full` profile when empty.
     #[serde(default)]
     pub profile: Vec<Profile>,
-    /// Who comes and goes.
+    /// How nodes go offline and return.
     #[serde(default)]
     pub churn: Vec<Churn>,
-    /// What breaks.
+    /// The faults to inject.
     #[serde(default)]
     pub fault: Vec<Fault>,
     /// Who writes to whom.
     #[serde(default)]
     pub traffic: Vec<Traffic>,
-    /// Who does not play by the rules.
+    /// Misbehaving nodes: the normal core, with its inputs and outputs tampered with.
     #[serde(default)]
     pub adversary: Vec<Adversary>,
     /// What must hold.
@@ -46,7 +46,7 @@ pub struct Scenario {
     pub assert: Vec<Assert>,
 }
 
-/// The frame of a scenario.
+/// The name, duration and phases of a scenario.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Head {
@@ -79,9 +79,9 @@ pub struct Head {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SuiteKind {
-    /// The suite that ships.
+    /// The production suite.
     Real,
-    /// The same bytes, each agreement and each opening computed once for both ends.
+    /// The same bytes, but both ends share each key agreement and decryption.
     RealMemo,
     /// Same lengths and real identities; tags of SipHash, no secrecy.
     #[default]
@@ -91,9 +91,9 @@ pub enum SuiteKind {
 /// A distribution; the unit is the field's.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Dist {
-    /// Always this.
+    /// A fixed value.
     Constant(f64),
-    /// Evenly between the two.
+    /// Lower and upper bound.
     Uniform(f64, f64),
     /// Mean and standard deviation.
     Normal(f64, f64),
@@ -123,7 +123,7 @@ pub enum Assert {
         window: Option<(Span, Span)>,
         /// How it is compared.
         op: Op,
-        /// With what: a ratio, a number, or seconds.
+        /// The threshold: a ratio, a number or seconds.
         value: f64,
     },
 }

@@ -8,11 +8,11 @@ use crate::scenario::defaults;
 use crate::scenario::format::values;
 use crate::time::Span;
 
-/// How many nodes, joined how, over what.
+/// The size, shape and link properties of the network.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Topology {
-    /// How many nodes.
+    /// The number of nodes.
     pub nodes: u32,
     /// Which of them keep a link.
     pub shape: Shape,
@@ -51,13 +51,13 @@ pub struct Topology {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Open {
-    /// Neighbours each wants.
+    /// The number of neighbours that a node aims for.
     pub wanted: u32,
-    /// Neighbours each takes.
+    /// The most neighbours that a node accepts.
     pub most: u32,
-    /// Others each remembers.
+    /// The number of peer records that a node stores.
     pub peers: u32,
-    /// Half the life of what a node says of itself.
+    /// Half the lifetime of a peer record.
     pub epoch: Span,
 }
 
@@ -71,7 +71,7 @@ pub enum Shape {
     Line,
     /// A line whose ends meet.
     Ring,
-    /// Everybody to node 0.
+    /// Every node is linked to node 0.
     Star,
     /// A tree in which every node has this many children.
     Tree {
@@ -85,7 +85,7 @@ pub enum Shape {
         #[serde(default = "defaults::int::<10>")]
         width: u32,
     },
-    /// Everybody to everybody.
+    /// Every node is linked to every other.
     Complete,
     /// A random graph in which every node has this many links.
     Regular {
@@ -108,10 +108,10 @@ pub enum Shape {
     /// Listed pairs.
     #[serde(with = "values::pairs")]
     Pairs(Vec<(u32, u32)>),
-    /// None is wired: a node without a link dials one of the seeds, or somebody it knew in an earlier
-    /// life. All else is the open network's.
+    /// No fixed links. A node without links dials a seed node or a peer it knew before. The open
+    /// network does the rest.
     Open {
-        /// How many nodes, from 0 on, everybody knows the addresses of.
+        /// The number of seed nodes. They are numbered from 0, and every node knows their addresses.
         #[serde(default = "defaults::int::<3>")]
         seeds: u32,
     },
@@ -122,7 +122,7 @@ pub enum Shape {
     },
 }
 
-/// What carries links: decides what a dial costs, what becomes of lost and damaged packets.
+/// The transport. It decides the cost of a dial and the handling of lost and damaged packets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Transport {
@@ -131,7 +131,7 @@ pub enum Transport {
     Quic,
     /// The Noise link over UDP: datagrams only.
     Noise,
-    /// A cable nobody else can hold: no handshake, nothing authenticates, damage arrives.
+    /// A private cable without handshake or authentication. Damaged packets are delivered.
     Cable,
     /// A shared radio channel per cell.
     Radio,
@@ -176,7 +176,7 @@ pub enum Latency {
 pub enum Jitter {
     /// None.
     None,
-    /// Up to this much more, evenly.
+    /// Adds a uniform delay up to this bound.
     #[serde(with = "values::uniform_jitter")]
     Uniform(Span),
     /// The delay times a lognormal factor of median 1.
@@ -194,8 +194,7 @@ pub enum Loss {
     /// Each packet with this chance.
     #[serde(with = "values::bernoulli")]
     Bernoulli(Chance),
-    /// Gilbert and Elliott's two spells, as functions of time: good ones and bad ones of
-    /// exponential length, with a chance of loss in each.
+    /// The Gilbert-Elliott model: good and bad spells of exponential length, each with its own loss.
     Burst {
         /// Loss in a good spell.
         #[serde(default = "defaults::per_mille::<1>")]
@@ -222,12 +221,12 @@ pub struct Bandwidth {
     /// Bits per second from the network; 0 is unlimited.
     #[serde(with = "values::speed")]
     pub down: u64,
-    /// Bytes that wait for it at most; more are lost (down) or block the link (up).
+    /// The queue size in bytes. A full downlink drops packets, and a full uplink blocks.
     #[serde(with = "values::bytes")]
     pub queue: u32,
 }
 
-/// What a node's clocks are like.
+/// The errors of a node's clocks.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ClockModel {

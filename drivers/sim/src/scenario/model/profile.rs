@@ -21,20 +21,20 @@ pub struct Profile {
     pub size: Size,
     /// It forwards for others.
     pub relays: bool,
-    /// What it says that it can do for others in an open network: 0 nothing, 4 a server.
+    /// The service level it announces in the open network, from 0 (none) to 4 (server).
     pub service: u32,
     /// It keeps records and has them after a restart.
     pub durable: bool,
-    /// What stands between it and the network.
+    /// Its NAT.
     pub nat: Nat,
-    /// It is awake for the first span of each second span, at a phase of its own.
+    /// The time awake and the period. Each node has its own phase.
     #[serde(with = "values::duty")]
     pub duty: Option<(Span, Span)>,
     /// Its access link, if not the topology's.
     pub bandwidth: Option<Bandwidth>,
     /// Its clocks, if not the topology's.
     pub clock: Option<ClockModel>,
-    /// Its application takes a message after this long, in milliseconds.
+    /// The time its application needs to confirm a message, in milliseconds.
     #[serde(rename = "takes_after", with = "values::dist_ms")]
     pub takes_after_ms: Dist,
     /// The chance that its application says that a message was read.
@@ -65,11 +65,11 @@ pub enum Size {
     Starved,
 }
 
-/// What stands between a node and the network (RFC 4787's mapping and filtering).
+/// A kind of NAT, by its mapping and filtering (RFC 4787).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Nat {
-    /// Nothing.
+    /// No NAT.
     #[default]
     None,
     /// One outer port for all destinations; anybody may answer.
@@ -80,7 +80,7 @@ pub enum Nat {
     PortRestricted,
     /// An outer port per destination; only it may answer.
     Symmetric,
-    /// A port-restricted one at home behind a symmetric one of the provider.
+    /// A port-restricted home NAT behind the provider's symmetric NAT.
     Cgnat,
     /// No UDP at all.
     Blocked,

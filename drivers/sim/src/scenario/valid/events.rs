@@ -1,4 +1,4 @@
-//! Whether what comes from outside, and what must hold, can be in this run.
+//! Validates churn, faults, traffic and assertions.
 
 use super::{Check, dist, ensure, in_range};
 use crate::scenario::churn::DAY;
