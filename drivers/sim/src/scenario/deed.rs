@@ -117,13 +117,6 @@ pub enum Deed {
         /// It fails.
         fails: bool,
     },
-    /// A durable node's storage is restored from a backup. A running node restarts.
-    Restore {
-        /// The node.
-        node: u32,
-        /// How old the copy is.
-        age: Span,
-    },
     /// A node turns into an adversary, or back (`None`).
     Turn {
         /// The node.
@@ -133,4 +126,11 @@ pub enum Deed {
     },
     /// The safety phase is over: every fault is mended, every node is started.
     Calm,
+    /// A durable node's storage is restored from a backup. A running node restarts.
+    Restore {
+        /// The node.
+        node: u32,
+        /// How old the copy is.
+        age: Span,
+    },
 }

@@ -38,9 +38,6 @@ named! {
     Metric {
         /// The share delivered, among messages whose recipient was up during their lifetime.
         DeliveryRate = "delivery_rate",
-        /// The share of those messages that applications confirmed. Messages erased by a restore at
-        /// either end do not count.
-        TakenRate = "taken_rate",
         /// The share of those messages that was proven to the sender.
         ProvenRate = "proven_rate",
         /// The share delivered but never proven.
@@ -119,6 +116,9 @@ named! {
         Kept = "kept",
         /// The trend of `kept`: the end of its regression line divided by the start.
         KeptGrowth = "kept_growth",
+        /// Like `delivery_rate`, but counts confirmed messages. Messages erased by a restore at
+        /// either end do not count.
+        TakenRate = "taken_rate",
     }
 }
 
@@ -215,8 +215,6 @@ named! {
         RestartWithState = "restart_with_state",
         /// A node came back without its records.
         RestartWithoutState = "restart_without_state",
-        /// A node went on from an older copy of its records.
-        Restored = "restored",
         /// A partition ended and a message crossed it.
         PartitionHealed = "partition_healed",
         /// Two nodes began a session with each other at the same time.
@@ -245,6 +243,8 @@ named! {
         DutyLimit = "duty_limit",
         /// A packet overtook another.
         PacketReordered = "packet_reordered",
+        /// A node went on from an older copy of its records.
+        Restored = "restored",
     }
 }
 
