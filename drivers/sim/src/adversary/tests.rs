@@ -1,6 +1,6 @@
 //! What adversaries remember is bounded, and what they make is what they mean.
 
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::identity::Handle;
 use tom_core::wire::{
     Body, Class, Commit, Envelope, Flags, Frame, Frames, Head, Kind, MAX_HOPS, Sid,
@@ -153,7 +153,7 @@ fn rubbish_is_of_all_kinds_and_mostly_well_formed() {
             if let Frame::Envelope { bytes, .. } = frame
                 && let Err(reason) = Envelope::parse(bytes)
             {
-                assert_ne!(reason, Drop::BadDst, "made so on purpose by nobody");
+                assert_ne!(reason, DropReason::BadDst, "made so on purpose by nobody");
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Checks the bytes that go into a node and the outputs that come out.
 
-use tom_core::output::Output;
+use tom_core::api::Output;
 use tom_core::wire::MessageId;
 
 use super::{Checks, Invariant, Own, Situation, wire};
@@ -62,6 +62,7 @@ impl Checks {
             | Output::Heard { .. }
             | Output::Notify(_)
             | Output::Forget(_) => None,
+            _ => None,
         }
     }
 

@@ -1,5 +1,7 @@
 //! Computes the metrics of a run and evaluates assertions about them.
 
+use tom_core::api::MessageState;
+
 use super::truth::Told;
 use super::{Checks, Metric, Upkeep};
 use crate::report::mean;
@@ -157,7 +159,7 @@ impl Checks {
             Metric::TakenRate => of(|told| told.taken),
             Metric::ProvenRate => of(|told| told.proven.is_some()),
             Metric::UnprovenRate => of(|told| told.delivered.is_some() && told.proven.is_none()),
-            Metric::ExpiredRate => of(|told| told.state == tom_core::output::State::Expired),
+            Metric::ExpiredRate => of(|told| MessageState::Expired == told.state.into()),
             Metric::LatencyP50 => rank(0.5, latency),
             Metric::LatencyP99 => rank(0.99, latency),
             Metric::LatencyP999 => rank(0.999, latency),

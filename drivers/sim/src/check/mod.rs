@@ -15,8 +15,8 @@ mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tom_core::error::{Drop, Refusal};
-use tom_core::output::{Delivery, DeliveryId, Event, State, Verdict};
+use tom_core::api::{DeliveryId, Event, Incoming, MessageState, Verdict};
+use tom_core::error::{DropReason, Refusal};
 use tom_core::wire::{Handle, MessageId, Reference};
 
 use crate::time::{Span, Time};
@@ -192,7 +192,7 @@ impl Checks {
         node: u32,
         starts: u16,
         now: Time,
-        delivery: &Delivery<'_>,
+        delivery: &Incoming<'_>,
         from: Option<u32>,
         direct: bool,
     ) -> Option<u32> {
@@ -258,11 +258,16 @@ impl Checks {
         }
     }
 
-    fn state(&mut self, node: u32, now: Time, id: MessageId, state: State) {
+    fn state(&mut self, node: u32, now: Time, id: MessageId, state: MessageState) {
         match state {
-            State::Read => self.tally.saw(Situation::ReadReceipt, now),
-            State::Expired => self.tally.saw(Situation::Expired, now),
-            State::Pending | State::Sent | State::Relayed | State::Passed | State::Delivered => {}
+            MessageState::Read => self.tally.saw(Situation::ReadReceipt, now),
+            MessageState::Expired => self.tally.saw(Situation::Expired, now),
+            MessageState::Pending
+            | MessageState::Sent
+            | MessageState::Relayed
+            | MessageState::Passed
+            | MessageState::Delivered => {}
+            _ => {}
         }
         if let Err((invariant, what, number)) = self.truth.state(node, now, id, state) {
             self.violate_about(invariant, now, node, what, number);
@@ -291,7 +296,7 @@ impl Checks {
 
     /// The number of drops with this reason.
     #[must_use]
-    pub fn drops(&self, reason: Drop) -> u64 {
+    pub fn drops(&self, reason: DropReason) -> u64 {
         self.tally.drops(reason)
     }
 

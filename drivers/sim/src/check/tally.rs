@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::stats::Stats;
 
 use super::{OnLinks, Situation, Spent, Upkeep};
@@ -85,11 +85,11 @@ impl Tally {
 
     /// The number of drops with this reason.
     #[must_use]
-    pub fn drops(&self, reason: Drop) -> u64 {
+    pub fn drops(&self, reason: DropReason) -> u64 {
         self.drops.get(&reason.code()).copied().unwrap_or(0)
     }
 
-    pub(crate) fn dropped(&mut self, reason: Drop, now: Time) {
+    pub(crate) fn dropped(&mut self, reason: DropReason, now: Time) {
         *self.drops.entry(reason.code()).or_default() += 1;
         if let Some(situation) = situation(reason) {
             self.saw(situation, now);
@@ -134,21 +134,23 @@ impl Tally {
 
 /// What a reason to drop shows.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is non-exhaustive")]
-fn situation(reason: Drop) -> Option<Situation> {
+fn situation(reason: DropReason) -> Option<Situation> {
     match reason {
-        Drop::Duplicate | Drop::AlreadyOpened | Drop::AlreadyDelivered | Drop::Replay => {
-            Some(Situation::DuplicateDropped)
-        }
-        Drop::Backpressure => Some(Situation::BackPressure),
-        Drop::ForwardFull | Drop::InboxFull | Drop::OpenedFull | Drop::ContactsFull => {
-            Some(Situation::TableFull)
-        }
-        Drop::NoRoute => Some(Situation::NoRouteNack),
-        Drop::BadProof
-        | Drop::BadNack
-        | Drop::WrongLink
-        | Drop::ReceiptUnknown
-        | Drop::AckUnknown => Some(Situation::LieRefused),
+        DropReason::Duplicate
+        | DropReason::AlreadyOpened
+        | DropReason::AlreadyDelivered
+        | DropReason::Replay => Some(Situation::DuplicateDropped),
+        DropReason::Backpressure => Some(Situation::BackPressure),
+        DropReason::ForwardFull
+        | DropReason::InboxFull
+        | DropReason::OpenedFull
+        | DropReason::ContactsFull => Some(Situation::TableFull),
+        DropReason::NoRoute => Some(Situation::NoRouteNack),
+        DropReason::BadProof
+        | DropReason::BadNack
+        | DropReason::WrongLink
+        | DropReason::ReceiptUnknown
+        | DropReason::AckUnknown => Some(Situation::LieRefused),
         _ => None,
     }
 }

@@ -1,10 +1,11 @@
 //! The ground truth about every message, and what nodes reported about it.
+#![expect(deprecated, reason = "released with a field of type `State`")]
 
 mod restarts;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tom_core::output::{DeliveryId, State};
+use tom_core::api::{DeliveryId, MessageState};
 use tom_core::wire::{MessageId, Reference};
 
 use super::{END_TOLD_WITHIN, Invariant};
@@ -30,7 +31,7 @@ pub struct Told {
     /// When it expires.
     pub ends: Time,
     /// What its sender was told last.
-    pub state: State,
+    pub state: tom_core::output::State,
     /// When the recipient's application got it first.
     pub delivered: Option<Time>,
     /// It arrived over a direct link.
@@ -85,7 +86,7 @@ impl Told {
             traffic: 0,
             accepted: Time::ZERO,
             ends: Time::NEVER,
-            state: State::Pending,
+            state: tom_core::output::State::Pending,
             delivered: None,
             direct: false,
             left: false,
@@ -318,7 +319,7 @@ impl Truth {
         node: u32,
         now: Time,
         id: MessageId,
-        state: State,
+        state: MessageState,
     ) -> Result<(), (Invariant, String, Option<u32>)> {
         let Some(number) = self.by_reference(node, id.reference()) else {
             // The core's own, such as a handshake's.
@@ -327,9 +328,9 @@ impl Truth {
         let Some(told) = self.get_mut(number) else {
             return Ok(());
         };
-        told.state = state;
+        told.state = state.into();
         match state {
-            State::Delivered | State::Read => {
+            MessageState::Delivered | MessageState::Read => {
                 let first = told.proven.is_none();
                 told.proven.get_or_insert(now);
                 let safe = told.safe.is_some();
@@ -339,7 +340,7 @@ impl Truth {
                     return Err((Invariant::NoFalseDelivered, what, Some(number)));
                 }
             }
-            State::Expired => {
+            MessageState::Expired => {
                 // A crash right after a proof takes it back, unless the record's end was durable; then the
                 // message does not end again.
                 let proven = told.proof_came;
@@ -350,7 +351,11 @@ impl Truth {
                     return Err((Invariant::NoFalseExpired, what, Some(number)));
                 }
             }
-            State::Pending | State::Sent | State::Relayed | State::Passed => {}
+            MessageState::Pending
+            | MessageState::Sent
+            | MessageState::Relayed
+            | MessageState::Passed => {}
+            _ => {}
         }
         Ok(())
     }

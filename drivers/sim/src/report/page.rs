@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
-use tom_core::output::State;
+use tom_core::api::MessageState;
 use tom_core::wire::Reference;
 
 use super::film::Film;
@@ -76,7 +76,7 @@ struct Data<'a> {
 #[derive(Serialize)]
 struct Words {
     frames: [&'static str; 13],
-    states: [&'static str; 7],
+    states: Vec<&'static str>,
     fates: [&'static str; 4],
     lost: Vec<&'static str>,
     drops: Vec<String>,
@@ -180,10 +180,10 @@ impl<'a> Data<'a> {
             frames,
             words: Words {
                 frames: words::FRAMES,
-                states: State::ALL.map(State::name),
+                states: MessageState::ALL.iter().map(|it| it.name()).collect(),
                 fates: words::FATES,
                 lost: Why::ALL.iter().map(|why| why.name()).collect(),
-                drops: tom_core::error::Drop::ALL
+                drops: tom_core::error::DropReason::ALL
                     .iter()
                     .map(|reason| words::reason(*reason))
                     .collect(),
@@ -265,7 +265,7 @@ fn messages(film: &Film, mut mentioned: BTreeSet<u32>) -> Messages {
         messages.class.push(told.traffic);
         messages.at.push(micros(told.accepted));
         messages.ends.push(micros(told.ends.min(film.end)));
-        messages.state.push(words::state(told.state));
+        messages.state.push(words::state(told.state.into()));
         messages.fate.push(words::fate(told.fate(film.end)));
         messages.delivered.push(moment(told.delivered));
         messages.proven.push(moment(told.proven));
@@ -340,9 +340,11 @@ fn coded(fact: &Fact) -> (u8, u32, u32, u32, &[Seen]) {
         Fact::Sent { number, to, .. } => (2, *number, *to, 0, &[]),
         Fact::Resealed { number, .. } => (3, *number, 0, 0, &[]),
         Fact::Delivered { number, over } => (4, *number, *over, 0, &[]),
-        Fact::Told { number, state } => (5, *number, u32::from(words::state(*state)), 0, &[]),
+        Fact::Told { number, state } => {
+            (5, *number, u32::from(words::state((*state).into())), 0, &[])
+        }
         Fact::Dropped(reason) => {
-            let all = tom_core::error::Drop::ALL;
+            let all = tom_core::error::DropReason::ALL;
             let place = all.iter().position(|known| known == reason);
             (6, place.unwrap_or_default() as u32, 0, 0, &[])
         }

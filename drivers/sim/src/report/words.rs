@@ -1,7 +1,7 @@
 //! External events, reasons and frames in words.
 
-use tom_core::error::Drop;
-use tom_core::output::State;
+use tom_core::api::MessageState;
+use tom_core::error::DropReason;
 
 use crate::check::Fate;
 use crate::scenario::Deed;
@@ -31,9 +31,12 @@ pub(super) const fn frame(seen: &Seen) -> u8 {
     }
 }
 
-/// The place in [`State::ALL`] of a state.
-pub(super) const fn state(state: State) -> u8 {
-    state as u8
+/// The place in [`MessageState::ALL`] of a state.
+pub(super) fn state(state: MessageState) -> u8 {
+    MessageState::ALL
+        .iter()
+        .take_while(|it| **it != state)
+        .count() as u8
 }
 
 /// The place in [`FATES`] of a fate.
@@ -47,9 +50,9 @@ pub(super) const fn fate(fate: Fate) -> u8 {
 }
 
 /// `NoRoute` as `no route`.
-pub(super) fn reason(reason: Drop) -> String {
+pub(super) fn reason(reason: DropReason) -> String {
     let mut words = String::new();
-    for c in format!("{reason:?}").chars() {
+    for c in reason.name().chars() {
         if c.is_ascii_uppercase() && !words.is_empty() {
             words.push(' ');
         }

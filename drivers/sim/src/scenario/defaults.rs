@@ -128,7 +128,7 @@ impl Default for Topology {
 
 impl Default for Open {
     fn default() -> Self {
-        let core = tom_core::config::Open::default();
+        let core = tom_core::config::NetworkSettings::default();
         Self {
             wanted: core.wanted.into(),
             most: core.most.into(),

@@ -1,9 +1,9 @@
 //! A bounded ring buffer of what happened in a run.
+#![expect(deprecated, reason = "released with a field of type `State`")]
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use tom_core::error::Drop;
-use tom_core::output::State;
+use tom_core::error::DropReason;
 use tom_core::wire::{Body, Envelope, Frame, Frames, Reference, message_id};
 
 use crate::time::Time;
@@ -61,10 +61,10 @@ pub enum Fact {
         /// Its number.
         number: u32,
         /// The state.
-        state: State,
+        state: tom_core::output::State,
     },
     /// A node did not use what it was given just before, at the same moment.
-    Dropped(Drop),
+    Dropped(DropReason),
     /// A packet did not arrive. Kept at its sender: when it left, or when it came to nothing.
     Lost {
         /// To whom it was going.

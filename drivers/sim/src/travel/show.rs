@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use tom_core::error::Drop;
+use tom_core::error::DropReason;
 use tom_core::wire::{FrameType, Handle};
 
 use crate::engine::{Key, Queue};
@@ -55,7 +55,7 @@ pub fn show_node<C: SimSuite + Clone, Q: Queue<Item>>(world: &World<C, Q>, node:
     }
     links(&mut out, member, now);
     if let Some(core) = member.core() {
-        let _ = match core.deadline() {
+        let _ = match core.next_deadline() {
             Some(deadline) => writeln!(
                 out,
                 "  deadline  {} ms on its clock, for {:?}",
@@ -65,8 +65,8 @@ pub fn show_node<C: SimSuite + Clone, Q: Queue<Item>>(world: &World<C, Q>, node:
             None => writeln!(out, "  deadline  none"),
         };
         let _ = writeln!(out, "  tables    entries, most so far, capacity");
-        for table in core.tables() {
-            let name = format!("{:?}", table.table);
+        for table in core.table_usage() {
+            let name = table.table.name();
             let (len, most, capacity) = (table.len, table.high_water, table.capacity);
             let _ = writeln!(out, "    {name:<16} {len:>6} {most:>6} {capacity:>6}");
         }
@@ -101,7 +101,7 @@ fn links<C: SimSuite>(out: &mut String, member: &Member<C>, now: Time) {
 
 /// What the core did not use, by reason.
 fn drops(out: &mut String, stats: &tom_core::stats::Stats) {
-    let counted = Drop::ALL
+    let counted = DropReason::ALL
         .iter()
         .map(|reason| (reason, stats.drops(*reason)));
     let list: Vec<String> = counted
@@ -179,7 +179,7 @@ fn show_path<C: SimSuite + Clone, Q: Queue<Item>>(
     let core = world.members().get(told.from as usize);
     let report = core
         .and_then(|member| member.core().cloned())
-        .and_then(|mut core| core.path(told.id));
+        .and_then(|mut core| core.message_path(told.id));
     let Some(report) = report else {
         return out + "    its sender has forgotten its way\n";
     };
@@ -203,7 +203,7 @@ fn show_path<C: SimSuite + Clone, Q: Queue<Item>>(
             |at| format!("at {} ms on its clock", at.as_millis())
         ),
     );
-    for attempt in &report.attempts {
+    for attempt in report.attempts() {
         let after = |what: &str, span: Option<tom_core::time::Span>| match span {
             Some(span) => format!(", {what} after {} ms", span.as_millis()),
             None => format!(", not {what}"),
@@ -222,8 +222,8 @@ fn show_path<C: SimSuite + Clone, Q: Queue<Item>>(
             after("passed", attempt.passed),
         );
     }
-    if !report.backups.is_empty() {
-        let backups: Vec<String> = report.backups.iter().map(who).collect();
+    if !report.backups().is_empty() {
+        let backups: Vec<String> = report.backups().iter().map(who).collect();
         let _ = writeln!(out, "    could go to {}", backups.join(", "));
     }
     out

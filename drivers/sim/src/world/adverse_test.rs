@@ -101,7 +101,7 @@ fn play(kind: AdversaryKind, seed: u64) -> (Did, Small) {
     (adversary.expect("an adversary").did, world)
 }
 
-fn dropped(checks: &Checks, reasons: &[tom_core::error::Drop]) -> u64 {
+fn dropped(checks: &Checks, reasons: &[tom_core::error::DropReason]) -> u64 {
     reasons.iter().map(|reason| checks.drops(*reason)).sum()
 }
 
@@ -127,8 +127,12 @@ fn what_is_sent_again_is_dropped() {
     for seed in 0..4 {
         let (did, world) = play(AdversaryKind::Replay(Chance::ALWAYS), seed);
         assert!(did.replayed > 50, "{did:?}");
-        use tom_core::error::Drop;
-        let reasons = [Drop::Duplicate, Drop::Replay, Drop::AlreadyOpened];
+        use tom_core::error::DropReason;
+        let reasons = [
+            DropReason::Duplicate,
+            DropReason::Replay,
+            DropReason::AlreadyOpened,
+        ];
         assert!(dropped(world.checks(), &reasons) > 0);
     }
 }
@@ -154,8 +158,12 @@ fn lies_are_not_believed() {
     for seed in 0..4 {
         let (did, world) = play(AdversaryKind::Lie, seed);
         assert!(did.lies > 50 && did.swallowed > 0, "{did:?}");
-        use tom_core::error::Drop;
-        let reasons = [Drop::BadProof, Drop::BadNack, Drop::NackUnknown];
+        use tom_core::error::DropReason;
+        let reasons = [
+            DropReason::BadProof,
+            DropReason::BadNack,
+            DropReason::NackUnknown,
+        ];
         assert!(dropped(world.checks(), &reasons) > 0);
     }
 }

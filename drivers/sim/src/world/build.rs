@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tom_core::Node;
+use tom_core::api::{Command, Input};
 use tom_core::entropy::Seed;
-use tom_core::input::{Command, Input};
 use tom_core::storage::Heap;
 
 use super::member::{Member, PhoneBook};
@@ -206,14 +206,14 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let Some(profile) = self.profiles.get(usize::from(member.profile)) else {
             return;
         };
-        let config = size::config(profile, self.scenario.open());
+        let config = size::settings(profile, self.scenario.open());
         member.starts += 1;
         let again = member.starts > 1;
         let mut entropy = [0; 32];
         Stream::new(self.seed, &format!("node {node} start {}", member.starts)).fill(&mut entropy);
         let local = member.local(now);
-        let storage = Heap::lazy(size::limits(profile.size));
-        let core = Node::with_suite(
+        let storage = Heap::on_demand(size::limits(profile.size).into());
+        let core = Node::build(
             storage,
             member.keys.clone(),
             config,
@@ -230,7 +230,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         if let Some(recorder) = self.recorder.as_mut().filter(|r| r.node == node) {
             // A tape is of one life: the last one.
             *recorder = Recorder::new(node);
-            recorder.born = Some((config, entropy, local));
+            recorder.born = Some((config.into(), entropy, local));
         }
         member.wake_at = Time::NEVER;
         member.still_until = Time::ZERO;
@@ -250,7 +250,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.note(node, crate::trace::Fact::Life { up: true });
         self.tell_time(node);
         for (key, version, bytes) in records {
-            let record = tom_core::output::Record {
+            let record = tom_core::api::Record {
                 key,
                 version,
                 bytes: &bytes,

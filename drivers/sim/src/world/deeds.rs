@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use tom_core::input::{Command, Input, LinkEvent, LinkId, Send};
-use tom_core::output::Verdict;
+use tom_core::api::{Command, Input, LinkEvent, LinkId, Outgoing, Verdict};
 use tom_core::time as core_time;
 use tom_core::wire::Class;
 
@@ -109,13 +108,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let mut payload = vec![0; (len as usize).max(PAYLOAD_LEAST)];
         self.checks.fill(number, &mut payload);
         let lifetime = lifetime.map(|span| core_time::Span::from_millis(span.as_millis()));
-        let send = Send {
-            to: recipient,
-            payload: &payload,
-            lifetime,
-            class: class(priority),
-            trace: false,
-        };
+        let send = Outgoing::new(recipient, &payload)
+            .lifetime(lifetime)
+            .class(class(priority));
         // Noted before its outputs are drained: they may be about it.
         match self.handle(from, Input::Command(Command::Send(send))) {
             Some(Verdict::Accepted(Some(id))) => {
@@ -147,7 +142,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             .members
             .get(node as usize)
             .and_then(|member| member.core.as_ref())
-            .map_or(0, |core| core.config().max_lifetime().as_millis());
+            .map_or(0, |core| core.settings().max_lifetime().as_millis());
         Span::from_millis(asked.map_or(longest, core_time::Span::as_millis))
     }
 

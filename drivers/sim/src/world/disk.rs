@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use tom_core::input::Input;
-use tom_core::output::{Record, RecordKey, RecordKind};
+use tom_core::api::{Input, Record, RecordKey, RecordKind};
 use tom_core::wire::MessageId;
 
 use super::{By, Item, What, World};

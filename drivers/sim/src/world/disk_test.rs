@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tom_core::output::{RecordKey, RecordKind};
+use tom_core::api::{RecordKey, RecordKind};
 
 use super::Disk;
 use crate::check::{Invariant, Metric, Situation, Told};

@@ -1,7 +1,9 @@
 //! The driver loop: feeds inputs, carries out outputs and wakes nodes at their deadlines.
 
-use tom_core::input::{Command, Input, LinkEvent, LinkId, SendResult};
-use tom_core::output::{Delivery, DeliveryId, Event, Output, Ticket, Transmit, Verdict};
+use tom_core::api::{
+    Command, DeliveryId, Event, Incoming, Input, LinkEvent, LinkId, Output, SendResult, Ticket,
+    Transmit, Verdict,
+};
 
 use super::member::EndState;
 use super::{By, Item, What, World};
@@ -46,7 +48,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         if let Some(recorder) = &mut self.recorder {
             recorder.input(node, local, &input);
         }
-        let verdict = core.handle(local, input);
+        let verdict = core.handle_input(local, input);
         self.judge(node, &verdict);
         Some(verdict)
     }
@@ -67,7 +69,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             .get_mut(node as usize)
             .and_then(|member| member.core.as_mut())
         {
-            let polled = core.poll(&mut buf);
+            let polled = core.poll_output(&mut buf);
             if let (Some(recorder), Ok(output)) = (&mut self.recorder, &polled) {
                 recorder.polled(node, output.as_ref());
             }
@@ -115,6 +117,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             | Output::Notify(_)
             | Output::Persist(_)
             | Output::Forget(_) => None,
+            _ => None,
         };
         if self.checked
             && let Some(own) = self.checks.output(node, self.now, &output, over)
@@ -130,6 +133,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             Output::Heard { payload, neighbour } => self.hear(node, payload, &neighbour),
             Output::Persist(record) => self.persist(node, record),
             Output::Forget(key) => self.forget(node, key),
+            _ => {}
         }
     }
 
@@ -144,7 +148,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             return;
         };
         let carried = open.into_iter().find(|(_, id)| {
-            let report = core.path(*id);
+            let report = core.message_path(*id);
             report.is_some_and(|report| report.reference == own.reference)
         });
         if let Some((number, _)) = carried {
@@ -171,7 +175,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     }
 
     /// The application gets a message: it takes it at once, or after its time.
-    fn deliver(&mut self, node: u32, delivery: &Delivery<'_>) {
+    fn deliver(&mut self, node: u32, delivery: &Incoming<'_>) {
         let now = self.now;
         let from = self.phone_book.by_key(&delivery.from);
         let over = self.phone_book.by_key(&delivery.neighbour);
@@ -250,6 +254,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         if let Event::Message { id, state } = event
             && let Some(number) = self.checks.number(node, id)
         {
+            let state = state.into();
             self.note(node, Fact::Told { number, state });
         }
     }
@@ -260,7 +265,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let Some(member) = self.members.get_mut(node as usize) else {
             return;
         };
-        let Some(deadline) = member.core.as_ref().and_then(|core| core.deadline()) else {
+        let Some(deadline) = member.core.as_ref().and_then(|core| core.next_deadline()) else {
             return;
         };
         let at = member.clock.true_time_of(deadline.at.as_millis()).max(now);
@@ -287,7 +292,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let due = member
             .core
             .as_ref()
-            .and_then(|core| core.deadline())
+            .and_then(|core| core.next_deadline())
             .is_some_and(|deadline| deadline.at <= member.local(now));
         if due {
             self.checks.tick(node, now);

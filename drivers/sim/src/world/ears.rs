@@ -1,8 +1,7 @@
 //! Tracks who receives each broadcast, when, and over how many hops.
 
+use tom_core::api::{Command, Input, Verdict};
 use tom_core::identity::PublicKey;
-use tom_core::input::{Command, Input};
-use tom_core::output::Verdict;
 
 use super::{Item, World};
 use crate::engine::Queue;

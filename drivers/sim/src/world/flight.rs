@@ -1,6 +1,6 @@
 //! Bytes on their way from one end of a link to the other.
 
-use tom_core::input::{Input, LinkEvent, LinkId};
+use tom_core::api::{Input, LinkEvent, LinkId};
 
 use super::item::Flight;
 use super::member::EndState;
@@ -314,7 +314,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             if let Some(recorder) = recorder {
                 recorder.input(node, local, &input);
             }
-            Some(core.handle(local, input))
+            Some(core.handle_input(local, input))
         });
         self.payloads.free(payload);
         if let Some(verdict) = verdict {

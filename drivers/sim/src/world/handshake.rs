@@ -1,7 +1,7 @@
 //! Link handshakes and their timeouts. The two ends come up one and a half round trips apart, as in
 //! QUIC and the Noise link.
 
-use tom_core::input::{Input, LinkEvent};
+use tom_core::api::{Input, LinkEvent};
 
 use super::member::{End, EndState};
 use super::{By, Item, What, World, nat};

@@ -9,7 +9,7 @@ use crate::draw::{Purpose, draw};
 use crate::engine::Queue;
 use crate::suite::SimSuite;
 use crate::time::Span;
-use tom_core::report::PeerView;
+use tom_core::report::PeerInfo;
 
 /// The pause after the first dial; it doubles while there is no link.
 const PAUSE_FIRST: Span = Span::from_millis(200);
@@ -84,13 +84,13 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             return;
         };
         if let Some(host) = join.host.take() {
-            let near = |peer: &PeerView| peer.near && book.by_key(&peer.key) == Some(host);
+            let near = |peer: &PeerInfo| peer.near && book.by_key(&peer.key) == Some(host);
             let end = member
                 .ends
                 .iter()
                 .find(|end| end.peer == host && end.dialed);
             if let Some(link) = end.map(|end| end.link)
-                && !core.peers().iter().any(near)
+                && !core.known_peers().iter().any(near)
             {
                 self.close(node, link);
             }
@@ -180,7 +180,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let (Some(join), Some(core)) = (&mut member.join, &mut member.core) else {
             return;
         };
-        let mut peers = core.peers();
+        let mut peers = core.known_peers();
         peers.retain(|peer| peer.serves);
         peers.sort_by_key(|peer| std::cmp::Reverse(peer.time));
         let numbers = peers.iter().filter_map(|peer| book.by_key(&peer.key));

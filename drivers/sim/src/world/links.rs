@@ -3,8 +3,7 @@
 //! A link is two ends, each with its node's own number. Keep-alives cost their bytes and are not sent
 //! one by one.
 
-use tom_core::input::{Input, LinkEvent, LinkId};
-use tom_core::output::Verdict;
+use tom_core::api::{Input, LinkEvent, LinkId, Verdict};
 
 use super::member::{End, EndState};
 use super::{By, Item, What, World, nat};

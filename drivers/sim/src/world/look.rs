@@ -1,7 +1,7 @@
 //! Periodic checks, and the totals at the end of a run.
 
+use tom_core::api::Input;
 use tom_core::error::TableName;
-use tom_core::input::Input;
 
 use super::member::{EndState, Member};
 use super::{By, Item, What, World};
@@ -44,7 +44,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let Some(core) = self.members.get(node as usize).and_then(|m| m.core()) else {
             return;
         };
-        let over = core.tables().find(|table| table.len > table.capacity);
+        let over = core.table_usage().find(|table| table.len > table.capacity);
         let bugs = core.stats().bugs;
         if let Some(over) = over {
             let what = format!("{over:?}");
@@ -67,7 +67,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         };
         let early = member.runs(now)
             && member.core().is_some_and(|core| {
-                core.deadline()
+                core.next_deadline()
                     .is_none_or(|deadline| deadline.at > member.local(now))
             });
         if early {
@@ -107,7 +107,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     fn kept(&mut self) -> (u32, f64) {
         let (mut up, mut kept, mut bytes) = (0_u32, 0_u32, 0_u64);
         for core in self.members.iter_mut().filter_map(|it| it.core.as_mut()) {
-            let vitals = core.vitals();
+            let vitals = core.network_status();
             up += 1;
             kept += vitals.kept;
             bytes += vitals.kept_bytes;
@@ -123,7 +123,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         for (node, member) in (0..).zip(&mut self.members) {
             if let Some(core) = &mut member.core {
                 up += 1;
-                near += core.vitals().neighbours;
+                near += core.network_status().neighbours;
             }
             let ends = member.ends.iter().filter(|end| end.state == EndState::Up);
             links.extend(ends.map(|end| (node, end.peer)));
@@ -169,7 +169,10 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             };
             tally.add(core.stats());
             figures.load.push(core.stats().forwarded);
-            for table in core.tables().filter(|table| holds_messages(table.table)) {
+            for table in core
+                .table_usage()
+                .filter(|table| holds_messages(table.table))
+            {
                 figures.residue.0 += u64::from(table.len);
                 figures.residue.1 += u64::from(table.high_water);
             }

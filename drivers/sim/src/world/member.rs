@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 
 use tom_core::Node;
+use tom_core::api::DeliveryId;
 use tom_core::identity::{Handle, Keys, PublicKey};
-use tom_core::output::DeliveryId;
 use tom_core::storage::Heap;
 use tom_core::time::Instant;
 

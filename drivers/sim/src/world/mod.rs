@@ -238,7 +238,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     fn prefetch(&self) {
         let soon = self.queue.glance(AHEAD).map(|item| item.target);
         if let Some(member) = soon.and_then(|node| self.members.get(node as usize)) {
-            let deadline = member.core.as_ref().map(|core| core.deadline());
+            let deadline = member.core.as_ref().map(|core| core.next_deadline());
             std::hint::black_box(deadline);
         }
     }

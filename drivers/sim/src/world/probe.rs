@@ -1,8 +1,7 @@
 //! Test lookups. Now and then a node looks up a running node that it does not know. The lookup succeeds
 //! if it knows that node afterwards.
 
-use tom_core::input::{Command, Input};
-use tom_core::output::Verdict;
+use tom_core::api::{Command, Input, Verdict};
 
 use super::{Item, World};
 use crate::draw::Stream;
@@ -80,7 +79,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             .members
             .get_mut(node as usize)
             .and_then(|it| it.core.as_mut());
-        core.is_some_and(|core| core.peers().iter().any(|peer| peer.key == key))
+        core.is_some_and(|core| core.known_peers().iter().any(|peer| peer.key == key))
     }
 
     /// Counts a lookup of one that was there all the time.

@@ -1,12 +1,13 @@
 //! Records a node's inputs and hashes its outputs. A core outside the simulator must give the same
 //! outputs.
+#![expect(deprecated, reason = "released with `Config` and `Owned`")]
 
 use std::hash::Hasher;
 
 use siphasher::sip::SipHasher13;
 use tom_core::output::Output;
 use tom_core::storage::Storage;
-use tom_core::tape::Owned;
+use tom_core::tape::{Owned, OwnedInput};
 use tom_core::time::Instant;
 use tom_core::{Config, Node};
 
@@ -66,18 +67,20 @@ impl Recorder {
         }
     }
 
-    pub(super) fn input(&mut self, node: u32, now: Instant, input: &tom_core::input::Input<'_>) {
+    pub(super) fn input(&mut self, node: u32, now: Instant, input: &tom_core::api::Input<'_>) {
         if node == self.node
-            && let Some(owned) = Owned::of(input)
+            && let Some(Ok(owned)) = OwnedInput::of(input).map(Owned::try_from)
         {
             self.done.push(Done::Input(now, owned));
         }
     }
 
-    pub(super) fn polled(&mut self, node: u32, output: Option<&Output<'_>>) {
+    pub(super) fn polled(&mut self, node: u32, output: Option<&tom_core::api::Output<'_>>) {
         if node == self.node {
             self.done.push(Done::Poll);
-            self.outputs.put(output);
+            // The hash covers the `Debug` text of the released type.
+            let output = output.and_then(|output| Output::try_from(output.clone()).ok());
+            self.outputs.put(output.as_ref());
         }
     }
 

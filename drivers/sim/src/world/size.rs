@@ -1,9 +1,10 @@
 //! Named capacities, and the settings that go with them.
+#![expect(deprecated, reason = "released with `Limits` and `Config`")]
 
-use tom_core::Config;
-use tom_core::config::{CARRIED_BY_ALL, MAX_ENVELOPE, Open, Profile};
+use tom_core::config::{CARRIED_BY_ALL, MAX_ENVELOPE, NetworkSettings, Profile};
 use tom_core::storage::Limits;
 use tom_core::time::Span;
+use tom_core::{Config, Settings};
 
 use crate::scenario::model::{self, Size};
 
@@ -49,39 +50,41 @@ const fn mcu() -> Limits {
 /// The settings of a node of this profile, in an open network or not.
 #[must_use]
 pub fn config(profile: &model::Profile, open: Option<model::Open>) -> Config {
+    settings(profile, open).into()
+}
+
+pub(super) fn settings(profile: &model::Profile, open: Option<model::Open>) -> Settings {
     let small = limits(profile.size).scratch == CARRIED_BY_ALL;
-    Config {
-        profile: match (profile.relays, profile.size) {
+    Settings::default()
+        .profile(match (profile.relays, profile.size) {
             (false, _) => Profile::Leaf,
             (true, Size::Mcu | Size::SimLight | Size::Starved) => Profile::Relay,
             (true, Size::Server | Size::Desktop | Size::Phone | Size::SimFull) => Profile::Full,
-        },
-        max_envelope: if small { CARRIED_BY_ALL } else { MAX_ENVELOPE },
-        durable: profile.durable,
-        seal_opens_per_second: match profile.size {
+        })
+        .max_envelope(if small { CARRIED_BY_ALL } else { MAX_ENVELOPE })
+        .durable(profile.durable)
+        .seal_opens_per_second(match profile.size {
             Size::Mcu => 2,
             Size::Server | Size::Desktop | Size::Phone => 500,
             Size::SimFull | Size::SimLight | Size::Starved => 100,
-        },
-        open: open.map(|open| Open {
-            wanted: small_number(open.wanted),
-            most: match profile.size {
-                // What many can have as a neighbour has room for them.
-                Size::Server => MOST_NEIGHBOURS,
-                Size::Desktop
-                | Size::Phone
-                | Size::Mcu
-                | Size::SimFull
-                | Size::SimLight
-                | Size::Starved => small_number(open.most),
-            },
-            peers: open.peers,
-            epoch: Span::from_millis(open.epoch.as_millis()),
-            service: small_number(profile.service),
-            ..Open::default()
-        }),
-        ..Config::default()
-    }
+        })
+        .open(open.map(|open| {
+            NetworkSettings::default()
+                .wanted(small_number(open.wanted))
+                .most(match profile.size {
+                    // What many can have as a neighbour has room for them.
+                    Size::Server => MOST_NEIGHBOURS,
+                    Size::Desktop
+                    | Size::Phone
+                    | Size::Mcu
+                    | Size::SimFull
+                    | Size::SimLight
+                    | Size::Starved => small_number(open.most),
+                })
+                .peers(open.peers)
+                .epoch(Span::from_millis(open.epoch.as_millis()))
+                .service(small_number(profile.service))
+        }))
 }
 
 /// Scenarios are checked: what is here fits.

@@ -138,9 +138,9 @@ fn a_tape_gives_the_same_through_the_world_and_through_a_plain_core() {
         let limits = super::size::limits(Profile::default().size);
         let (count, hash) = recorder.outputs();
         assert!(count > 50, "{count} outputs");
-        let lazily = recorder.play::<_, Real>(Stored::lazy(limits), keys.clone());
+        let lazily = recorder.play::<_, Real>(Stored::on_demand(limits.into()), keys.clone());
         assert_eq!(lazily, Ok((count, hash)));
-        let at_once = recorder.play::<_, Real>(Stored::new(limits), keys);
+        let at_once = recorder.play::<_, Real>(Stored::with_capacities(limits.into()), keys);
         assert_eq!(at_once, Ok((count, hash)));
     }
 }

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use tom_core::config::Config;
+use tom_core::api::{
+    Command, DeliveryId, Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output, Verdict,
+};
+use tom_core::config::Settings;
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
-use tom_core::input::{Command, Input, LinkEvent, LinkId, Send};
 use tom_core::node::Node;
-use tom_core::output::{DeliveryId, Event, Output, State, Verdict};
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::{Capacities, Heap};
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::MessageId;
 use tom_sim::draw::mix;
@@ -84,25 +85,24 @@ struct Village<'t, C: SimSuite> {
     seen: Seen,
 }
 
-fn limits() -> Limits {
-    Limits {
-        links: 8,
-        contacts: 32,
-        sessions: 32,
-        pending: 16,
-        outbox: 512,
-        proofs: 1_024,
-        inbox: 512,
-        opened: 128,
-        delivered: 128,
-        forwards: 64,
-        returns: 512,
-        routes: 64,
-        asks: 8,
-        jobs: 4_096,
-        blocks: 2_048,
-        scratch: 65_533,
-    }
+fn limits() -> Capacities {
+    Capacities::minimum()
+        .links(8)
+        .contacts(32)
+        .sessions(32)
+        .pending(16)
+        .outbox(512)
+        .proofs(1_024)
+        .inbox(512)
+        .opened(128)
+        .delivered(128)
+        .forwards(64)
+        .returns(512)
+        .routes(64)
+        .asks(8)
+        .jobs(4_096)
+        .blocks(2_048)
+        .scratch(65_533)
 }
 
 impl<'t, C: SimSuite> Village<'t, C> {
@@ -138,8 +138,8 @@ impl<'t, C: SimSuite> Village<'t, C> {
     fn born(&self, at: usize, starts: u64) -> Node<Heap, C::Keys, C> {
         let keys = C::keys(bytes32(self.tape.seed, at as u64));
         let seed = Seed::new(bytes32(self.tape.seed ^ 1 << 40, at as u64 + (starts << 8)));
-        let storage = Heap::new(limits());
-        Node::with_suite(storage, keys, Config::default(), seed, self.now).expect("valid")
+        let storage = Heap::with_capacities(limits());
+        Node::build(storage, keys, Settings::default(), seed, self.now).expect("valid")
     }
 
     fn set_clock(&mut self, at: usize) {
@@ -191,7 +191,7 @@ impl<'t, C: SimSuite> Village<'t, C> {
     }
 
     fn input(&mut self, at: usize, input: Input<'_>) -> Verdict {
-        let verdict = self.houses[at].node.handle(self.now, input);
+        let verdict = self.houses[at].node.handle_input(self.now, input);
         // Ids differ between suites.
         let shown = match verdict {
             Verdict::Accepted(id) => {
@@ -211,7 +211,11 @@ impl<'t, C: SimSuite> Village<'t, C> {
         let mut buf = vec![0; self.houses[at].node.max_output()];
         loop {
             let mut taken = None;
-            match self.houses[at].node.poll(&mut buf).expect("long enough") {
+            match self.houses[at]
+                .node
+                .poll_output(&mut buf)
+                .expect("long enough")
+            {
                 None => break,
                 Some(Output::Transmit(transmit)) => {
                     let (link, bytes) = (transmit.link.0, transmit.bytes.to_vec());
@@ -228,23 +232,27 @@ impl<'t, C: SimSuite> Village<'t, C> {
                 }
                 Some(Output::Notify(Event::Message { id, state })) => {
                     let which = self.houses[at].sent.iter().position(|sent| *sent == id);
-                    self.seen.delivered += usize::from(state == State::Delivered);
-                    self.seen.read += usize::from(state == State::Read);
+                    self.seen.delivered += usize::from(state == MessageState::Delivered);
+                    self.seen.read += usize::from(state == MessageState::Read);
                     self.note(format_args!("{at} {which:?} {state:?}"));
                 }
                 Some(Output::Notify(event)) => self.note(format_args!("{at} {event:?}")),
                 Some(Output::Dial { peer, .. }) => {
                     self.note(format_args!("{at} dials {peer}"));
                     let failed = LinkEvent::DialFailed { peer };
-                    self.houses[at].node.handle(self.now, Input::Link(failed));
+                    self.houses[at]
+                        .node
+                        .handle_input(self.now, Input::Link(failed));
                 }
                 Some(Output::Close(link)) => {
                     self.note(format_args!("{at} closes {link:?}"));
                 }
-                Some(Output::Persist(_) | Output::Forget(_) | Output::Heard { .. }) => {}
+                Some(_) => {}
             }
             if let Some(id) = taken {
-                self.houses[at].node.handle(self.now, Input::Taken(id));
+                self.houses[at]
+                    .node
+                    .handle_input(self.now, Input::Taken(id));
             }
         }
     }
@@ -284,7 +292,7 @@ impl<'t, C: SimSuite> Village<'t, C> {
     fn pass(&mut self, ms: u64) {
         let end = self.now.plus(Span::from_millis(ms));
         loop {
-            let due = |house: &House<C>| house.node.deadline().map(|deadline| deadline.at);
+            let due = |house: &House<C>| house.node.next_deadline().map(|deadline| deadline.at);
             let wake = (0..self.houses.len())
                 .filter_map(|at| Some((due(&self.houses[at])?, at)))
                 .min();
@@ -324,7 +332,7 @@ impl<'t, C: SimSuite> Village<'t, C> {
                 let payload: Vec<u8> = (0..len)
                     .map(|at| mix(number as u64 ^ at as u64) as u8)
                     .collect();
-                let send = Send::new(to, &payload);
+                let send = Outgoing::new(to, &payload);
                 self.input(from, Input::Command(Command::Send(send)));
             }
             Step::Read(at) => {
@@ -367,7 +375,7 @@ pub(crate) fn run<C: SimSuite>(tape: &Tape) -> Seen {
     for at in 0..tape.nodes {
         let stats = format!("{:?}", village.houses[at].node.stats());
         village.note(format_args!("{at} {stats}"));
-        let tables: Vec<_> = village.houses[at].node.tables().collect();
+        let tables: Vec<_> = village.houses[at].node.table_usage().collect();
         village.note(format_args!("{at} {tables:?}"));
         assert_eq!(village.houses[at].node.stats().bugs, 0);
     }
