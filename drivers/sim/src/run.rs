@@ -12,7 +12,7 @@ use crate::scenario::Scenario;
 use crate::scenario::model::{Assert, SuiteKind};
 use crate::suite::{SimSuite, UnderSuite};
 use crate::time::Time;
-use crate::world::{Item, Setup, Stop, World};
+use crate::world::{Item, Restores, Setup, Stop, World};
 
 /// Which queue orders the events. Both give the same run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -156,23 +156,34 @@ pub fn run(setup: &Setup, queue: QueueKind) -> Outcome {
 /// Plays a setup to its end, with this suite.
 #[must_use]
 pub fn run_under(setup: &Setup, queue: QueueKind, suite: SuiteKind) -> Outcome {
-    struct Job<'a>(&'a Setup, QueueKind);
+    dispatch(setup, queue, suite, &[])
+}
+
+/// Like [`run`], but also restores nodes from backups. The outcome gains the metric `taken_rate`
+/// and the situation `restored`.
+#[must_use]
+pub fn run_with_restores(setup: &Setup, queue: QueueKind, restores: &[Restores]) -> Outcome {
+    dispatch(setup, queue, setup.scenario.scenario.suite, restores)
+}
+
+fn dispatch(setup: &Setup, queue: QueueKind, suite: SuiteKind, restores: &[Restores]) -> Outcome {
+    struct Job<'a>(&'a Setup, QueueKind, &'a [Restores]);
     impl UnderSuite for Job<'_> {
         type Out = Outcome;
         fn run<C: SimSuite>(self) -> Outcome {
             match self.1 {
-                QueueKind::Wheel => guarded::<C, Wheel<Item>>(self.0),
-                QueueKind::Heap => guarded::<C, Heap<Item>>(self.0),
+                QueueKind::Wheel => guarded::<C, Wheel<Item>>(self.0, self.2),
+                QueueKind::Heap => guarded::<C, Heap<Item>>(self.0, self.2),
             }
         }
     }
-    suite.run(Job(setup, queue))
+    suite.run(Job(setup, queue, restores))
 }
 
 /// A panic in a run is an outcome like any other: with its seed it can be played again.
-fn guarded<C: SimSuite, Q: Queue<Item>>(setup: &Setup) -> Outcome {
+fn guarded<C: SimSuite, Q: Queue<Item>>(setup: &Setup, restores: &[Restores]) -> Outcome {
     let started = crate::suite::cpu_ns();
-    let played = catch_unwind(AssertUnwindSafe(|| play::<C, Q>(setup)));
+    let played = catch_unwind(AssertUnwindSafe(|| play::<C, Q>(setup, restores)));
     let mut outcome = played.unwrap_or_else(|panic| {
         let mut outcome = Outcome::blank(setup, C::KIND);
         outcome.crashed(panic.as_ref(), None);
@@ -255,7 +266,7 @@ pub const fn suite_name(kind: SuiteKind) -> &'static str {
     }
 }
 
-fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup) -> Outcome {
+fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup, restores: &[Restores]) -> Outcome {
     let mut outcome = Outcome::blank(setup, C::KIND);
     let mut world: World<C, Q> = match setup.build() {
         Ok(world) => world,
@@ -271,6 +282,7 @@ fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup) -> Outcome {
             return outcome;
         }
     };
+    world.plan_restores(restores);
     let until = Time(setup.scenario.scenario.duration.0);
     let ran = catch_unwind(AssertUnwindSafe(|| world.run(until)));
     let stop = match ran {
@@ -284,6 +296,14 @@ fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup) -> Outcome {
         }
     };
     conclude(&mut outcome, &setup.scenario, &mut world, &stop);
+    if !restores.is_empty() {
+        let window = crate::check::window_of(&setup.scenario, None);
+        if let Some(rate) = world.checks().taken_rate(window) {
+            outcome.metrics.insert("taken_rate".to_owned(), rate);
+        }
+        let restored = world.restored() as u64;
+        outcome.situations.insert("restored".to_owned(), restored);
+    }
     outcome
 }
 

@@ -1,5 +1,6 @@
 //! All integration tests, in one binary so that they are linked once.
 
 mod bad_input;
+mod restores;
 mod suites_agree;
 mod tape_replays;

@@ -42,7 +42,6 @@ impl Checks {
             | Deed::Weather(_)
             | Deed::Mtu(_)
             | Deed::Disk { .. }
-            | Deed::Restore { .. }
             | Deed::Turn { .. } => {}
         }
     }
@@ -127,8 +126,7 @@ impl Checks {
     }
 
     /// A node's disk was put back from an older copy. `keeps` says which of its messages that has.
-    pub(crate) fn restored(&mut self, node: u32, now: Time, keeps: &dyn Fn(MessageId) -> bool) {
-        self.tally.saw(Situation::Restored, now);
+    pub(crate) fn restored(&mut self, node: u32, keeps: &dyn Fn(MessageId) -> bool) {
         for number in self.truth.forgotten(node, keeps) {
             self.proofs.forget(node, number);
         }

@@ -156,7 +156,6 @@ impl Checks {
             Metric::DeliveryRate | Metric::HonestRate | Metric::MetRate => {
                 of(|told| told.delivered.is_some())
             }
-            Metric::TakenRate => of(|told| told.taken),
             Metric::ProvenRate => of(|told| told.proven.is_some()),
             Metric::UnprovenRate => of(|told| told.delivered.is_some() && told.proven.is_none()),
             Metric::ExpiredRate => of(|told| MessageState::Expired == told.state.into()),
@@ -199,6 +198,18 @@ impl Checks {
         }
     }
 
+    /// The share of the messages accepted in a window that applications confirmed. Messages that
+    /// could not arrive, or that a restore erased at either end, do not count.
+    #[must_use]
+    pub fn taken_rate(&self, (from, to): (Time, Time)) -> Option<f64> {
+        let counts = |told: &&Told| {
+            (from..to).contains(&told.accepted)
+                && self.is_fair(told, Metric::DeliveryRate, &Figures::default())
+                && !self.truth.erased(told)
+        };
+        share(self.truth.all().filter(counts), |told| told.taken)
+    }
+
     /// Whether a message had a chance to arrive, and so counts in this rate.
     fn is_fair(&self, told: &Told, metric: Metric, figures: &Figures) -> bool {
         let honest = |node: u32| figures.adverse.binary_search(&node).is_err();
@@ -207,7 +218,6 @@ impl Checks {
             && (metric != Metric::MetRate || self.truth.met(told) >= MET)
             && self.truth.could_arrive(told)
             && !(told.orphaned && told.delivered.is_none())
-            && !(metric == Metric::TakenRate && self.truth.erased(told))
     }
 
     fn duplicates(&self) -> u64 {

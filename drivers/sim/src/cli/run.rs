@@ -34,6 +34,9 @@ pub(super) struct Args {
     /// Fail unless the run's hash is this
     #[arg(long, value_name = "HEX")]
     expect_hash: Option<String>,
+    /// Restore a share of the nodes from backups of this age, such as 5min,3min,10%,2min
+    #[arg(long, value_name = "AT,AGE,SHARE[,EVERY]", conflicts_with_all = ["out", "html", "perfetto"])]
+    restore: Vec<crate::world::Restores>,
     #[command(flatten)]
     look: trace::Look,
 }
@@ -46,7 +49,10 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     } else {
         QueueKind::Wheel
     };
-    let outcome = trace::run(&args.look, &setup, queue)?;
+    let outcome = match &args.restore[..] {
+        [] => trace::run(&args.look, &setup, queue)?,
+        restores => crate::run::run_with_restores(&setup, queue, restores),
+    };
     if let Some(dir) = &args.out {
         let path = dir.join(format!("{}-{}.json", outcome.scenario, outcome.seed));
         std::fs::create_dir_all(dir)

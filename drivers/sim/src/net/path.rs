@@ -279,7 +279,6 @@ impl Path {
             | Deed::ClockStep { .. }
             | Deed::Suspend { .. }
             | Deed::Disk { .. }
-            | Deed::Restore { .. }
             | Deed::Turn { .. } => {}
         }
     }

@@ -105,11 +105,6 @@ pub(super) fn deed(deed: &Deed) -> Option<(&'static str, Option<u32>, String)> {
                 format!("the disk of node {node} {text}"),
             )
         }
-        Deed::Restore { node, age } => {
-            let age = age.as_secs();
-            let text = format!("node {node} goes on from a copy of its disk, {age} s old");
-            ("restore", Some(*node), text)
-        }
         Deed::Turn { node, into } => match into {
             Some(kind) => ("turn", Some(*node), format!("node {node} turns: {kind:?}")),
             None => (

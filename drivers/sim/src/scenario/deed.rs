@@ -126,11 +126,4 @@ pub enum Deed {
     },
     /// The safety phase is over: every fault is mended, every node is started.
     Calm,
-    /// A durable node's storage is restored from a backup. A running node restarts.
-    Restore {
-        /// The node.
-        node: u32,
-        /// How old the copy is.
-        age: Span,
-    },
 }

@@ -357,7 +357,6 @@ impl Open {
             | Deed::Part { .. }
             | Deed::ClockStep { .. }
             | Deed::Suspend { .. }
-            | Deed::Restore { .. }
             | Deed::Calm => {}
         }
     }

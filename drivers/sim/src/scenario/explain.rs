@@ -80,8 +80,7 @@ fn dists(out: &mut String, scenario: &Scenario) {
             Fault::Partition { .. }
             | Fault::Weather { .. }
             | Fault::Mtu { .. }
-            | Fault::Disk { .. }
-            | Fault::Restored { .. } => {}
+            | Fault::Disk { .. } => {}
         }
     }
     for traffic in &scenario.traffic {

@@ -47,10 +47,9 @@ fn one(draft: &mut Draft<'_>, cut: u32, fault: &Fault, stream: &mut Stream) {
             draft.add_fault(at.plus(*lasts), Deed::Weather(None));
         }
         Fault::Mtu { at, mtu } => draft.add_fault(Time(at.0), Deed::Mtu(*mtu)),
-        Fault::ClockStep { .. }
-        | Fault::Suspend { .. }
-        | Fault::Disk { .. }
-        | Fault::Restored { .. } => of_nodes(draft, fault, stream),
+        Fault::ClockStep { .. } | Fault::Suspend { .. } | Fault::Disk { .. } => {
+            of_nodes(draft, fault, stream)
+        }
     }
 }
 
@@ -91,20 +90,6 @@ fn of_nodes(draft: &mut Draft<'_>, fault: &Fault, stream: &mut Stream) {
             for node in durable(draft, *fraction, stream) {
                 draft.add_fault(at, Deed::Disk { node, fails: true });
                 draft.add_fault(at.plus(*lasts), Deed::Disk { node, fails: false });
-            }
-        }
-        Fault::Restored {
-            at,
-            age,
-            every,
-            fraction,
-        } => {
-            let (mut at, age) = (Time(at.0), *age);
-            while at < draft.calm && !draft.is_full() {
-                for node in durable(draft, *fraction, stream) {
-                    draft.add_fault(at, Deed::Restore { node, age });
-                }
-                at = every.map_or(Time::NEVER, |every| at.plus(every));
             }
         }
     }

@@ -60,7 +60,7 @@ fn complete(nodes: u32) -> Vec<Link> {
 }
 
 /// `count` different ones of `all`, in random order; all when there are fewer.
-pub(super) fn choose<T: Copy>(all: &[T], count: usize, stream: &mut Stream) -> Vec<T> {
+pub(crate) fn choose<T: Copy>(all: &[T], count: usize, stream: &mut Stream) -> Vec<T> {
     let mut rest = all.to_vec();
     let count = count.min(rest.len());
     for at in 0..count {

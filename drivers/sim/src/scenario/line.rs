@@ -84,7 +84,7 @@ impl fmt::Display for Deed {
                 write!(f, " burst {good} {bad} {long} {short}")
             }
             Self::ClockStep { node, by_ms } => write!(f, " {node} {by_ms}ms"),
-            Self::Suspend { node, lasts: span } | Self::Restore { node, age: span } => {
+            Self::Suspend { node, lasts: span } => {
                 write!(f, " {node} {}", show_span(*span))
             }
             Self::Mtu(mtu) => write!(f, " {mtu}B"),
@@ -290,10 +290,6 @@ fn deed(words: &mut Words<'_>) -> Result<Deed, LineError> {
                 "works" => false,
                 other => return Err(LineError(format!("found `{other}`; write fails or works"))),
             },
-        },
-        "restore" => Deed::Restore {
-            node: words.number("a node")?,
-            age: words.span()?,
         },
         "turn" => Deed::Turn {
             node: words.number("a node")?,

@@ -116,9 +116,6 @@ named! {
         Kept = "kept",
         /// The trend of `kept`: the end of its regression line divided by the start.
         KeptGrowth = "kept_growth",
-        /// Like `delivery_rate`, but counts confirmed messages. Messages erased by a restore at
-        /// either end do not count.
-        TakenRate = "taken_rate",
     }
 }
 
@@ -139,7 +136,6 @@ impl Metric {
     pub const fn measure(self) -> Measure {
         match self {
             Self::DeliveryRate
-            | Self::TakenRate
             | Self::ProvenRate
             | Self::UnprovenRate
             | Self::ExpiredRate
@@ -243,8 +239,6 @@ named! {
         DutyLimit = "duty_limit",
         /// A packet overtook another.
         PacketReordered = "packet_reordered",
-        /// A node went on from an older copy of its records.
-        Restored = "restored",
     }
 }
 

@@ -182,7 +182,6 @@ fn rename(external: &External, name: &dyn Fn(u32) -> Option<u32>) -> Option<Exte
         | Deed::ClockStep { node, .. }
         | Deed::Suspend { node, .. }
         | Deed::Disk { node, .. }
-        | Deed::Restore { node, .. }
         | Deed::Turn { node, .. } => *node = name(*node)?,
         Deed::Cut { side, .. } => *side = side.iter().filter_map(|node| name(*node)).collect(),
         Deed::Break { a, b, .. }

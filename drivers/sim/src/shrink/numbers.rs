@@ -34,7 +34,7 @@ const STEPS: &[Step] = &[
         }
     },
     |e| match &mut e.deed {
-        Deed::Suspend { lasts: span, .. } | Deed::Restore { age: span, .. } => {
+        Deed::Suspend { lasts: span, .. } => {
             *span = Span(up(span.0, SECOND));
         }
         Deed::ClockStep { by_ms, .. } => *by_ms = *by_ms / 1_000 * 1_000,

@@ -14,7 +14,6 @@ pub fn nodes_of(deed: &Deed) -> Vec<u32> {
         | Deed::ClockStep { node, .. }
         | Deed::Suspend { node, .. }
         | Deed::Disk { node, .. }
-        | Deed::Restore { node, .. }
         | Deed::Turn { node, .. } => vec![*node],
         Deed::Cut { side, .. } => side.to_vec(),
         Deed::Break { a, b, .. }
@@ -63,7 +62,6 @@ fn fault(deed: &Deed) -> Option<(Fault, bool)> {
         Deed::Send { .. }
         | Deed::ClockStep { .. }
         | Deed::Suspend { .. }
-        | Deed::Restore { .. }
         | Deed::Mtu(_)
         | Deed::Calm => return None,
     })

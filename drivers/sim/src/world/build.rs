@@ -122,6 +122,7 @@ impl Setup {
             buf: vec![0; 4_096],
             follow: Vec::new(),
             outside: 0,
+            restores: super::restore::Plan::default(),
             #[cfg(test)]
             sabotage: self.sabotage,
         };
@@ -144,7 +145,7 @@ impl Setup {
             identities.fill(&mut seed);
             seed
         };
-        let mut members: Vec<Member<C>> = (0..topology.nodes)
+        (0..topology.nodes)
             .map(|node| {
                 let model = profile_of(node).and_then(|profile| profile.clock);
                 let clock = Clock::drawn(&model.unwrap_or(topology.clock), self.seed, node);
@@ -158,16 +159,7 @@ impl Setup {
                 member.absent = self.absent.binary_search(&node).is_ok();
                 member
             })
-            .collect();
-        for external in &self.schedule.externals {
-            if let Deed::Restore { node, age } = external.deed
-                && let Some(member) = members.get_mut(node as usize)
-                && let Some(disk) = &mut member.disk
-            {
-                disk.reach = disk.reach.max(age);
-            }
-        }
-        members
+            .collect()
     }
 }
 

@@ -72,7 +72,6 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                     disk.fails = *fails;
                 }
             }
-            Deed::Restore { node, age } => self.restore(*node, *age),
             Deed::Turn { node, into } => self.turn(*node, *into),
             Deed::Calm => {
                 self.air.befall(deed);

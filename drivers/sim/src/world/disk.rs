@@ -148,7 +148,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 _ => {}
             }
         }
-        self.checks.restored(node, now, &|id| disk.keeps(id));
+        self.checks.restored(node, &|id| disk.keeps(id));
         if up {
             self.start(node, false);
         }

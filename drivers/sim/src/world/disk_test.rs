@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tom_core::api::{RecordKey, RecordKind};
 
 use super::Disk;
-use crate::check::{Invariant, Metric, Situation, Told};
+use crate::check::{Invariant, Told};
 use crate::engine::Wheel;
 use crate::net::latency::Table;
 use crate::scenario::model::Priority;
@@ -76,16 +76,12 @@ fn world(restored: u32, restored_at: u64, age: Span) -> Small {
         priority: Priority::Normal,
         traffic: 0,
     };
-    let restore = Deed::Restore {
-        node: restored,
-        age,
-    };
     let external = |(seconds, deed)| External {
         at: at(seconds),
         deed,
     };
     let schedule = Schedule {
-        externals: [(60, send), (restored_at, restore)].map(external).into(),
+        externals: [(60, send)].map(external).into(),
         links: vec![(0, 1)],
         profiles: vec![0; 2],
         phases: Vec::new(),
@@ -93,17 +89,18 @@ fn world(restored: u32, restored_at: u64, age: Span) -> Small {
     let scenario = Arc::new(parse(TEXT, "restored.toml").expect("a scenario"));
     let table = Arc::new(Table::default());
     let setup = Setup::new(scenario, Arc::new(schedule), 1, table);
-    setup.build().expect("a world")
+    let mut world: Small = setup.build().expect("a world");
+    world.plan_restore(at(restored_at), restored, age);
+    world
 }
 
 /// Plays it to the end: what became of the message, and the share of messages taken.
 fn play(mut world: Small) -> (Told, Option<f64>) {
     assert_eq!(world.run(at(600)), Stop::Reached);
-    assert!(world.checks().tally.seen(Situation::Restored).is_some());
-    let figures = world.figures();
+    assert_eq!(world.restored(), 1);
     let window = (Time::ZERO, Time::NEVER);
     let checks = world.checks();
-    let taken = checks.figure(Metric::TakenRate, None, window, &figures);
+    let taken = checks.taken_rate(window);
     let told = checks.told().next().expect("a message");
     assert!(told.proven.is_some());
     (told.clone(), taken)

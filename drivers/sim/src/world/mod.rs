@@ -22,6 +22,7 @@ mod probe;
 mod radio;
 pub mod recorder;
 mod redial;
+mod restore;
 #[cfg(test)]
 pub(crate) mod sabotage;
 mod silence;
@@ -46,6 +47,7 @@ pub use ears::Said;
 pub use item::{Item, What};
 pub(crate) use member::EndState;
 pub use member::Member;
+pub use restore::Restores;
 
 /// How many events ahead a node is fetched.
 const AHEAD: usize = 8;
@@ -113,6 +115,7 @@ pub struct World<C: SimSuite, Q> {
     /// Inputs that an output asks for, fed once the outputs are drained.
     follow: Vec<drive::Follow>,
     outside: u32,
+    restores: restore::Plan,
     #[cfg(test)]
     sabotage: Option<sabotage::Sabotage>,
 }
@@ -212,6 +215,13 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     /// Plays all events up to and including `until`, or up to the first violation.
     pub fn run(&mut self, until: Time) -> Stop {
+        match self.run_restores(until) {
+            Stop::Reached => self.run_events(until),
+            violated @ Stop::Violated(_) => violated,
+        }
+    }
+
+    fn run_events(&mut self, until: Time) -> Stop {
         // `pop_before` leaves out the moment itself.
         let end = Time(until.0.saturating_add(1));
         while let Some((key, item)) = self.queue.pop_before(end) {

@@ -191,20 +191,6 @@ pub enum Fault {
         #[serde(default)]
         fraction: Chance,
     },
-    /// Durable nodes continue from an older backup of their storage.
-    Restored {
-        /// When it is put back.
-        #[serde(default)]
-        at: Span,
-        /// How old the copy is then; one from before the run is empty.
-        #[serde(default = "defaults::secs::<60>")]
-        age: Span,
-        /// Repeats at this interval, with newly chosen nodes, until faults end. `None` means once.
-        every: Option<Span>,
-        /// The share of all nodes that is affected each time.
-        #[serde(default)]
-        fraction: Chance,
-    },
 }
 
 /// Who writes to whom.

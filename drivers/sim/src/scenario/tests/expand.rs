@@ -317,26 +317,6 @@ fn lines_are_for_people() {
 }
 
 #[test]
-fn durable_nodes_are_restored_until_faults_are_over() {
-    let kinds = "[[profile]]\nclass = \"a\"\nshare = 0.5\ndurable = false\n\
-                 [[profile]]\nclass = \"b\"\nshare = 0.5\n";
-    let fault =
-        "[[fault]]\nkind = \"restored\"\nat = \"10min\"\nage = \"5min\"\nfraction = \"20%\"\n";
-    let once = events(&read(&format!("{kinds}{fault}")), 1);
-    assert_eq!(count(&once, "restore"), 20);
-    let mut often = read(&format!("{kinds}{fault}every = \"10min\"\n"));
-    often.scenario.faults_until = Some(Span::from_secs(35 * 60));
-    let schedule = expand(&often, 1, &Files::default()).unwrap();
-    assert_eq!(count(&schedule.externals, "restore"), 60);
-    for external in &schedule.externals {
-        if let Deed::Restore { node, age } = external.deed {
-            assert_eq!(schedule.profiles[node as usize], 1);
-            assert_eq!(age, Span::from_secs(300));
-        }
-    }
-}
-
-#[test]
 fn a_file_of_lines_names_the_one_that_is_wrong() {
     let text = "# a failure\n\n1.000 s  crash 3\n2.000 s  start 3 forget\n";
     let events = read_externals(text, "f.events").unwrap();

@@ -158,15 +158,6 @@ pub(super) fn fault(s: &Scenario, path: &str, fault: &Fault) -> Check {
             super::mtu(&key("mtu"), *mtu)?;
             at
         }
-        Fault::Restored { at, every, .. } => {
-            ensure(
-                every.is_none_or(|every| every >= Span::from_secs(1)),
-                key("every"),
-                "this interval is too short",
-                "write 1s or more",
-            )?;
-            at
-        }
         Fault::Weather { at, .. } | Fault::Disk { at, .. } => at,
     };
     in_safety(s, &key("at"), *at)

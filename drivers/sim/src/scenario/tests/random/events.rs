@@ -45,7 +45,7 @@ impl Maker {
     pub(super) fn fault(&mut self) -> Fault {
         let (at, lasts, fraction) = (self.span(END / 2), self.span(END), self.chance());
         let one_way = self.yes();
-        match self.0.below(8) {
+        match self.0.below(7) {
             0 => Fault::Partition {
                 at,
                 lasts,
@@ -79,15 +79,9 @@ impl Maker {
                 at,
                 mtu: self.int(64, 2_000),
             },
-            6 => Fault::Disk {
+            _ => Fault::Disk {
                 at,
                 lasts,
-                fraction,
-            },
-            _ => Fault::Restored {
-                at,
-                age: lasts,
-                every: self.maybe(|m| Span(m.span(END).0 + Span::from_secs(1).0)),
                 fraction,
             },
         }

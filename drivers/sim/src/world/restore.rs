@@ -1,0 +1,128 @@
+//! Restores durable nodes from older backups of their disks.
+//!
+//! This fault is given to the world directly, because the released scenario types are closed.
+
+use std::str::FromStr;
+
+use super::{Item, Stop, World};
+use crate::draw::{Chance, Stream};
+use crate::engine::Queue;
+use crate::scenario::LineError;
+use crate::scenario::graph::choose;
+use crate::scenario::units::{read_share, read_span};
+use crate::suite::SimSuite;
+use crate::time::{Span, Time};
+
+/// When nodes are restored. It is parsed from `AT,AGE,SHARE[,EVERY]`, such as `5min,3min,10%,2min`.
+///
+/// At `AT`, that share of all nodes continues from a backup that is `AGE` old. With `EVERY`, this
+/// repeats with newly chosen nodes until faults end. Only durable nodes are chosen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Restores {
+    at: Span,
+    age: Span,
+    share: Chance,
+    every: Option<Span>,
+}
+
+impl FromStr for Restores {
+    type Err = LineError;
+
+    fn from_str(text: &str) -> Result<Self, LineError> {
+        let (at, age, share, every) = match text.split(',').collect::<Vec<_>>()[..] {
+            [at, age, share] => (at, age, share, None),
+            [at, age, share, every] => (at, age, share, Some(read_span(every)?)),
+            _ => return Err(LineError("write it as `5min,3min,10%[,2min]`".into())),
+        };
+        if every.is_some_and(|every| every < Span::from_secs(1)) {
+            return Err(LineError("write an interval of 1s or more".into()));
+        }
+        Ok(Self {
+            at: read_span(at)?,
+            age: read_span(age)?,
+            share: Chance::from_unit(read_share(share)?),
+            every,
+        })
+    }
+}
+
+/// The restores of a run, in order: time, node and age of the backup.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Plan {
+    all: Vec<(Time, u32, Span)>,
+    done: usize,
+}
+
+impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
+    /// Plans restores, which [`World::run`] applies. Call this once, before the first event.
+    pub fn plan_restores(&mut self, all: &[Restores]) {
+        let head = &self.scenario.scenario;
+        let calm = Time(head.faults_until.unwrap_or(head.duration).0);
+        let durable = (0..).zip(&self.members).filter(|(_, it)| it.disk.is_some());
+        let durable: Vec<u32> = durable.map(|(node, _)| node).collect();
+        // They draw like further entries of `[[fault]]`.
+        for (index, restores) in (self.scenario.fault.len()..).zip(all) {
+            let mut stream = Stream::new(self.seed, &format!("fault {index}"));
+            let count = libm::round(restores.share.as_unit() * f64::from(self.nodes())) as usize;
+            let mut at = Time(restores.at.0);
+            while at < calm {
+                for node in choose(&durable, count, &mut stream) {
+                    self.plan_restore(at, node, restores.age);
+                }
+                at = restores.every.map_or(Time::NEVER, |every| at.plus(every));
+            }
+        }
+        self.restores.all.sort_by_key(|(at, ..)| *at);
+    }
+
+    pub(super) fn plan_restore(&mut self, at: Time, node: u32, age: Span) {
+        if let Some(disk) = &mut self.members[node as usize].disk {
+            disk.reach = disk.reach.max(age);
+            self.restores.all.push((at, node, age));
+        }
+    }
+
+    /// The number of restores so far.
+    #[must_use]
+    pub const fn restored(&self) -> usize {
+        self.restores.done
+    }
+
+    /// Runs up to the last restore that is due by `until`, or up to the first violation.
+    pub(super) fn run_restores(&mut self, until: Time) -> Stop {
+        while let Some(&(at, node, age)) = self.restores.all.get(self.restores.done)
+            && at <= until
+        {
+            if self.run_events(at) == Stop::Reached {
+                self.restores.done += 1;
+                self.restore(node, age);
+            }
+            if let Some(violation) = self.checks.broken() {
+                return Stop::Violated(Box::new(violation.clone()));
+            }
+        }
+        Stop::Reached
+    }
+}
+
+#[test]
+fn durable_nodes_are_restored_until_faults_are_over() {
+    let text = "scenario = { name = 'a', duration = '1h', faults_until = '35min' }
+                topology = { nodes = 100 }
+                profile = [{ class = 'a', share = 0.5, durable = false }, { share = 0.5 }]";
+    let loaded = crate::load::Loaded::of_text(text, "a.toml", None, None).unwrap();
+    let setup = loaded.setup(1).unwrap();
+    for (restores, count) in [("10min,5min,20%", 20), ("10min,5min,20%,10min", 60)] {
+        let mut world: World<crate::suite::Fast, crate::engine::Wheel<Item>> =
+            setup.build().unwrap();
+        world.plan_restores(&[restores.parse().unwrap()]);
+        assert_eq!(world.restores.all.len(), count);
+        for (_, node, age) in world.restores.all {
+            assert_eq!(setup.schedule.profiles[node as usize], 1);
+            assert_eq!(age, Span::from_secs(300));
+        }
+    }
+    for wrong in ["10min,5min", "10min,5min,120%", "10min,5min,20%,0s"] {
+        assert!(wrong.parse::<Restores>().is_err(), "{wrong}");
+    }
+}
