@@ -9,7 +9,7 @@ use tom_core::input::{Input, LinkEvent};
 use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 
-use crate::measure::{Pair, Report, Rounds, timed};
+use crate::measure::{Pair, Report, Rounds, count_path, timed};
 use crate::world::{LINK, Two, Who, crowd, crowded, drbg, fill_opened, node, small};
 
 /// Longer than a session sends: the next message is a one-shot again, between people who know
@@ -24,6 +24,22 @@ struct Bench {
 }
 
 impl Bench {
+    fn new() -> Self {
+        let now = Instant::ZERO;
+        let config = Config {
+            seal_opens_per_second: 10_000,
+            ..Config::default()
+        };
+        let mut crowded = node(20, config, crowded(), now);
+        crowd(&mut crowded, now);
+        fill_opened(&mut crowded, now, 2_000);
+        Self {
+            crowded: Some(crowded),
+            now,
+            born: 0,
+        }
+    }
+
     /// First contacts with `count` newcomers, every other one begun by the newcomer. Only the
     /// exchange itself is timed. With `again`, what is timed is a second one-shot between them.
     fn round(&mut self, report: &mut Report, count: u64, again: bool) -> u64 {
@@ -103,20 +119,7 @@ fn floor(count: u64, agreements: u32, bases: u32) -> u64 {
 pub(crate) fn run(report: &mut Report) {
     report
         .section("First contact: one-shot, RESP and ACK; a newcomer and one with 10,000 contacts");
-    let now = Instant::ZERO;
-    let config = Config {
-        seal_opens_per_second: 10_000,
-        ..Config::default()
-    };
-    let mut crowded = node(20, config, crowded(), now);
-    crowd(&mut crowded, now);
-    fill_opened(&mut crowded, now, 2_000);
-    let mut bench = Bench {
-        crowded: Some(crowded),
-        now,
-        born: 0,
-    };
-
+    let mut bench = Bench::new();
     let ops = report.ops(200);
     for (again, agreements, name, what) in [
         (
@@ -148,4 +151,9 @@ pub(crate) fn run(report: &mut Report) {
         report.row(name, &pair);
         report.at_most_percent(what, pair.percent(), 125);
     }
+}
+
+pub(crate) fn count(report: &mut Report) {
+    let mut bench = Bench::new();
+    count_path("first_contact", 16, |ops| bench.round(report, ops, false));
 }

@@ -14,7 +14,7 @@ use tom_core::wire::{
     wrap_envelope,
 };
 
-use crate::measure::{Report, Rounds, timed};
+use crate::measure::{Report, Rounds, count_path, timed};
 use crate::world::{EPOCH, mix, node, small, stranger, up};
 
 /// As many nodes give it what to keep: none more than its share.
@@ -107,6 +107,26 @@ impl Holder {
         (references, took)
     }
 
+    /// Feeds the proofs of these envelopes. Returns the time it took.
+    fn prove(&mut self, references: &[Reference]) -> u64 {
+        let took = references.chunks(BURST as usize).map(|burst| {
+            let mut proofs: Vec<_> = burst.iter().map(|it| proof(*it)).collect();
+            self.feed(LinkId(0), &mut proofs)
+        });
+        took.sum()
+    }
+
+    /// Lets all envelopes expire. Returns the time it took.
+    fn expire(&mut self) -> u64 {
+        self.now = self.now.plus(Span::from_secs(3_600));
+        timed(|| {
+            while self.node.deadline().is_some_and(|due| due.at <= self.now) {
+                self.node.handle(self.now, Input::Tick);
+                self.drain();
+            }
+        })
+    }
+
     /// Datagrams over one link, and all that comes of them. Says how long it took.
     fn feed(&mut self, link: LinkId, burst: &mut [Vec<u8>]) -> u64 {
         timed(|| {
@@ -189,12 +209,7 @@ pub(crate) fn run(report: &mut Report) {
     report.plain("read one back after a restart", &each(took), "");
     report.below("restart with all of them", took / 1_000_000, 1_000, "ms");
 
-    let bursts = references.chunks(BURST as usize);
-    let took = bursts.map(|burst| {
-        let mut proofs: Vec<_> = burst.iter().map(|it| proof(*it)).collect();
-        holder.feed(LinkId(0), &mut proofs)
-    });
-    let took = took.sum();
+    let took = holder.prove(&references);
     report.must(holder.kept() == 0, "what is proven is gone");
     let proven = each(took);
     report.plain("forget one by its proof", &proven, "");
@@ -206,17 +221,24 @@ pub(crate) fn run(report: &mut Report) {
     let put = each(took);
     report.plain("take one in, say so, and have it written", &put, "");
 
-    again.now = again.now.plus(Span::from_secs(3_600));
-    let took = timed(|| {
-        while again.node.deadline().is_some_and(|due| due.at <= again.now) {
-            again.node.handle(again.now, Input::Tick);
-            again.drain();
-        }
-    });
+    let took = again.expire();
     report.must(again.kept() == 0, "what has ended is gone");
     let ended = each(took);
     report.plain("forget one at its end", &ended, "");
     for (what, rounds) in [("taking in", put), ("a proof", proven), ("an end", ended)] {
         report.below(what, rounds.median() / 10, 2_000, "ns");
     }
+}
+
+pub(crate) fn count(report: &mut Report) {
+    let room = 4_096;
+    let mut holder = Holder::new(room, Instant::ZERO);
+    holder.meet();
+    let (references, _) = holder.fill(0, room);
+    count_path("custody_proof", room, |_| holder.prove(&references));
+    report.must(holder.kept() == 0, "what is proven is gone");
+    count_path("custody_store", room, |ops| holder.fill(room, ops).1);
+    report.must(holder.kept() == room, "all are kept");
+    count_path("custody_expiry", room, |_| holder.expire());
+    report.must(holder.kept() == 0, "what has ended is gone");
 }

@@ -10,7 +10,7 @@ use tom_core::wire::{
     AckWriter, ENVELOPE_AT, Head, Kind, Proof, Reference, Secret, Trailers, wrap_envelope,
 };
 
-use crate::measure::{Report, Rounds, timed};
+use crate::measure::{Report, Rounds, count_path, timed};
 use crate::relay::{self, Relay};
 use crate::world::{EPOCH, mix};
 
@@ -85,5 +85,17 @@ pub(crate) fn run(report: &mut Report) {
         "cost at 65,536, of that at 4,096",
         medians[1] * 100 / medians[0].max(1),
         300,
+    );
+}
+
+pub(crate) fn count(report: &mut Report) {
+    let mut relay = Relay::new(relay::limits(16), 16, 256);
+    let ops = 64 * PROOFS;
+    count_path("unknown_proof", ops, |ops| {
+        unknown_proofs(&mut relay, ops, &mut 0)
+    });
+    report.must(
+        relay.node.stats().drops(Drop::AckUnknown) >= ops,
+        "each is a counted drop",
     );
 }

@@ -28,15 +28,16 @@ fn main() -> std::process::ExitCode {
     let mut report = measure::Report::from_arguments();
     report.heading();
     type Part = fn(&mut measure::Report);
-    let parts: [(&str, Part); 5] = [
-        ("relay", relay::run),
-        ("session", session::run),
-        ("contact", contact::run),
-        ("lookup", lookup::run),
-        ("custody", custody::run),
+    let parts: [(&str, Part, Part); 5] = [
+        ("relay", relay::run, relay::count),
+        ("session", session::run, session::count),
+        ("contact", contact::run, contact::count),
+        ("lookup", lookup::run, lookup::count),
+        ("custody", custody::run, custody::count),
     ];
-    for (name, run) in parts {
+    for (name, time, count) in parts {
         if report.wants(name) {
+            let run = if *measure::COUNTING { count } else { time };
             run(&mut report);
         }
     }

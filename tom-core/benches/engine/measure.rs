@@ -1,11 +1,28 @@
 //! Timing, comparing and printing. Integers only: tenths of a nanosecond, and percent.
 
 use std::process::ExitCode;
+use std::sync::LazyLock;
 
 use rustix::time::{ClockId, clock_gettime};
 
+/// Whether this run counts instructions instead of measuring time.
+pub(crate) static COUNTING: LazyLock<bool> = LazyLock::new(|| has("--count"));
+
+/// The size of a setup. It is a tenth under valgrind, which is slow and counts no cache misses.
+pub(crate) fn scaled(size: u64) -> u64 {
+    if *COUNTING { size / 10 } else { size }
+}
+
+fn has(flag: &str) -> bool {
+    std::env::args().any(|argument| argument == flag)
+}
+
 /// CPU time of this thread in nanoseconds.
 pub(crate) fn cpu_ns() -> u64 {
+    // Valgrind unmaps the vDSO, through which rustix reads the clock.
+    if *COUNTING {
+        return 0;
+    }
     let time = clock_gettime(ClockId::ThreadCPUTime);
     time.tv_sec.unsigned_abs() * 1_000_000_000 + time.tv_nsec.unsigned_abs()
 }
@@ -13,8 +30,29 @@ pub(crate) fn cpu_ns() -> u64 {
 /// CPU time of one call, in nanoseconds.
 pub(crate) fn timed(work: impl FnOnce()) -> u64 {
     let start = cpu_ns();
-    work();
+    measured(work);
     cpu_ns() - start
+}
+
+/// Callgrind counts only inside this function. `.ci/instructions` knows its name.
+#[inline(never)]
+fn measured(work: impl FnOnce()) {
+    work();
+    // A tail call would hide this frame.
+    std::hint::black_box(());
+}
+
+/// Runs `ops` operations of one path for `.ci/instructions`, which counts the [`timed`] parts.
+pub(crate) fn count_path(name: &str, ops: u64, work: impl FnOnce(u64) -> u64) {
+    checkpoint("setup", 0);
+    work(ops);
+    checkpoint(name, ops);
+}
+
+/// Callgrind writes out and resets its counts here. `.ci/instructions` knows this name too.
+#[inline(never)]
+fn checkpoint(name: &str, ops: u64) {
+    println!("counted {name} {ops}");
 }
 
 /// One value per round, sorted, in tenths of a nanosecond per operation.
@@ -94,7 +132,6 @@ pub(crate) struct Report {
 
 impl Report {
     pub(crate) fn from_arguments() -> Self {
-        let has = |flag: &str| std::env::args().any(|argument| argument == flag);
         let (quick, check) = (has("--quick"), has("--check"));
         Self {
             quick,

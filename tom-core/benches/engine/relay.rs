@@ -16,7 +16,7 @@ use tom_core::wire::{
     message_id, set_path, wrap_envelope,
 };
 
-use crate::measure::{Pair, Report, timed};
+use crate::measure::{Pair, Report, count_path, scaled, timed};
 use crate::world::{EPOCH, KNOWN, mix, node, print_limits, stranger, up};
 
 /// Datagrams a driver reads before it asks what to do about them.
@@ -63,7 +63,7 @@ impl Relay {
         let mut node = node(3, Config::default(), limits, now);
         let mut buf: Box<[u8]> = vec![0; node.max_output()].into();
         let mut peers = Vec::new();
-        for n in 0..KNOWN {
+        for n in 0..scaled(KNOWN) {
             let (key, link) = (stranger(n), LinkId((n % neighbours) as u32));
             if n < neighbours {
                 let verdict = node.handle(now, up(link, key, false));
@@ -110,7 +110,7 @@ impl Relay {
         for n in 0..neighbours {
             this.hello(LinkId(n as u32), Profile::LEAF);
         }
-        for n in neighbours..KNOWN {
+        for n in neighbours..scaled(KNOWN) {
             this.learn(n);
         }
         for n in 0..neighbours {
@@ -167,7 +167,7 @@ impl Relay {
     /// Makes the next envelope: another sender, recipient, commitment and content each time.
     fn prepare(&mut self) -> LinkId {
         let random = mix(self.next);
-        let to = (random & 0xFFFF_FFFF) % KNOWN;
+        let to = (random & 0xFFFF_FFFF) % self.peers.len() as u64;
         // Never by the link that leads to the recipient.
         let from = (to + 1 + (random >> 32) % (self.neighbours - 1)) % self.neighbours;
         self.address(to);
@@ -461,4 +461,29 @@ fn cliff(report: &mut Report, relay: &mut Relay) {
             110,
         );
     }
+}
+
+pub(crate) fn count(report: &mut Report) {
+    let limits = Limits {
+        returns: 512,
+        ..limits(16)
+    };
+    let mut relay = Relay::new(limits, 16, 256);
+    let before = relay.node.stats().acks_passed;
+    let ops = 2_048;
+    count_path("forward", ops, |ops| timed(|| relay.forward(ops, BURST)));
+    count_path("forward_unbatched", ops, |ops| {
+        timed(|| relay.forward(ops, 1))
+    });
+    report.must(
+        relay.out[..2] == [2 * ops; 2],
+        "every envelope is forwarded and taken",
+    );
+    count_path("forward_and_ack", ops, |ops| {
+        timed(|| relay.there_and_back(ops))
+    });
+    report.must(
+        relay.node.stats().acks_passed - before == ops,
+        "every proof is passed back",
+    );
 }

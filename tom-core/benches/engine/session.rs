@@ -9,7 +9,7 @@ use tom_core::output::{Output, Verdict};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::{Envelope, Frame, Frames, Handle, Kind, message_id};
 
-use crate::measure::{Pair, Report, Rounds, timed};
+use crate::measure::{Pair, Report, Rounds, count_path, scaled, timed};
 use crate::world::{
     LINK, Two, Who, crowd, crowded, drbg, fill_opened, node, print_limits, stranger,
 };
@@ -34,7 +34,7 @@ fn pair(payload: usize) -> Two {
     fill_opened(&mut b, now, 4_000);
     let mut two = Two::new(a, b, now, payload);
     two.connect();
-    for n in 0..WAITING {
+    for n in 0..scaled(WAITING) {
         let send = Send::new(stranger(n), b"somebody who is away");
         let verdict = two.a.handle(now, Input::Command(Command::Send(send)));
         assert!(matches!(verdict, Verdict::Accepted(Some(_))), "{verdict:?}");
@@ -326,5 +326,18 @@ fn cliff(report: &mut Report, two: &mut Two, floor: &mut Floor) {
     report.must(
         delivered == proven && delivered >= last,
         "every one of them proven",
+    );
+}
+
+pub(crate) fn count(report: &mut Report) {
+    let mut two = pair(200);
+    check(report, &mut two);
+    let (before, ops) = (two.proven, 1_024);
+    for (name, window) in [("session", WINDOW), ("session_unbatched", 1)] {
+        count_path(name, ops, |ops| timed(|| talk(&mut two, ops, window)));
+    }
+    report.must(
+        two.proven - before == 2 * ops,
+        "every message is proven delivered",
     );
 }

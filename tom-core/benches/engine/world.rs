@@ -9,6 +9,8 @@ use tom_core::output::{DeliveryId, Event, Output, Record, RecordKey, RecordKind,
 use tom_core::storage::{Heap, Limits};
 use tom_core::time::{Instant, Span, UnixTime};
 
+use crate::measure::scaled;
+
 /// 2027-01-15, a day like any other.
 pub(crate) const EPOCH: u64 = 1_800_000_000;
 /// The peers every crowded node knows.
@@ -228,7 +230,7 @@ pub(crate) fn session_record() -> Vec<u8> {
 pub(crate) fn crowd(node: &mut Node<Heap>, now: Instant) {
     let mut record = session_record();
     let mut buf = vec![0; node.max_output()];
-    for n in 0..KNOWN {
+    for n in 0..scaled(KNOWN) {
         let sid = (n as u32 + 1).to_be_bytes();
         record[1..5].copy_from_slice(&sid);
         record[5..37].copy_from_slice(stranger(n).as_bytes());
