@@ -3,9 +3,9 @@
 use std::hint::black_box;
 
 use tom_core::Node;
-use tom_core::config::Config;
+use tom_core::api::{Input, LinkEvent};
+use tom_core::config::Settings;
 use tom_core::crypto::{Suite, Tom1};
-use tom_core::input::{Input, LinkEvent};
 use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 
@@ -26,10 +26,7 @@ struct Bench {
 impl Bench {
     fn new() -> Self {
         let now = Instant::ZERO;
-        let config = Config {
-            seal_opens_per_second: 10_000,
-            ..Config::default()
-        };
+        let config = Settings::default().seal_opens_per_second(10_000);
         let mut crowded = node(20, config, crowded(), now);
         crowd(&mut crowded, now);
         fill_opened(&mut crowded, now, 2_000);
@@ -47,10 +44,7 @@ impl Bench {
         for n in 0..count {
             self.born += 1;
             self.now = self.now.plus(Span::from_secs(2));
-            let config = Config {
-                seal_opens_per_second: 10_000,
-                ..Config::default()
-            };
+            let config = Settings::default().seal_opens_per_second(10_000);
             let newcomer = node(1_000 + self.born, config, small(), self.now);
             let old = self.crowded.take().expect("it was put back");
             let (a, b) = if n % 2 == 0 {
@@ -81,9 +75,9 @@ impl Bench {
                 "the next message goes in session",
             );
             two.a
-                .handle(two.now, Input::Link(LinkEvent::Down { link: LINK }));
+                .handle_input(two.now, Input::Link(LinkEvent::Down { link: LINK }));
             two.b
-                .handle(two.now, Input::Link(LinkEvent::Down { link: LINK }));
+                .handle_input(two.now, Input::Link(LinkEvent::Down { link: LINK }));
             while two.drain(Who::A) | two.drain(Who::B) {}
             self.now = two.now;
             self.crowded = Some(if n % 2 == 0 { two.a } else { two.b });

@@ -1,11 +1,10 @@
 //! Keeping envelopes for those who are away: taking them in, reading them back, and forgetting them.
 
 use tom_core::Node;
-use tom_core::config::{Config, Open};
+use tom_core::api::{Input, LinkId, Output, Record, RecordKey, RecordKind, Verdict};
+use tom_core::config::{NetworkSettings, Settings};
 use tom_core::crypto::{self, Tom1};
-use tom_core::input::{Input, LinkId};
-use tom_core::output::{Output, Record, RecordKey, RecordKind, Verdict};
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::open::CustodyFrame;
 use tom_core::wire::{
@@ -37,22 +36,13 @@ struct Holder {
 
 impl Holder {
     fn new(room: u64, now: Instant) -> Self {
-        let open = Open {
-            custody: room as u32,
-            ..Open::default()
-        };
-        let config = Config {
-            open: Some(open),
-            durable: true,
-            ..Config::default()
-        };
-        let limits = Limits {
-            links: GIVERS as u32,
-            routes: 4 * GIVERS as u32,
-            returns: 1_024,
-            jobs: 4_096,
-            ..small()
-        };
+        let open = NetworkSettings::default().custody(room as u32);
+        let config = Settings::default().open(Some(open)).durable(true);
+        let limits = small()
+            .links(GIVERS as u32)
+            .routes(4 * GIVERS as u32)
+            .returns(1_024)
+            .jobs(4_096);
         let node = node(5, config, limits, now);
         let buf = vec![0; node.max_output()].into();
         Self {
@@ -67,18 +57,20 @@ impl Holder {
     fn meet(&mut self) {
         for n in 0..GIVERS {
             let link = LinkId(n as u32);
-            self.node.handle(self.now, up(link, stranger(n), false));
+            self.node
+                .handle_input(self.now, up(link, stranger(n), false));
             let mut bytes = [0; 64];
             let hello = Frame::Hello(Hello::new(Profile::FULL, 65_538, None, 0));
             let len = hello.emit(&mut bytes).expect("room");
             let bytes = &mut bytes[..len];
-            self.node.handle(self.now, Input::Datagram { link, bytes });
+            self.node
+                .handle_input(self.now, Input::Datagram { link, bytes });
             self.drain();
         }
     }
 
     fn drain(&mut self) {
-        while let Some(output) = self.node.poll(&mut self.buf).expect("a long buffer") {
+        while let Some(output) = self.node.poll_output(&mut self.buf).expect("a long buffer") {
             if let Output::Persist(Record { key, bytes, .. }) = output
                 && self.keeps
                 && key.kind == RecordKind::Custody
@@ -89,7 +81,7 @@ impl Holder {
     }
 
     fn kept(&mut self) -> u64 {
-        self.node.vitals().kept.into()
+        self.node.network_status().kept.into()
     }
 
     /// Takes in so many envelopes from the `first` on. Says their names, and how long it took.
@@ -120,8 +112,12 @@ impl Holder {
     fn expire(&mut self) -> u64 {
         self.now = self.now.plus(Span::from_secs(3_600));
         timed(|| {
-            while self.node.deadline().is_some_and(|due| due.at <= self.now) {
-                self.node.handle(self.now, Input::Tick);
+            while self
+                .node
+                .next_deadline()
+                .is_some_and(|due| due.at <= self.now)
+            {
+                self.node.handle_input(self.now, Input::Tick);
                 self.drain();
             }
         })
@@ -131,7 +127,8 @@ impl Holder {
     fn feed(&mut self, link: LinkId, burst: &mut [Vec<u8>]) -> u64 {
         timed(|| {
             for bytes in burst {
-                self.node.handle(self.now, Input::Datagram { link, bytes });
+                self.node
+                    .handle_input(self.now, Input::Datagram { link, bytes });
             }
             self.drain();
         })
@@ -201,7 +198,7 @@ pub(crate) fn run(report: &mut Report) {
                 version: 1,
                 bytes,
             };
-            let verdict = again.node.handle(again.now, Input::Restored(record));
+            let verdict = again.node.handle_input(again.now, Input::Restored(record));
             assert_eq!(verdict, Verdict::Accepted(None));
         }
     });

@@ -2,9 +2,9 @@
 
 use std::hint::black_box;
 
-use tom_core::error::Drop;
-use tom_core::input::{Input, LinkId};
-use tom_core::storage::Limits;
+use tom_core::api::{Input, LinkId};
+use tom_core::error::DropReason;
+use tom_core::storage::Capacities;
 use tom_core::time::Instant;
 use tom_core::wire::{
     AckWriter, ENVELOPE_AT, Head, Kind, Proof, Reference, Secret, Trailers, wrap_envelope,
@@ -41,7 +41,7 @@ fn unknown_proofs(relay: &mut Relay, count: u64, serial: &mut u64) -> u64 {
             bytes: &mut bytes[..len],
         };
         total += timed(|| {
-            black_box(relay.node.handle(Instant::ZERO, input));
+            black_box(relay.node.handle_input(Instant::ZERO, input));
         });
     }
     total
@@ -49,16 +49,8 @@ fn unknown_proofs(relay: &mut Relay, count: u64, serial: &mut u64) -> u64 {
 
 pub(crate) fn run(report: &mut Report) {
     report.section("Lookups through the engine: a proof of an unknown message, three misses each");
-    let few = Limits {
-        returns: 4_096,
-        links: 1_024,
-        ..Limits::desktop()
-    };
-    let few = Limits {
-        routes: 4_096,
-        jobs: 16_384,
-        ..few
-    };
+    let few = Capacities::desktop().returns(4_096).links(1_024);
+    let few = few.routes(4_096).jobs(16_384);
     let ops = report.ops(500_000) / PROOFS * PROOFS;
     let mut medians = Vec::new();
     for (name, limits) in [
@@ -68,11 +60,11 @@ pub(crate) fn run(report: &mut Report) {
         let mut relay = Relay::new(limits, 256, 256);
         relay.forward(70_000, 16);
         let mut serial = 0;
-        let before = relay.node.stats().drops(Drop::AckUnknown);
+        let before = relay.node.stats().drops(DropReason::AckUnknown);
         let times: Vec<u64> = (0..report.rounds())
             .map(|_| unknown_proofs(&mut relay, ops, &mut serial))
             .collect();
-        let counted = relay.node.stats().drops(Drop::AckUnknown) - before;
+        let counted = relay.node.stats().drops(DropReason::AckUnknown) - before;
         report.must(
             counted >= ops * report.rounds() as u64,
             "each is a counted drop",
@@ -95,7 +87,7 @@ pub(crate) fn count(report: &mut Report) {
         unknown_proofs(&mut relay, ops, &mut 0)
     });
     report.must(
-        relay.node.stats().drops(Drop::AckUnknown) >= ops,
+        relay.node.stats().drops(DropReason::AckUnknown) >= ops,
         "each is a counted drop",
     );
 }

@@ -3,12 +3,11 @@
 use std::hint::black_box;
 
 use tom_core::Node;
-use tom_core::config::Config;
+use tom_core::api::{Input, LinkId, Output, Verdict};
+use tom_core::config::Settings;
 use tom_core::crypto::{self, Tom1};
-use tom_core::error::Drop;
-use tom_core::input::{Input, LinkId};
-use tom_core::output::{Output, Verdict};
-use tom_core::storage::{Heap, Limits};
+use tom_core::error::DropReason;
+use tom_core::storage::{Capacities, Heap};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::{
     AckWriter, Class, Commit, ENVELOPE_AT, Flags, Frame, Frames, Handle, Head, Hello, Kind,
@@ -58,17 +57,17 @@ fn proof(reference: Reference) -> ([u8; 64], usize) {
 }
 
 impl Relay {
-    pub(crate) fn new(limits: Limits, neighbours: u64, envelope: usize) -> Self {
+    pub(crate) fn new(limits: Capacities, neighbours: u64, envelope: usize) -> Self {
         let now = Instant::ZERO;
-        let mut node = node(3, Config::default(), limits, now);
+        let mut node = node(3, Settings::default(), limits, now);
         let mut buf: Box<[u8]> = vec![0; node.max_output()].into();
         let mut peers = Vec::new();
         for n in 0..scaled(KNOWN) {
             let (key, link) = (stranger(n), LinkId((n % neighbours) as u32));
             if n < neighbours {
-                let verdict = node.handle(now, up(link, key, false));
+                let verdict = node.handle_input(now, up(link, key, false));
                 assert_eq!(verdict, Verdict::Accepted(None), "link {n}");
-                while node.poll(&mut buf).expect("a long buffer").is_some() {}
+                while node.poll_output(&mut buf).expect("a long buffer").is_some() {}
             }
             let handle = key.handle();
             peers.push((
@@ -130,12 +129,14 @@ impl Relay {
         let bytes = &mut self.datagram;
         let verdict = self
             .node
-            .handle(self.now, Input::Datagram { link: from, bytes });
+            .handle_input(self.now, Input::Datagram { link: from, bytes });
         assert_eq!(verdict, Verdict::Accepted(None), "to somebody unknown");
         self.drain();
         let (mut ack, len) = proof(id.reference());
         let bytes = &mut ack[..len];
-        let verdict = self.node.handle(self.now, Input::Datagram { link, bytes });
+        let verdict = self
+            .node
+            .handle_input(self.now, Input::Datagram { link, bytes });
         assert_eq!(verdict, Verdict::Accepted(None), "a proof");
         self.drain();
         self.hello(link, Profile::LEAF);
@@ -148,7 +149,9 @@ impl Relay {
         let hello = Frame::Hello(Hello::new(profile, 65_538, None, 0));
         let len = hello.emit(&mut bytes).expect("room");
         let bytes = &mut bytes[..len];
-        let verdict = self.node.handle(self.now, Input::Datagram { link, bytes });
+        let verdict = self
+            .node
+            .handle_input(self.now, Input::Datagram { link, bytes });
         assert_eq!(verdict, Verdict::Accepted(None), "a greeting");
         self.drain();
     }
@@ -175,7 +178,7 @@ impl Relay {
     }
 
     fn drain(&mut self) {
-        while let Some(output) = self.node.poll(&mut self.buf).expect("a long buffer") {
+        while let Some(output) = self.node.poll_output(&mut self.buf).expect("a long buffer") {
             let Output::Transmit(transmit) = output else {
                 continue;
             };
@@ -204,7 +207,10 @@ impl Relay {
         for _ in 0..burst {
             let link = self.prepare();
             let bytes = &mut self.datagram;
-            black_box(self.node.handle(self.now, Input::Datagram { link, bytes }));
+            black_box(
+                self.node
+                    .handle_input(self.now, Input::Datagram { link, bytes }),
+            );
         }
         self.drain();
         self.tick();
@@ -213,10 +219,10 @@ impl Relay {
     fn tick(&mut self) {
         if self
             .node
-            .deadline()
+            .next_deadline()
             .is_some_and(|deadline| deadline.at <= self.now)
         {
-            self.node.handle(self.now, Input::Tick);
+            self.node.handle_input(self.now, Input::Tick);
             self.drain();
         }
     }
@@ -246,7 +252,10 @@ impl Relay {
                 // Any link: only the secret counts.
                 let link = LinkId(((from + 1) % self.neighbours) as u32);
                 let bytes = &mut ack[..len];
-                black_box(self.node.handle(self.now, Input::Datagram { link, bytes }));
+                black_box(
+                    self.node
+                        .handle_input(self.now, Input::Datagram { link, bytes }),
+                );
             }
             self.drain();
         }
@@ -265,10 +274,10 @@ impl Relay {
             let bytes = &mut self.datagram;
             let verdict = self
                 .node
-                .handle(self.now, Input::Datagram { link: from, bytes });
+                .handle_input(self.now, Input::Datagram { link: from, bytes });
             report.must(verdict == Verdict::Accepted(None), "a forward is accepted");
             let (mut forwarded, mut taken, mut passed) = (0, 0, 0);
-            while let Some(output) = self.node.poll(&mut self.buf).expect("a long buffer") {
+            while let Some(output) = self.node.poll_output(&mut self.buf).expect("a long buffer") {
                 let Output::Transmit(transmit) = output else {
                     continue;
                 };
@@ -301,7 +310,7 @@ impl Relay {
                 "envelope, TAKEN, and PASSED if the recipient is a neighbour",
             );
             let mut again = sent.clone();
-            let verdict = self.node.handle(
+            let verdict = self.node.handle_input(
                 self.now,
                 Input::Datagram {
                     link: from,
@@ -309,12 +318,12 @@ impl Relay {
                 },
             );
             report.must(
-                verdict == Verdict::Dropped(Drop::Duplicate),
+                verdict == Verdict::Dropped(DropReason::Duplicate),
                 "a second copy is a duplicate",
             );
             while self
                 .node
-                .poll(&mut self.buf)
+                .poll_output(&mut self.buf)
                 .expect("a long buffer")
                 .is_some()
             {}
@@ -342,15 +351,13 @@ impl Relay {
 }
 
 /// The tables of a machine that relays for thousands; routes are at capacity where they may be.
-pub(crate) fn limits(neighbours: u64) -> Limits {
+pub(crate) fn limits(neighbours: u64) -> Capacities {
     let links = neighbours as u32;
     let routes = (KNOWN as u32).max(4 * links);
-    Limits {
-        links,
-        routes,
-        jobs: 131_072,
-        ..Limits::server()
-    }
+    Capacities::server()
+        .links(links)
+        .routes(routes)
+        .jobs(131_072)
 }
 
 pub(crate) fn run(report: &mut Report) {
@@ -464,10 +471,7 @@ fn cliff(report: &mut Report, relay: &mut Relay) {
 }
 
 pub(crate) fn count(report: &mut Report) {
-    let limits = Limits {
-        returns: 512,
-        ..limits(16)
-    };
+    let limits = limits(16).forwards(64).returns(512);
     let mut relay = Relay::new(limits, 16, 256);
     let before = relay.node.stats().acks_passed;
     let ops = 2_048;

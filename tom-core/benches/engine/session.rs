@@ -2,10 +2,9 @@
 
 use std::hint::black_box;
 
-use tom_core::config::{Config, Profile};
+use tom_core::api::{Command, Input, Outgoing, Output, Verdict};
+use tom_core::config::{Profile, Settings};
 use tom_core::crypto::{self, Key, Suite, Tom1};
-use tom_core::input::{Command, Input, Send};
-use tom_core::output::{Output, Verdict};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::{Envelope, Frame, Frames, Handle, Kind, message_id};
 
@@ -23,11 +22,8 @@ const WAITING: u64 = 960;
 fn pair(payload: usize) -> Two {
     let now = Instant::ZERO;
     // B forwards for nobody, so that what A has for others waits at A.
-    let quiet = Config {
-        profile: Profile::Leaf,
-        ..Config::default()
-    };
-    let mut a = node(10, Config::default(), crowded(), now);
+    let quiet = Settings::default().profile(Profile::Leaf);
+    let mut a = node(10, Settings::default(), crowded(), now);
     let mut b = node(11, quiet, crowded(), now);
     crowd(&mut a, now);
     crowd(&mut b, now);
@@ -35,8 +31,8 @@ fn pair(payload: usize) -> Two {
     let mut two = Two::new(a, b, now, payload);
     two.connect();
     for n in 0..scaled(WAITING) {
-        let send = Send::new(stranger(n), b"somebody who is away");
-        let verdict = two.a.handle(now, Input::Command(Command::Send(send)));
+        let send = Outgoing::new(stranger(n), b"somebody who is away");
+        let verdict = two.a.handle_input(now, Input::Command(Command::Send(send)));
         assert!(matches!(verdict, Verdict::Accepted(Some(_))), "{verdict:?}");
     }
     assert!(two.send(), "a first message");
@@ -168,7 +164,7 @@ fn halves(report: &mut Report) {
                 for _ in 0..64 {
                     two.send();
                 }
-                while let Some(output) = two.a.poll(&mut buf).expect("a long buffer") {
+                while let Some(output) = two.a.poll_output(&mut buf).expect("a long buffer") {
                     if let Output::Transmit(transmit) = output {
                         flight[used].clear();
                         flight[used].extend_from_slice(transmit.bytes);
@@ -179,7 +175,8 @@ fn halves(report: &mut Report) {
             let now = two.now;
             opening += timed(|| {
                 for bytes in flight.iter_mut().take(used) {
-                    two.b.handle(now, Input::Datagram { link: LINK, bytes });
+                    two.b
+                        .handle_input(now, Input::Datagram { link: LINK, bytes });
                 }
                 two.drain(Who::B);
             });
@@ -260,7 +257,7 @@ fn envelope_lengths(two: &mut Two, who: Who) -> Vec<usize> {
         Who::A => (&mut two.a, &mut two.b),
         Who::B => (&mut two.b, &mut two.a),
     };
-    while let Some(output) = from.poll(&mut buf).expect("a long buffer") {
+    while let Some(output) = from.poll_output(&mut buf).expect("a long buffer") {
         match output {
             Output::Transmit(transmit) => {
                 for frame in Frames::new(transmit.bytes) {
@@ -270,7 +267,7 @@ fn envelope_lengths(two: &mut Two, who: Who) -> Vec<usize> {
                     }
                 }
                 let mut bytes = transmit.bytes.to_vec();
-                to.handle(
+                to.handle_input(
                     now,
                     Input::Datagram {
                         link: LINK,
@@ -280,7 +277,7 @@ fn envelope_lengths(two: &mut Two, who: Who) -> Vec<usize> {
             }
             Output::Deliver(delivery) => {
                 let id = delivery.id;
-                from.handle(now, Input::Taken(id));
+                from.handle_input(now, Input::Taken(id));
             }
             Output::Notify(_)
             | Output::Heard { .. }
@@ -288,6 +285,7 @@ fn envelope_lengths(two: &mut Two, who: Who) -> Vec<usize> {
             | Output::Close(_)
             | Output::Persist(_)
             | Output::Forget(_) => {}
+            _ => {}
         }
     }
     lengths

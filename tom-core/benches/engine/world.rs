@@ -1,12 +1,14 @@
 //! Nodes with a crowd around them, and datagrams carried between two of them.
 
 use tom_core::Node;
-use tom_core::config::Config;
+use tom_core::api::{
+    Command, DeliveryId, Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output, Record,
+    RecordKey, RecordKind, Verdict,
+};
+use tom_core::config::Settings;
 use tom_core::entropy::{Drbg, Seed};
 use tom_core::identity::{PublicKey, SoftKeys};
-use tom_core::input::{Command, Input, LinkEvent, LinkId, Send};
-use tom_core::output::{DeliveryId, Event, Output, Record, RecordKey, RecordKind, State, Verdict};
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::{Capacities, Heap};
 use tom_core::time::{Instant, Span, UnixTime};
 
 use crate::measure::scaled;
@@ -43,13 +45,14 @@ pub(crate) fn stranger(n: u64) -> PublicKey {
     }
 }
 
-pub(crate) fn node(n: u64, config: Config, limits: Limits, now: Instant) -> Node<Heap> {
+pub(crate) fn node(n: u64, config: Settings, limits: Capacities, now: Instant) -> Node<Heap> {
     let mut rng = drbg(n);
     let keys = SoftKeys::from_seed(rng.array());
     let seed = Seed::new(rng.array());
-    let mut node = Node::new(Heap::new(limits), keys, config, seed, now).expect("valid limits");
+    let mut node = Node::with_settings(Heap::with_capacities(limits), keys, config, seed, now)
+        .expect("valid limits");
     let unix = UnixTime::from_secs(EPOCH + now.as_millis() / 1_000);
-    node.handle(
+    node.handle_input(
         now,
         Input::Clock {
             unix,
@@ -112,16 +115,18 @@ impl Two {
     /// Joins them, and lets them greet each other.
     pub(crate) fn connect(&mut self) {
         let (a, b) = (*self.a.public(), *self.b.public());
-        self.a.handle(self.now, up(LINK, b, true));
-        self.b.handle(self.now, up(LINK, a, false));
+        self.a.handle_input(self.now, up(LINK, b, true));
+        self.b.handle_input(self.now, up(LINK, a, false));
         self.settle();
     }
 
     /// One message from A to B, queued; `false` when it was not accepted.
     pub(crate) fn send(&mut self) -> bool {
         let to = *self.b.public();
-        let send = Send::new(to, &self.payload);
-        let verdict = self.a.handle(self.now, Input::Command(Command::Send(send)));
+        let send = Outgoing::new(to, &self.payload);
+        let verdict = self
+            .a
+            .handle_input(self.now, Input::Command(Command::Send(send)));
         matches!(verdict, Verdict::Accepted(Some(_)))
     }
 
@@ -137,7 +142,7 @@ impl Two {
             Who::B => (&mut self.b, &mut self.a),
         };
         let mut any = false;
-        while let Some(output) = from.poll(&mut self.buf).expect("a long buffer") {
+        while let Some(output) = from.poll_output(&mut self.buf).expect("a long buffer") {
             any = true;
             match output {
                 Output::Transmit(transmit) => {
@@ -147,16 +152,16 @@ impl Two {
                     let len = transmit.bytes.len();
                     let bytes = &mut self.flight[..len];
                     bytes.copy_from_slice(transmit.bytes);
-                    to.handle(self.now, Input::Datagram { link: LINK, bytes });
+                    to.handle_input(self.now, Input::Datagram { link: LINK, bytes });
                 }
                 Output::Deliver(delivery) => {
                     self.altered += u64::from(delivery.payload != self.payload);
                     self.delivered += 1;
                     let id: DeliveryId = delivery.id;
-                    from.handle(self.now, Input::Taken(id));
+                    from.handle_input(self.now, Input::Taken(id));
                 }
                 Output::Notify(Event::Message {
-                    state: State::Delivered,
+                    state: MessageState::Delivered,
                     ..
                 }) => self.proven += 1,
                 Output::Persist(record) => {
@@ -164,7 +169,7 @@ impl Two {
                     if key.kind == RecordKind::Session {
                         self.record = Some(record.bytes.to_vec());
                     }
-                    from.handle(
+                    from.handle_input(
                         self.now,
                         Input::Persisted {
                             key,
@@ -178,6 +183,7 @@ impl Two {
                 | Output::Dial { .. }
                 | Output::Close(_)
                 | Output::Forget(_) => {}
+                _ => {}
             }
         }
         any
@@ -187,14 +193,17 @@ impl Two {
     pub(crate) fn pass(&mut self, span: Span) {
         self.now = self.now.plus(span);
         let now = self.now;
-        let due = |node: &Node<Heap>| node.deadline().is_some_and(|deadline| deadline.at <= now);
+        let due = |node: &Node<Heap>| {
+            node.next_deadline()
+                .is_some_and(|deadline| deadline.at <= now)
+        };
         for _ in 0..64 {
             let (a, b) = (due(&self.a), due(&self.b));
             if a {
-                self.a.handle(now, Input::Tick);
+                self.a.handle_input(now, Input::Tick);
             }
             if b {
-                self.b.handle(now, Input::Tick);
+                self.b.handle_input(now, Input::Tick);
             }
             if !(a || b) {
                 break;
@@ -207,10 +216,7 @@ impl Two {
 /// The record of a session, taken from a node on durable storage: with other ids and another peer
 /// in it, it makes a node know thousands of people without thousands of handshakes.
 pub(crate) fn session_record() -> Vec<u8> {
-    let config = Config {
-        durable: true,
-        ..Config::default()
-    };
+    let config = Settings::default().durable(true);
     let now = Instant::ZERO;
     let mut two = Two::new(
         node(1, config, small(), now),
@@ -246,11 +252,11 @@ pub(crate) fn crowd(node: &mut Node<Heap>, now: Instant) {
             bytes: &record,
         });
         assert_eq!(
-            node.handle(now, restored),
+            node.handle_input(now, restored),
             Verdict::Accepted(None),
             "session {n}"
         );
-        while node.poll(&mut buf).expect("a long buffer").is_some() {}
+        while node.poll_output(&mut buf).expect("a long buffer").is_some() {}
     }
 }
 
@@ -275,45 +281,40 @@ pub(crate) fn fill_opened(node: &mut Node<Heap>, now: Instant, entries: u32) {
             bytes: &record,
         });
         assert_eq!(
-            node.handle(now, restored),
+            node.handle_input(now, restored),
             Verdict::Accepted(None),
             "one-shot {n}"
         );
-        while node.poll(&mut buf).expect("a long buffer").is_some() {}
+        while node.poll_output(&mut buf).expect("a long buffer").is_some() {}
     }
 }
 
 /// Tables for a node with a crowd.
-pub(crate) fn crowded() -> Limits {
-    Limits {
-        contacts: 16_384,
-        sessions: 16_384,
-        ..Limits::desktop()
-    }
+pub(crate) fn crowded() -> Capacities {
+    Capacities::desktop().contacts(16_384).sessions(16_384)
 }
 
 /// Tables for somebody who was just born.
-pub(crate) fn small() -> Limits {
-    Limits {
-        links: 4,
-        contacts: 16,
-        sessions: 16,
-        pending: 8,
-        outbox: 16,
-        proofs: 32,
-        inbox: 16,
-        opened: 64,
-        delivered: 64,
-        forwards: 4,
-        returns: 16,
-        routes: 32,
-        asks: 4,
-        jobs: 256,
-        blocks: 320,
-        scratch: 65_533,
-    }
+pub(crate) fn small() -> Capacities {
+    Capacities::minimum()
+        .links(4)
+        .contacts(16)
+        .sessions(16)
+        .pending(8)
+        .outbox(16)
+        .proofs(32)
+        .inbox(16)
+        .opened(64)
+        .delivered(64)
+        .forwards(4)
+        .returns(16)
+        .routes(32)
+        .asks(4)
+        .jobs(256)
+        .blocks(320)
+        .scratch(65_533)
 }
 
-pub(crate) fn print_limits(name: &str, limits: &Limits) {
+pub(crate) fn print_limits(name: &str, limits: &Capacities) {
     println!("  tables of {name}: {limits:?}");
 }
