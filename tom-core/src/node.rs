@@ -187,12 +187,12 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
             let candidates = buf.get(..len).unwrap_or_default();
             return Ok(Some(Output::Dial { peer, candidates }));
         }
-        let output = self.world().poll(buf);
+        // Every drain ends with a call that finds nothing. That call needs no tables.
+        let idle = cfg!(feature = "heap") && !self.storage.parts().out.waits();
+        let output = if idle { None } else { self.world().poll(buf) };
         #[cfg(feature = "driver-check")]
-        {
-            let waits = self.world().cx.out.waits();
-            self.slot.polled(output.as_ref(), waits);
-        }
+        self.slot
+            .polled(output.as_ref(), self.storage.parts().out.waits());
         Ok(output)
     }
 

@@ -87,6 +87,7 @@ impl<T: Entry> HeapTable<T> {
     }
 
     /// The table.
+    #[inline]
     pub fn view(&mut self) -> Table<'_, T> {
         Table::over(self.slots.lend(), self.buckets.lend(), &mut self.meta)
     }
@@ -118,6 +119,7 @@ impl HeapTimers {
     }
 
     /// The timers.
+    #[inline]
     pub fn view(&mut self) -> Timers<'_> {
         Timers::over(self.cells.lend(), &mut self.meta)
     }
@@ -155,6 +157,7 @@ impl HeapPool {
     }
 
     /// The pool.
+    #[inline]
     pub fn view(&mut self) -> Pool<'_> {
         Pool::over(self.blocks.lend(), &mut self.meta)
     }
@@ -192,6 +195,7 @@ impl<T> HeapSlab<T> {
     }
 
     /// The slab.
+    #[inline]
     pub fn view(&mut self) -> Slab<'_, T> {
         Slab::over(self.cells.lend(), &mut self.meta)
     }

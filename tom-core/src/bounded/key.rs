@@ -1,8 +1,5 @@
 //! Keys of tables and their seeded hash.
 
-#[cfg(feature = "heap")]
-use siphasher::sip::SipHasher13;
-
 /// A per-node secret that keeps strangers from choosing keys that collide; drawn once from entropy.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub struct Seed2(pub [u64; 2]);
@@ -48,25 +45,11 @@ impl Seed2 {
         let full = self.sip(key.hash_bytes().as_ref());
         Hash(full as Bits)
     }
-}
 
-impl Seed2 {
-    /// Fast: unrolled, and a copy of it for each length of key.
-    #[cfg(feature = "heap")]
+    /// With a heap, this is unrolled for each key length. Firmware has one small copy.
+    #[cfg_attr(feature = "heap", inline(always))]
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     fn sip(&self, bytes: &[u8]) -> u64 {
-        let Self([k0, k1]) = *self;
-        SipHasher13::new_with_keys(k0, k1).hash(bytes)
-    }
-
-    /// Small: the same function, once, for machines that have little flash and few entries.
-    #[cfg(not(feature = "heap"))]
-    fn sip(&self, bytes: &[u8]) -> u64 {
-        self.sip_small(bytes)
-    }
-
-    #[cfg(any(test, not(feature = "heap")))]
-    #[inline(never)]
-    fn sip_small(&self, bytes: &[u8]) -> u64 {
         let Self([k0, k1]) = *self;
         let mut v = [
             k0 ^ 0x736f_6d65_7073_6575,
@@ -79,8 +62,14 @@ impl Seed2 {
         for _ in 0..=bytes.len() / 8 {
             let (now, later) = rest.split_at_checked(8).unwrap_or((rest, &[]));
             let mut word = 0;
-            for (at, byte) in now.iter().enumerate() {
-                word |= u64::from(*byte) << (8 * at);
+            if cfg!(feature = "heap")
+                && let Some(whole) = now.first_chunk()
+            {
+                word = u64::from_le_bytes(*whole);
+            } else {
+                for (at, byte) in now.iter().enumerate() {
+                    word |= u64::from(*byte) << (8 * at);
+                }
             }
             if now.len() < 8 {
                 word |= (bytes.len() as u64) << 56;
@@ -103,8 +92,8 @@ impl Seed2 {
 }
 
 /// The round of SipHash.
-#[cfg(any(test, not(feature = "heap")))]
-#[inline(never)]
+#[cfg_attr(feature = "heap", inline(always))]
+#[cfg_attr(not(feature = "heap"), inline(never))]
 fn round(v: &mut [u64; 4]) {
     let [mut v0, mut v1, mut v2, mut v3] = *v;
     v0 = v0.wrapping_add(v1);
@@ -148,14 +137,15 @@ impl Key for u64 {
 mod tests {
     use super::Seed2;
 
-    /// Both are SipHash-1-3, whatever the length.
     #[test]
-    fn the_small_hash_is_the_fast_one() {
+    fn the_hash_is_siphash_1_3_at_every_length() {
         let bytes: [u8; 40] = core::array::from_fn(|i| (i * 37) as u8);
         for len in 0..=bytes.len() {
             let seed = Seed2([len as u64 + 1, u64::MAX - 5]);
             let bytes = bytes.get(..len).unwrap();
-            assert_eq!(seed.sip_small(bytes), seed.sip(bytes), "{len}");
+            let Seed2([k0, k1]) = seed;
+            let expected = siphasher::sip::SipHasher13::new_with_keys(k0, k1).hash(bytes);
+            assert_eq!(seed.sip(bytes), expected, "{len}");
         }
     }
 }

@@ -14,10 +14,10 @@ use super::index::{count, usable};
 #[derive(Debug)]
 pub(crate) enum Lent<'a, C> {
     /// They are all there.
-    Whole(&'a mut [C]),
+    Slice(&'a mut [C]),
     /// More come when they are asked for.
     #[cfg(feature = "heap")]
-    Growing(&'a mut Grown<C>),
+    Heap(&'a mut Grown<C>),
 }
 
 /// Cells on the heap, and how many there may be.
@@ -31,16 +31,16 @@ pub(crate) struct Grown<C> {
 impl<'a, C> Lent<'a, C> {
     /// Cells that are all there.
     pub(crate) fn whole(cells: &'a mut [C]) -> Self {
-        Self::Whole(usable(cells))
+        Self::Slice(usable(cells))
     }
 
     /// The same cells for a shorter time.
     #[inline]
     pub(super) fn reborrow(&mut self) -> Lent<'_, C> {
         match self {
-            Self::Whole(cells) => Lent::Whole(cells),
+            Self::Slice(cells) => Lent::Slice(cells),
             #[cfg(feature = "heap")]
-            Self::Growing(grown) => Lent::Growing(grown),
+            Self::Heap(grown) => Lent::Heap(grown),
         }
     }
 
@@ -48,9 +48,9 @@ impl<'a, C> Lent<'a, C> {
     #[inline]
     pub(crate) fn limit(&self) -> u32 {
         match self {
-            Self::Whole(cells) => count(cells),
+            Self::Slice(cells) => count(cells),
             #[cfg(feature = "heap")]
-            Self::Growing(grown) => grown.limit,
+            Self::Heap(grown) => grown.limit,
         }
     }
 }
@@ -60,13 +60,13 @@ impl<C: Default> Lent<'_, C> {
     #[inline]
     pub(super) fn reach(&mut self, idx: Idx) -> (&mut [C], bool) {
         match self {
-            Self::Whole(cells) => {
+            Self::Slice(cells) => {
                 let _all_there = idx;
                 (cells, false)
             }
             #[cfg(feature = "heap")]
-            Self::Growing(grown) => {
-                let more = grown.reach(idx);
+            Self::Heap(grown) => {
+                let more = idx.at() >= grown.cells.len() && grown.reach(idx);
                 (&mut grown.cells, more)
             }
         }
@@ -76,9 +76,13 @@ impl<C: Default> Lent<'_, C> {
     #[inline]
     pub(crate) fn complete(&mut self) {
         match self {
-            Self::Whole(_) => {}
+            Self::Slice(_) => {}
             #[cfg(feature = "heap")]
-            Self::Growing(grown) => grown.grow(grown.limit),
+            Self::Heap(grown) => {
+                if count(&grown.cells) < grown.limit {
+                    grown.grow(grown.limit);
+                }
+            }
         }
     }
 }
@@ -89,12 +93,12 @@ impl<C> Deref for Lent<'_, C> {
     #[inline]
     fn deref(&self) -> &[C] {
         match self {
-            Self::Whole(cells) => cells,
-            #[cfg(feature = "heap")]
-            Self::Growing(grown) => {
+            Self::Slice(cells) => {
                 seldom();
-                &grown.cells
+                cells
             }
+            #[cfg(feature = "heap")]
+            Self::Heap(grown) => &grown.cells,
         }
     }
 }
@@ -103,19 +107,19 @@ impl<C> DerefMut for Lent<'_, C> {
     #[inline]
     fn deref_mut(&mut self) -> &mut [C] {
         match self {
-            Self::Whole(cells) => cells,
-            #[cfg(feature = "heap")]
-            Self::Growing(grown) => {
+            Self::Slice(cells) => {
                 seldom();
-                &mut grown.cells
+                cells
             }
+            #[cfg(feature = "heap")]
+            Self::Heap(grown) => &mut grown.cells,
         }
     }
 }
 
-/// Tells the compiler which of two ways is to be the straight one.
-#[cfg(feature = "heap")]
-#[cold]
+/// Marks a branch as unlikely: builds with a heap seldom keep their tables in arrays.
+#[cfg_attr(feature = "heap", cold)]
+#[inline]
 const fn seldom() {}
 
 /// Small cells come in steps of about this many bytes, so that the allocator is not asked for each.
@@ -145,6 +149,7 @@ impl<C: Default> Grown<C> {
 
     /// Gives back the memory of all cells but those up to the last that is `used`. The others become
     /// fresh cells, which is what they must be already.
+    #[inline(never)]
     pub(crate) fn give_back(&mut self, used: impl FnMut(&C) -> bool) {
         let keep = self.cells.iter().rposition(used).map_or(0, |last| last + 1);
         if keep < self.cells.len() {
@@ -154,14 +159,10 @@ impl<C: Default> Grown<C> {
         }
     }
 
-    /// Lends the cells. Those that are all there are lent as any others are.
+    /// Lends the cells. This runs for every table at every input, so it reads nothing.
     #[inline]
     pub(crate) fn lend(&mut self) -> Lent<'_, C> {
-        if self.cells.len() == self.limit as usize {
-            Lent::Whole(&mut self.cells)
-        } else {
-            Lent::Growing(self)
-        }
+        Lent::Heap(self)
     }
 
     /// Takes as much memory as cell `at` needs, half as much again as there was, or the step.
@@ -173,9 +174,6 @@ impl<C: Default> Grown<C> {
             return false;
         };
         let have = count(&self.cells);
-        if at < have {
-            return false;
-        }
         let step = u32::try_from(STEP / size_of::<C>().max(1)).unwrap_or(1);
         let next = have.saturating_add((have / 2).max(step).max(1));
         self.grow(next.max(at + 1));

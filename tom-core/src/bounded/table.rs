@@ -111,6 +111,10 @@ impl<'a, T: Entry> Table<'a, T> {
     /// The slot of the entry with this key.
     #[must_use]
     pub fn find(&self, key: &T::Key) -> Option<Idx> {
+        // Saves the hash. Firmware saves the code instead.
+        if cfg!(feature = "heap") && self.is_empty() {
+            return None;
+        }
         self.find_hashed(self.hash(key), key)
     }
 

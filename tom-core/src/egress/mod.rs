@@ -74,7 +74,6 @@ impl Egress<'_> {
     }
 
     /// Whether outputs are probably waiting. A ready link may turn out to have none.
-    #[cfg(feature = "driver-check")]
     pub(crate) const fn waits(&self) -> bool {
         !(self.state.local.is_empty() && self.state.ready.is_empty())
     }

@@ -59,6 +59,7 @@ struct Scratch {
 }
 
 impl Scratch {
+    #[inline]
     fn lend(&mut self) -> Lent<'_, u8> {
         if self.lazy {
             self.bytes.give_back(|_| false);

@@ -7,6 +7,8 @@
 /// they lend the scratch buffer and the open network.
 macro_rules! storage_methods {
     ($lend_scratch:path, $lend_open:path) => {
+        // Inlined, the views are built in place instead of copied, and unused ones cost nothing.
+        #[cfg_attr(feature = "heap", inline(always))]
         fn parts(&mut self) -> Parts<'_> {
             Parts {
                 session: session::Tables {
