@@ -37,6 +37,17 @@ pub trait Entry {
 
     /// The key. It must not change while the entry is in a table.
     fn key(&self) -> Self::Key;
+
+    /// Whether this node or its driver picks every stored key. No stranger can make such keys
+    /// collide, so four-byte ones get a cheaper hash.
+    #[doc(hidden)]
+    #[must_use]
+    fn has_local_keys() -> bool
+    where
+        Self: Sized,
+    {
+        false
+    }
 }
 
 impl Seed2 {
@@ -44,6 +55,14 @@ impl Seed2 {
     pub(super) fn hash<K: Key>(&self, key: &K) -> Hash {
         let full = self.sip(key.hash_bytes().as_ref());
         Hash(full as Bits)
+    }
+
+    /// Multiplicative hashing, for [`Entry::has_local_keys`]. It spreads counters evenly.
+    #[inline]
+    pub(super) fn hash_local(&self, key: [u8; 4]) -> Hash {
+        let Self([k0, _]) = *self;
+        let spread = (u64::from(u32::from_le_bytes(key)) ^ k0).wrapping_mul(0x9E37_79B9_7F4A_7C15);
+        Hash((spread >> (u64::BITS - Bits::BITS)) as Bits)
     }
 
     /// With a heap, this is unrolled for each key length. Firmware has one small copy.
@@ -136,6 +155,19 @@ impl Key for u64 {
 #[cfg(test)]
 mod tests {
     use super::Seed2;
+
+    #[test]
+    fn local_keys_spread_over_the_buckets() {
+        let seed = Seed2([0x0123_4567_89AB_CDEF, 0]);
+        for shift in 0..22 {
+            let mut buckets = [0; 1_024];
+            for n in 0..1_024_u32 {
+                let hash = seed.hash_local((n << shift).to_le_bytes());
+                *buckets.get_mut(hash.bucket(1_024)).unwrap() += 1;
+            }
+            assert!(buckets.iter().all(|len| *len <= 8), "{shift}");
+        }
+    }
 
     #[test]
     fn the_hash_is_siphash_1_3_at_every_length() {

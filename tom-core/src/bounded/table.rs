@@ -1,7 +1,7 @@
 //! A map of bounded size that remembers the order of insertion.
 
 use super::book::{Book, Bucket, Meta, Walk};
-use super::{Entry, Hash, Idx, Lent};
+use super::{Entry, Hash, Idx, Key, Lent};
 
 #[cfg(test)]
 mod tests;
@@ -105,6 +105,12 @@ impl<'a, T: Entry> Table<'a, T> {
     /// The hash of a key, for [`Table::find_hashed`] and [`Table::insert_hashed`].
     #[must_use]
     pub fn hash(&self, key: &T::Key) -> Hash {
+        if cfg!(feature = "heap")
+            && T::has_local_keys()
+            && let Ok(key) = key.hash_bytes().as_ref().try_into()
+        {
+            return self.meta.seed.hash_local(key);
+        }
         self.meta.seed.hash(key)
     }
 
@@ -116,6 +122,16 @@ impl<'a, T: Entry> Table<'a, T> {
             return None;
         }
         self.find_hashed(self.hash(key), key)
+    }
+
+    /// Like [`Table::find`], for a key that is often the newest entry's. That case needs no hash.
+    #[inline(always)]
+    pub(crate) fn find_recent(&self, key: &T::Key) -> Option<Idx> {
+        let newest = self.meta.newest;
+        if cfg!(feature = "heap") && self.get(newest).is_some_and(|value| value.key() == *key) {
+            return Some(newest);
+        }
+        self.find(key)
     }
 
     /// Like [`Table::find`], with the hash of that same key.
@@ -141,6 +157,7 @@ impl<'a, T: Entry> Table<'a, T> {
     ///
     /// # Errors
     /// Hands the entry back when the table is full or already has one with this key.
+    #[cfg_attr(feature = "heap", inline(always))]
     pub fn insert(&mut self, value: T) -> Result<Idx, T> {
         self.insert_hashed(self.hash(&value.key()), value)
     }
@@ -150,6 +167,7 @@ impl<'a, T: Entry> Table<'a, T> {
     ///
     /// # Errors
     /// Hands the entry back when the table is full or already has one with this key.
+    #[cfg_attr(feature = "heap", inline(always))]
     pub fn insert_hashed(&mut self, hash: Hash, value: T) -> Result<Idx, T> {
         // Where there are fewer buckets than slots, none is found for the entry below.
         let full = self.meta.len >= self.slots.limit();

@@ -79,6 +79,21 @@ impl Context<'_> {
         self.clock.unix(self.now)
     }
 
+    /// Notes that a link carried an envelope, so it is not idle.
+    #[cfg_attr(
+        not(feature = "open"),
+        expect(unused_variables, reason = "only the overlay closes idle links")
+    )]
+    #[inline]
+    pub(crate) fn carried(&mut self, at: LinkRef) {
+        #[cfg(feature = "open")]
+        if self.config.open.is_some()
+            && let Some(link) = self.out.link_mut(at)
+        {
+            link.open.used = Some(self.now);
+        }
+    }
+
     pub(crate) fn bug(&mut self, bug: crate::invariant::Bug) {
         self.stats.bugs += 1;
         self.out.notify(Event::Bug(crate::invariant::broken(bug)));

@@ -173,7 +173,7 @@ impl Tables<'_> {
     }
 
     fn note(&mut self, entry: DeliveredEntry) {
-        if self.delivered.find(&entry.key()).is_some() {
+        if self.delivered.find_recent(&entry.key()).is_some() {
             return;
         }
         if self.delivered.is_full()

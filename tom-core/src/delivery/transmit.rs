@@ -120,7 +120,7 @@ impl Tables<'_> {
             now.since(message.accepted),
         );
         self.tell_state(cx, idx, MessageState::Sent);
-        cx.out.carried(at, now);
+        cx.carried(at);
         Encoded::Part(made)
     }
 }

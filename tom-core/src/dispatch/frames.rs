@@ -112,7 +112,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Dispatches an envelope: it is an answer, a message for us, or a message to forward. Spec
     /// ENV-25, RTE-8.
     fn envelope(&mut self, link: LinkRef, bytes: &mut [u8], trace: &Trace) -> Step {
-        self.cx.out.carried(link, self.cx.now);
+        self.cx.carried(link);
         let envelope = Envelope::parse(bytes)?;
         let head = envelope.head;
         let mine = head.dst == self.me.handle;

@@ -313,12 +313,14 @@ impl Slot {
     }
 
     /// Called before an input. Returns a verdict if the node should skip the input.
+    #[inline]
     pub(crate) fn enter(&self, now: Instant, input: &Input<'_>) -> Option<Verdict> {
         let (public, report) = self.watch.as_ref()?;
         report.lock().enter(public, now, input)
     }
 
     /// Called after an input.
+    #[inline]
     pub(crate) fn left(&self, verdict: Verdict, deadline: Option<Deadline>, waits: bool) {
         if let Some((public, report)) = &self.watch {
             report.lock().left(public, verdict, deadline, waits);
@@ -327,6 +329,7 @@ impl Slot {
 
     /// The Dial to inject now, if any: its peer, and the length of the candidate list written to
     /// `buf`.
+    #[inline]
     pub(crate) fn dial(&self, buf: &mut [u8]) -> Option<(PublicKey, usize)> {
         let (public, report) = self.watch.as_ref()?;
         report.lock().dial(public, buf)
@@ -338,6 +341,7 @@ impl Slot {
         }
     }
 
+    #[inline]
     pub(crate) fn polled(&self, output: Option<&Output<'_>>, waits: bool) {
         if let Some((public, report)) = &self.watch {
             report.lock().polled(public, output, waits);
@@ -345,6 +349,7 @@ impl Slot {
     }
 
     /// The deadline to report to the driver.
+    #[inline]
     pub(crate) fn told(&self, deadline: Option<Deadline>) -> Option<Deadline> {
         match &self.watch {
             Some((public, report)) => report.lock().told(public, deadline),

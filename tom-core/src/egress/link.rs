@@ -73,6 +73,10 @@ impl Entry for Link {
     fn key(&self) -> u32 {
         self.id.0
     }
+
+    fn has_local_keys() -> bool {
+        true
+    }
 }
 
 impl Link {

@@ -121,6 +121,7 @@ impl Egress<'_> {
         self.append(at, queue, job)
     }
 
+    #[cfg_attr(feature = "heap", inline(always))]
     fn append(&mut self, at: LinkRef, queue: Queue, job: LinkJob) -> bool {
         let Some(link) = self.links.get_mut(at.idx).filter(|link| link.id == at.id) else {
             return false;
@@ -202,6 +203,7 @@ impl Egress<'_> {
     }
 
     /// The next link with work that may send, taken off the list.
+    #[cfg_attr(feature = "heap", inline(always))]
     pub(crate) fn pop_ready(&mut self) -> Option<LinkRef> {
         while let Some(job) = self.jobs.pop_front(&mut self.state.ready) {
             let Job::Ready(at) = job else { continue };
@@ -217,6 +219,7 @@ impl Egress<'_> {
     }
 
     /// Puts a link back on the list when work is left.
+    #[cfg_attr(feature = "heap", inline(always))]
     pub(crate) fn requeue(&mut self, at: LinkRef) {
         let Some(link) = self.links.get_mut(at.idx).filter(|link| link.id == at.id) else {
             return;
@@ -230,6 +233,7 @@ impl Egress<'_> {
     }
 
     /// A link's next job, and its queue.
+    #[cfg_attr(feature = "heap", inline(always))]
     pub(crate) fn front(&self, at: LinkRef) -> Option<(Queue, LinkJob)> {
         let link = self.link(at)?;
         for queue in [Queue::Control, Queue::Normal, Queue::Bulk] {
@@ -261,18 +265,6 @@ impl Egress<'_> {
         Ticket {
             link: at.id,
             number: self.state.next_ticket,
-        }
-    }
-
-    /// Records that a link carried an envelope, so it is not idle.
-    #[cfg_attr(
-        not(feature = "open"),
-        expect(unused_variables, reason = "only the overlay closes idle links")
-    )]
-    pub(crate) fn carried(&mut self, at: LinkRef, now: Instant) {
-        #[cfg(feature = "open")]
-        if let Some(link) = self.link_mut(at) {
-            link.open.used = Some(now);
         }
     }
 

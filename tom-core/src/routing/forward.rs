@@ -35,6 +35,10 @@ impl Entry for Forward {
     fn key(&self) -> u32 {
         self.serial
     }
+
+    fn has_local_keys() -> bool {
+        true
+    }
 }
 
 /// The return route of a forwarded envelope.
@@ -78,6 +82,7 @@ pub(crate) enum Copy {
 
 impl Tables<'_> {
     /// Records a copy in its return route. Evicts the oldest entry if necessary.
+    #[inline]
     pub(crate) fn note_copy(&mut self, new: Return, attempt: u8) -> Copy {
         let bit = 1u16 << (attempt & 15);
         let hash = self.returns.hash(&new.reference.0);
@@ -120,7 +125,7 @@ impl Tables<'_> {
         if cfg!(not(feature = "relay")) {
             return None;
         }
-        let idx = self.returns.find(&reference.0)?;
+        let idx = self.returns.find_recent(&reference.0)?;
         self.returns.get_mut(idx)
     }
 

@@ -13,6 +13,7 @@ use crate::wire::{
 
 impl Tables<'_> {
     /// Accepts an envelope for another node, once per attempt, and notes its return route. Spec RTE-5.
+    #[inline]
     pub(crate) fn admit(
         &mut self,
         cx: &mut Context<'_>,
@@ -74,6 +75,7 @@ impl Tables<'_> {
     }
 
     /// Forwards an admitted copy, or holds it while a route is `sought`. Tells the neighbour if it was taken.
+    #[inline]
     pub(crate) fn relay(
         &mut self,
         cx: &mut Context<'_>,
@@ -103,6 +105,7 @@ impl Tables<'_> {
     }
 
     /// Chooses the next hop of a copy. If there is none, its sender gets a NACK. Spec ENV-8.
+    #[inline]
     fn forward_by(
         &mut self,
         cx: &mut Context<'_>,
@@ -250,6 +253,7 @@ impl Tables<'_> {
     }
 
     /// Whether a blocked link has reached its share, a quarter of the table.
+    #[inline]
     pub(super) fn is_jammed(&self, cx: &Context<'_>, to: LinkRef) -> bool {
         let share = (self.forwards.capacity() / 4).max(1);
         cx.out.link(to).is_some_and(|link| link.blocked) && self.forwards_to(to.id, share) >= share
@@ -323,7 +327,7 @@ impl Tables<'_> {
             cx.out
                 .push(from, Queue::Control, LinkJob::Passed(reference));
         }
-        cx.out.carried(at, cx.now);
+        cx.carried(at);
         Encoded::Part(made)
     }
 }

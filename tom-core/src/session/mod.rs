@@ -102,6 +102,10 @@ impl Entry for Session {
     fn key(&self) -> [u8; 4] {
         self.sid.0
     }
+
+    fn has_local_keys() -> bool {
+        true
+    }
 }
 
 impl Session {

@@ -123,7 +123,7 @@ impl Tables<'_> {
         {
             item.handed = round;
         }
-        cx.out.carried(at, cx.now);
+        cx.carried(at);
         Encoded::Part(made)
     }
 }
