@@ -1,4 +1,4 @@
-//! The first message to somebody: a one-shot, its answer and its proof.
+//! First contact: a 0-RTT message, its handshake response and its proof.
 
 use std::hint::black_box;
 
@@ -12,12 +12,11 @@ use tom_core::time::{Instant, Span};
 use crate::measure::{Pair, Report, Rounds, count_path, timed};
 use crate::world::{LINK, Two, Who, crowd, crowded, drbg, fill_opened, node, small};
 
-/// Longer than a session sends: the next message is a one-shot again, between people who know
-/// each other.
+/// Longer than a session may send, so the next message to a known contact is 0-RTT again.
 const AGE: Span = Span::from_secs(25 * 3_600);
 
 struct Bench {
-    /// The one with the crowd; taken out while it is one of two.
+    /// The node with many contacts. It moves into a `Two` for each exchange.
     crowded: Option<Node<Heap>>,
     now: Instant,
     born: u64,
@@ -37,8 +36,8 @@ impl Bench {
         }
     }
 
-    /// First contacts with `count` newcomers, every other one begun by the newcomer. Only the
-    /// exchange itself is timed. With `again`, what is timed is a second one-shot between them.
+    /// Times first contacts with `count` new nodes, which start every other one. With `again`,
+    /// times a second 0-RTT message between them instead.
     fn round(&mut self, report: &mut Report, count: u64, again: bool) -> u64 {
         let mut total = 0;
         for n in 0..count {
@@ -93,7 +92,7 @@ fn exchange(two: &mut Two) -> u64 {
     })
 }
 
-/// The floor: so many key agreements and public keys.
+/// The floor: only key agreements and public key derivations.
 fn floor(count: u64, agreements: u32, bases: u32) -> u64 {
     let mut rng = drbg(9);
     let (secret, other): ([u8; 32], [u8; 32]) = (rng.array(), rng.array());

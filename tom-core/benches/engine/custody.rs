@@ -1,4 +1,4 @@
-//! Keeping envelopes for those who are away: taking them in, reading them back, and forgetting them.
+//! Custody: storing envelopes for offline recipients, restoring them and removing them.
 
 use tom_core::Node;
 use tom_core::api::{Input, LinkId, Output, Record, RecordKey, RecordKind, Verdict};
@@ -16,9 +16,9 @@ use tom_core::wire::{
 use crate::measure::{Report, Rounds, count_path, timed};
 use crate::world::{EPOCH, mix, node, small, stranger, up};
 
-/// As many nodes give it what to keep: none more than its share.
+/// The number of depositing nodes. Each stays within its share.
 const GIVERS: u64 = 64;
-/// Datagrams a driver reads before it asks what to do about them.
+/// How many datagrams a driver feeds before it polls.
 const BURST: u64 = 16;
 const EXPIRY: u32 = EPOCH as u32 + 3_600;
 const SECRET: [u8; 16] = [7; 16];
@@ -30,7 +30,7 @@ struct Holder {
     now: Instant,
     buf: Box<[u8]>,
     records: Vec<(RecordKey, Box<[u8]>)>,
-    /// Whether it remembers its records.
+    /// Whether to collect its records.
     keeps: bool,
 }
 
@@ -84,7 +84,8 @@ impl Holder {
         self.node.network_status().kept.into()
     }
 
-    /// Takes in so many envelopes from the `first` on. Says their names, and how long it took.
+    /// Stores `count` envelopes, numbered from `first`. Returns their references and the time it
+    /// took.
     fn fill(&mut self, first: u64, count: u64) -> (Vec<Reference>, u64) {
         let (mut references, mut took) = (Vec::new(), 0);
         for burst in 0..count / BURST {
@@ -93,7 +94,7 @@ impl Holder {
             let (mut frames, names): (Vec<_>, Vec<_>) = made.unzip();
             references.extend(names);
             took += self.feed(LinkId((burst % GIVERS) as u32), &mut frames);
-            // A driver's clock goes on, and nobody gives more than 600 a minute.
+            // Time must pass: a node may deposit only 600 envelopes a minute.
             self.now = self.now.plus(Span::from_millis(30));
         }
         (references, took)
@@ -123,7 +124,7 @@ impl Holder {
         })
     }
 
-    /// Datagrams over one link, and all that comes of them. Says how long it took.
+    /// Feeds datagrams over one link and drains the outputs. Returns the time it took.
     fn feed(&mut self, link: LinkId, burst: &mut [Vec<u8>]) -> u64 {
         timed(|| {
             for bytes in burst {
@@ -135,7 +136,7 @@ impl Holder {
     }
 }
 
-/// A STORE of the `n`-th envelope, and the name of that.
+/// A STORE frame with the `n`-th envelope, and that envelope's reference.
 fn store(n: u64) -> (Vec<u8>, Reference) {
     let dst = Handle(mix(n % 1_024).to_le_bytes());
     let mut envelope = [0x5A; ENVELOPE];
@@ -211,7 +212,7 @@ pub(crate) fn run(report: &mut Report) {
     let proven = each(took);
     report.plain("forget one by its proof", &proven, "");
 
-    // Its memory has been used by now, as that of a node that has run for long.
+    // Its memory is paged in by now, as in a long-running node.
     holder.keeps = false;
     let (_, took) = holder.fill(room, room);
     report.must(holder.kept() == room, "others are kept");

@@ -1,4 +1,4 @@
-//! What a lookup costs when the tables are large, seen from outside.
+//! The cost of a search in large tables, measured through the public API.
 
 use std::hint::black_box;
 
@@ -17,8 +17,8 @@ use crate::world::{EPOCH, mix};
 /// Proofs in one ACK.
 const PROOFS: u64 = 49;
 
-/// A neighbour sends proofs for envelopes nobody here has heard of: three lookups each that find
-/// nothing (own messages, own past messages, return entries), and no cryptography.
+/// A neighbour sends proofs for unknown envelopes. Each misses in the outbox, the past messages and
+/// the return routes, and needs no cryptography.
 fn unknown_proofs(relay: &mut Relay, count: u64, serial: &mut u64) -> u64 {
     let mut total = 0;
     for _ in 0..count / PROOFS {

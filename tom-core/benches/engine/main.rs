@@ -1,12 +1,12 @@
-//! What the engine does per second of CPU time, beside the cryptography it cannot do without.
+//! The engine's operations per second of CPU time, compared with their cryptography alone.
 //!
 //! `cargo bench -p tom-core --features alloc --bench engine [-- --quick] [-- --check]`
 //!
-//! Everything goes through `handle`, `poll` and `deadline`, with full tables, 10,000 known peers,
-//! return entries, receipts, deduplication and timers live, and a message id of its own for each
-//! message. Whether it is right is checked first, and a wrong result is the only thing that makes a
-//! plain run fail. `--quick` takes seconds, `--check` fails below half of a goal, and `relay`,
-//! `session`, `contact`, `lookup` or `custody` runs that part alone.
+//! The bench uses the public API, with full tables and 10,000 known peers. Return routes, receipts,
+//! deduplication and timers are active, and each message has its own id. A plain run fails only on
+//! a wrong result. `--quick` takes seconds. `--check` also fails below half of a goal. `--count` is
+//! for `.ci/instructions`. Name `relay`, `session`, `contact`, `lookup` or `custody` to run only
+//! that part.
 
 #[cfg(unix)]
 mod contact;

@@ -82,7 +82,8 @@ impl Rounds {
     }
 }
 
-/// Two sides timed in turn, so that whatever the machine does meets both.
+/// The engine and its floor, which is its cryptography alone. They are timed in turns, so that
+/// machine load affects both.
 pub(crate) struct Pair {
     pub(crate) ours: Rounds,
     pub(crate) floor: Rounds,
@@ -91,8 +92,8 @@ pub(crate) struct Pair {
 }
 
 impl Pair {
-    /// Runs both sides `rounds` times after one run of each to warm up. A side says how long its
-    /// `ops` operations took, in nanoseconds.
+    /// Warms up, then runs both sides `rounds` times. Each returns the nanoseconds that its `ops`
+    /// operations took.
     pub(crate) fn run(
         rounds: usize,
         ops: u64,
@@ -121,7 +122,7 @@ impl Pair {
     }
 }
 
-/// What was wanted, what was reached, and what went wrong.
+/// The options of a run, and its counts of wrong results and missed goals.
 pub(crate) struct Report {
     pub(crate) quick: bool,
     check: bool,
@@ -142,7 +143,7 @@ impl Report {
         }
     }
 
-    /// Whether this part is to run: all are when none is named.
+    /// Whether to run this part. If none is named, all run.
     pub(crate) fn wants(&self, part: &str) -> bool {
         let named: Vec<String> = std::env::args()
             .skip(1)
@@ -182,7 +183,7 @@ impl Report {
         println!("\n{text}");
     }
 
-    /// Something without which no figure counts.
+    /// Checks a result. A wrong one fails the run.
     pub(crate) fn must(&mut self, right: bool, what: &str) {
         if !right {
             self.wrong += 1;
@@ -214,7 +215,7 @@ impl Report {
         );
     }
 
-    /// A goal of so many per second.
+    /// Checks a minimum rate.
     pub(crate) fn at_least(&mut self, what: &str, reached: u64, goal: u64) {
         self.goal(
             what,
@@ -224,13 +225,13 @@ impl Report {
         );
     }
 
-    /// A goal of at most so many percent; half of it is twice as many.
+    /// Checks a maximum percentage. `--check` fails above twice the goal.
     pub(crate) fn at_most_percent(&mut self, what: &str, reached: u64, goal: u64) {
         let text = format!("{reached} % of at most {goal} %");
         self.goal(what, reached <= goal, reached <= 2 * goal, &text);
     }
 
-    /// A goal of at most so many.
+    /// Checks a maximum value.
     pub(crate) fn below(&mut self, what: &str, reached: u64, goal: u64, unit: &str) {
         let text = format!("{reached} {unit} of at most {goal}");
         self.goal(what, reached <= goal, reached <= 2 * goal, &text);

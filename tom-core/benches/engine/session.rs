@@ -1,4 +1,4 @@
-//! Messages between two people who know each other.
+//! Messages within a session.
 
 use std::hint::black_box;
 
@@ -15,13 +15,13 @@ use crate::world::{
 
 /// Messages under way at once.
 const WINDOW: u64 = 16;
-/// What waits in A's outbox for a way to its recipient, with a timer each.
+/// How many messages wait for a route in A's outbox, each with a timer.
 const WAITING: u64 = 960;
 
-/// A and B with a session between them and a crowd around each.
+/// A and B share a session, and each has many other contacts.
 fn pair(payload: usize) -> Two {
     let now = Instant::ZERO;
-    // B forwards for nobody, so that what A has for others waits at A.
+    // B does not relay, so A's messages for others wait at A.
     let quiet = Settings::default().profile(Profile::Leaf);
     let mut a = node(10, Settings::default(), crowded(), now);
     let mut b = node(11, quiet, crowded(), now);
@@ -53,7 +53,7 @@ fn talk(two: &mut Two, count: u64, window: u64) {
     }
 }
 
-/// What the two ends compute for one message, and nothing else.
+/// Only the cryptography that both ends need for one message.
 pub(crate) struct Floor {
     key: Key,
     root: [u8; 32],
@@ -74,7 +74,7 @@ impl Floor {
         }
     }
 
-    /// One end's half: secret, commitment, cipher, id; `seal` says which half.
+    /// One end's work: secret, commitment, cipher and id. `seal` selects the sender.
     pub(crate) fn half(&mut self, aad: &[u8], n: u32, seal: bool, tag: [u8; 16]) -> [u8; 16] {
         let secret = crypto::ack_secret_data::<Tom1>(&self.root, 0, n);
         black_box(crypto::commit::<Tom1>(1, &Handle([1; 8]), &secret));
@@ -149,7 +149,7 @@ pub(crate) fn run(report: &mut Report) {
     halves(report);
 }
 
-/// Each end's own share at the predecessor's size.
+/// Times each end separately, at the payload size of the predecessor's bench.
 fn halves(report: &mut Report) {
     let mut two = pair(1_024);
     let mut buf: Box<[u8]> = vec![0; two.a.max_output()].into();

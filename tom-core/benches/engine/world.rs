@@ -1,4 +1,4 @@
-//! Nodes with a crowd around them, and datagrams carried between two of them.
+//! Nodes with many contacts, and a link between two of them.
 
 use tom_core::Node;
 use tom_core::api::{
@@ -13,9 +13,9 @@ use tom_core::time::{Instant, Span, UnixTime};
 
 use crate::measure::scaled;
 
-/// 2027-01-15, a day like any other.
+/// An arbitrary day: 2027-01-15.
 pub(crate) const EPOCH: u64 = 1_800_000_000;
-/// The peers every crowded node knows.
+/// How many peers a crowded node knows.
 pub(crate) const KNOWN: u64 = 10_000;
 /// The link between the two nodes of a bench.
 pub(crate) const LINK: LinkId = LinkId(1_000_000);
@@ -35,7 +35,7 @@ pub(crate) fn drbg(n: u64) -> Drbg {
     Drbg::new(&Seed::new(seed), "bench")
 }
 
-/// A stranger's key, without the cost of making its secret half.
+/// A public key, without the cost of deriving it from a secret key.
 pub(crate) fn stranger(n: u64) -> PublicKey {
     let mut rng = drbg(n);
     loop {
@@ -79,7 +79,7 @@ pub(crate) struct Two {
     pub(crate) b: Node<Heap>,
     pub(crate) now: Instant,
     pub(crate) payload: Vec<u8>,
-    /// What came of it all.
+    /// Message counters.
     pub(crate) delivered: u64,
     pub(crate) proven: u64,
     pub(crate) altered: u64,
@@ -112,7 +112,7 @@ impl Two {
         }
     }
 
-    /// Joins them, and lets them greet each other.
+    /// Connects them and exchanges HELLOs.
     pub(crate) fn connect(&mut self) {
         let (a, b) = (*self.a.public(), *self.b.public());
         self.a.handle_input(self.now, up(LINK, b, true));
@@ -120,7 +120,7 @@ impl Two {
         self.settle();
     }
 
-    /// One message from A to B, queued; `false` when it was not accepted.
+    /// Queues one message from A to B. Returns whether it was accepted.
     pub(crate) fn send(&mut self) -> bool {
         let to = *self.b.public();
         let send = Outgoing::new(to, &self.payload);
@@ -130,12 +130,12 @@ impl Two {
         matches!(verdict, Verdict::Accepted(Some(_)))
     }
 
-    /// Carries datagrams until neither side has any more. What was delivered is taken at once.
+    /// Carries datagrams until both sides are idle. Deliveries are confirmed at once.
     pub(crate) fn settle(&mut self) {
         while self.drain(Who::A) | self.drain(Who::B) {}
     }
 
-    /// Hands everything one side has to say to the other; `false` when it had nothing.
+    /// Passes one side's outputs to the other. Returns whether there were any.
     pub(crate) fn drain(&mut self, who: Who) -> bool {
         let (from, to) = match who {
             Who::A => (&mut self.a, &mut self.b),
@@ -189,7 +189,7 @@ impl Two {
         any
     }
 
-    /// Lets time pass, as a driver does: Ticks where the node asked for them.
+    /// Advances time and feeds the ticks that are due, as a driver does.
     pub(crate) fn pass(&mut self, span: Span) {
         self.now = self.now.plus(span);
         let now = self.now;
@@ -213,8 +213,8 @@ impl Two {
     }
 }
 
-/// The record of a session, taken from a node on durable storage: with other ids and another peer
-/// in it, it makes a node know thousands of people without thousands of handshakes.
+/// A session record from a durable node. Copies with other ids and peers give a node thousands of
+/// sessions without handshakes.
 pub(crate) fn session_record() -> Vec<u8> {
     let config = Settings::default().durable(true);
     let now = Instant::ZERO;
@@ -260,7 +260,7 @@ pub(crate) fn crowd(node: &mut Node<Heap>, now: Instant) {
     }
 }
 
-/// Fills the memory of opened one-shots but for `spare` entries.
+/// Adds `entries` to the table of decrypted 0-RTT messages.
 pub(crate) fn fill_opened(node: &mut Node<Heap>, now: Instant, entries: u32) {
     let mut buf = vec![0; node.max_output()];
     for n in 0..entries {
@@ -289,12 +289,12 @@ pub(crate) fn fill_opened(node: &mut Node<Heap>, now: Instant, entries: u32) {
     }
 }
 
-/// Tables for a node with a crowd.
+/// Capacities for a node with many contacts.
 pub(crate) fn crowded() -> Capacities {
     Capacities::desktop().contacts(16_384).sessions(16_384)
 }
 
-/// Tables for somebody who was just born.
+/// Capacities for a new node.
 pub(crate) fn small() -> Capacities {
     Capacities::minimum()
         .links(4)

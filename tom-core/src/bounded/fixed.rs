@@ -1,4 +1,4 @@
-//! Storage in arrays: sizes are part of the type, everything can lie in a static.
+//! Storage in arrays. Sizes are part of the type, so it can be a static.
 
 use super::{
     Block, Bucket, Cell, Entry, Meta, Pool, PoolMeta, Seed2, Slab, SlabMeta, Slot, Table,
@@ -45,12 +45,12 @@ impl<T, const N: usize> FixedTable<T, N> {
         }
     }
 
-    /// Sets the hash seed; refused (`false`) while there are entries.
+    /// Sets the hash seed. Returns `false` and does nothing unless the table is empty.
     pub fn set_seed(&mut self, seed: Seed2) -> bool {
         self.meta.set_seed(seed)
     }
 
-    /// The number of entries now and at most so far.
+    /// The current and the highest number of entries.
     #[must_use]
     pub const fn meta(&self) -> &Meta {
         &self.meta
@@ -90,7 +90,7 @@ impl<const N: usize> FixedPool<N> {
         }
     }
 
-    /// The number of blocks in use now and at most so far.
+    /// The current and the highest number of blocks in use.
     #[must_use]
     pub const fn meta(&self) -> &PoolMeta {
         &self.meta
@@ -112,7 +112,7 @@ impl<T, const N: usize> FixedSlab<T, N> {
         }
     }
 
-    /// The number of elements now and at most so far.
+    /// The current and the highest number of elements.
     #[must_use]
     pub const fn meta(&self) -> &SlabMeta {
         &self.meta

@@ -1,8 +1,8 @@
-//! Storage on the heap: its capacity is chosen at run time and fixed from then on. `new` takes the
-//! memory at once and never again; `lazy` takes it as cells are first used.
+//! Storage on the heap, with a capacity that is chosen once at run time. `new` allocates all memory
+//! at once. `lazy` allocates it on demand.
 //!
-//! Growing moves entries and leaves what they held in memory that was given back: `lazy` is for
-//! simulators, whose secrets are nobody's.
+//! Growing leaves copies of entries in freed memory. Use `lazy` only in simulators, which have no
+//! real secrets.
 
 use super::{
     Block, Bucket, Cell, Entry, Grown, Meta, Pool, PoolMeta, Seed2, Slab, SlabMeta, Slot, Table,
@@ -53,7 +53,7 @@ impl<T> HeapTable<T> {
         }
     }
 
-    /// The same with memory taken as cells are first used.
+    /// Like [`Self::new`], but allocates memory on demand.
     #[must_use]
     pub fn lazy(capacity: u32) -> Self {
         Self {
@@ -63,12 +63,12 @@ impl<T> HeapTable<T> {
         }
     }
 
-    /// Sets the hash seed; refused (`false`) while there are entries.
+    /// Sets the hash seed. Returns `false` and does nothing unless the table is empty.
     pub fn set_seed(&mut self, seed: Seed2) -> bool {
         self.meta.set_seed(seed)
     }
 
-    /// The number of entries now and at most so far.
+    /// The current and the highest number of entries.
     #[must_use]
     pub const fn meta(&self) -> &Meta {
         &self.meta
@@ -80,8 +80,8 @@ impl<T> HeapTable<T> {
 }
 
 impl<T: Entry> HeapTable<T> {
-    /// Gives back the memory of slots behind the last entry. What is known of them stays, so that they
-    /// are used again in the same order.
+    /// Releases the memory of the slots after the last entry. Their bookkeeping stays, so they are
+    /// reused in the same order.
     pub fn give_back(&mut self) {
         self.slots.give_back(|slot| !slot.is_vacant());
     }
@@ -103,7 +103,7 @@ impl HeapTimers {
         }
     }
 
-    /// The same with memory taken as cells are first used.
+    /// Like [`Self::new`], but allocates memory on demand.
     #[must_use]
     pub fn lazy(capacity: u32) -> Self {
         Self {
@@ -112,7 +112,7 @@ impl HeapTimers {
         }
     }
 
-    /// Gives the memory back when no deadline is set.
+    /// Releases the memory if nothing is stored.
     pub fn give_back(&mut self) {
         let set = self.meta.any();
         self.cells.give_back(|_| set);
@@ -135,7 +135,7 @@ impl HeapPool {
         }
     }
 
-    /// The same with memory taken as cells are first used.
+    /// Like [`Self::new`], but allocates memory on demand.
     #[must_use]
     pub fn lazy(blocks: u32) -> Self {
         Self {
@@ -144,13 +144,13 @@ impl HeapPool {
         }
     }
 
-    /// The number of blocks in use now and at most so far.
+    /// The current and the highest number of blocks in use.
     #[must_use]
     pub const fn meta(&self) -> &PoolMeta {
         &self.meta
     }
 
-    /// Gives the memory back when there is no payload.
+    /// Releases the memory if nothing is stored.
     pub fn give_back(&mut self) {
         let used = !self.meta.start_over();
         self.blocks.give_back(|_| used);
@@ -173,7 +173,7 @@ impl<T> HeapSlab<T> {
         }
     }
 
-    /// The same with memory taken as cells are first used.
+    /// Like [`Self::new`], but allocates memory on demand.
     #[must_use]
     pub fn lazy(capacity: u32) -> Self {
         Self {
@@ -182,13 +182,13 @@ impl<T> HeapSlab<T> {
         }
     }
 
-    /// The number of elements now and at most so far.
+    /// The current and the highest number of elements.
     #[must_use]
     pub const fn meta(&self) -> &SlabMeta {
         &self.meta
     }
 
-    /// Gives the memory back when there is no element.
+    /// Releases the memory if nothing is stored.
     pub fn give_back(&mut self) {
         let used = !self.meta.start_over();
         self.cells.give_back(|_| used);

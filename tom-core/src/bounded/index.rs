@@ -1,18 +1,18 @@
 //! The number of a slot.
 
-/// Two bytes where there is no allocator and so no large table: an entry carries half a dozen.
+/// Builds without a heap have small tables and use two bytes: an entry holds half a dozen of these.
 #[cfg(feature = "heap")]
 type Raw = u32;
 #[cfg(not(feature = "heap"))]
 type Raw = u16;
 
-/// The number of a slot in one container, or [`Idx::NONE`]; all zero when none. Four bytes with
-/// feature `alloc`, else two.
+/// The number of a slot in one container, or [`Idx::NONE`], which is zero. It takes four bytes with
+/// the feature `heap`, and two without.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Idx(Raw);
 
 impl Idx {
-    /// No slot: every container answers it with nothing.
+    /// No slot. It finds nothing in any container.
     pub const NONE: Self = Self(0);
 
     /// The most slots a container uses; storage beyond it stays unused.
@@ -32,7 +32,7 @@ impl Idx {
         }
     }
 
-    /// The slot number counted from 0, for arrays that run beside a container.
+    /// The slot number counted from 0, for arrays that are parallel to a container.
     #[cfg_attr(
         feature = "heap",
         expect(clippy::unnecessary_cast, reason = "narrower without alloc")
@@ -54,8 +54,7 @@ impl Idx {
         if self.is_none() { None } else { Some(self) }
     }
 
-    /// The position in a slice. NONE wraps to one that no container's storage has, so that it
-    /// needs no branch of its own.
+    /// The index into a slice. NONE wraps out of bounds, so it needs no branch of its own.
     pub(super) const fn at(self) -> usize {
         (self.0 as usize).wrapping_sub(1)
     }
@@ -70,10 +69,10 @@ impl core::fmt::Debug for Idx {
     }
 }
 
-/// The cells a container uses; more than [`Idx`] can number stay unused.
+/// The cells that [`Idx`] can address. Any others stay unused.
 pub(super) fn usable<C>(cells: &mut [C]) -> &mut [C] {
     let most = usize::try_from(Idx::MAX_SLOTS).unwrap_or(usize::MAX);
-    // Asked for each table at each input, so the one case there is in practice comes first.
+    // This runs for every table at every input, so the usual case comes first.
     if cells.len() <= most {
         return cells;
     }

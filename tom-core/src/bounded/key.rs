@@ -1,6 +1,6 @@
 //! Keys of tables and their seeded hash.
 
-/// A per-node secret that keeps strangers from choosing keys that collide; drawn once from entropy.
+/// A random secret of each node. It prevents strangers from choosing keys that collide.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub struct Seed2(pub [u64; 2]);
 
@@ -10,12 +10,12 @@ type Bits = u32;
 #[cfg(not(feature = "heap"))]
 type Bits = u16;
 
-/// A key's hash under one table's seed; lets one hash serve a lookup and the insertion behind it.
+/// A key's hash under one table's seed. A lookup and the insertion after it can share one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Hash(Bits);
 
 impl Hash {
-    /// The hash of no key, for cells in which there is none.
+    /// The placeholder in unused cells.
     pub(super) const NONE: Self = Self(0);
 
     /// Spreads the hash over any number of buckets without a division.
@@ -76,7 +76,7 @@ impl Seed2 {
             k0 ^ 0x6c79_6765_6e65_7261,
             k1 ^ 0x7465_6462_7974_6573,
         ];
-        // The last word is filled up with zeros and ends with the length.
+        // The last word is padded with zeros and ends with the length.
         let mut rest = bytes;
         for _ in 0..=bytes.len() / 8 {
             let (now, later) = rest.split_at_checked(8).unwrap_or((rest, &[]));

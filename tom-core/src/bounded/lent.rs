@@ -1,7 +1,7 @@
-//! Cells lent to a view: all there will ever be, or (feature `alloc`) those there are so far.
+//! The cells that a view borrows: a slice, or (feature `heap`) an allocation that may still grow.
 //!
-//! A view hands out fresh cells in the order of their numbers and asks for each before it uses it,
-//! so it cannot tell the two apart. Without an allocator this is a slice and nothing else.
+//! A view uses new cells in ascending order and asks for each one first, so it behaves the same on
+//! both. Without a heap, this is a plain slice.
 
 #[cfg(feature = "heap")]
 use alloc::boxed::Box;
@@ -13,14 +13,14 @@ use super::index::{count, usable};
 /// The cells of one view.
 #[derive(Debug)]
 pub(crate) enum Lent<'a, C> {
-    /// They are all there.
+    /// A fixed number of cells.
     Slice(&'a mut [C]),
-    /// More come when they are asked for.
+    /// Cells that grow on demand, up to their limit.
     #[cfg(feature = "heap")]
     Heap(&'a mut Grown<C>),
 }
 
-/// Cells on the heap, and how many there may be.
+/// Cells on the heap, and their capacity.
 #[cfg(feature = "heap")]
 #[derive(Clone, Debug)]
 pub(crate) struct Grown<C> {
@@ -29,12 +29,12 @@ pub(crate) struct Grown<C> {
 }
 
 impl<'a, C> Lent<'a, C> {
-    /// Cells that are all there.
+    /// Borrows a slice.
     pub(crate) fn whole(cells: &'a mut [C]) -> Self {
         Self::Slice(usable(cells))
     }
 
-    /// The same cells for a shorter time.
+    /// Reborrows the cells.
     #[inline]
     pub(super) fn reborrow(&mut self) -> Lent<'_, C> {
         match self {
@@ -44,7 +44,7 @@ impl<'a, C> Lent<'a, C> {
         }
     }
 
-    /// How many cells there may be.
+    /// The capacity.
     #[inline]
     pub(crate) fn limit(&self) -> u32 {
         match self {
@@ -56,7 +56,8 @@ impl<'a, C> Lent<'a, C> {
 }
 
 impl<C: Default> Lent<'_, C> {
-    /// The cells with cell `idx` among them, if there may be one. True: they are more than before.
+    /// Grows to include cell `idx`, if the capacity allows. Returns the cells and whether they
+    /// grew.
     #[inline]
     pub(super) fn reach(&mut self, idx: Idx) -> (&mut [C], bool) {
         match self {
@@ -72,7 +73,7 @@ impl<C: Default> Lent<'_, C> {
         }
     }
 
-    /// Makes all cells be there.
+    /// Grows to the full capacity.
     #[inline]
     pub(crate) fn complete(&mut self) {
         match self {
@@ -122,7 +123,7 @@ impl<C> DerefMut for Lent<'_, C> {
 #[inline]
 const fn seldom() {}
 
-/// Small cells come in steps of about this many bytes, so that the allocator is not asked for each.
+/// Small cells grow by about this many bytes at a time, to save allocations.
 #[cfg(feature = "heap")]
 const STEP: usize = 64;
 
@@ -132,14 +133,14 @@ impl<C: Default> Grown<C> {
         self.limit
     }
 
-    /// All the cells at once: nothing is allocated afterwards.
+    /// Allocates all cells at once.
     pub(crate) fn whole(limit: u32) -> Self {
         let mut grown = Self::lazy(limit);
         grown.grow(grown.limit);
         grown
     }
 
-    /// No cell yet.
+    /// Allocates nothing yet.
     pub(crate) fn lazy(limit: u32) -> Self {
         Self {
             cells: Box::default(),
@@ -147,8 +148,7 @@ impl<C: Default> Grown<C> {
         }
     }
 
-    /// Gives back the memory of all cells but those up to the last that is `used`. The others become
-    /// fresh cells, which is what they must be already.
+    /// Releases the cells after the last `used` one. They must be in their default state.
     #[inline(never)]
     pub(crate) fn give_back(&mut self, used: impl FnMut(&C) -> bool) {
         let keep = self.cells.iter().rposition(used).map_or(0, |last| last + 1);
@@ -165,8 +165,7 @@ impl<C: Default> Grown<C> {
         Lent::Heap(self)
     }
 
-    /// Takes as much memory as cell `at` needs, half as much again as there was, or the step.
-    /// Not inlined, so that where all cells are there the code is as short as without.
+    /// Grows to include the missing cell `idx`: by at least one half, and by at least [`STEP`].
     #[cold]
     #[inline(never)]
     fn reach(&mut self, idx: Idx) -> bool {
@@ -183,7 +182,7 @@ impl<C: Default> Grown<C> {
     fn grow(&mut self, cells: u32) {
         let cells = cells.min(self.limit) as usize;
         let mut all = core::mem::take(&mut self.cells).into_vec();
-        // Exactly: what follows neither reallocates nor leaves spare room.
+        // With the exact size, `into_boxed_slice` does not reallocate.
         all.reserve_exact(cells.saturating_sub(all.len()));
         all.resize_with(cells.max(all.len()), C::default);
         self.cells = all.into_boxed_slice();

@@ -1,19 +1,16 @@
-//! Containers whose room is fixed before the first message arrives. Spec: memory.
+//! Containers whose capacity is fixed before the first message arrives. Spec: memory.
 //!
-//! Every container is a view over storage somebody else owns: [`Table`], [`Timers`], [`Pool`] and
-//! [`Slab`] borrow slots, the `Fixed*` forms own them as arrays (for statics and small machines),
-//! the `Heap*` forms (feature `alloc`) as boxed slices: sized once, or grown up to their capacity as
-//! they are used. The code is the same for all.
+//! [`Table`], [`Timers`], [`Pool`] and [`Slab`] are views that borrow their storage. The `Fixed*`
+//! types own it as arrays, for statics and small machines. The `Heap*` types (feature `heap`) own
+//! it as boxed slices, allocated at once or on demand. The same code runs on both.
 //!
-//! * Full is an ordinary answer: an insertion hands the value back. No capacity grows, nothing panics.
-//! * No order depends on a hash: tables iterate in insertion order, timers fire by deadline and then
+//! * Inserting into a full container returns the value. No capacity grows, and nothing panics.
+//! * No order depends on a hash. Tables iterate in insertion order. Timers fire by deadline, then
 //!   by slot number.
-//! * Empty storage is made of zeros wherever the entry type allows it, so that statics take no room
-//!   in flash.
-//! * A slot number ([`Idx`]) whose entry was removed finds nothing until the slot is used again.
-//!   It then names the new entry: whoever keeps one across a removal compares the entry's key.
+//! * Empty storage is all zeros if the entry type allows it, so statics take no flash.
+//! * Slot numbers ([`Idx`]) are reused. If you keep one across a removal, check the entry's key.
 
-mod book;
+mod buckets;
 mod fixed;
 #[cfg(feature = "heap")]
 mod heap;
@@ -25,7 +22,7 @@ mod slab;
 mod table;
 mod timers;
 
-pub use book::{Bucket, Meta};
+pub use buckets::{Bucket, Meta};
 pub use fixed::{FixedPool, FixedSlab, FixedTable, FixedTimers};
 #[cfg(feature = "heap")]
 pub use heap::{HeapPool, HeapSlab, HeapTable, HeapTimers};

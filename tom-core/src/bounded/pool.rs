@@ -14,26 +14,26 @@ pub struct Block {
     bytes: [u8; BLOCK],
     /// The next block of the same payload, or the next free one.
     next: Idx,
-    /// 0 free, [`TAIL`] inside a payload, else the first of one whose length is `role - 1`.
-    /// A chain that was freed is recognised by it, unless its first block by chance again starts a
-    /// payload of the same length.
+    /// 0 in a free block, the payload's length plus 1 in its first block, and [`TAIL`] in the
+    /// others. This detects a freed chain, unless its first block now starts a payload of the same
+    /// length.
     role: u32,
 }
 
 /// A block that is in use and not the first of its payload.
 const TAIL: u32 = u32::MAX;
 
-/// The longest payload, so that its length fits beside [`TAIL`].
+/// The longest payload whose `role` differs from [`TAIL`].
 const MAX_LEN: usize = (u32::MAX - 2) as usize;
 
-/// The bookkeeping of one [`Pool`]; stays with its blocks for life.
+/// The bookkeeping of one [`Pool`]. Always use it with the same blocks.
 #[derive(Clone, Debug, Default)]
 pub struct PoolMeta {
     used: u32,
-    /// Blocks used at least once; also the most that ever were in use.
+    /// Blocks used at least once. This is also the high-water mark.
     touched: u32,
     vacated: Idx,
-    /// The same before the memory was last given back.
+    /// The high-water mark before the memory was last released.
     #[cfg(feature = "heap")]
     touched_before: u32,
 }
@@ -89,7 +89,7 @@ impl PoolMeta {
         self.used
     }
 
-    /// The most blocks that ever were in use.
+    /// The highest number of blocks in use so far.
     #[must_use]
     pub const fn high_water(&self) -> u32 {
         #[cfg(feature = "heap")]
@@ -99,7 +99,7 @@ impl PoolMeta {
         self.touched
     }
 
-    /// Forgets the vacated ones when there is no payload: the next one goes to the first of them.
+    /// If nothing is stored, resets the free list and returns `true`.
     #[cfg(feature = "heap")]
     pub(super) fn start_over(&mut self) -> bool {
         let unused = self.used == 0;
@@ -114,7 +114,7 @@ impl PoolMeta {
 }
 
 impl Chain {
-    /// The payload of no bytes: in every pool, without a block.
+    /// The empty payload. It needs no block and is valid in every pool.
     pub const EMPTY: Self = Self {
         first: Idx::NONE,
         len: 0,
@@ -140,7 +140,7 @@ impl Chain {
 }
 
 impl<'a> Pool<'a> {
-    /// A view over blocks that were free at first and always go with this bookkeeping.
+    /// Creates a view. The blocks must start out free and always be used with the same `meta`.
     #[must_use]
     pub fn new(blocks: &'a mut [Block], meta: &'a mut PoolMeta) -> Self {
         Self::over(Lent::whole(blocks), meta)
@@ -150,7 +150,7 @@ impl<'a> Pool<'a> {
         Self { blocks, meta }
     }
 
-    /// The same view for a shorter time, to hand to a function.
+    /// Reborrows the view, to pass it to a function.
     pub fn reborrow(&mut self) -> Pool<'_> {
         Pool {
             blocks: self.blocks.reborrow(),
@@ -170,7 +170,7 @@ impl<'a> Pool<'a> {
         self.capacity().saturating_sub(self.meta.used)
     }
 
-    /// The most blocks that ever were in use.
+    /// The highest number of blocks in use so far.
     #[must_use]
     pub fn high_water(&self) -> u32 {
         self.meta.high_water()
@@ -182,7 +182,7 @@ impl<'a> Pool<'a> {
         bytes <= MAX_LEN && bytes.div_ceil(BLOCK) <= self.free_blocks() as usize
     }
 
-    /// Stores the concatenation of `parts`; nothing at all when there is not room for everything.
+    /// Stores the concatenation of `parts`. Stores nothing if it does not fit.
     #[must_use]
     pub fn store(&mut self, parts: &[&[u8]]) -> Option<Chain> {
         let len = parts
@@ -245,8 +245,8 @@ impl<'a> Pool<'a> {
         })
     }
 
-    /// Copies the payload to the start of `out`: its length, or none (and nothing copied) when it
-    /// was freed or `out` is shorter.
+    /// Copies the payload to the start of `out` and returns its length. Copies nothing and returns
+    /// `None` if it was freed or `out` is too short.
     #[must_use]
     pub fn copy_out(&self, chain: Chain, out: &mut [u8]) -> Option<usize> {
         let len = self.len(chain)?;
@@ -309,8 +309,8 @@ impl<'a> Pool<'a> {
     }
 }
 
-/// Zeros that stay: the barrier keeps the compiler from leaving them out, and unlike one volatile
-/// write per byte lets it fill the block in wide steps.
+/// Zeroes a block. The barrier stops the compiler from removing the writes. Unlike volatile writes,
+/// it still allows wide stores.
 fn wipe(bytes: &mut [u8; BLOCK]) {
     bytes.fill(0);
     zeroize::optimization_barrier(bytes);
@@ -323,7 +323,7 @@ struct Parts<'a> {
 }
 
 impl Parts<'_> {
-    /// Moves as many bytes as there are, at most one block.
+    /// Copies the next bytes, at most one block.
     fn fill(&mut self, block: &mut [u8; BLOCK]) {
         let mut room: &mut [u8] = block;
         while !room.is_empty() {

@@ -1,4 +1,4 @@
-//! First-in-first-out lists that share one stock of slots.
+//! FIFO lists that share one set of cells.
 
 use super::{Idx, Lent};
 
@@ -13,19 +13,19 @@ pub struct Cell<T> {
     next: Idx,
 }
 
-/// The bookkeeping of one [`Slab`]; stays with its cells for life.
+/// The bookkeeping of one [`Slab`]. Always use it with the same cells.
 #[derive(Clone, Debug, Default)]
 pub struct SlabMeta {
     used: u32,
-    /// Cells used at least once; also the most elements there ever were.
+    /// Cells used at least once. This is also the high-water mark.
     touched: u32,
     vacated: Idx,
-    /// The same before the memory was last given back.
+    /// The high-water mark before the memory was last released.
     #[cfg(feature = "heap")]
     touched_before: u32,
 }
 
-/// One list of a [`Slab`]. It must be emptied there: a list that is dropped keeps its cells.
+/// One list of a [`Slab`]. Clear it before you drop it, or its cells leak.
 #[derive(Clone, Debug, Default)]
 pub struct List {
     head: Idx,
@@ -35,8 +35,7 @@ pub struct List {
 
 /// The elements of many lists in borrowed cells.
 ///
-/// A list given to another slab than its own finds wrong elements or none, but never panics or
-/// hangs.
+/// Using a list with the wrong slab gives wrong results, but never panics or hangs.
 #[derive(Debug)]
 pub struct Slab<'a, T> {
     cells: Lent<'a, Cell<T>>,
@@ -79,7 +78,7 @@ impl SlabMeta {
         self.used
     }
 
-    /// The most elements there ever were.
+    /// The highest number of elements so far.
     #[must_use]
     pub const fn high_water(&self) -> u32 {
         #[cfg(feature = "heap")]
@@ -89,7 +88,7 @@ impl SlabMeta {
         self.touched
     }
 
-    /// Forgets the vacated ones when there is no element: the next one goes to the first of them.
+    /// If nothing is stored, resets the free list and returns `true`.
     #[cfg(feature = "heap")]
     pub(super) fn start_over(&mut self) -> bool {
         let unused = self.used == 0;
@@ -128,7 +127,7 @@ impl List {
 }
 
 impl<'a, T> Slab<'a, T> {
-    /// A view over cells that were vacant at first and always go with this bookkeeping.
+    /// Creates a view. The cells must start out empty and always be used with the same `meta`.
     #[must_use]
     pub fn new(cells: &'a mut [Cell<T>], meta: &'a mut SlabMeta) -> Self {
         Self::over(Lent::whole(cells), meta)
@@ -138,7 +137,7 @@ impl<'a, T> Slab<'a, T> {
         Self { cells, meta }
     }
 
-    /// The same view for a shorter time, to hand to a function.
+    /// Reborrows the view, to pass it to a function.
     pub fn reborrow(&mut self) -> Slab<'_, T> {
         Slab {
             cells: self.cells.reborrow(),
@@ -158,16 +157,16 @@ impl<'a, T> Slab<'a, T> {
         self.capacity().saturating_sub(self.meta.used)
     }
 
-    /// The most elements there ever were.
+    /// The highest number of elements so far.
     #[must_use]
     pub fn high_water(&self) -> u32 {
         self.meta.high_water()
     }
 
-    /// Adds an element behind the last one.
+    /// Appends an element.
     ///
     /// # Errors
-    /// Hands the element back when no cell is free.
+    /// Returns the element if no cell is free.
     pub fn push_back(&mut self, list: &mut List, value: T) -> Result<(), T> {
         let reused = self.meta.vacated;
         let idx = if reused.is_none() {
@@ -198,8 +197,8 @@ impl<'a, T> Slab<'a, T> {
         Ok(())
     }
 
-    /// Takes the first element. The bytes of a moved value stay in the cell until it is used
-    /// again; [`Slab::retain`] and [`Slab::clear`] drop elements where they lie.
+    /// Removes the first element. Its bytes stay in the cell until that is reused. [`Slab::retain`]
+    /// and [`Slab::clear`] drop elements in place instead.
     pub fn pop_front(&mut self, list: &mut List) -> Option<T> {
         let idx = list.head;
         let cell = self.cells.get_mut(idx.at())?;
@@ -221,7 +220,7 @@ impl<'a, T> Slab<'a, T> {
         self.cells.get(list.head.at())?.value.as_ref()
     }
 
-    /// The first element, to change.
+    /// The first element, mutably.
     #[must_use]
     pub fn peek_front_mut(&mut self, list: &List) -> Option<&mut T> {
         self.cells.get_mut(list.head.at())?.value.as_mut()
@@ -238,8 +237,8 @@ impl<'a, T> Slab<'a, T> {
         })
     }
 
-    /// Keeps the elements `keep` answers `true` for, in their order, and drops the others where
-    /// they lie. `keep` may change what it is shown. O(length of the list).
+    /// Keeps the elements for which `keep` returns `true`, in order, and drops the others in place.
+    /// `keep` may change them. O(length of the list).
     pub fn retain(&mut self, list: &mut List, mut keep: impl FnMut(&mut T) -> bool) {
         let mut at = core::mem::take(&mut list.head);
         let mut kept = Idx::NONE;
@@ -269,7 +268,7 @@ impl<'a, T> Slab<'a, T> {
         }
     }
 
-    /// Drops every element of a list where it lies.
+    /// Drops every element of a list in place.
     pub fn clear(&mut self, list: &mut List) {
         self.retain(list, |_| false);
     }

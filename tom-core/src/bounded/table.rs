@@ -1,6 +1,6 @@
 //! A map of bounded size that remembers the order of insertion.
 
-use super::book::{Book, Bucket, Meta, Walk};
+use super::buckets::{Bucket, Chains, Meta, Walk};
 use super::{Entry, Hash, Idx, Key, Lent};
 
 #[cfg(test)]
@@ -13,8 +13,8 @@ pub struct Slot<T>(Option<T>);
 /// A bounded map over borrowed storage: seeded chained hashing, iteration in insertion order.
 /// Spec MEM-4.
 ///
-/// Every operation is O(1) expected: bucket chains are as long as the seeded hash makes them, one
-/// entry on average in a full table. No chain is longer than the number of entries.
+/// Every operation takes O(1) expected time: in a full table, the average bucket has one entry. No
+/// chain is longer than the number of entries.
 #[derive(Debug)]
 pub struct Table<'a, T: Entry> {
     slots: Lent<'a, Slot<T>>,
@@ -42,10 +42,10 @@ impl<T> Default for Slot<T> {
 }
 
 impl<'a, T: Entry> Table<'a, T> {
-    /// A view over storage that was empty at first and is always used together.
+    /// Creates a view. The three parts must start out empty and always be used together.
     ///
-    /// There are as many entries as there are slots and buckets, whichever are fewer.
-    /// Mixing parts of different tables finds wrong entries or none, but never panics or hangs.
+    /// The capacity is the number of slots or of buckets, whichever is smaller. Mixing parts of
+    /// different tables gives wrong results, but never panics or hangs.
     #[must_use]
     pub fn new(slots: &'a mut [Slot<T>], buckets: &'a mut [Bucket], meta: &'a mut Meta) -> Self {
         Self::over(Lent::whole(slots), Lent::whole(buckets), meta)
@@ -63,7 +63,7 @@ impl<'a, T: Entry> Table<'a, T> {
         }
     }
 
-    /// The same view for a shorter time, to hand to a function.
+    /// Reborrows the view, to pass it to a function.
     pub fn reborrow(&mut self) -> Table<'_, T> {
         Table {
             slots: self.slots.reborrow(),
@@ -96,7 +96,7 @@ impl<'a, T: Entry> Table<'a, T> {
         self.meta.len >= self.capacity()
     }
 
-    /// The largest number of entries there ever was.
+    /// The highest number of entries so far.
     #[must_use]
     pub fn high_water(&self) -> u32 {
         self.meta.touched
@@ -147,7 +147,7 @@ impl<'a, T: Entry> Table<'a, T> {
         self.slots.get(idx.at())?.0.as_ref()
     }
 
-    /// The entry in a slot, to change anything but its key.
+    /// The entry in a slot, mutably. Do not change its key.
     #[must_use]
     pub fn get_mut(&mut self, idx: Idx) -> Option<&mut T> {
         self.slots.get_mut(idx.at())?.0.as_mut()
@@ -156,20 +156,20 @@ impl<'a, T: Entry> Table<'a, T> {
     /// Adds an entry as the newest one.
     ///
     /// # Errors
-    /// Hands the entry back when the table is full or already has one with this key.
+    /// Returns the entry if the table is full or already has this key.
     #[cfg_attr(feature = "heap", inline(always))]
     pub fn insert(&mut self, value: T) -> Result<Idx, T> {
         self.insert_hashed(self.hash(&value.key()), value)
     }
 
-    /// Like [`Table::insert`], with the hash of the entry's own key. With another hash the entry
-    /// is not found by its key, which is the caller's bug; slot number and order still reach it.
+    /// Like [`Table::insert`], with the hash of the entry's key. A wrong hash is the caller's bug:
+    /// the entry can then be reached only by slot number or by iteration.
     ///
     /// # Errors
-    /// Hands the entry back when the table is full or already has one with this key.
+    /// Returns the entry if the table is full or already has this key.
     #[cfg_attr(feature = "heap", inline(always))]
     pub fn insert_hashed(&mut self, hash: Hash, value: T) -> Result<Idx, T> {
-        // Where there are fewer buckets than slots, none is found for the entry below.
+        // If the buckets run out before the slots, `occupy` fails below.
         let full = self.meta.len >= self.slots.limit();
         if full || self.find_hashed(hash, &value.key()).is_some() {
             return Err(value);
@@ -180,28 +180,28 @@ impl<'a, T: Entry> Table<'a, T> {
         };
         let (cells, more) = self.buckets.reach(idx);
         let meta = &mut *self.meta;
-        let mut book = Book { cells, meta };
+        let mut chains = Chains { cells, meta };
         if more {
-            // The same entries over more buckets. Nothing else shows how they are spread.
-            book.rechain();
+            // There are more buckets now. Callers cannot see which one an entry is in.
+            chains.rechain();
         }
-        if !book.occupy(idx, hash) {
+        if !chains.occupy(idx, hash) {
             return Err(value);
         }
         slot.0 = Some(value);
         Ok(idx)
     }
 
-    /// Takes an entry out. The bytes of a moved value stay in the slot until it is used again:
-    /// entries with secrets leave through [`Table::discard`].
+    /// Removes an entry. Its bytes stay in the slot until that is reused, so use [`Table::discard`]
+    /// for entries with secrets.
     pub fn remove(&mut self, idx: Idx) -> Option<T> {
         let value = self.slots.get_mut(idx.at())?.0.take()?;
-        self.book().vacate(idx);
+        self.chains().vacate(idx);
         Some(value)
     }
 
-    /// Drops an entry where it lies, so that one which wipes itself on drop leaves nothing behind;
-    /// `false` when there was none.
+    /// Drops an entry in place, so that one which wipes itself on drop leaves no copy. Returns
+    /// `false` if the slot was empty.
     pub fn discard(&mut self, idx: Idx) -> bool {
         let Some(slot) = self.slots.get_mut(idx.at()) else {
             return false;
@@ -210,11 +210,11 @@ impl<'a, T: Entry> Table<'a, T> {
             return false;
         }
         slot.0 = None;
-        self.book().vacate(idx);
+        self.chains().vacate(idx);
         true
     }
 
-    /// The entry inserted or touched the longest time ago.
+    /// The least recently inserted or touched entry.
     #[must_use]
     pub fn oldest(&self) -> Option<Idx> {
         self.meta.oldest.some()
@@ -226,14 +226,14 @@ impl<'a, T: Entry> Table<'a, T> {
         self.meta.newest.some()
     }
 
-    /// The next newer entry; none after the newest and after a slot without entry.
+    /// The next newer entry. `None` for the newest entry or an empty slot.
     #[must_use]
     pub fn after(&self, idx: Idx) -> Option<Idx> {
         self.get(idx)?;
         self.buckets.get(idx.at())?.next().some()
     }
 
-    /// The next older entry; none before the oldest and before a slot without entry.
+    /// The next older entry. `None` for the oldest entry or an empty slot.
     #[must_use]
     pub fn before(&self, idx: Idx) -> Option<Idx> {
         self.get(idx)?;
@@ -256,11 +256,11 @@ impl<'a, T: Entry> Table<'a, T> {
         if self.get(idx).is_none() {
             return false;
         }
-        self.book().touch(idx);
+        self.chains().touch(idx);
         true
     }
 
-    /// Drops every entry where it lies. O(entries).
+    /// Drops every entry in place. O(entries).
     pub fn clear(&mut self) {
         while let Some(oldest) = self.oldest() {
             if !self.discard(oldest) {
@@ -269,8 +269,8 @@ impl<'a, T: Entry> Table<'a, T> {
         }
     }
 
-    fn book(&mut self) -> Book<'_> {
-        Book {
+    fn chains(&mut self) -> Chains<'_> {
+        Chains {
             cells: &mut self.buckets,
             meta: self.meta,
         }
@@ -283,7 +283,7 @@ pub struct Iter<'a, T> {
     slots: &'a [Slot<T>],
     cells: &'a [Bucket],
     at: Idx,
-    /// Bounds the walk even over storage of different tables.
+    /// Ends the walk even if parts of different tables were mixed.
     left: u32,
 }
 

@@ -1,4 +1,4 @@
-//! One deadline per slot of a table, the earliest always at hand.
+//! A priority queue with one deadline per slot of a table.
 
 use super::{Idx, Lent};
 use crate::time::Instant;
@@ -8,17 +8,17 @@ mod tests;
 
 /// Room for one deadline of [`Timers`].
 ///
-/// Cell `i` carries two unrelated things: the heap's `i`-th element, and where in the heap the
-/// deadline of slot `i` stands. Together they are 16 bytes and need one slice.
+/// Cell `i` holds two unrelated things: the heap's `i`-th element, and the heap position of the
+/// deadline of slot `i`. Together they take 16 bytes and need only one slice.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TimerCell {
     /// `None` in an unused cell, so that those are all zero.
     at: Option<Instant>,
     owner: Idx,
-    place: Idx,
+    position: Idx,
 }
 
-/// The bookkeeping of one [`Timers`]; stays with its cells for life.
+/// The bookkeeping of one [`Timers`]. Always use it with the same cells.
 #[derive(Clone, Debug, Default)]
 pub struct TimersMeta {
     len: u32,
@@ -33,7 +33,7 @@ pub struct Timers<'a> {
     meta: &'a mut TimersMeta,
 }
 
-/// What the heap is ordered by, so that no two elements are equal.
+/// The heap's sort key. No two elements have the same one.
 type Order = (Instant, Idx);
 
 impl TimerCell {
@@ -43,13 +43,13 @@ impl TimerCell {
         Self {
             at: None,
             owner: Idx::NONE,
-            place: Idx::NONE,
+            position: Idx::NONE,
         }
     }
 }
 
 impl TimersMeta {
-    /// The bookkeeping of timers none of which is set.
+    /// The bookkeeping of an empty set of timers.
     #[must_use]
     pub const fn new() -> Self {
         Self { len: 0 }
@@ -63,7 +63,7 @@ impl TimersMeta {
 }
 
 impl<'a> Timers<'a> {
-    /// A view over cells that were unused at first and always go with this bookkeeping.
+    /// Creates a view. The cells must start out empty and always be used with the same `meta`.
     #[must_use]
     pub fn new(cells: &'a mut [TimerCell], meta: &'a mut TimersMeta) -> Self {
         Self::over(Lent::whole(cells), meta)
@@ -73,7 +73,7 @@ impl<'a> Timers<'a> {
         Self { cells, meta }
     }
 
-    /// The same view for a shorter time, to hand to a function.
+    /// Reborrows the view, to pass it to a function.
     pub fn reborrow(&mut self) -> Timers<'_> {
         Timers {
             cells: self.cells.reborrow(),
@@ -105,8 +105,8 @@ impl<'a> Timers<'a> {
         let Some(cell) = cells.get(idx.at()) else {
             return false;
         };
-        let place = match cell.place.get() {
-            Some(place) => place,
+        let position = match cell.position.get() {
+            Some(position) => position,
             None => {
                 let end = self.meta.len;
                 if end as usize >= cells.len() {
@@ -118,35 +118,35 @@ impl<'a> Timers<'a> {
         };
         let len = self.meta.len;
         let mut heap = Heap { cells, len };
-        let place = heap.sift_up(place, (at, idx));
-        heap.sift_down(place, (at, idx));
+        let position = heap.sift_up(position, (at, idx));
+        heap.sift_down(position, (at, idx));
         true
     }
 
     /// The deadline of a slot.
     #[must_use]
     pub fn get(&self, idx: Idx) -> Option<Instant> {
-        let place = self.cells.get(idx.at())?.place.get()?;
-        let (at, _) = element(&self.cells, self.meta.len, place)?;
+        let position = self.cells.get(idx.at())?.position.get()?;
+        let (at, _) = element(&self.cells, self.meta.len, position)?;
         Some(at)
     }
 
-    /// Takes the deadline of a slot away; `false` when it had none.
+    /// Removes the deadline of a slot. Returns `false` if it had none.
     pub fn clear(&mut self, idx: Idx) -> bool {
         let cells = &mut *self.cells;
         let Some(cell) = cells.get_mut(idx.at()) else {
             return false;
         };
-        let Some(place) = core::mem::take(&mut cell.place).get() else {
+        let Some(position) = core::mem::take(&mut cell.position).get() else {
             return false;
         };
         let last = self.meta.len.saturating_sub(1);
         let moved = element(cells, self.meta.len, last);
         self.meta.len = last;
-        if let Some(moved) = moved.filter(|_| place < last) {
+        if let Some(moved) = moved.filter(|_| position < last) {
             let mut heap = Heap { cells, len: last };
-            let place = heap.sift_up(place, moved);
-            heap.sift_down(place, moved);
+            let position = heap.sift_up(position, moved);
+            heap.sift_down(position, moved);
         }
         true
     }
@@ -157,77 +157,77 @@ impl<'a> Timers<'a> {
         element(&self.cells, self.meta.len, 0)
     }
 
-    /// The slot of the earliest deadline if that is not later than `now`. It stays set: the caller
-    /// sets it anew or clears it, or is told again.
+    /// The slot of the earliest deadline, if that is due at `now`. It stays due until the caller
+    /// moves or clears it.
     #[must_use]
     pub fn due(&self, now: Instant) -> Option<Idx> {
         self.next().filter(|(at, _)| *at <= now).map(|(_, idx)| idx)
     }
 
-    /// Takes every deadline away. O(capacity).
+    /// Removes every deadline. O(capacity).
     pub fn clear_all(&mut self) {
         self.cells.fill(TimerCell::new());
         self.meta.len = 0;
     }
 }
 
-/// The element at a place of the heap, which has `len` of them.
-fn element(cells: &[TimerCell], len: u32, place: u32) -> Option<Order> {
-    if place >= len {
+/// The element at a position in a heap of `len` elements.
+fn element(cells: &[TimerCell], len: u32, position: u32) -> Option<Order> {
+    if position >= len {
         return None;
     }
-    let cell = cells.get(place as usize)?;
+    let cell = cells.get(position as usize)?;
     Some((cell.at?, cell.owner))
 }
 
-/// The elements of the heap, to move them.
+/// Mutable access to the heap's elements.
 struct Heap<'h> {
     cells: &'h mut [TimerCell],
     len: u32,
 }
 
 impl Heap<'_> {
-    /// Writes an element and tells its owner where it stands.
-    fn put(&mut self, place: u32, (at, owner): Order) {
-        if let Some(cell) = self.cells.get_mut(place as usize) {
+    /// Writes an element and records its position in its owner's cell.
+    fn put(&mut self, position: u32, (at, owner): Order) {
+        if let Some(cell) = self.cells.get_mut(position as usize) {
             cell.at = Some(at);
             cell.owner = owner;
         }
         if let Some(cell) = self.cells.get_mut(owner.at()) {
-            cell.place = Idx::new(place);
+            cell.position = Idx::new(position);
         }
     }
 
-    /// Moves the hole at `place` towards the root until `order` fits, and fills it.
-    fn sift_up(&mut self, mut place: u32, order: Order) -> u32 {
-        while place > 0 {
-            let above = (place - 1) / 2;
+    /// Moves the hole at `position` towards the root until `order` fits, and fills it.
+    fn sift_up(&mut self, mut position: u32, order: Order) -> u32 {
+        while position > 0 {
+            let above = (position - 1) / 2;
             let Some(parent) =
                 element(self.cells, self.len, above).filter(|parent| order < *parent)
             else {
                 break;
             };
-            self.put(place, parent);
-            place = above;
+            self.put(position, parent);
+            position = above;
         }
-        self.put(place, order);
-        place
+        self.put(position, order);
+        position
     }
 
-    /// Moves the hole at `place` towards the leaves until `order` fits, and fills it.
+    /// Moves the hole at `position` towards the leaves until `order` fits, and fills it.
     fn sift_down(&mut self, start: u32, order: Order) {
-        let mut place = start;
-        while let Some((child, below)) = self.lesser_child(place).filter(|(_, c)| *c < order) {
-            self.put(place, below);
-            place = child;
+        let mut position = start;
+        while let Some((child, below)) = self.lesser_child(position).filter(|(_, c)| *c < order) {
+            self.put(position, below);
+            position = child;
         }
-        if place != start {
-            self.put(place, order);
+        if position != start {
+            self.put(position, order);
         }
     }
 
-    fn lesser_child(&self, place: u32) -> Option<(u32, Order)> {
-        let left = place.checked_mul(2)?.checked_add(1)?;
+    fn lesser_child(&self, position: u32) -> Option<(u32, Order)> {
+        let left = position.checked_mul(2)?.checked_add(1)?;
         let first = element(self.cells, self.len, left)?;
         match left
             .checked_add(1)

@@ -96,7 +96,7 @@ fn check(blocks: &mut [Block], meta: &mut PoolMeta, live: &[(Chain, Vec<u8>)], g
 }
 
 proptest! {
-    /// Memory taken as blocks are first used shows nowhere, block numbers included.
+    /// Allocating and releasing memory on demand changes no result.
     #[test]
     fn behaves_like_a_list_of_payloads(capacity in 0..12_usize, ops in ops()) {
         let mut blocks = vec![Block::new(); capacity];

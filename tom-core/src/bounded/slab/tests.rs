@@ -36,11 +36,11 @@ fn storage(capacity: usize) -> Vec<Cell<u8>> {
     core::iter::repeat_with(Cell::new).take(capacity).collect()
 }
 
-/// The same capacity, with all memory at once or as it is needed.
+/// The same capacity, allocated at once or on demand.
 enum Storage {
     Whole(Vec<Cell<u8>>, SlabMeta),
     Lazy(HeapSlab<u8>),
-    /// The same, and given back whenever nothing is in it.
+    /// On demand, and released whenever it is empty.
     Thrifty(HeapSlab<u8>),
 }
 
@@ -57,7 +57,7 @@ impl Storage {
     }
 }
 
-/// Compares with queues, operation by operation: which cells the lists had after each.
+/// Compares each operation with standard queues. Returns the cells of the lists after each one.
 fn follow(mut storage: Storage, capacity: usize, ops: &[Op]) -> Result<Vec<String>, TestCaseError> {
     let mut cells = Vec::new();
     let mut lists = <[List; LISTS]>::default();
@@ -115,7 +115,7 @@ fn follow(mut storage: Storage, capacity: usize, ops: &[Op]) -> Result<Vec<Strin
 }
 
 proptest! {
-    /// Memory taken as cells are first used shows nowhere, cell numbers included.
+    /// Allocating and releasing memory on demand changes no result.
     #[test]
     fn behaves_like_queues_that_share_their_room(capacity in 0..12_usize, ops in ops()) {
         let whole = Storage::Whole(storage(capacity), SlabMeta::new());
@@ -124,7 +124,7 @@ proptest! {
         follow(Storage::Thrifty(HeapSlab::lazy(capacity as u32)), capacity, &ops)?;
     }
 
-    /// Lists of one slab given to another: answers may be wrong, but they come.
+    /// With the lists of another slab, results may be wrong, but nothing panics or hangs.
     #[test]
     fn lists_of_another_slab_neither_panic_nor_hang(own in ops(), foreign in ops()) {
         let mut cells = storage(9);

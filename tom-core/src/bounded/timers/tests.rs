@@ -34,7 +34,7 @@ fn ms(at: u64) -> Instant {
     Instant::from_millis(at)
 }
 
-/// The same capacity, with all memory at once or as it is needed.
+/// The same capacity, allocated at once or on demand.
 enum Storage {
     Whole(Vec<TimerCell>, TimersMeta),
     Lazy(HeapTimers),
@@ -53,7 +53,7 @@ impl Storage {
 }
 
 proptest! {
-    /// Memory taken as slots are first used, and given back, shows nowhere.
+    /// Allocating and releasing memory on demand changes no result.
     #[test]
     fn behave_like_a_sorted_set(capacity in 0..=SLOTS, lazy in any::<bool>(), ops in ops()) {
         let mut storage = if lazy {

@@ -1,14 +1,13 @@
-//! The bookkeeping of a [`Table`](super::Table): which slots are taken, in which order, in which
-//! bucket. It knows no entry, so that its code is there once, not once per type.
+//! The hash chains, insertion order and free list of a [`Table`](super::Table). This code is not
+//! generic over the entry type, so it is compiled only once.
 
 use super::index::count;
 use super::{Hash, Idx, Seed2};
 
-/// One bucket of a table, and all that is known of one slot but its entry.
+/// One bucket of a table, and the bookkeeping of one slot.
 ///
-/// Cell `i` carries two unrelated things: where bucket `i` begins, and the hash and neighbours of the
-/// entry in slot `i`. So a search walks these small cells, which lie close together, and touches a
-/// slot only when the whole hash fits.
+/// Cell `i` holds two unrelated things: the head of bucket `i`, and the hash and list pointers of
+/// slot `i`. A search walks these compact cells, and reads a slot only if the whole hash matches.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Bucket {
     head: Idx,
@@ -16,7 +15,7 @@ pub struct Bucket {
     /// The next entry in the same bucket.
     chain: Idx,
     prev: Idx,
-    /// The next entry in insertion order; of a vacant slot the next vacant one.
+    /// The next entry in insertion order. In a vacant slot, the next vacant one.
     next: Idx,
 }
 
@@ -38,19 +37,18 @@ impl Bucket {
         self.next
     }
 
-    /// The one before in insertion order.
+    /// The previous entry in insertion order.
     pub(super) const fn prev(&self) -> Idx {
         self.prev
     }
 }
 
-/// The counts and ends of one table; stays with its slots and buckets for life.
+/// The counters and list ends of one table. Always use it with the same slots and buckets.
 #[derive(Clone, Debug, Default)]
 pub struct Meta {
     pub(super) seed: Seed2,
     pub(super) len: u32,
-    /// Slots used at least once. Vacated slots are used before untouched ones, so this is also the
-    /// largest number of entries there ever was.
+    /// Slots used at least once. Freed slots are reused first, so this is also the high-water mark.
     pub(super) touched: u32,
     vacated: Idx,
     pub(super) oldest: Idx,
@@ -78,7 +76,7 @@ impl Meta {
         }
     }
 
-    /// Sets the hash seed; refused (`false`) while there are entries, since they would be lost.
+    /// Sets the hash seed. Returns `false` and does nothing unless the table is empty.
     pub fn set_seed(&mut self, seed: Seed2) -> bool {
         let empty = self.len == 0;
         if empty {
@@ -99,13 +97,13 @@ impl Meta {
         self.len == 0
     }
 
-    /// The largest number of entries there ever was.
+    /// The highest number of entries so far.
     #[must_use]
     pub const fn high_water(&self) -> u32 {
         self.touched
     }
 
-    /// The slot the next entry goes to, if the table has it.
+    /// The slot for the next entry. It may be beyond the capacity.
     pub(super) fn vacant(&self) -> Idx {
         if self.vacated.is_none() {
             Idx::new(self.touched)
@@ -115,12 +113,12 @@ impl Meta {
     }
 }
 
-/// A walk along one bucket's chain that stops where the whole hash fits.
+/// Iterates over the slots of one bucket whose whole hash matches.
 pub(super) struct Walk<'b> {
     cells: &'b [Bucket],
     hash: Hash,
     at: Idx,
-    /// Bounds the walk even over cells of different tables.
+    /// Ends the walk even if parts of different tables were mixed.
     left: u32,
 }
 
@@ -153,13 +151,13 @@ impl Iterator for Walk<'_> {
     }
 }
 
-/// The cells and the counts together, to change them.
-pub(super) struct Book<'b> {
+/// Mutable access to a table's bookkeeping.
+pub(super) struct Chains<'b> {
     pub(super) cells: &'b mut [Bucket],
     pub(super) meta: &'b mut Meta,
 }
 
-impl Book<'_> {
+impl Chains<'_> {
     /// Makes the vacant slot `idx` the newest entry, under this hash; `false` when there is no such
     /// cell.
     pub(super) fn occupy(&mut self, idx: Idx, hash: Hash) -> bool {
@@ -184,7 +182,7 @@ impl Book<'_> {
         true
     }
 
-    /// Chains every entry anew, over as many buckets as there are cells now.
+    /// Rebuilds the hash chains for the current number of buckets.
     #[cold]
     #[inline(never)]
     pub(super) fn rechain(&mut self) {
@@ -209,7 +207,7 @@ impl Book<'_> {
         }
     }
 
-    /// Takes a slot whose entry is gone out of its bucket and the order, and keeps it for reuse.
+    /// Moves an emptied slot from its bucket and the insertion order to the free list.
     pub(super) fn vacate(&mut self, idx: Idx) {
         self.unchain(idx);
         self.unlink(idx);
@@ -243,7 +241,7 @@ impl Book<'_> {
         self.meta.newest = idx;
     }
 
-    /// Takes a slot out of the order; its own links stay as they are.
+    /// Removes a slot from the insertion order. Its own pointers stay unchanged.
     fn unlink(&mut self, idx: Idx) {
         let Some(cell) = self.cells.get(idx.at()) else {
             return;
