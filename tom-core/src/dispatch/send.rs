@@ -4,6 +4,7 @@ use super::World;
 use super::door::Door;
 use crate::api::Outgoing;
 use crate::bounded::{BLOCK, Idx};
+use crate::config::CARRIED_BY_ALL;
 use crate::context::{Fault, Step, full};
 use crate::crypto;
 use crate::crypto::Suite;
@@ -91,7 +92,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         {
             return Err(full(TableName::Blocks, self.cx.out.pool.capacity()));
         }
-        if let Some(known) = self.session.contacts.find(&post.to)
+        // Every peer accepts a short message, so that needs no search.
+        if post.body.len() + SEAL_OVERHEAD > CARRIED_BY_ALL as usize
+            && let Some(known) = self.session.contacts.find(&post.to)
             && let Some(max) = self.session.accepts(known, self.cx.config)
             && post.body.len() + SEAL_OVERHEAD > max
         {
