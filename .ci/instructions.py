@@ -74,7 +74,7 @@ def compare(counts: Counts) -> list[str]:
     errors = [f"the path {name} was added or removed" for name in sorted(set(counts) ^ set(recorded))]
     for name, row in counts.items():
         print(f"{name:<20}", end="")
-        for column, now, before in zip(COLUMNS, row, recorded.get(name, row)):
+        for column, now, before in zip(COLUMNS, row, recorded.get(name, row), strict=True):
             growth = (now - before) / max(before, 1)
             print(f"  {column}{now:>9} {growth:>+7.1%}", end="")
             if growth > TOLERANCE:
