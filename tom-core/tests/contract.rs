@@ -292,7 +292,7 @@ proptest! {
             let played = play(&mut copy, after);
             prop_assert_eq!(node.next_deadline(), deadline);
             assert_same(&play(&mut node, after), &played);
-            prop_assert!(node.table_usage().eq(copy.tables()));
+            prop_assert!(node.table_usage().eq(copy.table_usage()));
         }
     }
 }
