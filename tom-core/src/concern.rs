@@ -1,6 +1,6 @@
 //! What every concern offers.
 //!
-//! A concern is one folder. It owns its tables and all code that changes them, and it implements these
+//! A concern is one folder. It owns its tables and the code that is about them alone, and it implements these
 //! traits in its `concern.rs`. It may borrow the tables of a concern below it:
 //!
 //! | concern | subject | borrows |
@@ -51,10 +51,12 @@ pub(crate) trait Concern {
     /// Wall time was set or has stepped.
     fn on_clock(&mut self, _cx: &Context<'_>) {}
 
-    /// Forgets what has expired. Bounded work.
+    /// Forgets what has expired. Bounded work. It runs only while `session`, `delivery` or `routing`
+    /// has entries that age, so any other concern needs a timer of its own.
     fn housekeeping(&mut self, _cx: &mut Context<'_>) {}
 
     /// Writes a record that it queued by key, and returns its version and length. `None`: it has no such record.
+    /// Only the open network queues records by key.
     fn write_record(&mut self, _key: RecordKey, _buf: &mut [u8]) -> Option<(u32, usize)> {
         None
     }
