@@ -31,7 +31,11 @@ fn a_save_runs_the_cases_again_and_tells_what_changed() {
         .filter(|line| line.starts_with("codec@0.1: "));
     let first = sums.next().unwrap();
     assert!(first.contains(" 0 fail,"), "{first}");
-    std::fs::write(&port, script("\\\"is\\\":{}")).unwrap();
+    // The first run has read the file. That must not start the second.
+    std::thread::sleep(std::time::Duration::from_millis(400));
+    let draft = directory.path().join(".draft");
+    std::fs::write(&draft, script("\\\"is\\\":{}")).unwrap();
+    std::fs::rename(draft, &port).unwrap();
     let second = sums.next().unwrap();
     assert!(second.contains("fail (0 before)"), "{second}");
     assert_eq!(watch.wait().unwrap().code(), Some(1));

@@ -5,8 +5,7 @@ use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use notify_debouncer_mini::notify::RecursiveMode;
-use notify_debouncer_mini::{DebounceEventResult, new_debouncer};
+use notify::{Event, RecursiveMode, Watcher};
 
 use super::Loaded;
 use crate::judge::Status;
@@ -88,11 +87,17 @@ fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
     Some(failed)
 }
 
+/// Whether an event changed a source file. Each run reads the port's files, and Linux reports that too.
+fn is_save(folder: &Path, event: &Event) -> bool {
+    !event.kind.is_access() && event.paths.iter().any(|path| is_source(folder, path))
+}
+
 /// Waits until a source file changes. Returns `false` if the watcher has stopped.
-fn saved(folder: &Path, changes: &Receiver<DebounceEventResult>) -> Result<bool> {
-    for events in changes {
-        let events = events.context("watching")?;
-        if events.iter().any(|event| is_source(folder, &event.path)) {
+fn saved(folder: &Path, changes: &Receiver<notify::Result<Event>>) -> Result<bool> {
+    for event in changes {
+        if is_save(folder, &event.context("watching")?) {
+            std::thread::sleep(SETTLES);
+            changes.try_iter().for_each(drop);
             return Ok(true);
         }
     }
@@ -106,9 +111,8 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         .canonicalize()
         .with_context(|| args.folder.display().to_string())?;
     let (sender, changes) = channel();
-    let mut debouncer = new_debouncer(SETTLES, sender).context("watching")?;
-    debouncer
-        .watcher()
+    let mut watcher = notify::recommended_watcher(sender).context("watching")?;
+    watcher
         .watch(&folder, RecursiveMode::Recursive)
         .with_context(|| folder.display().to_string())?;
     let mut failed = None;
