@@ -1,8 +1,8 @@
 //! A relay that misbehaves on purpose, for demonstrations and tests.
 //!
-//! It is a legitimate neighbour: it proves its own identity, keeps its links and answers questions.
-//! What it does wrong it does to the bytes of others, between the socket and an honest engine. No
-//! message is delivered wrongly by it; see `tom demo`, steps `failover` and `tamper_refused`.
+//! It is a legitimate neighbour: it proves its own identity, keeps its links and answers questions. It tampers only
+//! with other nodes' bytes, between the socket and an honest engine. It cannot cause a wrong delivery; see
+//! `tom demo`, steps `failover` and `tamper_refused`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
@@ -12,19 +12,19 @@ use tom_core::wire::{
     ENVELOPE_AT, Envelope, FRAME_HEAD_LEN, Frame, Frames, Kind, TakenWriter, message_id,
 };
 
-/// What it does.
+/// The relay's behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Mischief {
-    /// Nothing wrong.
+    /// Behaves correctly.
     None = 0,
-    /// Says that it took what it should hand on, and throws it away.
+    /// Answers TAKEN, then discards the envelope.
     Swallow = 1,
-    /// Changes one byte of each sealed body it hands on.
+    /// Changes one byte of each sealed body it forwards.
     Tamper = 2,
 }
 
-/// The switch of a misbehaving relay, and what it has done. Clones are one switch.
+/// Controls a misbehaving relay and counts its actions. Clones share their state.
 #[derive(Clone, Debug, Default)]
 pub struct Adversary(Arc<Inner>);
 
@@ -36,7 +36,7 @@ struct Inner {
 }
 
 impl Adversary {
-    /// From now on it does this.
+    /// Sets the behaviour.
     pub fn set(&self, mischief: Mischief) {
         self.0.mode.store(mischief as u8, Ordering::Relaxed);
     }
@@ -54,8 +54,7 @@ impl Adversary {
         self.0.mode.load(Ordering::Relaxed) == mischief as u8
     }
 
-    /// Sees what arrives before the engine does. Leaves in `bytes` what the engine is to see, and
-    /// returns what to answer.
+    /// Filters input before the engine sees it. Edits `bytes` in place and returns the answer to send.
     pub(crate) fn incoming(&self, me: Handle, bytes: &mut Vec<u8>) -> Vec<u8> {
         if !self.is(Mischief::Swallow) {
             return Vec::new();
@@ -97,7 +96,7 @@ impl Adversary {
         answer
     }
 
-    /// Sees what leaves after the engine did.
+    /// Filters the engine's output.
     pub(crate) fn outgoing(&self, bytes: &mut [u8]) {
         if !self.is(Mischief::Tamper) {
             return;
@@ -114,7 +113,7 @@ impl Adversary {
                     .map(|_| bytes.len()),
                 Some(_) | None => None,
             };
-            // Behind the last byte of the ciphertext stand the 16 of its tag.
+            // A 16-byte tag follows the ciphertext.
             if let Some(len) = sealed
                 && let Some(byte) = bytes.get_mut((at + ENVELOPE_AT + len).saturating_sub(17))
             {

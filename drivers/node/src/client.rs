@@ -194,7 +194,7 @@ impl Client {
     pub fn events(&self) -> Events {
         let from = match self.inner.events.upgrade() {
             Some(events) => events.subscribe(),
-            // The node has ended: a stream that has too.
+            // The node has stopped, so return a closed stream.
             None => broadcast::channel(1).1,
         };
         Events { from }
@@ -317,7 +317,7 @@ impl Client {
     pub async fn shutdown(self) {
         let mut searching = self.inner.searching.clone();
         let _ended_already = self.ask(|reply| Command::Shutdown { reply }).await;
-        // It tells the local network, and has its own limit but for a runtime that is held up.
+        // The goodbye to the local network has its own time limit. This one covers a stalled runtime.
         let _ = tokio::time::timeout(GOODBYE, searching.changed()).await;
     }
 

@@ -246,7 +246,7 @@ impl Messages {
         loop {
             let arrived = inbox.arrived.notified();
             tokio::pin!(arrived);
-            // Registered before the look, so that no arrival falls between.
+            // Register before checking, so that no arrival is missed.
             arrived.as_mut().enable();
             {
                 let mut inner = inbox.lock();

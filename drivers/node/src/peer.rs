@@ -23,10 +23,10 @@ pub enum ParsePeerError {
         "a peer is written ADDRESS@HOST:PORT, for example tom1...@192.0.2.7:4433; there is no @"
     )]
     NoAt,
-    /// The part before the `@` is no address.
+    /// The part before the `@` is not an address.
     #[error("{0}; copy the whole address, as `tom id` prints it")]
     Address(AddressError),
-    /// The part behind the `@` has no port.
+    /// The part after the `@` has no port.
     #[error("the port is missing or wrong in `{0}`; write HOST:PORT, for example 192.0.2.7:4433")]
     NoPort(String),
     /// The part between `@` and port is neither a name nor an IP address.
@@ -65,7 +65,7 @@ impl Peer {
 /// The scheme of an invite.
 pub(crate) const SCHEME: &str = "tom://";
 
-/// What an invite says; `None` when this is none.
+/// The body of an invite, or `None` if this is not an invite.
 pub(crate) fn after_scheme(text: &str) -> Option<&str> {
     let (scheme, rest) = text.split_at_checked(SCHEME.len())?;
     scheme.eq_ignore_ascii_case(SCHEME).then_some(rest)
@@ -73,7 +73,7 @@ pub(crate) fn after_scheme(text: &str) -> Option<&str> {
 
 /// Joins pasted lines and removes invisible and leading characters. White space inside a line stays.
 pub(crate) fn pasted(text: &str) -> String {
-    // Lines of a mail that was answered begin with `>`.
+    // Quoted lines of an email begin with `>`.
     let around = |c: char| c.is_whitespace() || c == '>' || is_invisible(c);
     let lines = text.lines().map(|line| line.trim_matches(around));
     let line: String = lines.flat_map(str::chars).collect();
@@ -86,17 +86,17 @@ fn is_invisible(c: char) -> bool {
     matches!(c, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
 }
 
-/// Without gaps, and without what follows the last letter or digit.
+/// Removes white space, and anything after the last letter or digit.
 fn trimmed(text: &str) -> String {
     let text: String = text.split_whitespace().collect();
     let end = text.trim_end_matches(|c: char| !c.is_alphanumeric());
     let count = |bracket| end.matches(bracket).count();
-    // That of `[::1]` belongs to it.
+    // Keep the closing bracket of `[::1]`.
     let closing = if count('[') > count(']') { "]" } else { "" };
     format!("{end}{closing}")
 }
 
-/// Places as they stand in a URI, where some characters may be escaped.
+/// Unescapes the candidates of a URI.
 fn unescape(place: &str) -> String {
     let mut place = place.to_owned();
     for (escaped, plain) in [("%5B", "["), ("%5D", "]"), ("%3A", ":"), ("%2C", ",")] {
@@ -105,7 +105,7 @@ fn unescape(place: &str) -> String {
             .replace(&escaped.to_lowercase(), plain);
     }
     match place.split_once("%25") {
-        // `%25]` is the 25th network card.
+        // `%25]` means interface 25.
         Some((ip, card)) if !card.starts_with(']') => format!("{ip}%{card}"),
         _ => place,
     }
@@ -152,7 +152,7 @@ impl Peer {
         trimmed(&pasted(text)).parse()
     }
 
-    /// Somebody at addresses that are known.
+    /// A peer at known socket addresses.
     pub(crate) fn at(address: PublicKey, addrs: &[SocketAddr]) -> Self {
         let places: Vec<String> = addrs.iter().map(ToString::to_string).collect();
         Self {
@@ -168,11 +168,11 @@ impl Peer {
             .any(|place| place.parse::<SocketAddr>().is_err())
     }
 
-    /// Its network addresses now; empty when no name is known (yet).
+    /// Resolves its socket addresses. Empty if no host name resolves yet.
     pub(crate) async fn resolve(&self) -> Vec<SocketAddr> {
         let mut addrs = Vec::new();
         for place in self.place.split(',') {
-            // Without its brackets the system takes an address with the name of a network card.
+            // The system resolves an address with an interface name only without brackets.
             let (host, port) = split(place).unwrap_or((place, 0));
             match tokio::net::lookup_host((host.trim_matches(['[', ']']), port)).await {
                 Ok(found) => addrs.extend(found),
@@ -229,7 +229,7 @@ mod tests {
         ] {
             assert_eq!(Peer::address_in(&text), Ok(address), "{text:?}");
         }
-        // Its checksum finds what is missing; what follows the port is not taken for a part of it.
+        // The checksum detects truncation. Text after the port does not become part of the port.
         assert!(Peer::address_in(&address.to_string()[..62]).is_err());
         assert!(format!("{peer} and more").parse::<Peer>().is_err());
     }

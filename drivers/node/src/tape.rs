@@ -13,7 +13,7 @@ pub(crate) struct Taping {
 }
 
 impl Taping {
-    /// Before the engine gets it, which decrypts in place.
+    /// Record first, since the engine decrypts in place.
     pub(crate) fn before(&mut self, now: Instant, input: &Input<'_>) -> Entry {
         self.recorder.input_entry(now, input)
     }

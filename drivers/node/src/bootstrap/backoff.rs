@@ -9,7 +9,7 @@ pub(crate) const FIRST: Duration = Duration::from_millis(200);
 /// The longest wait of a node that has no link.
 pub(crate) const LONGEST: Duration = Duration::from_secs(30);
 
-/// The waits of one source.
+/// The backoff of one source.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Backoff {
     due: Duration,
@@ -23,7 +23,7 @@ impl Default for Backoff {
 }
 
 impl Backoff {
-    /// Waits that grow up to this one.
+    /// A backoff with this maximum wait.
     pub(crate) fn up_to(longest: Duration) -> Self {
         Self {
             due: FIRST,
@@ -39,9 +39,9 @@ impl Backoff {
     }
 }
 
-/// Half of it to all of it: nodes that lost the same neighbour must not come back in step.
+/// Between half and all of the wait, so that nodes that lost the same neighbour do not retry in step.
 pub(crate) fn jitter(due: Duration) -> Duration {
-    // Without randomness nodes come in step, which is worse than not coming only for others.
+    // Without randomness, retrying in step is still better than not retrying.
     let chance = random::<4>().map_or(0, u32::from_le_bytes);
     let half = u64::try_from(due.as_micros()).unwrap_or(u64::MAX) / 2;
     due - Duration::from_micros(u64::from(chance) % half.max(1))

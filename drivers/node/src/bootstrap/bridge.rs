@@ -12,9 +12,9 @@ use tom_host::random;
 use super::backoff::{Backoff, FIRST, jitter};
 use crate::peer::Peer;
 
-/// Seeds every node that has joined goes to; the others come by chance.
+/// The number of seeds that a node visits after joining. The rest are visited at random.
 const AT_FIRST: usize = 8;
-/// How often somebody is visited after that: seeds serve many.
+/// The interval between later visits. It is long because seeds serve many nodes.
 const AGAIN: Duration = Duration::from_secs(600);
 /// How long a visit takes: time enough to become neighbours.
 pub(super) const STAY: Duration = Duration::from_secs(30);
@@ -28,7 +28,7 @@ struct Errand {
     due: Option<Instant>,
 }
 
-/// Whom a node that has joined visits, and when.
+/// The schedule of visits after joining.
 #[derive(Debug)]
 pub(super) struct Bridge {
     errands: Vec<Errand>,
@@ -52,13 +52,13 @@ impl Bridge {
         }
     }
 
-    /// When somebody is to be visited next.
+    /// When the next visit is due.
     pub(super) fn due(&self) -> Instant {
         let errands = self.errands.iter().filter_map(|errand| errand.due);
         errands.min().map_or(self.again, |due| due.min(self.again))
     }
 
-    /// Whom to visit now, if anybody. `known` is everybody who might belong to others.
+    /// The peer to visit now, if any. `known` lists the peers that might be in another network.
     pub(super) fn next(&mut self, now: Instant, known: impl FnOnce() -> Vec<Peer>) -> Option<Peer> {
         let due = |errand: &&mut Errand| errand.due.is_some_and(|due| due <= now);
         if let Some(errand) = self.errands.iter_mut().find(due) {
@@ -75,7 +75,7 @@ impl Bridge {
         Some(known.swap_remove(usize::try_from(turn).ok()?))
     }
 
-    /// A visit came about, or did not.
+    /// Records whether a visit succeeded.
     pub(super) fn ended(&mut self, peer: &Peer, met: bool, now: Instant) {
         if met {
             self.errands.retain(|errand| errand.peer != *peer);

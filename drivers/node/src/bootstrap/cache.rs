@@ -14,13 +14,13 @@ use tom_host::replace;
 use crate::Address;
 use crate::peer::Peer;
 
-/// Peers remembered at most.
+/// The maximum number of cached peers.
 const MAX_PEERS: usize = 64;
-/// Addresses remembered of each at most.
+/// The maximum number of addresses per peer.
 const MAX_ADDRS: usize = 4;
-/// A file longer than this is none of ours.
+/// A longer file is not a peer cache.
 const MAX_LEN: u64 = 64 << 10;
-/// What stands below the friends.
+/// The separator after the friends.
 const FRIENDS_ABOVE: &str = "# above: people this node has written to or was invited by";
 
 /// Peers of earlier runs, and the file they are kept in.
@@ -28,7 +28,7 @@ const FRIENDS_ABOVE: &str = "# above: people this node has written to or was inv
 pub struct Cache {
     path: PathBuf,
     peers: Vec<Peer>,
-    /// So many of them, the first ones, are friends.
+    /// The number of friends. They come first.
     friends: usize,
     changed: bool,
 }
@@ -60,7 +60,7 @@ impl Cache {
         &self.peers
     }
 
-    /// Those this node has written to, or was invited by.
+    /// The peers that this node has written to, or was invited by.
     pub(crate) fn friends(&self) -> &[Peer] {
         self.peers.get(..self.friends).unwrap_or_default()
     }

@@ -9,27 +9,27 @@ use tom_core::identity::PublicKey;
 
 use crate::pump::Company;
 
-/// A link that was there for so long has not failed: its end begins a new search.
+/// A link that lasted this long counts as a success. Losing it starts a new search.
 const STEADY: Duration = Duration::from_secs(10);
 
-/// What somebody is to a node that looks for links; the first are dialled first.
+/// A peer's dial priority, highest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Wanted {
     /// A friend who is missing.
     Friend,
     /// Anybody, for a node that has no link.
     Stranger,
-    /// Nobody to dial.
+    /// Not to be dialled.
     No,
 }
 
-/// The people around a node.
+/// A node's neighbours and friends.
 #[derive(Debug)]
 pub(super) struct Circle {
     own: PublicKey,
     /// Friends of earlier runs and of the settings.
     friends: BTreeSet<PublicKey>,
-    /// Who has a link, and since when.
+    /// The neighbours, and when each link came up.
     linked: BTreeMap<PublicKey, Instant>,
     /// The company's version at the last refresh.
     version: u64,
@@ -41,7 +41,7 @@ pub(super) struct Circle {
 pub(super) struct Change {
     /// There is something new to remember.
     pub(super) any: bool,
-    /// Those whose link had lasted.
+    /// Lost neighbours whose links had lasted.
     pub(super) lost: Vec<PublicKey>,
 }
 
@@ -60,12 +60,12 @@ impl Circle {
         }
     }
 
-    /// Waits until somebody comes, goes or becomes a friend; an error when the node has ended.
+    /// Waits until the neighbours or friends change. Fails once the node has stopped.
     pub(super) async fn changed(&mut self) -> Result<(), watch::error::RecvError> {
         self.company.changed().await
     }
 
-    /// Notes who is there now.
+    /// Records the current neighbours.
     pub(super) fn refresh(&mut self, now: Instant) -> Change {
         let company = self.company.borrow_and_update();
         let here = company.linked.clone();
@@ -102,7 +102,7 @@ impl Circle {
         self.friends.contains(who) || self.company.borrow().friends.contains(who)
     }
 
-    /// Without a link anybody will do, with one only a friend who is missing.
+    /// A node without a link dials anybody. Otherwise it dials only missing friends.
     pub(super) fn wants(&self, who: &PublicKey) -> Wanted {
         if self.linked.contains_key(who) || *who == self.own {
             Wanted::No

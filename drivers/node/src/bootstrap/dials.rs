@@ -13,24 +13,24 @@ use super::backoff::{Backoff, FIRST, jitter};
 use super::circle::{Circle, Wanted};
 use crate::peer::Peer;
 
-/// Dials under way at most: first ones, and those that are repeated.
+/// The limits on concurrent first dials and retries.
 const AT_ONCE: usize = 48;
 const AGAIN_AT_ONCE: usize = 8;
-/// Known at most.
+/// The maximum number of known sources.
 pub(super) const MAX_SOURCES: usize = 512;
 /// The head start of a stranger over the next one.
 const STEP: Duration = Duration::from_millis(50);
-/// Waits stay this short at first, and then for as long as they are this part of the time since somebody was there.
+/// The initial cap on waits. It then grows as this fraction of the time since the peer was last seen.
 const SHORT: Duration = Duration::from_secs(5);
 const PART: u32 = 8;
 
-/// One peer that may give a link.
+/// A peer that can be dialled.
 #[derive(Debug)]
 struct Source {
     peer: Peer,
     backoff: Backoff,
     tries: u32,
-    /// Since when it has been looked for.
+    /// When the search for it began.
     since: Instant,
     /// `None` while it is being dialled.
     due: Option<Instant>,
@@ -48,11 +48,11 @@ impl Source {
     }
 }
 
-/// All who may give a link, in the order in which they are tried first.
+/// All peers that can be dialled, in the order of their first attempts.
 #[derive(Debug)]
 pub(super) struct Dials {
     sources: Vec<Source>,
-    /// The next stranger is dialled no earlier.
+    /// The earliest time to dial the next stranger.
     next: Instant,
     under_way: usize,
 }
@@ -66,8 +66,8 @@ impl Dials {
         }
     }
 
-    /// These and no others may be dialled from now on. All numeric places of a peer are one source, so that the
-    /// first that answers wins; a name is another, since it may take long to look up.
+    /// Replaces the peers to dial. All IP addresses of a peer form one source, and the first to answer wins. A host
+    /// name is a separate source, since it may be slow to resolve.
     pub(super) fn update(&mut self, peers: impl IntoIterator<Item = Peer>, now: Instant) {
         let mut merged: Vec<Peer> = Vec::new();
         for peer in peers {
@@ -97,7 +97,7 @@ impl Dials {
         self.sources = merged.into_iter().map(source).collect();
     }
 
-    /// These may be back, or may be reached again: they are tried soon, and often at first.
+    /// Resets the backoff of these peers, which may be reachable again.
     pub(super) fn anew(&mut self, now: Instant, who: impl Fn(&PublicKey) -> bool) {
         for source in &mut self.sources {
             if who(&source.peer.address) {
@@ -125,7 +125,7 @@ impl Dials {
         }
     }
 
-    /// Whom to dial now: the one tried least, friends first.
+    /// The peer to dial now: friends first, then the one with the fewest attempts.
     pub(super) fn take(&mut self, now: Instant, circle: &Circle) -> Option<Peer> {
         let due = self.sources.iter().enumerate().filter_map(|(at, source)| {
             let wanted = circle.wants(&source.peer.address);
@@ -143,7 +143,7 @@ impl Dials {
         Some(source.peer.clone())
     }
 
-    /// When somebody may be dialled next.
+    /// When the next dial is due.
     pub(super) fn due(&self, circle: &Circle) -> Option<Instant> {
         let sources = self.sources.iter();
         sources
@@ -151,13 +151,13 @@ impl Dials {
             .min()
     }
 
-    /// Whether somebody is known whom the node would dial.
+    /// Whether there is any peer to dial.
     pub(super) fn any(&self, circle: &Circle) -> bool {
         let mut sources = self.sources.iter();
         sources.any(|source| circle.wants(&source.peer.address) != Wanted::No)
     }
 
-    /// A dial has ended, with a link or not. The next one comes no later than after `longest`.
+    /// Records the end of a dial, successful or not. The next one is due within `longest`.
     pub(super) fn ended(&mut self, peer: &Peer, now: Instant, longest: Duration) {
         self.under_way = self.under_way.saturating_sub(1);
         let source = self.sources.iter_mut().find(|source| source.peer == *peer);

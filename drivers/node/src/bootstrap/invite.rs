@@ -17,12 +17,12 @@ use crate::peer::{Peer, SCHEME, after_scheme, pasted};
 /// The longest name in an invite, in bytes of UTF-8.
 const MAX_NAME: usize = 64;
 
-/// Somebody, where to reach them, and what they call themselves.
+/// A peer, its candidates and its claimed name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invite {
-    /// Who, and where.
+    /// The address and candidates.
     pub peer: Peer,
-    /// The name they chose; anybody can choose any.
+    /// The claimed name. It is not verified.
     pub name: Option<String>,
 }
 
@@ -30,7 +30,7 @@ pub struct Invite {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum InviteError {
-    /// It begins with something else.
+    /// The scheme is wrong.
     #[error(
         "an invite begins with tom://, as `tom invite` prints it; use --peer or --seed for ADDRESS@HOST:PORT"
     )]
@@ -43,7 +43,7 @@ pub enum InviteError {
         "`{0}` is nothing an invite can say; behind the ? stand name=NAME and at=HOST:PORT alone"
     )]
     Unknown(String),
-    /// The name is not written as it should be.
+    /// The name is malformed.
     #[error(
         "the name in the invite is damaged, empty, longer than 64 bytes or has control characters; leave out all from the ? on"
     )]
@@ -89,7 +89,7 @@ impl FromStr for Invite {
 
 impl fmt::Display for Invite {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // The name of a network card follows a `%`, which a URI escapes.
+        // An interface name follows a `%`, which a URI escapes.
         let place = self.peer.place.replace('%', "%25");
         let mut places = place.split(',');
         let first = places.next().unwrap_or_default();
@@ -115,12 +115,12 @@ impl fmt::Display for Invite {
     }
 }
 
-/// What stands for itself in a link (RFC 3986, "unreserved").
+/// Characters that need no escaping in a URI (RFC 3986, "unreserved").
 fn is_plain(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_' | b'~')
 }
 
-/// A name as it was before it was escaped; marks that end a sentence or a quotation are none of its.
+/// Unescapes a name, without trailing punctuation or quotes.
 fn unescape(text: &str) -> Option<String> {
     let end = text.find(|c: char| !c.is_ascii() || c != '%' && !is_plain(c as u8));
     let (text, behind) = text.split_at(end.unwrap_or(text.len()));

@@ -1,9 +1,9 @@
 //! Nodes in the local network, found by multicast DNS (RFC 6762, RFC 6763).
 //!
-//! A node announces the service `_tom._udp.local.` under its handle, with its address in the TXT
-//! record `a`. Everybody in the local network sees that address, where the node listens and when it comes and goes,
-//! and nothing of whom it writes with; nobody has to be believed, since whoever is dialled must prove the identity.
-//! Where multicast does not work nobody is found, and nothing else changes.
+//! A node announces the service `_tom._udp.local.` under its handle, with its address in the TXT record `a`.
+//! Everybody in the local network sees that address, where the node listens and when it comes and goes. They do not
+//! see its contacts. Announcements need no trust, since a dialled node must prove its identity. Where multicast does
+//! not work nobody is found, and nothing else changes.
 
 use std::net::{IpAddr, SocketAddr, SocketAddrV6};
 use std::time::Duration;
@@ -18,17 +18,17 @@ const SERVICE: &str = "_tom._udp.local.";
 /// The TXT record with the address.
 const ADDRESS: &str = "a";
 
-/// How long the others may take to be told that this node leaves.
+/// The time limit for the goodbye announcement.
 const GOODBYE: Duration = Duration::from_millis(500);
 
-/// Addresses taken of one node: whoever announces more must not keep its others from being tried.
+/// The maximum number of addresses per node, so that a long announcement cannot crowd out its other addresses.
 const MAX_ADDRS: usize = 8;
 
-/// This node's presence in the local network, ended with this.
+/// This node's presence in the local network. It ends on drop.
 pub(crate) struct Lan {
     daemon: ServiceDaemon,
     found: Receiver<ServiceEvent>,
-    /// This node is reached on this machine alone, and so are others.
+    /// This node is reachable only on this machine, and so are the nodes it finds.
     here: bool,
 }
 
@@ -59,7 +59,7 @@ impl Lan {
         })
     }
 
-    /// The next node found, this one among them; `None` when no more can be. Safe to cancel.
+    /// The next node found, which may be this one. Returns `None` when discovery has ended. Safe to cancel.
     pub(crate) async fn next(&mut self) -> Option<Peer> {
         loop {
             let event = self.found.recv_async().await.ok()?;
@@ -72,7 +72,7 @@ impl Lan {
         }
     }
 
-    /// Ends it, and returns when the others have been told.
+    /// Stops, and waits until the goodbye is sent.
     pub(crate) async fn leave(self) {
         if let Ok(gone) = self.daemon.shutdown() {
             let _ = tokio::time::timeout(GOODBYE, gone.recv_async()).await;
@@ -86,7 +86,7 @@ impl Drop for Lan {
     }
 }
 
-/// What tells others in the local network where a node is.
+/// Builds a node's announcement.
 fn announcement(own: PublicKey, local: SocketAddr) -> mdns_sd::Result<ServiceInfo> {
     let name: String = own.handle().0.iter().map(|b| format!("{b:02x}")).collect();
     let host = format!("{name}.local.");
@@ -97,12 +97,12 @@ fn announcement(own: PublicKey, local: SocketAddr) -> mdns_sd::Result<ServiceInf
     if bound.is_empty() {
         service = service.enable_addr_auto();
     }
-    // The name comes from the key: whoever has the same one is this node, started again.
+    // The name is derived from the key, so a conflict can only be this node after a restart.
     service.set_requires_probe(false);
     Ok(service)
 }
 
-/// Who announces the service. Anybody can announce any address, and have this node dial it.
+/// The peer in an announcement. Anybody can announce any address, and have this node dial it.
 fn peer(service: &ResolvedService, here: bool) -> Option<Peer> {
     let address = service.get_property_val_str(ADDRESS)?.parse().ok()?;
     let port = service.get_port();
@@ -130,7 +130,7 @@ mod tests {
     use super::*;
     use crate::Identity;
 
-    /// On a port of its own and on loopback alone, so that no real node is met.
+    /// Uses its own port and only loopback, so that it meets no real node.
     fn lan(seed: u8, port: u16) -> mdns_sd::Result<Lan> {
         let daemon = ServiceDaemon::new_with_port(port)?;
         daemon.disable_interface(IfKind::All)?;

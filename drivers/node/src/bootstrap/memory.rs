@@ -12,10 +12,10 @@ use super::seek::Ended;
 use crate::peer::Peer;
 use crate::pump::Command;
 
-/// Those with a link first, then friends and those that serve by their own word.
+/// Neighbours first, then friends and nodes that claim to serve.
 ///
-/// Of each first where it was dialled, then where it says it is, then where it came from: a node dials from the
-/// socket it listens at, so unless a NAT is in between it can be reached there.
+/// Each peer's dialled address comes first, then its advertised ones, then its observed one. A node dials from its
+/// listening socket, so the observed address works unless there is a NAT.
 pub(super) async fn met(
     commands: &mpsc::WeakSender<Command>,
     circle: &Circle,

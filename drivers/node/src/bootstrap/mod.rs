@@ -28,7 +28,7 @@ mod invite;
 mod lan;
 #[cfg(not(feature = "lan"))]
 mod lan {
-    //! Nobody is found.
+    //! Finds no nodes.
     use std::net::SocketAddr;
 
     use tom_core::identity::PublicKey;
@@ -75,7 +75,7 @@ pub(crate) enum LocalNetwork {
     /// Never.
     #[default]
     Never,
-    /// From when somebody who matters does not answer.
+    /// Once a wanted peer does not answer.
     WhenAlone,
     /// From the start.
     Always,
@@ -86,18 +86,18 @@ pub(crate) enum LocalNetwork {
 pub(crate) struct Sources {
     /// Peers from the settings and from invites.
     pub(crate) seeds: Vec<Peer>,
-    /// Those of them who are to be looked for even if there are others.
+    /// The peers to dial even when the node has other links.
     pub(crate) friends: BTreeSet<PublicKey>,
     /// The directory with the files `seeds`, `peers` and `port`.
     pub(crate) data: Option<PathBuf>,
     /// The local network.
     pub(crate) lan: LocalNetwork,
-    /// Not to be found there all the same.
+    /// Search the local network without announcing this node.
     pub(crate) hidden: bool,
 }
 
 impl Sources {
-    /// Whether somebody was named to begin with, or is looked for.
+    /// Whether a first contact is configured or searched for.
     pub(crate) fn named(&self) -> bool {
         !self.seeds.is_empty() || self.lan == LocalNetwork::Always
     }

@@ -13,7 +13,7 @@ use crate::media::QuicKeys;
 
 const FILE: &str = "port";
 
-/// Listens at this address; without one at all addresses, where the last run with these files did if that is free.
+/// Listens at this address. The default is all addresses, on the previous run's port if it is free.
 pub(crate) fn listen(
     addr: Option<SocketAddr>,
     data: Option<&Path>,

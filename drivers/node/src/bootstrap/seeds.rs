@@ -1,11 +1,11 @@
-//! The file `seeds`: one peer a line, `#` begins a comment. A line that was wrapped when it was pasted goes on in the
-//! next.
+//! The file `seeds`: one peer a line, `#` begins a comment. A line that was wrapped when it was pasted continues on
+//! the next.
 
 use std::path::PathBuf;
 
 use crate::peer::Peer;
 
-/// Lines read at most; nobody needs as many to begin with.
+/// The maximum number of lines read.
 const MAX_SEEDS: usize = 256;
 
 /// The file, and what was in it when it was last read.
@@ -25,8 +25,8 @@ impl SeedFile {
         }
     }
 
-    /// The peers in the file as it is now; none when there is no file. A line that is no peer is
-    /// told once and left out: one typing error must not keep a node alone.
+    /// The peers now in the file, or none if it is missing. An invalid line is reported once and skipped, so that one
+    /// typo cannot isolate a node.
     pub(crate) fn read(&mut self) -> &[Peer] {
         let text = match std::fs::read_to_string(&self.path) {
             Ok(text) => text,
@@ -49,7 +49,7 @@ impl SeedFile {
     }
 }
 
-/// The peers, and the numbers of the lines that are none with the reason.
+/// The peers, and the number and error of each invalid line.
 fn parse(text: &str) -> (Vec<Peer>, Vec<(usize, String)>) {
     let (mut seeds, mut wrong) = (Vec::<Peer>::new(), Vec::<(usize, String)>::new());
     let mut before = String::new();
@@ -61,7 +61,7 @@ fn parse(text: &str) -> (Vec<Peer>, Vec<(usize, String)>) {
         let alone = line.parse::<Peer>();
         let wrapped = format!("{before}{line}");
         if let (Err(_), Ok(peer)) = (&alone, wrapped.parse::<Peer>()) {
-            // What stands before was taken for a peer with a shorter port, or for none.
+            // The previous line was parsed as a peer with a truncated port, or rejected.
             seeds.pop_if(|seed| seed.address == peer.address);
             wrong.pop_if(|(line, _)| *line == at);
             seeds.push(peer);

@@ -22,19 +22,19 @@ use super::{LocalNetwork, Sources, memory};
 use crate::peer::Peer;
 use crate::pump::{Command, Company, Linked};
 
-/// Visits under way at most.
+/// The maximum number of concurrent visits.
 const VISITS: usize = 8;
-/// Nodes of the local network remembered at most.
+/// The maximum number of remembered nodes from the local network.
 const MAX_NEAR: usize = 64;
-/// A node with so many links dials no stranger it finds in the local network.
+/// A node with this many links dials no stranger it finds in the local network.
 const ENOUGH: usize = 3;
 /// Links that last this long are worth remembering.
 const LASTING: Duration = Duration::from_millis(500);
-/// How often the peers are remembered again when no link comes or goes.
+/// How often the peers are saved when no link comes or goes.
 const REMEMBER: Duration = Duration::from_secs(60);
 /// The longest wait of a node that has other links.
 const LONGEST_LINKED: Duration = Duration::from_secs(600);
-/// The local network is asked when those the node knows have not answered for so long.
+/// The local network is searched after known peers have been silent for this long.
 const SILENT: Duration = Duration::from_secs(3);
 
 /// The node that looks for a link.
@@ -43,11 +43,11 @@ pub(crate) struct Node {
     pub(crate) address: PublicKey,
     pub(crate) commands: mpsc::WeakSender<Command>,
     pub(crate) company: watch::Receiver<Company>,
-    /// Told when this machine has another network.
+    /// Notified when this machine's network changes.
     pub(crate) network: watch::Receiver<()>,
     /// Invites given to the running node.
     pub(crate) invites: mpsc::Receiver<Peer>,
-    /// It takes part in the open network. One that does not keeps to its peers.
+    /// Whether it is in the open network. If not, it dials only its configured peers.
     pub(crate) open: bool,
 }
 
@@ -65,23 +65,23 @@ struct Seeker {
     file: Option<SeedFile>,
     cache: Option<Cache>,
     lan: Option<Lan>,
-    /// The local network is to be asked when somebody is missing; since when that is so.
+    /// Whether to search the local network for a missing peer, and since when one has been missing.
     lan_later: bool,
     missing: Option<Instant>,
-    /// Those found in the local network. Multicast tells of each once, so they are kept for later.
+    /// Nodes found in the local network. Multicast reports each only once, so they are kept for later.
     near: Vec<Peer>,
 }
 
 /// The node has ended.
 pub(super) struct Ended;
 
-/// Finds the node links, until it ends. `local` is where its socket is bound.
+/// Finds links until the node stops. `local` is where its socket is bound.
 pub(crate) async fn seek(sources: Sources, node: Node, local: SocketAddr) {
     let file = |name: &str| sources.data.as_ref().map(|dir| dir.join(name));
     let mut cache = file("peers").map(Cache::open);
     let mut friends = sources.friends;
     if let Some(cache) = &mut cache {
-        // An invite is typed once, even if nobody answers today.
+        // Save the invite even if nobody answers, so that it need not be typed again.
         let invited = sources.seeds.iter();
         let invited = invited.filter(|seed| friends.contains(&seed.address));
         cache.met(invited.cloned().collect(), |who| friends.contains(who));
@@ -120,7 +120,7 @@ impl Seeker {
         let mut chores = Instant::now();
         loop {
             if self.refresh() {
-                // Whoever is new may be all that is left one day.
+                // A new neighbour may one day be the only peer left.
                 chores = chores.min(Instant::now() + LASTING);
             }
             if chores <= Instant::now() {
@@ -181,7 +181,7 @@ impl Seeker {
         }
     }
 
-    /// Notes who has come and gone; says whether anybody has.
+    /// Records which neighbours came and went. Returns whether any did.
     fn refresh(&mut self) -> bool {
         let now = Instant::now();
         let change = self.circle.refresh(now);
@@ -193,7 +193,7 @@ impl Seeker {
         change.any
     }
 
-    /// Begins to ask the local network when it is time; says when it will be.
+    /// Starts searching the local network if that is due, or returns when it will be.
     fn ask_lan(&mut self) -> Option<Instant> {
         let missing = self.dials.any(&self.circle);
         if !self.lan_later || !missing && !self.circle.is_alone() {
@@ -202,7 +202,7 @@ impl Seeker {
         }
         let now = Instant::now();
         let since = *self.missing.get_or_insert(now);
-        // Where nobody is known, nobody can answer.
+        // With no known peer, there is no answer to wait for.
         let due = if missing { since + SILENT } else { now };
         if due > now {
             return Some(due);
@@ -220,7 +220,7 @@ impl Seeker {
         Bridge::new(others.cloned(), Instant::now())
     }
 
-    /// Everybody this node has heard of from here, who may belong to others.
+    /// All peers known from these sources. They may be in another network.
     fn known(&mut self) -> Vec<Peer> {
         let file = self.file.as_mut().map(SeedFile::read).unwrap_or_default();
         let cached = self.cache.as_ref().map(Cache::peers).unwrap_or_default();
@@ -240,25 +240,25 @@ impl Seeker {
         self.seeds.truncate(MAX_SOURCES);
     }
 
-    /// Notes somebody in the local network.
+    /// Records a node found in the local network.
     fn meet(&mut self, peer: Peer) {
         if peer.address == self.own || self.near.contains(&peer) {
             return;
         }
         self.near.retain(|other| other.address != peer.address);
-        // The oldest makes room.
+        // Evict the oldest.
         if self.near.len() == MAX_NEAR {
             self.near.remove(0);
         }
         self.near.push(peer.clone());
         self.gather();
-        // Two that found each other must not stay alone among others. Once is enough.
+        // Two nodes that found each other must also meet the rest. One dial is enough.
         if self.circle.wants(&peer.address) == Wanted::No && self.circle.links() < ENOUGH {
             tokio::spawn(dial(self.commands.clone(), peer));
         }
     }
 
-    /// Collects who may be dialled, each kind's first before any kind's second.
+    /// Collects the peers to dial, taking from each kind in turn.
     fn gather(&mut self) {
         let file = self.file.as_mut().map(SeedFile::read).unwrap_or_default();
         let cached = self.cache.as_ref().map(Cache::peers).unwrap_or_default();
@@ -269,7 +269,7 @@ impl Seeker {
         self.dials.update(all, Instant::now());
     }
 
-    /// Writes down where everybody is who has a link.
+    /// Saves the neighbours' addresses.
     async fn remember(&mut self) -> Result<(), Ended> {
         let Some(cache) = &mut self.cache else {
             return Ok(());
@@ -293,7 +293,7 @@ async fn leave(commands: mpsc::WeakSender<Command>, peer: PublicKey) {
     }
 }
 
-/// Waits for a moment, for ever if there is none.
+/// Sleeps until the deadline, or for ever if there is none.
 async fn at(moment: Option<Instant>) {
     match moment {
         Some(moment) => sleep_until(moment).await,
@@ -301,7 +301,7 @@ async fn at(moment: Option<Instant>) {
     }
 }
 
-/// The next node found in the local network; waits for ever when nobody looks.
+/// The next node found in the local network; waits for ever if discovery is off.
 async fn find(lan: &mut Option<Lan>) -> Peer {
     if let Some(there) = lan {
         match there.next().await {
@@ -312,13 +312,13 @@ async fn find(lan: &mut Option<Lan>) -> Peer {
     std::future::pending().await
 }
 
-/// Dials once, at the addresses its names have now, and returns when that has ended: with a link, or not.
+/// Resolves the host names, dials once and waits for the result.
 async fn dial(commands: mpsc::WeakSender<Command>, peer: Peer) -> (Peer, Option<Linked>) {
     let addrs = peer.resolve().await;
     if addrs.is_empty() {
         return (peer, None);
     }
-    // Held no longer than it takes: a node ends with its last handle, and a dial is none.
+    // Held only briefly, so that a dial does not keep the node alive after its last client is dropped.
     let Some(commands) = commands.upgrade() else {
         return (peer, None);
     };

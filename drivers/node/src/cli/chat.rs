@@ -1,4 +1,4 @@
-//! `tom chat`: what is typed is sent, what comes from that person is printed.
+//! `tom chat`: sends typed lines to one person and prints their messages.
 //!
 //! | file | subject |
 //! |---|---|
@@ -30,7 +30,7 @@ use super::{Common, DONE, Join, NOT_PROVEN, node, say};
 use lines::{Line, Lines, Posted};
 use screen::{Screen, Typed};
 
-/// A line that is not delivered by then is told how far it is.
+/// A line's progress is shown if it is undelivered after this long.
 const SOON: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
@@ -90,11 +90,11 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
 }
 
 impl Chat<'_> {
-    /// Until the input has ended and all is proven, or `wait` is over after it.
+    /// Runs until the input ends, then until all lines are proven or `wait` has passed.
     async fn talk(&mut self, typed: Typed, wait: Duration) -> anyhow::Result<()> {
         let mut events = self.host.talk().await?;
         events.ask(&Request::Events).await?;
-        // For questions in between.
+        // A connection for occasional queries.
         let mut node = self.host.talk().await?;
         self.screen.greet(self.json, &self.who.shown);
         let (tell, mut told) = mpsc::channel(1);
@@ -106,7 +106,7 @@ impl Chat<'_> {
         look.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
-                // In this order: what happens to a line comes after the line.
+                // The order matters: a line must be seen before its events.
                 biased;
                 Some(posted) = told.recv() => self.posted(posted),
                 posted = &mut post, if end.is_none() => {
@@ -147,7 +147,7 @@ impl Chat<'_> {
         }
     }
 
-    /// Takes what the node says of a line, and tells what is news.
+    /// Updates a line's state and prints any change.
     fn reached(&mut self, number: u64, delivery: Value) {
         let state = delivery["state"].as_str().and_then(MessageState::from_name);
         let (Some(state), Some(line)) = (state, self.lines.open.get_mut(&number)) else {
@@ -179,7 +179,7 @@ impl Chat<'_> {
         self.lines.settle(number);
     }
 
-    /// Tells how far lines are that take long.
+    /// Prints the progress of slow lines.
     async fn report_slow_lines(&mut self, node: &mut Conversation) -> anyhow::Result<()> {
         let mut notices = Vec::new();
         for number in self.lines.slow() {
@@ -210,7 +210,7 @@ fn gone() -> anyhow::Error {
     anyhow!("the node has ended, and this chat with it; start it again with `tom node`")
 }
 
-/// Says at the end what is not proven, and what becomes of it.
+/// On exit, lists the unproven lines and says what will happen to them.
 fn sum_up(json: bool, screen: &Screen, lines: &Lines, afterwards: Option<&str>) -> u8 {
     let unproven = lines.unproven().count() as u64 + lines.lost;
     if unproven == 0 {

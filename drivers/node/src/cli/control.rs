@@ -11,20 +11,20 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::net::UnixStream;
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 
-/// What was confirmed is on disk by then, or the disk takes nothing.
+/// The time for confirmations to become durable, unless the disk is failing.
 const SETTLED: Duration = Duration::from_secs(5);
 
-/// What can be asked.
+/// A request to the node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "snake_case")]
 pub(crate) enum Request {
-    /// How is the node?
+    /// Get the status.
     Status,
-    /// What is under way?
+    /// List the outbox.
     Outbox,
-    /// Who is there?
+    /// List the known peers.
     Peers,
-    /// Look up who is near this handle.
+    /// Look up the nodes near this handle.
     LookUp { handle: String },
     /// Send these bytes; answers with the id, then when it is delivered or the wait is over.
     Send {
@@ -36,14 +36,14 @@ pub(crate) enum Request {
     Follow {
         to: String,
         hex: String,
-        /// How long it may live; as long as it can unless given.
+        /// The lifetime. The default is the maximum.
         life_s: Option<u64>,
         /// Ask relays to declare themselves.
         trace: bool,
     },
-    /// Messages from now on, and those that wait; of one sender alone, or all but those somebody else
-    /// listens for. Each is taken once it was written to the socket, or, with `confirm`, once `Taken`
-    /// came back: only then the next one follows.
+    /// Stream waiting and new messages, from one sender or from all senders without their own listener. A message is
+    /// confirmed when it is written to the socket or, with `confirm`, when `Taken` comes back. Only then is the next
+    /// one sent.
     Listen {
         from: Option<String>,
         #[serde(default)]
@@ -51,15 +51,15 @@ pub(crate) enum Request {
     },
     /// The last message has been read.
     Taken,
-    /// No more messages; answered once no crash brings back what was taken.
+    /// Stop the stream. Answered once all confirmations are durable.
     Stop,
     /// Events from now on.
     Events,
     /// Tell the sender that a message was read.
     Read { from: String, id: String },
-    /// The way of a message.
+    /// Get a message's route.
     Path { id: String },
-    /// Take a message back.
+    /// Recall a message.
     Recall { id: String },
     /// Stay connected with a peer from now on.
     Keep { peer: String },
@@ -69,7 +69,7 @@ pub(crate) enum Request {
         #[serde(default)]
         retry: bool,
     },
-    /// From now on the relay misbehaves like this; only one that was started to.
+    /// Set the relay's misbehaviour. Works only on a node started as an adversary.
     Misbehave { how: String },
 }
 
@@ -78,7 +78,7 @@ pub(crate) fn socket(dir: &Path) -> PathBuf {
     dir.join("control")
 }
 
-/// A conversation with a running node.
+/// A connection to a running node.
 #[derive(Debug)]
 pub(crate) struct Conversation {
     lines: Lines<BufReader<OwnedReadHalf>>,
@@ -110,7 +110,7 @@ impl Conversation {
         })
     }
 
-    /// Puts a request.
+    /// Sends a request.
     pub(crate) async fn put(&mut self, request: &Request) -> anyhow::Result<()> {
         let mut line = serde_json::to_vec(request).context("cannot write the request")?;
         line.push(b'\n');
@@ -139,15 +139,15 @@ impl Conversation {
         Ok(Some(value))
     }
 
-    /// Puts a request and takes its one answer.
+    /// Sends a request and returns its single answer.
     pub(crate) async fn ask(&mut self, request: &Request) -> anyhow::Result<Value> {
         self.put(request).await?;
         self.answer()
             .await?
             .ok_or_else(|| anyhow!("the running node hung up without an answer"))
     }
-    /// Asks for messages, of one sender alone or of all for whom nobody else listens. True: somebody
-    /// listens for the same ones already, and each message goes to one of the two.
+    /// Subscribes to messages from one sender, or from all senders without their own listener. Returns true if they
+    /// already have a listener. Each message then goes to one of the two.
     pub(crate) async fn listen(&mut self, from: Option<String>) -> anyhow::Result<bool> {
         let listen = Request::Listen {
             from,
@@ -159,8 +159,8 @@ impl Conversation {
         Ok(others.is_some_and(|others| others > 0))
     }
 
-    /// The next message, which stays with the node until [`Self::confirm`]: if this conversation ends
-    /// before, whoever listens next gets it. `None`: the node has stopped. Safe to cancel.
+    /// The next message, which stays with the node until [`Self::confirm`]. If this connection closes first, the next
+    /// listener gets it. `None`: the node has stopped. Safe to cancel.
     pub(crate) async fn next_message(&mut self) -> anyhow::Result<Option<Value>> {
         let answer = self.answer().await?;
         Ok(answer.map(|mut answer| match answer.get_mut("message") {
@@ -169,7 +169,7 @@ impl Conversation {
         }))
     }
 
-    /// Says that the last message has been read: the node takes it, and hands over the next.
+    /// Confirms the last message, so that the node sends the next.
     pub(crate) async fn confirm(&mut self) -> anyhow::Result<()> {
         if self.confirms {
             self.put(&Request::Taken).await?;
@@ -177,8 +177,7 @@ impl Conversation {
         Ok(())
     }
 
-    /// Ends listening. When this returns no crash of the node brings back what was confirmed, unless its disk
-    /// takes nothing.
+    /// Stops listening. On return all confirmations are durable, unless the disk is failing.
     pub(crate) async fn finish(mut self) {
         if !self.confirms {
             return;

@@ -21,7 +21,7 @@ pub(crate) struct DecodeArgs {
 enum Form {
     /// Frames or an envelope, by the first byte
     Guess,
-    /// A link datagram: frames one behind the other
+    /// A link datagram: a sequence of frames
     Frames,
     /// An envelope
     Envelope,
@@ -75,7 +75,7 @@ fn walk(form: Form, bytes: &[u8]) -> Vec<Field> {
     let mut fields = Vec::new();
     let mut parts: Vec<Range<usize>> = Vec::new();
     let mut visit = |name: &'static str, range: Range<usize>, value: Value<'_>| {
-        // A part holds what follows within its range.
+        // A part contains the following fields that lie within its range.
         while parts
             .last()
             .is_some_and(|part| range.start < part.start || range.end > part.end || part.is_empty())

@@ -1,4 +1,4 @@
-//! The node behind a command that talks for a while: the one that runs, or one of its own.
+//! The node that a long-running command uses: the running one, or its own.
 
 use std::path::PathBuf;
 
@@ -10,12 +10,12 @@ use super::serve::{self, Control};
 use super::who::Who;
 use super::{Common, Join, invited, say};
 
-/// A node that can be talked to.
+/// A node with a control socket.
 #[derive(Debug)]
 pub(crate) struct Host {
     dir: PathBuf,
     own: Option<(Control, Client)>,
-    /// What is not delivered when this command ends waits on disk.
+    /// Undelivered messages stay on disk when this command ends.
     keeps: bool,
 }
 
@@ -26,7 +26,7 @@ impl Host {
         Self::with(common, join, Some(who)).await
     }
 
-    /// The same for a command that is about nobody.
+    /// Like the above, for a command without a recipient.
     pub(crate) async fn alone(common: &Common, join: &Join) -> anyhow::Result<Self> {
         invited::store_names(common.json, &common.dir()?, &join.invites);
         Self::with(common, join, None).await
@@ -68,7 +68,7 @@ impl Host {
         self.own.as_ref().map(|(_, client)| client)
     }
 
-    /// Begins a conversation.
+    /// Opens a control connection.
     pub(crate) async fn talk(&self) -> anyhow::Result<Conversation> {
         Conversation::open(&self.dir)
             .await

@@ -28,7 +28,7 @@ pub(crate) struct InviteArgs {
     /// What you call yourself; by default the node's --name
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// Print the QR code even if this is no terminal
+    /// Print the QR code even if this is not a terminal
     #[arg(long)]
     qr: bool,
 }
@@ -111,7 +111,7 @@ fn too_large(code: &QrCode, columns: u16, rows: u16) -> Option<String> {
     ))
 }
 
-/// The addresses worth giving away: those of this machine alone only when there are no others.
+/// The addresses to share. Loopback addresses are used only if there are no others.
 fn places<'a>(known: impl Iterator<Item = &'a str>) -> Vec<String> {
     let addrs: Vec<SocketAddr> = known.filter_map(|addr| addr.parse().ok()).collect();
     let away = addrs.iter().any(|addr| !addr.ip().is_loopback());
@@ -122,7 +122,7 @@ fn places<'a>(known: impl Iterator<Item = &'a str>) -> Vec<String> {
         .collect()
 }
 
-/// Whether a place can be reached from this machine or its local network alone.
+/// Whether a candidate is reachable only from this machine or its local network.
 fn is_near(place: &str) -> bool {
     match place.parse::<SocketAddr>() {
         Ok(SocketAddr::V4(v4)) => {
@@ -137,8 +137,8 @@ fn is_near(place: &str) -> bool {
     }
 }
 
-/// Two rows of the code in each line of text. The colours are given, black on white whatever the
-/// terminal's own are: cameras do not read a code that is inverted.
+/// Draws two rows of the code per line. The colours are always black on white, since cameras do not read an inverted
+/// code.
 fn picture(code: &QrCode) -> String {
     let picture = code.render::<Dense1x2>().build();
     let lines = picture.lines();

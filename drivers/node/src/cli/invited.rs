@@ -10,7 +10,7 @@ use tom::{Client, Invite};
 use super::say::{self, note};
 use super::who;
 
-/// An invite that nobody has answered for so long is told of.
+/// An invite is reported as unanswered after this long.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// How often the links are checked until then.
 const POLL: Duration = Duration::from_millis(10);
@@ -24,7 +24,7 @@ pub(super) fn store_names(json: bool, dir: &Path, invites: &[Invite]) {
     }
 }
 
-/// Calls whoever made the invite what they call themselves, unless that could be mistaken for somebody else.
+/// Uses the inviter's claimed name as a petname, unless it could be mistaken for somebody else's.
 fn name(json: bool, dir: &Path, invite: &Invite) -> anyhow::Result<()> {
     let address = invite.peer.address;
     let mut names = who::names(dir)?;

@@ -39,7 +39,7 @@ pub(crate) async fn run(common: &Common, args: ListenArgs) -> anyhow::Result<u8>
     if node.listen(None).await? {
         eprintln!("somebody else listens here too: each message goes to one of you");
     }
-    // Only a node of its own has anything to put in order when it is told to end.
+    // Only a command that runs its own node needs to clean up on a signal.
     let result = tokio::select! {
         result = print(common, &args, &host, &reader, &mut node) => result,
         () = node::ended(false), if host.own().is_some() => Ok(()),
@@ -89,7 +89,7 @@ async fn print(
     Ok(())
 }
 
-/// A message as it is printed; `name` is yours for its sender.
+/// Formats a message. `name` is the sender's petname.
 fn line(common: &Common, message: &Value, name: Option<&str>) -> String {
     if common.json {
         let mut message = message.clone();

@@ -1,8 +1,7 @@
 //! `tom node --metrics`: the node's counters for Prometheus.
 //!
-//! All figures are a snapshot the node has already made, without histograms or a registry to keep:
-//! writing them in the text format is less code than describing them to a library would be, and
-//! the library would bring no server either.
+//! The figures come from the node's status, so there are no histograms and no registry. Writing the text format
+//! directly takes less code than using a library, which would not include a server either.
 
 use std::fmt::Write;
 use std::net::SocketAddr;
@@ -13,12 +12,11 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tom::{Client, Report};
 
-/// A request has to be here by then, and to fit.
+/// The time and size limits of a request.
 const PATIENCE: Duration = Duration::from_secs(5);
 const MAX_REQUEST: usize = 8 << 10;
 
-/// An address for the metrics: on loopback, since they tell how busy this node is and nobody is asked
-/// for a password.
+/// Parses the metrics address. It must be on loopback, since metrics reveal the node's activity and need no password.
 pub(crate) fn loopback(text: &str) -> Result<SocketAddr, String> {
     let addr: SocketAddr = text
         .parse()
@@ -41,7 +39,7 @@ pub(crate) async fn serve(addr: SocketAddr, client: Client) -> anyhow::Result<So
         .with_context(|| format!("cannot serve metrics on {addr}; choose another port"))?;
     let local = listener.local_addr()?;
     tokio::spawn(async move {
-        // One at a time: who scrapes comes every few seconds.
+        // One request at a time is enough: scrapes come seconds apart.
         loop {
             let (stream, _) = super::serve::accepted(|| listener.accept()).await;
             match tokio::time::timeout(PATIENCE, answer(stream, &client)).await {

@@ -35,13 +35,13 @@ use clap::{Args, CommandFactory, Parser, Subcommand};
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::prelude::*;
 
-/// What the process says by its exit.
+/// The process's exit code.
 pub(crate) const DONE: u8 = 0;
 pub(crate) const COULD_NOT: u8 = 1;
 pub(crate) const WRONG_INPUT: u8 = 2;
 pub(crate) const NOT_PROVEN: u8 = 3;
 
-/// How often a node that is to start asks for a store in use; it waits two seconds each time.
+/// How many times a starting node tries a locked store. Each try waits two seconds.
 const TURNS: u32 = 9;
 
 /// Messages from A to B with no server: sealed end to end, carried by neighbours, delivered only
@@ -115,7 +115,7 @@ pub(crate) fn store(dir: &std::path::Path) -> PathBuf {
     dir.join("store")
 }
 
-/// Starts a node. While another command, which ends soon, has the store, it waits its turn.
+/// Starts a node. Waits if a short-lived command has locked the store.
 pub(crate) async fn start(builder: tom::Builder) -> Result<tom::Client, tom::Error> {
     for _ in 0..TURNS {
         match builder.clone().start().await {
@@ -126,7 +126,7 @@ pub(crate) async fn start(builder: tom::Builder) -> Result<tom::Client, tom::Err
     builder.start().await
 }
 
-/// An address of this machine. Only the system knows the numbers of network cards, as in `[fe80::1%eth0]:4433`.
+/// An address of this machine. Only the system knows the numbers of interfaces, as in `[fe80::1%eth0]:4433`.
 fn local(text: &str) -> Result<SocketAddr, String> {
     let parsed = text
         .parse()
@@ -281,7 +281,7 @@ pub(crate) fn main() -> ExitCode {
         }
     };
     let log = cli.common.log;
-    // What the socket complains of, link by link, is for who looks for a fault.
+    // The socket's per-link warnings are only useful for debugging.
     let socket = if log > LevelFilter::WARN {
         log
     } else {
@@ -305,7 +305,7 @@ pub(crate) fn main() -> ExitCode {
     }
 }
 
-/// Says what went wrong; returns the exit code for it.
+/// Prints an error and returns its exit code.
 fn failed(json: bool, error: &anyhow::Error) -> u8 {
     if say::is_unread(error) {
         return DONE;
@@ -318,7 +318,7 @@ fn failed(json: bool, error: &anyhow::Error) -> u8 {
     }
 }
 
-/// The error with each reason said once: some texts hold their cause already.
+/// Formats an error without repeating a cause that its text already includes.
 fn once(error: &anyhow::Error) -> anyhow::Error {
     let mut text = error.to_string();
     for cause in error.chain().skip(1).map(ToString::to_string) {
@@ -368,15 +368,14 @@ fn run(cli: Cli) -> anyhow::Result<u8> {
     }
 }
 
-/// One thread drives everything: a node waits far more than it works, and on one thread what
-/// happens together is sent together.
+/// One thread is enough, since a node mostly waits. It also lets simultaneous output be sent in one batch.
 fn block_on<T>(future: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
         .context("cannot start the event loop")?;
     let result = runtime.block_on(future);
-    // A name that is still being looked up must not hold up the end.
+    // A pending DNS query must not delay the exit.
     runtime.shutdown_background();
     result
 }

@@ -9,7 +9,7 @@ use super::{Common, DONE, WrongInput, say, who};
 pub(crate) struct NameArgs {
     /// What you call them: letters, digits, `-`, `_` and `.`
     name: String,
-    /// Whom: their address, an invite, what `tom peers` shows, or another name of yours
+    /// The person: their address, an invite, what `tom peers` shows, or another name of yours
     #[arg(required_unless_present = "remove", conflicts_with = "remove")]
     address: Option<String>,
     /// Forget this name

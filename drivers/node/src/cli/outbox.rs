@@ -1,4 +1,4 @@
-//! `tom outbox`: what waits, for whom, since when.
+//! `tom outbox`: the messages under way, with recipient and age.
 
 use serde_json::{Value, json};
 use tom::{Address, MessageState, Waiting};

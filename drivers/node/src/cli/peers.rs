@@ -11,7 +11,7 @@ use tom::{Address, PeerInfo};
 use super::control::{Conversation, Request};
 use super::{Common, DONE, say, who};
 
-/// Pages beyond the own neighbourhood: each is a sixteenth of all handles.
+/// Pages beyond this node's neighbourhood: each is a sixteenth of all handles.
 const PAGES: u8 = 16;
 /// How long a page is looked up.
 const LOOK: Duration = Duration::from_secs(2);

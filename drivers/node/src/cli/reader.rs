@@ -13,20 +13,20 @@ use tokio::sync::watch;
 
 use super::say;
 
-/// How long a pipe is left alone at most before it is looked at again.
+/// The longest interval between polls of a pipe.
 const LOOK_AGAIN: Duration = Duration::from_millis(64);
 
 /// The other end of stdout.
 #[derive(Debug)]
 pub(crate) struct Reader {
-    /// `None`: what is written to stdout is where it belongs.
+    /// `None` if writing to stdout already counts as reading.
     pipe: Option<Pipe>,
 }
 
 #[derive(Debug)]
 struct Pipe {
     stdout: File,
-    /// Closed once nobody can read any more.
+    /// Closed when the reader has gone.
     readers: watch::Receiver<()>,
 }
 
@@ -47,17 +47,17 @@ impl Reader {
 
     /// Prints a line and returns once it has been read: what is still in a pipe is lost with its reader.
     pub(crate) async fn read(&self, line: String) -> anyhow::Result<()> {
-        // A reader that takes its time must not hold up the node, if this process is one.
+        // A slow reader must not block a node in this process.
         tokio::task::spawn_blocking(move || say::write(&line)).await??;
         let Some(pipe) = &self.pipe else {
             return Ok(());
         };
         let mut wait = Duration::from_millis(1);
-        // Systems that do not tell say 0.
+        // Systems without this query report 0.
         while rustix::io::ioctl_fionread(&pipe.stdout)? > 0 {
             tokio::select! {
                 () = self.gone() => {
-                    // They may have read it all just before they went.
+                    // The reader may have read everything just before it closed.
                     if rustix::io::ioctl_fionread(&pipe.stdout)? > 0 {
                         return Err(say::Unprinted(io::ErrorKind::BrokenPipe.into()).into());
                     }
@@ -68,7 +68,7 @@ impl Reader {
         Ok(())
     }
 
-    /// Returns once nobody can read any more.
+    /// Waits until the reader has gone.
     pub(crate) async fn gone(&self) {
         let Some(pipe) = &self.pipe else {
             return std::future::pending().await;
@@ -82,9 +82,9 @@ impl Pipe {
     fn watch(stdout: File) -> io::Result<Self> {
         let (there, readers) = watch::channel(());
         let end = stdout.try_clone()?;
-        // A thread of its own, since the event loop takes no descriptor that others may have set to block.
+        // Uses its own thread, since the event loop cannot take a descriptor that may be in blocking mode.
         std::thread::spawn(move || {
-            // Asked for nothing, the system still tells that the other end is closed.
+            // A poll for no events still reports that the other end is closed.
             let mut end = [PollFd::new(&end, PollFlags::empty())];
             while rustix::event::poll(&mut end, None) == Err(Errno::INTR) {}
             drop(there);
@@ -93,8 +93,8 @@ impl Pipe {
     }
 }
 
-/// Where stdout is closed, Rust opens /dev/null in its place, for reading too, as `> /dev/null` does not. Programs
-/// that start this one with such a stdout look the same: they are refused as well, since messages would be lost.
+/// If stdout is closed, Rust opens /dev/null read-write instead, whereas `> /dev/null` is write-only. A parent that
+/// passes such a stdout looks the same. It is refused too, since messages would be lost.
 fn is_stand_in(stdout: &File, device: u64) -> io::Result<bool> {
     let null = std::fs::metadata("/dev/null").map_or(0, |null| null.rdev());
     let both_ways = rustix::fs::fcntl_getfl(stdout)?.contains(OFlags::RDWR);

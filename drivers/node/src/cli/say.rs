@@ -16,12 +16,12 @@ pub(crate) const NODE_STOPPED: &str = "the node has stopped; start it again with
 /// The same, when nothing was written to disk.
 pub(crate) const NOBODY_TRIES: &str = "this command has ended and no longer tries";
 
-/// Stdout does not take what is to be printed.
+/// Writing to stdout failed.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot write to stdout: {0}")]
 pub(crate) struct Unprinted(pub(crate) io::Error);
 
-/// Nobody reads what this command prints any more: it ends in silence, as a filter does.
+/// The reader has gone. The command exits silently, as a filter does.
 pub(crate) fn is_unread(error: &anyhow::Error) -> bool {
     let unprinted = error.downcast_ref::<Unprinted>();
     unprinted.is_some_and(|Unprinted(error)| error.kind() == io::ErrorKind::BrokenPipe)
@@ -54,7 +54,7 @@ pub(crate) fn error(json: bool, error: &anyhow::Error) {
     }
 }
 
-/// Prints to stderr what somebody should know and what is no error; for programs as fields, with the text beside.
+/// Prints a note to stderr. In JSON mode it prints the fields together with the text.
 pub(crate) fn note(json: bool, mut fields: Value, text: &str) {
     if json {
         fields["note"] = text.into();
@@ -113,8 +113,8 @@ pub(crate) fn unhex(text: &str) -> Result<Vec<u8>, String> {
         .collect())
 }
 
-/// How the command line shows a message's id. Its recipient knows the first half alone, so that is said twice:
-/// both ends print the same.
+/// Formats a message id. The recipient knows only the first half, so that half is printed twice and both ends show
+/// the same id.
 pub(crate) fn id(reference: Reference) -> String {
     format!("{reference}{reference}")
 }
@@ -132,7 +132,7 @@ pub(crate) fn reference(id: &str) -> Result<Reference, WrongInput> {
 
 /// A message as JSON.
 pub(crate) fn message(message: &Message) -> Value {
-    // Only of the usual lifetime is it known when it began, and a probe has a short one.
+    // The send time is known only for the default lifetime, and a trace has a shorter one.
     let written = (!message.bytes.is_empty()).then_some(message.written);
     let written = written.and_then(|time| jiff::Timestamp::try_from(time).ok());
     json!({
@@ -154,7 +154,7 @@ fn hop(hop: tom::Relay) -> Value {
     json!({ "relay": hex(&hop.handle), "held_ms": hop.held.as_millis() })
 }
 
-/// A stranger's text, which must not drive the terminal.
+/// Sanitises untrusted text, so that it cannot control the terminal.
 pub(crate) fn printable(text: &str) -> String {
     text.chars()
         .map(|c| {
@@ -181,7 +181,7 @@ pub(crate) fn meaning(state: MessageState) -> &'static str {
     }
 }
 
-/// How many others keep a message, for people; nothing when nobody does.
+/// The number of holders as text, or nothing if there are none.
 pub(crate) fn kept(holders: u64) -> String {
     match holders {
         0 => String::new(),

@@ -13,10 +13,10 @@ use tom::Outgoing;
 use super::control::{Conversation, Request};
 use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, invited, say, status, who};
 
-/// More bytes than any message may have, and few enough for the node to say so.
+/// More than any message may have, but small enough to reach the node and get its error.
 const TOO_LONG: u64 = 80 << 10;
 
-/// A node that has not accepted a message by then, beyond the wait, cannot: its disk or its outbox is full.
+/// Extra time for the node to accept a message. After that, its disk or its outbox must be full.
 const ACCEPTED: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
@@ -111,7 +111,7 @@ fn message(words: Vec<OsString>) -> anyhow::Result<Vec<u8>> {
         let mut input = stdin.lock().take(TOO_LONG);
         input.read_to_end(&mut bytes).context("reading stdin")?;
     } else {
-        // A terminal may speak another language than UTF-8.
+        // The terminal's encoding may not be UTF-8.
         let words: Vec<Vec<u8>> = words.into_iter().map(OsString::into_vec).collect();
         bytes = words.join(&b' ');
         bytes.truncate(TOO_LONG as usize);

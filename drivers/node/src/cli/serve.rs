@@ -26,9 +26,9 @@ use streams::{events, follow, listen};
 const MAX_REQUEST: usize = 256 << 10;
 /// Connections that wait to be accepted.
 const BACKLOG: u32 = 128;
-/// After one could not be.
+/// The pause after a failed accept.
 const ACCEPT_AGAIN: Duration = Duration::from_secs(1);
-/// For a reader to say that it has read its message when the node is to end.
+/// How long shutdown waits for a reader to confirm its message.
 const READS: Duration = Duration::from_secs(2);
 
 /// The socket file, removed when the node ends.
@@ -39,11 +39,11 @@ pub(crate) struct Control {
     ends: Ends,
 }
 
-/// True ends the conversations that hand over messages; they alone subscribe.
+/// True closes the connections that stream messages. Only those subscribe.
 type Ends = Arc<watch::Sender<bool>>;
 
 impl Control {
-    /// Hands over nothing more, and ends once what readers have is taken: it would come again.
+    /// Stops streaming and waits for pending confirmations, so that no message is delivered again.
     pub(crate) async fn end(self) {
         self.ends.send_replace(true);
         let _who_hangs_gets_it_again = tokio::time::timeout(READS, self.ends.closed()).await;
@@ -58,7 +58,7 @@ impl Drop for Control {
     }
 }
 
-/// Takes the data directory for this process: fails when another node runs with it.
+/// Locks the data directory. Fails if another node uses it.
 pub(crate) fn claim(dir: &Path) -> anyhow::Result<UnixListener> {
     tom::private_dir(dir).with_context(|| format!("cannot make {}", dir.display()))?;
     let path = socket(dir);
@@ -92,7 +92,7 @@ pub(crate) fn claim(dir: &Path) -> anyhow::Result<UnixListener> {
     })
 }
 
-/// The next connection. What is in the way of one, such as too many open files, passes.
+/// Accepts the next connection. Errors such as too many open files are temporary.
 pub(crate) async fn accepted<T, F: Future<Output = io::Result<T>>>(accept: impl Fn() -> F) -> T {
     loop {
         match accept().await {
@@ -255,7 +255,7 @@ async fn answer(
     Ok(())
 }
 
-/// An address somebody gave.
+/// Parses an address from a request.
 pub(crate) fn address(text: &str) -> anyhow::Result<Address> {
     text.parse().map_err(|error| {
         WrongInput(format!(
@@ -289,7 +289,7 @@ fn outgoing(to: &str, hex: &str, life_s: Option<u64>, trace: bool) -> anyhow::Re
     Ok(if trace { message.trace() } else { message })
 }
 
-/// The id of a message of this node, which its first half names.
+/// Finds an outgoing message's id by its first half.
 fn sent(id: &str) -> Result<MessageId, WrongInput> {
     let mut bytes = [0; 16];
     let half = say::reference(id)?.0;

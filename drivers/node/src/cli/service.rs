@@ -1,7 +1,6 @@
-//! `tom service`: a node that starts with the machine and goes on after logout, by systemd.
+//! `tom service`: a systemd service that starts the node at boot and survives logout.
 //!
-//! The service is the user's and not the system's: it needs no rights, and its files are where every other command
-//! looks for them.
+//! It is a user service, so it needs no privileges and shares its files with the other commands.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -55,7 +54,7 @@ fn install(common: &Common, print: bool) -> anyhow::Result<u8> {
         .and_then(|service| service.subcommand_matches("install"))
         .context("the options are gone")?;
     let dir = common.dir()?;
-    // Nobody sees what a service complains of, so its options are tried here.
+    // A service's errors are easily missed, so its options are checked here.
     Join::from_arg_matches(given)?.builder(&dir)?;
     let words = command(&dir, given)?;
     let unit = unit(&words);
@@ -71,7 +70,7 @@ fn install(common: &Common, print: bool) -> anyhow::Result<u8> {
     std::fs::create_dir_all(file.parent().unwrap_or(Path::new("/")))
         .and_then(|()| std::fs::write(&file, unit))
         .with_context(|| format!("cannot write {}", file.display()))?;
-    // First, since it also starts what answers below where nobody is logged in.
+    // This comes first, since it also starts the user's service manager if nobody is logged in.
     let mut linger = Command::new("loginctl");
     let lingers = done(linger.arg("enable-linger"));
     done(&mut systemctl(&["daemon-reload"]))?;
@@ -114,7 +113,7 @@ fn tell(common: &Common, what: &str, file: &Path) {
     }
 }
 
-/// This program as `tom node`, with the options given here, whatever directory it starts in.
+/// The `tom node` command line with these options, independent of the working directory.
 fn command(dir: &Path, given: &ArgMatches) -> anyhow::Result<Vec<String>> {
     let path = |path: &Path| -> anyhow::Result<String> {
         let path = std::path::absolute(path)?;
@@ -153,7 +152,7 @@ fn command(dir: &Path, given: &ArgMatches) -> anyhow::Result<Vec<String>> {
     Ok(words)
 }
 
-/// Wrong options do not get better by another start.
+/// A restart does not fix wrong options.
 fn unit(words: &[String]) -> String {
     let mut line = String::new();
     for (at, word) in words.iter().enumerate() {
@@ -188,7 +187,7 @@ fn unit(words: &[String]) -> String {
     )
 }
 
-/// The command as a shell takes it from cron, for which `%` ends a line.
+/// The command quoted for cron, where `%` ends a line.
 fn cron(words: &[String]) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=@,+".contains(c);
     let quoted = words.iter().map(|word| {
@@ -227,7 +226,7 @@ fn systemctl(args: &[&str]) -> Command {
     command
 }
 
-/// Runs a command to its end; what it complains of is the error.
+/// Runs a command. If it fails, its stderr becomes the error.
 fn done(command: &mut Command) -> anyhow::Result<()> {
     let name = command.get_program().display().to_string();
     let output = command

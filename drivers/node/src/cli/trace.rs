@@ -129,7 +129,7 @@ fn tell(who: &Who, names: &Names, last: &Value, path: &Value) {
     }
 }
 
-/// What neighbours say became of an attempt.
+/// An attempt's outcome, as neighbours report it.
 fn fate(attempt: &Value) -> String {
     let Some(taken) = after(attempt, "taken_ms") else {
         return "not taken".into();

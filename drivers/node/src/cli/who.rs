@@ -10,18 +10,18 @@ use tom::{Address, Invite, InviteError, ParsePeerError, Peer};
 use super::control::{Conversation, Request};
 use super::{Common, Join, WrongInput, invited};
 
-/// The file with whom `tom peers` has shown: `ADDRESS NAME` a line, the latest first.
+/// The file of peers that `tom peers` has shown: one `ADDRESS NAME` per line, the latest first.
 const SHOWN: &str = "shown";
-/// Lines of it at most.
+/// Its maximum number of lines.
 const MAX_SHOWN: usize = 1_000;
 
-/// Somebody.
+/// A resolved person.
 #[derive(Clone, Debug)]
 pub(crate) struct Who {
     pub(crate) address: Address,
-    /// How they are called here: by your name for them, or by theirs with its mark.
+    /// The petname, or else the claimed name with its mark.
     pub(crate) shown: String,
-    /// Where they were said to be.
+    /// The candidates given for them.
     pub(crate) invite: Option<Invite>,
 }
 
@@ -47,15 +47,15 @@ pub(crate) fn names(dir: &Path) -> anyhow::Result<Names> {
     Ok(Names::open(dir.join("names"))?)
 }
 
-/// Somebody, and what they call themselves.
+/// An address and its claimed name.
 pub(crate) type Other = (Address, String);
 
-/// Finds out who is meant.
+/// Resolves a person.
 pub(crate) async fn find(dir: &Path, text: &str) -> anyhow::Result<Who> {
     find_among(dir, text, Bare::Refused).await
 }
 
-/// Finds out who is written to, and stores the names in all invites given.
+/// Resolves the recipient, and stores the names in all invites given.
 pub(crate) async fn recipient(
     common: &Common,
     join: &Join,
@@ -69,7 +69,7 @@ pub(crate) async fn recipient(
     Ok(who)
 }
 
-/// What becomes of a name that somebody claims, given without its mark. Anybody can claim any.
+/// How to treat a claimed name given without its mark. Anybody can claim any name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Bare {
     Refused,
@@ -89,8 +89,8 @@ async fn find_among(dir: &Path, text: &str, bare: Bare) -> anyhow::Result<Who> {
     claiming(&names, text, &shown(dir, present), bare)
 }
 
-/// Somebody and where they are, for a node that is about to start: an invite, or `ADDRESS@HOST:PORT`, where a name
-/// may stand for the address.
+/// Resolves a peer for a node that is about to start: an invite, or `ADDRESS@HOST:PORT`, where a name may stand for
+/// the address.
 pub(crate) fn peer(dir: &Path, text: &str) -> anyhow::Result<Peer> {
     match (Peer::parse(text), text.rsplit_once('@')) {
         (Ok(peer), _) => Ok(peer),
@@ -107,7 +107,7 @@ pub(crate) fn peer(dir: &Path, text: &str) -> anyhow::Result<Peer> {
     }
 }
 
-/// Those a running node knows of.
+/// The peers that a running node knows.
 pub(crate) fn present(peers: &Value) -> Vec<Other> {
     let text = |peer: &Value, field| peer.get(field).and_then(Value::as_str).map(str::to_owned);
     let peers = peers.as_array().into_iter().flatten();
@@ -116,7 +116,7 @@ pub(crate) fn present(peers: &Value) -> Vec<Other> {
     known.collect()
 }
 
-/// The same and, behind them, those whom `tom peers` has shown before: who is away is written to as well.
+/// The known peers, then those that `tom peers` showed earlier, so that offline people can be addressed too.
 fn shown(dir: &Path, mut present: Vec<Other>) -> Vec<Other> {
     let text = std::fs::read_to_string(dir.join(SHOWN)).unwrap_or_default();
     let before = text.lines().filter_map(|line| line.split_once(' '));
@@ -130,7 +130,7 @@ fn shown(dir: &Path, mut present: Vec<Other>) -> Vec<Other> {
     present
 }
 
-/// Keeps whom `tom peers` shows, so that their names go on meaning them.
+/// Saves the peers that `tom peers` shows, so that their names keep their meaning.
 pub(crate) fn remember(dir: &Path, present: Vec<Other>) -> anyhow::Result<()> {
     let lines = shown(dir, present)
         .into_iter()
@@ -141,7 +141,7 @@ pub(crate) fn remember(dir: &Path, present: Vec<Other>) -> anyhow::Result<()> {
     )?)
 }
 
-/// Somebody whose address is in the text or among your names.
+/// Resolves an address in the text, or a petname.
 fn known(dir: &Path, names: &Names, text: &str) -> anyhow::Result<Option<Who>> {
     let invite = match text.parse::<Invite>() {
         Err(InviteError::Scheme) if text.contains('@') => Some(Invite::new(peer(dir, text)?, None)),
@@ -174,7 +174,7 @@ fn known(dir: &Path, names: &Names, text: &str) -> anyhow::Result<Option<Who>> {
     }))
 }
 
-/// Somebody by what they call themselves.
+/// Resolves a claimed name.
 fn claiming(names: &Names, text: &str, others: &[Other], bare: Bare) -> anyhow::Result<Who> {
     let text = text.trim();
     let among = |is_meant: &dyn Fn(&Other) -> bool| -> Vec<&Other> {

@@ -92,7 +92,7 @@ impl Names {
         Ok(Self { path, people })
     }
 
-    /// Whom this name means.
+    /// The address with this name.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<Address> {
         self.people.get(&name.nfc().collect::<String>()).copied()
@@ -110,7 +110,7 @@ impl Names {
         self.people.iter().map(|(name, address)| (&**name, address))
     }
 
-    /// From now on `name` means `address`; returns whom it meant before.
+    /// Assigns `name` to `address` and returns its previous address.
     ///
     /// # Errors
     /// The name is invalid, or the file cannot be written. Nothing has changed.
@@ -119,7 +119,7 @@ impl Names {
         self.change(|people| people.insert(name, address))
     }
 
-    /// Forgets a name; returns whom it meant.
+    /// Removes a name and returns its address.
     ///
     /// # Errors
     /// The file cannot be written; then nothing has changed.
@@ -158,7 +158,7 @@ impl Names {
                     name,
                 )
             })
-            // A third of the letters wrong is another name.
+            // A name that differs in a third of its letters is not similar.
             .filter(|(wrong, name)| *wrong <= (name.chars().count() / 3).max(1))
             .collect();
         near.sort_unstable();

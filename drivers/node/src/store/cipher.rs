@@ -30,12 +30,12 @@ impl Cipher {
         Self { prf, aead }
     }
 
-    /// Tells keys apart, and nothing of the key.
+    /// Identifies the key without revealing it.
     pub(super) fn id(&self) -> [u8; 32] {
         derive(&self.prf, b"id")
     }
 
-    /// Where a record stands in the table.
+    /// A record's key in the table.
     pub(super) fn name(&self, key: &Key) -> [u8; 32] {
         derive(&self.prf, key)
     }

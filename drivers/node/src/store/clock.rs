@@ -9,14 +9,14 @@ use tom_host::clock;
 use super::Store;
 use super::records::{Kept, Key};
 
-/// The clock's own record. The first bytes of others are kinds of the engine's records, or 0.
+/// The key of the clock's record. Other keys begin with an engine record kind, or 0.
 pub(super) const KEY: Key = [0xff; 17];
-/// It is written again after this long, for a start after which nothing tells how long the machine was off.
+/// How often the reading is saved, in case the next start cannot tell how long the machine was off.
 const AGAIN: Span = Span::from_secs(3_600);
-/// Seconds that come of counting in whole ones.
+/// The rounding error of counting whole seconds.
 const ROUNDED: u64 = 3;
 
-/// That it was `unix` at a moment of the machine's own clock.
+/// The wall time `unix`, paired with a reading of the machine's own clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Reading {
     boot: Option<u128>,
@@ -47,8 +47,7 @@ impl Reading {
         })
     }
 
-    /// What time it is by this reading. The machine was off since: then its wall clock tells, unless that went
-    /// back.
+    /// The current time according to this reading. After a reboot it is the wall clock's, unless that went back.
     pub(super) fn now(self) -> UnixTime {
         if self.boot.is_some() && self.boot == clock::boot() {
             return self.unix.plus(clock::now().since(self.at));
@@ -62,10 +61,10 @@ pub(super) fn time(record: &[u8]) -> Option<UnixTime> {
     Reading::read(record).map(Reading::now)
 }
 
-/// By what the records of a store go on, as it is opened.
+/// The clock for a store that is being opened.
 pub(super) fn reading(all: &BTreeMap<Key, Kept>) -> Reading {
     let told = all.get(&KEY).and_then(|kept| Reading::read(&kept.bytes));
-    // A store of the first release has no reading. What was written last tells when the machine still ran.
+    // A store of the first release has no reading. Its last write shows when the machine last ran.
     let last = all.values().map(|kept| kept.since).max();
     let now = match (told, last) {
         (Some(told), Some(last)) if told.boot != clock::boot() => told.now().max(last),
@@ -83,13 +82,13 @@ impl Kept {
 }
 
 impl Store {
-    /// What time it is for what is kept here.
+    /// The current time for stored records.
     #[must_use]
     pub fn time(&self) -> UnixTime {
         self.clock.now()
     }
 
-    /// The engine goes by this time from now on.
+    /// The engine uses this time from now on.
     pub fn set_time(&mut self, unix: UnixTime) {
         let off = self.time().as_secs().abs_diff(unix.as_secs());
         let new = Reading::new(unix);

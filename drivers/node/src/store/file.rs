@@ -26,7 +26,7 @@ use crate::error::Error;
 
 /// The first bytes of every redb database.
 const MAGIC: &[u8] = b"redb\x1A\x0A\xA9\x0D\x0A";
-/// How long to wait for a program that is just about to let go of the file.
+/// How long to wait for another process to release the file.
 const PATIENCE: Duration = Duration::from_secs(2);
 const LOOK_AGAIN: Duration = Duration::from_millis(20);
 
@@ -36,16 +36,16 @@ pub(super) struct File {
     owner: PublicKey,
     keys: Keys,
     records: Records,
-    /// The directory knows the file for sure, and no key is left but its own.
+    /// The directory entry is durable, and all other keys are erased.
     settled: bool,
     /// It was a copy when it was opened.
     pub(super) copied: bool,
 }
 
 impl File {
-    /// Opens the store of `owner`, or makes it.
+    /// Opens or creates the store of `owner`.
     pub(super) fn open_or_make(path: &Path, owner: &PublicKey) -> Result<Self, Error> {
-        // What a link names is replaced, and not the link.
+        // Replace a symlink's target, not the symlink.
         let target = fs::canonicalize(path).ok().filter(|_| path.is_symlink());
         let path = target.as_deref().unwrap_or(path);
         let is_there = || match fs::symlink_metadata(path) {
@@ -67,7 +67,7 @@ impl File {
         dir.map_or(Ok(()), private_dir)
             .map_err(|error| failed(error.into()))?;
         let keys = patiently(|| Keys::open(path))?;
-        // Of two programs that start at once one makes it, and the other finds it.
+        // If two processes start at once, one creates the store and the other opens it.
         if is_there() {
             drop(keys);
             return Self::open(path, owner);
@@ -88,7 +88,7 @@ impl File {
                 or move the store away to begin anew: messages that waited in it are lost";
             refused(path, what, remedy)
         };
-        // Nothing is put beside a file that is none of ours.
+        // Create nothing beside a file that is not a store.
         if !beside(path, ".key").exists() && database(path, owner)?.1.version > 1 {
             return Err(no_key());
         }
@@ -114,7 +114,7 @@ impl File {
         let mut file = Self {
             path: path.into(),
             owner: *owner,
-            // The other key goes last.
+            // The other key is erased last.
             settled: !keys.has_other(),
             keys,
             records,
@@ -145,8 +145,8 @@ impl File {
         Ok(file)
     }
 
-    /// Writes the records that have not ended by `now` again, under a new key: what was removed is gone then,
-    /// and the file is as short as it can be. After an error the file goes on as it was.
+    /// Rewrites the records that have not expired by `now` under a new key. This erases removed data and compacts the
+    /// file. After an error the file is unchanged.
     pub(super) fn renew(&mut self, now: UnixTime) -> Result<(), redb::Error> {
         self.settle()?;
         if identity(&fs::metadata(&self.path)?) != self.records.file {
@@ -164,8 +164,8 @@ impl File {
         self.settle()
     }
 
-    /// Ends what [`replace`] has begun. Nothing is written before that is done: the directory may still
-    /// name the old file after a power cut.
+    /// Completes [`replace`]. Nothing is written before that is done: the directory may still name the old file after
+    /// a power cut.
     fn settle(&mut self) -> Result<(), redb::Error> {
         if self.settled {
             return Ok(());
@@ -173,7 +173,7 @@ impl File {
         sync_dir(&self.path)?;
         self.keys.find(&self.records.cipher.id());
         self.keys.forget_other()?;
-        // Some file systems give a renamed file another number, or the time of the one it replaced.
+        // Some file systems give a renamed file another inode, or the time of the one it replaced.
         self.records
             .remember(identity(&fs::metadata(&self.path)?))?;
         self.settled = true;
@@ -187,7 +187,7 @@ impl File {
         told.unwrap_or_else(tom_host::clock::unix)
     }
 
-    /// Where it is, whatever links lead there.
+    /// Its path, with symlinks resolved.
     pub(super) fn path(&self) -> &Path {
         &self.path
     }
@@ -198,7 +198,7 @@ impl File {
         all.map_err(|error| unreadable(&self.path, &error))
     }
 
-    /// Makes all changes durable or none.
+    /// Commits the changes atomically.
     pub(super) fn write(&mut self, changes: &BTreeMap<Key, Change>) -> Result<(), redb::Error> {
         self.settle()?;
         self.records.write(changes)
@@ -215,7 +215,7 @@ impl File {
     }
 }
 
-/// Puts a new file with these records, under a new key, in the place of the store.
+/// Replaces the store with a new file that holds these records under a new key.
 fn replace(
     path: &Path,
     owner: &PublicKey,
@@ -236,7 +236,7 @@ fn replace(
     made
 }
 
-/// Waits for a program that is just about to let go.
+/// Waits briefly for another process to release the lock.
 fn patiently<T>(mut attempt: impl FnMut() -> Result<T, Error>) -> Result<T, Error> {
     let mut waited = Duration::ZERO;
     loop {
@@ -250,7 +250,7 @@ fn patiently<T>(mut attempt: impl FnMut() -> Result<T, Error>) -> Result<T, Erro
     }
 }
 
-/// Refuses a file before anything of it is touched.
+/// Rejects an unsuitable file without modifying it.
 fn check(path: &Path) -> Result<(), Error> {
     let failed = |error: io::Error| unreadable(path, &error.into());
     let mut file = fs::File::open(path).map_err(failed)?;

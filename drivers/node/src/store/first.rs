@@ -9,7 +9,7 @@ use tom_core::time::UnixTime;
 
 use super::records::{Kept, Key};
 
-/// Version, end (0: none), place, since when, bytes.
+/// Version, expiry (0: none), position, creation time, bytes.
 type Row<'a> = (u32, u64, u64, u64, &'a [u8]);
 const RECORDS: TableDefinition<'_, &[u8], Row<'_>> = TableDefinition::new("records");
 
@@ -18,7 +18,7 @@ pub(super) fn read(database: &Database) -> Result<BTreeMap<Key, Kept>, redb::Err
     let mut all = BTreeMap::new();
     for row in records.iter()? {
         let (key, row) = row?;
-        // A longer key is of no record that there could be.
+        // No valid record has a longer key.
         let Ok(key) = key.value().try_into() else {
             continue;
         };
@@ -35,10 +35,10 @@ pub(super) fn read(database: &Database) -> Result<BTreeMap<Key, Kept>, redb::Err
     Ok(all)
 }
 
-/// Overwrites a file that has lost its name: its blocks would keep what was in them.
+/// Overwrites an unlinked file, whose blocks would otherwise keep their data.
 pub(super) fn wipe(mut file: fs::File) -> io::Result<()> {
     let about = file.metadata()?;
-    // One that has another name is somebody's backup.
+    // A file with another hard link is somebody's backup.
     #[cfg(unix)]
     if std::os::unix::fs::MetadataExt::nlink(&about) > 0 {
         return Ok(());

@@ -1,5 +1,5 @@
-//! The key file beside the store. It is overwritten in place: what was encrypted under a key that is no longer
-//! in it cannot be read any more, wherever the file system has left copies of the store's blocks.
+//! The key file beside the store. It is overwritten in place. Once a key is erased, its data is unreadable, even if
+//! the file system has left copies of the store's blocks.
 
 use std::fs::{self, TryLockError};
 use std::io::{self, Read, Seek, Write};
@@ -18,7 +18,7 @@ const KEY: usize = 32;
 /// Room for two keys: the one in use, and the next one while the records are written again.
 const LEN: usize = MAGIC.len() + 2 * KEY;
 
-/// The open key file. It is locked: whoever has it has the store.
+/// The open key file. Its lock protects the whole store.
 pub(super) struct Keys {
     file: fs::File,
     bytes: Zeroizing<[u8; LEN]>,

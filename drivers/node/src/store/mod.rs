@@ -46,28 +46,28 @@ use seen::Seen;
 pub use writer::Answer;
 use writer::Queue;
 
-/// The first byte of the key of a message that was taken. Kinds of the engine's records begin at 1.
+/// The first byte of the key of a confirmed message. Kinds of the engine's records begin at 1.
 const TAKEN: u8 = 0;
 /// No copy of a message comes later: it lives for 24 hours, and two clocks may be off by one each.
 const LIFE: u64 = 26 * 3_600;
 
-/// A node's open store. Dropping it writes what has gathered and closes the file.
+/// A node's open store. Dropping it writes pending changes and closes the file.
 #[derive(Debug)]
 pub struct Store {
     queue: Arc<Queue>,
     writer: Option<JoinHandle<()>>,
-    /// The place of the next new record.
+    /// The position of the next new record.
     next: u64,
     seen: Seen,
     copied: bool,
     clock: clock::Reading,
-    /// The clock's record is of this life.
+    /// The clock's record was written in this run.
     timed: bool,
 }
 
 impl Store {
-    /// Opens the store in `path`, or makes it, and reads all that has not ended: by kind, and in the
-    /// order in which it was put. `wake` is called when there are answers.
+    /// Opens or creates the store in `path`. Reads all unexpired records, by kind and in insertion order. `wake` is
+    /// called when there are answers.
     pub fn open(
         path: &Path,
         owner: PublicKey,
@@ -116,20 +116,20 @@ impl Store {
         Ok((store, left))
     }
 
-    /// Whether its file had been copied, or put back from a backup, when it was opened. Another node may run
-    /// on the other copy.
+    /// Whether its file had been copied, or restored from a backup, when it was opened. Another node may run on the
+    /// other copy.
     #[must_use]
     pub const fn was_copied(&self) -> bool {
         self.copied
     }
 
-    /// Makes a record durable; [`Store::answers`] will tell.
+    /// Makes a record durable; [`Store::answers`] reports the result.
     pub fn put(&mut self, record: &Record<'_>) {
         let key = record.key.to_bytes();
         self.write(key, record.version, record.end(), record.bytes);
     }
 
-    /// Remembers that the application took a message, as long as copies of it may come.
+    /// Remembers that the application confirmed a message, as long as copies of it may come.
     pub fn taken(&mut self, id: DeliveryId) {
         if self.was_taken(id) {
             return;
@@ -146,7 +146,7 @@ impl Store {
         }
     }
 
-    /// Whether the application took this message, in this life or before.
+    /// Whether the application confirmed this message, in this run or an earlier one.
     #[must_use]
     pub fn was_taken(&self, id: DeliveryId) -> bool {
         self.seen.has(id)
@@ -169,17 +169,17 @@ impl Store {
         self.queue.change(key.to_bytes(), None);
     }
 
-    /// Does something once all that was put and forgotten until now is durable.
+    /// Runs a callback once all changes so far are durable.
     pub fn then(&self, callback: impl FnOnce() + Send + 'static) {
         self.queue.then(Box::new(callback));
     }
 
-    /// What has become of records since the last call.
+    /// The results of writes since the last call.
     pub fn answers(&self, into: &mut Vec<Answer>) {
         self.queue.answers(into);
     }
 
-    /// So much waits for the disk that nothing more should come in.
+    /// Whether the write queue is so long that input should pause.
     pub fn is_behind(&self) -> bool {
         self.queue.is_behind()
     }

@@ -14,7 +14,7 @@ use super::Store;
 use crate::error::Error;
 use crate::status::Waiting;
 
-/// Reads the messages to send. An engine that never puts anything out says what they are.
+/// Reads the outbox by restoring it into an engine whose output is never polled.
 pub(crate) fn outbox(
     path: &Path,
     identity: Identity,

@@ -1,4 +1,4 @@
-//! The database: encrypted records, and what the file says of itself.
+//! The database: encrypted records, and metadata.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,35 +17,35 @@ pub(super) const VERSION: u64 = 2;
 /// Memory for pages: more than a batch needs.
 const CACHE: usize = 8 << 20;
 
-/// What the file says of itself: its version, whose it is, the id of its key, and which file it is.
+/// The file's metadata: version, owner, key id and file identity.
 const ABOUT: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("tom-store");
-/// Records by the name that their key has under the file's own.
+/// Records, indexed by a name derived from the record's key and the file's key.
 const RECORDS: TableDefinition<'_, [u8; 32], &[u8]> = TableDefinition::new("records");
-/// Stands in `ABOUT` until something is written: nothing that was removed can be read.
+/// Present in `ABOUT` until the first write. It means that the file holds no removed data.
 const CLEAN: &str = "clean";
 
 /// A record's key: opaque here.
 pub(super) type Key = [u8; 17];
 
-/// A record as it is kept.
+/// A stored record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Kept {
     /// Grows with each change.
     pub version: u32,
-    /// From when on it may go unasked.
+    /// When it expires and may be removed.
     pub end: Option<UnixTime>,
-    /// Its place in the order in which records were first put; a later version keeps it.
+    /// Its position in insertion order. A later version keeps it.
     pub place: u64,
     /// When it was first put; a later version keeps it.
     pub since: UnixTime,
-    /// What it says.
+    /// Its contents.
     pub bytes: Vec<u8>,
 }
 
-/// What is to become of a record; `None`: it goes.
+/// A record's new value, or `None` to remove it.
 pub(super) type Change = Option<Kept>;
 
-/// What a file says of itself.
+/// A file's metadata.
 pub(super) struct About {
     pub(super) version: u64,
     pub(super) owner: Vec<u8>,
@@ -78,8 +78,8 @@ impl About {
     }
 }
 
-/// Tells a file from its copies: when it was made, or its number where the file system does not know that.
-/// Neither changes when it is renamed.
+/// Tells a file from its copies: its creation time, or its inode where the file system does not know that. Neither
+/// changes when it is renamed.
 pub(super) fn identity(about: &fs::Metadata) -> [u8; 16] {
     let made = about.created().ok();
     let made = made.and_then(|at| Some(at.duration_since(UNIX_EPOCH).ok()?.as_nanos()));
@@ -90,7 +90,7 @@ pub(super) fn identity(about: &fs::Metadata) -> [u8; 16] {
     made.unwrap_or(number.into()).to_le_bytes()
 }
 
-/// Opens a database, and looks at all its checksums.
+/// Opens a database, and verifies all its checksums.
 pub(super) fn open(path: &Path) -> Result<Database, redb::Error> {
     let mut builder = Database::builder();
     builder.set_cache_size(CACHE);
@@ -102,11 +102,11 @@ pub(super) fn open(path: &Path) -> Result<Database, redb::Error> {
 pub(super) struct Records {
     database: Database,
     pub(super) cipher: Cipher,
-    /// Which file it remembers to be.
+    /// The stored file identity.
     pub(super) file: [u8; 16],
     /// Nothing was written since the file was made.
     clean: bool,
-    /// When the first record ends, in seconds since 1970, as far as is known.
+    /// When the first record expires, in seconds since 1970, as far as is known.
     first_end: u64,
 }
 
@@ -163,7 +163,7 @@ impl Records {
         })
     }
 
-    /// Remembers which file this is.
+    /// Stores the file identity.
     pub(super) fn remember(&mut self, file: [u8; 16]) -> Result<(), redb::Error> {
         if self.file == file {
             return Ok(());
@@ -176,7 +176,7 @@ impl Records {
         Ok(())
     }
 
-    /// How long until something can be read that was removed, replaced or has ended, in seconds.
+    /// Seconds until the file holds readable data that was removed, was replaced or has expired.
     pub(super) fn until_stale(&self, now: UnixTime) -> u64 {
         let until = self.first_end.saturating_add(1);
         if self.clean {
@@ -206,7 +206,7 @@ impl Records {
         Ok(all)
     }
 
-    /// Makes all changes durable or none.
+    /// Commits the changes atomically.
     pub(super) fn write(&mut self, changes: &BTreeMap<Key, Change>) -> Result<(), redb::Error> {
         if changes.is_empty() {
             return Ok(());
@@ -254,7 +254,7 @@ impl Records {
     }
 }
 
-/// When a record ends, in seconds since 1970.
+/// When a record expires, in seconds since 1970.
 pub(super) fn end(kept: &Kept) -> u64 {
     kept.end.map_or(u64::MAX, UnixTime::as_secs)
 }

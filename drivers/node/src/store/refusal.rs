@@ -1,4 +1,4 @@
-//! Why a store is refused, and what to do about it: damage is told apart from all that is none.
+//! Why a store is refused, and what to do about it. Damage is distinguished from other causes.
 
 use std::io;
 use std::path::Path;
@@ -20,7 +20,7 @@ pub(super) fn open_to_others(path: &Path) -> Error {
     refused(path, what, remedy)
 }
 
-/// The system does not let the file be used.
+/// The system denies access to the file.
 pub(super) fn failed(path: &Path, error: &io::Error) -> Error {
     // Where locks are mandatory, a file that another program has locked cannot even be read.
     if cfg!(windows) && matches!(error.raw_os_error(), Some(32 | 33)) {

@@ -7,7 +7,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use tom_core::api::DeliveryId;
 
-/// So many are remembered; the oldest give way.
+/// The capacity. The oldest ids are evicted.
 const MOST: usize = 65_536;
 
 /// Ids of messages, oldest first.
@@ -18,7 +18,7 @@ pub(super) struct Seen {
 }
 
 impl Seen {
-    /// Remembers one; gives back the one that gives way to it.
+    /// Adds an id and returns the one it evicts.
     pub(super) fn add(&mut self, id: [u8; 16]) -> Option<[u8; 16]> {
         if !self.ids.insert(id) {
             return None;
@@ -32,7 +32,7 @@ impl Seen {
         Some(oldest)
     }
 
-    /// Whether the application took this message.
+    /// Whether the application confirmed this message.
     pub(super) fn has(&self, id: DeliveryId) -> bool {
         self.ids.contains(&id.to_bytes())
     }

@@ -1,11 +1,11 @@
-//! Files of tests.
+//! Temporary files for tests.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use tom_host::beside;
 
-/// A file in a directory of its own, which goes with this.
+/// A file in a directory of its own, which is removed on drop.
 pub(super) struct Place(PathBuf);
 
 impl Place {
@@ -34,7 +34,7 @@ impl Place {
         beside(&self.0, ".key")
     }
 
-    /// Whether these bytes stand anywhere in a file of the directory.
+    /// Whether these bytes occur anywhere in a file of the directory.
     pub(super) fn holds(&self, bytes: &[u8]) -> bool {
         let files = fs::read_dir(self.0.parent().unwrap()).unwrap();
         let mut files = files.map(|file| fs::read(file.unwrap().path()).unwrap());

@@ -58,7 +58,7 @@ fn records_come_back_by_kind_and_in_the_order_they_were_put() {
     let keys = |left: &[(RecordKey, Kept)]| left.iter().map(|it| it.0).collect::<Vec<_>>();
     let all = [&[session][..], &inbox].concat();
     assert_eq!(keys(&left), all);
-    // What comes after a restart stands behind, and what is dropped at once is written first.
+    // Records added after a restart come last, and dropping the store writes them first.
     put(&mut store, key(RecordKind::Inbox, 0), 1);
     store.forget(session);
     drop(store);
@@ -73,7 +73,7 @@ fn a_record_is_called_durable_when_it_is_and_deeds_wait_for_it() {
     let (mut store, _, woken) = open(&place);
     let outbox = key(RecordKind::Outbox, 1);
     put(&mut store, outbox, 3);
-    // Told in the order in which they were put, whatever became one commit. Spec DRV-18.
+    // Answers come in insertion order, however the commits were batched. Spec DRV-18.
     let inbox = key(RecordKind::Inbox, 9);
     let session = key(RecordKind::Session, 7);
     let all = [(inbox, 1), (session, 1), (inbox, 2), (outbox, 4)];
@@ -117,7 +117,7 @@ fn a_copy_is_noticed_once_and_a_store_that_only_moved_is_not() {
     assert!(!store.was_copied() && left.len() == 1);
 }
 
-/// A node that is killed leaves what it removed; the next start forgets it, and so does a clean end.
+/// A killed node leaves removed data in the file. The next start erases it, as a clean shutdown does.
 #[test]
 fn what_was_forgotten_cannot_be_read_with_any_key_that_is_left() {
     let place = Place::new("forgotten");

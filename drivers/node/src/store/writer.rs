@@ -15,22 +15,22 @@ use tom_host::clock;
 use super::file::File;
 use super::records::{Change, Key};
 
-/// Changes that wait for the disk before the node takes in no more.
+/// The number of queued changes at which the node pauses its input.
 const MOST: usize = 65_536;
-/// A disk that took nothing is tried again after this long.
+/// The delay before a failed write is retried.
 const TRY_AGAIN: Duration = Duration::from_secs(5);
-/// What was removed can be read in the file until it is renewed: so often at most,
+/// Removed data is readable until the file is renewed. This is the minimum interval between renewals.
 const RENEW: Span = Span::from_secs(60);
-/// so long after a start or the first change, which have other records to wait for,
+/// The delay of a renewal after a start or the first change, so that other records are written first.
 const FIRST: Span = Span::from_secs(2);
-/// and, where a store is large or its disk slow, so that it takes a thousandth of the time.
+/// With a large store or a slow disk, renewals take at most a thousandth of the time.
 const SHARE: u64 = 1_000;
-/// A file that could not be renewed, for want of room above all, is tried again after this long.
+/// The delay before a failed renewal is retried. The usual cause is a full disk.
 const TRY_RENEWING_AGAIN: Span = Span::from_secs(3_600);
 /// Seconds.
 const DAY: u64 = 86_400;
 
-/// What the disk has to say.
+/// A report from the writer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// This version of a record is durable, or could not be made so yet.
@@ -42,15 +42,15 @@ pub enum Answer {
         /// It is durable.
         ok: bool,
     },
-    /// From now on nothing can be written.
+    /// Writes have started to fail.
     Fails,
-    /// From now on it can again.
+    /// Writes succeed again.
     Works,
 }
 
 type Callback = Box<dyn FnOnce() + Send>;
 
-/// Everything between the pump and the thread.
+/// State shared by the pump and the thread.
 pub(super) struct Queue {
     inner: Mutex<Inner>,
     work: Condvar,
@@ -64,12 +64,12 @@ struct Inner {
     ending: bool,
 }
 
-/// What becomes durable at once. Of several versions of a record the last one counts: since all of a
-/// batch is durable or nothing, nobody can tell. Spec DRV-18.
+/// The changes of one commit. Only a record's last version is written, which is safe because the commit is atomic.
+/// Spec DRV-18.
 #[derive(Default)]
 struct Batch {
     changes: BTreeMap<Key, Change>,
-    /// What was put, in that order, and is to be answered.
+    /// The writes to answer, in order.
     puts: Vec<(RecordKey, u32)>,
     then: Vec<Callback>,
 }
@@ -79,7 +79,7 @@ impl Batch {
         self.changes.is_empty() && self.then.is_empty()
     }
 
-    /// Takes what could not be written back in, under what has changed since.
+    /// Requeues a failed batch. Newer changes take precedence.
     fn put_under(&mut self, mut older: Self) {
         older.changes.append(&mut self.changes);
         older.puts.append(&mut self.puts);
@@ -139,7 +139,7 @@ impl Queue {
         self.work.notify_one();
     }
 
-    /// Writes until the end, and then what is left.
+    /// Writes batches until shutdown, then flushes the rest.
     pub(super) fn write_all(&self, file: File, path: &Path, owner: &PublicKey) {
         let mut file = Some(file);
         let mut failed = false;
@@ -147,7 +147,7 @@ impl Queue {
         while let Some(mut batch) = self.next(file.as_ref().map(|file| rest(file, renew_at))) {
             let was_clean = file.as_ref().is_some_and(is_clean);
             let open = file.take();
-            // A bad block may make the database panic: a disk that takes nothing is all that is.
+            // A bad block may make the database panic. Treat that as a failed write.
             let attempt = AssertUnwindSafe(|| write(open, path, owner, &mut batch));
             let written = catch_unwind(attempt)
                 .unwrap_or_else(|_| Err("the database cannot read what is there".into()));
@@ -188,8 +188,8 @@ impl Queue {
         renew(&mut file, path);
     }
 
-    /// Waits for the next batch, but no longer than this. `None`, for a disk that took nothing: it gets a rest.
-    /// Gives `None` when it is over.
+    /// Waits for the next batch, up to this limit. A limit of `None` means a pause after a failed write. Returns
+    /// `None` on shutdown.
     fn next(&self, rest: Option<Duration>) -> Option<Batch> {
         let idle = |inner: &mut Inner| !inner.ending && (rest.is_none() || inner.batch.is_empty());
         let most = rest.unwrap_or(TRY_AGAIN);
@@ -200,7 +200,7 @@ impl Queue {
     }
 }
 
-/// Nothing is in the file that was removed.
+/// The file holds no removed data.
 fn is_clean(file: &File) -> bool {
     file.until_stale(file.time()) > 0
 }
@@ -212,7 +212,7 @@ fn rest(file: &File, renew_at: Instant) -> Duration {
     Duration::from_millis(soonest.max(stale).as_millis())
 }
 
-/// Renews the file if something is still in it that was removed; when it may be done again.
+/// Renews the file if it holds removed data. Returns the earliest time for the next renewal.
 fn renew(file: &mut Option<File>, path: &Path) -> Instant {
     let begin = clock::now();
     let next = begin.plus(RENEW);
@@ -240,8 +240,8 @@ fn renew(file: &mut Option<File>, path: &Path) -> Instant {
     end.plus(end.since(begin).times(SHARE)).max(next)
 }
 
-/// Writes a batch into the file, which is opened again if it was closed. One that is not there is not made anew:
-/// what was durable would be gone unnoticed.
+/// Writes a batch, reopening the file if necessary. A missing file is not recreated, since that would hide the loss
+/// of durable data.
 fn write(
     file: Option<File>,
     path: &Path,
@@ -257,8 +257,8 @@ fn write(
 }
 
 impl Batch {
-    /// A record the file does not have needs no removal; so what waits for a disk that is full for long
-    /// stays as short as the engine's tables and the file are.
+    /// Skip removals of records that the file does not have. If the disk stays full, the queue is then bounded by the
+    /// engine's tables and the file.
     fn forget_unknown(&mut self, file: &File) {
         self.changes
             .retain(|key, change| change.is_some() || file.has(key).unwrap_or(true));

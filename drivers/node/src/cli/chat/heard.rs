@@ -1,4 +1,4 @@
-//! What the other side says.
+//! A chat's incoming messages.
 
 use anyhow::anyhow;
 use jiff::Timestamp;
@@ -8,7 +8,7 @@ use super::super::control::Request;
 use super::screen::Screen;
 use super::{Host, Who, gone, say, text};
 
-/// Shows messages until the node ends. One that is shown counts as taken, and as read.
+/// Shows messages until the node stops. Each is then confirmed and marked as read.
 pub(super) async fn listen(
     host: &Host,
     who: &Who,

@@ -1,4 +1,4 @@
-//! The lines typed here, on their way.
+//! A chat's outgoing lines.
 
 use std::collections::BTreeMap;
 
@@ -15,17 +15,17 @@ use super::super::{WrongInput, say, send};
 use super::SOON;
 use super::screen::Typed;
 
-/// With so many lines that nobody has read, the oldest is forgotten for each new one.
+/// The maximum number of unread lines tracked. The oldest is evicted.
 const UNREAD: usize = 1_000;
 
-/// A line that the node has, or refuses.
+/// A line that the node accepted or refused.
 pub(super) struct Posted {
     pub(super) number: u64,
     pub(super) line: Line,
     pub(super) answer: anyhow::Result<Value>,
 }
 
-/// Gives the node one line after the other, so that they leave in order, until the input ends.
+/// Submits lines one at a time, to keep their order, until the input ends.
 pub(super) async fn post(
     host: &Host,
     to: String,
@@ -47,7 +47,7 @@ pub(super) async fn post(
         };
         let mut node = host.talk().await?;
         let answer = match send::accepted(node.ask(&follow)).await? {
-            // A line that cannot be sent ends nothing.
+            // A line that cannot be sent does not end the chat.
             Err(error) if error.is::<WrongInput>() => {
                 Err(error.context(format!("line {number} is not sent")))
             }
@@ -71,9 +71,9 @@ pub(super) struct Line {
     pub(super) at: Timestamp,
     since: Instant,
     pub(super) state: MessageState,
-    /// What the node says of it.
+    /// Its state, as the node reports it.
     pub(super) delivery: Value,
-    /// The last state that people were told of.
+    /// The last state shown to the user.
     pub(super) told: Option<MessageState>,
 }
 
@@ -98,7 +98,7 @@ impl Line {
     }
 }
 
-/// All of them, by their number in the input.
+/// All tracked lines, by input line number.
 #[derive(Default)]
 pub(super) struct Lines {
     pub(super) open: BTreeMap<u64, Line>,
@@ -123,7 +123,7 @@ impl Lines {
         self.open.values().filter(|line| !line.is_proven())
     }
 
-    /// Those on their way for a while.
+    /// Lines that have been under way for a while.
     pub(super) fn slow(&self) -> Vec<u64> {
         let slow = self
             .open
@@ -132,12 +132,12 @@ impl Lines {
         slow.map(|(number, _)| *number).collect()
     }
 
-    /// An event was missed: what people were told may not hold.
+    /// An event was missed, so the states shown may be stale.
     pub(super) fn doubt(&mut self) {
         self.open.values_mut().for_each(|line| line.told = None);
     }
 
-    /// A mark for how far the last ones have come.
+    /// A symbol for the progress of the latest lines.
     pub(super) fn mark(&self) -> &'static str {
         match (self.unproven().next(), self.open.is_empty(), self.read) {
             (Some(_), ..) => "…",
@@ -147,7 +147,7 @@ impl Lines {
         }
     }
 
-    /// Which line an event of the node is about, and what the node would say of it now.
+    /// The line that an event refers to, and its new state.
     pub(super) fn fact(&self, fact: &Value) -> Option<(u64, Value)> {
         let id = fact.get("id")?.as_str()?;
         let (number, line) = self.open.iter().find(|(_, line)| line.id() == id)?;
@@ -167,7 +167,7 @@ impl Lines {
         Some((*number, delivery))
     }
 
-    /// Forgets a line that comes no further.
+    /// Forgets a line whose state is final.
     pub(super) fn settle(&mut self, number: u64) {
         match self.open.get(&number).map(|line| line.state) {
             Some(MessageState::Read) => self.read += 1,

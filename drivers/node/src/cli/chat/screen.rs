@@ -1,4 +1,4 @@
-//! Where a chat is seen and typed: a terminal with a line editor, or plain input and output.
+//! A chat's user interface: a terminal with a line editor, or plain input and output.
 
 use std::borrow::Cow;
 use std::io::{self, IsTerminal};
@@ -18,12 +18,12 @@ use super::super::reader::Reader;
 use super::lines::Line;
 use super::{Who, say, text, typed};
 
-/// The editor looks so often for something to print.
+/// How often the editor polls for output.
 const LOOK: Duration = Duration::from_millis(10);
-/// Lines that were typed and wait for the node; beyond, the editor waits.
+/// The capacity of the queue of typed lines. The editor blocks when it is full.
 const AHEAD: usize = 1_000;
 
-/// What is typed and when, line by line: bytes, since a file may hold any.
+/// Typed lines with their times. They are bytes, since input from a file need not be text.
 pub(super) type Typed = mpsc::Receiver<io::Result<(Timestamp, Vec<u8>)>>;
 
 pub(super) enum Screen {
@@ -32,7 +32,7 @@ pub(super) enum Screen {
 }
 
 impl Screen {
-    /// Takes the terminal if there is one that can be driven, else stdin and stdout as they are.
+    /// Uses the terminal if it supports editing, or else plain stdin and stdout.
     pub(super) fn open(json: bool) -> anyhow::Result<(Self, Typed)> {
         let seen =
             io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
@@ -52,7 +52,7 @@ impl Screen {
         }
     }
 
-    /// The same; returns once people or a program can have read them.
+    /// Prints lines and waits until they are visible to the reader.
     pub(super) async fn show(&self, lines: String) -> anyhow::Result<()> {
         match self {
             Self::Plain(reader) => reader.read(lines).await,
@@ -83,7 +83,7 @@ impl Screen {
         }
     }
 
-    /// How somebody is called before each of their messages.
+    /// The label before each of a sender's messages.
     pub(super) fn name(&self, who: &Who) -> String {
         if let Self::Edited(_) = self
             && who.shown == who.address.to_string()
@@ -94,7 +94,7 @@ impl Screen {
         who.shown.clone()
     }
 
-    /// What an own line is called: by its text, unless that stands on the screen with a time.
+    /// Identifies a sent line by its time if the screen shows one, or else by its text.
     pub(super) fn label(&self, line: &Line) -> String {
         match self {
             Self::Plain(_) => text::short(&line.text),
@@ -102,7 +102,7 @@ impl Screen {
         }
     }
 
-    /// Says before the line being typed how far the others have come, of which the node has so many.
+    /// Shows the progress of earlier lines in the prompt, given how many the node has.
     pub(super) fn mark(&self, mark: &'static str, sent: u64) {
         if let Self::Edited(editor) = self {
             let mut desk = lock(&editor.desk);
@@ -113,7 +113,7 @@ impl Screen {
         }
     }
 
-    /// Gives the terminal back as it was, and says how many lines were typed there.
+    /// Restores the terminal and returns the number of lines typed.
     pub(super) fn close(&mut self) -> u64 {
         let Self::Edited(editor) = self else {
             return 0;
@@ -141,9 +141,9 @@ struct Desk {
     typed: u64,
     last: Timestamp,
     waiting: Vec<(String, Option<oneshot::Sender<()>>)>,
-    /// Handed to the editor; they are on the screen when it comes for more.
+    /// Lines passed to the editor. They have been printed by its next poll.
     painted: Vec<Option<oneshot::Sender<()>>>,
-    /// Nobody edits any more: lines go to stdout.
+    /// The editor has stopped, so lines go to stdout.
     over: bool,
 }
 
@@ -159,7 +159,7 @@ impl Desk {
         }
     }
 
-    /// Prints what waits without an editor.
+    /// Prints the pending lines without an editor.
     fn flush(&mut self) {
         self.next().into_iter().for_each(say::line);
         self.next();
@@ -196,13 +196,13 @@ impl Editor {
             let mut desk = lock(&prompt.0);
             desk.over = true;
             if end.is_err() {
-                // Nobody has seen those.
+                // These were never shown.
                 desk.painted.clear();
             }
             desk.flush();
             drop(desk);
             match end {
-                // As the terminal does when nobody edits.
+                // Matches the terminal's behaviour without an editor.
                 Ok(Signal::CtrlC(_)) => drop(kill_process(getpid(), Kill::INT)),
                 Ok(_) => {}
                 Err(error) => drop(tell.blocking_send(Err(error))),
@@ -218,7 +218,7 @@ impl Editor {
     }
 }
 
-/// Hands on lines until something else ends the editing.
+/// Forwards lines until something else ends the editing.
 fn edit(
     editor: &mut Reedline,
     prompt: &Typing,
@@ -228,7 +228,7 @@ fn edit(
         let signal = editor.read_line(prompt)?;
         let Signal::Success(line) = &signal else {
             if let Signal::ExternalBreak(_) = signal {
-                // What was being typed stays, and the next word begins below.
+                // Keep the unfinished line, and continue below it.
                 eprintln!();
             }
             return Ok(signal);
@@ -238,7 +238,7 @@ fn edit(
             eprint!("\x1b[A\x1b[K");
             continue;
         }
-        // What is copied often ends with a line break.
+        // Pasted text often ends with a line break.
         let line = line.trim_end_matches('\n').into();
         let at = {
             let mut desk = lock(&prompt.0);
@@ -260,12 +260,12 @@ impl ExternalOutput for Printer {
     }
 }
 
-/// Stands before the line being typed.
+/// The prompt.
 struct Typing(Arc<Mutex<Desk>>);
 
 impl Prompt for Typing {
     fn render_prompt_left(&self) -> Cow<'_, str> {
-        // As wide with every mark, so that what is typed stays where it is.
+        // All symbols have the same width, so that the typed text does not move.
         format!("{:<2}", lock(&self.0).mark).into()
     }
     fn render_prompt_right(&self) -> Cow<'_, str> {
@@ -282,7 +282,7 @@ impl Prompt for Typing {
     }
 }
 
-/// Stands before a line that was sent.
+/// The prefix of a sent line.
 struct Sent(Arc<Mutex<Desk>>);
 
 impl Prompt for Sent {

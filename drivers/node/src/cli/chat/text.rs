@@ -14,7 +14,7 @@ pub(crate) fn columns() -> Option<usize> {
     std::io::stdout().is_terminal().then(textwrap::termwidth)
 }
 
-/// A time of day here, with the date unless it is today's.
+/// The local time, with the date unless it is today.
 pub(super) fn clock(at: Timestamp) -> String {
     let now = ZonedDateTime::now();
     let at = at.to_zoned_datetime(TimeZone::system());
@@ -26,7 +26,7 @@ pub(super) fn clock(at: Timestamp) -> String {
     at.strftime(format).to_string()
 }
 
-/// A message behind its `head`, in rows of so many columns.
+/// Formats a message after its `head`, wrapped to the given width.
 pub(crate) fn message(head: &str, text: &str, columns: Option<usize>) -> String {
     let mut rows = Vec::new();
     for (at, line) in text.lines().enumerate() {
@@ -37,8 +37,8 @@ pub(crate) fn message(head: &str, text: &str, columns: Option<usize>) -> String 
             continue;
         };
         let line = format!("{start}{}", line.replace('\t', "    "));
-        // Left to the terminal, the rest of a long line would begin where names do. A link stays whole, so
-        // that it can be opened; it has no blanks to imitate a line with.
+        // The terminal's own wrapping would continue a long line in the name column. A URL stays whole so that it can
+        // be opened. It has no spaces, so it cannot imitate a line.
         let options = Options::new(columns)
             .subsequent_indent(INDENT)
             .word_splitter(WordSplitter::NoHyphenation)
@@ -52,7 +52,7 @@ pub(crate) fn message(head: &str, text: &str, columns: Option<usize>) -> String 
     rows.join("\n")
 }
 
-/// Enough of a line to know it again.
+/// An excerpt that identifies a line.
 pub(super) fn short(text: &str) -> String {
     const SHOWN: usize = 40;
     let text = text.chars().map(harmless);
@@ -62,7 +62,7 @@ pub(super) fn short(text: &str) -> String {
     text.take(SHOWN - 1).chain(['…']).collect()
 }
 
-/// Marks what would drive the terminal or turn the direction of text; blanks of all kinds are spaces.
+/// Replaces control and text-direction characters with a marker, and all white space with spaces.
 fn harmless(c: char) -> char {
     match c {
         '\t' => c,

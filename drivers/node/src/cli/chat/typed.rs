@@ -7,11 +7,11 @@ use tokio::sync::mpsc;
 
 use super::screen::Typed;
 
-/// More than this is too long for a message in any case; the rest of such a line is passed over.
+/// More than this is too long for a message in any case; the rest of such a line is skipped.
 const LONGEST: u64 = 100_000;
 
-/// Reads stdin line by line, whatever its bytes are. A thread of its own does, since that cannot be
-/// cancelled, and it reads no further than the lines are taken.
+/// Reads lines of arbitrary bytes from stdin, only as fast as they are consumed. It uses its own thread, since the
+/// read cannot be cancelled.
 pub(super) fn lines() -> Typed {
     let (tell, lines) = mpsc::channel(1);
     std::thread::spawn(move || {

@@ -1,4 +1,4 @@
-//! A wire that can be cut: a process that carries UDP between whoever sends to it and one target.
+//! A cable that can be cut: a process that forwards UDP between any sender and one target.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -14,7 +14,7 @@ use super::Stage;
 use super::child::first_line;
 use crate::cli::{DONE, node, say};
 
-/// A cable's process as the demo holds it. Dropping it cuts the cable.
+/// A cable's process. Dropping it cuts the cable.
 #[derive(Debug)]
 pub(crate) struct Cable {
     process: Process,
@@ -58,7 +58,7 @@ impl Cable {
             .context("the cable has ended")
     }
 
-    /// Cuts it: what is sent into it is gone from now on.
+    /// Cuts the cable. Later datagrams are lost.
     pub(crate) async fn cut(&mut self) -> anyhow::Result<()> {
         self.process.kill().await.context("cannot cut the cable")
     }
@@ -98,7 +98,7 @@ async fn carry(near: Arc<UdpSocket>, target: SocketAddr) -> anyhow::Result<()> {
                 way
             }
         };
-        // A far end that is not there loses datagrams, as wires do.
+        // Datagrams are lost while the far end is absent.
         let _ = way.send(buf.get(..len).unwrap_or_default()).await;
     }
 }

@@ -27,7 +27,7 @@ pub(crate) struct Child {
     process: Process,
 }
 
-/// What became of a message that a child was told to send.
+/// The outcome of a child's message.
 #[derive(Clone, Debug)]
 pub(crate) struct Sent {
     pub(crate) id: String,
@@ -98,14 +98,14 @@ impl Child {
         self.peer.split_once('@').map_or("", |(_, place)| place)
     }
 
-    /// Opens a conversation with it.
+    /// Opens a control connection.
     pub(crate) async fn open(&self) -> anyhow::Result<Conversation> {
         Conversation::open(&self.dir)
             .await
             .ok_or_else(|| anyhow!("{} does not answer on its control socket", self.name))
     }
 
-    /// Asks it one thing.
+    /// Sends one request.
     pub(crate) async fn ask(&self, request: &Request) -> anyhow::Result<Value> {
         let mut conversation = self.open().await?;
         tokio::time::timeout(PATIENCE, conversation.ask(request))
@@ -124,12 +124,12 @@ impl Child {
         send_over(&mut conversation, to, text, wait).await
     }
 
-    /// Starts to take the messages that arrive at it.
+    /// Starts receiving its messages.
     pub(crate) async fn ears(&self) -> anyhow::Result<Ears> {
         Ears::open(self.open().await?).await
     }
 
-    /// Starts to note the states of its messages.
+    /// Starts recording the states of its messages.
     pub(crate) async fn states(&self) -> anyhow::Result<States> {
         States::open(self.open().await?).await
     }
@@ -184,17 +184,17 @@ impl Child {
         .await
     }
 
-    /// Stops it, as it stands.
+    /// Suspends it.
     pub(crate) fn stop(&self) -> anyhow::Result<()> {
         self.signal(Signal::STOP)
     }
 
-    /// Lets it go on.
+    /// Resumes it.
     pub(crate) fn go_on(&self) -> anyhow::Result<()> {
         self.signal(Signal::CONT)
     }
 
-    /// Kills it without a word to anybody.
+    /// Kills it without a shutdown.
     pub(crate) async fn kill(&mut self) -> anyhow::Result<()> {
         self.process
             .kill()
@@ -210,7 +210,7 @@ impl Child {
     }
 }
 
-/// Has the node behind a conversation send a text.
+/// Sends a text through a control connection.
 pub(crate) async fn send_over(
     conversation: &mut Conversation,
     to: Address,

@@ -10,7 +10,7 @@ use super::{PATIENCE, Stage, Step, must, shown, until};
 
 /// Messages that must cross no relay.
 const MESSAGES: usize = 20;
-/// How long the relay must have been still before counting begins.
+/// How long the relay must have been idle before counting begins.
 const STILL: Duration = Duration::from_millis(300);
 
 pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {

@@ -1,4 +1,4 @@
-//! What the application of a child hears: messages, and the states of its own.
+//! Records a child's incoming messages and the states of its outgoing ones.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use super::PATIENCE;
 use crate::cli::control::{Conversation, Request};
 
-/// Things noted as they come, each with its time. Dropped, it stops to listen.
+/// A log of timestamped items. Recording stops on drop.
 #[derive(Debug)]
 struct Noted<T> {
     inner: Arc<Inner<T>>,
@@ -85,7 +85,7 @@ impl<T: Clone + Send + 'static> Noted<T> {
     }
 }
 
-/// A message that a child's application took.
+/// A message that a child's application received.
 #[derive(Clone, Debug)]
 pub(crate) struct Heard {
     pub(crate) from: String,
@@ -95,7 +95,7 @@ pub(crate) struct Heard {
     pub(crate) in_session: bool,
 }
 
-/// The messages a child's application takes.
+/// The messages a child's application receives.
 #[derive(Debug)]
 pub(crate) struct Ears(Noted<Heard>);
 
@@ -127,7 +127,7 @@ impl Ears {
             .ok_or_else(|| anyhow!("the message did not arrive within {} s", PATIENCE.as_secs()))
     }
 
-    /// All that was heard so far.
+    /// All messages received so far.
     pub(crate) fn all(&self) -> Vec<Heard> {
         self.0.all().into_iter().map(|(_, heard)| heard).collect()
     }

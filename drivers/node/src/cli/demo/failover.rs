@@ -15,7 +15,7 @@ use super::report::{Shown, ms_text};
 use super::{PATIENCE, Stage, Step, must, shown, until};
 use crate::cli::control::{Conversation, Request};
 
-/// One message of the conversation begins this often.
+/// The interval between messages.
 const PACE: Duration = Duration::from_millis(40);
 /// The first delivery after each loss must come within this.
 const BOUND: Duration = Duration::from_secs(3);
@@ -82,7 +82,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         })?;
         gaps.push((loss, gap));
     }
-    // The one that was stopped wakes up and lets go of what it held.
+    // The suspended relay resumes and forwards what it held.
     if let Some(child) = &stopped {
         child.go_on()?;
     }
@@ -210,7 +210,7 @@ async fn carrier(a: &Child, lines: &Lines, relays: &[Option<Child>]) -> anyhow::
     .await
 }
 
-/// A conversation that goes on by itself.
+/// A conversation that runs in the background.
 struct Talk {
     lines: Lines,
     task: tokio::task::JoinHandle<anyhow::Result<()>>,
@@ -285,7 +285,7 @@ impl Talk {
         .await
     }
 
-    /// Stops talking and waits until every message has come to its end.
+    /// Stops sending and waits until every message is settled.
     async fn end(mut self) -> anyhow::Result<BTreeMap<u32, Line>> {
         if let Some(stop) = self.stop.take() {
             let _ = stop.send(());

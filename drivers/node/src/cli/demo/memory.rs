@@ -105,7 +105,7 @@ pub(crate) fn search_files(dir: &Path, needles: &[Vec<u8>]) -> anyhow::Result<Se
             search.found += below.found;
         } else if kind.is_file() {
             let bytes = match fs::read(entry.path()) {
-                // The node writes a new file beside the old one, and then it has the old one's name.
+                // The node may rename a new file over the old one meanwhile.
                 Err(error) if error.kind() == std::io::ErrorKind::NotFound => continue,
                 read => read?,
             };

@@ -35,9 +35,9 @@ use tokio::time::Instant;
 use super::{COULD_NOT, Common, DONE};
 use report::{Report, Shown};
 
-/// The whole demo may take this long, whatever goes wrong.
+/// The time limit for the whole demo.
 const WATCHDOG: Duration = Duration::from_secs(110);
-/// How long a single thing may take that normally takes milliseconds.
+/// The time limit for an operation that normally takes milliseconds.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(4);
 
 #[derive(Debug, Args)]
@@ -180,7 +180,7 @@ pub(crate) fn must(holds: bool, what: impl FnOnce() -> String) -> anyhow::Result
     if holds { Ok(()) } else { Err(anyhow!(what())) }
 }
 
-/// Waits until `look` finds what it looks for, or the demo's patience is over.
+/// Polls until `look` finds something or the time limit passes.
 pub(crate) async fn until<T, F>(what: &str, mut look: impl FnMut() -> F) -> anyhow::Result<T>
 where
     F: Future<Output = anyhow::Result<Option<T>>>,
@@ -200,7 +200,7 @@ where
     }
 }
 
-/// A step's result without more to say.
+/// A step's result without details.
 pub(crate) fn shown(took: Duration, ids: Vec<String>) -> Shown {
     Shown {
         took,

@@ -1,4 +1,4 @@
-//! Steps `relayed`, `acked`, `read`, `replied`: a message crosses a relay and comes to an answer.
+//! Steps `relayed`, `acked`, `read`, `replied`: a message crosses a relay and is answered.
 
 use anyhow::anyhow;
 use serde_json::json;
@@ -157,7 +157,7 @@ impl World {
     /// The sender is told the truth: delivered when, and only when, B's application has it.
     pub(crate) async fn acked(&mut self, stage: &Stage) -> anyhow::Result<Shown> {
         if stage.breaks(Step::Acked) {
-            // Nobody takes messages at B any more.
+            // B's application no longer reads messages.
             self.b_hears = None;
         }
         let states = self.a.states().await?;
@@ -170,7 +170,7 @@ impl World {
         let (taken, _) = self.b_hears()?.hear(text).await?;
         states.reach(&sent.id, "delivered").await?;
         let went = states.of(&sent.id);
-        // States that are reached together are told as one, the furthest: two of them are certain.
+        // Of states reached together, only the furthest is reported. Two states are certain to appear.
         must(went.first().is_some_and(|first| first == "sent"), || {
             format!("states {went:?}")
         })?;

@@ -7,16 +7,16 @@ use serde_json::{Map, Value, json};
 use super::Step;
 use crate::cli::say;
 
-/// What a step that held has to show.
+/// The result of a successful step.
 #[derive(Debug)]
 pub(crate) struct Shown {
     /// The time that matters in this step.
     pub(crate) took: Duration,
     /// The messages it is about.
     pub(crate) ids: Vec<String>,
-    /// What to tell people.
+    /// The text output.
     pub(crate) lines: Vec<String>,
-    /// What to tell programs.
+    /// The JSON output.
     pub(crate) facts: Map<String, Value>,
 }
 
@@ -67,7 +67,7 @@ impl Report {
         say::line("");
     }
 
-    /// A step begins; until it is shown, an error is its failure.
+    /// Starts a step. Until it is reported, any error counts as its failure.
     pub(crate) fn start(&mut self, step: Step) {
         self.current = Some(step);
     }

@@ -8,7 +8,7 @@ use tom::{Client, Event, Outgoing};
 
 use super::{Lines, Request, address, put, say};
 
-/// Sends a message and tells each state it reaches, until it settles or the other side hangs up.
+/// Sends a message and reports each state it reaches, until it settles or the other side hangs up.
 pub(super) async fn follow(
     client: &Client,
     message: Outgoing,
@@ -31,8 +31,8 @@ pub(super) async fn follow(
     }
 }
 
-/// Hands over messages until the other side says anything else or hangs up, or the node ends. One that is not
-/// taken is there for whoever listens next.
+/// Streams messages until the client sends another request or disconnects, or the node stops. An unconfirmed message
+/// goes to the next listener.
 pub(super) async fn listen(
     client: &Client,
     from: Option<String>,
@@ -55,7 +55,7 @@ pub(super) async fn listen(
     loop {
         let held = tokio::select! {
             biased;
-            // What is taken while the node ends would come again.
+            // A message confirmed during shutdown would be delivered again.
             _ = ends.wait_for(|ends| *ends) => None,
             line = lines.next_line() => {
                 line?;
@@ -86,7 +86,7 @@ pub(super) async fn listen(
         last = Some(tokio::spawn(held.take_for_good()));
     }
     if confirm {
-        // What is taken becomes durable in its order.
+        // Confirmations become durable in order.
         if let Some(last) = last {
             last.await??;
         }

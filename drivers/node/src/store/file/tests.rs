@@ -42,7 +42,7 @@ fn what_was_written_is_there_again_and_what_was_removed_is_not() {
         ([3; 17], Some(kept(2, b""))),
     ]);
     file.write(&all).unwrap();
-    // A later version keeps its place in the queue, and the time it came.
+    // A later version keeps its position in the queue and its creation time.
     let later = Kept {
         version: 2,
         ..kept(9, b"won")
@@ -201,7 +201,7 @@ fn a_store_of_the_first_release_opens_whole_and_is_encrypted_from_then_on() {
     let (place, secret) = (Place::new("first"), b"the keys of a session, in the clear");
     let all = first_release(&place, secret);
     assert!(place.holds(secret));
-    // Killed while it was written anew, it is what it was.
+    // A kill during the rewrite leaves it unchanged.
     let killed = place.copy("first-killed");
     fs::write(beside(killed.path(), ".new"), "half a database").unwrap();
     tom_host::new_private(&killed.keys()).unwrap();
@@ -237,7 +237,7 @@ fn a_missing_or_wrong_key_is_told_apart_from_damage() {
     assert!(refusal(place.path()).contains("does not hold the keys"));
     fs::write(place.keys(), keys).unwrap();
     drop(File::open_or_make(place.path(), &owner()).unwrap());
-    // Without its store a key is no hindrance.
+    // A leftover key without a store does no harm.
     fs::remove_file(place.path()).unwrap();
     drop(File::open_or_make(place.path(), &owner()).unwrap());
 }
@@ -269,7 +269,7 @@ fn a_file_that_is_no_store_is_refused_and_left_alone() {
     assert_eq!(table.get("mine").unwrap().unwrap().value(), 7);
 }
 
-/// A disk that comes back without the file has lost what was durable: that is no new beginning.
+/// If the disk comes back without the file, durable data was lost. The store must not start afresh.
 #[test]
 fn a_store_that_is_gone_is_not_made_anew_in_between() {
     let place = Place::new("gone");
@@ -299,7 +299,7 @@ fn a_file_in_use_is_not_shared() {
     let place = Place::new("in-use");
     let file = File::open_or_make(place.path(), &owner()).unwrap();
     assert!(refusal(place.path()).contains("another program uses"));
-    // Whoever is about to let go is waited for.
+    // Opening waits for a lock that is about to be released.
     let path = place.path().to_owned();
     let next = std::thread::spawn(move || File::open_or_make(&path, &owner()).is_ok());
     std::thread::sleep(Duration::from_millis(100));
@@ -323,14 +323,14 @@ fn a_newer_layout_and_an_old_format_are_refused_with_what_to_do() {
     drop(database);
     assert!(refusal(place.path()).contains("newer version"));
     assert!(refusal(place.path()).contains("update this program"));
-    // The version of the database's own format stands at the start of both its commit slots.
+    // The version of the database's own format is at the start of both its commit slots.
     let mut old = good;
     (old[64], old[192]) = (2, 2);
     fs::write(place.path(), old).unwrap();
     assert!(refusal(place.path()).contains("old format"));
 }
 
-/// Wherever the damage is, the file is refused or all is there: nobody gets half of it, or a panic.
+/// Wherever the damage is, the file is either refused or complete. Nothing panics.
 #[test]
 fn a_damaged_file_is_refused() {
     let place = Place::new("damaged");
