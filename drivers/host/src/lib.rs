@@ -2,7 +2,7 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `address` | which addresses a node may be made to dial |
+//! | `address` | kinds of address, which may be dialled, and NAT64 |
 //! | `clock` | the only place that reads a clock |
 //! | `identity` | who a node is, and the file that says so |
 //! | `files` | files that only their owner can read |
@@ -16,7 +16,7 @@ mod identity;
 #[cfg(test)]
 mod tests;
 
-pub use address::may_be_dialled;
+pub use address::{AddressKind, Nat64Prefix, Translator, may_be_dialled};
 pub use error::Error;
 pub use files::{beside, is_private, new_private, private_dir, replace, sync_dir};
 pub use identity::{Identity, data_dir};

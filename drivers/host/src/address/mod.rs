@@ -1,6 +1,16 @@
-//! Checks addresses supplied by other nodes.
+//! Checks, classifies and translates IP addresses.
+
+mod kind;
+mod nat64;
+#[cfg(test)]
+mod tests;
+mod translator;
 
 use std::net::{IpAddr, SocketAddr};
+
+pub use kind::AddressKind;
+pub use nat64::Nat64Prefix;
+pub use translator::Translator;
 
 /// Whether an address from another node is safe to dial. Group addresses never are, and loopback addresses
 /// only if `loopback` is set.
