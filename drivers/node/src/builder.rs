@@ -1,5 +1,6 @@
 //! A node's settings.
 
+mod connectivity;
 mod start;
 
 use std::net::SocketAddr;
@@ -18,6 +19,8 @@ use crate::error::Error;
 use crate::peer::Peer;
 use crate::pump::Advertise;
 use crate::status::Waiting;
+
+pub use connectivity::Connectivity;
 
 /// A node to be started. Every setting has a default.
 ///
@@ -41,6 +44,7 @@ pub struct Builder {
     peers: Vec<Peer>,
     patience: Duration,
     advertise: Advertise,
+    connectivity: Connectivity,
     capacities: Capacities,
     settings: Settings,
     open: Option<bool>,
@@ -63,6 +67,7 @@ impl Default for Builder {
             peers: Vec::new(),
             patience: Duration::from_secs(10),
             advertise: Advertise::Found,
+            connectivity: Connectivity::default(),
             capacities: Capacities::desktop(),
             settings: Settings::default(),
             open: None,

@@ -81,7 +81,7 @@ mod tape {
 }
 
 pub use bootstrap::{Cache, Invite, InviteError};
-pub use builder::Builder;
+pub use builder::{Builder, Connectivity};
 pub use client::{Client, Outgoing};
 pub use error::Error;
 pub use event::{Event, Events};

@@ -11,7 +11,7 @@ use tom_core::config::{Name, NetworkSettings};
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::storage::Heap;
-use tom_host::{Identity, clock, random};
+use tom_host::{Identity, Translator, clock, random};
 
 use super::Builder;
 use crate::bootstrap::{self, LocalNetwork, port};
@@ -34,6 +34,7 @@ impl Builder {
     /// # Errors
     /// The identity or the store is unusable, the socket cannot be opened, or a setting is invalid.
     pub async fn start(mut self) -> Result<Client, Error> {
+        self.check_connectivity()?;
         self.settings.open = open(&self)?;
         self.settings.durable = self.store.is_some();
         // A node with explicit addresses advertises no others.
@@ -42,7 +43,8 @@ impl Builder {
         let inbox = Arc::new(Inbox::default());
         // The store comes first: whoever still has it also has the port that friends know.
         let (store, records) = open_store(self.store.take(), identity.address(), &inbox).await?;
-        let (media, events) = self.bind(&identity)?;
+        let translator = self.connectivity.translator();
+        let (media, events) = self.bind(&identity, &translator)?;
         let (now, seed) = (clock::now(), Seed::new(random()?));
         let node = Node::with_settings(
             Heap::with_capacities(self.capacities),
@@ -101,11 +103,19 @@ impl Builder {
     }
 
     /// Opens the sockets, and decides whether the local network may see the node.
-    fn bind(&mut self, identity: &Identity) -> Result<(Media, tom_quinn::Events), Error> {
+    fn bind(
+        &mut self,
+        identity: &Identity,
+        translator: &Translator,
+    ) -> Result<(Media, tom_quinn::Events), Error> {
         self.transport.jitter_seed = u64::from_le_bytes(random()?);
         let keys = Arc::new(QuicKeys(identity.clone()));
         let data = self.sources.data.as_deref();
         let (transport, events) = port::listen(self.listen, data, &keys, &self.transport)?;
+        if !translator.allows(transport.local_addr().ip()) {
+            let why = "an IPv6-only node cannot run, because this system has no IPv6";
+            return Err(Error::Settings(why.into()));
+        }
         let mut media = Media::new(transport);
         if let Some(addr) = self.noise {
             media

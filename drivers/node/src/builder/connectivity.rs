@@ -1,0 +1,131 @@
+//! Which ways of reaching others a node may use.
+
+use std::net::SocketAddr;
+
+use tom_host::Translator;
+
+use super::Builder;
+use crate::error::Error;
+use crate::pump::Advertise;
+
+/// Restricts how a node reaches others. By default it uses whatever works.
+///
+/// ```
+/// let direct_ipv6 = tom::Connectivity::default().ipv6_only(true).relayed(false);
+/// let builder = tom::Client::builder().connectivity(direct_ipv6);
+/// ```
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Connectivity {
+    /// See [`Connectivity::ipv6_only()`].
+    pub ipv6_only: bool,
+    /// See [`Connectivity::port_mapping()`]. `None` is the default.
+    pub port_mapping: Option<bool>,
+    /// See [`Connectivity::relayed()`].
+    pub relayed: bool,
+    /// See [`Connectivity::strict()`].
+    pub strict: bool,
+}
+
+impl Default for Connectivity {
+    fn default() -> Self {
+        Self {
+            ipv6_only: false,
+            port_mapping: None,
+            relayed: true,
+            strict: false,
+        }
+    }
+}
+
+impl Connectivity {
+    /// Links use no IPv4 packets, and no IPv4 interface is advertised. In a network that has only IPv6, the node still
+    /// reaches IPv4 peers through NAT64. Default: no.
+    #[must_use]
+    pub const fn ipv6_only(mut self, ipv6_only: bool) -> Self {
+        self.ipv6_only = ipv6_only;
+        self
+    }
+
+    /// Whether to ask the router to forward the node's port, by PCP, NAT-PMP or UPnP. The node asks only once it has
+    /// a link to a public address or neighbours see it behind a NAT. Default: yes, unless the node is strict, is IPv6
+    /// only, has [explicit addresses](Builder::advertise) or lacks the cargo feature `port-mapping`.
+    #[must_use]
+    pub const fn port_mapping(mut self, port_mapping: bool) -> Self {
+        self.port_mapping = Some(port_mapping);
+        self
+    }
+
+    /// Whether this node's messages may pass through relays. If not, they wait for a direct link. Relays still help
+    /// to set that link up, and this node still relays for others. Default: yes.
+    #[must_use]
+    pub const fn relayed(mut self, relayed: bool) -> Self {
+        self.relayed = relayed;
+        self
+    }
+
+    /// Turns off four things that a security policy may forbid. Default: no.
+    ///
+    /// - QUIC 0-RTT data, which an eavesdropper can replay. The protocol's own 0-RTT messages are not affected.
+    /// - Port mapping, which changes the router's configuration.
+    /// - The port search against symmetric NATs, which looks like a port scan. Plain hole punching stays on.
+    /// - Links to and from 6to4 and Teredo addresses. The node does not advertise its own either.
+    #[must_use]
+    pub const fn strict(mut self, strict: bool) -> Self {
+        self.strict = strict;
+        self
+    }
+
+    pub(crate) fn translator(self) -> Translator {
+        Translator::default()
+            .ipv4(!self.ipv6_only)
+            .tunnels(!self.strict)
+    }
+}
+
+impl Builder {
+    /// Restricts how the node reaches others. [`Builder::start`] fails if that contradicts another setting.
+    #[must_use]
+    pub fn connectivity(mut self, connectivity: Connectivity) -> Self {
+        self.connectivity = connectivity;
+        self
+    }
+
+    /// The setting that rules out a port mapping, if any.
+    fn against_mapping(&self) -> Option<&'static str> {
+        let reasons = [
+            (self.connectivity.strict, "strict mode"),
+            (self.connectivity.ipv6_only, "IPv6-only mode"),
+            (
+                self.advertise != Advertise::Found,
+                "advertising explicit addresses",
+            ),
+        ];
+        reasons
+            .into_iter()
+            .find_map(|(holds, why)| holds.then_some(why))
+    }
+
+    /// Refuses settings that contradict each other.
+    pub(super) fn check_connectivity(&self) -> Result<(), Error> {
+        if let (Some(true), Some(why)) = (self.connectivity.port_mapping, self.against_mapping()) {
+            return Err(Error::Settings(format!("{why} rules out port mapping")));
+        }
+        let translator = self.connectivity.translator();
+        let check = |verb: &str, addr: &SocketAddr| {
+            let why = if translator.allows(addr.ip()) {
+                return Ok(());
+            } else if addr.ip().to_canonical().is_ipv4() {
+                format!("an IPv6-only node cannot {verb} the IPv4 address {addr}")
+            } else {
+                format!("a strict node cannot {verb} the 6to4 or Teredo address {addr}")
+            };
+            Err(Error::Settings(why))
+        };
+        if let Advertise::These(addrs) = &self.advertise {
+            addrs.iter().try_for_each(|addr| check("advertise", addr))?;
+        }
+        let mut sockets = self.listen.iter().chain(&self.noise);
+        sockets.try_for_each(|addr| check("listen on", addr))
+    }
+}
