@@ -1,5 +1,5 @@
-//! The queues of the simulator, by themselves and under a toy network. `--quick` for a second's worth,
-//! `--full` for ten million pending events as well. CPU time, and only of results that agree.
+//! Benchmarks the simulator's queues, alone and under a toy network. `--quick` takes about a second, and `--full`
+//! adds ten million pending events. It reports CPU time, and only for results that agree.
 
 use std::process::ExitCode;
 

@@ -1,9 +1,9 @@
-//! The commit goes into the module: every row a sweep writes says what it was measured on.
+//! Embeds the commit in the module, so that each row of a sweep names the code it measured.
 
 use std::process::Command;
 
 fn main() {
-    // Not a repository, or no git: then it is not known, and nothing fails.
+    // Without git or a repository the commit is unknown, which is not an error.
     let commit = git(&[
         "describe",
         "--always",

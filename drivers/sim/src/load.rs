@@ -48,7 +48,7 @@ impl Loaded {
         data: Option<&Path>,
         suite: Option<SuiteKind>,
     ) -> Result<Self, ScenarioError> {
-        // Files stand beside the scenario: in another directory it counts as standing there.
+        // Data files are found beside the scenario, so treat it as if it were in the given directory.
         let place = data.map_or_else(|| PathBuf::from(name), |dir| dir.join("scenario.toml"));
         let called = place.display().to_string();
         let renamed = |mut error: ScenarioError| {
@@ -73,13 +73,13 @@ impl Loaded {
     /// Scales the scenario to this number of nodes, if one is given.
     ///
     /// # Errors
-    /// It cannot be with this many.
+    /// The scenario is invalid with this many nodes.
     pub fn of_size(mut self, nodes: Option<u32>) -> Result<Self, ScenarioError> {
         if let Some(nodes) = nodes {
             let mut scenario = (*self.scenario).clone();
             let before = u64::from(scenario.topology.nodes.max(1));
             for traffic in &mut scenario.traffic {
-                // Everybody talks to as many as before.
+                // Each node keeps its number of correspondents.
                 if let Pattern::Conversations { pairs, .. } = &mut traffic.pattern {
                     let scaled = u64::from(*pairs) * u64::from(nodes) / before;
                     *pairs = u32::try_from(scaled).unwrap_or(u32::MAX).max(1);
@@ -148,7 +148,7 @@ pub(crate) fn table(scenario: &Scenario, files: &Files) -> Result<Table, Scenari
 /// The suite of this name.
 ///
 /// # Errors
-/// The names there are.
+/// The name is unknown. The error lists the valid ones.
 pub fn suite(name: &str) -> Result<SuiteKind, String> {
     match name {
         "real" => Ok(SuiteKind::Real),

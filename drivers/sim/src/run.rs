@@ -20,7 +20,7 @@ pub enum QueueKind {
     /// The timing wheel.
     #[default]
     Wheel,
-    /// The binary heap it answers to.
+    /// The binary heap, which is the reference.
     Heap,
 }
 

@@ -19,9 +19,9 @@ use crate::world::Setup;
 
 /// The one-way delay to simulated peers.
 const DELAY: Span = Span::from_millis(10);
-/// A link is begun so long before the tape says it was up: one handshake.
+/// A dial starts one handshake before the tape shows the link as up.
 const HANDSHAKE: Span = Span::from_millis(40);
-/// What is left over gets so long to arrive.
+/// The time allowed for remaining messages to arrive.
 const AFTER: Span = Span::from_secs(60);
 /// The real node of the tape.
 const SUBJECT: u32 = 0;
@@ -39,7 +39,7 @@ pub fn is_tape(text: &str) -> bool {
 /// Reads a tape and makes a run of it.
 ///
 /// # Errors
-/// The file is no tape, or nothing on it can be played.
+/// The file is not a tape, or nothing on it can be played.
 pub fn setup(path: &Path, seed: u64) -> anyhow::Result<Setup> {
     let tape =
         read(path).with_context(|| format!("{}: cannot be read as a tape", path.display()))?;
@@ -80,7 +80,7 @@ pub fn setup(path: &Path, seed: u64) -> anyhow::Result<Setup> {
     ))
 }
 
-/// Everybody is what the node on the tape was.
+/// All nodes get the recorded node's profile.
 fn profile(header: &Header) -> Profile {
     Profile {
         class: "tape".to_owned(),
@@ -112,11 +112,11 @@ struct Score {
     peers: BTreeMap<u32, u32>,
     /// Aliases the node had a link to at any time.
     neighbours: BTreeSet<u32>,
-    /// Links that are up: whose.
+    /// The peer of each live link.
     links: BTreeMap<u32, u32>,
     /// Peers behind a neighbour, that have their link to it.
     behind: BTreeSet<u32>,
-    /// Wall time less the node's own, in seconds, when it was last told.
+    /// Wall time minus monotonic time at the last Clock, in seconds.
     wall: Option<i64>,
     externals: Vec<External>,
     end: Time,
@@ -249,7 +249,7 @@ impl Score {
         self.put(at, deed);
     }
 
-    /// A clock told again that says something else than time alone has made of it has stepped.
+    /// A Clock that differs from the elapsed time is a step.
     fn clock(&mut self, at: Time, unix: u64) {
         let wall = i64::try_from(unix).unwrap_or(i64::MAX) - at.as_secs().cast_signed();
         let before = self.wall.replace(wall);

@@ -1,4 +1,4 @@
-//! What is wrong with what the command is given is said in one line that names file, line and remedy.
+//! Invalid input gives a one-line error with file, line and remedy.
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -45,7 +45,7 @@ fn a_broken_scenario_is_named_by_file_line_and_remedy() {
     assert!(said.contains("small.toml:1"), "{said}");
 }
 
-/// The device takes nothing: what a disk does when it is full.
+/// This device fails every write, like a full disk.
 #[cfg(target_os = "linux")]
 #[test]
 fn a_full_disk_is_said_and_leaves_what_was_written() {

@@ -1,6 +1,6 @@
-//! One tape, three suites: a run takes the same course whatever computes the bytes. Compared are
-//! time, source, destination, kinds and length of every datagram, what the applications saw, and
-//! what every node counted; real and memoised bytes are compared as they are.
+//! One tape, three suites: a run takes the same course whatever computes the bytes. The tests compare the time,
+//! source, destination, kinds and length of every datagram, what the applications saw, and what every node counted;
+//! real and memoised bytes are compared as they are.
 #![allow(
     clippy::wildcard_enum_match_arm,
     reason = "a test looks for one kind of thing"
@@ -13,7 +13,7 @@ use tom_sim::draw::mix;
 use tom_sim::suite::{Fast, Memo, Real};
 use village::{Seen, Step, Tape, run};
 
-/// Where two courses part, for the message.
+/// Where two runs diverge, for the error message.
 fn parting(one: &[String], other: &[String]) -> Option<String> {
     let at = one.iter().zip(other).position(|(one, other)| one != other);
     let at = at.or_else(|| (one.len() != other.len()).then(|| one.len().min(other.len())))?;
@@ -81,7 +81,7 @@ fn two(seed: u64) -> Tape {
     }
 }
 
-/// Five nodes with several ways between them, everybody to everybody.
+/// Five nodes with several routes between them, everybody to everybody.
 fn five(seed: u64) -> Tape {
     let mut steps = acquaint(5);
     steps.push(Step::Foul);
@@ -171,7 +171,7 @@ fn five_nodes_over_relays() {
 fn damage_and_a_restart_over_a_line() {
     for seed in 1..=4 {
         let seen = agree(&line(seed));
-        // Over one way of four lossy links some still wait for their next attempt at the end.
+        // Over a route of four lossy links some still wait for their next attempt at the end.
         assert!(seen.delivered >= 100, "{}", seen.delivered);
         let refused = seen.course.iter().any(|line| line.contains("BadTag"));
         assert!(refused, "damage was seen");

@@ -1,6 +1,6 @@
 //! The Python module `tom_sim`: a scenario's text and a seed become an outcome, without the GIL.
 //!
-//! Outcomes cross as JSON, as `tom-sim run --json` prints them: there is one description of them.
+//! Outcomes are passed as the JSON that `tom-sim run --json` prints, so they have only one format.
 
 use std::path::PathBuf;
 
@@ -43,7 +43,7 @@ fn queue_of(name: Option<&str>) -> PyResult<QueueKind> {
     }
 }
 
-/// Plays one seed; the GIL is held only to hear of Ctrl-C first.
+/// Runs one seed. The GIL is held only to check for Ctrl-C first.
 fn one(py: Python<'_>, loaded: &Loaded, seed: u64, queue: QueueKind) -> PyResult<String> {
     py.check_signals()?;
     py.detach(|| {
@@ -88,7 +88,7 @@ fn outcomes(
         .collect()
 }
 
-/// The scenario in full, and as comments what the seed makes of it.
+/// The full scenario, with the seed's schedule as comments.
 #[pyfunction]
 #[pyo3(signature = (text, seed, all, suite, data, name))]
 fn explain(
@@ -114,7 +114,7 @@ fn explain(
 /// Per node its class; the links; the external events as lines.
 type Expanded = (Vec<String>, Vec<(u32, u32)>, Vec<String>);
 
-/// What the seed makes of the scenario.
+/// The schedule for this seed.
 #[pyfunction]
 #[pyo3(signature = (text, seed, data, name))]
 fn expand(
@@ -149,7 +149,7 @@ fn expand(
 /// Name, nodes, simulated seconds, suite, what it waits for, situations that are to come up.
 type Head = (String, u32, f64, &'static str, Option<String>, Vec<String>);
 
-/// What a scenario says of itself, once it is checked.
+/// A validated scenario's metadata.
 #[pyfunction]
 #[pyo3(signature = (text, suite, data, name))]
 fn head(
@@ -182,7 +182,7 @@ fn head(
     ))
 }
 
-/// What `tom_sim` is made on.
+/// The native module under `tom_sim`.
 #[pymodule]
 fn _tom_sim(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add("VERSION", env!("CARGO_PKG_VERSION"))?;

@@ -6,10 +6,10 @@ use super::frames::split;
 use super::{Adversary, Doing, Scene};
 use crate::time::{Span, Time};
 
-/// Datagrams held back at most; what comes then goes at once.
+/// The maximum number of delayed datagrams. Further ones leave at once.
 pub(super) const HELD: usize = 1_024;
 
-/// When each of those held back goes.
+/// When each delayed datagram leaves.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Held(VecDeque<Time>);
 

@@ -3,22 +3,22 @@
 use tom_core::identity::Handle;
 use tom_core::wire::{Envelope, FRAME_HEAD_LEN, Frame, Frames, Kind, MAX_HOPS};
 
-/// A frame as it stands in a datagram.
+/// A frame within a datagram.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Raw<'a> {
     /// All its bytes, header included.
     pub(super) bytes: &'a [u8],
-    /// What it says; none when it says nothing that can be read.
+    /// The parsed frame, if it is valid.
     pub(super) frame: Option<Frame<'a>>,
 }
 
-/// The frames of a datagram in their order; what cannot be taken apart is one frame at the end.
+/// The frames of a datagram, in order. An unparsable remainder counts as one last frame.
 pub(super) fn split(datagram: &[u8]) -> impl Iterator<Item = Raw<'_>> {
     let mut frames = Frames::new(datagram);
     std::iter::from_fn(move || {
         let before = frames.rest();
         let frame = frames.next()?;
-        // A frame whose header leads nowhere ends the reading: the rest is part of it.
+        // A frame with an invalid header takes up the rest of the datagram.
         let len = before.len() - frames.rest().len();
         Some(Raw {
             bytes: before.get(..len).unwrap_or_default(),
@@ -42,14 +42,14 @@ impl<'a> Raw<'a> {
         }
     }
 
-    /// The message in it, if it is for another than `me`.
+    /// The message in it, unless it is for `me`.
     pub(super) fn for_others(&self, me: Handle) -> Option<(&'a [u8], Envelope<'a>)> {
         self.envelope().filter(|(_, envelope)| {
             matches!(envelope.body.kind(), Kind::Seal | Kind::Data) && envelope.head.dst != me
         })
     }
 
-    /// The message in it, if whoever sends it hands it on: its sender has all hops left.
+    /// The message in it, if it is being forwarded. Only the original sender has all hops left.
     pub(super) fn handed_on(&self) -> Option<(&'a [u8], Envelope<'a>)> {
         self.envelope().filter(|(_, envelope)| {
             matches!(envelope.body.kind(), Kind::Seal | Kind::Data) && envelope.head.hop < MAX_HOPS
@@ -57,7 +57,7 @@ impl<'a> Raw<'a> {
     }
 }
 
-/// Writes a frame of any type with any body behind the others. One that is too long is left out.
+/// Appends a frame with any type and body, unless it is too long.
 pub(super) fn put(out: &mut Vec<u8>, ftype: u8, body: &[u8]) {
     let Ok(len) = u16::try_from(body.len()) else {
         return;
@@ -68,7 +68,7 @@ pub(super) fn put(out: &mut Vec<u8>, ftype: u8, body: &[u8]) {
     out.extend_from_slice(body);
 }
 
-/// Writes a frame behind the others.
+/// Appends a frame.
 pub(super) fn put_frame(out: &mut Vec<u8>, frame: &Frame<'_>, buf: &mut [u8]) {
     if let Ok(len) = frame.emit(buf) {
         out.extend_from_slice(buf.get(..len).unwrap_or_default());

@@ -20,7 +20,7 @@ const DROPS: Chance = Chance(1 << 31);
 const ENTRY: usize = 6;
 
 impl Adversary {
-    /// Lies to whoever sent this, and to others about it.
+    /// Lies about this datagram, to its sender and to others.
     pub(super) fn lie_inward(
         &mut self,
         scene: Scene<'_>,
@@ -66,8 +66,7 @@ impl Adversary {
         }
     }
 
-    /// Says of something it saw that it was delivered, and of something that it was not: to whom it
-    /// came from, and to anybody.
+    /// Falsely reports one envelope as delivered and one as undelivered, to its source and to a random neighbour.
     fn claim(&mut self, scene: Scene<'_>, link: u32, doing: &mut Doing) {
         let mut draws = draws(scene, link, &mut self.draws);
         let at = draws.below(self.seen.passing.len());
@@ -87,7 +86,7 @@ impl Adversary {
         }
     }
 
-    /// Adds relays that never were to whatever it forwards, as long as it fits.
+    /// Adds invented relays to each forwarded trace, as far as they fit.
     pub(super) fn lie_outward(
         &mut self,
         scene: Scene<'_>,

@@ -61,10 +61,10 @@ pub struct Doing {
     pub outward: Vec<(Span, u32, Vec<u8>)>,
 }
 
-/// Where an adversary is when it acts.
+/// The context in which an adversary acts.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Scene<'a> {
-    /// The run's.
+    /// The run's seed.
     pub(crate) seed: u64,
     /// Its number.
     pub(crate) node: u32,
@@ -78,7 +78,7 @@ pub(crate) struct Scene<'a> {
     pub(crate) longest: usize,
 }
 
-/// The draws of one adversary, for one of its links: each is another one.
+/// An adversary's sequence of draws for one link.
 struct Draws<'a> {
     seed: u64,
     node: u32,
@@ -132,7 +132,7 @@ impl Adversary {
         Self {
             kind,
             did: Did::default(),
-            // A node that turns twice draws other draws each time.
+            // A node that becomes an adversary twice gets different draws each time.
             draws: now.0,
             seen: Seen::default(),
             replay: replay::Memory::default(),
@@ -141,7 +141,7 @@ impl Adversary {
         }
     }
 
-    /// What it makes of a datagram that arrives on one of its links.
+    /// Handles an incoming datagram.
     pub(crate) fn incoming(&mut self, scene: Scene<'_>, link: u32, bytes: &[u8]) -> Doing {
         let mut doing = Doing::default();
         match self.kind {
@@ -160,7 +160,7 @@ impl Adversary {
         doing
     }
 
-    /// What it makes of a datagram that its core sends over one of its links.
+    /// Handles a datagram that its core sends.
     pub(crate) fn outgoing(&mut self, scene: Scene<'_>, link: u32, bytes: &[u8]) -> Doing {
         let mut doing = Doing::default();
         let now = Span::ZERO;

@@ -6,7 +6,7 @@ use super::{Adversary, Doing, Scene, draws};
 use crate::draw::Chance;
 use crate::time::Span;
 
-/// Datagrams remembered at most; the oldest goes.
+/// The maximum number of remembered datagrams. The oldest is evicted.
 pub(super) const REMEMBERED: usize = 32;
 
 /// Longer ones are not remembered: they would go as streams.
@@ -17,7 +17,7 @@ pub(super) const LONGEST: usize = 2_048;
 pub(super) struct Memory(pub(super) VecDeque<Vec<u8>>);
 
 impl Adversary {
-    /// Remembers a datagram; with a chance one of those remembered goes once more, over any link.
+    /// Remembers a datagram, and may replay a remembered one over a random link.
     pub(super) fn remember(
         &mut self,
         scene: Scene<'_>,

@@ -7,7 +7,7 @@ use tom_core::wire::{Body, Reference, message_id};
 
 use super::frames::split;
 
-/// Envelopes, and handles, remembered at most; the oldest goes.
+/// The maximum number of remembered envelopes, and of handles. The oldest is evicted.
 pub(super) const REMEMBERED: usize = 64;
 
 /// An envelope that went by.
@@ -15,7 +15,7 @@ pub(super) const REMEMBERED: usize = 64;
 pub(super) struct Passing {
     pub(super) reference: Reference,
     pub(super) expiry: u32,
-    /// The link it came over: who is there waits for answers to it.
+    /// Its in-link. That neighbour expects the answers.
     pub(super) link: u32,
 }
 

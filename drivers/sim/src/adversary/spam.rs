@@ -21,13 +21,13 @@ pub(super) struct Pace {
 }
 
 impl Adversary {
-    /// What a spammer sends now, and when it sends next: this many packets a second in all, to its
-    /// neighbours in turn. `None`: it is not its moment, or it is no spammer.
+    /// What a spammer sends now, and when it sends next: this many packets a second in all, to its neighbours in
+    /// turn. `None`: nothing is due, or it is not a spammer.
     pub(crate) fn spam(&mut self, scene: Scene<'_>) -> Option<(Doing, Span)> {
         let AdversaryKind::Spam(per_second) = self.kind else {
             return None;
         };
-        // Of a node that turned into a spammer twice only the later one goes on.
+        // If a node became a spammer twice, only the later schedule continues.
         if scene.now < self.spam.next || per_second == 0 {
             return None;
         }
@@ -50,7 +50,7 @@ impl Adversary {
 fn rubbish(draws: &mut Draws<'_>, seen: &Seen, now: Time, longest: usize) -> Vec<u8> {
     let mut out = Vec::new();
     let mut buf = [0; 64];
-    // Mostly alive: up to a day from now; else any moment.
+    // Usually an expiry within the next day, otherwise any time.
     let wall = (true_wall_ms(now) / 1_000) as u32;
     let expiry = match draws.below(8) {
         0 => draws.bits() as u32,
@@ -98,7 +98,7 @@ fn rubbish(draws: &mut Draws<'_>, seen: &Seen, now: Time, longest: usize) -> Vec
     out
 }
 
-/// Somebody real, or nobody.
+/// A real or invented handle.
 fn handle(draws: &mut Draws<'_>, seen: &Seen) -> Handle {
     let known = seen.handles.get(draws.below(seen.handles.len()));
     match known.filter(|_| draws.below(2) == 0) {
@@ -107,7 +107,7 @@ fn handle(draws: &mut Draws<'_>, seen: &Seen) -> Handle {
     }
 }
 
-/// An envelope that was, or was not.
+/// A real or invented reference.
 fn passing(draws: &mut Draws<'_>, seen: &Seen, expiry: u32) -> Passing {
     let known = seen.passing.get(draws.below(seen.passing.len()));
     match known.filter(|_| draws.below(2) == 0) {
@@ -172,7 +172,7 @@ fn data(draws: &mut Draws<'_>, dst: Handle, expiry: u32) -> Vec<u8> {
     })
 }
 
-/// Counts that promise more than there is, or more than there may be.
+/// Counts that exceed the data or the limit.
 fn too_many(draws: &mut Draws<'_>, out: &mut Vec<u8>) {
     let mut bytes = body(draws, 8);
     let (ftype, at) = match draws.below(3) {

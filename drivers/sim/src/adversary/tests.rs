@@ -1,4 +1,4 @@
-//! What adversaries remember is bounded, and what they make is what they mean.
+//! Adversaries have bounded memory and produce the intended bytes.
 
 use tom_core::error::DropReason;
 use tom_core::identity::Handle;
@@ -76,7 +76,7 @@ fn memories_are_bounded() {
     );
     assert_eq!(liar.seen.passing.len(), seen::REMEMBERED);
     assert_eq!(slow.did.delayed, delay::HELD as u64);
-    // What has gone leaves room.
+    // Released datagrams free their slots.
     let later = scene(Time::ZERO.plus(Span::from_secs(9)));
     let held = slow.outgoing(later, 3, &message(0, 7)).outward;
     assert_eq!(held.first().expect("one").0, Span::from_secs(9));

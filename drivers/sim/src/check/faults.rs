@@ -87,7 +87,7 @@ impl Checks {
         self.truth.up(node, now);
     }
 
-    /// A node takes nothing in until then.
+    /// A node accepts no input until then.
     pub(crate) fn asleep(&mut self, node: u32, until: Time) {
         self.truth.asleep(node, until);
     }
@@ -111,7 +111,7 @@ impl Checks {
         }
     }
 
-    /// An inbox record is gone with a disk that was put back from an older copy.
+    /// An inbox record was lost when its disk was restored from a backup.
     pub(crate) fn replaced(&mut self, record: &[u8]) {
         if let Some(number) = self.wire.number_within(record) {
             self.truth.replaced(number);
@@ -125,7 +125,7 @@ impl Checks {
         }
     }
 
-    /// A node's disk was put back from an older copy. `keeps` says which of its messages that has.
+    /// A node's disk was restored from a backup. `keeps` says which of its messages the backup has.
     pub(crate) fn restored(&mut self, node: u32, keeps: &dyn Fn(MessageId) -> bool) {
         for number in self.truth.forgotten(node, keeps) {
             self.proofs.forget(node, number);

@@ -7,8 +7,8 @@ use super::{Checks, Invariant, Own, Situation, wire};
 use crate::time::Time;
 
 impl Checks {
-    /// A node puts something out. Answers with the references of own envelopes nobody knows yet.
-    /// `over`: the neighbour that bytes are for.
+    /// Checks an output. Returns the references of the node's own envelopes that are not known yet. `over` is the
+    /// neighbour that the bytes go to.
     pub(crate) fn output(
         &mut self,
         node: u32,
@@ -66,7 +66,7 @@ impl Checks {
         }
     }
 
-    /// Whether this own envelope still has to be put down to a message.
+    /// Whether this envelope of the node still has to be matched to a message.
     fn unknown(&mut self, node: u32, own: Own) -> Option<Own> {
         if self.proofs.knows(node, own.reference) {
             return None;
@@ -83,7 +83,7 @@ impl Checks {
         self.truth.open_of(node)
     }
 
-    /// An own envelope carries this message, sealed again.
+    /// Records the new envelope of a resealed message.
     pub(crate) fn carries(&mut self, node: u32, own: &Own, number: u32, now: Time) {
         self.tally.saw(Situation::Resealed, now);
         self.truth.leaves(number);

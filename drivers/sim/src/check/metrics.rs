@@ -225,7 +225,7 @@ impl Checks {
         self.truth.all().map(again).sum()
     }
 
-    /// Bytes on links by bytes of payload delivered, both from the warm-up on.
+    /// Bytes on links per byte of payload delivered, both counted after the warm-up.
     fn per_payload(&self, of: impl Fn(OnLinks) -> u64, figures: &Figures) -> Option<f64> {
         let (warm, before) = self.tally.warm_links;
         let counts = |told: &&Told| told.delivered.is_some() && told.accepted >= warm;
@@ -243,10 +243,10 @@ impl Checks {
     }
 }
 
-/// Who was up for so long in all can have got a message.
+/// The total uptime after which a node could have received a message.
 const MET: Span = Span::from_secs(60);
 
-/// A round trip above this is the distance's and not the network's.
+/// A longer round trip is attributed to distance, not to the network.
 const FAR: Span = Span::from_millis(150);
 
 fn per(count: u64, whole: f64) -> Option<f64> {
@@ -286,8 +286,8 @@ fn seconds(span: Span) -> f64 {
     span.0 as f64 / 1e9
 }
 
-/// The end of the straight line that is nearest to equally spaced values, by its beginning. One day's figure
-/// says little where the next one's is another; the line says whether they rise.
+/// The end of the regression line through equally spaced values, divided by its start. Daily figures vary, and the
+/// line shows their trend.
 fn growth(values: &[f64]) -> Option<f64> {
     let middle = (values.len().checked_sub(1)?) as f64 / 2.0;
     let mean = mean(values)?;

@@ -36,7 +36,7 @@ pub const PAYLOAD_LEAST: usize = 16;
 /// The clock skew that the core tolerates by default.
 pub const SKEW: Span = Span::from_secs(300);
 
-/// Between the end of a message and the event that says so lies housekeeping at most.
+/// An expiry is reported at most one housekeeping interval late.
 const END_TOLD_WITHIN: Span = Span::from_secs(90);
 
 /// Handshakes of both ends within this are crossed (SES-30).
@@ -69,9 +69,9 @@ pub struct Checks {
     /// The next outputs must not come: the node was ticked before its deadline.
     hushed: Option<u32>,
     converge_within: Option<Span>,
-    /// Who has had a session with whom.
+    /// The pairs of nodes that have had a session.
     sessions: BTreeSet<(u32, Handle)>,
-    /// Whose handshake with whom was answered, and when.
+    /// When each pair's handshake was answered.
     answered: BTreeMap<(u32, u32), Time>,
 }
 
@@ -131,7 +131,7 @@ impl Checks {
         });
     }
 
-    /// What a node made of an input.
+    /// Checks a node's result for an input.
     pub(crate) fn verdict(&mut self, node: u32, now: Time, verdict: &Verdict) {
         if let Some(busy) = self.pace.input(node, now) {
             self.violate(Invariant::NoLivelock, now, node, busy);
@@ -186,7 +186,7 @@ impl Checks {
         }
     }
 
-    /// An application is given a message; says which one, if it is one.
+    /// Checks a delivery and returns the message, if it is a known one.
     pub(crate) fn delivered(
         &mut self,
         node: u32,
@@ -227,7 +227,7 @@ impl Checks {
         self.truth.taken(node, now, id);
     }
 
-    /// Which message an application took under this id, and from whom.
+    /// Which message an application confirmed under this id, and from whom.
     pub(crate) fn reader_of(&self, node: u32, id: DeliveryId) -> Option<(u32, u32)> {
         self.truth.by_delivery(node, id)
     }
@@ -241,7 +241,7 @@ impl Checks {
         }
     }
 
-    /// A node says something of itself or of one of its messages.
+    /// Checks a node's event.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is non-exhaustive")]
     pub(crate) fn event(&mut self, node: u32, now: Time, event: Event) {
         match event {
@@ -253,7 +253,7 @@ impl Checks {
                     self.tally.saw(Situation::SessionRenewed, now);
                 }
             }
-            // `Event` is open: what is added later is nothing to check until it is written here.
+            // `Event` is non-exhaustive. New variants are not checked until they are added here.
             _ => {}
         }
     }
@@ -274,7 +274,7 @@ impl Checks {
         }
     }
 
-    /// Once a simulated second: whatever can be said only from time to time.
+    /// The periodic checks, once per simulated second.
     pub(crate) fn second(&mut self, now: Time) {
         self.wire.forget_held(now);
         let grace = SKEW.0 + self.wire.clock_error_ms() * 2_000_000 + END_TOLD_WITHIN.0;

@@ -26,7 +26,7 @@ impl Pace {
         Self(vec![Busy::default(); nodes as usize])
     }
 
-    /// One more input; says what is wrong when there were too many.
+    /// Counts an input. Fails if there were too many.
     pub(crate) fn input(&mut self, node: u32, now: Time) -> Option<String> {
         let busy = self.0.get_mut(node as usize)?;
         if busy.moment != now {
@@ -57,5 +57,5 @@ impl Pace {
     }
 }
 
-/// How often the checks look at everything.
+/// The interval of the periodic checks.
 pub(crate) const EVERY: Span = Span::from_secs(1);

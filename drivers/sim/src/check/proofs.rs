@@ -47,7 +47,7 @@ impl Proofs {
         Some(self.0.get(&(node, reference))?.number)
     }
 
-    /// The message an envelope carries, whoever holds it. Looks at all of them: for failures only.
+    /// The message that an envelope carries, at any node. It scans all envelopes, so it is only for failures.
     pub(crate) fn carried(&self, reference: Reference) -> Option<u32> {
         let mut known = self.0.iter();
         let (_, expected) = known.find(|((_, held), _)| *held == reference)?;

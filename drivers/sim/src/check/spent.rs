@@ -4,7 +4,7 @@ use tom_core::wire::{FRAME_HEAD_LEN, FrameType};
 
 use crate::time::Span;
 
-/// Types of frames that are told apart; the last one is for all that are not known.
+/// The number of frame types counted separately. The last slot is for unknown types.
 const TYPES: usize = 22;
 /// The frame that carries a whole broadcast. Spec: gossip, "Frames".
 const GOSSIP: usize = 17;
@@ -18,8 +18,7 @@ pub struct Spent {
     pub keep_alive: u64,
     /// Whole broadcasts, each copy counted.
     pub broadcasts: u64,
-    /// Frames by their type. What is around a datagram counts for its first envelope, else for its
-    /// first frame.
+    /// Frames by their type. A datagram's overhead counts for its first envelope, else for its first frame.
     frames: [u64; TYPES],
 }
 

@@ -28,13 +28,13 @@ pub struct Tally {
     pub bytes: u64,
     /// Bytes on links, by purpose.
     pub spent: Spent,
-    /// What nodes had spent on being there when the warm-up was over.
+    /// The maintenance cost at the end of the warm-up.
     pub(crate) warm: Upkeep,
     /// When that was, and what had gone over links by then.
     pub(crate) warm_links: (Time, OnLinks),
     /// Lookups of running nodes: the successful ones, and all.
     pub looked_up: (u64, u64),
-    /// What nodes that were up kept for others, in bytes per node, and when it was looked at.
+    /// Samples of the bytes in custody per running node, with their times.
     kept: Vec<(Time, f64)>,
     /// Envelopes forwarded.
     pub forwarded: u64,
@@ -64,7 +64,7 @@ impl Tally {
         self.saw_often(situation, 1, now);
     }
 
-    /// A situation came up so often.
+    /// A situation came up this many times.
     pub(crate) fn saw_often(&mut self, situation: Situation, times: u64, now: Time) {
         if times > 0 {
             self.seen.entry(situation).or_insert((0, now)).0 += times;
@@ -96,12 +96,12 @@ impl Tally {
         }
     }
 
-    /// Nodes that are up keep this many bytes for others, each on average.
+    /// Records the mean bytes in custody per running node.
     pub(crate) fn keeps(&mut self, now: Time, bytes: f64) {
         self.kept.push((now, bytes));
     }
 
-    /// What was kept from one moment to another, as often as it was looked at.
+    /// The custody samples between two times.
     pub(crate) fn kept_within(&self, (from, to): (Time, Time)) -> Vec<f64> {
         let within = self.kept.iter().filter(|(at, _)| (from..to).contains(at));
         within.map(|(_, bytes)| *bytes).collect()
@@ -116,7 +116,7 @@ impl Tally {
         self.late += stats.late;
     }
 
-    /// Names what follows from the counts, at the end of a run.
+    /// Derives situations from the counts at the end of a run.
     pub(crate) fn conclude(&mut self, now: Time) {
         self.saw_often(Situation::Retry, self.retries, now);
         self.saw_often(Situation::DuplicateDropped, self.duplicates, now);
@@ -132,7 +132,7 @@ impl Tally {
     }
 }
 
-/// What a reason to drop shows.
+/// The situation that a drop reason indicates.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is non-exhaustive")]
 fn situation(reason: DropReason) -> Option<Situation> {
     match reason {

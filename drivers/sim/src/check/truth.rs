@@ -48,9 +48,9 @@ pub struct Told {
     pub safe: Option<Time>,
     /// The recipient's application confirmed it.
     pub taken: bool,
-    /// Its application took it, and the recipient's disk shows that: it never comes again.
+    /// Its application confirmed it, and the recipient's disk shows that: it never comes again.
     over: bool,
-    /// Its sender went on from a copy of its disk that does not show its end.
+    /// Its sender was restored from a backup in which it is not settled.
     revived: bool,
     /// When its sender was told that it was delivered.
     pub proven: Option<Time>,
@@ -67,7 +67,7 @@ pub enum Fate {
     Proven,
     /// Delivered, and its sender does not know (yet).
     Unproven,
-    /// Not delivered, and its life is over.
+    /// Expired without being delivered.
     Lost,
     /// Not delivered yet.
     UnderWay,
@@ -124,26 +124,25 @@ pub(crate) struct Truth {
     by_delivery: BTreeMap<(u32, DeliveryId), u32>,
     /// Not settled, by sender.
     open: BTreeSet<(u32, u32)>,
-    /// Not proven and not ended, in the order they were accepted.
+    /// Not proven and not expired, in the order they were accepted.
     waiting: BTreeSet<u32>,
-    /// The same in the order of their ends.
+    /// The same, ordered by expiry.
     ending: BTreeSet<(Time, u32)>,
-    /// Not taken by its application when the recipient's disk was put back from a copy without it, and not
-    /// safe again since, by recipient.
+    /// By recipient: unconfirmed messages that a restore erased and that have not become safe again.
     replaced: BTreeSet<(u32, u32)>,
-    /// When each node was up: starts and ends of its lives.
+    /// Each node's periods of uptime.
     lives: Vec<Vec<(Time, Time)>>,
     /// When each node last woke, or will.
     woke: Vec<Time>,
     calm_since: Option<Time>,
-    /// When nothing was left unproven of what was accepted before the calm.
+    /// When the last message accepted before the end of faults was proven.
     converged: Option<Time>,
 }
 
 type Broken = (Invariant, String);
 
-/// After a restart a durable node knows at least this many of the messages it delivered in session from each
-/// contact, the newest: older ones that are sealed again it may deliver again (DLV-20).
+/// A restarted durable node remembers at least this many of the newest in-session messages from each contact. It may
+/// deliver older ones again if they are resealed (DLV-20).
 const KNOWN_AGAIN: usize = 4;
 
 /// All that is due comes at once when a node wakes.
@@ -211,8 +210,8 @@ impl Truth {
         }
     }
 
-    /// An application got the message. Once in each life of the node, and never after it took it, but for a
-    /// node that forgot.
+    /// Records a delivery. It may happen once per start of the node, and never after confirmation unless the node
+    /// lost its state.
     pub(crate) fn delivered(
         &mut self,
         number: u32,
@@ -240,8 +239,7 @@ impl Truth {
         Ok(())
     }
 
-    /// Whether the recipient need not know after a restart that it delivered this message: the sender seals
-    /// it again long after.
+    /// Whether the message was resealed so late that a restarted recipient may have forgotten it.
     fn may_be_unknown(&self, number: u32) -> bool {
         self.get(number).is_some_and(|told| {
             let newer = self.all().filter(|other| {
@@ -251,7 +249,7 @@ impl Truth {
         })
     }
 
-    /// A node takes nothing in until then.
+    /// A node accepts no input until then.
     pub(crate) fn asleep(&mut self, node: u32, until: Time) {
         if let Some(woke) = self.woke.get_mut(node as usize) {
             *woke = until;
@@ -285,8 +283,8 @@ impl Truth {
         }
     }
 
-    /// A message whose end its sender should have been told of by now, and the sender. One that is
-    /// down or asleep, or has only just started or woken, is told later.
+    /// A message whose final state is overdue, and its sender. A sender that is down, asleep, or has just started or
+    /// woken gets more time.
     pub(crate) fn overdue(&self, now: Time, grace: Span) -> Option<(u32, u32)> {
         let over = |(ends, _): &&(Time, u32)| ends.plus(grace) < now;
         self.ending.iter().take_while(over).find_map(|(_, number)| {
@@ -322,7 +320,7 @@ impl Truth {
         state: MessageState,
     ) -> Result<(), (Invariant, String, Option<u32>)> {
         let Some(number) = self.by_reference(node, id.reference()) else {
-            // The core's own, such as a handshake's.
+            // An internal message of the core, such as a handshake's.
             return Ok(());
         };
         let Some(told) = self.get_mut(number) else {
@@ -341,8 +339,8 @@ impl Truth {
                 }
             }
             MessageState::Expired => {
-                // A crash right after a proof takes it back, unless the record's end was durable; then the
-                // message does not end again.
+                // A crash right after a proof undoes it, unless the record's removal was durable. In that case the
+                // message does not settle again.
                 let proven = told.proof_came;
                 let proven = proven.is_some_and(|came| self.ran(node, came));
                 self.settle(node, number);
@@ -368,7 +366,7 @@ impl Truth {
         }
     }
 
-    /// Whether a node is an end of any message whose payload may lie there.
+    /// Whether a node is the sender or recipient of a message whose payload may be there.
     pub(crate) fn is_end(&self, node: u32) -> bool {
         self.all().any(|told| told.from == node || told.to == node)
     }
@@ -377,7 +375,7 @@ impl Truth {
         self.calm_since = Some(now);
     }
 
-    /// How long after the last fault everything sent until then was proven or had ended.
+    /// How long after the last fault everything sent until then was proven or had expired.
     pub(crate) fn converged_after(&self) -> Option<Span> {
         Some(self.converged?.since(self.calm_since?))
     }

@@ -60,7 +60,7 @@ impl Wire {
         }
     }
 
-    /// A payload that says which message it is and shows wherever it can be read.
+    /// A payload that identifies its message and is easy to detect in plaintext.
     pub(crate) fn fill(&self, number: u32, out: &mut [u8]) {
         let mut rest = out;
         let mut put = |bytes: &[u8]| {
@@ -98,7 +98,7 @@ impl Wire {
         self.clock_error_ms
     }
 
-    /// Looks at a datagram that reaches a node: what it may hand on, it holds from now on.
+    /// Inspects an incoming datagram and records when the node got each envelope to forward.
     pub(crate) fn comes(&mut self, node: u32, now: Time, bytes: &[u8]) {
         for (reference, head) in carried(bytes) {
             // The latest copy counts: one before it may have been dropped, which cannot be seen.
@@ -126,13 +126,13 @@ impl Wire {
         self.clock_error_ms = self.clock_error_ms.max(ms);
     }
 
-    /// Later than this nothing of an envelope that ends at `expiry` may be about, clocks being as far
-    /// off as they are: one end's error in the expiry, the other's in reading it.
+    /// The latest time at which an envelope with this `expiry` may exist. It allows for the clock errors of both the
+    /// writer and the reader.
     pub(crate) fn over_after(&self, expiry: u32) -> u64 {
         u64::from(expiry) * 1_000 + SKEW.as_millis() + 2 * self.clock_error_ms + WHOLE_SECONDS_MS
     }
 
-    /// Looks at a datagram that leaves a node. What is wrong comes with the envelope it is about.
+    /// Inspects an outgoing datagram. An error includes the envelope concerned.
     pub(crate) fn leaves(
         &mut self,
         node: u32,

@@ -10,13 +10,13 @@ use crate::world::size::limits;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// Small sizes: whether it works at all
+    /// Use small sizes, as a smoke test
     #[arg(long, conflicts_with = "full")]
     quick: bool,
     /// Also a million nodes: up to 12 GB and a quarter of an hour
     #[arg(long)]
     full: bool,
-    /// One row of idle nodes, in a process of its own: memory is that of nothing else
+    /// Measure one row of idle nodes in a separate process, to isolate its memory
     #[arg(long, hide = true, value_names = ["light|full", "NODES"], num_args = 2)]
     idle: Option<Vec<String>>,
 }
@@ -94,8 +94,8 @@ fn idle_alone(size: &str, nodes: u32) -> anyhow::Result<String> {
         .to_owned())
 }
 
-/// What others publish of themselves or was measured of them, beside ours: other machines, other
-/// work per event, so orders of magnitude only.
+/// Published or measured figures of other simulators. Machines and work per event differ, so compare only orders of
+/// magnitude.
 const PUBLISHED: &str = "
 Others, for orders of magnitude (other machines, other work per event):
 | simulator | figure | source |

@@ -11,7 +11,7 @@ pub(super) struct Args {
     /// The seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Every external event, one per line
+    /// List every external event, one per line
     #[arg(long)]
     all: bool,
 }

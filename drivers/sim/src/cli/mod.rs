@@ -40,21 +40,21 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum What {
-    /// Play one scenario with one seed
+    /// Run one scenario with one seed
     Run(run::Args),
-    /// Play scenarios with many seeds, on all cores
+    /// Run scenarios with many seeds, on all cores
     Sweep(sweep::Args),
-    /// Play a failure again, stop at any moment, go back
+    /// Replay a failure, stop at any moment and step back
     Replay(replay::Args),
-    /// Make a failure small
+    /// Shrink a failure to a minimal run
     Shrink(shrink::Args),
-    /// Print a scenario with everything a seed draws for it
+    /// Print a scenario with the schedule that a seed generates
     Explain(explain::Args),
-    /// Make a page or a comment of the outcomes of many runs
+    /// Summarise many runs as HTML or Markdown
     Report(report::Args),
-    /// Compare the engine with results that are known beforehand
+    /// Compare the engine with known results
     Oracles(oracles::Args),
-    /// Measure the claims beside what others have published
+    /// Measure the claims and compare them with published results
     Paper(paper::Args),
     /// Look for the bugs planted in the core
     #[cfg(tom_planted)]

@@ -7,7 +7,7 @@ use crate::oracle::{Table, data_dir, oracles};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// Where the data files are, if not where TOM_SIM_DATA says
+    /// The directory of data files; overrides TOM_SIM_DATA
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
 }

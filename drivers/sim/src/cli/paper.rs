@@ -11,19 +11,19 @@ use crate::paper::{Claim, Extent, Growth, Seeds, Table, rows};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// Which claims, instead of all
+    /// Measure only these claims
     #[arg(value_parser = claim, value_name = "look-up|crash|churn|size|broadcast|crowd|load|attack|cities|away|month")]
     claims: Vec<Claim>,
     /// The seeds of each row, both ends included
     #[arg(long, value_parser = seeds, default_value = "1..5", value_name = "A..B")]
     seeds: Seeds,
-    /// Where the data files are, if not where TOM_SIM_DATA says
+    /// The directory of data files; overrides TOM_SIM_DATA
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
     /// Larger networks: 20,000 nodes for crowd, 30,000 for size too (hours, and more than 13 GB)
     #[arg(long)]
     full: bool,
-    /// Draw what size measures into this SVG file
+    /// Plot the size claim into this SVG file
     #[arg(long, value_name = "FILE")]
     plot: Option<PathBuf>,
 }

@@ -15,7 +15,7 @@ use crate::world::Setup;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// The scenarios to look in, one after the other for each seed
+    /// The scenarios to search, in turn for each seed
     #[arg(required = true)]
     scenarios: Vec<PathBuf>,
     /// How many seeds to try
@@ -40,7 +40,7 @@ pub(super) fn bug(name: &str) -> Result<Bug, String> {
     })
 }
 
-/// What is small enough to be read as a whole.
+/// The size at which a failure is easy to read.
 const SMALL: usize = 20;
 
 /// A run that fails with the bug and passes without it.
@@ -81,8 +81,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     Ok(u8::from(missed > 0))
 }
 
-/// The first failure from this run on that the core without the bug does not have, in the order of
-/// seeds and scenarios.
+/// The next failure that occurs only with the bug, in the order of seeds and scenarios.
 fn find(args: &Args, loaded: &[Loaded], bug: Bug, mut from: u64) -> anyhow::Result<Option<Found>> {
     loop {
         set(Some(bug));
@@ -101,8 +100,8 @@ fn find(args: &Args, loaded: &[Loaded], bug: Bug, mut from: u64) -> anyhow::Resu
     }
 }
 
-/// What a failure shrinks to, and which one it was: the first one, and while that is not small, one of
-/// the next. A failure that hung on much luck gets stuck early, another one may not.
+/// Shrinks failures in turn until one is small, and returns it with its origin. A failure that depends on luck stops
+/// shrinking early, but another may not.
 fn smallest(
     args: &Args,
     loaded: &[Loaded],

@@ -25,10 +25,10 @@ use crate::world::{Item, Setup};
 pub(super) struct Args {
     /// The .repro file, a scenario file, or a tape of a real node (`tom node --tape`)
     file: PathBuf,
-    /// The seed, of a scenario file
+    /// The seed, for a scenario file
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// The cryptography, instead of the file's
+    /// Override the file's cryptographic suite
     #[arg(long, value_parser = suite, value_name = "real|real-memo|sim-fast")]
     suite: Option<SuiteKind>,
     /// Fail unless the run's hash is this
@@ -37,20 +37,20 @@ pub(super) struct Args {
     /// Stop at this moment (`12.5s`) and show what comes next
     #[arg(long, value_parser = time, value_name = "TIME")]
     at: Option<Time>,
-    /// Show this node there
+    /// Show this node's state at that moment
     #[arg(long)]
     node: Option<u32>,
-    /// Play so many events on from there, each in a line
+    /// Run this many further events, printing one per line
     #[arg(long, value_name = "K")]
     steps: Option<usize>,
-    /// Read commands from standard input; `help` says which
+    /// Read commands from standard input; `help` lists them
     #[arg(long, short)]
     interactive: bool,
-    /// From moments before the failure, play so many runs on with other draws, and count how many
-    /// fail: where they stop failing lies the cause
+    /// Find when the failure became inevitable: continue this many runs with other seeds from earlier moments, and
+    /// count how many fail
     #[arg(long, value_name = "K")]
     blame: Option<u32>,
-    /// Runs at a time, for --blame; 0: one per core
+    /// Parallel runs for --blame; 0: one per core
     #[arg(long, default_value_t = 0)]
     jobs: usize,
 }
@@ -65,7 +65,7 @@ pub(super) fn time(text: &str) -> Result<Time, String> {
     Ok(Time(span.0))
 }
 
-/// What there is to be played, and what is expected of it.
+/// A run and its expected result.
 pub(super) struct Again {
     pub(super) setup: Setup,
     pub(super) expect: Option<Expect>,
@@ -111,7 +111,7 @@ impl Again {
     }
 }
 
-/// Writes a run that failed into this directory; says where.
+/// Writes a failed run into this directory and returns the path.
 pub(super) fn keep(
     dir: &Path,
     setup: &Setup,
@@ -125,7 +125,7 @@ pub(super) fn keep(
     Ok(Some(path))
 }
 
-/// Writes a run as a file: whole, or not at all.
+/// Writes a run to a file atomically.
 pub(super) fn write(path: &Path, setup: &Setup, outcome: &Outcome) -> anyhow::Result<()> {
     let text = Repro::of(setup, outcome).to_string();
     let mut part = path.as_os_str().to_owned();
@@ -181,7 +181,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     Ok(u8::from(!same || !differences.is_empty()))
 }
 
-/// What a run came to, in a line or two.
+/// Summarises an outcome in a line or two.
 pub(super) fn told(outcome: &Outcome) -> String {
     let mut text = format!(
         "{} seed {}: {:?} after {} simulated s, {} events, {} externals, hash {}",
@@ -207,7 +207,7 @@ pub(super) fn told(outcome: &Outcome) -> String {
     text
 }
 
-/// Dates the cause of a failure.
+/// Finds the time of a failure's cause.
 fn date(args: &Args, again: &Again, seeds: u32) -> anyhow::Result<u8> {
     struct Job<'a>(&'a Setup, &'a Predicate, Time, u32, usize);
     impl UnderSuite for Job<'_> {

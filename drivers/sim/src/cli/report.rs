@@ -9,7 +9,7 @@ use crate::report::{Runs, markdown, read, sheet};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// The outcomes: a file with one a line, or a directory that `sweep --out` or `run --out` wrote
+    /// The outcomes: a file with one per line, or a directory that `sweep --out` or `run --out` wrote
     #[arg(value_name = "DIR|FILE")]
     outcomes: PathBuf,
     /// Compare with these outcomes, on the same seeds
@@ -18,10 +18,10 @@ pub(super) struct Args {
     /// Write Markdown for a comment instead of a page
     #[arg(long)]
     markdown: bool,
-    /// Where to; without it, it is printed
+    /// The output file; the default is stdout
     #[arg(long, value_name = "FILE", required_unless_present = "markdown")]
     out: Option<PathBuf>,
-    /// Go on without lines that are no outcomes
+    /// Skip lines that are not outcomes
     #[arg(long)]
     skip_bad: bool,
 }

@@ -16,13 +16,13 @@ pub(super) struct Args {
     /// The seed: the same seed gives the same run
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// The cryptography, instead of the scenario's
+    /// Override the scenario's cryptographic suite
     #[arg(long, value_parser = suite, value_name = "real|real-memo|sim-fast")]
     suite: Option<SuiteKind>,
-    /// So many nodes, instead of the scenario's
+    /// Override the number of nodes
     #[arg(long, value_name = "N")]
     nodes: Option<u32>,
-    /// Order events with the plain heap: slower, and the same run
+    /// Order events with the plain heap: slower, with the same result
     #[arg(long)]
     heap: bool,
     /// Write the outcome as JSON into this directory, and a failure as .repro

@@ -17,19 +17,19 @@ use crate::world::Setup;
 pub(super) struct Args {
     /// The .repro file, or a scenario file
     file: PathBuf,
-    /// The seed, of a scenario file
+    /// The seed, for a scenario file
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// The cryptography, instead of the file's
+    /// Override the file's cryptographic suite
     #[arg(long, value_parser = super::load::suite, value_name = "real|real-memo|sim-fast")]
     suite: Option<SuiteKind>,
-    /// Seconds it may take; what is smallest then is what is written
+    /// The time limit in seconds; the smallest failure found by then is written
     #[arg(long, default_value_t = 600, value_name = "SECONDS")]
     budget: u64,
-    /// Runs at a time; 0: one per core
+    /// Parallel runs; 0: one per core
     #[arg(long, default_value_t = 0)]
     jobs: usize,
-    /// Where the small one goes, if not beside the file, as .small.repro
+    /// The output file; the default is a .small.repro beside the input
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     /// Show no progress
@@ -75,7 +75,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
             now.stage, now.externals, now.nodes, now.probes
         ));
     };
-    // Whoever stops it here has the smallest so far.
+    // If the command is interrupted, the file has the smallest failure so far.
     let better = |setup: &Setup, outcome: &Outcome| {
         if let Err(error) = write(&out, setup, outcome) {
             say::error(&format!("{error:#}"));
@@ -83,7 +83,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         }
     };
     if matches!(predicate, Some(Predicate::Panic(_))) {
-        // Each probe that panics would say so.
+        // Otherwise every probe that panics would print a message.
         std::panic::set_hook(Box::new(|_| {}));
     }
     let options = Options {

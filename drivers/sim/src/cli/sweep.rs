@@ -21,23 +21,23 @@ pub(super) struct Args {
     /// The seeds, both ends included
     #[arg(long, value_parser = seeds, default_value = "1..10", value_name = "A..B")]
     seeds: RangeInclusive<u64>,
-    /// Runs at a time; 0: one per core
+    /// Parallel runs; 0: one per core
     #[arg(long, default_value_t = 0)]
     jobs: usize,
-    /// The cryptography, instead of the scenarios'
+    /// Override the scenarios' cryptographic suite
     #[arg(long, value_parser = suite, value_name = "real|real-memo|sim-fast")]
     suite: Option<SuiteKind>,
-    /// So many nodes, instead of the scenario's
+    /// Override the number of nodes
     #[arg(long, value_name = "N")]
     nodes: Option<u32>,
     /// Write outcomes.jsonl, outcomes.csv and a .repro for each failure into this directory, as they
     /// come
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Play each seed twice, once with the plain heap, and compare
+    /// Run each seed twice, once with the plain heap, and compare
     #[arg(long)]
     twice: bool,
-    /// Print nothing but what is wrong
+    /// Print only failures
     #[arg(long, short)]
     quiet: bool,
 }
@@ -72,7 +72,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     Ok(worst)
 }
 
-/// A data file that is not part of the project is not there.
+/// An external data file is missing.
 fn is_absent(error: &anyhow::Error) -> bool {
     let error = error.downcast_ref::<crate::scenario::ScenarioError>();
     error.is_some_and(|error| error.absent)
@@ -106,7 +106,7 @@ fn sweep(
     outcomes
 }
 
-/// One seed; twice with both queues, where that is asked for. A failure is kept.
+/// Runs one seed, with both queues if requested. A failure is saved.
 fn one(loaded: &Loaded, seed: u64, args: &Args) -> anyhow::Result<Outcome> {
     let setup = loaded.setup(seed)?;
     let mut outcome = play(&setup, QueueKind::Wheel);
@@ -119,7 +119,7 @@ fn one(loaded: &Loaded, seed: u64, args: &Args) -> anyhow::Result<Outcome> {
     Ok(outcome)
 }
 
-/// Prints what a sweep came to; says the exit code.
+/// Prints a sweep's summary and returns the exit code.
 fn judge(args: &Args, loaded: &Loaded, outcomes: &[Outcome]) -> u8 {
     let head = &loaded.scenario.scenario;
     let mut worst = Verdict::Passed;

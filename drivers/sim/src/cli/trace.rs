@@ -11,18 +11,18 @@ use crate::world::Setup;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Look {
-    /// Write the run as a page to look at, of one file
+    /// Write the run as a self-contained HTML page
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
     /// Write the run for ui.perfetto.dev and chrome://tracing
     #[arg(long, value_name = "FILE")]
     perfetto: Option<PathBuf>,
-    /// Keep at most so many facts for them, the latest ones
+    /// Keep at most this many of the latest trace entries for these exports
     #[arg(long, value_name = "N", default_value_t = 200_000)]
     trace_limit: usize,
 }
 
-/// Plays a setup, and writes what is to be looked at.
+/// Runs a setup and writes the exports.
 pub(super) fn run(args: &Look, setup: &Setup, queue: QueueKind) -> anyhow::Result<Outcome> {
     if args.html.is_none() && args.perfetto.is_none() {
         return Ok(play(setup, queue));

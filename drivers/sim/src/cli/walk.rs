@@ -11,7 +11,7 @@ use crate::time::{Span, Time};
 use crate::travel::{Traveller, describe, show_message, show_node};
 use crate::world::Setup;
 
-/// What comes next is shown as far as this.
+/// The limit on upcoming events shown.
 const NEXT: usize = 8;
 
 /// What `help` says.
@@ -33,7 +33,7 @@ impl UnderSuite for Walk<'_> {
         let mut traveller: Traveller<C> = Traveller::new(self.setup)?;
         match self.at {
             Some(at) => drop(traveller.go(at)),
-            // Without a moment, a look at the end.
+            // If no time is given, show the end.
             None if !self.interactive => drop(traveller.find_violation().cloned()),
             None => {}
         }
@@ -100,7 +100,7 @@ fn step<C: SimSuite>(traveller: &mut Traveller<C>, count: usize) -> String {
     text + &place(traveller)
 }
 
-/// One command's answer; `None`: that was all.
+/// Answers one command. `None` means quit.
 pub(super) fn answer<C: SimSuite>(traveller: &mut Traveller<C>, line: &str) -> Option<String> {
     let mut words = line.split_whitespace();
     let command = words.next().unwrap_or("help");

@@ -11,7 +11,7 @@ use crate::time::{Span, Time};
 /// How much is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Size {
-    /// A second or so: whether it works at all.
+    /// A smoke test of about a second.
     Quick,
     /// A minute or two: up to a million nodes.
     Usual,
@@ -72,7 +72,7 @@ pub struct Disagree {
 ///
 /// # Errors
 ///
-/// When the two queues do not come to the same.
+/// The two queues disagree.
 pub fn bench(size: Size) -> Result<Bench, Disagree> {
     let mut bench = Bench::default();
     let (most, events) = match size {
@@ -135,7 +135,7 @@ fn measure(toy: Toy, simulated: Span) -> Result<ToyRow, Disagree> {
     })
 }
 
-/// What a toy network came to and what memory that took.
+/// A toy network's result and memory use.
 struct Ran {
     outcome: Outcome,
     held: u64,
@@ -183,7 +183,7 @@ fn time_hold<Q: Queue<Held>>(pending: u32, events: u32) -> (u64, Option<Duration
         let time = Time::ZERO.plus(spans[(n % SPANS) as usize]);
         queue.push(Key::new(time, n, 0), [n.into(); 6]);
     }
-    // One round first: so is the queue as it is in the middle of a run.
+    // One warm-up round brings the queue to its steady state.
     turn(&mut queue, pending, &spans);
     let start = cpu_time();
     let hash = turn(&mut queue, events, &spans);
@@ -205,7 +205,7 @@ fn turn<Q: Queue<Held>>(queue: &mut Q, events: u32, spans: &[Span]) -> u64 {
     hash
 }
 
-/// How many spans are drawn beforehand; no multiple of any number of pending events.
+/// The number of pregenerated delays. It is not a multiple of any queue size used.
 const SPANS: u32 = 65_521;
 
 /// How much later an event causes another: mostly a link away, sometimes a timer.

@@ -20,7 +20,7 @@ pub struct RunHash {
     chains: Vec<u64>,
     window: Span,
     windows: BTreeMap<u64, Window>,
-    /// The window of the last event and what is not yet in `windows` of it.
+    /// The current window, and its part that is not yet in `windows`.
     current: (u64, Window),
     /// The window whose events are kept one by one.
     watched: Option<(u64, Vec<Seen>)>,

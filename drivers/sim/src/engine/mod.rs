@@ -67,8 +67,7 @@ impl PartialOrd for Key {
 
 /// Pending events, given out in the order of their keys.
 ///
-/// There is no taking out of the middle: who may change their mind about a timer keeps a generation
-/// in it and ignores the event when it comes.
+/// Events cannot be removed. To cancel a timer, give it a generation and ignore the stale event.
 pub trait Queue<T: Copy>: Clone + Default {
     /// Adds an event. One that is already late is the next to come.
     fn push(&mut self, key: Key, item: T);
@@ -97,8 +96,8 @@ pub trait Queue<T: Copy>: Clone + Default {
         self.pop_before(Time::NEVER)
     }
 
-    /// The event `ahead` places behind the next one, where the queue happens to know: a hint as to
-    /// what memory will be wanted soon, not a promise (what is pushed meanwhile may come first).
+    /// The event `ahead` positions after the next, if the queue knows it. This is only a prefetch hint: events pushed
+    /// meanwhile may come first.
     fn glance(&self, ahead: usize) -> Option<&T> {
         let _ = ahead;
         None
@@ -107,7 +106,7 @@ pub trait Queue<T: Copy>: Clone + Default {
 
 /// Handles the events of a run.
 pub trait World<T: Copy> {
-    /// Lets one event happen; what follows from it goes into `queue`.
+    /// Handles one event and pushes its consequences into `queue`.
     fn handle<Q: Queue<T>>(&mut self, key: Key, item: T, queue: &mut Q);
 }
 

@@ -42,7 +42,7 @@ pub struct Payloads {
 /// How much is in use.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Use {
-    /// Buffers somebody has a reference to.
+    /// Buffers with at least one reference.
     pub buffers: u64,
     /// The bytes in them.
     pub bytes: u64,
@@ -181,7 +181,7 @@ impl Payloads {
         size_of::<Self>() + self.arenas.iter().map(held).sum::<usize>()
     }
 
-    /// A buffer of `len` bytes of whatever was there, with one reference.
+    /// Allocates a buffer of `len` bytes with stale contents and one reference.
     fn claim(&mut self, len: usize) -> Handle {
         assert!(len <= LONGEST, "no payload is as long as {len} bytes");
         let class = class_of(len);
@@ -207,14 +207,14 @@ impl Payloads {
         Handle((at as u32) << CLASS_BITS | class as u32)
     }
 
-    /// Makes one reference to shared bytes the only one to a copy.
+    /// Replaces a shared reference with a private copy.
     fn copy(&mut self, shared: Handle) -> Handle {
         let len = self.get(shared).len();
         let own = self.claim(len);
         self.free(shared);
         let from = shared.at() * size(shared.class());
         let to = own.at() * size(own.class());
-        // Bytes that were cut short before lie in a larger buffer than their copy needs.
+        // Truncated bytes may be in a larger buffer than their copy needs.
         match self.arenas.get_disjoint_mut([shared.class(), own.class()]) {
             Ok([arena, smaller]) => {
                 smaller.bytes[to..to + len].copy_from_slice(&arena.bytes[from..from + len]);
@@ -232,8 +232,8 @@ impl Arena {
         self.marks[handle.at()]
     }
 
-    /// The mark of a buffer in use: a handle used after its reference was given back is a mistake in
-    /// the simulator, and would make the run depend on what came by since.
+    /// Marks a buffer as in use. Using a freed handle is a simulator bug, and would make the run depend on the
+    /// buffer's later contents.
     fn live(&mut self, handle: Handle) -> &mut Mark {
         let mark = &mut self.marks[handle.at()];
         assert!(mark.refs > 0, "a payload that was freed");

@@ -9,7 +9,7 @@ use crate::time::Time;
 /// What a test does to both queues.
 #[derive(Clone, Debug)]
 enum Step {
-    /// Push so much later than the last event that was popped (or earlier).
+    /// Push at this offset from the last popped event. It may be negative.
     Push { later: i64, source: u32 },
     /// Pop up to this many events.
     Pop(usize),

@@ -17,15 +17,15 @@ const RECENT: usize = 24;
 const MESSAGE: usize = 200;
 /// The least time a packet takes.
 const LEAST: Span = Span::from_millis(2);
-/// How much longer it takes at most for no reason.
+/// The maximum jitter.
 const JITTER: Span = Span::from_millis(10);
 /// How far apart two nodes are at most in each of two directions.
 const SIDE: Span = Span::from_millis(150);
 /// One in a hundred.
 const LOSS: Chance = Chance(42_949_673);
-/// A source that is no node.
+/// A source that is not a node.
 const OUTSIDE: u32 = u32::MAX;
-/// How many events ahead the nodes that are next are looked at.
+/// How many events ahead to prefetch nodes.
 const AHEAD: usize = 8;
 
 /// The parameters of a toy network.
@@ -56,7 +56,7 @@ pub struct Outcome {
     pub under_way: u64,
 }
 
-/// A network at work.
+/// A running network.
 #[derive(Clone, Debug)]
 pub struct Running<Q> {
     queue: Q,
@@ -72,7 +72,7 @@ pub struct Event {
     kind: Kind,
     message: u32,
     payload: Option<Handle>,
-    /// What a real event says besides.
+    /// Padding for a real event's other fields.
     _more: [u8; 24],
 }
 
@@ -228,8 +228,7 @@ impl World<Event> for Network {
 }
 
 impl Network {
-    /// Reads something of the nodes whose turn comes soon: the memory is then on its way for all of
-    /// them together, not for one after the other.
+    /// Prefetches the nodes that are due soon, so that their cache misses overlap.
     fn look_ahead<Q: Queue<Event>>(&mut self, queue: &Q) {
         if self.events.is_multiple_of(AHEAD) {
             let mut seen = 0;

@@ -87,7 +87,7 @@ const fn place(tick: u64, present: u64) -> (usize, usize) {
     (digit as usize, slot as usize)
 }
 
-/// An event's order among those of its tick, with its place in the pool in the low bits.
+/// An event's order among those of its tick, with its index in the pool in the low bits.
 const fn rank_in_tick(key: Key, at: u32) -> u128 {
     let since_tick = key.time.0 & ((1 << TICK_BITS) - 1);
     (since_tick as u128) << 96
@@ -97,8 +97,8 @@ const fn rank_in_tick(key: Key, at: u32) -> u128 {
 }
 
 impl<T: Copy> Wheel<T> {
-    /// Puts an event into the slot of its tick, which is later than the present one or, while a slot
-    /// is being dealt out, equal to it.
+    /// Puts an event into the slot of its tick, which is later than the present one or, while a slot is cascading,
+    /// equal to it.
     fn store(&mut self, key: Key, item: T) {
         let (level, at) = place(tick_of(key.time), self.tick);
         self.occupied[level] |= 1 << at;
@@ -136,7 +136,7 @@ impl<T: Copy> Wheel<T> {
         std::mem::replace(&mut self.slots[level][at], EMPTY)
     }
 
-    /// Gives back the first chunk of a chain; the rest of it.
+    /// Frees the first chunk of a chain and returns the rest.
     fn release(&mut self, slot: Slot) -> Slot {
         let chunk = slot.first as usize;
         let rest = Slot {
@@ -172,7 +172,7 @@ impl<T: Copy> Wheel<T> {
         false
     }
 
-    /// Deals the events of a slot out to the levels below.
+    /// Cascades a slot's events to the lower levels.
     fn deal(&mut self, mut slot: Slot) {
         while slot.first != NONE {
             let from = slot.first as usize * CHUNK;

@@ -50,7 +50,7 @@ pub enum TraceError {
     /// The file could not be read or unpacked.
     #[error(transparent)]
     Read(#[from] std::io::Error),
-    /// A line says nothing that is known.
+    /// A line has an unknown format.
     #[error("line {0} is no event")]
     Line(usize),
 }
@@ -108,7 +108,7 @@ fn compare(trace: &Trace) -> Vec<Row> {
     vec![
         row("messages", 255.0, epidemic.messages as f64, 0.0),
         row("epidemic: delivered", 0.9373, share(epidemic), 0.0),
-        // A meeting there carries one message after the other: that is up to three parts in a hundred.
+        // In that simulator a contact transfers messages one at a time, which changes results by up to three percent.
         row(
             "epidemic: mean latency, s",
             5_732.0,
@@ -122,7 +122,7 @@ fn compare(trace: &Trace) -> Vec<Row> {
             0.0,
         ),
         row("direct: mean latency, s", 7_831.0, direct.latency, 2.0),
-        // Who gives copies to whom first at one moment is not said anywhere.
+        // The order of simultaneous transfers is unspecified.
         row(
             "spray and wait, 6 copies: delivered",
             0.4471,
@@ -143,15 +143,15 @@ impl Trace {
     ///
     /// # Errors
     ///
-    /// When the file cannot be read, or says what is not known.
+    /// The file is unreadable or invalid.
     pub fn read(path: &Path) -> Result<Self, TraceError> {
         let mut text = String::new();
         GzDecoder::new(std::fs::File::open(path)?).read_to_string(&mut text)?;
         Self::parse(&text)
     }
 
-    /// Takes a trace apart: lines of a time in seconds, `CONN` with two people (below 65,536) and `up` or `down`, or
-    /// `C` with the name of a message, its sender, its receiver and its size.
+    /// Parses a trace: lines of a time in seconds, `CONN` with two people (below 65,536) and `up` or `down`, or `C`
+    /// with the name of a message, its sender, its receiver and its size.
     ///
     /// # Errors
     ///
@@ -224,7 +224,7 @@ fn parse_line(line: &str) -> Option<(Time, Event)> {
 /// People with messages for each other.
 struct School {
     routing: Routing,
-    /// Whom each is with.
+    /// Each person's current contacts.
     met: Vec<BTreeSet<u32>>,
     /// How many copies each has of each message, and after how many hops.
     held: Vec<Vec<(u16, u16)>>,
@@ -277,7 +277,7 @@ impl World<Event> for School {
 }
 
 impl School {
-    /// Somebody has a message now, and whoever is with them may get it.
+    /// A person has received a message, and may pass it to their current contacts.
     fn keep<Q: Queue<Event>>(
         &mut self,
         now: Time,
@@ -292,7 +292,7 @@ impl School {
         }
     }
 
-    /// Hands a message over, if it goes that way and the other has not had it.
+    /// Transfers a message if the strategy allows it and the other person has not had it.
     fn offer<Q: Queue<Event>>(
         &mut self,
         now: Time,

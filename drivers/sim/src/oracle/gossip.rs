@@ -8,8 +8,7 @@ use crate::draw::{Purpose, draw};
 use crate::engine::{Key, Queue, Wheel, World, run};
 use crate::time::{Span, Time};
 
-/// Per fanout: the share of 10,000 nodes reached, and how far that may be off by its last digit and
-/// the runs it is the mean of.
+/// Per fanout: the share of 10,000 nodes reached, with a tolerance for rounding and sampling error.
 const COVERAGE: [(u32, f64, f64); 7] = [
     (2, 0.797, 0.006),
     (3, 0.9406, 0.002),

@@ -69,7 +69,7 @@ struct Lookup {
     hops: u32,
 }
 
-/// Nodes by rank of their ids. What is in a bucket is drawn when it is looked at: always the same.
+/// Nodes by rank of their ids. Buckets are generated on demand, deterministically.
 struct Network {
     ids: Vec<u64>,
     bucket: u32,
@@ -93,7 +93,7 @@ impl World<Lookup> for Network {
 }
 
 impl Network {
-    /// Whom of those in its bucket for the target a node knows that is closest to it.
+    /// The entry nearest to the target in the node's bucket for it.
     fn closest(&self, at: u32, target: u32) -> u32 {
         let target = self.ids[target as usize];
         // The bucket is all ids that begin as the target's, one bit further than the node's own.
@@ -109,7 +109,7 @@ impl Network {
     }
 }
 
-/// This many different places of a bucket, always the same for one node and one bucket.
+/// This many different entries of a bucket, always the same for one node and one bucket.
 struct Drawn {
     node: u32,
     bucket: u32,

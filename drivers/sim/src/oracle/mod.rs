@@ -43,7 +43,7 @@ impl Row {
         measured: f64,
         band: f64,
     ) -> Self {
-        // What is printed with four digits is not known better than that.
+        // A value printed with four digits is only that precise.
         let ok = (published - measured).abs() <= band + 0.000_05;
         Self {
             oracle,
@@ -56,7 +56,7 @@ impl Row {
         }
     }
 
-    /// A result that was not measured, which is in order if it was only left out.
+    /// A result that was not measured. It passes if it was merely skipped.
     fn without(oracle: &'static str, case: &str, note: String, ok: bool) -> Self {
         Self {
             oracle,

@@ -11,7 +11,7 @@ use crate::draw::Stream;
 use crate::engine::{Key, Queue, Wheel, World, run};
 use crate::time::{Span, Time};
 
-/// How long a link takes: all the same, so that a message comes by the shortest way first.
+/// The delay of every link. It is uniform, so a message arrives by the shortest path first.
 const LINK: Span = Span::from_millis(1);
 
 /// Per degree: the percentage removed, and the share of survivors reached with 10,000 nodes, mean of
@@ -46,7 +46,7 @@ const PUBLISHED_HOPS: f64 = 8.2;
 /// How many runs the published means are of.
 const PUBLISHED_RUNS: f64 = 20.0;
 
-/// What one flood came to.
+/// The result of one flood.
 #[derive(Clone, Copy, Debug)]
 struct Outcome {
     share: f64,
@@ -66,7 +66,7 @@ pub(super) fn rows(effort: Effort) -> Vec<Row> {
             let mut stream = Stream::new(number, &format!("percolation {degree}"));
             let graph = regular_graph(nodes, degree, &mut stream);
             for ((percent, _), outcomes) in cases.iter().zip(&mut outcomes) {
-                // Where no giant component is, a flood is short and the next quite another.
+                // Without a giant component, floods are short and vary widely.
                 let giant = giant_share(degree, f64::from(*percent) / 100.0);
                 for _ in 0..if giant > 0.0 { 1 } else { 25 } {
                     outcomes.push(flood(&graph, degree, *percent, &mut stream));
@@ -99,14 +99,14 @@ fn compare(nodes: u32, degree: usize, percent: u32, share: f64, outcomes: &[Outc
         let branch = children * (1.0 - kept) / (1.0 - children).powi(3);
         let first = degree as f64 * kept;
         let variance = first * branch + first * (1.0 - kept) / (1.0 - children).powi(2);
-        // The theory is of endless graphs: in these a long flood meets itself.
+        // The theory assumes infinite graphs. In finite ones a long flood meets itself.
         let share = around / survivors;
         (share, variance.sqrt() / survivors, 20.0 / survivors * share)
     };
     let band = |others: f64| 3.0 * deviation * (1.0 / runs + others).sqrt() + least;
     let (to_known, to_theory) = (band(1.0 / PUBLISHED_RUNS), band(0.0));
     let mut rows = Vec::new();
-    // Known with so many nodes; only a giant component has the same share of fewer.
+    // The known result is for this size. Only a giant component keeps its share in a smaller graph.
     if giant > 0.0 || nodes == 10_000 {
         rows.push(Row::new(
             "percolation",
@@ -131,7 +131,7 @@ fn compare(nodes: u32, degree: usize, percent: u32, share: f64, outcomes: &[Outc
         };
         let component = mean(shares());
         let variance = mean(shares().map(|share| (share - component).powi(2)));
-        // The theory is of endless graphs: what is missing of it falls with their size.
+        // The theory assumes infinite graphs. The error shrinks as the graph grows.
         let band = 3.0 * (variance / runs).sqrt() + 5.0 / f64::from(nodes);
         let case = case("giant component");
         rows.push(Row::new("percolation theory", case, giant, component, band));
@@ -151,7 +151,8 @@ fn compare(nodes: u32, degree: usize, percent: u32, share: f64, outcomes: &[Outc
 
 /// The share of the survivors that are in the giant component.
 fn giant_share(degree: usize, removed: f64) -> f64 {
-    // The chance that a link leads to nobody who goes on for ever; from below, the least solution.
+    // The probability that a link does not lead to the giant component. Iterating from below gives the least
+    // solution.
     let mut dead_end = 0.0f64;
     for _ in 0..100_000 {
         dead_end = removed + (1.0 - removed) * dead_end.powi(degree as i32 - 1);

@@ -7,7 +7,7 @@ use super::play::{File, Played, Seeds, file};
 use crate::scenario::ScenarioError;
 use crate::scenario::model::Op;
 
-/// A day in which three of ten are away at any time.
+/// A day in which three nodes in ten are offline at any time.
 pub(super) fn day(seeds: &Seeds) -> Result<Vec<Row>, ScenarioError> {
     let played = Played::new(&file!("away"), None, seeds, None)?;
     let asked = "asked for here";
@@ -37,7 +37,7 @@ pub(super) fn day(seeds: &Seeds) -> Result<Vec<Row>, ScenarioError> {
     ])
 }
 
-/// Thirty days: whether others keep more and more.
+/// Whether custody storage keeps growing over thirty days.
 pub(super) fn month(seeds: &Seeds) -> Result<Vec<Row>, ScenarioError> {
     let played = Played::new(&file!("month"), None, seeds, None)?;
     let mut row = played.asserted(

@@ -75,7 +75,7 @@ impl Table<'_> {
     }
 }
 
-/// What comes of one seed: a fresh tree, one that has settled, and both after each crash.
+/// The results of one seed: a fresh tree, one that has settled, and both after each crash.
 struct Played {
     fresh: Round,
     settled: Round,
@@ -91,7 +91,7 @@ struct Crash {
     healed: f64,
 }
 
-/// HyParView's figures are of this many nodes: larger networks only speak.
+/// HyParView's figures are for this many nodes. Larger networks broadcast without crashes.
 const CRASHED: u32 = 10_000;
 
 const CRASHES: [Crash; 5] = [

@@ -7,12 +7,12 @@ use crate::scenario::ScenarioError;
 use crate::scenario::model::Op;
 
 const LOAD: &str = include_str!("../../scenarios/load.toml");
-/// Times the scenario's load; the last one is three times the one before it, where goodput is highest.
+/// Multiples of the scenario's load; the last one is three times the one before it, where goodput is highest.
 const LOADS: [f64; 5] = [1.0, 4.0, 8.0, 16.0, 48.0];
-/// What must be left.
+/// The share of goodput that must remain.
 const LEFT: f64 = 0.8;
 
-/// One row: goodput at three times the load that gave most, by the most.
+/// One row: goodput at three times the best load, as a share of the peak.
 pub(super) fn rows(seeds: &Seeds) -> Result<Vec<Row>, ScenarioError> {
     let mut goodput: Vec<Vec<f64>> = Vec::new();
     for times in LOADS {

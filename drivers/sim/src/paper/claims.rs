@@ -16,23 +16,23 @@ pub enum Claim {
     LookUp,
     /// What arrives in the minute after many nodes are gone at once.
     Crash,
-    /// What it costs to be there while all others come and go.
+    /// The maintenance cost under churn.
     Churn,
     /// What changes when the network grows.
     Size,
-    /// What is said to everybody.
+    /// Broadcasts.
     Broadcast,
-    /// The same among ten times as many, in full among twenty times, with the first seed only.
+    /// Broadcasts among ten times as many nodes (twenty times at full size), with the first seed only.
     Crowd,
-    /// What is left when everybody writes too much.
+    /// Goodput under overload.
     Load,
-    /// What is left when most others do not play by the rules.
+    /// Delivery when most nodes are adversaries.
     Attack,
     /// Delays between real cities.
     Cities,
-    /// What arrives where many are away.
+    /// Delivery when many nodes are offline.
     Away,
-    /// What is kept for them after thirty days.
+    /// Custody storage after thirty days.
     Month,
 }
 
@@ -83,7 +83,7 @@ pub enum Extent {
 /// The rows of a claim; `data` is where real inputs are.
 ///
 /// # Errors
-/// A scenario of the table cannot be.
+/// One of the scenarios is invalid.
 pub fn rows(
     claim: Claim,
     extent: Extent,
@@ -115,13 +115,12 @@ pub fn rows(
     }
 }
 
-/// Nodes that hear broadcasts: as many as iroh-gossip's figures are of, as many as HyParView's, and as
-/// many as iroh-gossip's of a large network.
+/// The network sizes for broadcasts: iroh-gossip's, HyParView's, and iroh-gossip's large one.
 const BROADCAST: u32 = 1_000;
 const CROWD: u32 = 10_000;
 const FULL_CROWD: u32 = 20_000;
 
-/// How many each part of the handles gets in a full table of this many. Spec OVL-9.
+/// The entries per bucket in a full table of this size. Spec OVL-9.
 fn part(nodes: u32, table: u32) -> u32 {
     let known = |each: u32| (1..32).map(|bit| (nodes >> bit).min(each)).sum::<u32>();
     (1..=table)
@@ -229,7 +228,7 @@ fn attack(seeds: &Seeds) -> Result<Vec<Row>, ScenarioError> {
     Ok(rows)
 }
 
-/// What still arrives, and how soon, where a tenth of all swallow and links lose 1 %.
+/// Delivery rate and latency when a tenth of the nodes are black holes and links lose 1 %.
 fn holes(seeds: &Seeds, data: Option<&Path>) -> Result<Vec<Row>, ScenarioError> {
     let played = Played::new(&file!("cities-holes"), None, seeds, data)?;
     let figures = [

@@ -11,20 +11,20 @@ use crate::world::{Item, Said, World};
 /// From one broadcast to the next: all have heard it by then.
 const PAUSE: Span = Span::from_secs(2);
 
-/// What some broadcasts in a row came to.
+/// The results of a series of broadcasts.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Round {
     /// The share of those that were up and heard it.
     pub(super) reached: f64,
-    /// Copies sent for each that was news, less one.
+    /// Copies sent per first reception, minus one.
     pub(super) redundancy: f64,
-    /// Nodes on the longest way of all.
+    /// Nodes on the longest path.
     pub(super) last_hop: f64,
     /// Milliseconds until the last node heard it, the longest of all.
     pub(super) took_ms: f64,
 }
 
-/// A network in which now and then somebody speaks up.
+/// A network with occasional broadcasts.
 #[derive(Clone)]
 pub(super) struct Hall {
     world: World<Fast, Wheel<Item>>,
@@ -69,7 +69,7 @@ impl Hall {
         }
     }
 
-    /// This many of all nodes are gone at once, without a word.
+    /// Crashes this share of the nodes at once.
     pub(super) fn crash(&mut self, count: u32) {
         for _ in 0..count {
             let node = self.anybody();
@@ -77,7 +77,7 @@ impl Hall {
         }
     }
 
-    /// This many nodes say something, one after the other.
+    /// This many nodes broadcast in turn.
     pub(super) fn broadcasts(&mut self, count: usize) -> Round {
         let first = self.world.said().len();
         let before = self.world.checks().tally.spent.broadcasts;

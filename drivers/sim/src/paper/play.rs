@@ -14,7 +14,7 @@ use crate::scenario::model::Op;
 /// The seeds of each row, both ends included.
 pub type Seeds = RangeInclusive<u64>;
 
-/// How often the seeds are drawn again for an interval.
+/// The number of bootstrap resamples.
 const RESAMPLES: usize = 2_000;
 
 /// A scenario that is part of the project.
@@ -123,7 +123,7 @@ pub(super) fn play(loaded: &Loaded, seeds: &Seeds) -> Result<Vec<Outcome>, Scena
     })
 }
 
-/// What comes of each seed, in their order; as many at a time as there are cores.
+/// The result of each seed, in order. Runs one seed per core.
 pub(super) fn each<T: Send>(
     seeds: &Seeds,
     of: impl Fn(u64) -> Result<T, ScenarioError> + Sync,
@@ -131,8 +131,8 @@ pub(super) fn each<T: Send>(
     crate::parallel::each_seed(seeds, 0, of, |_| Ok(()))
 }
 
-/// The median of some values and its percentile bootstrap interval: the same for the same values on
-/// every machine. `None` of nothing.
+/// The median of some values and its percentile bootstrap interval: the same for the same values on every machine.
+/// `None` if there are no values.
 pub(super) fn estimate(values: &[f64]) -> Option<Estimate> {
     let median = |values: &mut Vec<f64>| {
         values.sort_by(f64::total_cmp);

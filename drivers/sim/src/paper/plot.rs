@@ -32,7 +32,7 @@ const BESIDE: f64 = 4.0;
 /// Colours that differ in brightness too.
 const COLOURS: [&str; 2] = ["#1f4e9c", "#c4611a"];
 
-/// From values to places in one plot.
+/// Maps values to coordinates in one plot.
 struct Axes {
     left: f64,
     wide: f64,
@@ -102,7 +102,7 @@ pub(super) fn figure(title: &str, groups: &[&str], panels: &[Panel]) -> String {
     out
 }
 
-/// All values, for who cannot see them.
+/// All values as text, for screen readers.
 fn words(groups: &[&str], panels: &[Panel]) -> String {
     let mut out = String::new();
     for panel in panels {

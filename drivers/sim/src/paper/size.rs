@@ -5,7 +5,7 @@ use super::plot::{Panel, Point, figure};
 use super::{Estimate, Extent, Row};
 use crate::scenario::ScenarioError;
 
-/// Delays by that of the straight path among 3,000 nodes, by those among 30.
+/// The delay relative to the direct path among 3,000 nodes, divided by that among 30.
 const ASKED: f64 = 0.8;
 /// Nodes of a run of many minutes: it is played with the first seed only.
 const LARGE: u32 = 30_000;
@@ -14,7 +14,7 @@ const LARGE: u32 = 30_000;
 struct Measure {
     what: &'static str,
     metric: &'static str,
-    /// What stands above its plot.
+    /// The title of its plot.
     title: &'static str,
     /// As it is drawn.
     shown: fn(f64) -> f64,
@@ -60,7 +60,7 @@ impl Growth {
     /// Plays networks of 30, 300 and 3,000 nodes, and in full of 30,000 too.
     ///
     /// # Errors
-    /// A scenario cannot be.
+    /// A scenario is invalid.
     pub fn measure(extent: Extent, seeds: &Seeds) -> Result<Self, ScenarioError> {
         let sizes: &[u32] = match extent {
             Extent::Usual => &[30, 300, 3_000],

@@ -8,7 +8,7 @@ use super::stats::{Interval, bootstrap, mean};
 use crate::check::Metric;
 use crate::run::{Outcome, Verdict};
 
-/// The differences of a metric of the runs of the same seeds: now less before.
+/// A metric's difference for each seed: new minus old.
 fn differences(now: &Seeds, before: &Seeds, metric: &str) -> Vec<f64> {
     let pairs = now.iter().filter_map(|(seed, outcome)| {
         let then = before.get(seed)?.metrics.get(metric)?;
@@ -55,7 +55,7 @@ pub(super) fn paired(scenario: &str, now: &Seeds, before: &Seeds) -> Vec<Paired>
     all
 }
 
-/// Seeds that passed before and do not now, and the other way.
+/// Seeds that passed before and do not now, and the reverse.
 pub(super) fn turned(now: &Seeds, before: &Seeds) -> (Vec<u64>, Vec<u64>) {
     let (mut worse, mut better) = (Vec::new(), Vec::new());
     for (seed, outcome) in now {

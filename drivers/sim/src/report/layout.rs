@@ -12,7 +12,7 @@ const RIM: f64 = 300.0;
 /// This many nodes fit on a ring before another one is drawn around it.
 const RING: usize = 160;
 
-/// A place on the map for each node.
+/// A position on the map for each node.
 #[must_use]
 pub fn places(film: &Film) -> Vec<(u32, u32)> {
     let given: Option<Vec<(f64, f64)>> = film
@@ -62,7 +62,7 @@ fn rings(film: &Film) -> Vec<(f64, f64)> {
     at
 }
 
-/// Who belongs inside: relays, where there is somebody who is not one.
+/// Relays go inside, unless all nodes are relays.
 fn core(film: &Film) -> Vec<bool> {
     let nodes = film.nodes.len();
     if let Shape::Core { relays, .. } = film.scenario.topology.shape {
@@ -78,7 +78,7 @@ fn core(film: &Film) -> Vec<bool> {
     relays
 }
 
-/// Seats nodes evenly on rings from this radius on; says the last radius.
+/// Spreads nodes evenly on rings from this radius outwards. Returns the last radius.
 fn seat(nodes: &[usize], from: f64, at: &mut [(f64, f64)]) -> f64 {
     let rings = nodes.len().div_ceil(RING).max(1);
     for (place, node) in nodes.iter().enumerate() {

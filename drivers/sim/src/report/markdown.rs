@@ -10,7 +10,7 @@ use crate::check::Metric;
 use crate::repro::{VERDICTS, verdict_word as word};
 use crate::run::Verdict;
 
-/// This many failed seeds of a scenario are told of.
+/// The number of failed seeds listed per scenario.
 const MOST_FAILED: usize = 10;
 
 /// The report in GitHub's Markdown.

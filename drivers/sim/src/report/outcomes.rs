@@ -50,12 +50,12 @@ pub enum Why {
     Nothing,
 }
 
-/// Reads a file of outcomes, one a line, or a directory with such files (`*.jsonl`) or with one outcome
-/// a file (`*.json`).
+/// Reads a file of outcomes, one per line, or a directory with such files (`*.jsonl`) or with one outcome per file
+/// (`*.json`).
 ///
 /// # Errors
-/// The first line that cannot be used; with `skip` those come back beside the rest, and only a file
-/// that cannot be read or nothing at all is an error.
+/// The first invalid line. With `skip`, invalid lines are returned with the result, and only an unreadable or empty
+/// input is an error.
 pub fn read(path: &Path, skip: bool) -> Result<(Runs, Vec<Unread>), Unread> {
     let mut runs = Runs {
         name: path.display().to_string(),

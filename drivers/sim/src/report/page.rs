@@ -97,7 +97,7 @@ struct Before {
     still: Vec<(u32, u64)>,
 }
 
-/// What is known of messages of which there is a fact.
+/// The messages that appear in the trace.
 #[derive(Default, Serialize)]
 struct Messages {
     number: Vec<u32>,

@@ -12,7 +12,7 @@ use super::words;
 use crate::time::Time;
 use crate::trace::{Fact, Seen};
 
-/// The thread of what is not about a neighbour.
+/// The thread for events that concern no neighbour.
 const OWN: u32 = 0;
 
 #[derive(Default, Serialize)]
@@ -28,7 +28,7 @@ struct Event {
     dur: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<u64>,
-    /// How far an instant is seen.
+    /// The scope of an instant event.
     #[serde(skip_serializing_if = "Option::is_none")]
     s: Option<&'static str>,
     /// A flow ends in the slice that encloses it.
@@ -74,7 +74,7 @@ struct Out {
     flows: u64,
 }
 
-/// Whom an event is about, in which of its threads: processes count from 1.
+/// An event's process and thread. Processes count from 1.
 const fn process(node: u32) -> u32 {
     node + 1
 }
@@ -108,7 +108,7 @@ impl Out {
             let slice = self.put("X", at, node, tid, name.to_owned());
             slice.cat = "packet";
             slice.dur = Some(1);
-            // Once is enough, and half the file.
+            // Writing it only once halves the file.
             if ph == "f" {
                 slice.args = args.clone();
             }
@@ -241,7 +241,7 @@ fn facts(film: &Film, out: &mut Out) {
     }
 }
 
-/// External events and what is wrong are seen everywhere.
+/// External events and failures have global scope.
 fn deeds(film: &Film, out: &mut Out) {
     let mut global = |at: Time, cat: &'static str, name: String| {
         let event = out.put("i", at, 0, OWN, name);

@@ -8,7 +8,7 @@ const WIDTH: f64 = 320.0;
 const HEIGHT: f64 = 34.0;
 const EDGE: f64 = 8.0;
 
-/// From values to places.
+/// Maps values to coordinates.
 struct Scale {
     low: f64,
     high: f64,
@@ -19,7 +19,7 @@ impl Scale {
         let (low, high) = values.fold((f64::INFINITY, f64::NEG_INFINITY), |(low, high), value| {
             (low.min(value), high.max(value))
         });
-        // One value alone stands in the middle.
+        // A single value is centred.
         let pad = if high > low {
             0.0
         } else {
@@ -80,7 +80,7 @@ pub(super) fn strip(
         r#"<rect class="box" x="{left:.1}" y="7" width="{wide:.1}" height="12"/>"#
     );
     for (place, value) in values.iter().enumerate() {
-        // Neighbours in the order of seeds stand apart, always alike.
+        // Deterministic jitter separates adjacent seeds.
         let y = 9.0 + (place * 7 % 9) as f64;
         let x = scale.x(*value);
         let _never = write!(
@@ -96,7 +96,7 @@ pub(super) fn strip(
     svg(label, &out)
 }
 
-/// A difference with its interval, and where none would be.
+/// A difference with its interval, and the zero line.
 pub(super) fn difference(interval: &Interval, label: &str) -> String {
     let far = interval.low.abs().max(interval.high.abs());
     let far = if far > 0.0 { far } else { 1.0 };

@@ -15,7 +15,7 @@ use crate::scenario::names::Measure;
 
 const TEMPLATE: &str = include_str!("page/report.html");
 const STYLE: &str = include_str!("page/report.css");
-/// This many failed seeds are told of in words.
+/// The number of failed seeds described in words.
 const MOST_FAILED: usize = 50;
 
 /// The runs of one scenario with one suite, by seed.
@@ -126,7 +126,7 @@ pub(super) fn shown(metric: Metric, value: f64) -> String {
     }
 }
 
-/// A number with its thousands apart.
+/// A number with thousands separators.
 pub(super) fn grouped(value: f64) -> String {
     let digits = format!("{value:.0}");
     let mut out = String::new();

@@ -2,7 +2,7 @@
 
 use crate::draw::Stream;
 
-/// How often a sample is drawn again.
+/// The number of bootstrap resamples.
 const RESAMPLES: usize = 2_000;
 
 /// A mean and the range it lies in with 95 % confidence.

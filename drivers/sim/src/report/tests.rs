@@ -1,4 +1,4 @@
-//! Pages need nothing but themselves, hold what they should, and escape what they hold.
+//! Pages are self-contained, complete and properly escaped.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

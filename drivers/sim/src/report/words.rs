@@ -16,7 +16,7 @@ pub(super) const FRAMES: [&str; 13] = [
 /// What became of messages, by the number [`fate`] gives.
 pub(super) const FATES: [&str; 4] = ["proven", "unproven", "lost", "under way"];
 
-/// The place in [`FRAMES`] of what was seen.
+/// The index in [`FRAMES`] of what was seen.
 pub(super) const fn frame(seen: &Seen) -> u8 {
     match (seen.frame, seen.kind) {
         (2, kind @ 1..=5) => kind - 1,
@@ -31,7 +31,7 @@ pub(super) const fn frame(seen: &Seen) -> u8 {
     }
 }
 
-/// The place in [`MessageState::ALL`] of a state.
+/// The index in [`MessageState::ALL`] of a state.
 pub(super) fn state(state: MessageState) -> u8 {
     MessageState::ALL
         .iter()
@@ -39,7 +39,7 @@ pub(super) fn state(state: MessageState) -> u8 {
         .count() as u8
 }
 
-/// The place in [`FATES`] of a fate.
+/// The index in [`FATES`] of a fate.
 pub(super) const fn fate(fate: Fate) -> u8 {
     match fate {
         Fate::Proven => 0,
@@ -61,8 +61,7 @@ pub(super) fn reason(reason: DropReason) -> String {
     words
 }
 
-/// An external event: its kind, whom it is about, and a sentence. Sending is none to show: messages
-/// have their own list.
+/// An external event's kind, nodes and description. Sends are omitted, since messages have their own list.
 pub(super) fn deed(deed: &Deed) -> Option<(&'static str, Option<u32>, String)> {
     Some(match deed {
         Deed::Send { .. } => return None,

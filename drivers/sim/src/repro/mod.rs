@@ -24,10 +24,10 @@
 //! --- end
 //! ```
 //!
-//! The scenario says what the network is like. What it generates (links, profiles, external events)
-//! stands in the other sections and is not drawn again: no file is needed but the one a latency names.
-//! Nodes that are not listed never start; those that are keep the numbers they had, and with the
-//! numbers everything that is drawn for them. `node`, `time`, `message` and `table` may be absent.
+//! The scenario says what the network is like. What it generates (links, profiles, external events) is in the other
+//! sections and is not drawn again: only a latency file is needed besides. Nodes that are not listed never start;
+//! those that are keep the numbers they had, and with the numbers everything that is drawn for them. `node`, `time`,
+//! `message` and `table` may be absent.
 
 mod read;
 
@@ -146,7 +146,7 @@ impl Expect {
 /// When something went wrong, to the nanosecond.
 #[must_use]
 pub fn moment(wrong: &Wrong) -> Option<Time> {
-    // Whole nanoseconds survive the way through seconds for the first hundred days.
+    // Nanoseconds survive conversion to seconds and back for the first hundred days.
     wrong.at_s.map(|at| Time(libm::round(at * 1e9) as u64))
 }
 
@@ -348,7 +348,7 @@ pub fn normal(setup: &Setup) -> Setup {
         phases,
     });
     if matches!(normal.scenario.topology.shape, Shape::Contacts { .. }) {
-        // The file is not needed: who meets whom stands among the external events.
+        // The file is not needed, since its contacts are among the external events.
         let mut scenario = (*normal.scenario).clone();
         scenario.topology.shape = Shape::None;
         normal.scenario = Arc::new(scenario);

@@ -11,7 +11,7 @@ use crate::scenario::parse::parse_text;
 use crate::scenario::{Deed, Schedule, read_externals, units};
 use crate::time::{Span, Time};
 
-/// The words of the head.
+/// The header's keys.
 const KEYS: [&str; 9] = [
     "seed", "verdict", "what", "node", "time", "message", "hash", "table", "detail",
 ];
@@ -63,8 +63,8 @@ fn highest(deed: &Deed) -> Option<u32> {
     crate::shrink::nodes_of(deed).into_iter().max()
 }
 
-/// The sections, each but the head behind as many empty lines as there are lines above it in the
-/// file: so whatever reads one counts the file's lines.
+/// Splits the file into sections. Each is padded with leading empty lines, so that errors have the file's line
+/// numbers.
 struct Parts<'a> {
     head: &'a str,
     scenario: String,
@@ -108,7 +108,7 @@ impl<'a> Parts<'a> {
     }
 }
 
-/// What stands before the sections.
+/// The header.
 struct Head {
     seed: u64,
     expect: Expect,

@@ -173,7 +173,7 @@ fn what_is_wrong_is_said_with_its_line_and_a_remedy() {
     }
 }
 
-/// The order of links and what is absent survive the way through a file: it is the same run.
+/// The order of links and what is absent survive a round trip through a file: it is the same run.
 #[test]
 fn a_run_out_of_a_file_is_the_run_it_came_from() {
     let text = "[scenario]\nname = \"a/b\"\nduration = \"40s\"\n[topology]\nnodes = 12\n\

@@ -187,7 +187,7 @@ impl Builder {
     /// Validates and returns the scenario.
     ///
     /// # Errors
-    /// What a file of it would give; the line is the one of [`Scenario::to_toml`].
+    /// The same errors as for a file. Line numbers refer to [`Scenario::to_toml`].
     pub fn build(mut self) -> Result<Scenario, ScenarioError> {
         if !self.shaped {
             self.scenario.topology.shape = defaults::shape(self.scenario.topology.nodes);

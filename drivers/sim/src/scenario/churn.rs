@@ -10,9 +10,9 @@ use super::model::{Churn, Pick};
 use crate::draw::{Chance, Stream};
 use crate::time::{Span, Time};
 
-/// No node is up, or down, for less than this: a distribution of zeros ends, too.
+/// The minimum uptime and downtime, so that a distribution of zeros terminates.
 const LEAST: Span = Span::from_millis(10);
-/// After it everybody's hours come again.
+/// The period of the daily schedule.
 pub(super) const DAY: Span = Span::from_secs(24 * 3_600);
 
 pub(super) fn draw(draft: &mut Draft<'_>) -> Result<(), ScenarioError> {
@@ -72,7 +72,7 @@ fn one(draft: &mut Draft<'_>, churn: &Churn, stream: &mut Stream) -> Result<(), 
                 }
             }
         }
-        // They are there from the start and go at once: nothing else has to know of them.
+        // Late joiners exist from the start and crash at once, so they need no special case elsewhere.
         Churn::FlashCrowd {
             at,
             within,
@@ -97,7 +97,7 @@ fn movers(draft: &Draft<'_>, share: Chance, stream: &mut Stream) -> Vec<u32> {
     nodes
 }
 
-/// Those whose first event is that they come are down until then.
+/// A node whose first event is a start is down until then.
 fn trace(draft: &mut Draft<'_>, file: &str) -> Result<(), ScenarioError> {
     let nodes = draft.scenario.topology.nodes;
     let mut seen = BTreeSet::new();

@@ -32,7 +32,7 @@ impl Dist {
 
     /// Draws a value.
     pub fn sample(&self, stream: &mut Stream) -> f64 {
-        // A draw in any case: another distribution shifts no later draw.
+        // Always draw, so that changing the distribution shifts no later draw.
         let p = stream.unit();
         self.quantile(p)
     }

@@ -16,7 +16,7 @@ pub struct ScenarioError {
     pub absent: bool,
 }
 
-/// What is wrong with a value, before it is known where it stands.
+/// An error in a value, without its position yet.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{problem}; {remedy}")]
 pub(crate) struct Bad {

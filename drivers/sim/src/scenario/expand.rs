@@ -14,7 +14,7 @@ use super::{churn, fault, traffic};
 use crate::draw::{Chance, Stream};
 use crate::time::{Span, Time};
 
-/// The most external events a run may have: memory.
+/// The most external events a run may have, to bound memory.
 const MOST: usize = 20_000_000;
 
 /// The profiles, links and external events generated from the seed.
@@ -30,7 +30,7 @@ pub struct Schedule {
     pub phases: Vec<Span>,
 }
 
-/// What generators draw for.
+/// The generators' context.
 pub(super) struct Draft<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) seed: u64,
@@ -42,11 +42,11 @@ pub(super) struct Draft<'a> {
     degrees: Vec<u32>,
     /// So far, in the order of generators.
     pub(super) externals: Vec<External>,
-    /// There would be more events than there may be.
+    /// The event limit was exceeded.
     too_many: bool,
-    /// From here on nothing is done any more.
+    /// The end of all events.
     pub(super) end: Time,
-    /// From here on nothing breaks any more.
+    /// The end of faults.
     pub(super) calm: Time,
 }
 
@@ -130,7 +130,7 @@ fn assign(scenario: &Scenario, all: &[Profile], seed: u64) -> Vec<u16> {
     profiles
 }
 
-/// Seeds can be dialled, hand on, and have the largest tables that go with that.
+/// Seed nodes get the largest profile that is reachable and forwards.
 fn seat_seeds(profiles: &mut [u16], scenario: &Scenario, all: &[Profile]) {
     let fitness = |at: &u16| {
         let profile = all.get(usize::from(*at));
@@ -181,19 +181,19 @@ impl Draft<'_> {
         Stream::new(self.seed, &format!("{kind} {at}"))
     }
 
-    /// There are more events than there may be: what comes now is left out, and then all is refused.
+    /// Whether the event limit is exceeded. Further events are dropped and the scenario is refused.
     pub(super) fn is_full(&self) -> bool {
         self.too_many || self.externals.len() > MOST
     }
 
-    /// Adds what is done within the run.
+    /// Adds an event if it is within the run.
     pub(super) fn add(&mut self, at: Time, deed: Deed) {
         if at < self.end && !self.is_full() {
             self.externals.push(External { at, deed });
         }
     }
 
-    /// Adds what is a fault, or the end of one: only before faults are over.
+    /// Adds a fault or its end, if that is before the end of faults.
     pub(super) fn add_fault(&mut self, at: Time, deed: Deed) {
         if at < self.calm {
             self.add(at, deed);
@@ -225,7 +225,7 @@ impl Draft<'_> {
         }
     }
 
-    /// How many nodes a share of all is.
+    /// Converts a share to a number of nodes.
     pub(super) fn count(&self, share: Chance) -> usize {
         libm::round(share.as_unit() * f64::from(self.scenario.topology.nodes)) as usize
     }
@@ -287,8 +287,7 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// At the end of faults everything is made whole, each thing by an event of its own, and then all
-    /// is calm.
+    /// When faults end, repairs each one with its own event, then starts the liveness phase.
     fn settle(&mut self) {
         let first = self.externals.partition_point(|e| e.at < self.calm);
         let mut open = Open::default();

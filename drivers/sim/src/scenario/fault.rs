@@ -95,7 +95,7 @@ fn of_nodes(draft: &mut Draft<'_>, fault: &Fault, stream: &mut Stream) {
     }
 }
 
-/// Durable nodes, as many as this share of all is.
+/// Picks durable nodes. The share is relative to all nodes.
 fn durable(draft: &Draft<'_>, fraction: Chance, stream: &mut Stream) -> Vec<u32> {
     let durable: Vec<u32> = (0..)
         .zip(&draft.kinds)

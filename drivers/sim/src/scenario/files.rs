@@ -30,7 +30,7 @@ pub struct Files {
     read: Mutex<BTreeMap<String, Known>>,
 }
 
-/// What was read from a file, by what it was read as.
+/// Parsed files, by format.
 #[derive(Clone, Debug)]
 enum Known {
     Matrix(Arc<Matrix>),

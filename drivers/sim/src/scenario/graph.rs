@@ -78,14 +78,14 @@ pub(super) fn shuffle<T>(all: &mut [T], stream: &mut Stream) {
     }
 }
 
-/// How often a whole graph is drawn anew before a plain one is taken.
+/// How many random graphs to try before falling back to a fixed one.
 const TRIES: u32 = 64;
 
 /// A random graph in which every node has `degree` links; connected when the degree is 2 or more.
 ///
-/// Ends are paired at random; a pair that is a loop or there already is exchanged with a random other
-/// one. A graph in parts is drawn anew, and with degree 2, where almost all are in parts, parts are
-/// joined by exchanging one link of each. A dense one is what a sparse one leaves out.
+/// Link ends are paired at random, and a loop or duplicate is swapped with another pair. A disconnected graph is
+/// generated again. With degree 2 nearly all are disconnected, so components are joined by swapping one link of each.
+/// A dense graph is the complement of a sparse one.
 pub(super) fn regular(nodes: u32, degree: u32, stream: &mut Stream) -> Vec<Link> {
     if degree == 0 || nodes < 2 {
         return Vec::new();
@@ -129,7 +129,7 @@ fn ordered(a: u32, b: u32) -> Link {
     (a.min(b), a.max(b))
 }
 
-/// Pairs ends at random, and mends loops and doubles; `None` when that does not come to an end.
+/// Pairs ends at random and repairs loops and duplicates. `None` if that does not converge.
 fn pair(nodes: u32, degree: u32, stream: &mut Stream) -> Option<Vec<Link>> {
     let mut ends: Vec<u32> = (0..nodes)
         .flat_map(|node| std::iter::repeat_n(node, degree as usize))
@@ -167,7 +167,7 @@ fn pair(nodes: u32, degree: u32, stream: &mut Stream) -> Option<Vec<Link>> {
     Some(links)
 }
 
-/// The name of each node's part: the least node in it.
+/// Each node's component, named by its lowest node.
 pub(crate) fn parts(nodes: u32, links: &[Link]) -> Vec<u32> {
     fn root(part: &mut [u32], mut node: u32) -> u32 {
         while let Some(up) = part.get(node as usize).copied()
@@ -197,7 +197,7 @@ pub fn is_connected(nodes: u32, links: &[Link]) -> bool {
     parts(nodes, links).iter().all(|part| *part == 0)
 }
 
-/// Joins parts: a link of the first part and a link of another exchange ends.
+/// Joins components by swapping the ends of one link from each.
 fn join(nodes: u32, mut links: Vec<Link>, stream: &mut Stream) -> Option<Vec<Link>> {
     for _ in 0..nodes {
         let part = parts(nodes, &links);

@@ -140,7 +140,7 @@ impl fmt::Display for External {
 /// Parses external events, one per line. Empty lines and `#` comments are ignored.
 ///
 /// # Errors
-/// A line is no external event, or is before the one above it.
+/// A line is invalid or out of order.
 pub fn read_externals(text: &str, name: &str) -> Result<Vec<External>, ScenarioError> {
     let mut events: Vec<External> = Vec::new();
     for (at, line) in text.lines().enumerate() {

@@ -104,7 +104,7 @@ named! {
         DialsPerMinute = "dials_per_minute",
         /// In an open network: neighbours per node at the end.
         Neighbours = "neighbours",
-        /// In an open network: the share of the nodes in its largest part at the end.
+        /// In an open network: the share of the nodes in its largest component at the end.
         Connected = "connected",
         /// Bytes of payload delivered per second, of messages accepted in the window.
         Goodput = "goodput",

@@ -11,17 +11,17 @@ const MOST_ROWS: usize = 20_000;
 
 type Read<T> = Result<T, ScenarioError>;
 
-/// Round-trip times between places.
+/// Round-trip times between sites.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Matrix {
-    /// How many places.
+    /// The number of sites.
     pub size: usize,
     /// Milliseconds, row by row.
     pub rtt_ms: Vec<f64>,
 }
 
 impl Matrix {
-    /// The round-trip time from one place to another, in milliseconds; places count modulo `size`.
+    /// The round-trip time from one site to another, in milliseconds; sites count modulo `size`.
     #[must_use]
     pub fn rtt(&self, from: usize, to: usize) -> f64 {
         let size = self.size.max(1);
@@ -63,13 +63,13 @@ pub struct UpDown {
 pub struct Write {
     /// When, in seconds since the start of the trace.
     pub at_s: f64,
-    /// Who, by the trace's number.
+    /// The sender, by the trace's number.
     pub from: u32,
     /// The recipient.
     pub to: u32,
 }
 
-/// The lines that say something, with their numbers.
+/// The lines with content, and their numbers.
 fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     text.lines()
         .enumerate()
@@ -275,7 +275,7 @@ pub(super) fn up_downs(text: &str, file: &str) -> Read<Vec<UpDown>> {
     Ok(all)
 }
 
-/// Which column says what.
+/// The meaning of each column.
 #[derive(Clone, Copy)]
 struct Columns {
     at: usize,
@@ -326,7 +326,7 @@ pub(super) fn writes(text: &str, file: &str) -> Read<Vec<Write>> {
     Ok(writes)
 }
 
-/// Whether these are names of columns; they are noted then.
+/// Whether this is a header line. If so, records its columns.
 fn names(cells: &[&str], columns: &mut Columns) -> bool {
     let at = |known: &[&str]| {
         cells

@@ -51,7 +51,7 @@ pub(super) fn number(externals: &mut [External]) {
 
 impl Writer<'_> {
     fn send(&self, draft: &mut Draft<'_>, at: Time, from: u32, to: u32, stream: &mut Stream) {
-        // Drawn in any case: another window shifts no later draw.
+        // Always draw, so that changing the window shifts no later draw.
         let len = self.entry.size.sample(stream).clamp(LEAST, MOST) as u32;
         if at < self.from || at >= self.until {
             return;
@@ -89,7 +89,7 @@ impl Writer<'_> {
                 }
             }
             Pattern::Friends { each, per_hour } => {
-                // The same in every entry: who writes more from some time on writes to the same.
+                // Friends are the same in every entry, so added traffic goes to the same nodes.
                 let friends = regular(nodes, *each, &mut draft.stream("friends", *each as usize));
                 let rate = per_hour * f64::from(nodes) / 3_600.0;
                 for at in draft.poisson(rate, spell, stream) {
@@ -145,7 +145,7 @@ fn different_pairs(nodes: u32, pairs: u32, stream: &mut Stream) -> Vec<(u32, u32
     let want = u64::from(pairs).min(all);
     let mut seen = BTreeSet::new();
     if want * 2 > all {
-        // Most of all pairs: draw among the listed ones.
+        // Most pairs are wanted, so draw from a list of all.
         let listed: Vec<_> = (0..nodes)
             .flat_map(|a| (a + 1..nodes).map(move |b| (a, b)))
             .collect();

@@ -19,9 +19,9 @@ type Check = Result<(), Finding>;
 
 /// The most nodes a run can have.
 const MOST_NODES: u32 = 10_000_000;
-/// The most pairs a shape may list or imply: memory and patience.
+/// The most pairs a shape may list or imply, to bound memory and time.
 const MOST_LINKS: u64 = 50_000_000;
-/// The longest run that is taken for one.
+/// The maximum duration of a run.
 const LONGEST_RUN: Span = Span::from_secs(10 * 366 * 86_400);
 
 /// `Err` unless `right`.
@@ -168,7 +168,7 @@ fn topology(t: &Topology) -> Check {
     clock("topology.clock", &t.clock)
 }
 
-/// What the core takes for its settings.
+/// The ranges that the core accepts.
 fn open(open: &Open) -> Check {
     in_range("open.wanted", open.wanted, 1..=32)?;
     in_range("open.most", open.most, open.wanted..=64)?;
@@ -200,7 +200,7 @@ fn clock(path: &str, c: &ClockModel) -> Check {
     dist(&format!("{path}.drift_ppm"), &c.drift_ppm, false)
 }
 
-/// Whether the parameters can be, and when `positive`, whether no value is negative.
+/// Whether the parameters are valid, and when `positive`, whether no value is negative.
 fn dist(path: &str, d: &Dist, positive: bool) -> Check {
     let (right, remedy) = match *d {
         Dist::Constant(a) => (!positive || a >= 0.0, "write 0 or more"),

@@ -25,7 +25,7 @@ pub(super) fn with_schedule(setup: &Setup, schedule: Schedule) -> Setup {
     }
 }
 
-/// A setup with another scenario; `None`: no file could say it.
+/// A setup with another scenario; `None`: a file cannot express it.
 pub(super) fn with_scenario(setup: &Setup, scenario: Scenario) -> Option<Setup> {
     let read = parse_text(&scenario.to_toml(), "shrunk").ok()?;
     (read == scenario && scenario != *setup.scenario).then(|| Setup {
@@ -34,7 +34,7 @@ pub(super) fn with_scenario(setup: &Setup, scenario: Scenario) -> Option<Setup> 
     })
 }
 
-/// A setup with no external event after `last`, that ends at `end`; `None`: that is nothing new.
+/// A setup with no external event after `last`, that ends at `end`; `None`: nothing would change.
 pub(super) fn until(setup: &Setup, last: Time, end: Time) -> Option<Setup> {
     let mut externals = setup.schedule.externals.clone();
     externals.retain(|external| external.at <= last);

@@ -22,14 +22,14 @@ pub(super) struct Hunt<'a> {
     pub(super) options: &'a Options<'a>,
     pub(super) stage: &'static str,
     pub(super) probes: u64,
-    /// Where a failure begins in a world in parts, parts say nothing against a smaller one.
+    /// If the original network is disconnected, smaller ones may be too.
     in_parts: bool,
-    /// Setups that do not fail: whatever does is taken at once.
+    /// Setups known to pass. Failing ones are adopted at once.
     cache: BTreeSet<u128>,
     begun: Instant,
 }
 
-/// The wall clock: a budget is one of real time.
+/// The budget is measured in real time.
 #[expect(
     clippy::disallowed_methods,
     reason = "decides how long is searched, and nothing in any run"
@@ -38,7 +38,7 @@ fn now() -> Instant {
     Instant::now()
 }
 
-/// What is the same for all setups that play the same run, nearly.
+/// An approximate fingerprint of the run that a setup produces.
 fn fingerprint(setup: &Setup) -> u128 {
     let repro = Repro {
         seed: setup.seed,
@@ -87,8 +87,8 @@ impl<'a> Hunt<'a> {
                 .is_some_and(|stop| stop.load(Ordering::Relaxed))
     }
 
-    /// Takes the first of `count` setups that fails the same way, and says its place. Several are
-    /// played at a time; which one is taken does not depend on how many.
+    /// Adopts the first of `count` setups that fails the same way, and returns its index. The result does not depend
+    /// on how many run in parallel.
     pub(super) fn first(
         &mut self,
         count: usize,
@@ -97,7 +97,7 @@ impl<'a> Hunt<'a> {
         loop {
             let (at, setup, outcome) = self.search(count, make)?;
             if self.options.another.is_some_and(|another| another(&setup)) {
-                // Known now, so it is passed over.
+                // Known now, so it is skipped.
                 self.cache.insert(fingerprint(&setup));
                 continue;
             }
@@ -125,7 +125,7 @@ impl<'a> Hunt<'a> {
         let work = || {
             loop {
                 let at = next.fetch_add(1, Ordering::SeqCst);
-                // Those before one that was found are still played to their ends.
+                // Setups before the one found still run to completion.
                 if at >= count || at > least.load(Ordering::SeqCst) || this.over() {
                     break;
                 }
@@ -170,8 +170,7 @@ impl<'a> Hunt<'a> {
         found.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether a failure of this setup would say anything: that a message does not arrive where no
-    /// link leads does not.
+    /// Whether a failure of this setup is meaningful. Not reaching a disconnected node is not.
     fn makes_sense(&self, setup: &Setup) -> bool {
         self.in_parts || !self.predicate.is_slowness() || joined(setup)
     }
@@ -193,9 +192,9 @@ impl<'a> Hunt<'a> {
         }
     }
 
-    /// Delta debugging: takes away as many of `items` as can be; `make` says what is left when these
-    /// are. Complements are tried at every fineness; subsets only as the complements of two halves:
-    /// of a run, a tenth alone hardly ever fails, and costs as much as nine tenths.
+    /// Delta debugging: removes as many of `items` as possible. `make` builds the setup for a selection. Complements
+    /// are tried at every granularity, but subsets only as halves. A tenth of a run rarely fails, and costs as much
+    /// as nine tenths.
     pub(super) fn ddmin<T: Clone + Sync>(
         &mut self,
         items: Vec<T>,
@@ -216,7 +215,7 @@ impl<'a> Hunt<'a> {
                 Some(at) => {
                     let chunk = (at + cursor) % chunks;
                     kept = without(at);
-                    // The next one is tried first: those before were in vain.
+                    // Resume with the next one, since the earlier ones did not help.
                     chunks = (chunks - 1).max(1);
                     cursor = chunk % chunks;
                 }

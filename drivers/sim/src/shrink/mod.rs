@@ -31,9 +31,9 @@ pub use predicate::{Predicate, compare_queues};
 use units::{Grouping, groups};
 pub use units::{nodes_of, units};
 
-/// So few external events are tried one by one at once, and their failure comes when it comes.
+/// With this few external events, each is tried singly from the start, and the failure may come at any time.
 const FEW: usize = 16;
-/// How far all of it is repeated while it still helps.
+/// The maximum number of rounds.
 const ROUNDS: usize = 4;
 
 /// A callback for a smaller setup and its outcome.
@@ -175,7 +175,7 @@ impl Hunt<'_> {
         self.bare();
         self.cut_end();
         if self.predicate.bears_open_faults() {
-            // Whatever waits for luck to end fails surely once it never ends.
+            // A failure that needs a long fault becomes certain if the fault never ends.
             self.stage = "open";
             self.events_by(Grouping::Word);
             self.cut_end();
@@ -226,7 +226,7 @@ impl Hunt<'_> {
         )
     }
 
-    /// The scenario without what only made the schedule, which is there already.
+    /// The scenario without its generators, since the schedule already exists.
     fn bare(&mut self) {
         let mut scenario = (*self.best.scenario).clone();
         scenario.churn.clear();
@@ -247,8 +247,8 @@ impl Hunt<'_> {
         }
     }
 
-    /// Guesses that leave little at once: the message the failure is about, or those of the node where
-    /// it was, with what was done to their ends, or to everybody.
+    /// Bold first guesses. They keep only the failing message, or the failing node's messages, plus the events that
+    /// affect their ends or all nodes.
     fn focus(&mut self) {
         let Some(wrong) = self.outcome.wrong.first() else {
             return;
@@ -287,14 +287,14 @@ impl Hunt<'_> {
         with_scenario(&self.best, scenario)
     }
 
-    /// The run ends with the failure; of figures, as early as it still fails.
+    /// Ends the run at the failure. For a metric, ends it as early as it still fails.
     fn cut_end(&mut self) {
         if self.predicate.stops() {
             let Some(at) = self.outcome.wrong.first().and_then(moment) else {
                 return;
             };
-            // With less in it the failure may come later: with many events left by the wait for the
-            // next retry, which is as long as all before it.
+            // A smaller run may fail later. While many events remain, allow for the next retry, whose wait is as long
+            // as all earlier ones.
             let less = self.best.schedule.externals.len() <= FEW;
             let slack = Span((if less { at.0 / 8 } else { at.0 }).max(5_000_000_000));
             let end = whole_second(at.plus(slack));

@@ -17,7 +17,7 @@ const DELAY: Span = Span::from_millis(50);
 /// One simplification.
 type Step = fn(&mut Scenario);
 
-/// Of the network, in the order they are tried.
+/// Simplifications of the network, in the order they are tried.
 const NETWORK: &[Step] = &[
     |s| s.topology.loss = Loss::Bernoulli(Chance::NEVER),
     |s| s.topology.jitter = Jitter::None,
@@ -33,7 +33,7 @@ const NETWORK: &[Step] = &[
     |s| s.topology.transport = Transport::Quic,
 ];
 
-/// Of one profile.
+/// Simplifications of one profile.
 const PROFILE: &[fn(&mut Profile)] = &[
     |p| p.duty = None,
     |p| p.nat = Nat::None,

@@ -12,7 +12,7 @@ use crate::scenario::{Deed, External, Schedule};
 use crate::world::Setup;
 
 impl Hunt<'_> {
-    /// At once everything away that is not in the causal cone: nodes, and what is done to them.
+    /// Removes all nodes outside the causal cone, and their events, in one step.
     pub(super) fn slice(&mut self) {
         if matches!(self.predicate, Predicate::Panic(_)) {
             return;
@@ -29,7 +29,7 @@ impl Hunt<'_> {
         self.one(Some(without_nodes(&base, &gone)));
     }
 
-    /// Nodes that nothing needs go; then links.
+    /// Removes unneeded nodes, then links.
     pub(super) fn fewer_nodes(&mut self) {
         let mut needed: BTreeSet<u32> = BTreeSet::new();
         for external in &self.best.schedule.externals {
@@ -53,8 +53,7 @@ impl Hunt<'_> {
         });
     }
 
-    /// All nodes that are left get numbers from 0 on. They draw otherwise then, so this is kept only if
-    /// the failure is still there.
+    /// Renumbers the remaining nodes from 0. That changes their draws, so it is kept only if the failure survives.
     pub(super) fn new_names(&mut self) {
         if self.best.absent.is_empty() {
             return;
@@ -64,7 +63,7 @@ impl Hunt<'_> {
     }
 }
 
-/// Whether links lead from the sender of each message to its recipient. Of contacts nobody can say.
+/// Whether links lead from the sender of each message to its recipient. This is unknown for a contact trace.
 pub(super) fn joined(setup: &Setup) -> bool {
     let externals = &setup.schedule.externals;
     if externals
@@ -73,7 +72,7 @@ pub(super) fn joined(setup: &Setup) -> bool {
     {
         return true;
     }
-    // Each node points at another one of its part, the last one at itself.
+    // Union-find: each node points at another in its component, and the root at itself.
     let mut next: Vec<u32> = (0..setup.scenario.topology.nodes).collect();
     for (a, b) in &setup.schedule.links {
         let (a, b) = (last(&next, *a), last(&next, *b));

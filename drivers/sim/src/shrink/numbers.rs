@@ -64,7 +64,7 @@ const fn up(n: u64, of: u64) -> u64 {
 }
 
 impl Hunt<'_> {
-    /// Rounds what external events say, of all at once, else one by one; then closes gaps.
+    /// Rounds the values of external events, all at once or else one by one. Then closes gaps.
     pub(super) fn rounder_numbers(&mut self) {
         for step in STEPS {
             let base = self.best.clone();

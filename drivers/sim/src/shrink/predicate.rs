@@ -10,7 +10,7 @@ use crate::repro::Repro;
 /// What makes two failures the same.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Predicate {
-    /// The same invariant does not hold; at which node, when and with what message is free.
+    /// The same invariant is violated. The node, time and message may differ.
     Invariant(Invariant),
     /// The program panics with the same text.
     Panic(String),
@@ -21,7 +21,7 @@ pub enum Predicate {
         /// It was measured, and is wrong; else there was nothing to measure.
         measured: bool,
     },
-    /// The plain heap and the wheel part ways.
+    /// The plain heap and the wheel disagree.
     Parting,
 }
 
@@ -98,9 +98,8 @@ impl Predicate {
         matches!(self, Self::Invariant(_) | Self::Panic(_))
     }
 
-    /// A fault may stay while its end is taken away: the failure says that something is wrong whatever
-    /// the faults. What has to converge is counted from the calm on, which ends them all. Of a figure
-    /// that is not so.
+    /// Whether a fault's end may be removed while the fault stays. Invariants hold under any faults, and liveness
+    /// counts from the end of all faults. Metrics do depend on faults.
     pub(super) const fn bears_open_faults(&self) -> bool {
         match self {
             Self::Invariant(_) | Self::Panic(_) | Self::Parting => true,
@@ -108,8 +107,8 @@ impl Predicate {
         }
     }
 
-    /// The failure is that something takes long: before the links are up all does, which would be
-    /// another failure.
+    /// Whether the failure is a delay. Everything is slow before the links are up, but that would be a different
+    /// failure.
     pub(super) fn is_slowness(&self) -> bool {
         match self {
             Self::Invariant(invariant) => *invariant == Invariant::Converges,

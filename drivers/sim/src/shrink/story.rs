@@ -13,7 +13,7 @@ use crate::world::Setup;
 const BEGINS_MS: [i64; 8] = [-1_000, 20, 50, 100, 200, 400, 800, 1_600];
 /// How long it lasts; `None`: to the end of the run, or until all faults are over.
 const LASTS: [Option<Span>; 2] = [None, Some(Span::from_secs(60))];
-/// How long before the message another one has gone the same way.
+/// How much earlier another message takes the same route.
 const BEFORE: Span = Span::from_secs(30);
 /// Bytes of a message that fills queues.
 const LONG: u32 = 30_000;
@@ -82,7 +82,7 @@ pub(super) fn stories(setup: &Setup, send: &External, place: Option<u32>) -> Vec
         }
     }
     stories.extend(place.into_iter().flat_map(|at| crowds(setup, send, at)));
-    // Of the same length, as they come; a story without a fault comes once.
+    // Stories of equal length keep their order. A story without a fault appears once.
     stories.sort_by_key(Vec::len);
     let mut told: Vec<Vec<External>> = Vec::new();
     for story in stories {

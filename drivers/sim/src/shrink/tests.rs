@@ -1,4 +1,4 @@
-//! A failure is found back in as little as it takes.
+//! Shrinking finds a minimal run with the same failure.
 #![expect(
     clippy::wildcard_enum_match_arm,
     reason = "a test looks for the one kind it wants"
@@ -17,7 +17,7 @@ use crate::time::{Span, Time};
 use crate::world::Setup;
 use crate::world::sabotage::Sabotage;
 
-/// Messages, crashes, stand-stills, stepping clocks and weather among this many nodes.
+/// Messages, crashes, suspensions, clock steps and changing loss among this many nodes.
 fn setup(nodes: u32, seconds: u64, seed: u64) -> Setup {
     let text = format!(
         "[scenario]\nname = \"lively\"\nduration = \"{seconds}s\"\n[topology]\nnodes = {nodes}\n\
@@ -38,7 +38,7 @@ fn setup(nodes: u32, seconds: u64, seed: u64) -> Setup {
     )
 }
 
-/// Has the world hand out twice a message sent after a crash and a stand-still of its choice.
+/// Makes the world deliver a message twice if it is sent after a chosen crash and suspension.
 fn sabotage(setup: &mut Setup) -> Sabotage {
     let deeds = || setup.schedule.externals.iter();
     let crash = deeds().find_map(|external| match external.deed {
@@ -101,7 +101,7 @@ fn three_of_hundreds_of_events_are_found() {
     let nodes = |at: usize| super::nodes_of(&small.externals[at].deed);
     assert_eq!(nodes(0), [fault.crash]);
     assert_eq!(nodes(1), [fault.still]);
-    // Two ends, who crashes, who stands still, and the one way between the ends.
+    // The two ends, the crashed node, the suspended node, and the one path between the ends.
     let links = small.setup.schedule.links.len();
     assert!(small.nodes <= 8, "{}", small.nodes);
     assert_eq!(links, small.nodes - 3, "no link but those of the way");
@@ -175,7 +175,7 @@ fn a_panic_shrinks_like_anything_else() {
     assert_eq!(words, ["crash", "suspend", "send"]);
 }
 
-/// A smaller world with other numbers is a whole one: every node, link and event has its place.
+/// A renumbered world is consistent: every node, link and event is mapped.
 #[test]
 fn new_names_lose_nothing() {
     let mut setup = setup(40, 20, 2);
@@ -201,7 +201,7 @@ fn new_names_lose_nothing() {
     assert_eq!(Repro::read(&repro.to_string(), "a.repro").unwrap(), repro);
 }
 
-/// What fails for another reason too is not taken, and the search goes on beside it.
+/// A setup that also fails for another reason is rejected, and the search continues.
 #[test]
 fn what_fails_for_another_reason_is_passed_over() {
     let mut setup = setup(40, 25, 4);
@@ -217,7 +217,7 @@ fn what_fails_for_another_reason_is_passed_over() {
     assert_eq!(small.outcome.verdict, Verdict::Safety);
 }
 
-/// That a message is unproven where no link leads to its recipient says nothing.
+/// An unproven message to a disconnected recipient does not count as a failure.
 #[test]
 fn a_world_in_parts_is_no_smaller_failure() {
     let whole = setup(40, 20, 2);
@@ -240,7 +240,7 @@ fn a_world_in_parts_is_no_smaller_failure() {
     assert!(joined(&with_externals(&apart, met)));
 }
 
-/// What fails because links lead nowhere from the beginning is made smaller all the same.
+/// A failure in a network that was always disconnected still shrinks.
 #[test]
 fn a_failure_in_a_world_in_parts_becomes_small() {
     let text = "[scenario]\nname = \"in parts\"\nduration = \"60s\"\n[topology]\nnodes = 6\n\
@@ -343,7 +343,7 @@ fn a_fault_and_its_end_are_one_unit() {
         units(&externals),
         [vec![0, 4], vec![1, 2], vec![3], vec![5]]
     );
-    // By word each end is apart from its beginning.
+    // Grouping by keyword separates each fault from its end.
     let by_word = super::units::groups(&externals, super::units::Grouping::Word);
     let mut by_word: Vec<Vec<usize>> = by_word;
     by_word.sort();

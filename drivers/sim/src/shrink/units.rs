@@ -24,7 +24,7 @@ pub fn nodes_of(deed: &Deed) -> Vec<u32> {
     }
 }
 
-/// Nodes that have to be there for an event to be what it is. A side of a cut may lose nodes.
+/// The nodes that an event requires. A side of a cut may lose nodes.
 #[must_use]
 pub(super) fn needed_by(deed: &Deed) -> Vec<u32> {
     if matches!(deed, Deed::Cut { .. }) {
@@ -33,7 +33,7 @@ pub(super) fn needed_by(deed: &Deed) -> Vec<u32> {
     nodes_of(deed)
 }
 
-/// What something begins and what ends it have in common.
+/// The key that pairs a fault with its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Fault {
     Down(u32),
@@ -100,13 +100,13 @@ pub(super) enum Grouping {
     Node,
     /// By time, in this many spans.
     Time(usize),
-    /// Each unit for itself.
+    /// Each unit alone.
     Unit,
-    /// Each event for itself: a fault may lose its end.
+    /// Each event alone: a fault may lose its end.
     Single,
 }
 
-/// The external events in groups, each a list of places; every place is in one group.
+/// The external events in groups, each a list of indices; every index is in one group.
 pub(super) fn groups(externals: &[External], by: Grouping) -> Vec<Vec<usize>> {
     if by == Grouping::Single {
         return (0..externals.len()).map(|at| vec![at]).collect();

@@ -13,7 +13,7 @@ use crate::draw::mix;
 const ROUNDS: u64 = 7;
 /// A packet of usual length, in bytes.
 const PACKET: usize = 200;
-/// What a packet is sealed along with.
+/// A packet's associated data.
 const AD: [u8; 64] = [7; 64];
 
 /// CPU time of this thread in nanoseconds.
@@ -51,8 +51,7 @@ struct Bench {
     fewer: u64,
 }
 
-/// Times `op` for many numbers that are never the same again, so that nothing is looked up that one
-/// end of a run would not find either.
+/// Times `op` on inputs that never repeat, so that the cache helps no more than in a real run.
 fn time(count: u64, mut op: impl FnMut(u64)) -> f64 {
     let round = |round: u64, op: &mut dyn FnMut(u64)| {
         let start = cpu_ns();

@@ -2,19 +2,19 @@
 
 use crate::draw::mix;
 
-/// Places per bucket.
+/// Slots per bucket.
 const WAYS: usize = 4;
 
-/// What was computed before, as far as it is remembered.
+/// Cached results.
 #[derive(Debug)]
 pub(super) struct Cache<K, V> {
     slots: Box<[Option<(K, V)>]>,
-    /// The place of each bucket that is overwritten next.
+    /// The slot of each bucket that is overwritten next.
     next: Box<[u8]>,
     room: usize,
 }
 
-/// What an entry is found by.
+/// A cache key.
 pub(super) trait Spread: Eq {
     /// A number that differs for most keys.
     fn spread(&self) -> u64;
@@ -32,7 +32,7 @@ impl<K: Spread, V> Cache<K, V> {
         }
     }
 
-    /// The first place of a key's bucket.
+    /// The first slot of a key's bucket.
     fn bucket(&self, key: &K) -> usize {
         let buckets = self.room / WAYS;
         (mix(key.spread()) as usize & (buckets - 1)) * WAYS

@@ -1,13 +1,11 @@
-//! A suite without secrecy: what it gives has the right length, changes with every bit of what it is
-//! made of, and costs nanoseconds.
+//! A suite without secrecy. Its outputs have the right length, depend on every input bit, and take nanoseconds.
 //!
-//! * An ephemeral public key is an invertible map of its secret, and an agreement is a function of
-//!   the two public halves, so both ends find the same value. Whoever sees two public keys could
-//!   compute it too; no code of the simulator does, but for the ends.
-//! * A ciphertext is the plaintext under a keystream, so that nothing can read an unopened packet by
-//!   mistake; its tag is SipHash-1-3 with 128 bits over all there is.
+//! * An ephemeral public key is an invertible map of its secret, and an agreement is a function of the two public
+//!   halves, so both ends find the same value. Anyone with both public keys could compute it, but only the ends do.
+//! * A ciphertext is the plaintext under a keystream, so that nothing can read an undecrypted packet by mistake; its
+//!   tag is SipHash-1-3 with 128 bits over all inputs.
 //! * Hashes are SipHash-1-3 with 128 bits, stretched to 256.
-//! * A signature is such a hash of the public key and the message: whoever knows the key could make it.
+//! * A signature is such a hash of the public key and the message, so anyone could forge it.
 
 use std::hash::Hasher;
 
@@ -22,7 +20,7 @@ use crate::draw::mix;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fast;
 
-/// Keeps what one function hashes apart from what another does.
+/// Domain separation.
 #[derive(Clone, Copy)]
 #[repr(u64)]
 enum Domain {
@@ -70,7 +68,7 @@ fn stretch(hasher: &SipHasher13) -> Lanes {
 /// The bits of an X25519 public key that count: all but the highest.
 const FIELD: u64 = u64::MAX >> 1;
 
-/// Whether a key agrees on nothing: the points of small order, in all their encodings.
+/// Whether a key is a point of small order, in any encoding.
 fn is_weak(public: Lanes) -> bool {
     let [a, b, c, d] = public;
     matches!(
@@ -109,7 +107,7 @@ fn public_of(secret: &[u8; 32]) -> Lanes {
     [mix(a), mix(b), mix(c), d ^ d >> 31 | 1 << 61]
 }
 
-/// What the holders of two keys agree on.
+/// The shared secret of two keys.
 fn agreed(own: Lanes, their: Lanes) -> [u8; 32] {
     let [a, b, c, d] = their;
     let their = [a, b, c, d & FIELD];
@@ -128,7 +126,7 @@ fn agreed(own: Lanes, their: Lanes) -> [u8; 32] {
     bytes([a, b, c, d | 1])
 }
 
-/// Applies the keystream of a key and a nonce; twice is not at all.
+/// Applies the keystream of a key and a nonce. It is its own inverse.
 fn cover(key: Lanes, n: u64, buf: &mut [u8]) {
     let starts: Lanes =
         std::array::from_fn(|lane| mix(key[lane] ^ mix(n ^ STEP.wrapping_mul(lane as u64))));

@@ -59,7 +59,7 @@ impl Spread for Pair {
     }
 }
 
-/// All that the opening of a packet depends on.
+/// All inputs of a decryption.
 #[derive(Debug, PartialEq, Eq)]
 struct Packet {
     key: [u8; 32],
@@ -91,7 +91,7 @@ impl Spread for Packet {
     }
 }
 
-/// All that the check of a signature depends on.
+/// All inputs of a signature check.
 #[derive(Debug, PartialEq, Eq)]
 struct Signed {
     key: [u8; 32],
@@ -219,7 +219,7 @@ impl Suite for Memo {
     }
 
     fn aead_seal(key: &[u8; 32], n: u64, ad: &[u8], buf: &mut [u8]) -> [u8; TAG_LEN] {
-        // The last nonce only makes the next key, and nobody opens that.
+        // The last nonce only derives the next key, which is never decrypted.
         if buf.len() > LONGEST || n == u64::MAX {
             return Tom1::aead_seal(key, n, ad, buf);
         }

@@ -67,7 +67,7 @@ impl SimSuite for Real {
 
 /// Something to be done under a suite that is known only at run time.
 pub trait UnderSuite {
-    /// What comes of it.
+    /// Its result.
     type Out;
 
     /// Does it.

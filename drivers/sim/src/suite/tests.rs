@@ -65,7 +65,7 @@ fn ends_agree<C: SimSuite>(a: [u8; 32], b: [u8; 32]) {
     assert!(es != ss && es != ee);
 }
 
-/// Whatever is not exactly what was sealed does not open and stays as it was.
+/// Altered ciphertext fails to decrypt and is left unchanged.
 fn forgery_fails<C: SimSuite>(
     key: [u8; 32],
     n: u64,
@@ -93,7 +93,7 @@ fn forgery_fails<C: SimSuite>(
             n ^= 1 << (bit % 64);
             true
         }
-        // What ends one part begins the next.
+        // Bytes move across the boundary between two parts.
         5 => match (ad.pop(), sealed.len()) {
             (Some(byte), len) => {
                 sealed.insert(0, byte);
@@ -116,7 +116,7 @@ fn forgery_fails<C: SimSuite>(
     }
 }
 
-/// The real suite and the one with a memory, side by side.
+/// The real suite and the memoised one, side by side.
 fn same<T: PartialEq + std::fmt::Debug>(real: T, memo: T) -> T {
     assert_eq!(real, memo);
     real
@@ -221,7 +221,7 @@ proptest! {
         prop_assert_ne!(Fast::x25519(&[1; 32], &one), [0; 32]);
     }
 
-    /// No byte of a packet is what it was, in most packets; nothing reads it unopened.
+    /// Encryption changes every byte of most packets, so nothing can read them without decrypting.
     #[test]
     fn fast_ciphertext_is_not_the_plaintext(key: [u8; 32], n: u64, len in 64..300usize) {
         let mut text = vec![0; len];
@@ -264,12 +264,12 @@ fn one_seed_is_one_identity_under_all_suites() {
     }
 }
 
-/// What an identity signs is its own, and nothing but that.
+/// A signature verifies only for its own identity and message.
 fn only_the_signed_is_signed<C: SimSuite>() {
     C::begin();
     let (keys, other) = (C::keys([1; 32]), C::keys([2; 32]));
     let signature = keys.sign(b"text");
-    // Twice: what is remembered says the same.
+    // Twice, to check the cached result.
     for _ in 0..2 {
         assert!(C::is_signed(keys.public(), b"text", &signature));
         assert!(!C::is_signed(other.public(), b"text", &signature));

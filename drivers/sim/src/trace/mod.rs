@@ -42,7 +42,7 @@ pub enum Fact {
         /// The reference of its first envelope.
         reference: Reference,
     },
-    /// An own message goes in another envelope from now on.
+    /// A message was resealed into a new envelope.
     Resealed {
         /// Its number.
         number: u32,
@@ -63,9 +63,9 @@ pub enum Fact {
         /// The state.
         state: tom_core::output::State,
     },
-    /// A node did not use what it was given just before, at the same moment.
+    /// A node dropped the preceding input.
     Dropped(DropReason),
-    /// A packet did not arrive. Kept at its sender: when it left, or when it came to nothing.
+    /// A packet was lost. It is recorded at its sender, at the time of sending or of loss.
     Lost {
         /// To whom it was going.
         to: u32,
@@ -91,7 +91,7 @@ pub enum Fact {
         /// Until then.
         until: Time,
     },
-    /// An external event, by its place in the schedule.
+    /// An external event, by its index in the schedule.
     Deed(u32),
 }
 
@@ -104,7 +104,7 @@ pub struct Seen {
     pub kind: u8,
     /// Bytes of the frame's content.
     pub len: u32,
-    /// The envelope it is or is about: of SEAL and DATA the own reference.
+    /// The envelope that it carries or refers to. For SEAL and DATA, their own reference.
     pub about: Option<Reference>,
     /// Hops left.
     pub hop: u8,
@@ -165,7 +165,7 @@ pub struct Trace {
     most: usize,
     /// The number of evicted entries.
     pub dropped: u64,
-    /// What was so when the oldest entry happened.
+    /// The state before the oldest entry.
     before: Before,
     /// Only facts of these nodes, if any.
     only: Option<Vec<u32>>,

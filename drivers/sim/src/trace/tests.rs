@@ -1,4 +1,4 @@
-//! A bounded trace keeps the newest, and what was so before.
+//! A bounded trace keeps the newest entries and the state before them.
 
 use super::{Fact, Trace};
 use crate::time::Time;

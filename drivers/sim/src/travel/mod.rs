@@ -17,10 +17,10 @@ use crate::world::{Item, Setup, World};
 pub use blame::{Blame, blame, knee};
 pub use show::{describe, show_message, show_node};
 
-/// The most worlds that are kept beside the first.
+/// The maximum number of snapshots besides the first.
 pub const MOST: usize = 16;
 
-/// The run is cut into this many parts, of which worlds are kept at the seams.
+/// The run is divided into this many parts, with snapshots at their boundaries.
 const PARTS: u64 = 128;
 
 /// A run that can move forwards and backwards in time.
@@ -120,8 +120,7 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
         self.here.checks().broken()
     }
 
-    /// Keeps the present world. When there are too many, one goes that leaves the smallest gap for how
-    /// long ago it is.
+    /// Takes a snapshot. If there are too many, evicts the one that leaves the smallest gap relative to its age.
     fn keep(&mut self) {
         self.kept.push(self.here.clone());
         if self.kept.len() <= MOST {

@@ -99,7 +99,7 @@ fn links<C: SimSuite>(out: &mut String, member: &Member<C>, now: Time) {
     }
 }
 
-/// What the core did not use, by reason.
+/// The core's drops, by reason.
 fn drops(out: &mut String, stats: &tom_core::stats::Stats) {
     let counted = DropReason::ALL
         .iter()

@@ -1,4 +1,4 @@
-//! Every way to a moment leads to the same world.
+//! The world at a moment is the same however it is reached.
 
 use std::sync::Arc;
 

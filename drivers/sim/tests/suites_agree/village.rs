@@ -26,7 +26,7 @@ pub(crate) enum Step {
     Send(usize, usize, usize),
     /// Everything that was delivered to a node and not yet read is read.
     Read(usize),
-    /// So many milliseconds pass.
+    /// This many milliseconds pass.
     Pass(u64),
     /// A node loses all but its identity; its links come up again.
     Restart(usize),
@@ -42,11 +42,11 @@ pub(crate) struct Tape {
     pub(crate) seed: u64,
     pub(crate) nodes: usize,
     pub(crate) links: Vec<(usize, usize)>,
-    /// Of so many datagrams one is lost, by its index; 0: none.
+    /// One datagram in this many is lost, by its index; 0: none.
     pub(crate) lose: u64,
-    /// Of so many datagrams one has a bit changed.
+    /// One datagram in this many has a bit changed.
     pub(crate) damage: u64,
-    /// Of so many datagrams one comes twice.
+    /// One datagram in this many is duplicated.
     pub(crate) double: u64,
     pub(crate) steps: Vec<Step>,
 }

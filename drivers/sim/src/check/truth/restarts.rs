@@ -25,13 +25,13 @@ impl Truth {
         }
     }
 
-    /// What a node lost so, with the senders.
+    /// The messages that a node lost in a restore, with their senders.
     pub(crate) fn replaced_at(&self, node: u32) -> impl Iterator<Item = (u32, u32)> {
         let lost = self.replaced.range((node, 0)..=(node, u32::MAX));
         lost.filter_map(|(_, number)| Some((*number, self.get(*number)?.from)))
     }
 
-    /// Whether neither end can know of a message whose application has not taken it.
+    /// Whether both ends have lost an unconfirmed message.
     pub(crate) fn erased(&self, told: &Told) -> bool {
         !told.taken && (told.orphaned || self.replaced.contains(&(told.to, told.number)))
     }
@@ -45,7 +45,7 @@ impl Truth {
         }
     }
 
-    /// A sender knows its messages again that `keeps` names, however they had ended.
+    /// Restores the sender's messages that `keeps` names, even if they were settled.
     pub(crate) fn reopened(&mut self, node: u32, keeps: &dyn Fn(MessageId) -> bool) {
         for told in self.told.iter_mut().flatten() {
             if told.from == node && keeps(told.id) {
@@ -63,7 +63,7 @@ impl Truth {
         }
     }
 
-    /// How long nodes have been up, together.
+    /// The total uptime of all nodes.
     pub(crate) fn time_up(&self, now: Time) -> Span {
         let lives = self.lives.iter().flatten();
         Span(lives.map(|(up, down)| now.min(*down).since(*up).0).sum())
@@ -75,7 +75,7 @@ impl Truth {
         life.is_some_and(|(start, end)| *start <= since && *end == Time::NEVER)
     }
 
-    /// A node is gone, and with it the messages that are not on its disk: says which.
+    /// Records a crash and returns the messages that were not on the node's disk.
     pub(crate) fn down(
         &mut self,
         node: u32,
@@ -92,7 +92,7 @@ impl Truth {
         self.forgotten(node, keeps)
     }
 
-    /// What a node's disk does not have it has forgotten: says which of its messages.
+    /// Forgets and returns the node's messages that are not on its disk.
     pub(crate) fn forgotten(&mut self, node: u32, keeps: &dyn Fn(MessageId) -> bool) -> Vec<u32> {
         let mut lost = Vec::new();
         for (number, id) in self.open_of(node) {

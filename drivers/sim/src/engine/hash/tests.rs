@@ -66,7 +66,7 @@ fn a_difference_is_found_by_window_then_by_node() {
     assert_eq!((one.key, one.node), (events[432].1, events[432].0));
     assert_eq!(two.key, one.key);
     assert_ne!(two.bytes, one.bytes);
-    // Whoever was not told the difference goes on alike.
+    // Nodes that the difference did not reach keep the same hash.
     assert_eq!(parts.len(), 1);
 }
 

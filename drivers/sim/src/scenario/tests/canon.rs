@@ -3,7 +3,7 @@ use std::path::{Path, PathBuf};
 
 use crate::scenario::{Deed, Files, expand, explain, parse};
 
-/// Those that say what they wait for; all others pass with what is built.
+/// The expected failures. All other scenarios pass.
 const WAITING: [&str; 3] = ["03-broadcast", "17-role-rotation", "19b-lora-cell"];
 
 fn scenarios() -> Vec<PathBuf> {
@@ -22,7 +22,7 @@ fn the_numbered_are_there_and_can_be() {
     let mut numbers = BTreeSet::new();
     for path in scenarios() {
         let stem = path.file_stem().unwrap().to_str().unwrap();
-        // What bugs are hunted in has no number.
+        // Scenarios for finding planted bugs are not numbered.
         let Ok(number) = stem[..2].parse::<u32>() else {
             continue;
         };

@@ -88,7 +88,7 @@ fn draws_are_the_same_bits_everywhere() {
     assert_eq!(draws, BITS);
 }
 
-/// Another number is another run.
+/// Changing these numbers changes every run.
 const BITS: [u64; 4] = [
     4_671_926_379_254_613_510,
     4_651_784_850_964_986_665,

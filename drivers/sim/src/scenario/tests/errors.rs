@@ -1,6 +1,6 @@
 use crate::scenario::parse;
 
-/// The line a file gives when read; `LEAST` is replaced by tables that are right.
+/// The error that a file gives. `LEAST` is replaced by valid tables.
 fn line(text: &str) -> String {
     let least = "[scenario]\nname = \"a\"\nduration = \"20min\"\n[topology]\nnodes = 50\n";
     let text = text.replace("LEAST\n", least);

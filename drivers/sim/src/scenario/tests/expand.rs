@@ -55,7 +55,7 @@ proptest! {
         prop_assert_eq!(again.profiles.len(), scenario.topology.nodes as usize);
     }
 
-    /// After the end of faults nothing breaks, and what was broken has been made whole.
+    /// After the end of faults nothing breaks, and what was broken has been repaired.
     #[test]
     fn faults_end_in_calm(seed: u64) {
         let scenario = random::scenario(seed, false);

@@ -1,4 +1,4 @@
-//! Random scenarios that could be.
+//! Random valid scenarios.
 
 mod events;
 
@@ -199,7 +199,7 @@ impl Maker {
         (0..self.0.below(3)).map(|_| make(self)).collect()
     }
 
-    /// A scenario that could be; with data files only when `files`.
+    /// A valid scenario; with data files only when `files`.
     pub(super) fn scenario(&mut self, files: bool) -> Scenario {
         let until = self.maybe(|_| Span::from_secs(END / 2 + 60));
         let suites = [SuiteKind::Real, SuiteKind::RealMemo, SuiteKind::SimFast];
