@@ -6,6 +6,8 @@ pub use crate::legacy::config::Config;
 #[cfg(feature = "open")]
 #[allow(deprecated, reason = "the path of release 0.1")]
 pub use crate::legacy::config::Open;
+#[cfg(feature = "open")]
+pub use crate::open::traversal::TraversalSettings;
 use crate::time::Span;
 
 /// The maximum lifetime of a message: 24 hours.
@@ -190,6 +192,9 @@ pub struct Settings {
     /// Spec LNK-32.
     #[cfg(feature = "open")]
     pub tell_seen: bool,
+    /// Hole punching. The driver must carry [`Check`](crate::api::Check)s, so it is off by default.
+    #[cfg(feature = "open")]
+    pub traversal: Option<TraversalSettings>,
 }
 
 impl Default for Settings {
@@ -209,6 +214,8 @@ impl Default for Settings {
             open: None,
             #[cfg(feature = "open")]
             tell_seen: true,
+            #[cfg(feature = "open")]
+            traversal: None,
         }
     }
 }
@@ -227,6 +234,7 @@ impl Settings {
         hold_max: Span,
         #[cfg(feature = "open")] open: Option<NetworkSettings>,
         #[cfg(feature = "open")] tell_seen: bool,
+        #[cfg(feature = "open")] traversal: Option<TraversalSettings>,
     }
 
     /// Settings for a microcontroller that only sends and receives.
@@ -263,6 +271,15 @@ impl Settings {
     /// Whether the node forwards envelopes for others.
     pub(crate) const fn forwards(&self) -> bool {
         cfg!(feature = "relay") && !matches!(self.profile, Profile::Leaf)
+    }
+
+    /// Whether the application's messages wait for a direct link. Spec NAT-29.
+    pub(crate) const fn direct_only(&self) -> bool {
+        #[cfg(feature = "open")]
+        if let Some(traversal) = self.traversal {
+            return !traversal.relayed;
+        }
+        false
     }
 
     pub(crate) fn check(&self) -> Result<(), ConfigError> {

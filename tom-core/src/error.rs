@@ -220,6 +220,8 @@ numbered! {
         Heard = 16,
         /// Envelopes held for offline recipients.
         Custody = 17,
+        /// Hole punches under way or in back-off.
+        Punches = 18,
     }
 }
 

@@ -82,8 +82,8 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         storage.capacities().check(&config)?;
         storage.seed(&seed, config.seal_opens_per_second);
         #[cfg(feature = "open")]
-        if let Some(open) = config.open
-            && !storage.join(open, &seed, now)
+        if (config.open.is_some() || config.traversal.is_some())
+            && !storage.join(&config, &seed, now)
         {
             return Err(ConfigError::NotBuilt);
         }
@@ -290,6 +290,12 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[must_use]
     pub fn network_status(&mut self) -> crate::open::overlay::NetworkStatus {
         self.world().vitals()
+    }
+
+    /// How neighbours see this node, and the kind of NAT that it is behind. Unknown without traversal.
+    #[cfg(feature = "open")]
+    pub fn nat(&mut self) -> crate::report::NatStatus {
+        self.world().nat()
     }
 
     /// The node's storage, for tests that search it for leftover secrets.

@@ -7,6 +7,8 @@ pub use crate::legacy::report::{Attempt, Attempts, PathReport, Unsettled};
 pub use crate::legacy::report::{PeerView, Vitals};
 #[cfg(feature = "open")]
 pub use crate::open::overlay::{NetworkStatus, PeerInfo};
+#[cfg(feature = "open")]
+pub use crate::open::traversal::{NatKind, NatStatus};
 
 use crate::api::MessageState;
 use crate::error::TableName;

@@ -7,8 +7,8 @@
 use alloc::vec::Vec;
 
 use crate::api::{
-    Command, DeliveryId, Input, LinkEvent, LinkId, Outgoing, Record, RecordKey, SendResult, Ticket,
-    Verdict,
+    Check, Command, DeliveryId, Input, LinkEvent, LinkId, Outgoing, Record, RecordKey, SendResult,
+    SocketId, Ticket, Verdict,
 };
 use crate::crypto::Suite;
 use crate::entropy::Seed;
@@ -88,6 +88,10 @@ pub enum OwnedInput {
     Persisted(RecordKey, u32, bool),
     /// [`Input::Reseed`], with the fresh entropy.
     Reseed([u8; 32]),
+    /// [`Input::Check`].
+    Check(SocketId, core::net::SocketAddr, Vec<u8>),
+    /// [`Input::Moved`].
+    Moved(LinkId, Vec<u8>),
 }
 
 impl OwnedInput {
@@ -117,6 +121,8 @@ impl OwnedInput {
                 Self::Restored(record.key, record.version, record.bytes.to_vec())
             }
             Input::Persisted { key, version, ok } => Self::Persisted(*key, *version, *ok),
+            Input::Check(it) => Self::Check(it.socket, it.remote, it.bytes.to_vec()),
+            Input::Moved { link, observed } => Self::Moved(*link, observed.to_vec()),
             Input::Reseed(_) => return None,
         })
     }
@@ -159,6 +165,12 @@ impl OwnedInput {
     pub fn as_input<'a>(&'a self, copy: &'a mut Vec<u8>) -> Input<'a> {
         match *self {
             Self::Tick => Input::Tick,
+            Self::Check(socket, remote, ref bytes) => Input::Check(Check {
+                socket,
+                remote,
+                bytes,
+            }),
+            Self::Moved(link, ref observed) => Input::Moved { link, observed },
             Self::Up {
                 link,
                 peer,

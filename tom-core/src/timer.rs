@@ -38,6 +38,8 @@ numbered! {
         Overlay = 4,
         /// Something kept for somebody ends, or is to be seen to.
         Custody = 5,
+        /// A hole punch sends checks or times out.
+        Punch = 6,
     }
 }
 
@@ -60,6 +62,8 @@ pub(crate) enum Timer {
     Twins,
     /// A held envelope is deposited, handed over, checked or expires.
     Custody,
+    /// A hole punch sends checks or times out.
+    Punch,
 }
 
 impl Timer {
@@ -71,6 +75,7 @@ impl Timer {
             Self::Housekeeping | Self::Twins => WakeReason::Housekeeping,
             Self::Overlay | Self::Gossip => WakeReason::Overlay,
             Self::Custody => WakeReason::Custody,
+            Self::Punch => WakeReason::Punch,
         }
     }
 }

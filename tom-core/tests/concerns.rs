@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::common::{Village, Wire, small};
 use tom_core::api::{Input, RecordKind};
-use tom_core::config::{NetworkSettings, Settings};
+use tom_core::config::{NetworkSettings, Settings, TraversalSettings};
 use tom_core::entropy::Seed;
 use tom_core::error::TableName;
 use tom_core::time::Span;
@@ -17,7 +17,10 @@ fn pair(reseed: u8, prekeys: bool) -> Village {
     let network = NetworkSettings::default().prekeys(prekeys);
     for _ in 0..2 {
         let settings = Settings::default().open(Some(network)).durable(true);
-        village.add_with(settings, small());
+        village.add_with(
+            settings.traversal(Some(TraversalSettings::default())),
+            small(),
+        );
     }
     let _accepted = village.input(0, Input::Reseed(Seed::new([reseed; 32])));
     village.link(0, 1, Wire::default());

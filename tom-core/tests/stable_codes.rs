@@ -30,12 +30,13 @@ fn plain_enums_keep_their_numbers_and_names() {
     );
     pinned!(
         WakeReason,
-        "0=Delivery 1=Ask 2=Forward 3=Housekeeping 4=Overlay 5=Custody"
+        "0=Delivery 1=Ask 2=Forward 3=Housekeeping 4=Overlay 5=Custody 6=Punch"
     );
     pinned!(
         TableName,
         "0=Links 1=Contacts 2=Sessions 3=Pending 4=Outbox 5=Proofs 6=Inbox 7=Opened 8=Delivered
-         9=Forwards 10=Returns 11=Routes 12=Asks 13=Jobs 14=Blocks 15=Peers 16=Heard 17=Custody"
+         9=Forwards 10=Returns 11=Routes 12=Asks 13=Jobs 14=Blocks 15=Peers 16=Heard 17=Custody
+         18=Punches"
     );
     pinned!(
         DropReason,

@@ -1,6 +1,6 @@
 //! Everything that can happen to a node. Spec: driver, "Inputs".
 
-use crate::api::{DeliveryId, RecordKey, Ticket};
+use crate::api::{Check, DeliveryId, RecordKey, Ticket};
 use crate::entropy::Seed;
 use crate::identity::PublicKey;
 use crate::time::{Span, UnixTime};
@@ -56,12 +56,21 @@ pub enum Input<'a> {
     },
     /// Fresh entropy, which is mixed into the existing state.
     Reseed(Seed),
+    /// A connectivity check arrived. Spec: traversal.
+    Check(Check<'a>),
+    /// A link's peer is now seen at another address.
+    Moved {
+        /// The link.
+        link: LinkId,
+        /// The new address: a candidate list of one.
+        observed: &'a [u8],
+    },
 }
 
 variant_codes! {
     Input<'_>:
     Tick = 1, Link = 2, Datagram = 3, Command = 4, Sent = 5, Clock = 6, Taken = 7, Restored = 8,
-    Persisted = 9, Reseed = 10,
+    Persisted = 9, Reseed = 10, Check = 11, Moved = 12,
 }
 
 /// What happened to a link.

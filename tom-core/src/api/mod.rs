@@ -11,6 +11,7 @@ mod event;
 mod input;
 mod output;
 mod record;
+mod socket;
 #[cfg(test)]
 mod tests;
 
@@ -19,3 +20,4 @@ pub use event::{Event, MessageState};
 pub use input::{Command, Input, LinkEvent, LinkId, Outgoing, SendResult};
 pub use output::{DeliveryId, Incoming, Output, ShortBuffer, Ticket, Transmit, Verdict};
 pub use record::{Record, RecordKey, RecordKind};
+pub use socket::{Check, SocketId};

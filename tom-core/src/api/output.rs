@@ -1,6 +1,6 @@
 //! Everything a driver must do. Spec: driver, "Outputs".
 
-use super::{Event, LinkId, Record, RecordKey};
+use super::{Check, Event, LinkId, Record, RecordKey, SocketId};
 use crate::error::{DropReason, Refusal};
 use crate::identity::PublicKey;
 use crate::wire::{Class, Handle, MessageId, Reference};
@@ -64,11 +64,23 @@ pub enum Output<'b> {
     Persist(Record<'b>),
     /// Remove this record from storage.
     Forget(RecordKey),
+    /// Send this connectivity check. Only a node with traversal asks for it. Spec: traversal.
+    Check(Check<'b>),
+    /// A check got through. Dial over its path now, even if another dial to this peer is running.
+    Connect {
+        /// The identity that the other end must prove.
+        peer: PublicKey,
+        /// The socket to dial from.
+        socket: SocketId,
+        /// The address to dial.
+        remote: core::net::SocketAddr,
+    },
 }
 
 variant_codes! {
     Output<'_>:
     Transmit = 1, Dial = 2, Close = 3, Deliver = 4, Heard = 5, Notify = 6, Persist = 7, Forget = 8,
+    Check = 9, Connect = 10,
 }
 
 /// Bytes for a link.

@@ -64,6 +64,16 @@ impl Own {
         }
     }
 
+    /// Forgets an observed address that is out of date.
+    pub(crate) fn forget(&mut self, address: Candidate) {
+        self.observed.retain(|(known, _, _)| *known != address);
+    }
+
+    /// The addresses that the driver gave.
+    pub(crate) fn given(&self) -> &[Candidate] {
+        self.candidates.as_slice()
+    }
+
     /// Writes this node's candidates. Returns `None` if there are none.
     pub(crate) fn candidates(&self, out: &mut [u8]) -> Option<usize> {
         let list = self.addresses();

@@ -125,12 +125,22 @@ impl Tables<'_> {
     }
 }
 
+impl Message {
+    /// Whether it may use only a link to its recipient. Spec NAT-29.
+    pub(crate) fn direct_only(&self, cx: &Context<'_>) -> bool {
+        cx.config.direct_only() && self.purpose == super::Purpose::Application
+    }
+}
+
 /// An alternative to the link that a message is queued on.
 fn other_link(
     cx: &Context<'_>,
     routing: &routing::Tables<'_>,
     message: &Message,
 ) -> Option<LinkRef> {
+    if message.direct_only(cx) {
+        return None;
+    }
     let wish = Wish {
         dst: message.contact.handle,
         from: None,

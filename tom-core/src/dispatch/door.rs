@@ -2,16 +2,17 @@
 //!
 //! The default methods are the stand-in for builds without the feature `open`.
 
-use crate::api::{Record, RecordKey};
+use crate::api::{Check, LinkId, Record, RecordKey};
 use crate::bounded::Idx;
 use crate::context::{Arrival, BAD, Fault, Step};
+use crate::delivery::Receipt;
 use crate::egress::{Link, LinkRef, Prepared};
 use crate::error::{DropReason, Misuse, Refusal};
 use crate::identity::PublicKey;
 use crate::session::{Contact, ContactRef, Decrypted, SealRequest, Sealed};
 use crate::time::Instant;
 use crate::wire::open::GossipId;
-use crate::wire::{Handle, Hello, MessageId, NackCode, Ping, Proof, Reference};
+use crate::wire::{Candidates, Handle, Hello, MessageId, NackCode, Ping, Proof, Reference};
 
 pub(super) const NOT_OPEN: Step = Err(Fault::Refused(Refusal::Misuse(Misuse::NotOpen)));
 
@@ -118,5 +119,42 @@ pub(super) trait Door {
         evicted: &mut Option<Contact>,
     ) -> Option<Result<Decrypted, DropReason>> {
         None
+    }
+}
+
+#[cfg(not(feature = "open"))]
+impl<K, C> Traversal for super::World<'_, K, C> {}
+
+/// The part of the door that leads to hole punching. Spec: traversal.
+#[expect(unused_variables, reason = "the stand-in does nothing")]
+pub(super) trait Traversal {
+    /// Offers a punch if one is due. False: a plain introduction applies. Spec NAT-6.
+    fn offer_punch(&mut self, at: ContactRef) -> bool {
+        false
+    }
+    /// Sends the offer or answer that waits for this contact, if its session is usable.
+    fn send_signal(&mut self, at: ContactRef) {}
+    /// A contact's candidates. False: a plain introduction applies.
+    fn on_signal(&mut self, receipt: &Receipt, list: &[u8]) -> bool {
+        false
+    }
+    fn on_check(&mut self, check: Check<'_>) -> Step {
+        Err(DropReason::ReachUnknown.into())
+    }
+    fn prepare_punch(&mut self, buf: &mut [u8]) -> Option<Prepared> {
+        None
+    }
+    /// The driver sees a neighbour at a new address.
+    fn on_moved(&mut self, link: LinkId, address: &[u8]) -> Step {
+        Ok(None)
+    }
+    fn ping_answered(&mut self, at: LinkRef) {}
+    /// A neighbour has said where it sees this node.
+    fn observed_at(&mut self, at: LinkRef, list: Candidates<'_>) {}
+    /// Sends a message over a direct link, or tries to get one. Spec NAT-29.
+    fn launch_direct(&mut self, idx: Idx, at: ContactRef) {}
+    /// A probe has ended. True: messages go on waiting for the overlay. Spec NAT-26.
+    fn outlasts_probe(&mut self, dst: Handle) -> bool {
+        false
     }
 }

@@ -1,7 +1,7 @@
 //! From a datagram to the concern of each frame in it. Spec: link, "Frame".
 
 use super::World;
-use super::door::Door;
+use super::door::{Door, Traversal};
 use crate::api::LinkId;
 use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::Suite;
@@ -101,7 +101,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 self.on_pong(link, ping);
                 Ok(None)
             }
-            Frame::Ping(ping) => neighbour::on_ping(&mut self.cx, link, ping),
+            Frame::Ping(ping) => {
+                neighbour::on_ping(&mut self.cx, link, ping).inspect(|_| self.ping_answered(link))
+            }
         };
         if let Err(Fault::Dropped(reason)) = step {
             self.cx.stats.count(reason);

@@ -1,13 +1,13 @@
 //! From a relay to a direct link. Spec: routing, "Introduction".
 
 use super::World;
-use super::door::Door;
+use super::door::{Door, Traversal};
 use super::send::Post;
 use crate::context::{CANDIDATES_LEN, Step};
 use crate::crypto::Suite;
 use crate::delivery::Purpose;
 use crate::error::{Misuse, Refusal};
-use crate::identity::Keys;
+use crate::identity::{Keys, PublicKey};
 use crate::session::{ContactRef, TELL_EVERY};
 use crate::wire::{Candidates, Class, ContentKind};
 
@@ -22,7 +22,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Tries for a direct link after a proof came through a relay.
     pub(super) fn introduce(&mut self, at: ContactRef) {
-        self.tell_candidates(at);
+        if !self.offer_punch(at) {
+            self.tell_candidates(at);
+        }
         if !self.linked(at) {
             self.session.dial(&mut self.cx, at);
         }
@@ -55,6 +57,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         }
         let Some(body) = list.get(..len) else { return };
+        if self.post_candidates(to, body)
+            && let Some(contact) = self.session.contacts.get_mut(at)
+        {
+            contact.intro.told = Some(now);
+        }
+    }
+
+    /// False: the outbox has no room.
+    pub(super) fn post_candidates(&mut self, to: PublicKey, body: &[u8]) -> bool {
         let post = Post {
             to,
             kind: ContentKind::Candidates,
@@ -64,15 +75,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             lifetime: TELL_EVERY,
             purpose: Purpose::Protocol,
         };
-        if self.post(post).is_ok()
-            && let Some(contact) = self.session.contacts.get_mut(at)
-        {
-            contact.intro.told = Some(now);
-        }
+        self.post(post).is_ok()
     }
 
     /// Sends the candidates that waited for a session's record. Spec RTE-26.
     pub(super) fn tell_owed_candidates(&mut self, at: ContactRef) {
+        self.send_signal(at);
         let contact = self.session.contacts.get_mut(at);
         if contact.is_some_and(|contact| core::mem::take(&mut contact.intro.owed)) {
             self.tell_candidates(at);
@@ -86,7 +94,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    fn linked(&self, at: ContactRef) -> bool {
+    pub(super) fn linked(&self, at: ContactRef) -> bool {
         self.routing
             .route(at.handle)
             .is_some_and(|route| route.direct.is_some())

@@ -2,7 +2,7 @@
 //! routing, "Choice".
 
 use super::World;
-use super::door::Door;
+use super::door::{Door, Traversal};
 use super::send::Post;
 use crate::bounded::Idx;
 use crate::context::Step;
@@ -93,6 +93,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.request_session(idx);
             return;
         }
+        if message.direct_only(&self.cx) {
+            self.launch_direct(idx, message.contact);
+            return;
+        }
         let dst = message.contact.handle;
         if !asked && self.find_route(dst) {
             if let Some(message) = self.delivery.outbox.get_mut(idx) {
@@ -160,7 +164,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// Sends an empty 0-RTT message to get a session for a long message. Spec DLV-24.
-    fn request_session(&mut self, idx: Idx) {
+    pub(super) fn request_session(&mut self, idx: Idx) {
         let now = self.cx.now;
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
@@ -227,6 +231,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let (dst, why) = match outcome {
             Outcome::Pending => return,
             Outcome::Found(dst) => (dst, Why::Route),
+            Outcome::Ended(dst) if self.outlasts_probe(dst) => return,
             Outcome::Ended(dst) => (dst, Why::Silence),
         };
         self.delivery.retry_for(&self.cx, dst, why);

@@ -1,6 +1,6 @@
 //! Links that come and go, and what follows for each concern. Spec: link.
 
-use super::door::Door;
+use super::door::{Door, Traversal};
 use super::{World, each_concern};
 use crate::api::{Event, LinkEvent, LinkId};
 use crate::concern::Concern;
@@ -189,6 +189,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Ok(None);
         }
         if let Some(peer) = self.cx.out.link(at).map(|link| link.handle) {
+            self.observed_at(at, list);
             self.cx.own.observe(peer, list);
             self.candidate_seen();
         }

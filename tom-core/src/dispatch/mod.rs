@@ -30,7 +30,7 @@ use crate::open::Network;
 use crate::session::{Me, session_key};
 use crate::{delivery, routing, session};
 use core::marker::PhantomData;
-use door::Door;
+use door::{Door, Traversal};
 
 /// Calls a method of [`Concern`] on every concern.
 macro_rules! each_concern {
@@ -87,6 +87,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Input::Restored(record) => self.restored(record),
             Input::Persisted { .. } if cfg!(not(feature = "records")) => Ok(None),
             Input::Persisted { key, version, ok } => self.persisted(key, version, ok),
+            Input::Check(check) => self.on_check(check),
+            Input::Moved { link, observed } => self.on_moved(link, observed),
             Input::Reseed(seed) => {
                 self.streams(|rng| rng.reseed(&seed));
                 Ok(None)

@@ -1,7 +1,7 @@
 //! From queued jobs to outputs: each job goes to the concern that encodes it. Spec: link, "Frame".
 
 use super::World;
-use super::door::Door;
+use super::door::{Door, Traversal};
 use crate::api::{Output, Transmit};
 use crate::concern::Concern;
 use crate::crypto::Suite;
@@ -90,6 +90,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             LocalJob::Dial(at) => self.session.prepare_dial(&self.cx, at, buf),
             LocalJob::Visit(handle) => self.prepare_visit(handle, buf),
+            LocalJob::Punch => self.prepare_punch(buf),
             LocalJob::Heard(id) => self.prepare_heard(id, buf),
             LocalJob::Persist(key) => {
                 let (version, len) = self.open.write_record(key, buf)?;

@@ -1,7 +1,7 @@
 //! An envelope for this node: `session` decrypts it, `delivery` stores it. Spec: delivery, "Receiving".
 
 use super::World;
-use super::door::Door;
+use super::door::{Door, Traversal};
 use crate::context::{Arrival, Step, Trace};
 use crate::crypto;
 use crate::crypto::Suite;
@@ -258,7 +258,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             ContentBody::Candidates(_) => {
                 let list = content.get(parsed.head().len()..).unwrap_or_default();
                 // A 0-RTT message is too weakly authenticated to make us dial.
-                if receipt.in_session {
+                if receipt.in_session && !self.on_signal(receipt, list) {
                     self.on_candidates(receipt.contact, list);
                 }
                 self.delivery

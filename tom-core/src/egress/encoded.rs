@@ -1,7 +1,10 @@
 //! What a job has become once the driver has given a buffer.
 
-use crate::api::{DeliveryId, Event, Incoming, Output, Record, RecordKey};
+use core::net::SocketAddr;
+
+use crate::api::{Check, DeliveryId, Event, Incoming, Output, Record, RecordKey, SocketId};
 use crate::wire::Frame;
+use crate::wire::punch::CHECK_LEN;
 
 /// The result of encoding a link's job.
 pub(crate) enum Encoded {
@@ -36,6 +39,8 @@ pub(crate) enum Prepared {
         class: crate::wire::Class,
     },
     Persist(RecordKey, u32, usize),
+    Check(SocketId, SocketAddr),
+    Connect(crate::identity::PublicKey, SocketId, SocketAddr),
 }
 
 impl Prepared {
@@ -74,6 +79,16 @@ impl Prepared {
                     declared_path: rest.get(..path)?,
                 })
             }
+            Self::Check(socket, remote) => Output::Check(Check {
+                socket,
+                remote,
+                bytes: buf.get(..CHECK_LEN)?,
+            }),
+            Self::Connect(peer, socket, remote) => Output::Connect {
+                peer,
+                socket,
+                remote,
+            },
             Self::Persist(key, version, len) => Output::Persist(Record {
                 key,
                 version,

@@ -151,6 +151,8 @@ pub(crate) enum LocalJob {
     Dial(ContactRef),
     /// Dials a node of the open network.
     Visit(Handle),
+    /// The checks and dials of hole punching.
+    Punch,
     Close(LinkId),
     Deliver {
         idx: Idx,

@@ -101,6 +101,8 @@ impl From<Config> for Settings {
             open: old.open.map(Into::into),
             #[cfg(feature = "open")]
             tell_seen: old.tell_seen,
+            #[cfg(feature = "open")]
+            traversal: None,
             ..Self::default()
         }
     }

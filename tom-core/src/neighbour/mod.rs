@@ -5,6 +5,8 @@
 #[cfg(feature = "open")]
 pub(crate) mod clocks;
 #[cfg(feature = "open")]
+pub(crate) mod observed;
+#[cfg(feature = "open")]
 pub(crate) mod twins;
 
 use crate::api::Event;

@@ -9,13 +9,14 @@ mod maker;
 mod network;
 pub(crate) mod overlay;
 pub(crate) mod prekeys;
+pub(crate) mod traversal;
 
 pub(crate) use network::{Network, Node, Stores};
 
 /// Gives `$make` the concerns in the order of their ticks, each with its variant of `OpenJob` if it has one.
 macro_rules! concerns {
     ($make:ident) => {
-        $make! { overlay: Overlay, gossip: Gossip, custody: Custody, prekeys }
+        $make! { overlay: Overlay, gossip: Gossip, custody: Custody, prekeys, traversal }
     };
 }
 use concerns;

@@ -2,7 +2,7 @@
 
 use crate::api::{Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend};
-use crate::config::NetworkSettings;
+use crate::config::Settings;
 use crate::context::{Context, Step};
 use crate::egress::{Encoded, LinkRef, OpenJob};
 use crate::entropy::{Drbg, Seed};
@@ -30,10 +30,10 @@ macro_rules! network {
 
         impl Stores {
             /// Empty tables. With `lazy`, their memory is taken as it is used.
-            pub(crate) fn new(rules: NetworkSettings, seed: &Seed, now: Instant, lazy: bool) -> Self {
+            pub(crate) fn new(settings: &Settings, seed: &Seed, now: Instant, lazy: bool) -> Self {
                 let make = |label| super::maker::Maker::new(seed, label, lazy);
                 Self {
-                    $($name: super::$name::Store::join(rules, make(stringify!($name)), now)),*
+                    $($name: super::$name::Store::join(settings, make(stringify!($name)), now)),*
                 }
             }
 

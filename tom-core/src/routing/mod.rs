@@ -15,6 +15,7 @@ mod probe;
 mod relay;
 mod returns;
 mod routes;
+mod standby;
 mod waiting;
 
 pub(crate) use forward::{Copy, Forward, Return};

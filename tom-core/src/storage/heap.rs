@@ -157,9 +157,9 @@ impl Storage for Heap {
     }
 
     #[cfg(feature = "open")]
-    fn join(&mut self, rules: crate::config::NetworkSettings, seed: &Seed, now: Instant) -> bool {
+    fn join(&mut self, settings: &crate::config::Settings, seed: &Seed, now: Instant) -> bool {
         self.open = Some(Box::new(crate::open::Stores::new(
-            rules, seed, now, self.lazy,
+            settings, seed, now, self.lazy,
         )));
         true
     }

@@ -160,7 +160,7 @@ pub trait Storage: sealed::Sealed {
     #[doc(hidden)]
     fn join(
         &mut self,
-        _rules: crate::config::NetworkSettings,
+        _settings: &crate::config::Settings,
         _seed: &Seed,
         _now: crate::time::Instant,
     ) -> bool {
@@ -221,11 +221,11 @@ impl<S: Storage> Storage for &mut S {
     #[cfg(feature = "open")]
     fn join(
         &mut self,
-        rules: crate::config::NetworkSettings,
+        settings: &crate::config::Settings,
         seed: &Seed,
         now: crate::time::Instant,
     ) -> bool {
-        (**self).join(rules, seed, now)
+        (**self).join(settings, seed, now)
     }
 
     #[cfg(feature = "heap")]

@@ -15,6 +15,7 @@ mod frame;
 mod ids;
 pub mod open;
 mod payload;
+pub mod punch;
 #[cfg(test)]
 mod testing;
 

@@ -4,6 +4,7 @@ mod clock;
 mod custody;
 mod overlay;
 mod prekeys;
+mod traversal;
 
 use crate::open::overlay as net;
 
@@ -35,7 +36,7 @@ impl<'a, K, C> crate::open::Node<'a> for World<'a, K, C> {
 
 impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     fn look_up(&mut self, handle: Handle) -> Step {
-        if self.open.0.is_none() {
+        if self.cx.config.open.is_none() {
             return NOT_OPEN;
         }
         if !net::start_lookup(self, handle, Goal::Around) {
@@ -100,7 +101,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn make_room_for_link(&mut self) {
-        if self.open.0.is_some()
+        if self.cx.config.open.is_some()
             && let Some(id) = net::idlest(&self.cx)
         {
             self.close(id);
@@ -116,7 +117,11 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         let intro = contact.and_then(|at| self.session.contacts.get(at));
         let told = |told: Option<Instant>| told.is_some_and(|at| now.since(at) < DIAL_LIFE);
         let introduced = intro.is_some_and(|it| it.intro.dialing || told(it.intro.told));
-        net::link_up(self, at, link.handle, introduced);
+        let punched = self
+            .open
+            .traversal()
+            .is_some_and(|mut it| it.forget(&link.peer));
+        net::link_up(self, at, link.handle, introduced || punched);
     }
 
     fn open_link_down(&mut self, gone: &Link, successor: Option<LinkRef>) {
@@ -140,7 +145,11 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn features(&self) -> u32 {
-        let member = if self.open.0.is_some() { FEATURE } else { 0 };
+        let member = if self.cx.config.open.is_some() {
+            FEATURE
+        } else {
+            0
+        };
         member | clocks::clock_bits(self.cx.clock)
     }
 
@@ -163,6 +172,9 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn candidates_set(&mut self) {
+        if let Some(mut traversal) = self.open.traversal() {
+            traversal.forget_backoffs();
+        }
         if let Some(mut overlay) = self.open.overlay() {
             overlay.moved(&self.cx);
         }
@@ -187,17 +199,20 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn find_route(&mut self, dst: Handle) -> bool {
+        if self.cx.config.traversal.is_some() {
+            return self.find_relay(dst);
+        }
         net::find_route(self, dst)
     }
 
     fn find_route_for(&mut self, from: LinkRef, dst: Handle) -> bool {
-        self.open.0.is_some()
+        self.cx.config.open.is_some()
             && self
                 .cx
                 .out
                 .link(from)
                 .is_some_and(|link| link.greeted && !link.relays)
-            && self.find_route(dst)
+            && net::find_route(self, dst)
     }
 
     fn may_probe(&mut self, dst: Handle) -> bool {

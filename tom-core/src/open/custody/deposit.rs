@@ -49,6 +49,9 @@ impl Tables<'_> {
         if fleeting || over || self.keeps(message.id) {
             return Due::Done;
         }
+        if message.direct_only(cx) {
+            return Due::Done;
+        }
         let due = message.accepted.plus(AFTER);
         let len = message.envelope.len().saturating_add(SEAL_OVERHEAD as u32);
         if due > cx.now {

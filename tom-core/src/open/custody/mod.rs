@@ -41,7 +41,7 @@ use chain::{Along, Ends, Knot};
 
 use super::maker::Maker;
 use crate::bounded::{Chain, Entry, HeapPool, HeapTable, HeapTimers, Idx, Pool, Table, Timers};
-use crate::config::NetworkSettings;
+use crate::config::Settings;
 use crate::egress::LinkRef;
 use crate::error::TableName;
 use crate::report::TableUsage;
@@ -211,7 +211,8 @@ pub(crate) struct Tables<'a> {
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(rules: NetworkSettings, make: Maker, _: Instant) -> Option<Self> {
+    pub(crate) fn join(settings: &Settings, make: Maker, _: Instant) -> Option<Self> {
+        let rules = settings.open?;
         (rules.custody > 0).then(|| Self::new(rules.custody, make))
     }
 

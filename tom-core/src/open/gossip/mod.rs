@@ -22,7 +22,7 @@ pub(crate) use link_state::{LinkState, Meter};
 use super::maker::Maker;
 use crate::api::LinkId;
 use crate::bounded::{Entry, HeapTable, HeapTimers, Idx, Table, Timers};
-use crate::config::NetworkSettings;
+use crate::config::{NetworkSettings, Settings};
 use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::error::TableName;
@@ -176,7 +176,8 @@ impl Clock {
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(rules: NetworkSettings, make: Maker, _: Instant) -> Option<Self> {
+    pub(crate) fn join(settings: &Settings, make: Maker, _: Instant) -> Option<Self> {
+        let rules = settings.open?;
         Some(Self::new(rules, make))
     }
 

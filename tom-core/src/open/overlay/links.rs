@@ -95,7 +95,7 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
     let mut soon = Span::from_secs(10);
     let mut next = cx.out.links.oldest();
     while let Some(idx) = next {
-        let Some((_, cx, _)) = host.overlay() else {
+        let Some((_, cx, routing)) = host.overlay() else {
             return;
         };
         next = cx.out.links.after(idx);
@@ -107,7 +107,10 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
             soon = GREET_AGAIN;
             cx.out.push(at, Queue::Control, LinkJob::Hello);
         } else if is_spent(cx, link, crowded) {
-            host.close_link(at.id);
+            let keeps_standby = cx.config.traversal.is_some() && !crowded;
+            if !(keeps_standby && routing.is_standby(&cx.out, at.id)) {
+                host.close_link(at.id);
+            }
         }
     }
     host.tidy();

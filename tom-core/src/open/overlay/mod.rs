@@ -39,7 +39,7 @@ pub use view::{NetworkStatus, PeerInfo};
 
 use super::maker::Maker;
 use crate::bounded::{Entry, HeapTable, Table};
-use crate::config::NetworkSettings;
+use crate::config::{NetworkSettings, Settings};
 use crate::entropy::{Draw, Drbg};
 use crate::error::TableName;
 use crate::identity::PublicKey;
@@ -182,7 +182,8 @@ pub(crate) struct Tables<'a> {
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(rules: NetworkSettings, make: Maker, now: Instant) -> Option<Self> {
+    pub(crate) fn join(settings: &Settings, make: Maker, now: Instant) -> Option<Self> {
+        let rules = settings.open?;
         Some(Self::new(rules, make, now))
     }
 

@@ -14,7 +14,7 @@ pub(crate) use record::{prekey_end, read as read_record};
 
 use super::maker::Maker;
 use crate::bounded::{Entry, HeapTable, Idx, Table};
-use crate::config::NetworkSettings;
+use crate::config::Settings;
 use crate::crypto::{Key, Suite};
 use crate::entropy::{Draw, Drbg};
 use crate::identity::{Keys, PublicKey, SharedSecret, Signature, WeakKey, XPublic};
@@ -87,7 +87,8 @@ pub(crate) struct Tables<'a> {
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(rules: NetworkSettings, make: Maker, _: Instant) -> Option<Self> {
+    pub(crate) fn join(settings: &Settings, make: Maker, _: Instant) -> Option<Self> {
+        let rules = settings.open?;
         rules.prekeys.then(|| Self::new(rules.peers, make))
     }
 

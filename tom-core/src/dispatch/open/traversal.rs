@@ -1,0 +1,188 @@
+//! Where hole punching meets sessions, routes and messages. Spec: traversal.
+
+use crate::api::{Check, LinkId};
+use crate::bounded::Idx;
+use crate::context::{CANDIDATES_LEN, Step};
+use crate::crypto::Suite;
+use crate::delivery::{FRAMING, Receipt};
+use crate::dispatch::World;
+use crate::dispatch::door::Traversal;
+use crate::egress::{LinkRef, Prepared};
+use crate::error::DropReason;
+use crate::identity::{Keys, PublicKey};
+use crate::neighbour::observed;
+use crate::open::overlay;
+use crate::open::traversal::{Host, NatStatus};
+use crate::routing::Asker;
+use crate::session::ContactRef;
+use crate::time::Span;
+use crate::wire::punch::Signal;
+use crate::wire::{CandidateList, Candidates, Handle};
+
+/// How often a message that may not be relayed tries for a direct link.
+const LINK_WAIT: Span = Span::from_secs(10);
+
+impl<'a, K: Keys, C: Suite> Host<'a> for World<'a, K, C> {
+    /// The driver may have other ways than UDP to reach these addresses. Spec NAT-22.
+    fn punch_failed(&mut self, peer: &PublicKey, candidates: &CandidateList) {
+        let Some(at) = self.session.contacts.find(peer) else {
+            return;
+        };
+        let mut list = [0; CANDIDATES_LEN];
+        if !self.linked(at)
+            && !candidates.as_slice().is_empty()
+            && let Some(list) = candidates
+                .emit(&mut list)
+                .ok()
+                .and_then(|len| list.get(..len))
+        {
+            self.session.note_candidates(&mut self.cx, at, list);
+            self.session.dial(&mut self.cx, at);
+        }
+        self.send_signal(at);
+    }
+}
+
+impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
+    fn offer_punch(&mut self, at: ContactRef) -> bool {
+        if self.cx.config.traversal.is_none() || self.linked(at) {
+            return false;
+        }
+        let both = self.open.traversal().zip(self.session.contacts.get(at));
+        let offered = both.is_some_and(|(mut it, contact)| it.offer(self.cx.now, contact.key));
+        self.send_signal(at);
+        offered
+    }
+
+    fn send_signal(&mut self, at: ContactRef) {
+        let mut list = [0; CANDIDATES_LEN];
+        if let Some(mut traversal) = self.open.traversal()
+            && let Some(peer) = self.session.contacts.get(at).map(|it| it.key)
+            && self
+                .session
+                .sending(self.cx.now, self.cx.config, at)
+                .is_some()
+            && let Some(signal) =
+                traversal.take_signal(&self.cx, &peer, self.routing.relayed_rtt(at.handle))
+            && let Ok(len) = signal.emit(self.cx.own.addresses().as_slice(), &mut list)
+            && let Some(list) = list.get(..len)
+        {
+            // If the outbox has no room, the punch fails as if the signal were lost.
+            self.post_candidates(peer, list);
+        }
+    }
+
+    fn on_signal(&mut self, receipt: &Receipt, list: &[u8]) -> bool {
+        let at = receipt.contact;
+        let (Some(mut traversal), Some(contact), Some(signal), Ok(candidates)) = (
+            self.open.traversal(),
+            self.session.contacts.get(at),
+            Signal::find(list),
+            Candidates::parse(list),
+        ) else {
+            return false;
+        };
+        let (now, peer) = (self.cx.now, contact.key);
+        if signal.answer {
+            traversal.on_answer(now, &peer, signal, candidates.to_list());
+            return true;
+        }
+        let link = self.cx.out.link(receipt.arrival.link);
+        if link.is_some_and(|link| link.peer == peer) {
+            return true;
+        }
+        let lower = self.me.public.as_bytes() < peer.as_bytes();
+        let used = traversal.on_offer(now, peer, lower, signal, candidates.to_list());
+        // The peer has lost any link that is still up here, but the offer's relay reaches it.
+        if self.linked(at) {
+            self.routing
+                .answered(at.handle, receipt.arrival.link, 2, now);
+        }
+        self.send_signal(at);
+        used
+    }
+
+    fn on_check(&mut self, check: Check<'_>) -> Step {
+        let traversal = self.open.traversal().ok_or(DropReason::ReachUnknown);
+        let used = traversal.and_then(|mut it| it.on_check(&mut self.cx, check));
+        used.inspect_err(|reason| self.cx.stats.count(*reason))?;
+        Ok(None)
+    }
+
+    fn prepare_punch(&mut self, buf: &mut [u8]) -> Option<Prepared> {
+        self.open.traversal()?.prepare(&mut self.cx, buf)
+    }
+
+    fn on_moved(&mut self, link: LinkId, address: &[u8]) -> Step {
+        observed::on_moved(&mut self.cx, link, address)
+    }
+
+    fn ping_answered(&mut self, at: LinkRef) {
+        observed::repeat(&mut self.cx, at);
+    }
+
+    fn observed_at(&mut self, at: LinkRef, mut list: Candidates<'_>) {
+        if let Some((mut traversal, seen)) = self.open.traversal().zip(list.next()) {
+            traversal.observe(&mut self.cx, at, seen);
+        }
+    }
+
+    fn launch_direct(&mut self, idx: Idx, at: ContactRef) {
+        let message = self.delivery.outbox.get(idx);
+        let frame = message.map_or(0, |it| it.envelope.len() as usize + FRAMING);
+        let fits = |link: &LinkRef| self.cx.out.link(*link).is_some_and(|it| it.carries(frame));
+        if let Some(link) = self.routing.linked_to(&self.cx, at.handle).filter(fits) {
+            self.delivery.enqueue(&mut self.cx, idx, link);
+            return;
+        }
+        self.request_session(idx);
+        self.offer_punch(at);
+        self.delivery.wake_at(&self.cx, idx, LINK_WAIT);
+    }
+
+    fn outlasts_probe(&mut self, dst: Handle) -> bool {
+        let waits = self.cx.config.traversal.is_some() && self.is_seeking(dst);
+        if waits {
+            self.routing.end_quiet(dst);
+        }
+        waits
+    }
+}
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// Looks for a common neighbour while the overlay looks for a route. True: the message is to wait.
+    /// Spec NAT-25, NAT-26.
+    pub(super) fn find_relay(&mut self, dst: Handle) -> bool {
+        if self.routing.reaches(&self.cx, dst) {
+            return false;
+        }
+        let begins = !self.is_seeking(dst);
+        if !overlay::find_route(self, dst) {
+            if self.routing.reaches(&self.cx, dst) {
+                self.routing.prefer_nearest(&self.cx.out, dst);
+            }
+            return false;
+        }
+        let relays = self.cx.out.links.iter().filter(|(_, link)| link.relays);
+        if relays.count() == 1 {
+            return false;
+        }
+        if begins {
+            let (now, wait) = (self.cx.now, self.cx.config.ask_wait);
+            self.routing
+                .probe(&mut self.cx.out, now, dst, Asker::Here, 1, now.plus(wait));
+        }
+        true
+    }
+
+    fn is_seeking(&mut self, dst: Handle) -> bool {
+        self.open.overlay().is_some_and(|it| it.is_seeking(dst))
+    }
+
+    pub(crate) fn nat(&mut self) -> NatStatus {
+        self.open
+            .traversal()
+            .map(|it| it.status(&self.cx))
+            .unwrap_or_default()
+    }
+}
