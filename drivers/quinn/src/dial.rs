@@ -120,7 +120,9 @@ async fn handshake(
     };
     let (tls, verifier) = shared.tls.client(peer).map_err(|error| refused(&error))?;
     let config = endpoint::client_config(tls, &shared.parameters);
-    let connecting = match shared.endpoint.connect_with(config, addr, NAME) {
+    // Answers from a synthesised address will show its IPv4 address.
+    let shown = shared.sockets.inbound(addr).unwrap_or(addr);
+    let connecting = match shared.endpoint.connect_with(config, shown, NAME) {
         Ok(connecting) => connecting,
         Err(quinn::ConnectError::EndpointStopping) => return Err(DialError::Closed),
         Err(error) => return Err(refused(&error)),

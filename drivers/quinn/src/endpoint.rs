@@ -14,6 +14,7 @@ use ring::{digest, hmac};
 
 use crate::config::Config;
 use crate::keys::LinkKeys;
+use crate::sockets::Sockets;
 use crate::{MAX_MESSAGE, tls};
 
 /// The message whose signature seeds the keys for stateless resets; it is never sent anywhere.
@@ -22,14 +23,14 @@ const RESET_LABEL: &[u8] = b"tom-quinn stateless reset keys, version 1";
 /// No UDP payload is longer.
 const LONGEST_PACKET: u16 = 65_527;
 
-/// An endpoint that listens and can dial, another handle of its socket, and the transport parameters its
+/// An endpoint that listens and can dial, its sockets, and the transport parameters its
 /// dials share.
 pub(crate) fn open(
     addr: SocketAddr,
     keys: &dyn LinkKeys,
     tls: &tls::Tls,
     config: &Config,
-) -> io::Result<(Endpoint, UdpSocket, Arc<TransportConfig>)> {
+) -> io::Result<(Endpoint, Arc<Sockets>, Arc<TransportConfig>)> {
     // Checked here because quinn would panic outside a runtime.
     tokio::runtime::Handle::try_current().map_err(|_| {
         io::Error::other(
@@ -45,14 +46,14 @@ pub(crate) fn open(
             format!("cannot bind UDP {addr}: {error}; choose another port, or 0 for any"),
         )
     })?;
-    let again = socket.try_clone()?;
-    let endpoint = Endpoint::new(
+    let sockets = Sockets::new(socket)?;
+    let endpoint = Endpoint::new_with_abstract_socket(
         endpoint_config(keys, config)?,
         Some(server),
-        socket,
+        sockets.merged()?,
         Arc::new(TokioRuntime),
     )?;
-    Ok((endpoint, again, parameters))
+    Ok((endpoint, sockets, parameters))
 }
 
 /// The settings of one dial.
@@ -125,7 +126,7 @@ fn parameters(config: &Config) -> io::Result<TransportConfig> {
     Ok(parameters)
 }
 
-fn socket(addr: SocketAddr, config: &Config) -> io::Result<UdpSocket> {
+pub(crate) fn socket(addr: SocketAddr, config: &Config) -> io::Result<UdpSocket> {
     use socket2::{Domain, Protocol, Socket, Type};
     let socket = Socket::new(Domain::for_address(addr), Type::DGRAM, Some(Protocol::UDP))?;
     if addr.is_ipv6() {

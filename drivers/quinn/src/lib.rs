@@ -35,6 +35,7 @@
 //! | `config`, `event`, `error`, `stats` | what goes in and comes out |
 //! | `keys`, `tls` | identities, and the handshake that proves them |
 //! | `endpoint` | the socket and its transport parameters |
+//! | `sockets/` | hole punching and NAT64, below QUIC |
 //! | `transport`, `registry` | the handle, and the live links |
 //! | `accept`, `dial`, `keep`, `backoff` | how links come up and come back |
 //! | `moved` | what becomes of links when addresses change |
@@ -54,6 +55,7 @@ mod lane;
 mod link;
 mod moved;
 mod registry;
+mod sockets;
 mod stats;
 mod tls;
 mod transport;
@@ -62,6 +64,7 @@ pub use config::Config;
 pub use error::{DialError, DownReason, KeyRefusal};
 pub use event::{Event, Events, LinkId, SendOutcome};
 pub use keys::{LinkKeys, PeerId};
+pub use sockets::{Bare, Translator};
 pub use stats::{LinkStats, TransportStats};
 pub use transport::Transport;
 

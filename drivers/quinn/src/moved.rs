@@ -28,8 +28,8 @@ pub(crate) async fn here(shared: Arc<Shared>) {
     tokio::time::sleep(LAST_WORDS).await;
     // The same port through a new handle: every link then shows itself from where it is now, under
     // a connection id that does not tell it is the same.
-    let again = shared.socket.try_clone();
-    let _the_old_one_still_works = again.and_then(|socket| shared.endpoint.rebind(socket));
+    let again = shared.sockets.merged();
+    let _the_old_one_still_works = again.and_then(|socket| shared.endpoint.rebind_abstract(socket));
     shared.network.notify_waiters();
     for link in links {
         tokio::spawn(async move { link.doubt().await });

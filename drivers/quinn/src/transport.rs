@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
-use std::net::{SocketAddr, UdpSocket};
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::Duration;
 
@@ -18,6 +18,7 @@ use crate::keep::{self, Kept};
 use crate::keys::{self, LinkKeys, PeerId};
 use crate::link::Link;
 use crate::registry::{Full, Registry};
+use crate::sockets::Sockets;
 use crate::stats::{Counter, LinkStats, TransportStats};
 use crate::tls::Tls;
 use crate::{accept, dial, endpoint, moved};
@@ -26,9 +27,9 @@ use crate::{accept, dial, endpoint, moved};
 ///
 /// All methods may be called from any thread and none of them waits (except `shutdown`).
 pub struct Transport {
-    shared: Arc<Shared>,
+    pub(crate) shared: Arc<Shared>,
     kept: Mutex<BTreeMap<PeerId, Kept>>,
-    runtime: tokio::runtime::Handle,
+    pub(crate) runtime: tokio::runtime::Handle,
 }
 
 impl fmt::Debug for Transport {
@@ -42,8 +43,7 @@ impl fmt::Debug for Transport {
 /// What the transport and its tasks share.
 pub(crate) struct Shared {
     pub(crate) endpoint: Endpoint,
-    /// A second handle to the endpoint's socket, used when this machine's addresses change.
-    pub(crate) socket: UdpSocket,
+    pub(crate) sockets: Arc<Sockets>,
     pub(crate) parameters: Arc<TransportConfig>,
     pub(crate) tls: Tls,
     pub(crate) config: Config,
@@ -88,12 +88,12 @@ impl Transport {
             io::Error::new(io::ErrorKind::InvalidInput, what)
         })?;
         let tls = Tls::new(keys.clone());
-        let (endpoint, socket, parameters) = endpoint::open(addr, &*keys, &tls, &config)?;
+        let (endpoint, sockets, parameters) = endpoint::open(addr, &*keys, &tls, &config)?;
         let local = endpoint.local_addr()?;
         let inbox = Arc::new(Inbox::new(config.inbox_bytes));
         let shared = Arc::new(Shared {
             endpoint,
-            socket,
+            sockets,
             parameters,
             tls,
             own,

@@ -6,4 +6,5 @@ mod authenticates;
 mod carries;
 mod comes_back;
 mod moves;
+mod punches;
 mod weight;
