@@ -12,6 +12,7 @@
 //! | `open::gossip` | broadcasts | `overlay` |
 //! | `open::custody` | envelopes held for offline recipients | `routing`, `overlay`; reads a message of `delivery` |
 //! | `open::prekeys` | short-lived keys for 0-RTT messages | |
+//! | `open::traversal` | hole punching | |
 //!
 //! Anything else goes through `dispatch`: as a return value, or through a `Host` trait that the concern
 //! declares and `dispatch` implements.

@@ -39,5 +39,6 @@ mod return_routes;
 mod secrecy;
 mod sessions;
 mod stable_codes;
+mod traversal;
 mod wrong_clocks;
 mod wycheproof;

@@ -18,11 +18,13 @@ mod links;
 mod run;
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 
 use node::{Inhabitant, Size, build};
+pub use run::SentCheck;
 use tom_core::api::{
     Command, DeliveryId, Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output, Record,
-    RecordKey, Verdict,
+    RecordKey, SocketId, Verdict,
 };
 use tom_core::config::Settings;
 use tom_core::entropy::{Drbg, Seed};
@@ -97,6 +99,8 @@ pub struct House {
     pub heard: Vec<(Instant, Vec<u8>)>,
     pub events: Vec<(Instant, Event)>,
     pub dials: Vec<PublicKey>,
+    pub checks: Vec<SentCheck>,
+    pub connects: Vec<(SocketId, SocketAddr)>,
     /// Takes delivered messages at once.
     pub takes: bool,
     /// Takes no input at all: a stopped process.
@@ -227,6 +231,8 @@ impl Village {
             heard: Vec::new(),
             events: Vec::new(),
             dials: Vec::new(),
+            checks: Vec::new(),
+            connects: Vec::new(),
             takes: true,
             frozen: false,
             swallows: false,

@@ -5,7 +5,7 @@ use tom_core::api::{Deadline, Input, Output, ShortBuffer, Verdict};
 use tom_core::config::Settings;
 use tom_core::entropy::Seed;
 use tom_core::identity::SoftKeys;
-use tom_core::report::{MessagePath, NetworkStatus, PeerInfo};
+use tom_core::report::{MessagePath, NatStatus, NetworkStatus, PeerInfo};
 use tom_core::stats::Stats;
 use tom_core::storage::{Capacities, Heap, Leaf, RelayMcu, Storage, TableUsage};
 use tom_core::time::Instant;
@@ -25,6 +25,9 @@ pub trait Inhabitant {
     }
     fn known_peers(&mut self) -> Vec<PeerInfo> {
         Vec::new()
+    }
+    fn nat(&mut self) -> NatStatus {
+        NatStatus::default()
     }
     /// Where its storage lies in memory, and how many bytes it has.
     fn place(&self) -> (usize, usize);
@@ -65,6 +68,10 @@ impl<S: Storage> Inhabitant for Node<S> {
 
     fn known_peers(&mut self) -> Vec<PeerInfo> {
         Self::known_peers(self)
+    }
+
+    fn nat(&mut self) -> NatStatus {
+        Self::nat(self)
     }
 
     fn place(&self) -> (usize, usize) {

@@ -2,6 +2,15 @@
 
 use super::*;
 
+/// A connectivity check that a node asked for. The village does not carry it.
+#[derive(Clone, Debug)]
+pub struct SentCheck {
+    pub at: Instant,
+    pub socket: SocketId,
+    pub remote: SocketAddr,
+    pub bytes: Vec<u8>,
+}
+
 impl Village {
     /// What waited for a slow disk becomes durable.
     pub fn flush(&mut self, house: usize) {
@@ -75,7 +84,7 @@ impl Village {
                     }
                     Disk::Slow => self.houses[house].waiting.push(Waiting::Forget(key)),
                 },
-                Some(_) => panic!("a variant that this test does not know"),
+                Some(other) => self.punch(house, other),
             }
             let input = match answer {
                 None => continue,
@@ -84,6 +93,20 @@ impl Village {
                 Some(Answer::Persisted(key, version, ok)) => Input::Persisted { key, version, ok },
             };
             self.houses[house].node.handle_input(now, input);
+        }
+    }
+
+    fn punch(&mut self, house: usize, output: Output<'_>) {
+        let house = &mut self.houses[house];
+        match output {
+            Output::Check(check) => house.checks.push(SentCheck {
+                at: self.now,
+                socket: check.socket,
+                remote: check.remote,
+                bytes: check.bytes.to_vec(),
+            }),
+            Output::Connect { socket, remote, .. } => house.connects.push((socket, remote)),
+            _ => panic!("a variant that this test does not know"),
         }
     }
 

@@ -1,0 +1,98 @@
+//! The relay before, beside and instead of a direct link.
+
+use super::*;
+use tom_core::config::NetworkSettings;
+
+fn open() -> Settings {
+    punching().open(Some(NetworkSettings::default()))
+}
+
+/// A and B of an open network, with a common neighbour at each of these delays. No dial is ever answered.
+fn behind(delays: &[u64]) -> Village {
+    let mut village = Village::new(1);
+    village.dial = Some(Span::from_secs(100_000));
+    village.add(open());
+    village.add(open());
+    for delay in delays {
+        let relay = village.add(open());
+        let wire = Wire {
+            delay: Span::from_millis(*delay),
+            ..Wire::default()
+        };
+        village.link(A, relay, wire);
+        village.link(B, relay, wire);
+    }
+    village
+}
+
+fn first_message(village: &mut Village) -> u64 {
+    let id = village.send(A, B, b"hello");
+    let took = village.run_until_delivered(A, id, Span::from_secs(10));
+    took.expect("a proof").as_millis()
+}
+
+/// NAT-25.
+#[test]
+fn the_only_neighbour_carries_the_first_message_at_once() {
+    let mut village = behind(&[10]);
+    village.wait(5_000);
+    assert_eq!(first_message(&mut village), 40);
+}
+
+/// NAT-26, NAT-27.
+#[test]
+fn the_quickest_common_neighbour_carries_the_first_message() {
+    for delays in [[10, 40], [40, 10]] {
+        for age in [200, 5_000, 120_000] {
+            let mut village = behind(&delays);
+            village.wait(age);
+            let took = first_message(&mut village);
+            assert!(took <= 20 + 40, "{delays:?} after {age} ms: {took} ms");
+        }
+    }
+}
+
+/// NAT-28.
+#[test]
+fn the_relay_stays_linked_for_as_long_as_the_direct_link() {
+    let mut village = Village::new(1);
+    village.dial = Some(Span::from_millis(30));
+    let few = punching().open(Some(NetworkSettings::default().wanted(1)));
+    for at in 0..8 {
+        village.add(few);
+        village.houses[at].hidden = at <= B;
+    }
+    for at in 3..8 {
+        village.link(at, at - 1, Wire::default());
+    }
+    village.wait(90_000);
+    village.link(A, 2, Wire::default());
+    village.link(B, 7, Wire::default());
+    village.wait(40_000);
+    assert!(village.links(A, 7).is_empty());
+    first_message(&mut village);
+    village.link(A, B, Wire::default());
+    village.wait(400_000);
+    assert_eq!(village.links(A, 7).len(), 1);
+    village.part(A, B);
+    village.wait(20_000);
+    assert!(village.links(A, 7).is_empty());
+}
+
+/// NAT-29.
+#[test]
+fn without_relaying_a_message_waits_for_the_punched_link() {
+    let direct = open().traversal(Some(TraversalSettings::default().relayed(false)));
+    let mut village = Village::homes(direct, open());
+    village.begin();
+    village.wait(60_000);
+    assert!(village.payloads(B).is_empty());
+    assert_eq!(village.used(A, TableName::Custody), 0);
+    let (link, _) = village.link(A, B, Wire::default());
+    village.wait(10);
+    assert_eq!(village.payloads(B), [b"hello"]);
+    village.deafen(A, link, true);
+    village.send(A, B, b"not by a detour either");
+    village.wait(60_000);
+    assert_eq!(village.payloads(B).len(), 1);
+}
