@@ -187,6 +187,8 @@ impl History {
                 | Command::Recall(_),
             )
             | Input::Tick
+            | Input::Check(_)
+            | Input::Moved { .. }
             | Input::Reseed(_) => {}
         }
         let begins = !matches!(input, Input::Clock { .. } | Input::Restored(_));
@@ -300,6 +302,8 @@ fn offer(input: &Input<'_>) -> Offer {
         )
         | Input::Sent { .. }
         | Input::Clock { .. }
+        | Input::Check(_)
+        | Input::Moved { .. }
         | Input::Reseed(_) => Offer::Other,
     }
 }

@@ -45,7 +45,13 @@ impl History {
                     node.proven.extend(node.sent.get(id).copied());
                 }
             }
-            Some(Output::Notify(_) | Output::Heard { .. }) | None => {}
+            Some(
+                Output::Notify(_)
+                | Output::Heard { .. }
+                | Output::Check(_)
+                | Output::Connect { .. },
+            )
+            | None => {}
             Some(Output::Persist(record)) => self.persist(who, record),
             Some(Output::Forget(key)) => self.forget(who, *key),
         }
