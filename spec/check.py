@@ -17,7 +17,7 @@ ROOT = SPEC.parent
 PREFIX = {"conventions": "CON", "identity": "IDN", "link": "LNK", "link-noise": "NLK", "envelope": "ENV", "content": "CNT", "session": "SES",
           "delivery": "DLV", "routing": "RTE", "driver": "DRV", "entropy": "ENT", "drops": "DRP", "memory": "MEM",
           "conformance": "CNF", "overlay": "OVL", "gossip": "GSP",
-          "custody": "CUS", "prekeys": "PRE", "traversal": "NAT"}
+          "link-quic": "QLK", "custody": "CUS", "prekeys": "PRE", "traversal": "NAT"}
 # The sections of driver.md that have a table of stable numbers, each with its enum in the core.
 NUMBERED = {"Inputs": "Input", "Commands": "Command", "Outputs": "Output", "Events": "Event", "Wake reasons": "WakeReason", "Records": "RecordKind"}
 wrong = []

@@ -7,7 +7,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::error::code;
 use crate::transport::Shared;
-use crate::{moved, tls};
+use crate::{early, moved, tls};
 
 /// Accepts links until the endpoint closes.
 pub(crate) async fn run(shared: Arc<Shared>) {
@@ -35,24 +35,27 @@ pub(crate) async fn run(shared: Arc<Shared>) {
 
 async fn handshake(shared: Arc<Shared>, incoming: Incoming, permit: OwnedSemaphorePermit) {
     let limit = shared.config.dial_timeout;
-    let connection = match incoming.accept() {
-        Ok(connecting) => match tokio::time::timeout(limit, connecting).await {
-            Ok(Ok(connection)) => connection,
-            Ok(Err(_)) | Err(_) => return shared.counters.handshakes_failed.add(1),
-        },
+    let mut done = match incoming.accept() {
+        Ok(connecting) => {
+            match tokio::time::timeout(limit, early::accept(&shared, connecting)).await {
+                Ok(Ok(done)) => done,
+                Ok(Err(_)) | Err(_) => return shared.counters.handshakes_failed.add(1),
+            }
+        }
         Err(_) => return shared.counters.handshakes_failed.add(1),
     };
     drop(permit);
-    let peer = tls::proved_identity(&connection).filter(|_| tls::speaks_tom(&connection));
+    let (connection, unread) = (&done.connection, done.unread.take());
+    let peer = tls::proved_identity(connection).filter(|_| tls::speaks_tom(connection));
     let Some(peer) = peer else {
         connection.close(VarInt::from_u32(code::VIOLATION), b"no identity was proved");
         return shared.counters.handshakes_failed.add(1);
     };
-    match shared.enter(connection, peer, false) {
+    match shared.enter(&done, peer, false) {
         Ok(link) => {
             shared.counters.accepted.add(1);
             moved::there(&shared, &link);
-            shared.start(link);
+            shared.start_with(link, unread);
         }
         Err(_) => shared.counters.turned_away.add(1),
     }

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::stream::{FuturesUnordered, StreamExt};
-use quinn::{Connection, ConnectionError};
+use quinn::ConnectionError;
 
+use crate::early::{self, Established};
 use crate::endpoint;
 use crate::error::{DialError, printable};
 use crate::keys::{self, PeerId};
@@ -62,7 +63,7 @@ async fn attempt(
             Ok(None) | Err(_) => return Err(worst),
         };
     shared
-        .enter(connection, peer, true)
+        .enter(&connection, peer, true)
         .map_err(|_| DialError::LinksFull)
 }
 
@@ -82,7 +83,7 @@ async fn race(
     peer: PeerId,
     addrs: &[SocketAddr],
     worst: &mut DialError,
-) -> Option<Connection> {
+) -> Option<Established> {
     let mut waiting = addrs.iter();
     let mut running = FuturesUnordered::new();
     loop {
@@ -113,13 +114,18 @@ async fn handshake(
     shared: &Shared,
     peer: PeerId,
     addr: SocketAddr,
-) -> Result<Connection, DialError> {
+) -> Result<Established, DialError> {
     let refused = |why: &dyn std::fmt::Display| DialError::Refused {
         addr,
         why: printable(why.to_string().as_bytes()),
     };
-    let (tls, verifier) = shared.tls.client(peer).map_err(|error| refused(&error))?;
-    let config = endpoint::client_config(tls, &shared.parameters);
+    let known = shared.tickets.take(&peer, addr);
+    // A verifier remembers a refusal, which must not be blamed on this dial.
+    let (tls, verifier) = match known.filter(|(_, verifier)| verifier.refusal().is_none()) {
+        Some(session) => session,
+        None => shared.tls.client(peer).map_err(|error| refused(&error))?,
+    };
+    let config = endpoint::client_config(tls.clone(), &shared.parameters);
     // Answers from a synthesised address will show its IPv4 address.
     let shown = shared.sockets.inbound(addr).unwrap_or(addr);
     let connecting = match shared.endpoint.connect_with(config, shown, NAME) {
@@ -127,7 +133,8 @@ async fn handshake(
         Err(quinn::ConnectError::EndpointStopping) => return Err(DialError::Closed),
         Err(error) => return Err(refused(&error)),
     };
-    let connection = connecting.await.map_err(|error| {
+    let done = early::dial(shared, connecting, peer).await;
+    let done = done.map_err(|error| {
         if let Some(why) = verifier.refusal() {
             return DialError::Untrusted { addr, why };
         }
@@ -146,8 +153,11 @@ async fn handshake(
         }
     })?;
     // The verifier has checked the key; this holds the two layers to one answer.
-    if tls::proved_identity(&connection) != Some(peer) || !tls::speaks_tom(&connection) {
+    if tls::proved_identity(&done.connection) != Some(peer) || !tls::speaks_tom(&done.connection) {
         return Err(refused(&"the handshake ended without a proof of identity"));
     }
-    Ok(connection)
+    if shared.options.early_data {
+        shared.tickets.insert(peer, addr, (tls, verifier));
+    }
+    Ok(done)
 }

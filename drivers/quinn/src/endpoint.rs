@@ -3,6 +3,7 @@
 use std::io;
 use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
+use std::time::Duration;
 
 use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
 use quinn::{
@@ -14,11 +15,15 @@ use ring::{digest, hmac};
 
 use crate::config::Config;
 use crate::keys::LinkKeys;
+use crate::options::{LONGEST_REST, Options};
 use crate::sockets::Sockets;
 use crate::{MAX_MESSAGE, tls};
 
 /// The message whose signature seeds the keys for stateless resets; it is never sent anywhere.
 const RESET_LABEL: &[u8] = b"tom-quinn stateless reset keys, version 1";
+
+/// The round trip assumed before one is measured. A lost first packet is repeated after three times this.
+const INITIAL_RTT: Duration = Duration::from_millis(100);
 
 /// No UDP payload is longer.
 const LONGEST_PACKET: u16 = 65_527;
@@ -30,6 +35,7 @@ pub(crate) fn open(
     keys: &dyn LinkKeys,
     tls: &tls::Tls,
     config: &Config,
+    options: Options,
 ) -> io::Result<(Endpoint, Arc<Sockets>, Arc<TransportConfig>)> {
     // Checked here because quinn would panic outside a runtime.
     tokio::runtime::Handle::try_current().map_err(|_| {
@@ -37,7 +43,7 @@ pub(crate) fn open(
             "a transport needs a tokio runtime: bind it inside one, with I/O and time enabled",
         )
     })?;
-    let parameters = Arc::new(parameters(config)?);
+    let parameters = Arc::new(parameters(config, options)?);
     let server = tls.server().map_err(io::Error::other)?;
     let server = server_config(server, parameters.clone(), config);
     let socket = socket(addr, config).map_err(|error| {
@@ -58,10 +64,10 @@ pub(crate) fn open(
 
 /// The settings of one dial.
 pub(crate) fn client_config(
-    tls: QuicClientConfig,
+    tls: Arc<QuicClientConfig>,
     parameters: &Arc<TransportConfig>,
 ) -> ClientConfig {
-    let mut config = ClientConfig::new(Arc::new(tls));
+    let mut config = ClientConfig::new(tls);
     config.transport_config(parameters.clone());
     config
 }
@@ -101,15 +107,23 @@ fn endpoint_config(keys: &dyn LinkKeys, config: &Config) -> io::Result<EndpointC
     Ok(endpoint)
 }
 
-fn parameters(config: &Config) -> io::Result<TransportConfig> {
-    let idle = IdleTimeout::try_from(config.idle_timeout).map_err(io::Error::other)?;
+fn parameters(config: &Config, options: Options) -> io::Result<TransportConfig> {
+    // QUIC's timers cannot differ by link. Links that probe enforce the configured ones themselves.
+    let may_rest = options.may_rest(config);
+    let least = if may_rest {
+        LONGEST_REST * 2
+    } else {
+        Duration::ZERO
+    };
+    let idle = IdleTimeout::try_from(config.idle_timeout.max(least)).map_err(io::Error::other)?;
     let mut discovery = MtuDiscoveryConfig::default();
     discovery.upper_bound(config.mtu_ceiling);
     let mut parameters = TransportConfig::default();
     parameters
-        .keep_alive_interval(Some(config.keep_alive))
+        .initial_rtt(INITIAL_RTT)
+        .keep_alive_interval((!options.probe).then_some(config.keep_alive))
         .max_idle_timeout(Some(idle))
-        .max_concurrent_bidi_streams(VarInt::from_u32(0))
+        .max_concurrent_bidi_streams(VarInt::from_u32(may_rest.into()))
         .max_concurrent_uni_streams(VarInt::from_u32(config.max_streams))
         // A stream carries one message, so its window never needs to move.
         .stream_receive_window(VarInt::from_u32(MAX_MESSAGE as u32))

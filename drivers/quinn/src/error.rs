@@ -14,6 +14,8 @@ pub(crate) mod code {
     pub(crate) const VIOLATION: u32 = 1;
     /// No room for another link.
     pub(crate) const FULL: u32 = 2;
+    /// The peer went unheard, though it may still hear this end.
+    pub(crate) const SILENT: u32 = 3;
 }
 
 /// Why a peer's public key was refused in the handshake.
@@ -159,7 +161,7 @@ pub enum DownReason {
         /// The peer's reason, empty for an orderly end.
         reason: String,
     },
-    /// Nothing was heard for the idle timeout.
+    /// Nothing was heard for the idle timeout, or one end's probes went unanswered.
     TimedOut,
     /// The peer no longer knows the link, because it restarted or timed out first.
     PeerRestarted,
@@ -183,6 +185,11 @@ impl From<ConnectionError> for DownReason {
             ConnectionError::LocallyClosed => Self::ClosedHere,
             ConnectionError::TimedOut => Self::TimedOut,
             ConnectionError::Reset => Self::PeerRestarted,
+            ConnectionError::ApplicationClosed(close)
+                if close.error_code == code::SILENT.into() =>
+            {
+                Self::TimedOut
+            }
             ConnectionError::ApplicationClosed(close) => Self::ClosedByPeer {
                 reason: if close.error_code == VarInt::from_u32(code::DONE) {
                     String::new()
@@ -209,7 +216,7 @@ impl fmt::Display for DownReason {
             }
             Self::ClosedByPeer { reason } => write!(f, "link down: closed by the peer ({reason})"),
             Self::TimedOut => f.write_str(
-                "link down: nothing heard for the idle timeout; the peer or the path is gone",
+                "link down: nothing heard in time; the peer or the path is gone",
             ),
             Self::PeerRestarted => {
                 f.write_str("link down: the peer no longer knows it, having restarted or given it up; dial again")

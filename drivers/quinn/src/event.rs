@@ -36,7 +36,8 @@ pub enum SendOutcome {
 
 /// Something that happened on a transport.
 ///
-/// For one link: `Up` comes first, `Down` last, and every `Up` is followed by a `Down`.
+/// For one link: `Up` comes first, `Down` last, and every `Up` is followed by a `Down`. Only
+/// [`Early`](crate::Early) links, which are off by default, have events before their `Up`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// A link is up, and both sides have proved their identity.

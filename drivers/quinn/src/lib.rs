@@ -20,8 +20,8 @@
 //! ```
 //!
 //! **Authentication.** Both sides present a raw Ed25519 public key (RFC 7250) and prove it in the TLS 1.3
-//! handshake. There are no certificates, no resumption and no 0-RTT. A dialler accepts only the identity it
-//! asked for.
+//! handshake. There are no certificates. A dialler accepts only the identity it asked for. Resumption and
+//! 0-RTT are among the [`Options`].
 //!
 //! **Transmission.** A message that fits the path is sent as one QUIC datagram. A longer one, up to
 //! [`MAX_MESSAGE`], gets its own unidirectional stream. Streams are reliable, but the network may lose
@@ -32,12 +32,13 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `config`, `event`, `error`, `stats` | what goes in and comes out |
+//! | `config`, `options`, `event`, `error`, `stats` | what goes in and comes out |
 //! | `keys`, `tls` | identities, and the handshake that proves them |
 //! | `endpoint` | the socket and its transport parameters |
 //! | `sockets/` | hole punching and NAT64, below QUIC |
 //! | `transport`, `registry` | the handle, and the live links |
 //! | `accept`, `dial`, `keep`, `backoff` | how links come up and come back |
+//! | `early/` | session tickets and 0-RTT |
 //! | `moved` | what becomes of links when addresses change |
 //! | `link`, `lane`, `inbox` | how bytes go out and come in |
 
@@ -45,6 +46,7 @@ mod accept;
 mod backoff;
 mod config;
 mod dial;
+mod early;
 mod endpoint;
 mod error;
 mod event;
@@ -54,6 +56,7 @@ mod keys;
 mod lane;
 mod link;
 mod moved;
+mod options;
 mod registry;
 mod sockets;
 mod stats;
@@ -61,9 +64,11 @@ mod tls;
 mod transport;
 
 pub use config::Config;
+pub use early::Early;
 pub use error::{DialError, DownReason, KeyRefusal};
 pub use event::{Event, Events, LinkId, SendOutcome};
 pub use keys::{LinkKeys, PeerId};
+pub use options::Options;
 pub use sockets::{Bare, Translator};
 pub use stats::{LinkStats, TransportStats};
 pub use transport::Transport;

@@ -3,12 +3,12 @@
 //! Sending needs no task while QUIC has room: the caller's thread hands datagrams straight to it.
 //! The lanes and their writers only come into play under back-pressure, and for streams.
 
+mod liveness;
 mod tasks;
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt;
@@ -21,10 +21,7 @@ use crate::event::{Event, LinkId, SendOutcome};
 use crate::keys::PeerId;
 use crate::lane::Lane;
 use crate::stats::{Counter, LinkStats};
-
-/// The two waits of a liveness check: for packets in flight, then for an answer (plus four round trips).
-const LANDED: Duration = Duration::from_millis(500);
-const ANSWER: Duration = Duration::from_secs(2);
+use liveness::Liveness;
 
 #[derive(Debug)]
 pub(crate) struct Link {
@@ -42,6 +39,7 @@ pub(crate) struct Link {
     /// Why this side ended the link, where the close alone does not tell.
     verdict: Mutex<Option<DownReason>>,
     counters: Counters,
+    liveness: Liveness,
 }
 
 #[derive(Debug)]
@@ -85,6 +83,7 @@ impl Link {
             messages_wait: Notify::new(),
             verdict: Mutex::new(None),
             counters: Counters::default(),
+            liveness: Liveness::new(),
         }
     }
 
@@ -100,8 +99,7 @@ impl Link {
 
     /// Where the peer is now.
     pub(crate) fn remote(&self) -> SocketAddr {
-        let addr = self.connection.remote_address();
-        SocketAddr::new(addr.ip().to_canonical(), addr.port())
+        remote(&self.connection)
     }
 
     /// The address the peer dialled; `None` when this side did, or the system does not tell.
@@ -113,6 +111,7 @@ impl Link {
         if bytes.len() > MAX_MESSAGE {
             return SendOutcome::TooLong;
         }
+        self.expect_answer();
         let mut out = self.lock();
         let outcome = if bytes.len() <= self.mtu.load(Ordering::Relaxed) as usize {
             self.send_datagram(&mut out, bytes)
@@ -199,25 +198,8 @@ impl Link {
     /// Closes the link as timed out.
     pub(crate) fn give_up(&self) {
         self.judge(DownReason::TimedOut);
-        self.close();
-    }
-
-    /// Gives up the link unless the peer answers soon.
-    pub(crate) async fn doubt(&self) {
-        // What was on its way already proves nothing.
-        tokio::time::sleep(LANDED).await;
-        let heard = || self.connection.stats().udp_rx.datagrams;
-        let before = heard();
-        // No frames at all are a datagram too, and QUIC acknowledges it. Spec LNK-3. Where there is no
-        // room for it other packets wait for an answer.
-        let _ = self
-            .connection
-            .send_datagram_wait(Bytes::new())
-            .now_or_never();
-        tokio::time::sleep(ANSWER + self.connection.rtt() * 4).await;
-        if heard() == before {
-            self.give_up();
-        }
+        self.connection
+            .close(VarInt::from_u32(code::SILENT), b"no answer");
     }
 
     /// Records why the link ends, unless a reason is already set.
@@ -254,7 +236,12 @@ impl Link {
     }
 }
 
-fn path_mtu(connection: &Connection) -> u32 {
+pub(crate) fn remote(connection: &Connection) -> SocketAddr {
+    let addr = connection.remote_address();
+    SocketAddr::new(addr.ip().to_canonical(), addr.port())
+}
+
+pub(crate) fn path_mtu(connection: &Connection) -> u32 {
     let mtu = connection.max_datagram_size().unwrap_or(0).min(MAX_MESSAGE);
     u32::try_from(mtu).unwrap_or(0)
 }

@@ -6,8 +6,11 @@
 
 use std::io;
 use std::net::{IpAddr, UdpSocket};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+
+use tokio::sync::Notify;
+use tokio::time::Instant;
 
 use crate::link::Link;
 use crate::transport::Shared;
@@ -15,6 +18,33 @@ use crate::transport::Shared;
 /// Time for broken links to try their last packets. The system rejects those, which makes quinn-udp turn off
 /// segmentation. That should hit the old socket, not its replacement.
 const LAST_WORDS: Duration = Duration::from_millis(50);
+
+/// A peer can feign that this node has moved, so links are checked for that at most this often.
+const BETWEEN_CHECKS: Duration = Duration::from_secs(5);
+
+/// Signs that this node's outside address has changed. The machine's own addresses do not show that.
+#[derive(Debug, Default)]
+pub(crate) struct Moves {
+    /// Notified when a link has stopped answering.
+    pub(crate) suspected: Notify,
+    checked: Mutex<Option<Instant>>,
+}
+
+/// Checks all links after a peer has seen this node at a new address.
+pub(crate) fn outside(shared: &Shared) {
+    let mut checked = shared
+        .moves
+        .checked
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner);
+    if checked.is_some_and(|at| at.elapsed() < BETWEEN_CHECKS) {
+        return;
+    }
+    *checked = Some(Instant::now());
+    for link in shared.registry().all() {
+        tokio::spawn(async move { link.doubt().await });
+    }
+}
 
 /// Migrates to this machine's current addresses.
 pub(crate) async fn here(shared: Arc<Shared>) {

@@ -19,10 +19,11 @@ pub(crate) struct Registry {
 }
 
 impl Registry {
-    /// Registers the link that `make` builds for a free number. Spec DRV-11.
+    /// Registers the link that `make` builds for `number`, or else for a free one. Spec DRV-11.
     pub(crate) fn enter(
         &mut self,
         peer: PeerId,
+        number: Option<LinkId>,
         max: usize,
         max_per_peer: usize,
         make: impl FnOnce(LinkId) -> Arc<Link>,
@@ -31,16 +32,22 @@ impl Registry {
         if self.links.len() >= max || with_peer >= max_per_peer {
             return Err(Full);
         }
+        let id = number.unwrap_or_else(|| self.number());
+        let link = make(id);
+        self.links.insert(id, link.clone());
+        self.per_peer.insert(peer, with_peer + 1);
+        Ok(link)
+    }
+
+    /// Takes a free number.
+    pub(crate) fn number(&mut self) -> LinkId {
         // Terminates: there are fewer links than numbers.
         while self.links.contains_key(&LinkId(self.next)) {
             self.next = self.next.wrapping_add(1);
         }
         let id = LinkId(self.next);
         self.next = self.next.wrapping_add(1);
-        let link = make(id);
-        self.links.insert(id, link.clone());
-        self.per_peer.insert(peer, with_peer + 1);
-        Ok(link)
+        id
     }
 
     pub(crate) fn get(&self, id: LinkId) -> Option<&Arc<Link>> {

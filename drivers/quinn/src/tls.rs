@@ -9,7 +9,9 @@ use rustls::client::{AlwaysResolvesClientRawPublicKeys, Resumption};
 use rustls::crypto::{CryptoProvider, ring as provider};
 use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::server::{AlwaysResolvesServerRawPublicKeys, NoServerSessionStorage};
+use rustls::server::{
+    AlwaysResolvesServerRawPublicKeys, NoServerSessionStorage, ServerSessionMemoryCache,
+};
 use rustls::sign::{CertifiedKey, Signer, SigningKey};
 use rustls::{
     CertificateError, DigitallySignedStruct, DistinguishedName, Error, OtherError, PeerMisbehaved,
@@ -20,14 +22,25 @@ use crate::ALPN;
 use crate::error::KeyRefusal;
 use crate::keys::{self, LinkKeys, PeerId};
 
+/// Tickets issued per handshake: one for the redial, and one for after a change of network.
+const TICKETS: usize = 2;
+/// How many issued tickets are honoured. The oldest makes room.
+const ISSUED: usize = 2_048;
+/// The size of the cache for one peer's tickets. rustls keeps at most eight of them.
+const HELD: usize = 16;
+
+/// The TLS state of a dial. It collects the peer's tickets, so using it again resumes the session.
+pub(crate) type Session = (Arc<QuicClientConfig>, Arc<PeerVerifier>);
+
 /// What every handshake of one transport shares.
 pub(crate) struct Tls {
     provider: Arc<CryptoProvider>,
     certified: Arc<CertifiedKey>,
+    early_data: bool,
 }
 
 impl Tls {
-    pub(crate) fn new(keys: Arc<dyn LinkKeys>) -> Self {
+    pub(crate) fn new(keys: Arc<dyn LinkKeys>, early_data: bool) -> Self {
         let mut ours = provider::default_provider();
         // One group, so that no handshake needs a second round to agree on it.
         ours.kx_groups = vec![provider::kx_group::X25519];
@@ -38,6 +51,7 @@ impl Tls {
         ];
         let spki = keys::spki(&keys.public());
         Self {
+            early_data,
             provider: Arc::new(ours),
             certified: Arc::new(CertifiedKey::new(
                 vec![CertificateDer::from(spki.clone())],
@@ -56,19 +70,22 @@ impl Tls {
                 self.certified.clone(),
             )));
         config.alpn_protocols = vec![ALPN.to_vec()];
-        // A resumed session would skip the proof of identity, and early data can be replayed.
-        config.send_tls13_tickets = 0;
-        config.session_storage = Arc::new(NoServerSessionStorage {});
-        config.max_early_data_size = 0;
+        if self.early_data {
+            // The cache gives each ticket out once, so a replayed flight resumes nothing. Spec QLK-7.
+            config.session_storage = ServerSessionMemoryCache::new(ISSUED);
+            config.send_tls13_tickets = TICKETS;
+            // QUIC allows only this value or 0.
+            config.max_early_data_size = u32::MAX;
+        } else {
+            config.session_storage = Arc::new(NoServerSessionStorage {});
+            config.send_tls13_tickets = 0;
+        }
         QuicServerConfig::try_from(config).map_err(no_initial_suite)
     }
 
     /// The side that dials: exactly the peer `expected`. The second part tells, after a failure,
     /// what was wrong with the key the other side showed.
-    pub(crate) fn client(
-        &self,
-        expected: PeerId,
-    ) -> Result<(QuicClientConfig, Arc<PeerVerifier>), Error> {
+    pub(crate) fn client(&self, expected: PeerId) -> Result<Session, Error> {
         let verifier = Arc::new(PeerVerifier {
             expected: Some(expected),
             refusal: OnceLock::new(),
@@ -82,10 +99,14 @@ impl Tls {
             )));
         config.alpn_protocols = vec![ALPN.to_vec()];
         config.enable_sni = false;
-        config.enable_early_data = false;
-        config.resumption = Resumption::disabled();
+        config.enable_early_data = self.early_data;
+        config.resumption = if self.early_data {
+            Resumption::in_memory_sessions(HELD)
+        } else {
+            Resumption::disabled()
+        };
         let config = QuicClientConfig::try_from(config).map_err(no_initial_suite)?;
-        Ok((config, verifier))
+        Ok((Arc::new(config), verifier))
     }
 }
 

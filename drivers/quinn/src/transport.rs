@@ -7,20 +7,23 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::Duration;
 
-use quinn::{Connection, Endpoint, TransportConfig, VarInt};
+use bytes::Bytes;
+use quinn::{Endpoint, TransportConfig, VarInt};
 use tokio::sync::{Notify, Semaphore};
 
 use crate::config::Config;
+use crate::early::{Established, Tickets, Unproven};
 use crate::error::{DialError, code};
 use crate::event::{Event, Events, LinkId, SendOutcome};
 use crate::inbox::Inbox;
 use crate::keep::{self, Kept};
 use crate::keys::{self, LinkKeys, PeerId};
 use crate::link::Link;
+use crate::options::Options;
 use crate::registry::{Full, Registry};
 use crate::sockets::Sockets;
 use crate::stats::{Counter, LinkStats, TransportStats};
-use crate::tls::Tls;
+use crate::tls::{Session, Tls};
 use crate::{accept, dial, endpoint, moved};
 
 /// One UDP socket that dials and listens for links. Dropping it closes every link.
@@ -47,6 +50,10 @@ pub(crate) struct Shared {
     pub(crate) parameters: Arc<TransportConfig>,
     pub(crate) tls: Tls,
     pub(crate) config: Config,
+    pub(crate) options: Options,
+    pub(crate) tickets: Tickets<Session>,
+    pub(crate) unproven: Unproven,
+    pub(crate) moves: moved::Moves,
     pub(crate) own: PeerId,
     pub(crate) local: SocketAddr,
     pub(crate) inbox: Arc<Inbox>,
@@ -81,14 +88,28 @@ impl Transport {
         keys: Arc<dyn LinkKeys>,
         config: Config,
     ) -> io::Result<(Self, Events)> {
+        Self::bind_with(addr, keys, config, Options::default())
+    }
+
+    /// Like [`bind`](Self::bind), with optional behaviour.
+    ///
+    /// # Errors
+    /// As for `bind`.
+    pub fn bind_with(
+        addr: SocketAddr,
+        keys: Arc<dyn LinkKeys>,
+        config: Config,
+        options: Options,
+    ) -> io::Result<(Self, Events)> {
         config.check()?;
+        options.check()?;
         let own = keys.public();
         keys::check(&own).map_err(|why| {
             let what = format!("this node's own key cannot be used: {why}; make a new one");
             io::Error::new(io::ErrorKind::InvalidInput, what)
         })?;
-        let tls = Tls::new(keys.clone());
-        let (endpoint, sockets, parameters) = endpoint::open(addr, &*keys, &tls, &config)?;
+        let tls = Tls::new(keys.clone(), options.early_data);
+        let (endpoint, sockets, parameters) = endpoint::open(addr, &*keys, &tls, &config, options)?;
         let local = endpoint.local_addr()?;
         let inbox = Arc::new(Inbox::new(config.inbox_bytes));
         let shared = Arc::new(Shared {
@@ -104,6 +125,10 @@ impl Transport {
             network: Notify::new(),
             registry: RwLock::default(),
             watched: Mutex::default(),
+            options,
+            tickets: Tickets::new(),
+            unproven: Unproven::default(),
+            moves: moved::Moves::default(),
             config,
         });
         tokio::spawn(accept::run(shared.clone()));
@@ -186,6 +211,7 @@ impl Transport {
     /// [`DownReason::TimedOut`](crate::DownReason::TimedOut) within a few seconds, and kept peers without a
     /// link are dialled at once.
     pub fn network_changed(&self) {
+        self.shared.tickets.network_changed();
         self.runtime.spawn(moved::here(self.shared.clone()));
     }
 
@@ -262,23 +288,24 @@ impl Shared {
     /// Registers a connection as a link, or closes it if there is no room.
     pub(crate) fn enter(
         &self,
-        connection: Connection,
+        done: &Established,
         peer: PeerId,
         dialed: bool,
     ) -> Result<Arc<Link>, Full> {
-        let config = &self.config;
-        let entered =
-            self.registry_mut()
-                .enter(peer, config.max_links, config.max_links_per_peer, |id| {
-                    Arc::new(Link::new(
-                        id,
-                        peer,
-                        dialed,
-                        connection.clone(),
-                        config.datagram_queue_bytes,
-                        config.message_queue_bytes,
-                    ))
-                });
+        let (config, connection) = (&self.config, &done.connection);
+        let (max, per_peer) = (config.max_links, config.max_links_per_peer);
+        let entered = self
+            .registry_mut()
+            .enter(peer, done.number, max, per_peer, |id| {
+                Arc::new(Link::new(
+                    id,
+                    peer,
+                    dialed,
+                    connection.clone(),
+                    config.datagram_queue_bytes,
+                    config.message_queue_bytes,
+                ))
+            });
         if entered.is_err() {
             connection.close(VarInt::from_u32(code::FULL), b"no room for another link");
         }
@@ -288,6 +315,11 @@ impl Shared {
 
     /// Spawns the task that serves a registered link until it is down.
     pub(crate) fn start(self: &Arc<Self>, link: Arc<Link>) {
+        self.start_with(link, None);
+    }
+
+    /// Like `start`, if the link's first datagram may have been read already.
+    pub(crate) fn start_with(self: &Arc<Self>, link: Arc<Link>, first: Option<Bytes>) {
         let shared = self.clone();
         tokio::spawn(async move {
             let id = link.id;
@@ -296,6 +328,13 @@ impl Shared {
             let announced = shared.inbox.push(link.up()).await;
             if announced.is_err() {
                 link.close();
+            }
+            if let Some(bytes) = first {
+                let _ = shared.inbox.push(Event::Received { link: id, bytes }).await;
+            }
+            if shared.options.probe {
+                let (link, shared) = (link.clone(), shared.clone());
+                tokio::spawn(async move { link.watch(&shared).await });
             }
             let reason = link.serve(shared.inbox.clone(), streams).await;
             shared.registry_mut().remove(id);
@@ -327,7 +366,7 @@ impl Shared {
         self.registry.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn registry_mut(&self) -> RwLockWriteGuard<'_, Registry> {
+    pub(crate) fn registry_mut(&self) -> RwLockWriteGuard<'_, Registry> {
         self.registry
             .write()
             .unwrap_or_else(PoisonError::into_inner)

@@ -5,6 +5,8 @@ mod common;
 mod authenticates;
 mod carries;
 mod comes_back;
+mod early_data;
+mod liveness;
 mod moves;
 mod punches;
 mod weight;

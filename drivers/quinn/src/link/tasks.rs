@@ -64,6 +64,7 @@ impl Link {
                     continue;
                 }
             };
+            self.liveness.alive_at(tokio::time::Instant::now());
             let mut next = Some(first);
             let mut bytes = 0;
             let mut end = None;

@@ -10,6 +10,7 @@
 )]
 #![allow(clippy::unwrap_used, reason = "helpers of tests fail by panicking")]
 
+pub mod proxy;
 pub mod raw;
 
 use std::net::SocketAddr;
@@ -18,7 +19,7 @@ use std::time::Duration;
 
 use ed25519_dalek::{Signer, SigningKey};
 use tokio::runtime::Runtime;
-use tom_quinn::{Config, Event, Events, LinkId, LinkKeys, PeerId, SendOutcome, Transport};
+use tom_quinn::{Config, Event, Events, LinkId, LinkKeys, Options, PeerId, SendOutcome, Transport};
 
 /// Keys that follow from one byte.
 pub struct TestKeys(SigningKey);
@@ -59,8 +60,12 @@ impl Side {
     }
 
     pub fn at(seed: u8, addr: SocketAddr, config: Config) -> Self {
+        Self::with(seed, addr, config, Options::default())
+    }
+
+    pub fn with(seed: u8, addr: SocketAddr, config: Config, options: Options) -> Self {
         let keys = Arc::new(TestKeys::new(seed));
-        let (transport, events) = Transport::bind(addr, keys, config).unwrap();
+        let (transport, events) = Transport::bind_with(addr, keys, config, options).unwrap();
         Self {
             transport,
             events,
@@ -108,6 +113,16 @@ impl Side {
             _ => None,
         })
         .await
+    }
+
+    /// The next datagram that is not a probe.
+    pub async fn message(&mut self) -> Vec<u8> {
+        loop {
+            let bytes = self.received().await;
+            if !bytes.is_empty() {
+                return bytes;
+            }
+        }
     }
 
     pub async fn down(&mut self) -> (LinkId, tom_quinn::DownReason) {
