@@ -1,0 +1,1 @@
+"""Runs real nodes behind NATs made of network namespaces and nftables. See README.md."""

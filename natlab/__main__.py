@@ -1,0 +1,166 @@
+"""Runs real nodes behind NATs made of network namespaces and nftables."""
+
+import argparse
+import json
+import os
+import signal
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict
+from pathlib import Path
+
+from . import report, sandbox, trials
+from .lab import Lab
+from .network import RESOLVER, Internet
+from .nodes import Programs
+from .rows import ROWS
+from .trials import Result
+
+COMMANDS = """commands:
+  measure  time each row
+  check    fail unless each row has its outcome, however slowly
+  idle     count the bytes at rest, and see whether the direct link survives
+  soak     ping while the routers change their addresses
+  shell    start a row's nodes, and run bash beside them
+  probe    fail if this machine cannot run the lab
+"""
+# A search for ports can miss, so `check` tries a row again.
+TRIES = 8
+
+
+def parse() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        "python3 -m natlab",
+        description=__doc__,
+        epilog=f"{COMMANDS}\nrows: {' '.join(ROWS)}",
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    add = parser.add_argument
+    add("command", choices=["measure", "check", "idle", "soak", "shell", "probe"])
+    add("rows", nargs="*", help="default: all for measure and check, else carrier")
+    add("--bin", type=Path, default=sandbox.ROOT / "target/debug", help="the programs' folder (target/debug)")
+    add("--iroh", action="store_true", help="measure iroh-node in place of tom")
+    add("--runs", type=int, default=1, help="runs of each row (1)")
+    add("--jobs", type=int, default=8, help="runs at a time (8)")
+    add("--delay", type=float, default=0, help="ms between any two sites, one way (0)")
+    add("--loss", type=float, default=0, help="percent of packets lost between any two sites (0)")
+    add("--seeds", type=int, choices=[1, 2], default=1, help="public nodes (1)")
+    add("--settle", type=float, default=1, help="seconds between joining and the first message (1)")
+    add("--wait", type=float, default=10, help="seconds to wait for a direct link (10)")
+    add("--rest", type=float, default=600, help="idle: seconds at rest (600)")
+    add("--pings", type=int, default=2752, help="soak: how many (2752)")
+    add("--change-every", type=float, default=300, help="soak: seconds between address changes (300)")
+    add("--logs", type=Path, help="keep each run's logs, last status and result in this folder")
+    add("--log-level", default="warn", help="of tom (warn)")
+    add("--home-flags", default="", help="more flags for tom in the homes")
+    add("--seed-flags", default="", help="more flags for tom on the public nodes")
+    add("--inside", nargs=2, help=argparse.SUPPRESS)
+    args = parser.parse_intermixed_args()
+    only_tom = {name for name, row in ROWS.items() if row.noise or row.changes}
+    possible = [name for name in ROWS if name not in only_tom or not (args.iroh or args.command == "soak")]
+    args.rows = args.rows or (possible if args.command in ("measure", "check") else ["carrier"])
+    if unknown := set(args.rows) - set(possible):
+        parser.error(f"cannot run {', '.join(unknown)}; choose from {', '.join(possible)}")
+    program = args.bin / ("iroh-node" if args.iroh else "tom")
+    if args.command != "probe" and not program.exists():
+        parser.error(f"{program} does not exist; build it, or give --bin")
+    return args
+
+
+def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
+    result, row = Result(), ROWS[name]
+    try:
+        sandbox.prepare(RESOLVER)
+        # By default a node tries no TCP towards the ranges for documentation, which stand for the internet here.
+        os.environ["TOM_TCP_FALLBACK"] = "any"
+        internet = Internet(args.delay, args.loss)
+        if args.command == "probe":
+            internet.ip("tuntap add probe mode tun")
+            internet.home("a", row.a)[0].forget_mappings()
+            return result
+        logs = args.logs / f"{name}-{number}" if args.logs else sandbox.FILES
+        logs.mkdir(parents=True, exist_ok=True)
+        programs = Programs(args.bin.resolve(), logs, args.log_level, args.home_flags, args.seed_flags)
+        lab = Lab(row, internet, programs, args.iroh, args.seeds)
+        time.sleep(args.settle)
+        if args.command == "shell":
+            names = {"A": lab.a.address, "B": lab.b.address, "PATH": f"{programs.folder}:{os.environ['PATH']}"}
+            sys.exit(subprocess.call("bash", env=os.environ | names))
+        hopeless = row.a[0].blocks_udp or (args.command == "check" and not row.goal)
+        trials.meet(lab, result, 0 if hopeless else args.wait)
+        if args.command == "idle":
+            trials.idle(lab, result, args.rest)
+        elif args.command == "soak":
+            trials.soak(lab, result, args.pings, args.change_every)
+        else:
+            trials.talk(lab, result, args.wait)
+        (logs / "result.json").write_text(json.dumps(asdict(result)))
+        lab.inspect()
+    except (sandbox.Failure, OSError) as error:
+        result.error = str(error)
+    return result
+
+
+def run_once(name: str, number: int) -> Result:
+    command = sandbox.isolated(name, str(number), *sys.argv[1:])
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    if done.returncode:
+        return Result(error=done.stderr.strip() or f"exit code {done.returncode}")
+    return Result(**json.loads(done.stdout))
+
+
+def fault(name: str, result: Result) -> str:
+    if result.error:
+        return result.error
+    if None in result.pings + result.next_message:
+        return "a message was not proven"
+    if (ROWS[name].goal and result.direct is None) or None in result.direct_again:
+        return "no direct link"
+    return ", ".join(result.notes)
+
+
+def check(name: str) -> bool:
+    for number in range(1, TRIES + 1):
+        problem = fault(name, run_once(name, number))
+        print(f"{name}: try {number} of {TRIES}: {problem}" if problem else f"{name}: ok", flush=True)
+        if not problem:
+            return True
+    return False
+
+
+def measure(args: argparse.Namespace, pool: ThreadPoolExecutor) -> bool:
+    runs = {name: [pool.submit(run_once, name, it + 1) for it in range(args.runs)] for name in args.rows}
+    remarks = [""]
+    print(report.HEADER)
+    for name, futures in runs.items():
+        results = [it.result() for it in futures]
+        print(report.table_row(name, results), flush=True)
+        remarks += report.remarks(name, results)
+        if args.command == "soak":
+            remarks += report.distribution([ping for it in results for ping in it.pings])
+    print("\n".join(remarks))
+    return not any(it.result().error for futures in runs.values() for it in futures)
+
+
+def main() -> None:
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    args = parse()
+    if args.inside:
+        print(json.dumps(asdict(run_inside(args, *args.inside))))
+    elif args.command == "shell":
+        sys.exit(subprocess.call(sandbox.isolated(args.rows[0], "1", *sys.argv[1:])))
+    elif args.command == "probe":
+        sys.exit(run_once("sequential", 1).error or 0)
+    else:
+        # Die at once on Ctrl-C. The sandboxes die with this process.
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
+        with ThreadPoolExecutor(args.jobs) as pool:
+            # The slow rows are last in the list.
+            passed = all(list(pool.map(check, args.rows[::-1]))) if args.command == "check" else measure(args, pool)
+        sys.exit(not passed)
+
+
+if __name__ == "__main__":
+    main()

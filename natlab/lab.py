@@ -1,0 +1,91 @@
+"""One row, built and running: two homes, and the public nodes that both know."""
+
+import json
+import signal
+import time
+
+from .network import Host, Internet
+from .nodes import Iroh, Node, Programs, Smol, Tom
+from .rows import SYMMETRIC, Change, Row
+from .sandbox import Failure, wait_until
+
+
+class Lab:
+    def __init__(self, row: Row, internet: Internet, programs: Programs, iroh: bool, seeds: int) -> None:
+        self.row, self.internet, self.programs, self.iroh = row, internet, programs, iroh
+        self.routers = {"a": internet.home("a", row.a)}
+        self.routers["b"] = internet.home("b", row.b) if row.b else self.routers["a"]
+        hosts = {name: Host(name) for name in "ab"}
+        for name, host in hosts.items():
+            self.routers[name][-1].attach(host)
+        self.seeds: list[Node] = []
+        for index in range(seeds):
+            self.seeds.append(self.start_seed(internet.seed(index)))
+        self.b = self.join(hosts["b"])
+        started = time.monotonic()
+        self.a = self.join(hosts["a"], self.b.address)
+        self.join_time = time.monotonic() - started
+
+    def contacts(self, flag: str = "--seed", port: int = 4433) -> str:
+        return " ".join(f"{flag} {seed.address}@{seed.host.address}:{port}" for seed in self.seeds)
+
+    def start_seed(self, host: Host) -> Node:
+        if self.iroh:
+            return Iroh(host, self.programs, f"relay {host.address}", True)
+        flags = f"--listen {host.address}:4433 {self.contacts()} {self.programs.seed_flags}"
+        if self.row.noise:
+            flags += " --link quic,noise"
+        if self.row.a[0].blocks_udp:
+            flags += " --tcp"
+        return Tom(host, self.programs, flags, True)
+
+    def join(self, host: Host, to: str = "") -> Node:
+        node: Node
+        if self.iroh:
+            relays = " ".join(seed.address for seed in self.seeds)
+            node = Iroh(host, self.programs, f"node {relays}", self.row.low_ports)
+        elif self.row.noise:
+            node = Smol(host, self.programs, self.contacts("--peer", 4434), self.row.low_ports, to)
+        else:
+            node = Tom(host, self.programs, f"{self.contacts()} {self.programs.home_flags}", self.row.low_ports)
+        if not wait_until(node.has_joined, 30):
+            raise Failure(f"node {host.name} reached no seed")
+        return node
+
+    def apply(self, name: str, change: Change) -> None:
+        node, routers = self.a if name == "a" else self.b, self.routers[name]
+        match change:
+            case Change.RESTART:
+                routers[0].restart()
+            case Change.FORGET:
+                routers[0].forget_mappings()
+            case Change.UNBLOCK:
+                routers[0].unblock_udp()
+            case Change.MOBILE:
+                [carrier] = self.internet.home(f"m{name}", SYMMETRIC)
+                node.host.ip("link del wan")
+                carrier.attach(node.host, "mobile")
+            case Change.WIFI:
+                node.host.ip("link del mobile")
+                routers[-1].attach(node.host)
+            case Change.SLEEP:
+                node.process.send_signal(signal.SIGSTOP)
+                node.host.nft("table inet asleep { chain input { type filter hook input priority 0; policy drop; }; }")
+                time.sleep(40)
+                routers[0].forget_mappings()
+                node.host.nft("delete table inet asleep")
+                node.process.send_signal(signal.SIGCONT)
+
+    def unplug_seeds(self) -> None:
+        self.internet.ip(*(f"link set {seed.host.name} down" for seed in self.seeds))
+
+    def inspect(self) -> None:
+        """Saves each node's status beside its log. Fails if a node has ended or counted a bug."""
+        for node in (self.a, self.b, *self.seeds):
+            if node.process.poll() is not None:
+                raise Failure(f"node {node.host.name} has ended")
+            if isinstance(node, Tom):
+                status = node.status()
+                node.log.with_suffix(".json").write_text(json.dumps(status))
+                if status["counters"]["bugs"]:
+                    raise Failure(f"node {node.host.name} counted a bug")

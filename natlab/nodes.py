@@ -1,0 +1,178 @@
+"""The programs under test, behind one interface."""
+
+import json
+import socket
+import subprocess
+import threading
+import time
+from abc import ABC, abstractmethod
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from queue import Empty, Queue
+from typing import Any
+
+from .network import SEED_NETWORKS, Host
+from .sandbox import FILES, PATIENCE, Failure
+
+
+@dataclass(frozen=True)
+class Programs:
+    folder: Path
+    logs: Path
+    log_level: str
+    # More flags for `tom node`.
+    home_flags: str
+    seed_flags: str
+
+
+class Node(ABC):
+    address: str
+
+    def __init__(self, host: Host, programs: Programs, command: str, low_ports: bool = False) -> None:
+        self.host = host
+        # When each peer was first reached directly.
+        self.direct_at: dict[str, float] = {}
+        self.lines: Queue[str] = Queue()
+        name, *arguments = command.split()
+        drop = "-net_admin,-net_raw" + ("" if low_ports else ",-net_bind_service")
+        wrapper = f"{host.prefix} setpriv --bounding-set={drop} --inh-caps=-all".split()
+        self.log = programs.logs / f"{host.name}.log"
+        with self.log.open("w") as log:
+            self.process = subprocess.Popen(
+                [*wrapper, programs.folder / name, *arguments],
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True,
+            )  # fmt: skip
+        threading.Thread(target=self.read_output, daemon=True).start()
+
+    def read_output(self) -> None:
+        for line in self.process.stdout or ():
+            self.on_line(line.strip())
+        self.lines.put("")
+
+    def on_line(self, line: str) -> None:
+        self.lines.put(line)
+
+    def next_line(self, limit: float = PATIENCE) -> str:
+        try:
+            line = self.lines.get(timeout=limit)
+        except Empty:
+            raise Failure(f"node {self.host.name} did not answer in {limit:g} s") from None
+        if not line:
+            raise Failure(f"node {self.host.name} has ended: {self.log.read_text()[-500:]}")
+        return line
+
+    def tell(self, line: str, limit: float = PATIENCE) -> str:
+        print(line, file=self.process.stdin, flush=True)
+        return self.next_line(limit)
+
+    def ping(self, peer: "Node", limit: float) -> float | None:
+        """Seconds from sending a message to its proof. None if that takes longer than `limit`."""
+        started = time.monotonic()
+        return time.monotonic() - started if self.send(peer, limit) else None
+
+    def has_joined(self) -> bool:
+        return True
+
+    @abstractmethod
+    def send(self, peer: "Node", limit: float) -> bool: ...
+
+    @abstractmethod
+    def is_direct(self, peer: "Node") -> bool: ...
+
+
+class Tom(Node):
+    """`tom node`, driven through its control socket."""
+
+    def __init__(self, host: Host, programs: Programs, flags: str, low_ports: bool) -> None:
+        self.data = FILES / host.name
+        command = f"tom --json --log {programs.log_level} --data {self.data} node --no-lan {flags}"
+        super().__init__(host, programs, command, low_ports)
+        while "ready" not in (line := json.loads(self.next_line())):
+            pass
+        self.address = line["ready"]["address"]
+        for stream in ("events", "listen"):
+            answers = self.ask(None, do=stream)
+            next(answers)
+            threading.Thread(target=self.follow, args=[answers], daemon=True).start()
+
+    def ask(self, limit: float | None = PATIENCE, /, **request: object) -> Iterator[Any]:
+        with socket.socket(socket.AF_UNIX) as control:
+            control.connect(str(self.data / "control"))
+            control.settimeout(limit)
+            control.sendall(json.dumps(request).encode() + b"\n")
+            for answer in map(json.loads, control.makefile()):
+                if answer and "error" in answer:
+                    raise Failure(f"node {self.host.name}: {answer['error']}")
+                yield answer
+        raise Failure(f"node {self.host.name} has ended: {self.log.read_text()[-500:]}")
+
+    def follow(self, events: Iterator[Any]) -> None:
+        for event in events:
+            if event.get("event") == "neighbour_up":
+                self.direct_at.setdefault(event["peer"], time.monotonic())
+
+    def status(self) -> Any:
+        return next(self.ask(do="status"))
+
+    def remote(self, peer: Node) -> str:
+        """The far end of the link to `peer`, if there is one."""
+        return next((link["remote"] for link in self.status()["links"] if link["peer"] == peer.address), "")
+
+    def has_joined(self) -> bool:
+        return bool(self.status()["links"])
+
+    def send(self, peer: Node, limit: float) -> bool:
+        answers = self.ask(limit + PATIENCE, do="send", to=peer.address, hex="00" * 32, wait_ms=int(limit * 1000))
+        self.last_message = next(answers)["id"]
+        return bool(next(answers)["delivered"])
+
+    def is_direct(self, peer: Node) -> bool:
+        return bool(self.remote(peer))
+
+    def sent_directly(self) -> bool:
+        """Whether the last message used no relay."""
+        path = next(self.ask(do="path", id=self.last_message))
+        return bool(path and path["attempts"] and all(attempt["direct"] for attempt in path["attempts"]))
+
+
+class Smol(Node):
+    """`tom-smol chat`. It does not show its links, so its host counts the messages that come from no seed."""
+
+    def __init__(self, host: Host, programs: Programs, flags: str, low_ports: bool, to: str = "") -> None:
+        seeds = ", ".join(f"{network}.0/24" for network in SEED_NETWORKS)
+        host.count("direct", input=f"ip saddr != {{ {seeds} }} udp length 700-1000")
+        super().__init__(host, programs, f"tom-smol {flags} chat {to}", low_ports)
+        self.address = self.next_line().partition("@")[0]
+
+    def on_line(self, line: str) -> None:
+        if ": " not in line:
+            super().on_line(line)
+
+    def send(self, peer: Node, limit: float) -> bool:
+        return self.tell("x" * 700, limit) == "delivered"
+
+    def is_direct(self, peer: Node) -> bool:
+        self.send(peer, PATIENCE)
+        return peer.host.counted_bytes("direct") > 0
+
+
+class Iroh(Node):
+    """The program in the folder `iroh`."""
+
+    def __init__(self, host: Host, programs: Programs, arguments: str, low_ports: bool) -> None:
+        super().__init__(host, programs, f"iroh-node {arguments}", low_ports)
+        self.address, _, self.relay = self.next_line().partition(" ")
+
+    def on_line(self, line: str) -> None:
+        if line.startswith("direct "):
+            self.direct_at.setdefault(line.split()[1], time.monotonic())
+        else:
+            super().on_line(line)
+
+    def send(self, peer: Node, limit: float) -> bool:
+        assert isinstance(peer, Iroh)
+        return self.tell(f"{peer.address} {peer.relay}", limit) == "delivered"
+
+    def is_direct(self, peer: Node) -> bool:
+        return peer.address in self.direct_at

@@ -1,0 +1,60 @@
+"""Turns results into text."""
+
+import math
+from collections import Counter
+from collections.abc import Iterable, Iterator
+
+from .rows import ROWS
+from .trials import Result
+
+HEADER = """Times are in ms: median (maximum).
+
+| row | joined | first proof | then direct | runs direct | within the goal | messages lost |
+|---|---:|---:|---:|---:|---:|---:|"""
+
+
+def percentile(times: list[float], percent: float) -> str:
+    return f"{sorted(times)[math.ceil(len(times) * percent / 100) - 1] * 1000:,.0f}"
+
+
+def spread(times: Iterable[float | None]) -> str:
+    known = [it for it in times if it is not None]
+    return f"{percentile(known, 50)} ({percentile(known, 100)})" if known else "never"
+
+
+def table_row(name: str, results: list[Result]) -> str:
+    goal = ROWS[name].goal
+    direct = [it.direct for it in results if it.direct is not None]
+    messages = [time for it in results for time in (it.first, *it.pings, *it.next_message)]
+    cells = [
+        name,
+        spread(it.joined for it in results),
+        spread(it.first for it in results),
+        spread(direct),
+        f"{len(direct)} of {len(results)}",
+        f"{sum(it <= goal for it in direct)} in {goal:g} s" if goal else "",
+        f"{messages.count(None)} of {len(messages)}",
+    ]
+    return f"| {' | '.join(cells)} |"
+
+
+def remarks(name: str, results: list[Result]) -> Iterator[str]:
+    complete = [it for it in results if not it.error and it.direct_again]
+    for index, (home, change) in enumerate(ROWS[name].changes):
+        again = [it.direct_again[index] for it in complete]
+        yield (
+            f"{name}, {home}: {change.value}: next proof {spread(it.next_message[index] for it in complete)}, "
+            f"direct {spread(again)} in {len(again) - again.count(None)} of {len(results)} runs"
+        )
+    for text, count in Counter(text for it in results for text in (it.error, *it.notes) if text).items():
+        yield f"{name}, {count} of {len(results)} runs: {text}"
+
+
+def distribution(pings: list[float | None]) -> Iterator[str]:
+    proven = [it for it in pings if it is not None]
+    if not proven:
+        return
+    yield ", ".join(f"P{percent} {percentile(proven, percent)} ms" for percent in (50, 90, 99, 99.9, 100))
+    for deadline in (1, 2, 5, 10, 30, 60):
+        count = sum(it <= deadline for it in proven)
+        yield f"proven within {deadline} s: {count} of {len(pings)}, {100 * count / len(pings):.2f} %"

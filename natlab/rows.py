@@ -1,0 +1,64 @@
+"""The pairs of homes, and what must hold for each."""
+
+from dataclasses import dataclass
+from enum import Enum
+
+from .network import Nat, Ports
+
+RESTRICTED = (Nat(),)
+SYMMETRIC = (Nat(Ports.RANDOM),)
+SEQUENTIAL = (Nat(Ports.SEQUENTIAL),)
+CARRIER = (Nat(timeout=30, inside="100.64"), Nat(timeout=30))
+ACCEPTING = (Nat(accepts=True),)
+BLOCKED = (Nat(blocks_udp=True),)
+IPV6 = (Nat(ipv6=True),)
+
+
+class Change(Enum):
+    """What happens to one home after the first messages."""
+
+    RESTART = "router restarts"
+    FORGET = "mappings time out"
+    MOBILE = "to mobile data"
+    WIFI = "back to Wi-Fi"
+    SLEEP = "sleeps 40 s"
+    UNBLOCK = "UDP unblocked"
+
+
+@dataclass(frozen=True)
+class Row:
+    """Node a sends to node b. Each sits behind its routers; without any, b shares those of a."""
+
+    a: tuple[Nat, ...] = RESTRICTED
+    b: tuple[Nat, ...] = RESTRICTED
+    # Seconds from the first proof to a direct link. None if the relay is enough.
+    goal: float | None = 0.4
+    low_ports: bool = False
+    noise: bool = False
+    changes: tuple[tuple[str, Change], ...] = ()
+
+
+ROWS = {
+    "restricted": Row(),
+    "symmetric-restricted": Row(SYMMETRIC, RESTRICTED, 3),
+    "restricted-symmetric": Row(RESTRICTED, SYMMETRIC, 3),
+    "symmetric": Row(SYMMETRIC, SYMMETRIC, None),
+    "symmetric-low-ports": Row(SYMMETRIC, SYMMETRIC, 10, low_ports=True),
+    "sequential": Row(SEQUENTIAL, SEQUENTIAL, 10),
+    "same-nat": Row(RESTRICTED, (), 0.2),
+    "same-nat-hairpin": Row((Nat(hairpin=True),), (), 0.2),
+    "double": Row(RESTRICTED * 2, RESTRICTED * 2),
+    "carrier": Row(CARRIER, CARRIER),
+    "accepting": Row(ACCEPTING, RESTRICTED, 10),
+    "both-accepting": Row(ACCEPTING, ACCEPTING, None),
+    "udp-blocked": Row(BLOCKED, RESTRICTED, None),
+    "nat64": Row(IPV6, RESTRICTED, None),
+    "ipv6": Row(IPV6, IPV6),
+    "noise": Row(noise=True),
+    "noise-symmetric": Row(SYMMETRIC, RESTRICTED, 3, noise=True),
+    "udp-unblocked": Row(BLOCKED, RESTRICTED, None, changes=(("a", Change.UNBLOCK),)),
+    "restart": Row(changes=(("a", Change.RESTART), ("b", Change.RESTART))),
+    "timeout": Row(changes=(("a", Change.FORGET), ("b", Change.FORGET))),
+    "mobile": Row(changes=(("a", Change.MOBILE), ("a", Change.WIFI), ("b", Change.MOBILE), ("b", Change.WIFI))),
+    "sleep": Row(changes=(("a", Change.SLEEP),)),
+}

@@ -1,0 +1,95 @@
+"""What is done in a running lab. Times are in seconds, and None means never."""
+
+import time
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+
+from .lab import Lab
+from .nodes import Tom
+from .rows import Change
+from .sandbox import PATIENCE, Failure, wait_until
+
+# 2,752 pings take 54 minutes.
+PING_INTERVAL = 54 * 60 / 2752
+
+
+@dataclass
+class Result:
+    error: str = ""
+    joined: float | None = None
+    first: float | None = None
+    # Counted from the first proof.
+    direct: float | None = None
+    pings: list[float | None] = field(default_factory=list)
+    # For each change: the next message, and the first one that is direct again.
+    next_message: list[float | None] = field(default_factory=list)
+    direct_again: list[float | None] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+
+
+def meet(lab: Lab, result: Result, limit: float) -> None:
+    """Sends one message, and waits for a direct link."""
+    a, b = lab.a, lab.b
+    result.joined = lab.join_time
+    result.first = a.ping(b, PATIENCE)
+    proven = time.monotonic()
+    if result.first is None:
+        raise Failure("the first message was not proven")
+    if wait_until(lambda: a.is_direct(b), limit):
+        result.direct = max(0, a.direct_at.get(b.address, time.monotonic()) - proven)
+
+
+def talk(lab: Lab, result: Result, limit: float) -> None:
+    """Goes through the row's changes, then sends messages both ways. A direct link must do without the seeds."""
+    a, b = lab.a, lab.b
+    for name, change in lab.row.changes:
+        time.sleep(1)
+        lab.apply(name, change)
+        changed = time.monotonic()
+        result.next_message.append(a.ping(b, PATIENCE))
+        direct = wait_until(lambda: pings_directly(lab, result), max(limit, PATIENCE))
+        result.direct_again.append(time.monotonic() - changed if direct else None)
+    if isinstance(a, Tom) and not lab.row.b and "203.0.113." in a.remote(b):
+        result.notes.append("linked through the router")
+    if [result.direct, *result.direct_again][-1] is not None:
+        lab.unplug_seeds()
+    for sender, recipient in [(a, b), (b, a)] * 5:
+        result.pings.append(sender.ping(recipient, PATIENCE))
+        if result.pings[-1] is None:
+            break
+
+
+def pings_directly(lab: Lab, result: Result) -> bool:
+    assert isinstance(lab.a, Tom)
+    result.pings.append(lab.a.ping(lab.b, PATIENCE))
+    return result.pings[-1] is not None and lab.a.sent_directly()
+
+
+def idle(lab: Lab, result: Result, seconds: float) -> None:
+    """Counts the IP bytes of node a at rest, then tries the direct link without the seeds."""
+    time.sleep(15)
+    host = lab.a.host
+    host.count("sent", output="oifname wan")
+    host.count("received", input="iifname wan")
+    time.sleep(seconds)
+    sent, received = (host.counted_bytes(name) / seconds for name in ("sent", "received"))
+    lab.unplug_seeds()
+    result.pings.append(lab.a.ping(lab.b, 10))
+    state = "no longer direct" if result.pings[-1] is None else "still direct"
+    result.notes.append(f"{state} after {seconds:g} s, in which a sent {sent:.1f} B/s and received {received:.1f} B/s")
+
+
+def soak(lab: Lab, result: Result, pings: int, change_every: float) -> None:
+    """Pings on a fixed schedule. The two routers take turns to restart with a new address."""
+    started, changes, pending = time.monotonic(), 0, []
+    with ThreadPoolExecutor(64) as pool:
+        for index in range(pings):
+            due = index * PING_INTERVAL
+            time.sleep(max(0, started + due - time.monotonic()))
+            if due >= (changes + 1) * change_every:
+                lab.apply("ab"[changes % 2], Change.RESTART)
+                changes += 1
+            pending.append(pool.submit(lab.a.ping, lab.b, PATIENCE))
+    result.pings = [ping.result() for ping in pending]
+    relayed = sum(seed.status()["counters"]["forwarded"] for seed in lab.seeds if isinstance(seed, Tom))
+    result.notes.append(f"{changes} address changes; the seeds relayed {relayed} envelopes")
