@@ -104,7 +104,7 @@ fn nobody_searches_a_private_address_its_own_router_or_against_its_settings() {
 #[test]
 fn a_peer_that_keeps_offering_cannot_exceed_the_budget() {
     let mut village = homes(TraversalSettings::default(), VARYING_A, &[OUTSIDE_B]);
-    while village.now.as_secs() < 60 {
+    while village.now.as_millis() < 60_000 {
         village.own(A, &["10.1.0.2:4433"]);
         village.send(A, B, b"again");
         village.wait(500);

@@ -85,7 +85,7 @@ fn a_second_try_swaps_roles_and_further_ones_back_off() {
         village.send(A, B, b"hello");
         village.wait(1_000);
     }
-    let start = |checks: &&[SentCheck]| (checks[0].at.as_secs(), checks[0].bytes[4]);
+    let start = |checks: &&[SentCheck]| (checks[0].at.as_millis() / 1_000, checks[0].bytes[4]);
     let starts: Vec<_> = village.tries(A).iter().map(start).collect();
     assert_eq!(
         starts,
