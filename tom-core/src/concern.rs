@@ -52,8 +52,12 @@ pub(crate) trait Concern {
     /// Wall time was set or has stepped.
     fn on_clock(&mut self, _cx: &Context<'_>) {}
 
-    /// Forgets what has expired. Bounded work. It runs only while `session`, `delivery` or `routing`
-    /// has entries that age, so any other concern needs a timer of its own.
+    /// Whether it has entries that need [`Self::housekeeping`].
+    fn has_ageing(&mut self) -> bool {
+        false
+    }
+
+    /// Forgets what has expired. Bounded work. It runs only while some concern has entries that age.
     fn housekeeping(&mut self, _cx: &mut Context<'_>) {}
 
     /// Writes a record that it queued by key, and returns its version and length. `None`: it has no such record.

@@ -5,7 +5,7 @@ use crate::error::{ConfigError, TableName};
 pub use crate::legacy::config::Config;
 #[cfg(feature = "open")]
 #[allow(deprecated, reason = "the path of release 0.1")]
-pub use crate::legacy::config::Open;
+pub use crate::legacy::open::Open;
 #[cfg(feature = "open")]
 pub use crate::open::traversal::TraversalSettings;
 use crate::time::Span;

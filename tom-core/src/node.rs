@@ -289,7 +289,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[cfg(feature = "open")]
     #[must_use]
     pub fn network_status(&mut self) -> crate::open::overlay::NetworkStatus {
-        self.world().vitals()
+        self.world().network_status()
     }
 
     /// How neighbours see this node, and the kind of NAT that it is behind. Unknown without traversal.

@@ -1,10 +1,10 @@
 //! Reports on messages, peers and tables. Spec: delivery, "Path report".
 
-#[allow(deprecated, reason = "the path of release 0.1")]
-pub use crate::legacy::report::{Attempt, Attempts, PathReport, Unsettled};
 #[cfg(feature = "open")]
 #[allow(deprecated, reason = "the path of release 0.1")]
-pub use crate::legacy::report::{PeerView, Vitals};
+pub use crate::legacy::open::{PeerView, Vitals};
+#[allow(deprecated, reason = "the path of release 0.1")]
+pub use crate::legacy::report::{Attempt, Attempts, PathReport, Unsettled};
 #[cfg(feature = "open")]
 pub use crate::open::overlay::{NetworkStatus, PeerInfo};
 #[cfg(feature = "open")]
@@ -147,12 +147,12 @@ impl Transmissions {
 
     /// Converts them for a report.
     pub(crate) fn report(&self, accepted: Instant) -> heapless::Vec<SendAttempt, ATTEMPTS_KEPT> {
-        let whole = |kept: &Transmission| SendAttempt {
-            neighbour: kept.neighbour,
-            direct: kept.direct,
-            sent: accepted.plus(kept.sent.span()),
-            taken: kept.taken.map(Short::span),
-            passed: kept.passed.map(Short::span),
+        let whole = |entry: &Transmission| SendAttempt {
+            neighbour: entry.neighbour,
+            direct: entry.direct,
+            sent: accepted.plus(entry.sent.span()),
+            taken: entry.taken.map(Short::span),
+            passed: entry.passed.map(Short::span),
         };
         self.0.iter().map(whole).collect()
     }

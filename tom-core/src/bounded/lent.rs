@@ -4,7 +4,7 @@
 //! both. Without a heap, this is a plain slice.
 
 #[cfg(feature = "heap")]
-use alloc::boxed::Box;
+use super::Grown;
 use core::ops::{Deref, DerefMut};
 
 use super::Idx;
@@ -18,14 +18,6 @@ pub(crate) enum Lent<'a, C> {
     /// Cells that grow on demand, up to their limit.
     #[cfg(feature = "heap")]
     Heap(&'a mut Grown<C>),
-}
-
-/// Cells on the heap, and their capacity.
-#[cfg(feature = "heap")]
-#[derive(Clone, Debug)]
-pub(crate) struct Grown<C> {
-    cells: Box<[C]>,
-    limit: u32,
 }
 
 impl<'a, C> Lent<'a, C> {
@@ -122,69 +114,3 @@ impl<C> DerefMut for Lent<'_, C> {
 #[cfg_attr(feature = "heap", cold)]
 #[inline]
 const fn seldom() {}
-
-/// Small cells grow by about this many bytes at a time, to save allocations.
-#[cfg(feature = "heap")]
-const STEP: usize = 64;
-
-#[cfg(feature = "heap")]
-impl<C: Default> Grown<C> {
-    pub(crate) const fn limit(&self) -> u32 {
-        self.limit
-    }
-
-    /// Allocates all cells at once.
-    pub(crate) fn whole(limit: u32) -> Self {
-        let mut grown = Self::lazy(limit);
-        grown.grow(grown.limit);
-        grown
-    }
-
-    /// Allocates nothing yet.
-    pub(crate) fn lazy(limit: u32) -> Self {
-        Self {
-            cells: Box::default(),
-            limit: limit.min(Idx::MAX_SLOTS),
-        }
-    }
-
-    /// Releases the cells after the last `used` one. They must be in their default state.
-    #[inline(never)]
-    pub(crate) fn give_back(&mut self, used: impl FnMut(&C) -> bool) {
-        let keep = self.cells.iter().rposition(used).map_or(0, |last| last + 1);
-        if keep < self.cells.len() {
-            let mut all = core::mem::take(&mut self.cells).into_vec();
-            all.truncate(keep);
-            self.cells = all.into_boxed_slice();
-        }
-    }
-
-    /// Lends the cells. This runs for every table at every input, so it reads nothing.
-    #[inline]
-    pub(crate) fn lend(&mut self) -> Lent<'_, C> {
-        Lent::Heap(self)
-    }
-
-    /// Grows to include the missing cell `idx`: by at least one half, and by at least [`STEP`].
-    #[cold]
-    #[inline(never)]
-    fn reach(&mut self, idx: Idx) -> bool {
-        let Some(at) = idx.get().filter(|at| *at < self.limit) else {
-            return false;
-        };
-        let have = count(&self.cells);
-        let step = u32::try_from(STEP / size_of::<C>().max(1)).unwrap_or(1);
-        let next = have.saturating_add((have / 2).max(step).max(1));
-        self.grow(next.max(at + 1));
-        true
-    }
-
-    fn grow(&mut self, cells: u32) {
-        let cells = cells.min(self.limit) as usize;
-        let mut all = core::mem::take(&mut self.cells).into_vec();
-        // With the exact size, `into_boxed_slice` does not reallocate.
-        all.reserve_exact(cells.saturating_sub(all.len()));
-        all.resize_with(cells.max(all.len()), C::default);
-        self.cells = all.into_boxed_slice();
-    }
-}

@@ -13,6 +13,8 @@
 mod buckets;
 mod fixed;
 #[cfg(feature = "heap")]
+mod grown;
+#[cfg(feature = "heap")]
 mod heap;
 mod index;
 mod key;
@@ -25,11 +27,11 @@ mod timers;
 pub use buckets::{Bucket, Meta};
 pub use fixed::{FixedPool, FixedSlab, FixedTable, FixedTimers};
 #[cfg(feature = "heap")]
+pub(crate) use grown::Grown;
+#[cfg(feature = "heap")]
 pub use heap::{HeapPool, HeapSlab, HeapTable, HeapTimers};
 pub use index::Idx;
 pub use key::{Entry, Hash, Key, Seed2};
-#[cfg(feature = "heap")]
-pub(crate) use lent::Grown;
 pub(crate) use lent::Lent;
 pub use pool::{BLOCK, Block, Chain, Pool, PoolMeta};
 pub use slab::{Cell, List, Slab, SlabMeta};

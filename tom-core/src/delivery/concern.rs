@@ -36,14 +36,19 @@ impl Concern for Tables<'_> {
         self.reset_timers(cx);
     }
 
+    #[inline]
+    fn has_ageing(&mut self) -> bool {
+        !self.proofs.is_empty() || !self.decrypted.is_empty()
+    }
+
     fn housekeeping(&mut self, cx: &mut Context<'_>) {
-        self.purge_opened(cx);
+        self.purge_decrypted(cx);
         self.purge_proofs(cx);
     }
 
     fn record_end(kind: RecordKind, bytes: &[u8]) -> Option<u64> {
         let message = (kind == RecordKind::Outbox).then(|| messages::message_expiry(bytes));
-        let opened = (kind == RecordKind::Opened).then(|| messages::opened_expiry(bytes));
-        message.or(opened)?.map(u64::from)
+        let decrypted = (kind == RecordKind::Opened).then(|| messages::decrypted_expiry(bytes));
+        message.or(decrypted)?.map(u64::from)
     }
 }

@@ -17,9 +17,9 @@ impl Tables<'_> {
         &mut self,
         cx: &mut Context<'_>,
         arrival: Arrival,
-        opened: Idx,
+        decrypted: Idx,
     ) {
-        let Some(entry) = self.opened.get(opened) else {
+        let Some(entry) = self.decrypted.get(decrypted) else {
             return;
         };
         let (id, secret, expiry, answer) = (entry.id, entry.secret, entry.expiry, entry.answer);

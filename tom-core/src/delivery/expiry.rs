@@ -1,6 +1,6 @@
 //! Expiry of messages, and of the state that outlives them. Spec: delivery, "States".
 
-use super::persist::{opened_key, outbox_key};
+use super::persist::{decrypted_key, outbox_key};
 use super::{Purpose, Tables, keep_until};
 use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
@@ -26,9 +26,7 @@ impl Tables<'_> {
         if let Some(sid) = message.session {
             let _outdated = session.settled(sid, None, false);
         }
-        if let Some(contact) = session.contacts.get_mut(message.contact) {
-            contact.held = contact.held.saturating_sub(1);
-        }
+        session.contacts.unpin(message.contact);
         if message.purpose == Purpose::Application {
             cx.stats.expired += 1;
             cx.out.notify(Event::Message {
@@ -73,13 +71,13 @@ impl Tables<'_> {
 
     /// Forgets expired 0-RTT messages. They expire in any order, so this scans the whole table.
     /// Without wall time, each stays for the maximum lifetime. Spec MEM-7, SES-7.
-    pub(super) fn purge_opened(&mut self, cx: &mut Context<'_>) {
+    pub(super) fn purge_decrypted(&mut self, cx: &mut Context<'_>) {
         let (now, unix) = (cx.now, cx.unix());
         let skew = cx.config.skew;
-        let mut next = self.opened.oldest();
+        let mut next = self.decrypted.oldest();
         while let Some(idx) = next {
-            next = self.opened.after(idx);
-            let Some(entry) = self.opened.get(idx) else {
+            next = self.decrypted.after(idx);
+            let Some(entry) = self.decrypted.get(idx) else {
                 continue;
             };
             // Distrust a time that has stepped. Otherwise an attacker could move it and then replay
@@ -93,8 +91,8 @@ impl Tables<'_> {
             if !over {
                 continue;
             }
-            let key = opened_key(entry.reference);
-            self.opened.discard(idx);
+            let key = decrypted_key(entry.reference);
+            self.decrypted.discard(idx);
             if cx.config.keeps_records() && cx.out.has_room() {
                 cx.out.push_local(LocalJob::Forget(key));
             }
@@ -133,7 +131,7 @@ impl Tables<'_> {
         // Do not count the copies already sent as failures.
         message.sent = None;
         message.taken = true;
-        message.asking = false;
+        message.awaits_route = false;
         if core::mem::take(&mut message.queued)
             && let Some(link) = message.link
         {

@@ -74,7 +74,7 @@ impl Entry for InboxEntry {
 /// A 0-RTT message that was decrypted. It is remembered until it expires, to prevent replay. Spec
 /// SES-7.
 #[derive(Clone, Debug)]
-pub(crate) struct OpenedEntry {
+pub(crate) struct DecryptedEntry {
     pub(crate) reference: Reference,
     /// The message it carried.
     pub(crate) id: Reference,
@@ -88,7 +88,7 @@ pub(crate) struct OpenedEntry {
     pub(crate) answer: Option<Sid>,
 }
 
-impl Entry for OpenedEntry {
+impl Entry for DecryptedEntry {
     type Key = [u8; 8];
     fn key(&self) -> [u8; 8] {
         self.reference.0
@@ -141,8 +141,11 @@ impl Tables<'_> {
                 Seen::Waiting
             };
         }
-        let opened = self.opened.find(&id.0).and_then(|idx| self.opened.get(idx));
-        let by_seal = opened.is_some_and(|entry| entry.sender == sender);
+        let decrypted = self
+            .decrypted
+            .find(&id.0)
+            .and_then(|idx| self.decrypted.get(idx));
+        let by_seal = decrypted.is_some_and(|entry| entry.sender == sender);
         if by_seal || self.delivered.find(&seen_key(sender, id)).is_some() {
             return Seen::Yes;
         }
@@ -163,7 +166,7 @@ impl Tables<'_> {
     /// again. Does nothing if it is already known, as a message id or as a 0-RTT message. Spec
     /// DLV-18.
     pub(crate) fn remember_envelope(&mut self, sender: Handle, id: Reference) {
-        if self.opened.find(&id.0).is_none() {
+        if self.decrypted.find(&id.0).is_none() {
             self.note(DeliveredEntry {
                 sender,
                 id,
@@ -206,20 +209,20 @@ impl Tables<'_> {
 
     /// Whether there is room to remember another 0-RTT message. One sender may use at most a
     /// quarter of the table. Spec SES-7, SES-8.
-    pub(crate) fn opened_room(&self, sender: Option<Handle>) -> bool {
-        if self.opened.is_full() {
+    pub(crate) fn decrypted_room(&self, sender: Option<Handle>) -> bool {
+        if self.decrypted.is_full() {
             return false;
         }
         let Some(sender) = sender else { return true };
-        if self.opened.len() < self.opened.capacity() / 4 {
+        if self.decrypted.len() < self.decrypted.capacity() / 4 {
             return true;
         }
         let held = self
-            .opened
+            .decrypted
             .iter()
             .filter(|(_, entry)| entry.sender == sender)
             .count();
-        held < (self.opened.capacity() / 4) as usize
+        held < (self.decrypted.capacity() / 4) as usize
     }
 }
 

@@ -23,7 +23,7 @@ mod track;
 mod transmit;
 
 pub(crate) use expiry::end_of;
-pub(crate) use inbox::{Again, DeliveredEntry, InboxEntry, OpenedEntry, Seen};
+pub(crate) use inbox::{Again, DecryptedEntry, DeliveredEntry, InboxEntry, Seen};
 pub(crate) use outbox::{Found, Message, NotProven, Proof, Purpose, Settled, keep_until};
 pub(crate) use persist::{OFFER_AGAIN, outbox_key};
 pub(crate) use receive::{Receipt, acknowledge};
@@ -39,7 +39,7 @@ pub(crate) struct Tables<'a> {
     pub(crate) timers: Timers<'a>,
     pub(crate) proofs: Table<'a, Proof>,
     pub(crate) inbox: Table<'a, InboxEntry>,
-    pub(crate) opened: Table<'a, OpenedEntry>,
+    pub(crate) decrypted: Table<'a, DecryptedEntry>,
     pub(crate) delivered: Table<'a, DeliveredEntry>,
 }
 

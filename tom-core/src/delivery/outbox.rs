@@ -47,7 +47,7 @@ pub(crate) struct Message {
     /// Whether the neighbour sent TAKEN for the last transmission.
     pub(crate) taken: bool,
     /// Whether it is waiting for a route.
-    pub(crate) asking: bool,
+    pub(crate) awaits_route: bool,
     /// Whether the next retry was brought forward.
     pub(crate) hastened: bool,
     /// Counts the first copy and the scheduled retries. Each doubles the wait. Spec DLV-9.

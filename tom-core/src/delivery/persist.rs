@@ -2,7 +2,7 @@
 
 use super::receive::ack;
 use super::transmit::attempts_spent;
-use super::{Found, InboxEntry, Tables, record as messages};
+use super::{DecryptedEntry, Found, InboxEntry, Seen, Tables, record as messages};
 use crate::api::{DeliveryId, RecordKey, RecordKind};
 use crate::bounded::Idx;
 use crate::context::Context;
@@ -24,7 +24,7 @@ pub(crate) const fn outbox_key(id: MessageId) -> RecordKey {
 }
 
 /// The key of the record of a decrypted 0-RTT message.
-pub(super) const fn opened_key(reference: Reference) -> RecordKey {
+pub(super) const fn decrypted_key(reference: Reference) -> RecordKey {
     let [a, b, c, d, e, f, g, h] = reference.0;
     RecordKey {
         kind: RecordKind::Opened,
@@ -41,12 +41,8 @@ impl Tables<'_> {
         id: Reference,
         buf: &mut [u8],
     ) -> Option<Prepared> {
-        let message = self.outbox.get_mut(idx)?;
-        if message.reference != id {
-            return None;
-        }
+        let message = self.outbox.get(idx).filter(|it| it.reference == id)?;
         let (version, name) = (message.version, message.id);
-        let message = self.outbox.get(idx)?;
         let to = session.contacts.get(message.contact)?.key;
         let len = messages::write_message(message, &to, &cx.out.pool, buf).ok()?;
         Some(Prepared::Persist(outbox_key(name), version, len))
@@ -60,13 +56,9 @@ impl Tables<'_> {
         id: DeliveryId,
         buf: &mut [u8],
     ) -> Option<Prepared> {
-        let entry = self
-            .inbox
-            .get_mut(idx)
-            .filter(|entry| entry.delivery_id() == id)?;
+        let entry = self.inbox_entry(idx, id)?;
         entry.version = entry.version.wrapping_add(1);
         let version = entry.version;
-        let entry = self.inbox.get(idx)?;
         let from = session.contacts.get(entry.contact)?.key;
         let len = messages::write_inbox(entry, &from, &cx.out.pool, buf).ok()?;
         let key = RecordKey {
@@ -76,24 +68,35 @@ impl Tables<'_> {
         Some(Prepared::Persist(key, version, len))
     }
 
-    pub(crate) fn opened_record(
+    pub(crate) fn decrypted_record(
         &self,
         idx: Idx,
         id: Reference,
         buf: &mut [u8],
     ) -> Option<Prepared> {
-        let entry = self.opened.get(idx).filter(|e| e.reference == id)?;
-        let len = messages::write_opened(entry, buf).ok()?;
-        Some(Prepared::Persist(opened_key(id), 1, len))
+        let entry = self.decrypted.get(idx).filter(|e| e.reference == id)?;
+        let len = messages::write_decrypted(entry, buf).ok()?;
+        Some(Prepared::Persist(decrypted_key(id), 1, len))
+    }
+
+    /// Remembers a decrypted 0-RTT message, so that a replay is recognised.
+    pub(crate) fn remember_decrypted(&mut self, cx: &mut Context<'_>, entry: DecryptedEntry) {
+        // While the message waits, the inbox record covers it. Write this record only once the
+        // message is safe, so that a crash or a full disk cannot make it look safe too early.
+        let waits = self.seen(entry.sender, entry.id) == Seen::Waiting;
+        let reference = entry.reference;
+        if self.decrypted.insert(entry).is_ok() && !waits {
+            self.persist_decrypted(cx, reference);
+        }
     }
 
     /// Queues the record of the decrypted 0-RTT message with this reference, if any.
-    pub(crate) fn persist_opened(&mut self, cx: &mut Context<'_>, reference: Reference) {
+    pub(crate) fn persist_decrypted(&mut self, cx: &mut Context<'_>, reference: Reference) {
         if cx.config.keeps_records()
-            && let Some(idx) = self.opened.find(&reference.0)
+            && let Some(idx) = self.decrypted.find(&reference.0)
         {
             cx.out
-                .push_local(LocalJob::PersistOpened { idx, id: reference });
+                .push_local(LocalJob::PersistDecrypted { idx, id: reference });
         }
     }
 
@@ -150,13 +153,13 @@ impl Tables<'_> {
         entry.acknowledged = true;
         let (contact, link, reference) = (entry.contact, entry.link, entry.reference);
         let (secret, again, expiry) = (entry.secret, entry.again.take(), entry.expiry);
-        self.persist_opened(cx, reference);
+        self.persist_decrypted(cx, reference);
         if let Some(secret) = secret {
             ack(cx, routing, contact, link, reference, secret, expiry);
         }
         if let Some(again) = again {
             self.remember_envelope(contact.handle, again.reference);
-            self.persist_opened(cx, again.reference);
+            self.persist_decrypted(cx, again.reference);
             ack(
                 cx,
                 routing,

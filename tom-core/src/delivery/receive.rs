@@ -63,42 +63,56 @@ impl Tables<'_> {
             acknowledged: false,
             version: 0,
         };
+        let id = entry.delivery_id();
+        let idx = self
+            .insert_in_inbox(cx, session, entry)
+            .ok_or(DropReason::InboxFull)?;
+        cx.stats.received += 1;
+        if cx.config.keeps_records() {
+            cx.out.push_local(LocalJob::PersistInbox { idx, id });
+        }
+        cx.out.push_local(LocalJob::Deliver { idx, id });
+        Ok(None)
+    }
+
+    /// Inserts a message and pins its contact. If that fails, its payload is freed.
+    #[inline]
+    pub(super) fn insert_in_inbox(
+        &mut self,
+        cx: &mut Context<'_>,
+        session: &mut session::Tables<'_>,
+        entry: InboxEntry,
+    ) -> Option<Idx> {
+        let contact = entry.contact;
         match self.inbox.insert(entry) {
             Ok(idx) => {
-                if let Some(contact) = session.contacts.get_mut(receipt.contact) {
-                    contact.held += 1;
-                }
-                cx.stats.received += 1;
-                let id = DeliveryId {
-                    sender: receipt.contact.handle,
-                    reference: receipt.id,
-                };
-                if cx.config.keeps_records() {
-                    cx.out.push_local(LocalJob::PersistInbox { idx, id });
-                }
-                cx.out.push_local(LocalJob::Deliver { idx, id });
-                Ok(None)
+                session.contacts.pin(contact);
+                Some(idx)
             }
             Err(entry) => {
                 cx.out.pool.free(entry.payload);
-                Err(DropReason::InboxFull.into())
+                None
             }
         }
     }
 
+    /// The message that a queued job means, unless its slot has been reused.
+    pub(super) fn inbox_entry(&mut self, idx: Idx, id: DeliveryId) -> Option<&mut InboxEntry> {
+        self.inbox
+            .get_mut(idx)
+            .filter(|entry| entry.delivery_id() == id)
+    }
+
     /// Copies a message of the inbox out, for the application.
     pub(crate) fn prepare_delivery(
-        &self,
+        &mut self,
         cx: &Context<'_>,
         session: &session::Tables<'_>,
         idx: Idx,
         id: DeliveryId,
         buf: &mut [u8],
     ) -> Option<Prepared> {
-        let entry = self
-            .inbox
-            .get(idx)
-            .filter(|entry| entry.delivery_id() == id)?;
+        let entry = self.inbox_entry(idx, id)?;
         let from = session.contacts.get(entry.contact)?.key;
         let neighbour = cx.out.link(entry.link).map_or(from, |link| link.peer);
         let len = cx.out.pool.copy_out(entry.payload, buf)?;
@@ -132,12 +146,10 @@ impl Tables<'_> {
         }
         let entry = self.inbox.remove(idx).ok_or(unknown)?;
         cx.out.pool.free(entry.payload);
-        if let Some(contact) = session.contacts.get_mut(entry.contact) {
-            contact.held = contact.held.saturating_sub(1);
-        }
+        session.contacts.unpin(entry.contact);
         if planted!(SkipDedup) {
-            let opened = self.opened.find(&entry.reference.0);
-            let _gone = opened.map(|idx| self.opened.discard(idx));
+            let decrypted = self.decrypted.find(&entry.reference.0);
+            let _gone = decrypted.map(|idx| self.decrypted.discard(idx));
         } else {
             self.remember_delivered(entry.contact.handle, entry.id);
             self.remember_envelope(entry.contact.handle, entry.reference);
@@ -169,7 +181,7 @@ impl Tables<'_> {
         }
         if cx.config.keeps_records() {
             if !entry.acknowledged {
-                self.persist_opened(cx, entry.reference);
+                self.persist_decrypted(cx, entry.reference);
             }
             // Records become durable in order, so first write the windows that remember the
             // message.

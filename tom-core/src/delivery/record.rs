@@ -1,6 +1,6 @@
 //! Messages on durable storage. Spec: driver, "Records".
 
-use super::{InboxEntry, Message, OpenedEntry, Purpose};
+use super::{DecryptedEntry, InboxEntry, Message, Purpose};
 use crate::bounded::Pool;
 use crate::crypto::Key;
 use crate::crypto::noise::Reopen;
@@ -172,7 +172,7 @@ pub(crate) fn read_inbox(bytes: &[u8]) -> Option<RestoredInbox<'_>> {
 }
 
 /// Writes the record of a decrypted 0-RTT message.
-pub(crate) fn write_opened(entry: &OpenedEntry, out: &mut [u8]) -> Result<usize, TooShort> {
+pub(crate) fn write_decrypted(entry: &DecryptedEntry, out: &mut [u8]) -> Result<usize, TooShort> {
     let mut w = RecordWriter::new(out)?;
     w.put(&entry.reference.0)?
         .put(&entry.id.0)?
@@ -184,17 +184,17 @@ pub(crate) fn write_opened(entry: &OpenedEntry, out: &mut [u8]) -> Result<usize,
 }
 
 /// Reads the expiry from the record of a decrypted 0-RTT message.
-pub(crate) fn opened_expiry(bytes: &[u8]) -> Option<u32> {
-    read_opened(bytes, Instant::ZERO).map(|entry| entry.expiry)
+pub(crate) fn decrypted_expiry(bytes: &[u8]) -> Option<u32> {
+    read_decrypted(bytes, Instant::ZERO).map(|entry| entry.expiry)
 }
 
 /// Reads the record of a decrypted 0-RTT message.
-pub(crate) fn read_opened(bytes: &[u8], now: Instant) -> Option<OpenedEntry> {
+pub(crate) fn read_decrypted(bytes: &[u8], now: Instant) -> Option<DecryptedEntry> {
     let mut r = RecordReader::new(bytes)?;
     let (reference, id) = (Reference(r.array()?), Reference(r.array()?));
     let (sender, acknowledged) = (Handle(r.array()?), r.u8()? != 0);
     let secret = Secret(r.array()?);
-    let entry = OpenedEntry {
+    let entry = DecryptedEntry {
         reference,
         id,
         sender,

@@ -1,7 +1,7 @@
 //! Messages that are read back after a restart. Spec: driver, "Records".
 
-use super::{InboxEntry, Message, OpenedEntry, Tables, record as messages};
-use crate::api::{DeliveryId, LinkId, MessageState};
+use super::{DecryptedEntry, InboxEntry, Message, Tables, record as messages};
+use crate::api::{LinkId, MessageState};
 use crate::bounded::Idx;
 use crate::context::{BAD, Context, Step};
 use crate::egress::{LinkRef, LocalJob};
@@ -53,7 +53,7 @@ impl Tables<'_> {
             link: None,
             sent: None,
             taken: false,
-            asking: false,
+            awaits_route: false,
             hastened: false,
             rounds: 0,
             hurried: 0,
@@ -73,9 +73,7 @@ impl Tables<'_> {
                 return Err(BAD.into());
             }
         };
-        if let Some(contact) = session.contacts.get_mut(contact) {
-            contact.held += 1;
-        }
+        session.contacts.pin(contact);
         self.wake_at(cx, idx, Span::ZERO);
 
         Ok(Some(restored.id))
@@ -91,7 +89,6 @@ impl Tables<'_> {
         let restored = messages::read_inbox(bytes).ok_or(BAD)?;
         let contact = session.obtain_contact(cx, &restored.from, false)?;
         let payload = cx.out.pool.store(&[restored.payload]).ok_or(BAD)?;
-        let at = contact;
         let entry = InboxEntry {
             id: restored.id,
             reference: restored.reference,
@@ -107,28 +104,16 @@ impl Tables<'_> {
             acknowledged: true,
             version,
         };
-        let idx = match self.inbox.insert(entry) {
-            Ok(idx) => idx,
-            Err(entry) => {
-                cx.out.pool.free(entry.payload);
-                return Err(BAD.into());
-            }
-        };
-        if let Some(contact) = session.contacts.get_mut(contact) {
-            contact.held += 1;
-        }
-        let id = DeliveryId {
-            sender: at.handle,
-            reference: restored.id,
-        };
+        let id = entry.delivery_id();
+        let idx = self.insert_in_inbox(cx, session, entry).ok_or(BAD)?;
         cx.out.push_local(LocalJob::Deliver { idx, id });
         Ok(None)
     }
 
-    pub(crate) fn restore_opened(&mut self, cx: &Context<'_>, bytes: &[u8]) -> Step {
-        let entry: OpenedEntry = messages::read_opened(bytes, cx.now).ok_or(BAD)?;
+    pub(crate) fn restore_decrypted(&mut self, cx: &Context<'_>, bytes: &[u8]) -> Step {
+        let entry: DecryptedEntry = messages::read_decrypted(bytes, cx.now).ok_or(BAD)?;
         let (sender, id, sealed_again) = (entry.sender, entry.id, entry.id != entry.reference);
-        self.opened.insert(entry).map_err(|_| BAD)?;
+        self.decrypted.insert(entry).map_err(|_| BAD)?;
         if sealed_again {
             self.remember_delivered(sender, id);
         }

@@ -63,12 +63,12 @@ impl Tables<'_> {
         let Some(message) = waiting.filter(|message| !message.queued) else {
             return;
         };
-        let at_once = message.asking || (why == Why::Lost && message.sends == 1);
+        let at_once = message.awaits_route || (why == Why::Lost && message.sends == 1);
         let sent = message.sent.filter(|_| !at_once);
         let at = sent.map_or(cx.now, |sent| sent.plus(EVENT_RETRY).max(cx.now));
         if self.timers.get(idx).is_none_or(|due| at < due) {
             // A message that waits for a route was already due.
-            let sooner = why == Why::Route || (why != Why::Silence && !message.asking);
+            let sooner = why == Why::Route || (why != Why::Silence && !message.awaits_route);
             message.hastened |= message.rounds > 0 && sooner;
             self.timers.set(idx, at);
         }
@@ -77,7 +77,7 @@ impl Tables<'_> {
     /// Retries messages to `dst` after a route was found or the search ended. Spec DLV-12, RTE-32.
     pub(crate) fn retry_for(&mut self, cx: &Context<'_>, dst: Handle, why: Why) {
         self.retry(cx, why, |message, _| {
-            message.contact.handle == dst && (message.asking || why == Why::Route)
+            message.contact.handle == dst && (message.awaits_route || why == Why::Route)
         });
     }
 
@@ -101,7 +101,7 @@ impl Tables<'_> {
             };
             let last = message.link.and_then(|last| out.link(last));
             let stranded = !last.is_some_and(leads);
-            stranded && !message.asking
+            stranded && !message.awaits_route
         });
     }
 

@@ -1,6 +1,6 @@
 //! Entries and tables for the tests of this concern.
 
-use super::{Again, InboxEntry, Message, OpenedEntry, Purpose};
+use super::{Again, DecryptedEntry, InboxEntry, Message, Purpose};
 use crate::api::MessageState;
 use crate::bounded::{Chain, Idx};
 use crate::identity::{Keys, PublicKey, SoftKeys};
@@ -63,7 +63,7 @@ pub(super) fn message(n: u8) -> Message {
         link: None,
         sent: None,
         taken: false,
-        asking: false,
+        awaits_route: false,
         hastened: false,
         rounds: 0,
         hurried: 0,
@@ -106,8 +106,8 @@ pub(super) fn again(n: u8) -> Again {
 }
 
 /// A decrypted 0-RTT message from this sender.
-pub(super) fn opened(sender: u8, n: u8) -> OpenedEntry {
-    OpenedEntry {
+pub(super) fn decrypted(sender: u8, n: u8) -> DecryptedEntry {
+    DecryptedEntry {
         reference: Reference([n; 8]),
         id: Reference([n; 8]),
         sender: Handle([sender; 8]),

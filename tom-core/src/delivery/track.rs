@@ -56,7 +56,7 @@ impl Tables<'_> {
             link: carried.link,
             sent: carried.sent,
             taken: false,
-            asking: false,
+            awaits_route: false,
             hastened: false,
             rounds: carried.rounds,
             hurried: 0,
@@ -71,8 +71,8 @@ impl Tables<'_> {
         };
         match self.outbox.insert(message) {
             Ok(idx) => {
-                if fresh && let Some(contact) = session.contacts.get_mut(request.contact) {
-                    contact.held += 1;
+                if fresh {
+                    session.contacts.pin(request.contact);
                 }
                 Ok(idx)
             }
@@ -190,9 +190,7 @@ impl Tables<'_> {
                 true
             }
             Err(_) => {
-                if let Some(contact) = session.contacts.get_mut(contact) {
-                    contact.held = contact.held.saturating_sub(1);
-                }
+                session.contacts.unpin(contact);
                 cx.bug(crate::invariant::Bug::RoomVanished);
                 false
             }

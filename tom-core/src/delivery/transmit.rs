@@ -19,6 +19,13 @@ pub(crate) fn attempts_spent(attempt: u8) -> bool {
 }
 
 impl Tables<'_> {
+    /// Notes whether a message waits for a lookup or a reachability probe.
+    pub(crate) fn set_awaits_route(&mut self, idx: Idx, awaits: bool) {
+        if let Some(message) = self.outbox.get_mut(idx) {
+            message.awaits_route = awaits;
+        }
+    }
+
     pub(crate) fn enqueue(&mut self, cx: &mut Context<'_>, idx: Idx, link: LinkRef) {
         let Some(message) = self.outbox.get_mut(idx) else {
             return;
@@ -32,7 +39,7 @@ impl Tables<'_> {
             return;
         }
         message.queued = true;
-        message.asking = false;
+        message.awaits_route = false;
         message.taken = false;
         message.link = Some(link);
         let rounds = u32::from(message.rounds_then());
@@ -78,7 +85,6 @@ impl Tables<'_> {
         &mut self,
         cx: &mut Context<'_>,
         at: LinkRef,
-
         idx: Idx,
         reference: Reference,
         space: &mut [u8],
@@ -105,7 +111,7 @@ impl Tables<'_> {
         if let Some(envelope) = space.get_mut(ENVELOPE_AT..ENVELOPE_AT + len) {
             set_path(envelope, attempt, crate::wire::MAX_HOPS);
         }
-        cx.out.pop_front(at);
+        cx.out.pop(at, queue(message.class));
         message.queued = false;
         message.attempt = attempt.saturating_add(1);
         if message.sends > 0 {

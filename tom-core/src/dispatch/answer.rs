@@ -12,11 +12,7 @@ use crate::egress::{LinkRef, LocalJob};
 use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::session::ContactRef;
-use crate::time::Span;
 use crate::wire::{Acks, Head, NOISE2_LEN, NackCode, Proof, Reference, Sid};
-
-/// At most one renewal of a session per peer in this time. Spec SES-32.
-const RENEW_EVERY: Span = Span::from_secs(10);
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Handles an ACK's proofs, for our own messages or for envelopes that we forwarded.
@@ -51,11 +47,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 Err(NotProven::Repeat) => Err(DropReason::AckRepeat),
             };
         }
-        let kept = self.custody_proof(link, proof)?;
+        let in_custody = self.custody_proof(link, proof)?;
         let step = self
             .routing
             .pass_proof::<C>(&mut self.cx, link, expiry, proof);
-        if kept && step == Err(DropReason::AckUnknown) {
+        if in_custody && step == Err(DropReason::AckUnknown) {
             return Ok(());
         }
         step
@@ -72,10 +68,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 self.session.persist(&mut self.cx, sid);
             }
         }
-        if !settled.late
-            && let Some(contact) = self.session.contacts.get_mut(settled.contact)
-        {
-            contact.held = contact.held.saturating_sub(1);
+        if !settled.late {
+            self.session.contacts.unpin(settled.contact);
         }
         let dst = settled.contact.handle;
         if let Some(link) = link {
@@ -202,33 +196,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// The recipient has lost our session, so seal the message again as a 0-RTT message.
     pub(crate) fn renew(&mut self, idx: Idx, at: ContactRef) -> Step {
-        let now = self.cx.now;
-        let in_session = self
-            .delivery
-            .outbox
-            .get(idx)
-            .is_some_and(|m| m.session.is_some());
-        let contact = self
-            .session
-            .contacts
-            .get_mut(at)
-            .ok_or(DropReason::BadNack)?;
-        let fresh = contact
-            .renewed
-            .is_some_and(|last| now.since(last) < RENEW_EVERY);
-        // Shortly after a renewal, messages of the lost session are still sealed again. But an
-        // unauthenticated NACK starts no further handshake.
-        if fresh && !in_session {
-            return Err(DropReason::NackLimited.into());
-        }
-        if !fresh {
-            contact.renewed = Some(now);
-            contact.renew = true;
-        }
-        let session = self.delivery.outbox.get(idx).and_then(|m| m.session);
-        if fresh && !contact.renew && contact.send.is_some() && contact.send == session {
-            return Err(DropReason::NackLimited.into());
-        }
+        let lost = self.delivery.outbox.get(idx).and_then(|m| m.session);
+        self.session.contacts.renew(self.cx.now, at, lost)?;
         if !self.reseal(idx) {
             return Err(DropReason::NackLimited.into());
         }

@@ -49,15 +49,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.release_held(idx);
             return;
         }
-        let (contact, attempt, asked) = (message.contact, message.attempt, message.asking);
-        let waited = message.sent.is_some() && !message.asking && attempt > 0;
+        let (contact, attempt, asked) = (message.contact, message.attempt, message.awaits_route);
+        let waited = message.sent.is_some() && !message.awaits_route && attempt > 0;
         let (last, deaf) = (message.link.filter(|_| waited), !message.taken);
         if let Some(link) = last {
             self.routing.failed(contact.handle, link, deaf);
         }
-        if let Some(message) = self.delivery.outbox.get_mut(idx) {
-            message.asking = false;
-        }
+        self.delivery.set_awaits_route(idx, false);
         if attempts_spent(attempt) {
             if self.reseal(idx) {
                 return;
@@ -99,9 +97,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         let dst = message.contact.handle;
         if !asked && self.find_route(dst) {
-            if let Some(message) = self.delivery.outbox.get_mut(idx) {
-                message.asking = true;
-            }
+            self.delivery.set_awaits_route(idx, true);
             self.delivery.wake_at(&self.cx, idx, LOOKUP_WAIT);
             return;
         }
@@ -124,9 +120,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .routing
                 .probe(&mut self.cx.out, self.cx.now, dst, Asker::Here, 2, until)
             {
-                if let Some(message) = self.delivery.outbox.get_mut(idx) {
-                    message.asking = true;
-                }
+                self.delivery.set_awaits_route(idx, true);
                 self.delivery
                     .wake_at(&self.cx, idx, self.cx.config.ask_wait.times(2));
                 return;
@@ -170,7 +164,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         };
         let (at, expiry) = (message.contact, message.expiry);
-        let Some(contact) = self.session.contacts.get_mut(at) else {
+        let Some(contact) = self.session.contacts.get(at) else {
             return;
         };
         let to = contact.key;
@@ -199,14 +193,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             purpose: Purpose::Protocol,
         };
         let asked = match self.session_request(at) {
-            Some(asking) => {
-                self.delivery.hasten(&self.cx, asking, Why::Route);
+            Some(request) => {
+                self.delivery.hasten(&self.cx, request, Why::Route);
                 true
             }
             None => self.ready_to_offer(at) && self.post(post).is_ok(),
         };
-        if asked && let Some(contact) = self.session.contacts.get_mut(at) {
-            contact.requested = Some(now);
+        if asked {
+            self.session.contacts.note_request(now, at);
         }
     }
 

@@ -96,7 +96,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 let (version, len) = self.open.write_record(key, buf)?;
                 Some(Prepared::Persist(key, version, len))
             }
-            _ if cfg!(not(feature = "records")) => None,
+            // Without the feature, these jobs are never queued. This arm leaves their code out.
+            LocalJob::PersistSession(_)
+            | LocalJob::PersistOutbox { .. }
+            | LocalJob::PersistInbox { .. }
+            | LocalJob::PersistDecrypted { .. }
+                if cfg!(not(feature = "records")) =>
+            {
+                None
+            }
             LocalJob::PersistSession(sid) => self.session_record(sid, buf),
             LocalJob::PersistOutbox { idx, id } => {
                 self.delivery
@@ -106,7 +114,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 self.delivery
                     .inbox_record(&self.cx, &self.session, idx, id, buf)
             }
-            LocalJob::PersistOpened { idx, id } => self.delivery.opened_record(idx, id, buf),
+            LocalJob::PersistDecrypted { idx, id } => self.delivery.decrypted_record(idx, id, buf),
         }
     }
 

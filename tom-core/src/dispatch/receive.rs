@@ -5,7 +5,7 @@ use super::door::{Door, Traversal};
 use crate::context::{Arrival, Step, Trace};
 use crate::crypto;
 use crate::crypto::Suite;
-use crate::delivery::{OpenedEntry, Receipt, Seen, acknowledge};
+use crate::delivery::{DecryptedEntry, Receipt, Seen, acknowledge};
 use crate::egress::{Queue, SessionJob};
 use crate::error::DropReason;
 use crate::identity::Keys;
@@ -20,14 +20,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// A 0-RTT message for this node. The costly checks come last. Spec SES-6, SES-8, CNT-3.
     #[inline(never)]
     pub(super) fn on_seal(&mut self, arrival: Arrival, bytes: &mut [u8], trace: &Trace) -> Step {
-        if let Some(idx) = self.delivery.opened.find(&arrival.reference.0) {
+        if let Some(idx) = self.delivery.decrypted.find(&arrival.reference.0) {
             self.cx.send_taken(arrival.link, arrival.reference);
             self.delivery.acknowledge_again(&mut self.cx, arrival, idx);
             return Err(DropReason::AlreadyOpened.into());
         }
         self.delivery
             .room_to_receive(&mut self.cx, arrival, bytes.len())?;
-        if !self.delivery.opened_room(None) {
+        if !self.delivery.decrypted_room(None) {
             self.cx.nack(arrival, NackCode::Full, 0);
             return Err(DropReason::OpenedFull.into());
         }
@@ -80,7 +80,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         trace: &Trace,
     ) -> Step {
         let sender = decrypted.contact.handle;
-        if !self.delivery.opened_room(Some(sender)) {
+        if !self.delivery.decrypted_room(Some(sender)) {
             // Do not remember it, because a later copy may find room. The RESP lets the sender
             // switch to a session, which needs no entry.
             self.cx.nack(arrival, NackCode::Full, 0);
@@ -112,10 +112,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         // Remember it in any case, but repeat its ACK only if it was used. Its record follows the
         // message's record, so a crash between the two loses nothing.
         let used = step.is_ok() || step == Err(DropReason::AlreadyDelivered.into());
-        // While the message waits, the inbox record covers it. Write this record only once the
-        // message is safe, so that a crash or a full disk cannot make it look safe too early.
-        let waits = self.delivery.seen(sender, receipt.id) == Seen::Waiting;
-        let entry = OpenedEntry {
+        let entry = DecryptedEntry {
             reference: arrival.reference,
             id: receipt.id,
             sender,
@@ -124,10 +121,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             at: self.cx.now,
             answer: decrypted.answer,
         };
-        if self.delivery.opened.insert(entry).is_ok() && !waits {
-            self.delivery
-                .persist_opened(&mut self.cx, arrival.reference);
-        }
+        self.delivery.remember_decrypted(&mut self.cx, entry);
         if used {
             self.cx.send_taken(arrival.link, arrival.reference);
         }

@@ -1,10 +1,6 @@
 //! Records that were written or read back go to their concerns. Spec: driver, "Records".
 //!
 //! Records become durable in the order in which they are put out. Spec DRV-18.
-#![expect(
-    clippy::wildcard_enum_match_arm,
-    reason = "all other kinds of record are the open network's"
-)]
 
 use super::World;
 use super::door::Door;
@@ -88,8 +84,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             // Losing one costs a repeated delivery after a restart, never an acknowledgement.
             RecordKind::Opened => {}
-            _ if ok => self.open_persisted(key),
-            _ => {}
+            RecordKind::Custody | RecordKind::Prekey => {
+                if ok {
+                    self.open_persisted(key);
+                }
+            }
         }
         Ok(None)
     }
@@ -118,8 +117,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 record.bytes,
                 record.version,
             ),
-            RecordKind::Opened => self.delivery.restore_opened(&self.cx, record.bytes),
-            _ => self.open_restored(record),
+            RecordKind::Opened => self.delivery.restore_decrypted(&self.cx, record.bytes),
+            RecordKind::Custody | RecordKind::Prekey => self.open_restored(record),
         }
     }
 }

@@ -83,12 +83,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         // Reserve a quarter for incoming messages. Otherwise two nodes with full pools would
         // deadlock.
-        let kept = self.cx.out.pool.capacity() as usize / 4 * BLOCK;
+        let reserve = self.cx.out.pool.capacity() as usize / 4 * BLOCK;
         if !self
             .cx
             .out
             .pool
-            .room_for(post.body.len() + SEAL_OVERHEAD + kept)
+            .room_for(post.body.len() + SEAL_OVERHEAD + reserve)
         {
             return Err(full(TableName::Blocks, self.cx.out.pool.capacity()));
         }

@@ -52,12 +52,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Whether any entry needs housekeeping. The interval starts with the first such entry, so
     /// earlier ticks make no difference.
-    pub(super) fn has_ageing(&self) -> bool {
-        !(self.session.sessions.is_empty()
-            && self.session.pending.is_empty()
-            && self.delivery.proofs.is_empty()
-            && self.delivery.opened.is_empty()
-            && self.routing.returns.is_empty())
+    pub(super) fn has_ageing(&mut self) -> bool {
+        self.session.has_ageing()
+            || self.delivery.has_ageing()
+            || self.routing.has_ageing()
+            || self.open.has_ageing()
     }
 
     /// Whether a 0-RTT message may offer a session. Expired handshakes do not count against the

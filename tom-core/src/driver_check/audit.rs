@@ -160,7 +160,7 @@ impl History {
             Input::Taken(id) => {
                 let known = self.nodes.get_mut(who).is_some_and(|node| {
                     let print = node.life.delivered.get(id).copied();
-                    node.life.taken.extend(print);
+                    node.life.confirmed.extend(print);
                     print.is_some()
                 });
                 if !known {

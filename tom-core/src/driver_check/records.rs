@@ -24,7 +24,7 @@ impl History {
     pub(super) fn forget(&mut self, who: &PublicKey, key: RecordKey) {
         if let Some(node) = self.nodes.get_mut(who) {
             node.order += 1;
-            node.kept.remove(&key);
+            node.stored.remove(&key);
             node.life.storing.retain(|_, stored| stored.key != key);
             node.forgotten.insert(key, node.order);
         }
@@ -58,12 +58,12 @@ impl History {
         life.storing
             .retain(|at, stored| stored.key != key || *at > order);
         if ok {
-            let kept = Durable {
+            let stored = Durable {
                 order,
                 version,
                 print: stored,
             };
-            node.kept.insert(key, kept);
+            node.stored.insert(key, stored);
         }
         if jumped {
             self.breach(
@@ -81,12 +81,12 @@ impl History {
         };
         let late = node.life.begun;
         node.life.restored.insert(record.key);
-        let stale = node.kept.get(&record.key).is_some_and(|kept| {
-            record.version < kept.version
-                || (record.version == kept.version && print(record.bytes) != kept.print)
+        let stale = node.stored.get(&record.key).is_some_and(|stored| {
+            record.version < stored.version
+                || (record.version == stored.version && print(record.bytes) != stored.print)
         });
         let gone = node.forgotten.get(&record.key);
-        let back = gone.is_some_and(|gone| node.kept.values().any(|kept| kept.order > *gone));
+        let back = gone.is_some_and(|gone| node.stored.values().any(|stored| stored.order > *gone));
         if late {
             self.breach(who, 16, "a record read back after other inputs");
         }
@@ -116,7 +116,7 @@ impl History {
             return;
         }
         let missing = node
-            .kept
+            .stored
             .keys()
             .any(|key| !node.life.restored.contains(key));
         if missing {

@@ -268,7 +268,7 @@ impl<S: Subject> Stage<'_, S> {
         };
         match (
             node.put_out.contains(&hash),
-            node.life.taken.contains(&hash),
+            node.life.confirmed.contains(&hash),
         ) {
             (true, _) if !got => {
                 history.breach(

@@ -174,7 +174,7 @@ pub(crate) enum LocalJob {
         idx: Idx,
         id: DeliveryId,
     },
-    PersistOpened {
+    PersistDecrypted {
         idx: Idx,
         id: Reference,
     },

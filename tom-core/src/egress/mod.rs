@@ -65,7 +65,7 @@ pub(crate) struct Egress<'a> {
 /// The jobs that one input may need, besides those owned by table entries.
 pub(crate) const JOBS_PER_INPUT: u32 = 8;
 /// Jobs that blocked links may never use, so that an input always fits after a drain.
-const KEPT_FREE: u32 = 2 * JOBS_PER_INPUT;
+const RESERVED_JOBS: u32 = 2 * JOBS_PER_INPUT;
 
 impl Egress<'_> {
     /// Whether the outputs of one more input are sure to fit. Spec MEM-6.
@@ -114,8 +114,8 @@ impl Egress<'_> {
                 (capacity / 2).max(16)
             }
         };
-        let kept = if link.blocked { KEPT_FREE } else { 2 };
-        if link.queued >= share || free < kept {
+        let reserve = if link.blocked { RESERVED_JOBS } else { 2 };
+        if link.queued >= share || free < reserve {
             return false;
         }
         self.append(at, queue, job)
@@ -150,7 +150,7 @@ impl Egress<'_> {
         };
         link.blocked = true;
         for _ in 0..link.queued {
-            if self.jobs.free() >= KEPT_FREE {
+            if self.jobs.free() >= RESERVED_JOBS {
                 return;
             }
             match self.front(at) {
@@ -272,13 +272,6 @@ impl Egress<'_> {
     pub(crate) fn saw_rtt(&mut self, at: LinkRef, sent: Instant, now: Instant) {
         if let Some(link) = self.link_mut(at) {
             link.saw_rtt(now.since(sent));
-        }
-    }
-
-    /// Takes the job off a link's queues that [`Self::front`] shows.
-    pub(crate) fn pop_front(&mut self, at: LinkRef) {
-        if let Some((queue, _)) = self.front(at) {
-            self.pop(at, queue);
         }
     }
 }

@@ -28,7 +28,7 @@ pub(crate) struct OpenLink {
     pub(crate) pinged: Option<(u32, Instant)>,
     /// When we last repeated our HELLO.
     pub(crate) greeted_again: Option<Instant>,
-    pub(crate) beats: FixedBucket<64>,
+    pub(crate) records: FixedBucket<64>,
     pub(crate) requests: FixedBucket<32>,
     pub(crate) stores: FixedBucket<128>,
     pub(crate) proofs: FixedBucket<512>,
@@ -51,7 +51,7 @@ impl OpenLink {
             used: None,
             pinged: None,
             greeted_again: None,
-            beats: FixedBucket::FULL,
+            records: FixedBucket::FULL,
             requests: FixedBucket::FULL,
             stores: FixedBucket::FULL,
             proofs: FixedBucket::FULL,

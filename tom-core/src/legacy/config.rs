@@ -1,46 +1,9 @@
 //! The settings of release 0.1.
 
 #[cfg(feature = "open")]
-use crate::config::{Name, NetworkSettings};
+use super::open::Open;
 use crate::config::{Profile, Settings};
 use crate::time::Span;
-
-#[cfg(feature = "open")]
-closed_struct! {
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    Open => config::NetworkSettings {
-        wanted: u8,
-        most: u8,
-        peers: u32,
-        heard: u32,
-        custody: u32,
-        prekeys: bool,
-        epoch: Span,
-        service: u8,
-        name: Option<Name>,
-    }
-}
-
-#[cfg(feature = "open")]
-convert! {
-    NetworkSettings => Open {
-        wanted, most, peers, heard, custody, prekeys, epoch, service, name
-    }
-}
-
-#[cfg(feature = "open")]
-convert! {
-    Open => NetworkSettings {
-        wanted, most, peers, heard, custody, prekeys, epoch, service, name
-    } ..Self::default()
-}
-
-#[cfg(feature = "open")]
-impl Default for Open {
-    fn default() -> Self {
-        NetworkSettings::default().into()
-    }
-}
 
 closed_struct! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]

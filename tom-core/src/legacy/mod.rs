@@ -87,6 +87,8 @@ macro_rules! closed_enum {
 pub(crate) mod config;
 pub mod input;
 mod node;
+#[cfg(feature = "open")]
+pub(crate) mod open;
 pub mod output;
 pub(crate) mod report;
 pub(crate) mod storage;

@@ -101,30 +101,6 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     pub fn path(&mut self, id: MessageId) -> Option<PathReport> {
         self.message_path(id).map(Into::into)
     }
-
-    /// See [`Self::unsettled`].
-    #[deprecated = "use `unsettled`"]
-    #[cfg(feature = "open")]
-    #[must_use]
-    pub fn outbox(&mut self) -> alloc::vec::Vec<report::Unsettled> {
-        self.unsettled().into_iter().map(Into::into).collect()
-    }
-
-    /// See [`Self::known_peers`].
-    #[deprecated = "use `known_peers`"]
-    #[cfg(feature = "open")]
-    #[must_use]
-    pub fn peers(&mut self) -> alloc::vec::Vec<report::PeerView> {
-        self.known_peers().into_iter().map(Into::into).collect()
-    }
-
-    /// See [`Self::network_status`].
-    #[deprecated = "use `network_status`"]
-    #[cfg(feature = "open")]
-    #[must_use]
-    pub fn vitals(&mut self) -> report::Vitals {
-        self.network_status().into()
-    }
 }
 
 /// Replaces the slices of an output and returns the lengths of the old ones.
@@ -177,5 +153,29 @@ fn replace_bytes<'b>(
         Output::Close(link) => (Output::Close(link), (0, 0)),
         Output::Notify(event) => (Output::Notify(event), (0, 0)),
         Output::Forget(key) => (Output::Forget(key), (0, 0)),
+    }
+}
+
+#[cfg(feature = "open")]
+impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
+    /// See [`Self::unsettled`].
+    #[deprecated = "use `unsettled`"]
+    #[must_use]
+    pub fn outbox(&mut self) -> alloc::vec::Vec<report::Unsettled> {
+        self.unsettled().into_iter().map(Into::into).collect()
+    }
+
+    /// See [`Self::known_peers`].
+    #[deprecated = "use `known_peers`"]
+    #[must_use]
+    pub fn peers(&mut self) -> alloc::vec::Vec<super::open::PeerView> {
+        self.known_peers().into_iter().map(Into::into).collect()
+    }
+
+    /// See [`Self::network_status`].
+    #[deprecated = "use `network_status`"]
+    #[must_use]
+    pub fn vitals(&mut self) -> super::open::Vitals {
+        self.network_status().into()
     }
 }

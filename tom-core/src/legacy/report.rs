@@ -5,8 +5,6 @@ use crate::error::TableName;
 use crate::identity::PublicKey;
 use crate::report::{self, ATTEMPTS_KEPT};
 use crate::time::{Instant, Span, UnixTime};
-#[cfg(feature = "open")]
-use crate::wire::{CandidateList, open::MAX_NAME};
 use crate::wire::{Handle, MessageId, Reference};
 
 closed_struct! {
@@ -96,57 +94,6 @@ impl From<report::MessagePath> for PathReport {
             in_session: new.in_session,
             #[cfg(feature = "open")]
             holders: new.holders,
-        }
-    }
-}
-
-#[cfg(feature = "open")]
-closed_struct! {
-    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-    Vitals => report::NetworkStatus {
-        neighbours: u32,
-        peers: u32,
-        serves: bool,
-        size: u64,
-        size_error: u8,
-        look_ups: u32,
-        kept: u32,
-        kept_bytes: u64,
-    }
-}
-
-#[cfg(feature = "open")]
-convert! {
-    report::NetworkStatus => Vitals {
-        neighbours, peers, serves, size, size_error, look_ups, kept, kept_bytes
-    }
-}
-
-#[cfg(feature = "open")]
-closed_struct! {
-    #[derive(Clone, Debug)]
-    PeerView => report::PeerInfo {
-        key: PublicKey,
-        name: Option<heapless::String<MAX_NAME>>,
-        time: u32,
-        service: u8,
-        serves: bool,
-        near: bool,
-        addresses: CandidateList,
-    }
-}
-
-#[cfg(feature = "open")]
-impl From<report::PeerInfo> for PeerView {
-    fn from(new: report::PeerInfo) -> Self {
-        Self {
-            key: new.key,
-            name: new.name.and_then(|name| name.as_str().try_into().ok()),
-            time: new.time,
-            service: new.service,
-            serves: new.serves,
-            near: new.near,
-            addresses: new.addresses,
         }
     }
 }

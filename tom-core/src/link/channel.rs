@@ -11,7 +11,7 @@ use super::gate::Admitted;
 use super::packet::{LinkSid, Mac1, Packet, RESP_LEN};
 use super::reject::Reject;
 use super::rules;
-use super::session::{Opened, Role, Session};
+use super::session::{Decrypted, Role, Session};
 use crate::crypto::{Suite, Tom1};
 use crate::entropy::{Drbg, Seed};
 use crate::identity::{Keys, PublicKey, XPublic};
@@ -290,20 +290,21 @@ impl<C: Suite> NoiseLink<C> {
         bytes: &'b mut [u8],
     ) -> Result<&'b mut [u8], Reject> {
         let is = |session: &&mut Session| session.ours == to;
-        let Opened { datagram, answer } = if let Some(session) = self.current.as_mut().filter(is) {
+        let Decrypted { datagram, answer } = if let Some(session) = self.current.as_mut().filter(is)
+        {
             session.open::<C>(now, n, bytes)?
         } else if let Some(session) = self.previous.as_mut().filter(is) {
             session.open::<C>(now, n, bytes)?
         } else if let Some(answered) = &mut self.answered
             && answered.session.ours == to
         {
-            let opened = answered.session.open::<C>(now, n, bytes)?;
+            let decrypted = answered.session.open::<C>(now, n, bytes)?;
             // NLK-12: the first DATA proves that the peer is live and has the session.
             if let Some(answered) = self.answered.take() {
                 self.send_resp = false;
                 self.install(now, answered.session);
             }
-            opened
+            decrypted
         } else {
             return Err(Reject::UnknownSid);
         };
@@ -344,15 +345,15 @@ impl<C: Suite> NoiseLink<C> {
         let crossed = !current.confirmed
             && current.role != session.role
             && now.since(current.born) <= rules::CROSSED;
-        let (used, mut kept) = if crossed && current.before(&session) {
+        let (used, mut spare) = if crossed && current.before(&session) {
             (current, session)
         } else {
             (session, current)
         };
         // Packets of the replaced session may still be in flight.
-        kept.heard = now;
+        spare.heard = now;
         self.current = Some(used);
-        self.previous = Some(kept);
+        self.previous = Some(spare);
     }
 
     fn drop_sessions(&mut self) {

@@ -98,11 +98,11 @@ impl Dial {
         const { assert!(OVERHEAD1 + PAYLOAD_LEN == INIT_LEN - MAC_LEN - NOISE1_AT) };
         let bound = prologue(fresh.ours, &remote.public);
         let written = noise::write1::<C>(part, &bound, fresh.e, fresh.own_x, fresh.ss, &remote.x)?;
-        let (covered, place) = init
+        let (covered, slot) = init
             .split_last_chunk_mut::<MAC_LEN>()
             .ok_or(NoiseError::Short)?;
         let mac1 = mac1::<C>(&mac_key::<C>(&remote.x), &[covered]);
-        *place = mac1.0;
+        *slot = mac1.0;
         Ok(Self {
             ours: fresh.ours,
             noise: written.initiator,

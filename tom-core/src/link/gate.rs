@@ -250,8 +250,8 @@ impl<C: Suite> Gate<C> {
             self.starved = true;
             return Err(Reject::Overloaded);
         }
-        if let Some(place) = self.recent.get_mut(self.recent_at) {
-            *place = Some(mac1);
+        if let Some(slot) = self.recent.get_mut(self.recent_at) {
+            *slot = Some(mac1);
             self.recent_at = (self.recent_at + 1) % RECENT;
         }
         Ok(None)

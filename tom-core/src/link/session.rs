@@ -55,7 +55,7 @@ pub(super) struct Parts {
 }
 
 /// A decrypted datagram, and whether it needs an answer.
-pub(super) struct Opened<'b> {
+pub(super) struct Decrypted<'b> {
     pub(super) datagram: &'b mut [u8],
     /// Whether an empty DATA is due at once. Spec NLK-12, NLK-22.
     pub(super) answer: bool,
@@ -124,7 +124,7 @@ impl Session {
         now: Instant,
         n: u32,
         packet: &'b mut [u8],
-    ) -> Result<Opened<'b>, Reject> {
+    ) -> Result<Decrypted<'b>, Reject> {
         let datagram = self.rx.open::<C>(n, packet)?;
         let first = !self.confirmed;
         self.confirmed = true;
@@ -135,7 +135,7 @@ impl Session {
             self.owing.get_or_insert(now);
         }
         let answer = self.role == Role::Responder && (first || datagram.is_empty());
-        Ok(Opened { datagram, answer })
+        Ok(Decrypted { datagram, answer })
     }
 
     /// Whether the session has expired. Spec NLK-17.

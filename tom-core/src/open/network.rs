@@ -91,6 +91,11 @@ macro_rules! network {
                 $(if let Some(mut it) = self.$name() { it.on_clock(cx) })*
             }
 
+            #[inline]
+            fn has_ageing(&mut self) -> bool {
+                false $(|| self.$name().is_some_and(|mut it| it.has_ageing()))*
+            }
+
             fn housekeeping(&mut self, cx: &mut Context<'_>) {
                 $(if let Some(mut it) = self.$name() { it.housekeeping(cx) })*
             }

@@ -59,6 +59,11 @@ impl Concern for Tables<'_> {
         self.drain_link(cx, at);
     }
 
+    #[inline]
+    fn has_ageing(&mut self) -> bool {
+        !self.returns.is_empty()
+    }
+
     fn housekeeping(&mut self, cx: &mut Context<'_>) {
         self.purge_returns(cx.now, RETURN_LIFE, WORK * 16);
         self.purge_routes(cx.now, ROUTE_LIFE, WORK);

@@ -320,7 +320,7 @@ impl Tables<'_> {
             forward.from,
             forward.reference,
         );
-        cx.out.pop_front(at);
+        cx.out.pop(at, queue(forward.flags.class()));
         self.release(cx, idx);
         cx.stats.forwarded += 1;
         if direct && tell {

@@ -32,6 +32,11 @@ impl Concern for Tables<'_> {
         visit(&mut self.state.rng);
     }
 
+    #[inline]
+    fn has_ageing(&mut self) -> bool {
+        !self.sessions.is_empty() || !self.pending.is_empty()
+    }
+
     fn housekeeping(&mut self, cx: &mut Context<'_>) {
         self.purge(cx.now);
     }

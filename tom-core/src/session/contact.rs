@@ -2,13 +2,15 @@
 
 use super::SESSIONS_PER_CONTACT;
 use crate::bounded::{Chain, Entry, Idx, Table};
-use crate::error::{Full, Refusal, TableName};
+use crate::error::{DropReason, Full, Refusal, TableName};
 use crate::identity::{PublicKey, SharedSecret, XPublic};
 use crate::time::{Instant, Span};
 use crate::wire::{Handle, Sid};
 
 /// How many entries an eviction examines.
 const EVICT_STEPS: u32 = 8;
+/// At most one renewal of a session per peer in this time. Spec SES-32.
+const RENEW_EVERY: Span = Span::from_secs(10);
 
 /// A node that we exchange messages with.
 #[derive(Clone, Debug)]
@@ -151,6 +153,58 @@ impl Contacts<'_> {
             self.0.touch(idx);
         }
         None
+    }
+
+    /// Counts a message to or from the contact. It is not evicted until [`Self::unpin`].
+    pub(crate) fn pin(&mut self, at: ContactRef) {
+        if let Some(contact) = self.get_mut(at) {
+            contact.held += 1;
+        }
+    }
+
+    /// Undoes one [`Self::pin`].
+    pub(crate) fn unpin(&mut self, at: ContactRef) {
+        if let Some(contact) = self.get_mut(at) {
+            contact.held = contact.held.saturating_sub(1);
+        }
+    }
+
+    /// Notes that an empty 0-RTT message has asked for a session.
+    pub(crate) fn note_request(&mut self, now: Instant, at: ContactRef) {
+        if let Some(contact) = self.get_mut(at) {
+            contact.requested = Some(now);
+        }
+    }
+
+    /// The contact could not decrypt a message of the session `lost`, or a 0-RTT message. Fails if
+    /// that message should not be sealed again.
+    pub(crate) fn renew(
+        &mut self,
+        now: Instant,
+        at: ContactRef,
+        lost: Option<Sid>,
+    ) -> Result<(), DropReason> {
+        let contact = self.get_mut(at).ok_or(DropReason::BadNack)?;
+        let fresh = contact
+            .renewed
+            .is_some_and(|last| now.since(last) < RENEW_EVERY);
+        // Shortly after a renewal, messages of the lost session are still sealed again. But an
+        // unauthenticated NACK starts no further handshake.
+        if !fresh {
+            contact.renewed = Some(now);
+            contact.renew = true;
+        } else if lost.is_none() || (!contact.renew && contact.send == lost) {
+            return Err(DropReason::NackLimited);
+        }
+        Ok(())
+    }
+
+    /// Lifts the rate limit for the next [`Self::renew`].
+    #[cfg(feature = "open")]
+    pub(crate) fn allow_renewal(&mut self, at: ContactRef) {
+        if let Some(contact) = self.get_mut(at) {
+            contact.renewed = None;
+        }
     }
 
     /// Whether the contact has room for one more session.

@@ -210,9 +210,9 @@ impl Tables<'_> {
         loop {
             let mut sid = [0; 4];
             self.state.rng.draw(Draw::Sid, &mut sid);
-            let taken = self.sessions.find(&sid).is_some()
+            let in_use = self.sessions.find(&sid).is_some()
                 || self.pending.iter().any(|(_, pending)| pending.sid.0 == sid);
-            if !taken && sid != [0; 4] {
+            if !in_use && sid != [0; 4] {
                 return Sid(sid);
             }
         }

@@ -36,7 +36,7 @@ struct End {
 /// An envelope that left, and what its sender keeps of it.
 struct Sent {
     bytes: Vec<u8>,
-    kept: Sealed,
+    sealed: Sealed,
 }
 
 /// A request for content of this length, as an application makes it.
@@ -162,9 +162,9 @@ impl End {
         let mut bytes = content.to_vec();
         bytes.resize(room, 0xEE);
         let (mut tables, config, me) = self.parts();
-        let kept = tables.seal::<_, Tom1>(now, config, &me, &mut bytes, request)?;
-        bytes.truncate(kept.len);
-        Ok(Sent { bytes, kept })
+        let sealed = tables.seal::<_, Tom1>(now, config, &me, &mut bytes, request)?;
+        bytes.truncate(sealed.len);
+        Ok(Sent { bytes, sealed })
     }
 
     fn seal(&mut self, now: Instant, to: &PublicKey, content: &[u8]) -> Result<Sent, Refusal> {
@@ -202,8 +202,8 @@ impl End {
     /// Decrypts a copy of a session message and returns its content.
     fn read(&mut self, now: Instant, sent: &Sent) -> Result<Vec<u8>, DataRefused> {
         let mut bytes = sent.bytes.clone();
-        let opened = self.decrypt_data(now, &mut bytes, true)?;
-        Ok(bytes[opened.content].to_vec())
+        let decrypted = self.decrypt_data(now, &mut bytes, true)?;
+        Ok(bytes[decrypted.content].to_vec())
     }
 
     fn on_resp(&mut self, now: Instant, resp: &CachedResp) -> Result<Answered, DropReason> {
@@ -223,8 +223,8 @@ impl End {
 /// Sends `b` a 0-RTT message that offers a session, and returns the RESP, if any.
 fn offer(a: &mut End, b: &mut End, now: Instant) -> Option<CachedResp> {
     let sent = a.seal(now, &b.public(), b"hello").unwrap();
-    let opened = b.decrypt_seal(now, &mut sent.bytes.clone()).unwrap();
-    opened.answer.map(|sid| b.tables().session(sid).resp)
+    let decrypted = b.decrypt_seal(now, &mut sent.bytes.clone()).unwrap();
+    decrypted.answer.map(|sid| b.tables().session(sid).resp)
 }
 
 /// A whole handshake begun by `a`: the sid of each.
@@ -259,11 +259,11 @@ fn one_handshake_gives_both_ends_the_same_session() {
         };
         let sent = from.seal(NOW, &to.public(), text.as_bytes()).unwrap();
         let mut bytes = sent.bytes.clone();
-        let opened = to.decrypt_data(NOW, &mut bytes, true).unwrap();
-        assert_eq!(&bytes[opened.content], text.as_bytes());
-        assert_eq!(opened.sid, sid);
-        assert_eq!(opened.secret, Some(sent.kept.secret));
-        assert_eq!(opened.confirmed, to.public() == key(2));
+        let decrypted = to.decrypt_data(NOW, &mut bytes, true).unwrap();
+        assert_eq!(&bytes[decrypted.content], text.as_bytes());
+        assert_eq!(decrypted.sid, sid);
+        assert_eq!(decrypted.secret, Some(sent.sealed.secret));
+        assert_eq!(decrypted.confirmed, to.public() == key(2));
     }
     let mut tables = b.tables();
     let session = tables.session(theirs);

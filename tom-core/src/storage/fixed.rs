@@ -2,7 +2,7 @@
 
 use super::{Capacities, Parts, States, Storage, TableUsage, sealed, table_seed};
 use crate::bounded::{FixedPool, FixedSlab, FixedTable, FixedTimers, Lent};
-use crate::delivery::{DeliveredEntry, InboxEntry, Message, OpenedEntry, Proof};
+use crate::delivery::{DecryptedEntry, DeliveredEntry, InboxEntry, Message, Proof};
 use crate::egress::{Egress, Job, Link};
 use crate::entropy::{Drbg, Seed};
 use crate::error::TableName;
@@ -40,7 +40,7 @@ pub struct Fixed<
     outbox_timers: FixedTimers<OUTBOX>,
     proofs: FixedTable<Proof, PROOFS>,
     inbox: FixedTable<InboxEntry, INBOX>,
-    opened: FixedTable<OpenedEntry, OPENED>,
+    decrypted: FixedTable<DecryptedEntry, OPENED>,
     delivered: FixedTable<DeliveredEntry, DELIVERED>,
     forwards: FixedTable<Forward, FORWARDS>,
     forward_timers: FixedTimers<FORWARDS>,
@@ -125,7 +125,7 @@ macro_rules! implement {
                     outbox_timers: FixedTimers::new(),
                     proofs: FixedTable::new(),
                     inbox: FixedTable::new(),
-                    opened: FixedTable::new(),
+                    decrypted: FixedTable::new(),
                     delivered: FixedTable::new(),
                     forwards: FixedTable::new(),
                     forward_timers: FixedTimers::new(),

@@ -4,7 +4,7 @@ use alloc::boxed::Box;
 
 use super::{Capacities, Parts, States, Storage, TableUsage, sealed, table_seed};
 use crate::bounded::{Grown, HeapPool, HeapSlab, HeapTable, HeapTimers, Lent};
-use crate::delivery::{DeliveredEntry, InboxEntry, Message, OpenedEntry, Proof};
+use crate::delivery::{DecryptedEntry, DeliveredEntry, InboxEntry, Message, Proof};
 use crate::egress::{Egress, Job, Link};
 use crate::entropy::{Drbg, Seed};
 use crate::error::TableName;
@@ -35,7 +35,7 @@ pub struct Heap {
     outbox_timers: HeapTimers,
     proofs: HeapTable<Proof>,
     inbox: HeapTable<InboxEntry>,
-    opened: HeapTable<OpenedEntry>,
+    decrypted: HeapTable<DecryptedEntry>,
     delivered: HeapTable<DeliveredEntry>,
     forwards: HeapTable<Forward>,
     forward_timers: HeapTimers,
@@ -85,7 +85,7 @@ impl Heap {
             outbox_timers: HeapTimers::new(limits.outbox),
             proofs: HeapTable::new(limits.proofs),
             inbox: HeapTable::new(limits.inbox),
-            opened: HeapTable::new(limits.opened),
+            decrypted: HeapTable::new(limits.opened),
             delivered: HeapTable::new(limits.delivered),
             forwards: HeapTable::new(limits.forwards),
             forward_timers: HeapTimers::new(limits.forwards),
@@ -123,7 +123,7 @@ impl Heap {
             outbox_timers: HeapTimers::lazy(limits.outbox),
             proofs: HeapTable::lazy(limits.proofs),
             inbox: HeapTable::lazy(limits.inbox),
-            opened: HeapTable::lazy(limits.opened),
+            decrypted: HeapTable::lazy(limits.opened),
             delivered: HeapTable::lazy(limits.delivered),
             forwards: HeapTable::lazy(limits.forwards),
             forward_timers: HeapTimers::lazy(limits.forwards),
@@ -181,7 +181,7 @@ impl Storage for Heap {
         self.outbox_timers.give_back();
         self.proofs.give_back();
         self.inbox.give_back();
-        self.opened.give_back();
+        self.decrypted.give_back();
         self.delivered.give_back();
         self.forwards.give_back();
         self.forward_timers.give_back();

@@ -22,7 +22,7 @@ macro_rules! storage_methods {
                     timers: self.outbox_timers.view(),
                     proofs: self.proofs.view(),
                     inbox: self.inbox.view(),
-                    opened: self.opened.view(),
+                    decrypted: self.decrypted.view(),
                     delivered: self.delivered.view(),
                 },
                 routing: routing::Tables {
@@ -56,7 +56,7 @@ macro_rules! storage_methods {
             self.outbox.set_seed(next());
             self.proofs.set_seed(next());
             self.inbox.set_seed(next());
-            self.opened.set_seed(next());
+            self.decrypted.set_seed(next());
             self.delivered.set_seed(next());
             self.forwards.set_seed(next());
             self.returns.set_seed(next());
@@ -75,7 +75,7 @@ macro_rules! storage_methods {
                 TableUsage::of(TableName::Outbox, self.outbox.meta(), limits.outbox),
                 TableUsage::of(TableName::Proofs, self.proofs.meta(), limits.proofs),
                 TableUsage::of(TableName::Inbox, self.inbox.meta(), limits.inbox),
-                TableUsage::of(TableName::Opened, self.opened.meta(), limits.opened),
+                TableUsage::of(TableName::Opened, self.decrypted.meta(), limits.opened),
                 TableUsage::of(
                     TableName::Delivered,
                     self.delivered.meta(),

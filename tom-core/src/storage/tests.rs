@@ -5,7 +5,7 @@ use std::{env, format, fs, println};
 use super::fixed::{LEAF_BUDGET, RELAY_MCU_BUDGET};
 use super::{Capacities, Leaf, RelayMcu, Storage};
 use crate::bounded::{Block, Bucket, Cell, Slot, TimerCell};
-use crate::delivery::{DeliveredEntry, InboxEntry, Message, OpenedEntry, Proof};
+use crate::delivery::{DecryptedEntry, DeliveredEntry, InboxEntry, Message, Proof};
 use crate::egress::{Job, Link};
 use crate::routing::{Forward, Probe, Return, Route};
 use crate::session::{Contact, Pending, Session};
@@ -28,7 +28,7 @@ fn tables(limits: &Capacities) -> [(&'static str, usize, u32); 15] {
         ("Outbox", entry::<Message>() + TIMER, limits.outbox),
         ("Proofs", entry::<Proof>(), limits.proofs),
         ("Inbox", entry::<InboxEntry>(), limits.inbox),
-        ("Opened", entry::<OpenedEntry>(), limits.opened),
+        ("Opened", entry::<DecryptedEntry>(), limits.opened),
         ("Delivered", entry::<DeliveredEntry>(), limits.delivered),
         ("Forwards", entry::<Forward>() + TIMER, limits.forwards),
         ("Returns", entry::<Return>(), limits.returns),

@@ -1,5 +1,5 @@
 use super::*;
-use crate::delivery::testing::{again, contact, link, opened, small, waiting};
+use crate::delivery::testing::{again, contact, decrypted, link, small, waiting};
 use crate::storage::{Heap, Storage};
 
 const ANNA: Handle = Handle([1; 8]);
@@ -43,7 +43,7 @@ fn a_waiting_message_came_before_and_is_not_safe() {
 fn what_waits_is_judged_before_what_was_opened() {
     let mut heap = small();
     let mut tables = tables(&mut heap);
-    tables.opened.insert(opened(1, 1)).expect("room");
+    tables.decrypted.insert(decrypted(1, 1)).expect("room");
     assert_eq!(tables.seen(ANNA, named(1)), Seen::Yes);
     tables.inbox.insert(waiting(1, 1)).expect("room");
     assert_eq!(tables.seen(ANNA, named(1)), Seen::Waiting);
@@ -55,7 +55,7 @@ fn messages_are_told_apart_by_their_sender() {
     let mut heap = small();
     let mut tables = tables(&mut heap);
     tables.inbox.insert(waiting(1, 1)).expect("room");
-    tables.opened.insert(opened(1, 2)).expect("room");
+    tables.decrypted.insert(decrypted(1, 2)).expect("room");
     tables.remember_delivered(ANNA, named(3));
     for n in 1..=3 {
         assert_ne!(tables.seen(ANNA, named(n)), Seen::No, "{n}");
@@ -119,7 +119,7 @@ fn an_envelope_finds_the_message_it_carried() {
 fn a_later_envelope_is_known_and_is_no_message() {
     let mut heap = small();
     let mut tables = tables(&mut heap);
-    tables.opened.insert(opened(1, 3)).expect("room");
+    tables.decrypted.insert(decrypted(1, 3)).expect("room");
     tables.remember_delivered(ANNA, named(1));
     (1..=3).for_each(|n| tables.remember_envelope(ANNA, named(n)));
     assert_eq!(tables.seen(ANNA, named(2)), Seen::Yes);
@@ -144,18 +144,18 @@ fn an_application_knows_a_message_by_sender_and_first_envelope() {
 fn one_sender_fills_a_quarter_of_the_opened() {
     let mut heap = small();
     let mut tables = tables(&mut heap);
-    let quarter = tables.opened.capacity() as u8 / 4;
+    let quarter = tables.decrypted.capacity() as u8 / 4;
     assert_eq!(quarter, 4);
     for n in 0..quarter {
-        assert!(tables.opened_room(Some(ANNA)), "{n}");
-        tables.opened.insert(opened(1, n)).expect("room");
+        assert!(tables.decrypted_room(Some(ANNA)), "{n}");
+        tables.decrypted.insert(decrypted(1, n)).expect("room");
     }
-    assert!(!tables.opened_room(Some(ANNA)));
-    assert!(tables.opened_room(Some(BERT)));
-    assert!(tables.opened_room(None), "a sender not known yet");
-    let oldest = tables.opened.oldest().expect("one");
-    tables.opened.remove(oldest);
-    assert!(tables.opened_room(Some(ANNA)));
+    assert!(!tables.decrypted_room(Some(ANNA)));
+    assert!(tables.decrypted_room(Some(BERT)));
+    assert!(tables.decrypted_room(None), "a sender not known yet");
+    let oldest = tables.decrypted.oldest().expect("one");
+    tables.decrypted.remove(oldest);
+    assert!(tables.decrypted_room(Some(ANNA)));
 }
 
 /// One entry short of the quota, with more than a quarter of the table taken by others.
@@ -164,14 +164,14 @@ fn a_quota_counts_the_senders_own() {
     let mut heap = small();
     let mut tables = tables(&mut heap);
     for n in 0..9 {
-        tables.opened.insert(opened(n, n)).expect("room");
+        tables.decrypted.insert(decrypted(n, n)).expect("room");
     }
     for n in 10..13 {
-        assert!(tables.opened_room(Some(ANNA)), "{n}");
-        tables.opened.insert(opened(1, n)).expect("room");
+        assert!(tables.decrypted_room(Some(ANNA)), "{n}");
+        tables.decrypted.insert(decrypted(1, n)).expect("room");
     }
-    assert!(!tables.opened_room(Some(ANNA)));
-    assert!(tables.opened_room(Some(BERT)));
+    assert!(!tables.decrypted_room(Some(ANNA)));
+    assert!(tables.decrypted_room(Some(BERT)));
 }
 
 /// SES-8: a full table refuses every sender.
@@ -179,10 +179,10 @@ fn a_quota_counts_the_senders_own() {
 fn a_full_table_of_the_opened_has_room_for_nobody() {
     let mut heap = small();
     let mut tables = tables(&mut heap);
-    for n in 0..tables.opened.capacity() as u8 {
-        assert!(tables.opened_room(None), "{n}");
-        tables.opened.insert(opened(n, n)).expect("room");
+    for n in 0..tables.decrypted.capacity() as u8 {
+        assert!(tables.decrypted_room(None), "{n}");
+        tables.decrypted.insert(decrypted(n, n)).expect("room");
     }
-    assert!(!tables.opened_room(None));
-    assert!(!tables.opened_room(Some(Handle([99; 8]))));
+    assert!(!tables.decrypted_room(None));
+    assert!(!tables.decrypted_room(Some(Handle([99; 8]))));
 }

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::bounded::HeapPool;
-use crate::delivery::testing::{key, message, now, opened, waiting};
+use crate::delivery::testing::{decrypted, key, message, now, waiting};
 use crate::record::RECORD_VERSION;
 
 /// A payload over more than one block.
@@ -157,7 +157,7 @@ proptest! {
         (reference, id, sender) in any::<([u8; 8], [u8; 8], [u8; 8])>(),
         (secret, expiry) in any::<(Option<[u8; 16]>, u32)>(),
     ) {
-        let entry = OpenedEntry {
+        let entry = DecryptedEntry {
             reference: Reference(reference),
             id: Reference(id),
             sender: Handle(sender),
@@ -166,11 +166,11 @@ proptest! {
             at: now(1),
             answer: Some(Sid([1; 4])),
         };
-        let record = written(|out| write_opened(&entry, out));
-        let again = read_opened(&record, now(77)).expect("a record");
+        let record = written(|out| write_decrypted(&entry, out));
+        let again = read_decrypted(&record, now(77)).expect("a record");
         prop_assert_eq!((again.reference.0, again.id.0, again.sender.0), (reference, id, sender));
         prop_assert_eq!((again.secret, again.expiry), (secret.map(Secret), expiry));
-        prop_assert_eq!(opened_expiry(&record), Some(expiry));
+        prop_assert_eq!(decrypted_expiry(&record), Some(expiry));
         // The session and the clock belonged to the previous process.
         prop_assert_eq!((again.at, again.answer), (now(77), None));
     }
@@ -200,18 +200,18 @@ fn every_cut_of_what_stands_before_the_payload_is_refused() {
         assert!(read_inbox(&record[..len]).is_none(), "{len}");
     }
     assert!(read_inbox(&record[..head]).is_some_and(|entry| entry.payload.is_empty()));
-    let record = written(|out| write_opened(&opened(1, 1), out));
+    let record = written(|out| write_decrypted(&decrypted(1, 1), out));
     for len in 0..record.len() {
-        assert!(read_opened(&record[..len], now(0)).is_none(), "{len}");
+        assert!(read_decrypted(&record[..len], now(0)).is_none(), "{len}");
     }
 }
 
 /// A record without a payload allows no trailing byte.
 #[test]
 fn an_opened_one_shot_has_one_length() {
-    let mut record = written(|out| write_opened(&opened(1, 1), out));
+    let mut record = written(|out| write_decrypted(&decrypted(1, 1), out));
     record.push(0);
-    assert!(read_opened(&record, now(0)).is_none());
+    assert!(read_decrypted(&record, now(0)).is_none());
 }
 
 #[test]
@@ -219,14 +219,14 @@ fn a_record_of_another_layout_is_not_read() {
     let records = [
         message_record(message(1), &PAYLOAD),
         inbox_record(waiting(1, 1), &PAYLOAD),
-        written(|out| write_opened(&opened(1, 1), out)),
+        written(|out| write_decrypted(&decrypted(1, 1), out)),
     ];
     for mut record in records {
         assert_eq!(record[0], RECORD_VERSION);
         record[0] += 1;
         assert!(read_message(&record).is_none());
         assert!(read_inbox(&record).is_none());
-        assert!(read_opened(&record, now(0)).is_none());
+        assert!(read_decrypted(&record, now(0)).is_none());
     }
 }
 

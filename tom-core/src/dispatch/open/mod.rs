@@ -292,9 +292,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         if let Some(mut prekeys) = self.open.prekeys() {
             prekeys.lost(at.handle);
         }
-        if let Some(contact) = self.session.contacts.get_mut(at) {
-            contact.renewed = None;
-        }
+        self.session.contacts.allow_renewal(at);
     }
 
     fn decrypt_by_prekey(

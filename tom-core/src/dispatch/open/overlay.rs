@@ -41,8 +41,8 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
         each_concern!(self.on_neighbours(&mut self.cx));
     }
 
-    fn learnt(&mut self, handle: Handle, beat: &Beat<'_>) {
-        self.remember_prekey(handle, beat);
+    fn learnt(&mut self, handle: Handle, record: &Beat<'_>) {
+        self.remember_prekey(handle, record);
     }
 
     /// The route is a guess, like the answer to a reachability probe.
@@ -102,7 +102,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// How the open network looks from here.
-    pub(crate) fn vitals(&mut self) -> NetworkStatus {
+    pub(crate) fn network_status(&mut self) -> NetworkStatus {
         let (kept, kept_bytes) = self.open.custody().map_or((0, 0), |it| it.for_others());
         let Some(overlay) = self.open.overlay() else {
             return NetworkStatus::default();

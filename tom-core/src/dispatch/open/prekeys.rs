@@ -20,11 +20,11 @@ impl<'a, K: Keys, C: Suite> prekeys::Host<'a> for World<'a, K, C> {
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Stores the prekey in a contact's peer record. Spec PRE-4.
-    pub(super) fn remember_prekey(&mut self, handle: Handle, beat: &Beat<'_>) {
-        if let Some(prekey) = beat.prekey
-            && self.session.contacts.0.find(&beat.key).is_some()
+    pub(super) fn remember_prekey(&mut self, handle: Handle, record: &Beat<'_>) {
+        if let Some(prekey) = record.prekey
+            && self.session.contacts.0.find(&record.key).is_some()
             && let Some(mut prekeys) = self.open.prekeys()
-            && prekeys.remember(handle, prekey, beat.head.time)
+            && prekeys.remember(handle, prekey, record.head.time)
         {
             self.seal_to_prekey(handle);
         }
@@ -60,10 +60,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .peers
                 .find(&handle.0)
                 .and_then(|idx| overlay.peers.get(idx))
-            && let Some(beat) = peer.beat()
-            && let Some(prekey) = beat.prekey
+            && let Some(record) = peer.record()
+            && let Some(prekey) = record.prekey
         {
-            prekeys.remember(handle, prekey, beat.head.time);
+            prekeys.remember(handle, prekey, record.head.time);
         }
         prekeys.of(handle, u64::from(expiry) + self.cx.config.skew.as_secs())
     }

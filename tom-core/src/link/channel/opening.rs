@@ -130,7 +130,7 @@ impl<C: Suite> NoiseLink<C> {
         init: Mac1,
     ) -> Result<(), Reject> {
         let mut resp = [0; RESP_LEN];
-        let (covered, place) = resp
+        let (covered, slot) = resp
             .split_last_chunk_mut::<MAC_LEN>()
             .ok_or(Reject::BadLength)?;
         let (head, noise2) = covered.split_at_mut(NOISE2_AT);
@@ -143,7 +143,7 @@ impl<C: Suite> NoiseLink<C> {
             return Err(Reject::Overloaded);
         }
         put(head, &[&[RESP], &ours.0, &from.0]);
-        *place = mac1::<C>(&mac_key::<C>(x), &[covered]).0;
+        *slot = mac1::<C>(&mac_key::<C>(x), &[covered]).0;
         let parts = Parts {
             role: Role::Responder,
             ours,

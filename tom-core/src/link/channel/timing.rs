@@ -64,9 +64,9 @@ impl<C: Suite> NoiseLink<C> {
     fn emit(&mut self, buf: &mut [u8; POLL_MAX]) -> Option<usize> {
         if core::mem::take(&mut self.send_resp)
             && let Some(answered) = &self.answered
-            && let Some(place) = buf.first_chunk_mut()
+            && let Some(slot) = buf.first_chunk_mut()
         {
-            *place = answered.resp;
+            *slot = answered.resp;
             return Some(answered.resp.len());
         }
         if core::mem::take(&mut self.send_init)

@@ -26,8 +26,8 @@ fn gate() -> Gate<Tom1> {
 fn init(tag: u32) -> Vec<u8> {
     let mut out = [0; INIT_LEN];
     put(&mut out, &[&[INIT], &tag.to_le_bytes()]);
-    let (covered, place) = out.split_last_chunk_mut::<MAC_LEN>().unwrap();
-    *place = mac1::<Tom1>(&mac_key::<Tom1>(&OWN), &[covered]).0;
+    let (covered, slot) = out.split_last_chunk_mut::<MAC_LEN>().unwrap();
+    *slot = mac1::<Tom1>(&mac_key::<Tom1>(&OWN), &[covered]).0;
     out.to_vec()
 }
 

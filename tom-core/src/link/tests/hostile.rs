@@ -17,9 +17,9 @@ fn remac(packet: &mut [u8], receiver: &PublicKey) {
         _ => return,
     };
     if let Some(packet) = packet.get_mut(..whole) {
-        let (covered, place) = packet.split_last_chunk_mut::<MAC_LEN>().unwrap();
+        let (covered, slot) = packet.split_last_chunk_mut::<MAC_LEN>().unwrap();
         let first = if covered[0] == RESP { RESP } else { INIT };
-        *place = mac1::<Tom1>(
+        *slot = mac1::<Tom1>(
             &mac_key::<Tom1>(&receiver.to_x()),
             &[&[first], &covered[1..]],
         )

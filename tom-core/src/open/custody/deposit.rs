@@ -104,8 +104,8 @@ impl Tables<'_> {
 
     /// Drops a message's deposited envelope after its expiry moved, so that it is deposited again.
     pub(crate) fn withdraw(&mut self, cx: &mut Context<'_>, id: MessageId) {
-        let kept = self.of_own(id).map(|(reference, _)| reference);
-        let item = kept.and_then(|reference| self.items.find(&reference.0));
+        let deposited = self.of_own(id).map(|(reference, _)| reference);
+        let item = deposited.and_then(|reference| self.items.find(&reference.0));
         let gone = item.and_then(|idx| self.forget(idx));
         let mut forget = forgets(cx.config, &mut cx.out);
         gone.into_iter().for_each(&mut forget);

@@ -112,10 +112,10 @@ impl Tables<'_> {
         overlay: &mut overlay::Tables<'_>,
         new: &New<'_>,
     ) -> bool {
-        let kept = self.put(new, forgets(cx.config, &mut cx.out));
+        let stored = self.put(new, forgets(cx.config, &mut cx.out));
         let wait = overlay.about(TURN);
         self.plan_turn(cx, new.place, wait);
-        kept
+        stored
     }
 }
 

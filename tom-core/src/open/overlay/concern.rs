@@ -33,7 +33,7 @@ pub(crate) trait Host<'a> {
     /// The active neighbours may have changed.
     fn neighbours_changed(&mut self);
     /// A peer record has arrived.
-    fn learnt(&mut self, handle: Handle, beat: &Beat<'_>);
+    fn learnt(&mut self, handle: Handle, record: &Beat<'_>);
     /// The neighbour on this link relays to `dst`.
     fn route_found(&mut self, dst: Handle, at: LinkRef);
     /// The search for a route has failed.
@@ -106,13 +106,16 @@ fn on_frame<'a>(host: &mut impl Host<'a>, at: LinkRef, frame: OpenFrame<'_>) -> 
     let (_, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     match frame {
         OpenFrame::Neighbour(what) => on_neighbour(host, at, what),
-        OpenFrame::Peers { wanted, beats } => {
+        OpenFrame::Peers {
+            wanted,
+            beats: records,
+        } => {
             may_request(cx, at)?;
-            on_peers(host, at, wanted, beats)
+            on_peers(host, at, wanted, records)
         }
-        OpenFrame::Meet { by, beat } => {
+        OpenFrame::Meet { by, beat: record } => {
             may_request(cx, at)?;
-            on_meet(host, at, by, &beat)
+            on_meet(host, at, by, &record)
         }
         OpenFrame::Find { nonce, handle } => {
             may_request(cx, at)?;
@@ -122,12 +125,12 @@ fn on_frame<'a>(host: &mut impl Host<'a>, at: LinkRef, frame: OpenFrame<'_>) -> 
         }
         OpenFrame::Found {
             nonce,
-            beats,
+            beats: records,
             contacts,
-        } => on_found(host, at, nonce, beats, contacts),
-        OpenFrame::Keep(beat) => {
+        } => on_found(host, at, nonce, records, contacts),
+        OpenFrame::Keep(record) => {
             may_request(cx, at)?;
-            learn(host, at, &beat)?;
+            learn(host, at, &record)?;
             Ok(None)
         }
     }

@@ -69,7 +69,7 @@ impl Tables<'_> {
         };
         let key = peer.key;
         let mut list = [0; 84];
-        let addresses = peer.beat().and_then(|beat| beat.addresses);
+        let addresses = peer.record().and_then(|record| record.addresses);
         let Some(Ok(len)) = addresses.map(|list_of| list_of.to_list().emit(&mut list)) else {
             return false;
         };

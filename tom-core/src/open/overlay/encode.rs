@@ -42,10 +42,10 @@ impl Tables<'_> {
             OverlayJob::Keep if self.state.own.is_empty() => return Encoded::Gone,
             OverlayJob::Keep => OpenFrame::keep(space, &self.state.own),
             OverlayJob::Meet { by, who } => {
-                let Some(beat) = self.beat_of(cx.me, who) else {
+                let Some(record) = self.record_of(cx.me, who) else {
                     return Encoded::Gone;
                 };
-                OpenFrame::meet(space, by, beat)
+                OpenFrame::meet(space, by, record)
             }
             OverlayJob::Peers { .. } | OverlayJob::Found { .. } if !roomy => {
                 return Encoded::NoRoom;
@@ -59,12 +59,12 @@ impl Tables<'_> {
     }
 
     /// The peer record of a known node, or of this one.
-    fn beat_of(&self, me: Handle, who: Handle) -> Option<&[u8]> {
+    fn record_of(&self, me: Handle, who: Handle) -> Option<&[u8]> {
         if who == me {
             return Some(self.state.own.as_slice()).filter(|own| !own.is_empty());
         }
         let peer = self.peers.get(self.peers.find(&who.0)?)?;
-        Some(&peer.beat)
+        Some(&peer.record)
     }
 
     /// Encodes PEERS with our peer record and a sample chosen by `salt`. Spec OVL-8.
@@ -88,7 +88,7 @@ impl Tables<'_> {
             let Some(peer) = self.peers.get(idx) else {
                 break;
             };
-            if !frame.push(&peer.beat) {
+            if !frame.push(&peer.record) {
                 break;
             }
             let _bounded = told.push(peer.handle);
@@ -115,10 +115,10 @@ impl Tables<'_> {
             let turn = (first..).take(around.len()).map(|at| at % around.len());
             for idx in turn.take(HANDED_ON).filter_map(|at| around.get(at)) {
                 let peer = self.peers.get(*idx);
-                let _room = peer.is_some_and(|peer| frame.push(&peer.beat));
+                let _room = peer.is_some_and(|peer| frame.push(&peer.record));
             }
-        } else if let Some(beat) = self.beat_of(me, handle) {
-            let _first_fits = frame.push(beat);
+        } else if let Some(record) = self.record_of(me, handle) {
+            let _first_fits = frame.push(record);
         }
         let near: heapless::Vec<_, MAX_CONTACTS> = self.nearest(handle, |peer| {
             // Leave out nodes that we recently failed to dial.
@@ -127,8 +127,10 @@ impl Tables<'_> {
         });
         frame.finish(|list| {
             for peer in near.iter().filter_map(|idx| self.peers.get(*idx)) {
-                let Some(beat) = peer.beat() else { continue };
-                let packed = short_list(beat.addresses.into_iter().flatten());
+                let Some(record) = peer.record() else {
+                    continue;
+                };
+                let packed = short_list(record.addresses.into_iter().flatten());
                 let Ok(candidates) = Candidates::parse(&packed) else {
                     continue;
                 };

@@ -14,13 +14,13 @@ use crate::wire::open::{Beat, Beats};
 pub(super) const SHUFFLE: Span = Span::from_secs(60);
 /// The most peer records handled per neighbour and minute. Each new one costs a signature check.
 /// Spec OVL-8.
-const BEATS_PER_MINUTE: u32 = 240;
+const RECORDS_PER_MINUTE: u32 = 240;
 
 /// Stores a peer record that came over a link. `None`: it is known, ours or of no use. Spec OVL-6.
 pub(super) fn learn<'a, H: Host<'a>>(
     host: &mut H,
     at: LinkRef,
-    beat: &Beat<'_>,
+    record: &Beat<'_>,
 ) -> Result<Option<Handle>, DropReason> {
     let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     let (now, me, skew) = (cx.now, cx.me, cx.config.skew);
@@ -28,12 +28,14 @@ pub(super) fn learn<'a, H: Host<'a>>(
         return Ok(None);
     };
     let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
-    if !link.open.beats.take(now, BEATS_PER_MINUTE) {
+    if !link.open.records.take(now, RECORDS_PER_MINUTE) {
         return Err(DropReason::RateLimited);
     }
-    let learnt = overlay.put(beat, (me, unix, skew), |beat| beat.verify::<H::Suite>())?;
+    let learnt = overlay.put(record, (me, unix, skew), |record| {
+        record.verify::<H::Suite>()
+    })?;
     if let Some(handle) = learnt {
-        host.learnt(handle, beat);
+        host.learnt(handle, record);
     }
     Ok(learnt)
 }
@@ -42,11 +44,11 @@ pub(super) fn learn<'a, H: Host<'a>>(
 pub(super) fn learn_all<'a>(
     host: &mut impl Host<'a>,
     at: LinkRef,
-    beats: Beats<'_>,
+    records: Beats<'_>,
 ) -> Result<(), DropReason> {
     let mut first = Ok(());
-    for beat in beats {
-        if let Err(reason) = learn(host, at, &beat) {
+    for record in records {
+        if let Err(reason) = learn(host, at, &record) {
             first = first.and(Err(reason));
         }
     }
@@ -57,9 +59,9 @@ pub(super) fn on_peers<'a>(
     host: &mut impl Host<'a>,
     at: LinkRef,
     wanted: bool,
-    beats: Beats<'_>,
+    records: Beats<'_>,
 ) -> Step {
-    let learnt = learn_all(host, at, beats);
+    let learnt = learn_all(host, at, records);
     let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     if wanted {
         overlay.tell_peers(cx, at, false);
@@ -76,9 +78,9 @@ pub(super) fn on_meet<'a>(
     host: &mut impl Host<'a>,
     at: LinkRef,
     by: Handle,
-    beat: &Beat<'_>,
+    record: &Beat<'_>,
 ) -> Step {
-    let Some(who) = learn(host, at, beat)? else {
+    let Some(who) = learn(host, at, record)? else {
         return Ok(None);
     };
     let (mut overlay, cx, routing) = host.overlay().ok_or(DropReason::UnknownFrame)?;

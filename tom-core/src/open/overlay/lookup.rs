@@ -245,9 +245,9 @@ impl Tables<'_> {
         };
         for (path, idx) in (0u8..).zip(start) {
             if let Some(peer) = self.peers.get(idx)
-                && let Some(beat) = peer.beat()
+                && let Some(record) = peer.record()
             {
-                lookup.add(beat.key, beat.addresses.into_iter().flatten(), path);
+                lookup.add(record.key, record.addresses.into_iter().flatten(), path);
             }
         }
         self.lookups.insert(lookup).ok()

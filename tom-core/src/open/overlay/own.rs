@@ -18,17 +18,17 @@ struct Said<'a> {
 
 impl Said<'_> {
     fn write<'b>(&self, head: BeatHead, out: &'b mut [u8]) -> Result<BeatWriter<'b>, TooShort> {
-        let mut beat = BeatWriter::start(out, self.key, head)?;
-        beat.addresses(self.addresses.iter().copied())?;
+        let mut record = BeatWriter::start(out, self.key, head)?;
+        record.addresses(self.addresses.iter().copied())?;
         if let Some(name) = self.name {
-            beat.name(name)?;
+            record.name(name)?;
         }
         if let Some(prekey) = &self.prekey {
-            beat.prekey(prekey)?;
+            record.prekey(prekey)?;
         }
         // A serving node is dialled directly and needs no relays.
         if !head.serves && !self.relays.is_empty() {
-            beat.relays(|list| {
+            record.relays(|list| {
                 for (key, packed) in self.relays {
                     if !list.push(key, packed.iter().copied()) {
                         break;
@@ -36,7 +36,7 @@ impl Said<'_> {
                 }
             })?;
         }
-        Ok(beat)
+        Ok(record)
     }
 }
 
@@ -69,7 +69,7 @@ impl Tables<'_> {
             return false;
         };
         let old = Beat::parse(&self.state.own).ok();
-        let old_time = old.map_or(0, |beat| beat.head.time);
+        let old_time = old.map_or(0, |record| record.head.time);
         // Two records from the same second could not be ordered.
         if old_time >= time && old.is_some() {
             return false;
@@ -97,13 +97,13 @@ impl Tables<'_> {
         };
         let same = said
             .write(before, &mut bytes)
-            .is_ok_and(|beat| beat.says(&self.state.own));
+            .is_ok_and(|record| record.says(&self.state.own));
         if same && !is_old {
             return false;
         }
         let signed = said
             .write(head, &mut bytes)
-            .and_then(|beat| beat.sign(keys));
+            .and_then(|record| record.sign(keys));
         let Ok(len) = signed else {
             return false;
         };

@@ -25,7 +25,7 @@ pub(crate) struct Peer {
     pub(crate) failed: Option<Instant>,
     /// The block its first public address is in; 0 for none.
     block: u64,
-    pub(crate) beat: heapless::Vec<u8, MAX_BEAT>,
+    pub(crate) record: heapless::Vec<u8, MAX_BEAT>,
 }
 
 impl Entry for Peer {
@@ -36,8 +36,8 @@ impl Entry for Peer {
 }
 
 impl Peer {
-    pub(crate) fn beat(&self) -> Option<Beat<'_>> {
-        Beat::parse(&self.beat).ok()
+    pub(crate) fn record(&self) -> Option<Beat<'_>> {
+        Beat::parse(&self.record).ok()
     }
 
     /// Whether a dial is worth trying.
@@ -86,14 +86,14 @@ impl Tables<'_> {
     /// Stores a peer record if it is new. `me` is this node's handle. Spec OVL-6, OVL-7.
     pub(crate) fn put(
         &mut self,
-        beat: &Beat<'_>,
+        record: &Beat<'_>,
         (me, unix, skew): (Handle, u64, Span),
         verify: impl FnOnce(&Beat<'_>) -> Result<PublicKey, DropReason>,
     ) -> Result<Option<Handle>, DropReason> {
-        if !self.is_fresh(beat.head.time, unix, skew) {
+        if !self.is_fresh(record.head.time, unix, skew) {
             return Err(DropReason::StaleBeat);
         }
-        let handle = crate::identity::handle_of(&beat.key);
+        let handle = crate::identity::handle_of(&record.key);
         if handle == me {
             return Ok(None);
         }
@@ -101,34 +101,34 @@ impl Tables<'_> {
             let Some(peer) = self.peers.get_mut(idx) else {
                 return Ok(None);
             };
-            if peer.time >= beat.head.time || *peer.key.as_bytes() != beat.key {
+            if peer.time >= record.head.time || *peer.key.as_bytes() != record.key {
                 return Ok(Some(handle));
             }
-            verify(beat)?;
-            peer.time = beat.head.time;
-            peer.serves = beat.head.serves;
+            verify(record)?;
+            peer.time = record.head.time;
+            peer.serves = record.head.serves;
             peer.failed = None;
-            peer.block = block(beat.addresses.into_iter().flatten());
-            peer.beat.clear();
-            let _bounded = peer.beat.extend_from_slice(beat.as_bytes());
+            peer.block = block(record.addresses.into_iter().flatten());
+            peer.record.clear();
+            let _bounded = peer.record.extend_from_slice(record.as_bytes());
             self.peers.touch(idx);
             return Ok(Some(handle));
         }
-        let key = verify(beat)?;
-        let block = block(beat.addresses.into_iter().flatten());
+        let key = verify(record)?;
+        let block = block(record.addresses.into_iter().flatten());
         if !self.make_room(me, handle, block) {
             return Ok(None);
         }
         let mut peer = Peer {
             handle,
             key,
-            time: beat.head.time,
-            serves: beat.head.serves,
+            time: record.head.time,
+            serves: record.head.serves,
             failed: None,
             block,
-            beat: heapless::Vec::new(),
+            record: heapless::Vec::new(),
         };
-        let _bounded = peer.beat.extend_from_slice(beat.as_bytes());
+        let _bounded = peer.record.extend_from_slice(record.as_bytes());
         let _full = self.peers.insert(peer);
         Ok(Some(handle))
     }

@@ -108,10 +108,10 @@ impl Tables<'_> {
         let relay = |(_, idx): (Option<Span>, Idx)| {
             let handle = cx.out.links.get(idx)?.handle;
             let peer = self.peers.get(self.peers.find(&handle.0)?)?;
-            let beat = peer.beat().filter(|_| peer.serves)?;
-            let packed = super::short_list(beat.addresses?);
+            let record = peer.record().filter(|_| peer.serves)?;
+            let packed = super::short_list(record.addresses?);
             let packed = crate::wire::Candidates::parse(&packed).ok()?.collect();
-            Some((beat.key, packed))
+            Some((record.key, packed))
         };
         let near = near.into_iter().filter_map(relay);
         let last = self.state.published;

@@ -49,8 +49,8 @@ pub(super) fn dial_towards<'a>(host: &mut impl Host<'a>, dst: Handle) -> bool {
         return false;
     };
     let serves = peer.serves;
-    if let Some(beat) = peer.beat() {
-        for relay in beat.relays.into_iter().flatten() {
+    if let Some(record) = peer.record() {
+        for relay in record.relays.into_iter().flatten() {
             let _three_fit = relays.push((relay.key, super::short_list(relay.candidates)));
         }
     }

@@ -81,12 +81,12 @@ pub(super) fn on_found<'a>(
     host: &mut impl Host<'a>,
     at: LinkRef,
     nonce: u32,
-    beats: Beats<'_>,
+    records: Beats<'_>,
     contacts: Contacts<'_>,
 ) -> Step {
     let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     let (idx, target) = overlay.note_found(cx, at, nonce, contacts)?;
-    let learnt = learn_all(host, at, beats);
+    let learnt = learn_all(host, at, records);
     let (mut overlay, _, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     let news = |lookup: &Lookup| overlay.time_of(target) > lookup.known;
     let found = overlay

@@ -28,24 +28,24 @@ fn keys(n: u32) -> SoftKeys {
     SoftKeys::from_seed(seed)
 }
 
-fn beat(keys: &SoftKeys, time: u64, address: [u8; 4]) -> Vec<u8> {
+fn record(keys: &SoftKeys, time: u64, address: [u8; 4]) -> Vec<u8> {
     let head = BeatHead {
         time: time as u32,
         service: 3,
         serves: true,
     };
     let mut out = [0; MAX_BEAT];
-    let mut beat = BeatWriter::start(&mut out, keys.public(), head).unwrap();
+    let mut record = BeatWriter::start(&mut out, keys.public(), head).unwrap();
     let packed = Candidate::V4 { address, port: 1 };
-    beat.addresses([packed].into_iter()).unwrap();
-    let len = beat.sign(keys).unwrap();
+    record.addresses([packed].into_iter()).unwrap();
+    let len = record.sign(keys).unwrap();
     out[..len].to_vec()
 }
 
 fn put(tables: &mut Tables<'_>, me: Handle, bytes: &[u8]) -> Result<Option<Handle>, DropReason> {
-    let beat = Beat::parse(bytes).unwrap();
-    tables.put(&beat, (me, NOW, SKEW), |beat| {
-        beat.verify::<crate::crypto::Tom1>()
+    let record = Beat::parse(bytes).unwrap();
+    tables.put(&record, (me, NOW, SKEW), |record| {
+        record.verify::<crate::crypto::Tom1>()
     })
 }
 
@@ -53,7 +53,7 @@ fn put(tables: &mut Tables<'_>, me: Handle, bytes: &[u8]) -> Result<Option<Handl
 fn a_beat_is_good_for_two_epochs() {
     let (mut store, me, other) = (store(16), keys(0).public().handle(), keys(1));
     let mut tables = store.view();
-    let mut at = |time| put(&mut tables, me, &beat(&other, time, [10, 0, 0, 1]));
+    let mut at = |time| put(&mut tables, me, &record(&other, time, [10, 0, 0, 1]));
     assert_eq!(at(NOW + 301), Err(DropReason::StaleBeat));
     assert_eq!(at(NOW - 1_200 - 301), Err(DropReason::StaleBeat));
     assert_eq!(at(NOW - 1_200 - 300), Ok(Some(other.public().handle())));
@@ -70,7 +70,7 @@ fn a_beat_is_good_for_two_epochs() {
 fn a_beat_that_its_key_did_not_sign_is_no_news() {
     let (mut store, me) = (store(16), keys(0).public().handle());
     let mut tables = store.view();
-    let mut forged = beat(&keys(1), NOW, [10, 0, 0, 1]);
+    let mut forged = record(&keys(1), NOW, [10, 0, 0, 1]);
     forged[..32].copy_from_slice(keys(2).public().as_bytes());
     assert_eq!(put(&mut tables, me, &forged), Err(DropReason::BadBeat));
     assert_eq!(tables.peers.len(), 0);
@@ -84,7 +84,7 @@ fn a_full_table_keeps_the_near_and_some_of_everybody() {
     for n in 1..=300 {
         let keys = keys(n);
         all.push(keys.public().handle());
-        let _ = put(&mut tables, me, &beat(&keys, NOW, [10, 0, 0, 1])).unwrap();
+        let _ = put(&mut tables, me, &record(&keys, NOW, [10, 0, 0, 1])).unwrap();
     }
     assert_eq!(tables.peers.len(), 32);
     all.sort_by_key(|handle| distance(me, *handle));
@@ -106,7 +106,7 @@ fn one_block_of_addresses_gets_two_places_in_each_part() {
         let _ = put(
             &mut tables,
             me,
-            &beat(&keys(n), NOW, [198, 51, 100, n as u8]),
+            &record(&keys(n), NOW, [198, 51, 100, n as u8]),
         )
         .unwrap();
     }
@@ -120,7 +120,7 @@ fn one_block_of_addresses_gets_two_places_in_each_part() {
         let _ = put(
             &mut tables,
             me,
-            &beat(&keys(n), NOW, [192, 168, 0, n as u8]),
+            &record(&keys(n), NOW, [192, 168, 0, n as u8]),
         )
         .unwrap();
     }
@@ -133,7 +133,7 @@ fn a_look_up_asks_nobody_twice_and_ends() {
     let mut tables = store.view();
     let me = keys(0).public().handle();
     for n in 1..=20 {
-        let _ = put(&mut tables, me, &beat(&keys(n), NOW, [10, 0, 0, 1])).unwrap();
+        let _ = put(&mut tables, me, &record(&keys(n), NOW, [10, 0, 0, 1])).unwrap();
     }
     let target = keys(99).public().handle();
     let idx = tables.begin(target, Goal::Find, Instant::ZERO).unwrap();

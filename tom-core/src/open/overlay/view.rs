@@ -57,22 +57,22 @@ impl Tables<'_> {
     /// Spec OVL-23.
     pub(crate) fn leads_nowhere(&self, dst: Handle) -> bool {
         let peer = self.peers.find(&dst.0).and_then(|idx| self.peers.get(idx));
-        let relays = |beat: Beat<'_>| beat.relays.is_some_and(|mut list| list.next().is_some());
-        peer.is_some_and(|peer| !peer.serves && !peer.beat().is_some_and(relays))
+        let relays = |record: Beat<'_>| record.relays.is_some_and(|mut list| list.next().is_some());
+        peer.is_some_and(|peer| !peer.serves && !peer.record().is_some_and(relays))
     }
 
     /// One peer, as an application may see it.
     pub(crate) fn show(&self, idx: Idx, near: bool) -> Option<PeerInfo> {
         let peer = self.peers.get(idx)?;
-        let beat = peer.beat()?;
+        let record = peer.record()?;
         Some(PeerInfo {
             key: peer.key,
-            name: beat.name.map(Into::into),
+            name: record.name.map(Into::into),
             time: peer.time,
-            service: beat.head.service,
+            service: record.head.service,
             serves: peer.serves,
             near,
-            addresses: beat
+            addresses: record
                 .addresses
                 .map_or_else(CandidateList::new, |list| list.to_list()),
         })

@@ -6,7 +6,7 @@
 //!   | count u8 | { epoch u32 | bits u64 | left u32 ms | key 32 } * count, newest first
 //! ```
 
-use super::rx::{DONE_WORDS, RxChain, Window, done_place};
+use super::rx::{DONE_WORDS, RxChain, Window, done_bit};
 use super::{EPOCH_LEN, GAP_LIFE, MAX_BEHIND};
 use crate::crypto::Key;
 use crate::time::{Instant, Span};
@@ -122,7 +122,7 @@ impl<const P: usize> RxChain<P> {
         let mut parked = self.parked.iter_mut();
         for _ in 0..count {
             let (epoch, bits, left) = (bytes.u32()?, bytes.u64()?, bytes.u32()?);
-            let (word, mask) = done_place(epoch);
+            let (word, mask) = done_bit(epoch);
             let is_done = self.done.get(word)? & mask != 0;
             if epoch >= below || self.epoch - epoch >= MAX_BEHIND || bits == u64::MAX || is_done {
                 return None;

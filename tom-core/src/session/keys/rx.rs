@@ -93,9 +93,9 @@ pub(crate) struct RxChain<const P: usize = 16> {
 }
 
 /// The word and bit of an epoch in the ring of complete epochs.
-pub(super) const fn done_place(epoch: u32) -> (usize, u64) {
-    let place = epoch % MAX_BEHIND;
-    ((place / 64) as usize, 1 << (place % 64))
+pub(super) const fn done_bit(epoch: u32) -> (usize, u64) {
+    let index = epoch % MAX_BEHIND;
+    ((index / 64) as usize, 1 << (index % 64))
 }
 
 /// The bit of a counter in its epoch's bitmap.
@@ -239,14 +239,14 @@ impl<const P: usize> RxChain<P> {
     }
 
     fn is_done(&self, epoch: u32) -> bool {
-        let (word, mask) = done_place(epoch);
+        let (word, mask) = done_bit(epoch);
         epoch < self.epoch
             && self.epoch - epoch < MAX_BEHIND
             && self.done.get(word).is_some_and(|word| word & mask != 0)
     }
 
     fn set_done(&mut self, epoch: u32, to: bool) {
-        let (word, mask) = done_place(epoch);
+        let (word, mask) = done_bit(epoch);
         if let Some(word) = self.done.get_mut(word) {
             *word = if to { *word | mask } else { *word & !mask };
         }
@@ -287,8 +287,8 @@ impl<const P: usize> RxChain<P> {
             at += 1;
             key = key.next::<C>();
             if at.is_multiple_of(STRIDE) {
-                let place = (at / STRIDE) as usize % CHECKPOINTS;
-                if let Some(slot) = self.ahead.get_mut(place) {
+                let index = (at / STRIDE) as usize % CHECKPOINTS;
+                if let Some(slot) = self.ahead.get_mut(index) {
                     *slot = Some((at, key.clone()));
                 }
             }
@@ -330,8 +330,8 @@ impl<const P: usize> RxChain<P> {
     /// Parks an epoch with gaps. Evicts the oldest if necessary.
     fn park(&mut self, window: Window) {
         // An empty slot sorts before every epoch.
-        let place = (self.parked.iter_mut()).min_by_key(|slot| slot.as_ref().map(|w| w.epoch));
-        if let Some(slot) = place {
+        let oldest = (self.parked.iter_mut()).min_by_key(|slot| slot.as_ref().map(|w| w.epoch));
+        if let Some(slot) = oldest {
             *slot = Some(window);
         }
     }

@@ -146,12 +146,12 @@ fn stolen_keys_do_not_open_the_past() {
         tx.take::<Tom1>().unwrap();
     }
     let keys = stolen(&rx, &tx);
-    let opened = |n: usize| keys.iter().any(|key| opens(key, messages[n]));
+    let decrypted = |n: usize| keys.iter().any(|key| opens(key, messages[n]));
     for n in 1..=128 {
-        assert!(!opened(n), "{n}");
+        assert!(!decrypted(n), "{n}");
     }
     // The thief does have this epoch and what follows: the test's own keys work.
-    assert!(opened(200) && opened(263));
+    assert!(decrypted(200) && decrypted(263));
 }
 
 #[test]
@@ -164,9 +164,9 @@ fn a_look_far_ahead_leaves_no_key_behind_when_its_epoch_passes() {
         receive(&mut rx, *message).unwrap();
     }
     let keys = stolen(&rx, &TxChain::new(key_of(10)));
-    let opened = |n: usize| keys.iter().any(|key| opens(key, messages[n]));
-    assert!((0..64 * 10).all(|n| !opened(n)));
-    assert!(opened(64 * 10) && opened(64 * 16));
+    let decrypted = |n: usize| keys.iter().any(|key| opens(key, messages[n]));
+    assert!((0..64 * 10).all(|n| !decrypted(n)));
+    assert!(decrypted(64 * 10) && decrypted(64 * 16));
 }
 
 #[test]

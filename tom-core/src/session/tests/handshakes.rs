@@ -12,14 +12,14 @@ fn the_same_offer_gets_the_same_answer_until_it_is_confirmed() {
     let (mut a, mut b) = (End::new(1), End::new(2));
     let sent = a.seal(NOW, &b.public(), b"hello").unwrap();
     let open = |b: &mut End| {
-        let opened = b.decrypt_seal(NOW, &mut sent.bytes.clone()).unwrap();
-        opened.answer
+        let decrypted = b.decrypt_seal(NOW, &mut sent.bytes.clone()).unwrap();
+        decrypted.answer
     };
     let sid = open(&mut b).unwrap();
     let resp = b.tables().session(sid).resp;
     assert_eq!(
         (resp.reference, resp.expiry),
-        (sent.kept.id.reference(), EXPIRY)
+        (sent.sealed.id.reference(), EXPIRY)
     );
     assert_eq!(open(&mut b), Some(sid));
     assert_eq!(b.tables().session(sid).resp.noise, resp.noise);
@@ -55,8 +55,8 @@ fn a_session_of_our_own_is_not_taken_for_an_answer() {
     let sent = a.seal(NOW, &b.public(), b"hello").unwrap();
     let offered = a.tables().pending.iter().next().unwrap().1.sid;
     b.tables().session(ours).peer_sid = offered;
-    let opened = b.decrypt_seal(NOW, &mut sent.bytes.clone()).unwrap();
-    assert!(opened.answer.is_some_and(|sid| sid != ours));
+    let decrypted = b.decrypt_seal(NOW, &mut sent.bytes.clone()).unwrap();
+    assert!(decrypted.answer.is_some_and(|sid| sid != ours));
 }
 
 /// SES-13: at most one RESP per peer and minute. The message is decrypted in any case.
@@ -362,8 +362,8 @@ fn of_two_sessions_of_one_initiator_the_newer_is_sent_in() {
         ];
         let later = NOW.plus(MINUTE);
         let resps = [(NOW, &two[0]), (later, &two[1])].map(|(now, sent)| {
-            let opened = b.decrypt_seal(now, &mut sent.bytes.clone()).unwrap();
-            b.tables().session(opened.answer.unwrap()).resp
+            let decrypted = b.decrypt_seal(now, &mut sent.bytes.clone()).unwrap();
+            b.tables().session(decrypted.answer.unwrap()).resp
         });
         for resp in &resps {
             a.on_resp(later, resp).unwrap();

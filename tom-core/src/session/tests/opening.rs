@@ -18,7 +18,7 @@ fn met() -> (End, End) {
 /// A session message with a valid tag and any commitment.
 fn crafted(a: &mut End, b: &End, content: &[u8], commit: Option<[u8; 8]>) -> Sent {
     let mut sent = a.seal(NOW, &b.public(), content).unwrap();
-    let Recover::Data { key, n } = &sent.kept.recover else {
+    let Recover::Data { key, n } = &sent.sealed.recover else {
         panic!("not in session");
     };
     let head = Envelope::parse(&sent.bytes).unwrap().head;
@@ -67,14 +67,14 @@ fn a_one_shot_names_its_sender_and_gives_the_proof() {
         let (mut a, mut b) = (End::new(name), End::new(9));
         let sent = a.seal(NOW, &b.public(), b"hello").unwrap();
         let mut bytes = sent.bytes.clone();
-        let opened = b.decrypt_seal(NOW, &mut bytes).unwrap();
-        assert_eq!(&bytes[opened.content], b"hello");
-        assert_eq!(opened.secret, sent.kept.secret);
+        let decrypted = b.decrypt_seal(NOW, &mut bytes).unwrap();
+        assert_eq!(&bytes[decrypted.content], b"hello");
+        assert_eq!(decrypted.secret, sent.sealed.secret);
         let mut tables = b.tables();
-        let contact = tables.contact(opened.contact);
+        let contact = tables.contact(decrypted.contact);
         assert_eq!(contact.key, a.public());
         assert!(!contact.chosen, "a stranger still");
-        assert_eq!(contact.send, opened.answer);
+        assert_eq!(contact.send, decrypted.answer);
     }
 }
 
@@ -85,9 +85,9 @@ fn a_one_shot_without_a_sid_is_opened_and_not_answered() {
     a.tables().contact(at).pending = 4;
     let sent = a.seal(NOW, &b.public(), b"hello").unwrap();
     let mut bytes = sent.bytes.clone();
-    let opened = b.decrypt_seal(NOW, &mut bytes).unwrap();
-    assert_eq!(&bytes[opened.content], b"hello");
-    assert_eq!(opened.answer, None);
+    let decrypted = b.decrypt_seal(NOW, &mut bytes).unwrap();
+    assert_eq!(&bytes[decrypted.content], b"hello");
+    assert_eq!(decrypted.answer, None);
     assert!(b.tables().sessions.is_empty());
 }
 
@@ -118,9 +118,9 @@ fn a_changed_one_shot_leaves_no_state() {
         let mut cut = sent.bytes[..len].to_vec();
         let (mut tables, config, me) = b.parts();
         let reference = Reference([1; 8]);
-        let opened =
+        let decrypted =
             tables.decrypt_seal::<_, Tom1>(NOW, config, &me, &mut cut, &head, reference, &mut None);
-        assert_eq!(opened.unwrap_err(), DropReason::Truncated, "{len}");
+        assert_eq!(decrypted.unwrap_err(), DropReason::Truncated, "{len}");
     }
     let tables = b.tables();
     assert!(tables.contacts.0.is_empty() && tables.sessions.is_empty());
@@ -132,13 +132,13 @@ fn a_one_shot_of_its_own_or_without_content_is_refused() {
     let mut a = End::new(1);
     let own = a.public();
     let sent = a.seal(NOW, &own, b"to myself").unwrap();
-    let opened = a.decrypt_seal(NOW, &mut sent.bytes.clone());
-    assert_eq!(opened.unwrap_err(), DropReason::BadContent);
+    let decrypted = a.decrypt_seal(NOW, &mut sent.bytes.clone());
+    assert_eq!(decrypted.unwrap_err(), DropReason::BadContent);
 
     let mut b = End::new(2);
     let empty = a.seal(NOW, &b.public(), b"").unwrap();
-    let opened = b.decrypt_seal(NOW, &mut empty.bytes.clone());
-    assert_eq!(opened.unwrap_err(), DropReason::BadContent);
+    let decrypted = b.decrypt_seal(NOW, &mut empty.bytes.clone());
+    assert_eq!(decrypted.unwrap_err(), DropReason::BadContent);
     assert!(b.tables().contacts.0.is_empty());
 }
 
@@ -150,8 +150,8 @@ fn a_stranger_is_refused_when_no_contact_can_leave() {
         tables.chosen(&key(name));
     }
     let sent = a.seal(NOW, &key(2), b"hello").unwrap();
-    let opened = b.decrypt_seal(NOW, &mut sent.bytes.clone());
-    assert_eq!(opened.unwrap_err(), DropReason::ContactsFull);
+    let decrypted = b.decrypt_seal(NOW, &mut sent.bytes.clone());
+    assert_eq!(decrypted.unwrap_err(), DropReason::ContactsFull);
 }
 
 /// The agreement of both static keys costs as much as all the rest.
@@ -175,10 +175,10 @@ fn a_known_sender_costs_one_agreement_less() {
             let mut tables = b.heap.parts().session;
             keys.agreements.set(0);
             let reference = Reference([1; 8]);
-            let opened = tables.decrypt_seal::<_, Tom1>(
+            let decrypted = tables.decrypt_seal::<_, Tom1>(
                 NOW, &b.config, &me, &mut bytes, &head, reference, &mut None,
             );
-            assert!(opened.is_ok());
+            assert!(decrypted.is_ok());
             keys.agreements.get()
         };
         assert_eq!([cost(), cost()], [2, 1]);
@@ -228,9 +228,9 @@ fn a_session_message_is_cut_nowhere() {
     for len in 0..sent.bytes.len() {
         let mut cut = sent.bytes[..len].to_vec();
         let (mut tables, _, me) = b.parts();
-        let opened =
+        let decrypted =
             tables.decrypt_data::<_, Tom1>(NOW, &me, &mut cut, &head, sid, n16, commit, true);
-        let reason = dropped(opened);
+        let reason = dropped(decrypted);
         if len < 29 + TAG_LEN {
             assert!(
                 matches!(reason, DropReason::Truncated | DropReason::UnknownSession),
@@ -249,7 +249,7 @@ fn a_commitment_that_does_not_fit_spends_no_counter() {
     let (mut a, mut b) = met();
     let wrong = crafted(&mut a, &b, b"hello", Some([7; 8]));
     assert_eq!(dropped(b.read(NOW, &wrong)), DropReason::BadCommit);
-    let Recover::Data { n, .. } = wrong.kept.recover else {
+    let Recover::Data { n, .. } = wrong.sealed.recover else {
         panic!("not in session");
     };
     let mut tables = b.tables();
@@ -263,9 +263,9 @@ fn a_session_message_without_commitment_gives_no_proof() {
     let (mut a, mut b) = met();
     let sent = crafted(&mut a, &b, b"hello", None);
     let mut bytes = sent.bytes.clone();
-    let opened = b.decrypt_data(NOW, &mut bytes, true).unwrap();
-    assert_eq!(&bytes[opened.content], b"hello");
-    assert_eq!(opened.secret, None);
+    let decrypted = b.decrypt_data(NOW, &mut bytes, true).unwrap();
+    assert_eq!(&bytes[decrypted.content], b"hello");
+    assert_eq!(decrypted.secret, None);
     assert_eq!(proof_again(b.read(NOW, &sent)), None);
 }
 
@@ -279,7 +279,7 @@ fn a_copy_gives_the_same_proof() {
     }
     for sent in &sent {
         let again = b.decrypt_data(NOW, &mut sent.bytes.clone(), false);
-        assert_eq!(proof_again(again), Some(sent.kept.secret));
+        assert_eq!(proof_again(again), Some(sent.sealed.secret));
     }
 }
 
@@ -336,8 +336,8 @@ fn a_message_confirms_its_session_once() {
     let (mut a, mut b) = met();
     let sent = [(); 2].map(|()| a.seal(NOW, &key(2), b"hello").unwrap());
     let confirmed = sent.map(|sent| {
-        let opened = b.decrypt_data(NOW, &mut sent.bytes.clone(), true).unwrap();
-        opened.confirmed
+        let decrypted = b.decrypt_data(NOW, &mut sent.bytes.clone(), true).unwrap();
+        decrypted.confirmed
     });
     assert_eq!(confirmed, [true, false]);
     let sid = b.tables().sids()[0];

@@ -129,7 +129,7 @@ fn a_session_goes_on_after_a_restart_of_either_end() {
     let (mut a, mut b, ours, theirs) = met();
     for n in 0..3 {
         let sent = a.seal(NOW, &key(2), b"before").unwrap();
-        assert_eq!(sent.kept.recover.n(), Some(n));
+        assert_eq!(sent.sealed.recover.n(), Some(n));
         assert!(b.read(NOW, &sent).is_ok());
     }
     let late = a.seal(NOW, &key(2), b"late").unwrap();
@@ -145,7 +145,7 @@ fn a_session_goes_on_after_a_restart_of_either_end() {
     let mut b = restarted(2, &record, version, UNIX);
 
     let sent = a.seal(BOOT, &key(2), b"after").unwrap();
-    assert_eq!(sent.kept.recover.n(), Some(5 + RESERVE));
+    assert_eq!(sent.sealed.recover.n(), Some(5 + RESERVE));
     assert_eq!(b.read(BOOT, &sent).unwrap(), b"after");
     assert_eq!(b.read(BOOT, &late).unwrap(), b"late");
     let again = b.read(BOOT, &copy).unwrap_err();

@@ -25,7 +25,7 @@ fn met() -> (End, End, ContactRef) {
 /// What the sender reads in its own envelope.
 fn reopened(sent: &Sent, recipient: &PublicKey) -> Option<Vec<u8>> {
     let mut bytes = sent.bytes.clone();
-    let content = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.kept.recover, recipient)?;
+    let content = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.sealed.recover, recipient)?;
     Some(bytes[content].to_vec())
 }
 
@@ -50,9 +50,9 @@ fn the_header_says_what_was_asked_for() {
             );
             assert_eq!((head.attempt, head.hop, head.expiry), (0, MAX_HOPS, 77));
             assert_eq!(head.dst, of.handle());
-            assert_eq!(sent.kept.id, message_id(&sent.bytes).unwrap());
+            assert_eq!(sent.sealed.id, message_id(&sent.bytes).unwrap());
             let said = envelope.body.commit().unwrap().0;
-            let secret = sent.kept.secret.0;
+            let secret = sent.sealed.secret.0;
             assert_eq!(said, commit::<Tom1>(77, &of.handle(), &secret));
             assert!(verify_proof::<Tom1>(&said, 77, &of.handle(), &secret));
         }
@@ -66,21 +66,21 @@ fn a_one_shot_has_at_most_1200_bytes() {
     let longest = vec![7; 1_200 - SEAL - SID];
     let sent = a.seal(NOW, &key(2), &longest).unwrap();
     assert_eq!(sent.bytes.len(), 1_200);
-    assert!(matches!(sent.kept.recover, Recover::Seal(_)));
-    assert_eq!(sent.kept.recover.n(), None);
+    assert!(matches!(sent.sealed.recover, Recover::Seal(_)));
+    assert_eq!(sent.sealed.recover.n(), None);
     assert_eq!(a.tables().pending.len(), 1);
 
     let longer = vec![7; longest.len() + 1];
     let held = [(); 2].map(|()| a.seal(NOW, &key(2), &longer).unwrap());
     for held in &held {
-        assert!(matches!(held.kept.recover, Recover::Plain));
-        assert_eq!((held.kept.recover.n(), held.kept.session), (None, None));
+        assert!(matches!(held.sealed.recover, Recover::Plain));
+        assert_eq!((held.sealed.recover.n(), held.sealed.session), (None, None));
         assert_eq!(held.bytes, longer);
         assert_eq!(reopened(held, &key(2)), Some(longer.clone()));
     }
     let [first, second] = held;
-    assert_ne!(first.kept.id, second.kept.id);
-    assert_ne!(first.kept.secret, second.kept.secret);
+    assert_ne!(first.sealed.id, second.sealed.id);
+    assert_ne!(first.sealed.secret, second.sealed.secret);
     assert_eq!(a.tables().pending.len(), 1);
 }
 
@@ -111,7 +111,7 @@ fn a_session_message_fills_the_buffer_to_the_last_byte() {
         .unwrap();
     assert_eq!(sent.bytes.len(), DATA + 40);
     assert_eq!(
-        sent.kept.recover.n(),
+        sent.sealed.recover.n(),
         Some(0),
         "no counter was spent before"
     );
@@ -193,7 +193,7 @@ fn an_offer_is_kept_under_its_reference() {
     let sent = a.seal(NOW, &key(2), b"hello").unwrap();
     let at = a.tables().chosen(&key(2));
     let tables = a.tables();
-    let idx = tables.pending.find(&sent.kept.id.reference().0).unwrap();
+    let idx = tables.pending.find(&sent.sealed.id.reference().0).unwrap();
     let pending = tables.pending.get(idx).unwrap();
     assert_eq!((pending.contact, pending.created), (at, NOW));
     assert_eq!(pending.expiry, EXPIRY);
@@ -206,7 +206,11 @@ fn the_oldest_handshake_gives_way() {
     let mut a = End::new(1);
     let sent = [2, 3, 4].map(|name| a.seal(NOW, &key(name), b"hello").unwrap());
     let mut tables = a.tables();
-    let kept = sent.map(|sent| (tables.pending).find(&sent.kept.id.reference().0).is_some());
+    let kept = sent.map(|sent| {
+        (tables.pending)
+            .find(&sent.sealed.id.reference().0)
+            .is_some()
+    });
     assert_eq!(kept, [false, true, true]);
     let pending = [2, 3, 4].map(|name| {
         let at = tables.chosen(&key(name));
@@ -237,8 +241,8 @@ fn the_agreement_with_a_contact_is_computed_once() {
     // The cached agreement is used: with a wrong one, the recipient cannot decrypt.
     a.tables().contact(at).ss = crate::identity::SharedSecret::new([1; 32]).ok();
     let sent = a.seal(NOW, &key(2), b"hello").unwrap();
-    let opened = End::new(2).decrypt_seal(NOW, &mut sent.bytes.clone());
-    assert_eq!(opened.err(), Some(DropReason::BadSeal));
+    let decrypted = End::new(2).decrypt_seal(NOW, &mut sent.bytes.clone());
+    assert_eq!(decrypted.err(), Some(DropReason::BadSeal));
 }
 
 #[test]
@@ -251,7 +255,7 @@ fn only_messages_that_ask_for_an_ack_count_as_under_way() {
             ..request(at, 5)
         };
         let sent = a.seal_within(NOW, 100, b"hello", request).unwrap();
-        assert_eq!(sent.kept.session, Some(sid));
+        assert_eq!(sent.sealed.session, Some(sid));
         assert_eq!(a.tables().session(sid).unacked, unacked);
     }
 }
@@ -270,8 +274,8 @@ fn a_record_is_asked_for_halfway_through_the_block() {
             let mut tables = a.tables();
             assert!(tables.session(sid).tx.skip_to::<Tom1>(n));
             let sent = a.seal_within(NOW, 100, b"hello", request(at, 5)).unwrap();
-            assert_eq!(sent.kept.recover.n(), Some(n));
-            sent.kept.persist
+            assert_eq!(sent.sealed.recover.n(), Some(n));
+            sent.sealed.persist
         };
         assert!(!persist(RESERVE / 2 - 1));
         assert_eq!(persist(RESERVE / 2), asked);
@@ -297,7 +301,7 @@ fn counters_go_on_beyond_sixteen_bits() {
     }
     for n in 65_535..65_540 {
         let sent = a.seal(NOW, &b.public(), b"far").unwrap();
-        assert_eq!(sent.kept.recover.n(), Some(n));
+        assert_eq!(sent.sealed.recover.n(), Some(n));
         let n16 = (n % 65_536) as u16;
         assert_eq!(sent.bytes[19..21], n16.to_le_bytes());
         assert_eq!(reopened(&sent, &b.public()), Some(b"far".to_vec()));
@@ -317,14 +321,14 @@ fn a_sender_reads_its_own_envelopes_and_no_changed_ones() {
         for at in from..sent.bytes.len() {
             let mut bytes = sent.bytes.clone();
             bytes[at] ^= 1;
-            let read = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.kept.recover, &of);
+            let read = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.sealed.recover, &of);
             // The counter is the sender's own; its copy in the header is not looked at.
-            let own = sent.kept.recover.n().is_some() && (19..21).contains(&at);
+            let own = sent.sealed.recover.n().is_some() && (19..21).contains(&at);
             assert_eq!(read.is_some(), own, "{at}");
         }
         for len in 0..sent.bytes.len() {
             let mut bytes = sent.bytes[..len].to_vec();
-            let read = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.kept.recover, &of);
+            let read = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.sealed.recover, &of);
             assert_eq!(read, None, "{len}");
         }
     }

@@ -7,13 +7,13 @@ use crate::wire::content::{ASKS_ACK, ContentKind, HAS_ORIG, KIND};
 
 /// Walks a whole plaintext.
 pub(super) fn walk(w: &mut Walk<'_, '_>) -> Walked {
-    let (place, byte) = w.take(1)?;
+    let (range, byte) = w.take(1)?;
     let byte = byte.first().copied().unwrap_or_default();
     let flag = |bit| Value::Int(u64::from(byte & bit != 0));
-    w.tell("asks_ack", place.clone(), flag(ASKS_ACK));
-    w.tell("has_orig", place.clone(), flag(HAS_ORIG));
-    w.tell("type", place.clone(), Value::Int(u64::from(byte & KIND)));
-    let kind = ContentKind::from_code(byte & KIND).ok_or(place)?;
+    w.tell("asks_ack", range.clone(), flag(ASKS_ACK));
+    w.tell("has_orig", range.clone(), flag(HAS_ORIG));
+    w.tell("type", range.clone(), Value::Int(u64::from(byte & KIND)));
+    let kind = ContentKind::from_code(byte & KIND).ok_or(range)?;
     if byte & HAS_ORIG != 0 {
         w.bytes("orig", 8)?;
     }
@@ -33,13 +33,13 @@ pub(super) fn walk(w: &mut Walk<'_, '_>) -> Walked {
 
 /// Walks a candidate list to the end.
 pub(super) fn candidates(w: &mut Walk<'_, '_>) -> Walked {
-    let (count, place) = w.int("count", 1)?;
+    let (count, range) = w.int("count", 1)?;
     if count > MAX_CANDIDATES as u64 {
-        return Err(place);
+        return Err(range);
     }
     for _ in 0..count {
         let (kind, _) = w.int("kind", 1)?;
-        let (len, place) = w.int("len", 1)?;
+        let (len, range) = w.int("len", 1)?;
         let len = usize::try_from(len).unwrap_or(usize::MAX);
         let address = match u8::try_from(kind) {
             Ok(KIND_V4) => Some(4),
@@ -47,7 +47,7 @@ pub(super) fn candidates(w: &mut Walk<'_, '_>) -> Walked {
             Ok(_) | Err(_) => None,
         };
         if len > w.left() || address.is_some_and(|address| len != address + 2) {
-            return Err(place);
+            return Err(range);
         }
         match address {
             Some(address) => {

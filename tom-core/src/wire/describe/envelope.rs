@@ -26,33 +26,33 @@ pub(super) fn walk(w: &mut Walk<'_, '_>) -> Walked {
 fn head(w: &mut Walk<'_, '_>) -> Walked<(Kind, Flags)> {
     // A truncated header is reported as truncated, even if its first fields are bad too.
     let cut = w.left() < HEAD_LEN;
-    let (place, vt) = w.take(1)?;
+    let (range, vt) = w.take(1)?;
     let vt = vt.first().copied().unwrap_or_default();
-    w.tell("version", place.clone(), Value::Int(u64::from(vt >> 4)));
-    w.tell("kind", place.clone(), Value::Int(u64::from(vt & 0x0F)));
+    w.tell("version", range.clone(), Value::Int(u64::from(vt >> 4)));
+    w.tell("kind", range.clone(), Value::Int(u64::from(vt & 0x0F)));
     let kind = Kind::from_code(vt & 0x0F).filter(|_| vt >> 4 == VERSION);
     if kind.is_none() && !cut {
-        return Err(place);
+        return Err(range);
     }
     let answer = kind.is_some_and(Kind::is_answer);
-    let (byte, place) = w.int("flags", 1)?;
+    let (byte, range) = w.int("flags", 1)?;
     let byte = u8::try_from(byte).unwrap_or_default();
     let flags = Flags::from_byte(byte).filter(|&flags| !answer || flags == Flags::NONE);
     if flags.is_none() && !cut {
-        return Err(place);
+        return Err(range);
     }
-    let (place, path) = w.take(1)?;
+    let (range, path) = w.take(1)?;
     let path = path.first().copied().unwrap_or_default();
-    w.tell("attempt", place.clone(), Value::Int(u64::from(path >> 4)));
-    w.tell("hop", place.clone(), Value::Int(u64::from(path & 0x0F)));
+    w.tell("attempt", range.clone(), Value::Int(u64::from(path >> 4)));
+    w.tell("hop", range.clone(), Value::Int(u64::from(path & 0x0F)));
     if path & 0x0F > MAX_HOPS && !cut {
-        return Err(place);
+        return Err(range);
     }
     w.int("expiry", 4)?;
-    let (place, dst) = w.take(8)?;
-    w.tell("dst", place.clone(), Value::Bytes(dst));
+    let (range, dst) = w.take(8)?;
+    w.tell("dst", range.clone(), Value::Bytes(dst));
     if answer != dst.iter().all(|&byte| byte == 0) {
-        return Err(place);
+        return Err(range);
     }
     kind.zip(flags).ok_or(w.missing())
 }
@@ -100,9 +100,9 @@ fn data(w: &mut Walk<'_, '_>, flags: Flags) -> Walked {
 }
 
 fn ack(w: &mut Walk<'_, '_>) -> Walked {
-    let (count, place) = w.int("count", 1)?;
+    let (count, range) = w.int("count", 1)?;
     if count == 0 || count > MAX_PROOFS as u64 {
-        return Err(place);
+        return Err(range);
     }
     for _ in 0..count {
         w.bytes("ref", 8)?;
@@ -113,10 +113,10 @@ fn ack(w: &mut Walk<'_, '_>) -> Walked {
 
 fn nack(w: &mut Walk<'_, '_>) -> Walked {
     w.bytes("ref", 8)?;
-    let (code, place) = w.int("code", 1)?;
+    let (code, range) = w.int("code", 1)?;
     let known = u8::try_from(code).ok().and_then(NackCode::from_code);
     if known.is_none() {
-        return Err(place);
+        return Err(range);
     }
     w.int("arg", 4)?;
     w.end()

@@ -11,8 +11,8 @@ use crate::wire::frame::{FRAME_HEAD_LEN, Frame, FrameType, MAX_TRACE, TAG_STAMP,
 /// Walks every frame of a datagram.
 pub(super) fn walk_all(w: &mut Walk<'_, '_>) {
     while w.left() > 0 {
-        if let Err((drop, place)) = walk_one(w) {
-            w.tell("bad", place, Value::Bad(drop));
+        if let Err((drop, range)) = walk_one(w) {
+            w.tell("bad", range, Value::Bad(drop));
             return;
         }
     }
@@ -24,24 +24,24 @@ fn walk_one(w: &mut Walk<'_, '_>) -> Result<(), (DropReason, core::ops::Range<us
     if w.left() < FRAME_HEAD_LEN {
         return Err((DropReason::Truncated, w.missing()));
     }
-    let truncated = |place| (DropReason::Truncated, place);
-    let (type_place, ftype) = w.take(1).map_err(truncated)?;
+    let truncated = |range| (DropReason::Truncated, range);
+    let (type_range, ftype) = w.take(1).map_err(truncated)?;
     let ftype = ftype.first().copied().unwrap_or_default();
-    let (len_place, len) = w.take(2).map_err(truncated)?;
+    let (len_range, len) = w.take(2).map_err(truncated)?;
     let len = usize::try_from(little_endian(len)).unwrap_or(usize::MAX);
     let end = w.at().saturating_add(len.min(w.left()));
     let kind = FrameType::from_code(ftype);
     w.tell(title(kind), start..end, Value::Part);
-    w.tell("ftype", type_place.clone(), Value::Int(u64::from(ftype)));
-    w.tell("len", len_place.clone(), Value::Int(len as u64));
+    w.tell("ftype", type_range.clone(), Value::Int(u64::from(ftype)));
+    w.tell("len", len_range.clone(), Value::Int(len as u64));
     if len > w.left() {
-        return Err((DropReason::BadLength, len_place));
+        return Err((DropReason::BadLength, len_range));
     }
     let mut part = w.part(len);
     let drop = Frame::parse(ftype, part.slice()).err();
     let noticed = match kind {
         Some(kind) => body(&mut part, kind),
-        None => Err(type_place),
+        None => Err(type_range),
     };
     report(&mut part, drop, noticed);
     Ok(())
@@ -87,10 +87,10 @@ pub(super) fn body(w: &mut Walk<'_, '_>, kind: FrameType) -> Walked {
 }
 
 fn wrapped(w: &mut Walk<'_, '_>) -> Walked {
-    let (len, place) = w.int("elen", 2)?;
+    let (len, range) = w.int("elen", 2)?;
     let len = usize::try_from(len).unwrap_or(usize::MAX);
     if len > w.left() {
-        return Err(place);
+        return Err(range);
     }
     // A node does not parse the envelope if a trailer is bad, so report no drop for the envelope
     // then.
@@ -107,20 +107,20 @@ fn wrapped(w: &mut Walk<'_, '_>) -> Walked {
 }
 
 fn trailer(w: &mut Walk<'_, '_>, last: &mut Option<u64>) -> Walked {
-    let (tag, tag_place) = w.int("tag", 1)?;
-    let (len, len_place) = w.int("len", 1)?;
+    let (tag, tag_range) = w.int("tag", 1)?;
+    let (len, len_range) = w.int("len", 1)?;
     let len = usize::try_from(len).unwrap_or(usize::MAX);
     if len > w.left() {
-        return Err(len_place);
+        return Err(len_range);
     }
     if last.is_some_and(|last| last >= tag) {
-        return Err(tag_place);
+        return Err(tag_range);
     }
     *last = Some(tag);
     match u8::try_from(tag) {
         Ok(TAG_TRACE) => {
             if len % 6 != 0 || len == 0 || len > 6 * MAX_TRACE {
-                return Err(len_place);
+                return Err(len_range);
             }
             for _ in 0..len / 6 {
                 w.bytes("relay", 4)?;
@@ -129,7 +129,7 @@ fn trailer(w: &mut Walk<'_, '_>, last: &mut Option<u64>) -> Walked {
         }
         Ok(TAG_STAMP) => {
             if len != 8 {
-                return Err(len_place);
+                return Err(len_range);
             }
             w.bytes("stamp", 8)?;
         }
@@ -141,9 +141,9 @@ fn trailer(w: &mut Walk<'_, '_>, last: &mut Option<u64>) -> Walked {
 }
 
 fn taken(w: &mut Walk<'_, '_>) -> Walked {
-    let (count, place) = w.int("count", 1)?;
+    let (count, range) = w.int("count", 1)?;
     if count == 0 {
-        return Err(place);
+        return Err(range);
     }
     for _ in 0..count {
         w.bytes("ref", 8)?;
@@ -152,9 +152,9 @@ fn taken(w: &mut Walk<'_, '_>) -> Walked {
 }
 
 fn hello(w: &mut Walk<'_, '_>) -> Walked {
-    let (version, place) = w.int("version", 1)?;
+    let (version, range) = w.int("version", 1)?;
     if version != u64::from(VERSION) {
-        return Err(place);
+        return Err(range);
     }
     w.int("profile", 1)?;
     let max_frame = varint(w, "max_frame")?;
@@ -169,10 +169,10 @@ fn hello(w: &mut Walk<'_, '_>) -> Walked {
 fn reach_ask(w: &mut Walk<'_, '_>) -> Walked {
     w.bytes("handle", 8)?;
     let overlong = varint(w, "nonce")?;
-    let (ttl, place) = w.int("ttl", 1)?;
+    let (ttl, range) = w.int("ttl", 1)?;
     finish(w, [overlong])?;
     if ttl > u64::from(MAX_REACH_TTL) {
-        return Err(place);
+        return Err(range);
     }
     Ok(())
 }
@@ -183,27 +183,27 @@ fn varint(w: &mut Walk<'_, '_>, name: &'static str) -> Walked<Option<core::ops::
     let start = w.at();
     let mut number = 0_u64;
     for index in 0..5_u32 {
-        let (place, byte) = w.take(1)?;
+        let (range, byte) = w.take(1)?;
         let byte = byte.first().copied().unwrap_or_default();
         number |= u64::from(byte & 0x7F) << (7 * index);
         if byte & 0x80 != 0 {
             continue;
         }
-        let place = start..place.end;
+        let range = start..range.end;
         if number > u64::from(u32::MAX) {
-            return Err(place);
+            return Err(range);
         }
-        w.tell(name, place.clone(), Value::Int(number));
-        return Ok((index > 0 && byte == 0).then_some(place));
+        w.tell(name, range.clone(), Value::Int(number));
+        return Ok((index > 0 && byte == 0).then_some(range));
     }
     Err(start..w.at())
 }
 
 /// Walks a boolean byte.
 fn one_or_zero(w: &mut Walk<'_, '_>, name: &'static str) -> Walked<bool> {
-    let (value, place) = w.int(name, 1)?;
+    let (value, range) = w.int(name, 1)?;
     if value > 1 {
-        return Err(place);
+        return Err(range);
     }
     Ok(value == 1)
 }
@@ -214,7 +214,7 @@ fn finish<const N: usize>(
     overlong: [Option<core::ops::Range<usize>>; N],
 ) -> Walked {
     match overlong.into_iter().flatten().next() {
-        Some(place) => Err(place),
+        Some(range) => Err(range),
         None => w.end(),
     }
 }

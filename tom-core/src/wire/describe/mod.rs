@@ -58,7 +58,7 @@ pub fn describe_content(bytes: &[u8], visit: &mut Visit<'_>) {
 fn report(walk: &mut Walk<'_, '_>, drop: Option<DropReason>, noticed: walk::Walked) {
     if let Some(drop) = drop {
         // The walk stops wherever the codec refuses; the whole range is only a safeguard.
-        let place = noticed.err().unwrap_or(walk.all());
-        walk.tell("bad", place, Value::Bad(drop));
+        let range = noticed.err().unwrap_or(walk.all());
+        walk.tell("bad", range, Value::Bad(drop));
     }
 }

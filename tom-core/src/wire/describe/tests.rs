@@ -35,11 +35,11 @@ fn drops(told: &Told) -> Vec<DropReason> {
 /// Every byte of a valid envelope belongs to a field, and no gap is left.
 fn covers(told: &Told, len: usize) -> bool {
     let mut at = 0;
-    for (_, place, ..) in told {
-        if place.start > at {
+    for (_, range, ..) in told {
+        if range.start > at {
             return false;
         }
-        at = at.max(place.end);
+        at = at.max(range.end);
     }
     at == len
 }
@@ -90,7 +90,7 @@ fn a_bad_length_is_shown_where_it_stands() {
         (2, body, 6..7)
     };
     let candidate = |kind: u8, len: u8| (7, std::vec![1, kind, len, 1, 2, 3], 5..6);
-    for (ftype, body, place) in [
+    for (ftype, body, range) in [
         trailer(1, 0),
         trailer(1, 7),
         trailer(1, 54),
@@ -106,7 +106,7 @@ fn a_bad_length_is_shown_where_it_stands() {
         let refused = Frame::parse(ftype, &body).unwrap_err();
         let told = told(describe_datagram, &bytes);
         let last = told.last().unwrap();
-        assert_eq!((last.1.clone(), last.3), (place, Some(refused)), "{body:?}");
+        assert_eq!((last.1.clone(), last.3), (range, Some(refused)), "{body:?}");
     }
 }
 

@@ -71,17 +71,17 @@ impl<'a, 'v> Walk<'a, 'v> {
 
     /// Reports the next `len` bytes as raw bytes.
     pub(super) fn bytes(&mut self, name: &'static str, len: usize) -> Walked<Range<usize>> {
-        let (place, value) = self.take(len)?;
-        self.tell(name, place.clone(), Value::Bytes(value));
-        Ok(place)
+        let (range, value) = self.take(len)?;
+        self.tell(name, range.clone(), Value::Bytes(value));
+        Ok(range)
     }
 
     /// Reports the next `len` bytes, at most 8, as a little-endian number.
     pub(super) fn int(&mut self, name: &'static str, len: usize) -> Walked<(u64, Range<usize>)> {
-        let (place, value) = self.take(len)?;
+        let (range, value) = self.take(len)?;
         let number = little_endian(value);
-        self.tell(name, place.clone(), Value::Int(number));
-        Ok((number, place))
+        self.tell(name, range.clone(), Value::Int(number));
+        Ok((number, range))
     }
 
     /// Fails if any bytes are left.
@@ -95,13 +95,13 @@ impl<'a, 'v> Walk<'a, 'v> {
 
     /// Reads bytes without reporting them.
     pub(super) fn take(&mut self, len: usize) -> Walked<(Range<usize>, &'a [u8])> {
-        let place = self.at..self.at.saturating_add(len);
-        if place.end > self.end {
+        let range = self.at..self.at.saturating_add(len);
+        if range.end > self.end {
             return Err(self.missing());
         }
-        let value = self.bytes.get(place.clone()).ok_or(self.missing())?;
-        self.at = place.end;
-        Ok((place, value))
+        let value = self.bytes.get(range.clone()).ok_or(self.missing())?;
+        self.at = range.end;
+        Ok((range, value))
     }
 }
 

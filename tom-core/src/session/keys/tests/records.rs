@@ -135,7 +135,7 @@ fn the_last_epoch_comes_back_and_there_is_none_behind_it() {
 fn older_epochs_are_in_reach_in_order_and_have_gaps() {
     // Newest 4, previous 3, parked 2 and 1.
     let rx = chain::<2>(&[0, 64, 128, 192, 256]);
-    let old = |place: usize| OLD_AT + place * OLD_LEN;
+    let old = |index: usize| OLD_AT + index * OLD_LEN;
     assert_eq!(exported(&rx, NOW).len(), old(3));
     assert!(refused(&rx, old(0), &le(4)), "the newest itself");
     assert!(refused(&rx, old(0), &le(5)), "a newer one");
@@ -143,9 +143,9 @@ fn older_epochs_are_in_reach_in_order_and_have_gaps() {
     assert!(refused(&rx, old(1), &le(3)), "twice");
     assert!(refused(&rx, old(2), &le(2)), "twice");
     assert!(!refused(&rx, old(2), &le(0)));
-    for place in 0..3 {
-        assert!(refused(&rx, old(place) + 4, &[0xFF; 8]), "without gaps");
-        assert!(!refused(&rx, old(place) + 4, &[0xFE; 8]));
+    for index in 0..3 {
+        assert!(refused(&rx, old(index) + 4, &[0xFF; 8]), "without gaps");
+        assert!(!refused(&rx, old(index) + 4, &[0xFE; 8]));
     }
     // An epoch cannot both be complete and have gaps.
     for (epoch, contradicts) in [(0, false), (1, true), (2, true), (3, true), (4, false)] {
