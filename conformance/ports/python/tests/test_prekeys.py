@@ -140,6 +140,13 @@ class OfOthers(unittest.TestCase):
             self.tell(kid, created, time)
             self.assertEqual(self.kid(self.sealed()), used)
 
+    def test_a_seal_that_has_not_left_is_sealed_again(self) -> None:
+        self.node.step("blocked", link=1)
+        self.node.step("send", to=OTHER.pk.hex(), payload="00", lifetime=1_000 * HOUR, **{"class": 2})
+        self.tell(3, UNIX - 10, UNIX - 5)
+        self.node.step("writable", link=1)
+        self.assertEqual([self.kid(env) for env in self.copies()], [3])
+
     def test_it_has_to_live_longer_than_the_envelope(self) -> None:
         """PRE-5, PRE-7."""
         self.tell(1, UNIX - LIFE + HOUR + SKEW_IP + 10, UNIX)

@@ -141,6 +141,12 @@ class Outbox:
         else:
             self.ask_for_session(m)
 
+    def prekey_known(self, pk: bytes) -> None:
+        """Seals again each SEAL for this recipient that has not left yet (PRE-5)."""
+        for m in list(self.messages.values()):
+            if m.to == pk and m.now is not None and m.now.session is None and not m.now.copies:
+                self.seal_again(m)
+
     def session_stands(self, session: Session) -> None:
         """What waited for a session is sealed in it, in the order it came."""
         for m in list(self.messages.values()):

@@ -89,6 +89,7 @@ class Prekeys:
         known = self._theirs.get(beat.pk)
         if known is None or known.prekey.created < said.created:
             self._theirs[beat.pk] = Theirs(said)
+            self._node.outbox.prekey_known(beat.pk)
 
     def met(self, pk: bytes) -> None:
         """A new contact: its beat may have come before."""
