@@ -133,7 +133,7 @@ fn what_neighbours_see_is_told_unless_the_driver_forbids_it() {
     }
 }
 
-/// Two networks become one when a driver dials from one into the other. Spec: overlay, "Beats".
+/// Two networks become one when a driver dials from one into the other. Spec: overlay, "Peer records".
 #[test]
 fn whom_the_driver_dialled_is_told_of_others_by_a_node_with_neighbours_enough() {
     let mut village = host(few());

@@ -51,7 +51,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sheet.group("seal");
     for number in 1..=30_u32 {
         let (seal, _) = made(sheet, number % 2 == 0, number % 3 != 0)?;
-        sheet.at("session.md#one-shot", &["SES-1", "SES-2", "ENV-20"]);
+        sheet.at("session.md#0-rtt", &["SES-1", "SES-2", "ENV-20"]);
         sheet.computed(&format!("drawn, {number}"), PLAIN, seal.fields)?;
     }
     sheet.group("open");

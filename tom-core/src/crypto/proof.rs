@@ -1,6 +1,6 @@
 //! Proof of delivery. Only the two ends can derive an envelope's ACK secret, and the header holds a
 //! commitment to it. Revealing the secret proves that the message was decrypted. Spec: session,
-//! "One-shot" and "Transport".
+//! "0-RTT" and "Transport".
 
 use subtle::ConstantTimeEq;
 

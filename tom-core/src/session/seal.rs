@@ -1,4 +1,4 @@
-//! Seals plaintext into envelopes. Spec: session, "One-shot" and "Transport".
+//! Seals plaintext into envelopes. Spec: session, "0-RTT" and "Transport".
 
 use super::{ContactRef, Me, Pending, RESERVE, Tables, own_terms};
 use crate::config::{CARRIED_BY_ALL, Settings};

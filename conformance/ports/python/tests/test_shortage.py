@@ -93,6 +93,14 @@ class Long(Sender):
         self.send(1_075)
         self.assertEqual(self.envelopes(), [])
 
+    def test_a_seal_in_flight_is_retried_instead_of_a_pad(self) -> None:
+        self.send()
+        (seal,) = self.envelopes()
+        self.tick(200)
+        self.out.clear()
+        self.send(2_000)
+        self.tick(1_000)
+        self.assertEqual({e.ref for e in self.envelopes()}, {seal.ref})
 
     def test_a_full_window_asks_for_another_session(self) -> None:
         """DLV-24: only one that opens too little asks for none."""

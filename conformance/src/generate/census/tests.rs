@@ -9,7 +9,7 @@ fn case(expect: Value) -> Case {
     Case {
         tc_id: 1,
         comment: "one".to_owned(),
-        spec_ref: "drops.md#way".to_owned(),
+        spec_ref: "drops.md#routing".to_owned(),
         rules: Vec::new(),
         flags: Vec::new(),
         result: Expected::Invalid,

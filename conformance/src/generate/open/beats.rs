@@ -33,7 +33,7 @@ pub(super) fn said(draft: &Draft, more: Value) -> Value {
 }
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
-    let place = "overlay.md#beats";
+    let place = "overlay.md#peer-records";
     sheet.addon("signBeat", Addon::Open);
     sheet.at(place, &["OVL-6"]);
     for (comment, draft, more) in good(sheet) {

@@ -36,14 +36,14 @@ const MIXED: &str = "988b8b06afc3abd50c44e1396f4587342176485abb80721cfde8385f5e9
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     times(sheet)?;
     sheet.addon("beat", Addon::Open);
-    sheet.at("overlay.md#beats", &["OVL-6", "IDN-4"]);
+    sheet.at("overlay.md#peer-records", &["OVL-6", "IDN-4"]);
     for (comment, bytes) in NOT_STRICT {
         let ask = json!({ "bytes": bytes, "unix": UNIX, "skew": 300 });
         sheet.dropped(comment, "NotStrict", ask, BAD_BEAT)?;
     }
     let ask = json!({ "bytes": MIXED, "unix": UNIX, "skew": 300 });
     sheet.computed("a key with a part of small order signed it", "Edge", ask)?;
-    sheet.at("overlay.md#beats", &["OVL-6"]);
+    sheet.at("overlay.md#peer-records", &["OVL-6"]);
     let draft = Draft::new(sheet).with(2, b"Ada");
     let good = draft.signed();
     for (comment, at) in [
@@ -77,7 +77,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
 /// A peer record is valid for two epochs, plus the clock skew.
 fn times(sheet: &mut Sheet) -> Result<()> {
     sheet.addon("beat", Addon::Open);
-    sheet.at("overlay.md#beats", &["OVL-7"]);
+    sheet.at("overlay.md#peer-records", &["OVL-7"]);
     let draft = Draft::new(sheet);
     let bytes = draft.signed();
     let is = super::beats::said(&draft, json!({}));

@@ -46,7 +46,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     let comment = "a word that nobody knows";
     case(comment, "BadFrame", "OVL-2", &word, BAD_FLAGS)?;
 
-    sheet.at("overlay.md#beats", &["OVL-6"]);
+    sheet.at("overlay.md#peer-records", &["OVL-6"]);
     taking_part(sheet)?;
     sheet.datagram(&frame(KEEP, &good));
     sheet.datagram(&forged);

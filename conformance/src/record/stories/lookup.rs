@@ -25,7 +25,7 @@ impl Script {
 
 /// The node looks up its own handle, and sends its peer record to those that answer.
 fn is_kept(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#look-up", &["OVL-18", "OVL-21"]);
+    script.cites("overlay.md#lookup", &["OVL-18", "OVL-21"]);
     script.take_part(ONE, &[FIND, KEEP])?;
     script.neighbour(1)?;
     let me = script.me.handle.clone();
@@ -43,7 +43,10 @@ fn is_kept(script: &mut Script) -> Result<()> {
 
 /// Each neighbour is asked once. Nearer nodes are dialled, and finally the destination itself.
 fn looked_up(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#ways", &["OVL-17", "OVL-22", "OVL-23", "OVL-24"]);
+    script.cites(
+        "overlay.md#routes",
+        &["OVL-17", "OVL-22", "OVL-23", "OVL-24"],
+    );
     script.take_part(TWO, &[FIND])?;
     script.neighbour(1)?;
     script.neighbour(2)?;
@@ -72,7 +75,7 @@ fn looked_up(script: &mut Script) -> Result<()> {
 
 /// A failed lookup is repeated after ten seconds at the earliest, even for new messages.
 fn nobody_knows(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#ways", &["OVL-22", "OVL-24"]);
+    script.cites("overlay.md#routes", &["OVL-22", "OVL-24"]);
     script.take_part(TWO, &[FIND])?;
     script.neighbour(1)?;
     script.neighbour(2)?;

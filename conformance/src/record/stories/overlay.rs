@@ -136,7 +136,7 @@ fn says_no(script: &mut Script) -> Result<()> {
 
 /// The peer record is signed again every half epoch, and soon after its contents change.
 fn grows_old(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#beats", &["OVL-4", "OVL-19"]);
+    script.cites("overlay.md#peer-records", &["OVL-4", "OVL-19"]);
     script.take_part(ONE, &[FOUND])?;
     script.neighbour(1)?;
     let me = script.me.handle.clone();
@@ -166,7 +166,7 @@ fn grows_old(script: &mut Script) -> Result<()> {
 
 /// PEERS has the node's own record first, then others, but not the requester's.
 fn exchanged(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#beats", &["OVL-6"]);
+    script.cites("overlay.md#peer-records", &["OVL-6"]);
     script.take_part(ONE, &[PEERS])?;
     let peer = script.neighbour(1)?;
     let other = script.peer()?;
@@ -181,7 +181,7 @@ fn exchanged(script: &mut Script) -> Result<()> {
 
 /// FOUND has the handle's peer record and the twelve nearest serving nodes, nearest first.
 fn nearest(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#look-up", &["OVL-16", "OVL-19"]);
+    script.cites("overlay.md#lookup", &["OVL-16", "OVL-19"]);
     script.take_part(ONE, &[FOUND])?;
     script.neighbour(1)?;
     let mut all = Vec::new();
@@ -221,7 +221,7 @@ fn nearest(script: &mut Script) -> Result<()> {
 
 /// The newest peer record counts until it expires.
 fn beats_end(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#beats", &["OVL-6", "OVL-7"]);
+    script.cites("overlay.md#peer-records", &["OVL-6", "OVL-7"]);
     script.take_part(ONE, &[FOUND])?;
     script.neighbour(1)?;
     let peer = script.peer()?;
@@ -243,7 +243,7 @@ fn beats_end(script: &mut Script) -> Result<()> {
 
 /// In the far half of the handle space, only the two newest nodes of an address block are kept.
 fn one_block(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#beats", &["OVL-9"]);
+    script.cites("overlay.md#peer-records", &["OVL-9"]);
     script.take_part(ONE, &[FOUND])?;
     script.neighbour(1)?;
     let me = script.me.handle.clone();

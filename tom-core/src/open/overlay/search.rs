@@ -1,4 +1,4 @@
-//! Runs lookups: sends their questions and uses the answers. Spec: overlay, "Look-up".
+//! Runs lookups: sends their questions and uses the answers. Spec: overlay, "Lookup".
 
 use super::concern::Host;
 use super::exchange::learn_all;

@@ -1,5 +1,5 @@
 //! The peer record (`beat` in layouts): a node's signed description of itself, valid for two
-//! epochs. Spec: overlay, "Beats".
+//! epochs. Spec: overlay, "Peer records".
 //!
 //! The layout is `pk 32 | time 4 | service 1 | len 2 | fields | signature 64`. A field is
 //! `tag 1 | len 1 | value`, and tags are strictly ascending. Unknown fields are skipped but still

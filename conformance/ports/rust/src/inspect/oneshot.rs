@@ -1,4 +1,4 @@
-//! SEAL and RESP, without a node. Spec: session, "Handshake" and "One-shot".
+//! SEAL and RESP, without a node. Spec: session, "Handshake" and "0-RTT".
 
 use serde_json::{Value, json};
 use tom_core::crypto::noise::{
