@@ -9,8 +9,9 @@ use crate::error::{Misuse, Refusal};
 use crate::identity::{Keys, SharedSecret, WeakKey, XPublic};
 use crate::time::Instant;
 use crate::wire::{
-    Class, Commit, Flags, Handle, Head, Kind, MAX_HOPS, MessageId, SealPayload, Secret, Sid,
-    data_sealed_at, emit_data_head, emit_seal_head, message_id, seal_noise_at, set_commit,
+    Class, Commit, ContentHead, ContentKind, Flags, Handle, Head, Kind, MAX_HOPS, MessageId,
+    SealPayload, Secret, Sid, data_sealed_at, emit_data_head, emit_seal_head, message_id,
+    seal_noise_at, set_commit,
 };
 
 /// The parameters for sealing the content at the start of the scratch buffer.
@@ -106,6 +107,8 @@ impl Tables<'_> {
             None if request.content_len + ONE_SHOT > CARRIED_BY_ALL as usize => {
                 Ok(self.hold(request))
             }
+            // It waits for a direct link, so it must not use up the offers of a session. Spec NAT-29.
+            None if config.direct_only() && is_for_application(scratch) => Ok(self.hold(request)),
             None => {
                 let offer = self
                     .may_offer(config, request.contact)
@@ -322,6 +325,10 @@ impl Tables<'_> {
             .get(contact)
             .is_some_and(|contact| contact.pending < most)
     }
+}
+
+fn is_for_application(content: &[u8]) -> bool {
+    ContentHead::parse(content).is_ok_and(|(head, _)| head.kind == ContentKind::Bytes)
 }
 
 /// Chooses the key for a 0-RTT message: a valid prekey, or else the identity key, whose agreement

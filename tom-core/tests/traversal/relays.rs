@@ -57,9 +57,9 @@ fn the_quickest_common_neighbour_carries_the_first_message() {
 fn the_relay_stays_linked_for_as_long_as_the_direct_link() {
     let mut village = Village::new(1);
     village.dial = Some(Span::from_millis(30));
-    let few = punching().open(Some(NetworkSettings::default().wanted(1)));
+    let few = punching().open(Some(NetworkSettings::default().wanted(1).most(1)));
     for at in 0..8 {
-        village.add(few);
+        village.add(if at <= B { few } else { open() });
         village.houses[at].hidden = at <= B;
     }
     for at in 3..8 {
@@ -67,16 +67,20 @@ fn the_relay_stays_linked_for_as_long_as_the_direct_link() {
     }
     village.wait(90_000);
     village.link(A, 2, Wire::default());
+    village.link(A, 3, Wire::default());
     village.link(B, 7, Wire::default());
-    village.wait(40_000);
-    assert!(village.links(A, 7).is_empty());
+    village.wait(100_000);
+    let neighbours = |it: &Village| -> Vec<_> { (2..8).flat_map(|at| it.links(A, at)).collect() };
+    village.keep_sent = true;
     first_message(&mut village);
+    let (standby, _) = village.envelopes(A).pop().unwrap();
+
     village.link(A, B, Wire::default());
     village.wait(400_000);
-    assert_eq!(village.links(A, 7).len(), 1);
+    assert!(neighbours(&village).contains(&standby));
     village.part(A, B);
     village.wait(20_000);
-    assert!(village.links(A, 7).is_empty());
+    assert!(!neighbours(&village).contains(&standby));
 }
 
 /// NAT-29.
@@ -95,4 +99,25 @@ fn without_relaying_a_message_waits_for_the_punched_link() {
     village.send(A, B, b"not by a detour either");
     village.wait(60_000);
     assert_eq!(village.payloads(B).len(), 1);
+}
+
+/// NAT-30.
+#[test]
+fn many_interfaces_do_not_push_the_outside_address_out_of_the_peer_record() {
+    let mut village = Village::homes(open(), open());
+    village.link(A, B, Wire::default());
+    village.own(
+        A,
+        &[
+            "10.0.0.1:1",
+            "10.0.0.2:1",
+            "10.0.0.3:1",
+            "10.0.0.4:1",
+            "10.0.0.5:1",
+        ],
+    );
+    village.see(A, &[OUTSIDE_A; 2]);
+    village.wait(5_000);
+    let record = &village.houses[B].node.known_peers()[0];
+    assert_eq!(record.addresses.as_slice()[3], addr(OUTSIDE_A).into());
 }

@@ -93,11 +93,9 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
         }
         let lower = self.me.public.as_bytes() < peer.as_bytes();
         let used = traversal.on_offer(now, peer, lower, signal, candidates.to_list());
-        // The peer has lost any link that is still up here, but the offer's relay reaches it.
-        if self.linked(at) {
-            self.routing
-                .answered(at.handle, receipt.arrival.link, 2, now);
-        }
+        // The answer must not wait for a route, or the agreed moment would pass.
+        self.routing
+            .answered(at.handle, receipt.arrival.link, 2, now);
         self.send_signal(at);
         used
     }

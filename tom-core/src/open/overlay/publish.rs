@@ -8,6 +8,8 @@ use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::identity::Keys;
 use crate::time::Span;
+use crate::wire::Candidate;
+use crate::wire::open::MAX_ADDRESSES;
 use crate::wire::open::{Beat, MAX_RELAYS, Prekey};
 
 /// How long changes to our peer record are batched.
@@ -64,8 +66,7 @@ impl Tables<'_> {
     /// Signs this node's peer record if it has changed or grown old, and plans to publish it. Spec OVL-4.
     fn renew_record(&mut self, cx: &mut Context<'_>, keys: &impl Keys, prekey: Option<Prekey>) {
         let (now, unix, public) = (cx.now, cx.unix(), cx.public);
-        let addresses = cx.own.addresses();
-        let addresses = addresses.as_slice();
+        let addresses = &published(cx);
         let relays = self.relays(cx);
         // Without wall time it is tried again now and then.
         let news = unix
@@ -128,4 +129,18 @@ impl Tables<'_> {
         }
         near.take(MAX_RELAYS).collect()
     }
+}
+
+/// The addresses of this node's peer record. Spec NAT-30.
+fn published(cx: &Context<'_>) -> heapless::Vec<Candidate, MAX_ADDRESSES> {
+    let all = cx.own.addresses();
+    let (given, observed) = all.as_slice().split_at(cx.own.given().len());
+    let reserved = usize::from(cx.config.traversal.is_some() && !observed.is_empty());
+    given
+        .iter()
+        .take(MAX_ADDRESSES - reserved)
+        .chain(observed)
+        .take(MAX_ADDRESSES)
+        .copied()
+        .collect()
 }
