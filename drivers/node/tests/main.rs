@@ -21,6 +21,7 @@ mod network_change;
 mod noise;
 mod open_network;
 mod people;
+mod punch;
 mod readers;
 mod restart;
 mod store;

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use tom::{Builder, Client, Identity, Peer};
 
-const HERE: ([u8; 4], u16) = ([127, 0, 0, 1], 0);
+pub(crate) const HERE: ([u8; 4], u16) = ([127, 0, 0, 1], 0);
 
-fn builder() -> Builder {
+pub(crate) fn builder() -> Builder {
     Client::builder()
         .identity(Identity::generate().unwrap())
         .listen(HERE.into())
@@ -15,12 +15,12 @@ fn builder() -> Builder {
         .open(false)
 }
 
-fn at(client: &Client, addr: SocketAddr) -> Peer {
+pub(crate) fn at(client: &Client, addr: SocketAddr) -> Peer {
     format!("{}@{addr}", client.address()).parse().unwrap()
 }
 
 /// A node without QUIC.
-fn foreign(peers: Vec<(tom::Address, Vec<SocketAddr>)>) -> tom_smol::Client {
+pub(crate) fn foreign(peers: Vec<(tom::Address, Vec<SocketAddr>)>) -> tom_smol::Client {
     let settings = tom_smol::Options::default()
         .listen(HERE.into())
         .peers(peers);

@@ -16,7 +16,8 @@ pub struct Options {
     pub listen: SocketAddr,
     /// The peers to stay linked with, and their addresses.
     pub peers: Vec<(PublicKey, Vec<SocketAddr>)>,
-    /// The addresses advertised to contacts for direct links. With `None`, the node detects them.
+    /// The addresses advertised to contacts for direct links. With `None`, the node detects them, and punches
+    /// holes through NATs.
     pub advertise: Option<Vec<SocketAddr>>,
     /// The engine's settings. Records are not kept, so `durable` must be off.
     pub engine: Settings,

@@ -76,7 +76,7 @@ impl Socket {
         Self::bind_to(addr).or_else(|error| if any { Self::bind_to(v4) } else { Err(error) })
     }
 
-    fn bind_to(addr: SocketAddr) -> io::Result<Self> {
+    pub(crate) fn bind_to(addr: SocketAddr) -> io::Result<Self> {
         let raw = Raw::new(Domain::for_address(addr), Type::DGRAM, Some(Protocol::UDP))?;
         if addr.is_ipv6() {
             let _one_family_then = raw.set_only_v6(false);
@@ -133,9 +133,19 @@ impl Socket {
 
     /// Sends packets. Returns false if the socket would block. Other errors count as packet loss.
     pub fn send(&self, batch: &Batch) -> bool {
+        self.send_to(batch.path.remote, batch)
+    }
+
+    /// Sends one datagram outside any link. It is lost if the socket would block.
+    pub fn send_bare(&self, remote: SocketAddr, bytes: &[u8]) {
+        let _lost = self.io.send_to(bytes, self.mapped(remote));
+    }
+
+    /// Like [`send`](Self::send), but to an address that stands for the batch's own, as with NAT64.
+    pub fn send_to(&self, remote: SocketAddr, batch: &Batch) -> bool {
         let many = batch.bytes.len() > batch.each;
         let whole = Transmit {
-            destination: self.mapped(batch.path.remote),
+            destination: self.mapped(remote),
             ecn: None,
             contents: &batch.bytes,
             segment_size: many.then_some(batch.each),

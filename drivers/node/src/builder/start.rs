@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
 use tom_core::Node;
-use tom_core::api::RecordKey;
+use tom_core::api::{RecordKey, SocketId};
 use tom_core::config::{Name, NetworkSettings};
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
@@ -121,6 +121,14 @@ impl Builder {
             media
                 .add_noise(addr, identity.clone(), &Seed::new(random()?), clock::now())
                 .map_err(|source| Error::Bind { addr, source })?;
+        }
+        media.prepare_udp(translator);
+        // An offer reveals the outside address.
+        if self.settings.tell_seen {
+            self.settings.traversal.get_or_insert_default();
+        }
+        if let Some(traversal) = &mut self.settings.traversal {
+            traversal.low_ports = tom_udp::can_bind(media.local_addr(), SocketId::LOW_PORTS);
         }
         self.sources.hidden = self.advertise == Advertise::These(Vec::new());
         let may_be_found = self.settings.open.is_some()

@@ -2,8 +2,9 @@
 
 mod keys;
 mod noise;
+mod punch;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -25,6 +26,8 @@ const MAX_FRAME: u32 = 65_538;
 pub(crate) struct Media {
     quic: Transport,
     noise: Option<Noise>,
+    /// The checks read in this round.
+    checks: VecDeque<punch::Arrived>,
     /// Who is dialled over both: the first failure says nothing yet. Bounded by the dials under way.
     twice: BTreeSet<PublicKey>,
 }
@@ -34,6 +37,7 @@ impl Media {
         Self {
             quic,
             noise: None,
+            checks: VecDeque::new(),
             twice: BTreeSet::new(),
         }
     }
@@ -74,7 +78,9 @@ impl Media {
 
     /// Where a link's other end is now; `None` where that is not known to change.
     pub(crate) fn remote(&self, link: LinkId) -> Option<SocketAddr> {
-        self.quic.remote(link)
+        self.quic
+            .remote(link)
+            .or_else(|| self.noise.as_ref()?.remote(link))
     }
 
     pub(crate) fn send(&mut self, now: Instant, link: LinkId, bytes: &[u8]) -> SendOutcome {
@@ -135,22 +141,26 @@ impl Media {
     /// Waits until there is something for [`work`](Self::work) to do. QUIC has a task of its own.
     pub(crate) async fn ready(&self) {
         match &self.noise {
-            Some(noise) => noise.ready().await,
-            None => std::future::pending().await,
+            Some(noise) => tokio::select! {
+                () = noise.ready() => {}
+                () = self.quic.bare_ready() => {}
+            },
+            None => self.quic.bare_ready().await,
         }
     }
 
     /// Reads what has come, does what is due, and appends what came of it.
     pub(crate) fn work(&mut self, now: Instant, events: &mut Vec<Event>) {
+        self.read_bare(now, events);
         if let Some(noise) = &mut self.noise {
-            noise.work(now, events);
+            noise.work(now, events, &mut self.checks);
         }
     }
 
     /// Sends what waits, and appends what came of that.
     pub(crate) fn flush(&mut self, events: &mut Vec<Event>) {
         if let Some(noise) = &mut self.noise {
-            noise.flush();
+            noise.flush(&self.quic);
             noise.tell(events);
         }
     }

@@ -1,19 +1,25 @@
 //! Noise links on a socket of their own, for nodes that speak no QUIC.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod punched;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
+use tom_core::api::SocketId;
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
-use tom_host::Identity;
-use tom_quinn::{DialError, DownReason, Event, LinkId, SendOutcome};
-use tom_smol::endpoint::{self, Endpoint, Sending};
+use tom_host::{Identity, Translator};
+use tom_quinn::{DialError, DownReason, Event, LinkId, SendOutcome, Transport};
+use tom_smol::endpoint::{self, Endpoint, Path, Sending};
 use tom_smol::socket::{Intake, Socket};
+
+use super::punch::Arrived;
+use punched::{NOISE_PORT, Punched, QUIC_SOCKETS};
 
 /// Set in the numbers of Noise links, which so are never those of QUIC.
 const OURS: u32 = 1 << 31;
@@ -34,6 +40,8 @@ pub(super) struct Noise {
     full: BTreeSet<LinkId>,
     /// At how many addresses whom is being dialled.
     dialled: BTreeMap<PublicKey, usize>,
+    punched: Punched,
+    pub(super) translator: Translator,
 }
 
 pub(super) const fn is_noise(link: LinkId) -> bool {
@@ -69,6 +77,8 @@ impl Noise {
             closed: Vec::new(),
             full: BTreeSet::new(),
             dialled: BTreeMap::new(),
+            punched: Punched::default(),
+            translator: Translator::default(),
         })
     }
 
@@ -101,11 +111,17 @@ impl Noise {
     }
 
     pub(super) fn deadline(&self) -> Option<Instant> {
-        self.endpoint.deadline()
+        let links = self.endpoint.deadline();
+        links.into_iter().chain(self.punched.deadline()).min()
     }
 
     /// Reads what is there, lets time pass, and appends what came of it.
-    pub(super) fn work(&mut self, now: Instant, events: &mut Vec<Event>) {
+    pub(super) fn work(
+        &mut self,
+        now: Instant,
+        events: &mut Vec<Event>,
+        checks: &mut VecDeque<Arrived>,
+    ) {
         let mut intake = std::mem::take(&mut self.intake);
         let read = self.waits.try_io(Interest::READABLE, || {
             let some = self.socket.receive(&mut intake);
@@ -115,20 +131,33 @@ impl Noise {
         if read.is_ok() {
             self.endpoint.hurry(intake.is_full());
             for (path, packet) in intake.packets() {
-                let datagram = self.endpoint.receive(now, path, packet);
-                self.tell(events);
-                if let Some(datagram) = datagram {
-                    events.push(Event::Received {
-                        link: outer(datagram.link),
-                        bytes: Bytes::copy_from_slice(datagram.bytes),
-                    });
+                let Some(remote) = self.translator.inbound(path.remote) else {
+                    continue;
+                };
+                if let Some(mut check) = Arrived::parse(SocketId::LISTENER, remote, packet) {
+                    check.at_noise_port = true;
+                    checks.push_back(check);
+                } else if self.punched.routes.admit(NOISE_PORT, remote) {
+                    self.receive(now, Path { remote, ..path }, packet, events);
                 }
             }
         }
         self.intake = intake;
+        self.connect_due(now, events);
         // After a pause the answers that wait there come before anybody is given up for silence.
         self.endpoint.tick(now);
         self.tell(events);
+    }
+
+    fn receive(&mut self, now: Instant, path: Path, packet: &mut [u8], events: &mut Vec<Event>) {
+        let datagram = self.endpoint.receive(now, path, packet);
+        self.tell(events);
+        if let Some(datagram) = datagram {
+            events.push(Event::Received {
+                link: outer(datagram.link),
+                bytes: Bytes::copy_from_slice(datagram.bytes),
+            });
+        }
     }
 
     pub(super) fn tell(&mut self, events: &mut Vec<Event>) {
@@ -151,6 +180,7 @@ impl Noise {
                 dialed,
             } => {
                 self.dialled.remove(&peer);
+                self.punched.links.insert(outer(link));
                 Event::Up {
                     link: outer(link),
                     peer: *peer.as_bytes(),
@@ -160,6 +190,7 @@ impl Noise {
                 }
             }
             endpoint::Event::Down { link } => {
+                self.punched.links.remove(&outer(link));
                 self.full.remove(&outer(link));
                 Event::Down {
                     link: outer(link),
@@ -209,14 +240,22 @@ impl Noise {
     pub(super) fn close(&mut self, now: Instant, link: LinkId) {
         self.endpoint.close(now, inner(link));
         self.full.remove(&link);
+        self.punched.links.remove(&link);
         self.closed.push(link);
     }
 
     /// Gives the socket what waits for it.
-    pub(super) fn flush(&mut self) {
+    pub(super) fn flush(&mut self, quic: &Transport) {
         self.stuck = false;
         while let Some(batch) = self.endpoint.outgoing() {
-            if !self.socket.send(batch) {
+            let Path { remote, local } = batch.path;
+            if self.punched.routes.socket(remote) == QUIC_SOCKETS {
+                for packet in batch.packets() {
+                    quic.send_bare(remote, local, packet);
+                }
+            } else if let Some(to) = self.translator.outbound(remote)
+                && !self.socket.send_to(to, batch)
+            {
                 self.stuck = true;
                 // Tokio learns it from a call of its own.
                 let _blocked = self.waits.try_io(Interest::WRITABLE, || {

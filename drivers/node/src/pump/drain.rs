@@ -110,6 +110,15 @@ impl Pump {
                     self.input(Input::Link(LinkEvent::DialFailed { peer }));
                 }
             }
+            Output::Check(check) if self.may_dial(check.remote) => self.media.check(&check),
+            Output::Connect {
+                peer,
+                socket,
+                remote,
+            } if self.may_dial(remote) => {
+                tracing::debug!(%peer, socket = socket.0, %remote, "a check got through");
+                self.media.connect(self.now, &peer, socket, remote);
+            }
             Output::Close(LinkId(link)) => self.media.close(self.now, tom_quinn::LinkId(link)),
             Output::Notify(fact) => {
                 if let Fact::Message { id, state } = fact {
@@ -131,7 +140,7 @@ impl Pump {
             Output::Heard { .. } => {}
             Output::Persist(record) => self.persist(&record),
             Output::Forget(key) => self.forget(key),
-            _ => {}
+            Output::Check(_) | Output::Connect { .. } | _ => {}
         }
     }
 
@@ -147,15 +156,19 @@ impl Pump {
 
     /// The addresses a contact gave, less those no contact has any business to make us dial.
     fn dialable(&self, candidates: &[u8]) -> Vec<SocketAddr> {
-        let told = self.links.candidates().iter();
-        // An open node that tells nobody its addresses still has to find others on this machine.
-        let open_here = self.node.settings().open.is_some() && self.links.at_home();
-        let loopback = told.map(SocketAddr::ip).any(|ip| ip.is_loopback()) || open_here;
         let Ok(list) = Candidates::parse(candidates) else {
             return Vec::new();
         };
         list.map(SocketAddr::from)
-            .filter(|addr| may_be_dialled(*addr, loopback))
+            .filter(|addr| self.may_dial(*addr))
             .collect()
+    }
+
+    fn may_dial(&self, addr: SocketAddr) -> bool {
+        let told = self.links.candidates().iter();
+        // An open node that tells nobody its addresses still has to find others on this machine.
+        let open_here = self.node.settings().open.is_some() && self.links.at_home();
+        let loopback = told.map(SocketAddr::ip).any(|ip| ip.is_loopback()) || open_here;
+        may_be_dialled(addr, loopback)
     }
 }

@@ -221,7 +221,7 @@ impl Pump {
 
     /// Tells the engine where this node can be dialled, if that has changed.
     pub(crate) fn advertise(&mut self) {
-        self.links.update_remotes(|link| self.media.remote(link));
+        self.follow_neighbours();
         // Who speaks no QUIC dials the other one.
         let quic = std::iter::once(self.media.local_addr());
         let local: Vec<_> = quic.chain(self.media.noise_addr()).collect();

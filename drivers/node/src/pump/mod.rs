@@ -11,6 +11,7 @@
 //! | `command.rs` | the application's requests become inputs |
 //! | `time.rs` | wall time |
 //! | `drain.rs` | outputs become sends, dials and deliveries |
+//! | `punch.rs` | connectivity checks become inputs |
 //! | `records.rs` | records go to the store and come back |
 //! | `links.rs` | live links, and the addresses to tell contacts |
 //! | `network.rs`, `strays.rs` | a change of this machine's network, and who was cut off by it |
@@ -20,6 +21,7 @@ mod drain;
 mod feed;
 mod links;
 mod network;
+mod punch;
 mod records;
 mod strays;
 #[cfg(test)]
@@ -188,10 +190,7 @@ impl Pump {
             self.inbox.drain_confirmed(&mut confirmed);
 
             self.set_now();
-            self.media.work(self.now, &mut events);
-            for event in events.drain(..) {
-                self.transport_event(event);
-            }
+            self.feed_media(&mut events);
             // Messages that waited for a new link leave before newer ones.
             self.tick_if_due();
             self.store_answers();
@@ -219,6 +218,14 @@ impl Pump {
         if let Some(reply) = end {
             let _ = reply.send(());
         }
+    }
+
+    fn feed_media(&mut self, events: &mut Vec<tom_quinn::Event>) {
+        self.media.work(self.now, events);
+        for event in events.drain(..) {
+            self.transport_event(event);
+        }
+        self.feed_checks();
     }
 
     fn set_now(&mut self) {
@@ -273,6 +280,7 @@ impl Pump {
     fn every_second(&mut self) {
         self.set_now();
         self.notice_clock_step();
+        self.media.sweep_routes();
         let change = self.network.check(self.now);
         if change != Change::Same {
             tracing::info!(addresses = ?self.network.addresses(), "the network has changed");

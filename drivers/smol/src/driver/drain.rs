@@ -44,6 +44,12 @@ impl Driver {
                     self.engine.handle_input(self.now, Input::Link(failed));
                 }
             }
+            Output::Check(check) if self.may_dial(check.remote) => self.check(&check),
+            Output::Connect {
+                peer,
+                socket,
+                remote,
+            } if self.may_dial(remote) => self.connect(&peer, socket, remote),
             Output::Close(link) => {
                 self.peers.remove(&link);
                 self.links.close(self.now, link);
@@ -51,7 +57,7 @@ impl Driver {
             Output::Notify(Fact::Message { id, state }) => self.reached(id, state),
             // No application of this driver asks for them, and it keeps no records.
             Output::Notify(_) | Output::Heard { .. } | Output::Persist(_) | Output::Forget(_) => {}
-            _ => {}
+            Output::Check(_) | Output::Connect { .. } | _ => {}
         }
     }
 
@@ -88,7 +94,9 @@ impl Driver {
         loop {
             self.stuck = false;
             while let Some(batch) = self.links.outgoing() {
-                if !self.socket.get_ref().send(batch) {
+                if let Some(extra) = self.extras.towards(batch.path.remote) {
+                    let _lost_if_full = extra.get_ref().send(batch);
+                } else if !self.socket.get_ref().send(batch) {
                     self.stuck = true;
                     break;
                 }
@@ -105,11 +113,14 @@ impl Driver {
 
     /// A contact's addresses, without those that are unsafe to dial.
     fn dialable(&self, candidates: &[u8]) -> Vec<SocketAddr> {
-        let loopback = self.told.iter().any(|addr| addr.ip().is_loopback());
         let Ok(list) = Candidates::parse(candidates) else {
             return Vec::new();
         };
-        let fits = |addr: &SocketAddr| may_be_dialled(*addr, loopback);
+        let fits = |addr: &SocketAddr| self.may_dial(*addr);
         list.map(SocketAddr::from).filter(fits).collect()
+    }
+
+    fn may_dial(&self, addr: SocketAddr) -> bool {
+        may_be_dialled(addr, self.told.iter().any(|own| own.ip().is_loopback()))
     }
 }

@@ -1,35 +1,77 @@
 //! Turns events into inputs for the engine.
 
-use tom_core::api::{self, DeliveryId, Input, LinkEvent, LinkId, Verdict};
+use std::net::SocketAddr;
+
+use tom_core::api::{self, Check, DeliveryId, Input, LinkEvent, LinkId, SocketId, Verdict};
 use tom_core::error::Refusal;
+use tom_core::wire::punch::is_check;
 use tom_core::wire::{Candidate, CandidateList};
 
 use super::Driver;
 use crate::client::{Order, Post, Status};
-use crate::endpoint::Event;
+use crate::endpoint::{Datagram, Event};
+use crate::socket::Intake;
+
+/// Writes a candidate list of one address.
+fn observed(remote: SocketAddr, buf: &mut [u8; 24]) -> &[u8] {
+    let mut list = CandidateList::new();
+    let _room = list.push(Candidate::from(remote));
+    let len = list.emit(buf).unwrap_or(0);
+    buf.get(..len).unwrap_or_default()
+}
 
 impl Driver {
-    /// Reads the socket once; false when there was nothing.
+    /// Reads the listener and one extra socket once; false when there was nothing.
     pub(super) fn read(&mut self) -> bool {
         let mut intake = std::mem::take(&mut self.intake);
         let some = self.socket.get_ref().receive(&mut intake);
         if some {
-            self.links.hurry(intake.is_full());
-            for (path, packet) in intake.packets() {
-                let datagram = self.links.receive(self.now, path, packet);
+            self.feed(SocketId::LISTENER, &mut intake);
+        }
+        let extra = self
+            .extras
+            .read(|extra| extra.get_ref().receive(&mut intake).then_some(()));
+        if let Some((socket, ())) = extra {
+            self.feed(SocketId(socket), &mut intake);
+        }
+        self.intake = intake;
+        some || extra.is_some()
+    }
+
+    fn feed(&mut self, socket: SocketId, intake: &mut Intake) {
+        self.links.hurry(intake.is_full());
+        for (path, bytes) in intake.packets() {
+            let remote = path.remote;
+            if is_check(bytes) {
+                let check = Check {
+                    socket,
+                    remote,
+                    bytes,
+                };
+                self.engine.handle_input(self.now, Input::Check(check));
+                self.drain();
+            } else if self.extras.routes.admit(socket.0, remote) {
+                let datagram = self.links.receive(self.now, path, bytes);
                 // Its link may have come up with it.
                 self.link_events();
-                if let Some(datagram) = datagram {
-                    let input = Input::Datagram {
-                        link: datagram.link,
-                        bytes: datagram.bytes,
-                    };
-                    self.engine.handle_input(self.now, input);
+                if let Some(Datagram { link, bytes }) = datagram {
+                    self.follow(link, remote);
+                    self.engine
+                        .handle_input(self.now, Input::Datagram { link, bytes });
                 }
             }
         }
-        self.intake = intake;
-        some
+    }
+
+    /// Tells the engine if a neighbour has moved. Spec NAT-4.
+    fn follow(&mut self, link: LinkId, remote: SocketAddr) {
+        if let Some((_, known)) = self.peers.get_mut(&link)
+            && std::mem::replace(known, remote) != remote
+        {
+            let mut buf = [0; 24];
+            let observed = observed(remote, &mut buf);
+            self.insist(|| Input::Moved { link, observed });
+        }
     }
 
     /// Feeds an input that must not be lost, draining outputs first if necessary. Spec DRV-22.
@@ -51,10 +93,7 @@ impl Driver {
                     remote,
                     dialed,
                 } => {
-                    let mut observed = [0; 24];
-                    let mut list = CandidateList::new();
-                    let _room = list.push(Candidate::from(remote));
-                    let len = list.emit(&mut observed).unwrap_or(0);
+                    let mut buf = [0; 24];
                     let size = |len| u32::try_from(len).unwrap_or(u32::MAX);
                     let up = LinkEvent::Up {
                         link,
@@ -62,11 +101,11 @@ impl Driver {
                         mtu: size(self.links.config().mtu()),
                         max_frame: size(self.links.config().max_frame()),
                         dialed,
-                        observed: observed.get(..len).unwrap_or_default(),
+                        observed: observed(remote, &mut buf),
                     };
                     match self.insist(|| Input::Link(up)) {
                         Verdict::Accepted(_) => {
-                            self.peers.insert(link, peer);
+                            self.peers.insert(link, (peer, remote));
                         }
                         Verdict::Refused(_) | Verdict::Dropped(_) => {
                             self.links.close(self.now, link);
@@ -106,7 +145,7 @@ impl Driver {
             Order::Status(reply) => {
                 let links = self.peers.iter();
                 let links =
-                    links.filter_map(|(link, peer)| Some((*peer, self.links.remote(*link)?)));
+                    links.filter_map(|(link, (peer, _))| Some((*peer, self.links.remote(*link)?)));
                 let status = Status {
                     links: links.collect(),
                     peers: self.links.peers(),

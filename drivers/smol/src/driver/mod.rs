@@ -9,9 +9,11 @@
 //! | `start.rs` | settings, and the first inputs |
 //! | `feed.rs` | packets and orders become inputs |
 //! | `drain.rs` | outputs become packets, dials and messages |
+//! | `punch.rs` | hole punching |
 
 mod drain;
 mod feed;
+mod punch;
 mod start;
 #[cfg(test)]
 mod tests;
@@ -34,6 +36,7 @@ use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
 use tom_host::{Identity, clock};
+use tom_udp::Extras;
 
 use crate::client::{Message, Order, Post};
 use crate::endpoint::Endpoint;
@@ -50,8 +53,12 @@ const LOOK_AGAIN: Span = Span::from_secs(60);
 pub struct Driver {
     engine: Node<Heap, Identity>,
     links: Endpoint<Identity>,
-    peers: BTreeMap<LinkId, PublicKey>,
+    /// Each neighbour, and the address that the engine knows for it.
+    peers: BTreeMap<LinkId, (PublicKey, SocketAddr)>,
     socket: Async<Socket>,
+    extras: Extras<Async<Socket>>,
+    /// Set while extra sockets are open.
+    sweep_due: Option<Instant>,
     intake: Intake,
     /// The socket would block.
     stuck: bool,
@@ -141,7 +148,9 @@ impl Driver {
             self.alarm = None;
         }
         let writable = self.stuck && self.socket.poll_writable(cx).is_ready();
-        if fired || writable || self.socket.poll_readable(cx).is_ready() {
+        let readable = |extra: &Async<Socket>| extra.poll_readable(cx).is_ready().then_some(());
+        let extra = self.extras.read(readable).is_some();
+        if fired || writable || extra || self.socket.poll_readable(cx).is_ready() {
             return Poll::Ready(Woken::Something(None));
         }
         Poll::Pending
@@ -152,6 +161,7 @@ impl Driver {
         if self.clock_due <= self.now {
             self.tell_time();
         }
+        self.sweep_if_due();
         // Progress (DRV-3) ends these; the bound only keeps a bug from becoming a spin.
         for _ in 0..1_000 {
             if self.links.deadline().is_none_or(|due| due > self.now) {
@@ -178,7 +188,7 @@ impl Driver {
     fn arm(&mut self) {
         let engine = self.engine.next_deadline().map(|due| due.at);
         let all = engine.into_iter().chain(self.links.deadline());
-        let due = all.fold(self.clock_due, Instant::min);
+        let due = all.chain(self.sweep_due).fold(self.clock_due, Instant::min);
         if self.alarm.is_some_and(|alarm| alarm <= due) {
             return;
         }

@@ -5,13 +5,14 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 
 use async_io::{Async, Timer};
 use tom_core::Node;
-use tom_core::api::{Command, Input};
-use tom_core::config::CARRIED_BY_ALL;
+use tom_core::api::{Command, Input, SocketId};
+use tom_core::config::{CARRIED_BY_ALL, TraversalSettings};
 use tom_core::entropy::Seed;
 use tom_core::storage::Heap;
 use tom_core::time::{Span, UnixTime};
 use tom_core::wire::{Candidate, CandidateList};
 use tom_host::{Identity, clock, random};
+use tom_udp::{Extras, can_bind};
 
 use super::{Driver, LOOK_AGAIN, ORDERS};
 use crate::client::Client;
@@ -46,6 +47,7 @@ impl Driver {
         let engine = options
             .engine
             .max_envelope(options.engine.max_envelope.min(longest))
+            .traversal(traversal(&options, socket.local()))
             .durable(false);
         let limits = options.limits.scratch(options.limits.scratch.min(longest));
         let heap = Heap::with_capacities(limits);
@@ -72,6 +74,8 @@ impl Driver {
                 Some(list) => list,
                 None => found(socket.local()),
             },
+            extras: Extras::new(socket.local()),
+            sweep_due: None,
             socket: Async::new(socket).map_err(refused)?,
             intake: Intake::new(),
             stuck: false,
@@ -120,6 +124,16 @@ impl Driver {
         let list = Command::Candidates(bytes.get(..len).unwrap_or_default());
         self.engine.handle_input(self.now, Input::Command(list));
     }
+}
+
+/// An offer reveals the outside address, so a node that is to hide it punches only if its settings ask for that.
+fn traversal(options: &Options, local: SocketAddr) -> Option<TraversalSettings> {
+    let by_default = options.advertise.is_none() && options.engine.tell_seen;
+    let default = || TraversalSettings::default().low_ports(can_bind(local, SocketId::LOW_PORTS));
+    options
+        .engine
+        .traversal
+        .or_else(|| by_default.then(default))
 }
 
 /// The addresses at which a socket may be reached. For a wildcard socket, these are the source addresses from

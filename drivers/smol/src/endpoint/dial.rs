@@ -52,6 +52,36 @@ impl<K: Keys> Endpoint<K> {
             return Err(DialError::Linked);
         };
         known.until = Some(until);
+        known.silent = false;
+        self.call(now, at, peer);
+        Ok(())
+    }
+
+    /// Dials a peer over a punched path at once. Another dial to it goes on. A failure is not reported.
+    ///
+    /// # Errors
+    /// A [`DialError`].
+    pub fn connect(
+        &mut self,
+        now: Instant,
+        peer: &PublicKey,
+        remote: SocketAddr,
+    ) -> Result<(), DialError> {
+        let at = match self.peers.with_key(&peer.to_x()) {
+            Some(at) => at,
+            None => self.place(now, peer, &[remote])?,
+        };
+        let Some(known) = self.peers.get_mut(at).filter(|known| known.live.is_none()) else {
+            return Err(DialError::Linked);
+        };
+        known.who = Some(*peer);
+        known.punched = Some(remote);
+        known.silent |= known.until.is_none();
+        known.until = Some(now.plus(self.config.dial));
+        // A handshake that is under way would be repeated only after its back-off.
+        if let Some(init) = known.init.filter(|_| self.outgoing.has_room()) {
+            self.outgoing.push(remote.into(), &init);
+        }
         self.call(now, at, peer);
         Ok(())
     }

@@ -219,7 +219,7 @@ impl<K: Keys> Endpoint<K> {
         peer.alarm = None;
         if peer.until.is_some_and(|until| now >= until) {
             peer.until = None;
-            if let Some(peer) = peer.who {
+            if let Some(peer) = peer.who.filter(|_| !peer.silent) {
                 self.events.push_back(Event::DialFailed { peer });
             }
             if !peer.kept {

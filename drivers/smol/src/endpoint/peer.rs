@@ -69,6 +69,10 @@ pub(super) struct Peer {
     pub(super) kept: bool,
     /// The deadline of the current dial.
     pub(super) until: Option<Instant>,
+    /// Nobody is told if that dial fails.
+    pub(super) silent: bool,
+    /// The address of the latest punch.
+    pub(super) punched: Option<SocketAddr>,
     /// The earliest redial after a local close.
     pub(super) closed: Option<Instant>,
     /// Where it may be.
@@ -108,6 +112,8 @@ impl Peer {
             who: None,
             kept: false,
             until: None,
+            silent: false,
+            punched: None,
             closed: None,
             addresses: Vec::new(),
             init: None,
@@ -247,7 +253,11 @@ impl Peer {
     /// The destinations of our handshake: the peer's last address and all its candidates.
     pub(super) fn places(&self) -> impl Iterator<Item = Path> {
         let last = self.path;
-        let others = self.addresses.iter().map(|addr| Path::from(*addr));
+        let punched = self
+            .punched
+            .iter()
+            .filter(|it| !self.addresses.contains(it));
+        let others = punched.chain(&self.addresses).map(|addr| Path::from(*addr));
         let elsewhere = others.filter(move |path| last.is_none_or(|p| p.remote != path.remote));
         last.into_iter().chain(elsewhere)
     }

@@ -2,6 +2,7 @@
 
 mod bounds;
 mod links;
+mod punched;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
