@@ -12,7 +12,7 @@ from tom.entropy import Stream
 from tom.envelope import DataBody, Envelope, RespBody, SealBody
 from tom.identity import Identity, address_of, check_pk, handle_of, pk_of_address, x_pk_of
 
-from . import fields
+from . import fields, traversal
 
 Request = dict[str, Any]
 Fields = dict[str, Any]
@@ -252,6 +252,9 @@ _WHAT: dict[str, Callable[[Request], Fields]] = {
     "broadcast": _broadcast,
     "custodyPlace": _custody_place,
     "custodyProof": _custody_proof,
+    "punch": traversal.punch,
+    "check": traversal.check,
+    "isCheck": traversal.is_check,
     "stream": _stream,
     "encode": _encode,
     "identity": _identity_of,

@@ -12,10 +12,11 @@ from tom.drops import Drop, Refused
 from tom.envelope import NORMAL
 from tom.identity import Identity
 from tom.link import MAX_FRAME
-from tom.memory import CAPACITIES, FULL, LEAF, RELAY, Config, Entropy, Open, Starved
+from tom.memory import CAPACITIES, FULL, LEAF, RELAY, Config, Entropy, Open, Starved, Traversal
 from tom.node import Node
 
 from .inspect import Unsupported
+from .traversal import address
 
 Request = dict[str, Any]
 Reply = dict[str, Any]
@@ -43,6 +44,9 @@ def _config(request: Request) -> Config:
         service = {} if part.get("class") is None else {"service": part["class"]}
         own = {"custody": part.get("custody"), "prekeys": part.get("prekeys") is True}
         given["open"] = Open(part["wanted"], part["most"], **own, **service)
+    if asked.get("traversal") is not None:
+        part = asked["traversal"]
+        given["traversal"] = Traversal(part["search"], part["lowPorts"], part["relayed"])
     return Config(PROFILES[request["profile"]], limits=limits, **given)
 
 
@@ -156,6 +160,8 @@ _INPUTS: dict[str, Any] = {
         g["link"], _hex(g, "pk"), g.get("maxFrame") or MAX_FRAME, bool(g.get("dialed")), _address(g.get("observed"))
     ),
     "candidates": lambda node, g: node.candidates(tuple(from_text(c["ip"], c["port"]) for c in g["candidates"])),
+    "moved": lambda node, g: node.meeting.moved(g["link"], _address(g.get("observed"))),
+    "check": lambda node, g: node.meeting.check(g["socket"], _address(g["remote"]), _hex(g, "bytes")),
     "down": lambda node, g: node.down(g["link"]),
     "blocked": lambda node, g: node.blocked(g["link"], True),
     "writable": lambda node, g: node.blocked(g["link"], False),
@@ -177,6 +183,10 @@ def _output(out: outputs.Output) -> Reply:
     if isinstance(out, outputs.Dial):
         items = [{"ip": c.text(), "port": c.port} for c in out.candidates]
         return {"is": "dial", "pk": out.pk.hex(), "candidates": items}
+    if isinstance(out, outputs.Check):
+        return {"is": "check", "socket": out.socket, "remote": address(out.remote), "bytes": out.data.hex()}
+    if isinstance(out, outputs.Connect):
+        return {"is": "connect", "pk": out.pk.hex(), "socket": out.socket, "remote": address(out.remote)}
     if isinstance(out, outputs.Close):
         return {"is": "close", "link": out.link}
     if isinstance(out, outputs.Deliver):

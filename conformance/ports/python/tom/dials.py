@@ -105,6 +105,9 @@ class Dials:
         if known.beat.serves or not relays:
             return self.visit(dst, dst)
         begun = 0
+        quickest = self._quickest({relay.pk for relay in relays})
+        if quickest is not None:
+            self._node.routes.answered(dst, quickest.number, 1)  # ranks above the others
         for relay in relays:
             k = next((k for k in self._node.links.values() if k.pk == relay.pk), None)
             if k is not None:
@@ -112,6 +115,13 @@ class Dials:
             if begun < RELAYS and (k is not None or self.dial(relay.pk, relay.candidates, dst)):
                 begun += 1
         return begun > 0
+
+    def _quickest(self, relays: set[bytes]) -> Link | None:
+        """The linked relay with the shortest known round trip (NAT-27)."""
+        if self._node.punches is None:
+            return None
+        measured = [k for k in self._node.links.values() if k.pk in relays and k.round_trip is not None]
+        return min(measured, key=lambda k: k.round_trip or 0, default=None)
 
     def _leads(self, dst: bytes, k: Link) -> None:
         """As if it had answered for it with distance 2."""
@@ -125,6 +135,8 @@ class Dials:
         """When a link of a purpose that has ended is closed (OVL-15)."""
         bond = self._company.bonds[k.number]
         if not bond.visit or bond.near or bond.asked is not None:
+            return None
+        if self._node.punches is not None and self._node.routes.is_standby(k):
             return None
         return bond.since + IDLE if bond.used is None else bond.used + IDLE_USED
 

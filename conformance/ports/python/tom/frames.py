@@ -70,13 +70,15 @@ class Frames:
         elif isinstance(frame, link.Candidates):
             # Only the first entry of each list is used (LNK-28).
             for seen in frame.candidates[:1]:
-                node.meeting.seen(k.pk, seen)
+                node.meeting.seen(k, seen)
             if node.company is not None:
                 node.company.own.changed()
         elif isinstance(frame, link.Ping) and not frame.reply:  # LNK-29
             if not k.pings.take(node.now):
                 raise Drop(Reason.RATE_LIMITED)
             node.put(k, FIRST, link.Ping(frame.nonce, True))
+            if node.punches is not None:
+                node.punches.report(k)
         elif isinstance(frame, link.Ping):
             node.twins.answered(k, frame.nonce)
 

@@ -216,7 +216,7 @@ class Inbox:
         if c.type == content.READ:
             self.node.outbox.on_read(sender, c.refs)
         elif c.type == content.CANDIDATES and session is not None:
-            self.node.meeting.on_list(sender, c.candidates)  # in a one-shot it is acknowledged and no more
+            self.node.meeting.on_content(k, sender, c)  # in a one-shot it is acknowledged and no more
         self._settle(due, sender, c.asks_ack)
 
     def _bytes(self, k: Link, env: Envelope, c: Content, sender: bytes, due: Due, session: Session | None) -> None:

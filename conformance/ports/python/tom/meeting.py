@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING
 
 from . import candidates, content
 from .candidates import Candidate
-from .drops import Refused
+from .drops import Drop, Reason, Refused
+from .neighbour import Link
 from .outputs import Dial
 
 if TYPE_CHECKING:
@@ -42,9 +43,33 @@ class Meeting:
         agreed = [c for c, who in self._seen.items() if len(who) >= 2 and c not in self.named]
         return (*self.named, *agreed)[: candidates.MAX_CANDIDATES]
 
-    def seen(self, by: bytes, at: Candidate) -> None:
+    def name(self, named: tuple[Candidate, ...]) -> None:
+        self.named = named
+        if self._node.punches is not None:
+            self._node.punches.own_addresses(named)
+
+    def retract(self, by: bytes, at: Candidate) -> None:
+        """A neighbour has replaced this observation (NAT-1)."""
+        self._seen.get(at, set()).discard(by)
+
+    def moved(self, number: int, observed: Candidate | None) -> None:
+        """The input Moved (NAT-4)."""
+        k = self._node.links.get(number)
+        if k is not None and self._node.punches is not None:
+            k.observed = observed
+            self._node.punches.report(k)
+
+    def check(self, socket: int, remote: Candidate, data: bytes) -> None:
+        """The input Check."""
+        if self._node.punches is None:
+            raise Drop(Reason.REACH_UNKNOWN)
+        self._node.punches.on_check((socket, remote), data)
+
+    def seen(self, k: Link, at: Candidate) -> None:
         """What a neighbour says; the newest four addresses are remembered, in the order they were first seen."""
-        self._seen.setdefault(at, set()).add(by)
+        if self._node.punches is not None:
+            self._node.punches.observed(k, at)
+        self._seen.setdefault(at, set()).add(k.pk)
         while len(self._seen) > REMEMBERED:
             del self._seen[next(iter(self._seen))]
 
@@ -64,20 +89,30 @@ class Meeting:
 
     def _send(self, pk: bytes) -> None:
         node, peer = self._node, self._peer(pk)
+        if node.punches is not None and node.punches.offer(pk):
+            return
         own = self.own_candidates()
-        expiry = None if node.unix is None else node.unix + LIFE_S  # a list is stale soon
-        session = node.sessions.usable(pk, node.now)
-        if not own or expiry is None or session is None or not session.open_window():
-            return
-        if peer.sent_at is not None and node.now - peer.sent_at < MINUTE:
-            return
-        try:
-            node.outbox.control(pk, content.CANDIDATES, candidates.encode(own), expiry, session_only=True)
-        except Refused:
-            return  # no room: nothing depends on it
-        peer.sent_at = node.now
+        if own and (peer.sent_at is None or node.now - peer.sent_at >= MINUTE) and self.send_list(pk, candidates.encode(own)):
+            peer.sent_at = node.now
 
-    def on_list(self, pk: bytes, items: tuple[Candidate, ...]) -> None:
+    def send_list(self, pk: bytes, listed: bytes) -> bool:
+        """Returns False if there is no usable session or no room."""
+        node = self._node
+        session = node.sessions.usable(pk, node.now)
+        if node.unix is None or session is None or not session.open_window():
+            return False
+        try:
+            node.outbox.control(pk, content.CANDIDATES, listed, node.unix + LIFE_S, session_only=True)  # stale soon
+        except Refused:
+            return False
+        return True
+
+    def on_content(self, k: Link, pk: bytes, c: content.Content) -> None:
+        punches = self._node.punches
+        if punches is None or not punches.on_list(k, pk, c.body, c.candidates):
+            self.on_list(pk, c.candidates)
+
+    def on_list(self, pk: bytes, items: tuple[Candidate, ...], reply: bool = True) -> None:
         """At most one list per peer and minute, from inside a session (RTE-31)."""
         peer = self._peer(pk)
         if self._met(pk):
@@ -86,7 +121,8 @@ class Meeting:
         if peer.acted_at is not None and self._node.now - peer.acted_at < MINUTE:
             return
         peer.acted_at, peer.known = self._node.now, items  # for that peer only (RTE-30)
-        self._send(pk)
+        if reply:
+            self._send(pk)
         self._dial(pk, peer)
 
     def _dial(self, pk: bytes, peer: Peer) -> None:
@@ -104,12 +140,20 @@ class Meeting:
 
     def introduced(self, pk: bytes) -> bool:
         """Whether the two have been told of each other a moment ago."""
+        if self._node.punches is not None and pk in self._node.punches.by_peer:
+            return True  # NAT-21
         peer = self._peers.get(pk)
         if peer is None:
             return False
         return peer.dialled or (peer.sent_at is not None and self._node.now - peer.sent_at < MINUTE)
 
+    def link_down(self, number: int) -> None:
+        if self._node.punches is not None:
+            self._node.punches.outside.link_down(number)
+
     def link_up(self, pk: bytes) -> None:
+        if self._node.punches is not None:
+            self._node.punches.link_up(pk)
         peer = self._peers.get(pk)
         if peer is not None:
             peer.dialled, peer.pause, peer.next_dial = False, FIRST_REPEAT, 0

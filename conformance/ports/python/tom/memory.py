@@ -42,6 +42,15 @@ class Open:
 
 
 @dataclass(frozen=True)
+class Traversal:
+    """The settings of NAT traversal."""
+
+    search: bool = True
+    low_ports: bool = False  # the driver can bind ports 600 to 1023
+    relayed: bool = True  # False: the application's messages use direct links only (NAT-29)
+
+
+@dataclass(frozen=True)
 class Config:
     profile: int = LEAF
     skew: int = SKEW_IP
@@ -50,9 +59,14 @@ class Config:
     most: int | None = None  # the longest envelope, where somebody asks for another one
     limits: Mapping[str, int] = field(default_factory=dict)
     open: Open | None = None
+    traversal: Traversal | None = None
 
     def room(self, table: str) -> int:
         return self.limits.get(table, CAPACITIES[table])
+
+    @property
+    def relayed(self) -> bool:
+        return self.traversal is None or self.traversal.relayed
 
     @property
     def forwards(self) -> bool:

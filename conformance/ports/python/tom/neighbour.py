@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from . import link
+from .candidates import Candidate
 from .envelope import BULK
 from .identity import handle_of
 from .memory import Bucket
@@ -40,6 +41,7 @@ class Link:
     longest: int  # what the driver says the link carries
     dialed: bool
     order: int  # links count in the order they came up
+    observed: Candidate | None = None  # where the driver sees the neighbour
     greeted: bool = False
     profile: int = link.RELAY  # until its HELLO it is one that forwards (LNK-9)
     their_max: int = link.MIN_FRAME

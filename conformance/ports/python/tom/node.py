@@ -28,6 +28,7 @@ from .records import Records
 from .relay import Relay
 from .routing import Routes
 from .sessions import Sessions
+from .traversal.punches import Punches
 from .twins import Twins
 from .walltime import SETTLED, WallTime
 
@@ -52,6 +53,7 @@ class Node:
         self.asks = Asks(self)
         self.relay = Relay(self)
         self.meeting = Meeting(self)
+        self.punches = None if config.traversal is None else Punches(self, config.traversal)
         self.prekeys = Prekeys(self)
         self.twins = Twins(self)
         self.company = None if config.open is None else Company(self, config.open)
@@ -110,6 +112,8 @@ class Node:
         self.relay.run()
         self.prekeys.run()
         self.twins.run()
+        if self.punches is not None:
+            self.punches.run()
         if self.company is not None:
             self.company.run()
         self.records.run()
@@ -125,8 +129,7 @@ class Node:
         """When to feed Tick."""
         times = [self.outbox.schedule.deadline(), self.asks.deadline(), self.relay.deadline()]
         times += [self.records.deadline(), self.outbox.deadline(), self.prekeys.deadline(), self.twins.deadline()]
-        if self.company is not None:
-            times.append(self.company.deadline())
+        times += [part.deadline() for part in (self.company, self.punches) if part is not None]
         end = self.outbox.next_end()
         if end is not None:
             times.append(self.moment(end))
@@ -147,7 +150,7 @@ class Node:
         if len(self.links) >= self.config.room("links"):
             self.no_room(pk, dialed)
         self._links_seen += 1
-        k = self.links[number] = Link(number, pk, longest, dialed, self._links_seen)
+        k = self.links[number] = Link(number, pk, longest, dialed, self._links_seen, observed)
         self.greet(k)  # LNK-8
         if self.company is not None:
             self.company.link_up(k)
@@ -202,6 +205,7 @@ class Node:
             self.company.link_down(k)
         self.routes.link_down(number)  # ways over others stay, so the loss costs one retry (RTE-33)
         self.relay.link_down(k)
+        self.meeting.link_down(number)
         self.asks.link_down(number)
         self.outbox.schedule.link_down(number)
 
@@ -263,7 +267,7 @@ class Node:
 
     def candidates(self, named: tuple[Candidate, ...]) -> None:
         """The addresses its driver says this node can be dialled at."""
-        self.meeting.named = named
+        self.meeting.name(named)
         if self.company is not None:
             self.company.own.changed()
 

@@ -50,7 +50,7 @@ class Outbox:
 
     def _to_be_kept(self, m: Message) -> None:
         company = self._node.company
-        if m.visible and company is not None and company.absent is not None:
+        if m.visible and self._node.config.relayed and company is not None and company.absent is not None:
             m.keeps, m.keep_at = True, self._node.now + UNPROVEN
 
     def deposit(self, m: Message) -> bool:
@@ -111,6 +111,7 @@ class Outbox:
             return
         offers = [p.ref for p in node.sessions.pending.values() if p.peer == m.to]
         under_way = [self._refs[ref][0] for ref in offers if ref in self._refs and self._refs[ref][0].now]
+        under_way = [it for it in under_way if node.config.relayed or not it.visible]  # those cannot leave (NAT-29)
         if under_way:
             self.schedule.hasten(under_way[0])
         elif self.may_offer(m.to) and len(self.messages) < node.config.room("outbox"):

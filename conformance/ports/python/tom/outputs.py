@@ -21,6 +21,24 @@ class Dial:
 
 
 @dataclass(frozen=True)
+class Check:
+    """A connectivity check, to be sent as a bare UDP datagram."""
+
+    socket: int
+    remote: Candidate
+    data: bytes
+
+
+@dataclass(frozen=True)
+class Connect:
+    """A dial over the path of a check that arrived."""
+
+    pk: bytes
+    socket: int
+    remote: Candidate
+
+
+@dataclass(frozen=True)
 class Close:
     link: int
 
@@ -88,4 +106,4 @@ class Forget:
     key: bytes
 
 
-Output = Transmit | Dial | Close | Deliver | Heard | StateIs | KeptBy | NoPrekey | TwinOf | SessionIs | Persist | Forget
+Output = Transmit | Dial | Check | Connect | Close | Deliver | Heard | StateIs | KeptBy | NoPrekey | TwinOf | SessionIs | Persist | Forget

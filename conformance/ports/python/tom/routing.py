@@ -103,6 +103,16 @@ class Routes:
         direct = any(k.handle == handle for k in self._node.links.values())
         return direct or any(dst == handle for dst, _ in self.ways)
 
+    def last_proven(self, handle: bytes) -> tuple[int, Way] | None:
+        """The most recently proven route, with its link's number (NAT-6, NAT-28)."""
+        proven = [(number, way) for (dst, number), way in self.ways.items() if dst == handle and way.proven]
+        return max(proven, key=lambda route: route[1].proven_at or 0, default=None)
+
+    def is_standby(self, k: Link) -> bool:
+        """NAT-28."""
+        routes = (self.last_proven(peer.handle) for peer in self._node.links.values())
+        return any(route is not None and route[0] == k.number for route in routes)
+
     def stays(self, a: Link, b: Link) -> bool:
         """Whether a stays of two links to one neighbour: the lower key's, of one dialler's the newer (RTE-29)."""
         if a.dialed == b.dialed:

@@ -20,6 +20,7 @@ LONGEST_WAIT = 3_600_000
 HASTENED_AFTER = 1_000  # DLV-13
 LAST_ATTEMPT = 15
 PAD_EVERY = 60_000
+PUNCH_AGAIN = 10_000
 
 
 class Schedule:
@@ -37,8 +38,11 @@ class Schedule:
         if m.barrier:
             m.waits = Waits.DISK
             return
+        if m.visible and not self._node.config.relayed:
+            self._direct_only(m, now)
+            return
         company = self._node.company
-        if company is not None and may_ask and company.searches.find_way(m.handle, lambda: self._looked(m)):
+        if may_ask and self._waits_for_lookup(m):
             m.waits = Waits.ANSWER
             return
         last = m.tried if m.attempt else None
@@ -55,6 +59,32 @@ class Schedule:
             self._queue(m, now, chosen)
         else:
             m.waits = Waits.LINK
+
+    def _waits_for_lookup(self, m: Message) -> bool:
+        """OVL-22, NAT-25, NAT-26."""
+        node = self._node
+        if node.company is None or not node.company.searches.find_way(m.handle, lambda: self._looked(m)):
+            return False
+        if node.punches is None:
+            return True
+        forwarding = [k for k in node.links.values() if k.forwards]
+        if len(forwarding) > 1:
+            node.asks.probe_neighbours(m.handle, forwarding)
+        return len(forwarding) != 1
+
+    def _direct_only(self, m: Message, now: Sealed) -> None:
+        """NAT-29."""
+        node = self._node
+        direct = node.routes.direct(Query(m.handle, len(now.env.raw), m.attempt, m.to))
+        if direct:
+            self._queue(m, now, direct[0])
+            return
+        m.waits = Waits.LINK
+        if node.sessions.usable(m.to, node.now) is None:
+            node.outbox.ask_for_session(m)
+        elif node.punches is not None:
+            node.punches.offer(m.to)
+        m.due = node.now + PUNCH_AGAIN
 
     def _looked(self, m: Message) -> None:
         """The look-up is over, or took too long (OVL-22)."""
@@ -106,6 +136,8 @@ class Schedule:
         k = self._node.links.get(m.queued) if m.queued is not None else None
         if k is None or not k.blocked:
             return  # it leaves now
+        if m.visible and not self._node.config.relayed:
+            return  # NAT-29
         q = Query(m.handle, len(now.env.raw), max(2, m.attempt), m.to, k.number)
         other = self._node.routes.choose(q, may_ask=False)
         if isinstance(other, Link) and other is not k and not other.blocked:

@@ -125,7 +125,7 @@ class Searches:
         """Whether a way is being looked for; `resume` goes on when there is one, or none (OVL-22)."""
         if self.leads(dst):
             return False
-        if not self._under_way(dst):
+        if not self.under_way(dst):
             if not self._may_seek(dst):
                 return False
             if not self._company.dials.take_way(dst) and not self._begin(dst, lambda hops: self._found_way(dst)):
@@ -140,7 +140,7 @@ class Searches:
             return True
         return any(handle == dst and not way.failed for (handle, _), way in self._node.routes.ways.items())
 
-    def _under_way(self, dst: bytes) -> bool:
+    def under_way(self, dst: bytes) -> bool:
         searched = any(it.target == dst and not it.publishes for it in self._all.values())
         return searched or self._company.dials.is_on_its_way(dst)
 
@@ -169,7 +169,7 @@ class Searches:
 
     def no_way(self, dst: bytes) -> None:
         """What waits goes by what is known."""
-        if not self._under_way(dst):
+        if not self.under_way(dst):
             for _, resume in self._waiting.pop(dst, []):
                 resume()
 

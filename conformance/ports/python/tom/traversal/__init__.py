@@ -1,0 +1,1 @@
+"""Hole punching (chapter "NAT traversal")."""
