@@ -2,6 +2,7 @@
 
 mod connectivity;
 mod start;
+mod tcp;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -51,6 +52,7 @@ pub struct Builder {
     name: Option<String>,
     transport: tom_quinn::Config,
     noise: Option<SocketAddr>,
+    tcp: tcp::TcpSettings,
     adversary: Option<Adversary>,
     #[cfg(feature = "tape")]
     tape: Option<(PathBuf, usize)>,
@@ -74,6 +76,7 @@ impl Default for Builder {
             name: None,
             transport: tom_quinn::Config::default(),
             noise: None,
+            tcp: tcp::TcpSettings::default(),
             adversary: None,
             #[cfg(feature = "tape")]
             tape: None,

@@ -49,6 +49,22 @@ pub enum Error {
     /// The node has been shut down.
     #[error("this node has been shut down; start a new one")]
     Stopped,
+    /// A TCP listener could not be opened.
+    #[error("cannot listen on {addr} (tcp): {source}; {}", tcp_remedy(source))]
+    BindTcp {
+        /// The address asked for.
+        addr: SocketAddr,
+        /// The system's reason.
+        source: io::Error,
+    },
+}
+
+fn tcp_remedy(why: &io::Error) -> &'static str {
+    if why.kind() == io::ErrorKind::PermissionDenied {
+        "allow this program low ports (CAP_NET_BIND_SERVICE on Linux), or forward the port to a higher one"
+    } else {
+        "choose another address or end the program that uses it"
+    }
 }
 
 #[expect(

@@ -86,6 +86,7 @@ pub use client::{Client, Outgoing};
 pub use error::Error;
 pub use event::{Event, Events};
 pub use legacy::*;
+pub use media::{LinkTransport, TcpFallback, TransportKind};
 pub use message::{Held, Message, Messages, Relay};
 pub use peer::{ParsePeerError, Peer};
 pub use sending::{Delivery, Sending};

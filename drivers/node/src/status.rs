@@ -29,6 +29,10 @@ pub struct Report {
     pub uptime: Duration,
     /// Its live links.
     pub links: Vec<LinkStatus>,
+    /// What each of the `links` runs over, in the same order.
+    pub transports: Vec<crate::LinkTransport>,
+    /// Where it accepts links over TCP and WebSocket, if it [does](crate::Builder::offer_tcp).
+    pub tcp: Vec<SocketAddr>,
     /// The candidates it advertises.
     pub candidates: Vec<SocketAddr>,
     /// The number of unconfirmed messages in the inbox.
@@ -127,7 +131,7 @@ impl Waiting {
 pub struct LinkStatus {
     /// Who is at the other end.
     pub peer: PublicKey,
-    /// The neighbour's socket address.
+    /// The neighbour's UDP address. The port is 0 if it is unknown, because the neighbour dialled over TCP.
     pub remote: SocketAddr,
     /// This node dialled.
     pub dialed: bool,

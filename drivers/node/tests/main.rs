@@ -26,3 +26,4 @@ mod readers;
 mod restart;
 mod store;
 mod tape;
+mod tcp;

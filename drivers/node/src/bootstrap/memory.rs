@@ -34,7 +34,7 @@ pub(super) async fn met(
         let at = |dialed: bool| {
             let links = links.iter();
             let links = links.filter(move |link| link.peer == *who && link.dialed == dialed);
-            links.map(|link| link.remote)
+            links.map(|link| link.remote).filter(|at| at.port() != 0)
         };
         let says = known.iter().filter(|peer| peer.key == *who);
         let says = says.flat_map(|peer| peer.addresses.as_slice());

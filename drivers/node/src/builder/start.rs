@@ -116,7 +116,10 @@ impl Builder {
             let why = "an IPv6-only node cannot run, because this system has no IPv6";
             return Err(Error::Settings(why.into()));
         }
-        let mut media = Media::new(transport);
+        let streams = self
+            .tcp
+            .open(identity, transport.local_addr(), translator)?;
+        let mut media = Media::new(transport, streams);
         if let Some(addr) = self.noise {
             media
                 .add_noise(addr, identity.clone(), &Seed::new(random()?), clock::now())

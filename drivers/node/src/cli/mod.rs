@@ -23,6 +23,7 @@ mod send;
 mod serve;
 mod service;
 mod status;
+mod tcp;
 mod trace;
 mod who;
 
@@ -105,6 +106,9 @@ pub(crate) struct Join {
     /// Advertise these addresses for direct links instead of the detected ones, or `none`
     #[arg(long, value_name = "ADDR:PORT|none", value_delimiter = ',')]
     advertise: Option<Vec<Advertised>>,
+    /// The addresses at which to try TCP and WebSocket when UDP gets no answer [default: public]
+    #[arg(long, value_enum, value_name = "WHERE", env = "TOM_TCP_FALLBACK")]
+    tcp_fallback: Option<tcp::Fallback>,
     /// Store no messages on disk: unsent and unread ones are lost when the process ends
     #[arg(long, env = "TOM_NO_STORE")]
     pub(crate) no_store: bool,
@@ -189,6 +193,9 @@ impl Join {
         }
         if let Some(listen) = self.listen {
             builder = builder.listen(listen);
+        }
+        if let Some(fallback) = self.tcp_fallback {
+            builder = builder.tcp_fallback(fallback.into());
         }
         if self.closed {
             builder = builder.open(false);

@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 use tom::adversary::Adversary;
 
-use super::{Common, DONE, Join, WrongInput, invited, metrics, say, serve};
+use super::{Common, DONE, Join, WrongInput, invited, metrics, say, serve, tcp};
 
 /// What links run over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -38,6 +38,10 @@ pub(crate) struct NodeArgs {
         default_value = "quic"
     )]
     link: Vec<Medium>,
+    /// Accept links over TCP and WebSocket, for nodes whose network blocks UDP. Without an address: where they
+    /// try, at the UDP port's number and at 443. Can be repeated
+    #[arg(long, value_name = "ADDR:PORT", num_args = 0..=1, default_missing_value = tcp::AUTO)]
+    tcp: Vec<tcp::Listen>,
     /// Serve counters for Prometheus at http://127.0.0.1:PORT/metrics
     #[arg(long, value_name = "127.0.0.1:PORT", value_parser = metrics::loopback)]
     metrics: Option<SocketAddr>,
@@ -103,6 +107,7 @@ pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
     if args.link.contains(&Medium::Noise) {
         builder = builder.noise(next_to(args.join.listen));
     }
+    builder = args.tcp.into_iter().fold(builder, tcp::listen);
     if let Some(tape) = args.tape {
         builder = builder.tape(tape, args.tape_size);
     }
@@ -136,13 +141,15 @@ async fn print_ready(
     metrics: Option<SocketAddr>,
 ) -> anyhow::Result<()> {
     let (address, local) = (client.address(), client.local_addr());
-    let noise = client.report().await?.noise.map(reachable);
+    let report = client.report().await?;
+    let noise = report.noise.map(reachable);
     if common.json {
         let ready = json!({
             "address": address.to_string(),
             "listen": local.to_string(),
             "peer": format!("{address}@{}", reachable(local)),
             "noise": noise.map(|at| format!("{address}@{at}")),
+            "tcp": report.tcp,
             "pid": std::process::id(),
             "metrics": metrics.map(|addr| addr.to_string()),
         });
@@ -157,6 +164,9 @@ async fn print_ready(
             say::line(format_args!("or, without QUIC, with --peer {address}@{at}"));
         }
         say::line("and by others with what `tom invite` prints");
+        for at in report.tcp {
+            say::line(format_args!("listening on {at} (tcp, ws, wss)"));
+        }
         if let Some(addr) = metrics {
             say::line(format_args!("metrics at http://{addr}/metrics"));
         }
@@ -166,6 +176,10 @@ async fn print_ready(
 
 /// Says why the node cannot listen where it was told to, and what to do.
 fn plain(error: tom::Error) -> anyhow::Error {
+    if let tom::Error::BindTcp { .. } = error {
+        // Its text already has the cause.
+        return anyhow!("{error}");
+    }
     let tom::Error::Bind { addr, source } = &error else {
         return error.into();
     };

@@ -23,10 +23,13 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
 
 /// A node's status as JSON.
 pub(crate) fn to_json(status: &Report) -> Value {
-    let links = status.links.iter().map(|link| {
+    let links = status.links.iter().zip(&status.transports);
+    let links = links.map(|(link, transport)| {
         json!({
             "peer": link.peer.to_string(),
             "remote": link.remote.to_string(),
+            "transport": transport.kind.name(),
+            "tcp_remote": transport.tcp_remote,
             "dialed": link.dialed,
             "age_s": link.age.as_secs(),
             "rtt_us": u64::try_from(link.rtt.as_micros()).unwrap_or(u64::MAX),
@@ -48,6 +51,7 @@ pub(crate) fn to_json(status: &Report) -> Value {
         "address": status.address.to_string(),
         "handle": status.address.handle().to_string(),
         "listen": status.listen.to_string(),
+        "tcp": status.tcp,
         "uptime_s": status.uptime.as_secs(),
         "links": links.collect::<Vec<_>>(),
         "candidates": status.candidates.iter().map(ToString::to_string).collect::<Vec<_>>(),
@@ -126,6 +130,7 @@ fn lines(status: &Value, names: &Names) -> Vec<String> {
             at("/counters/acks_passed"),
         ),
     ];
+    lines.extend(super::tcp::status_line(status));
     lines.extend(warnings(status));
     if at("/network/neighbours") != "0" {
         let serves = if at("/network/serves") == "true" {
@@ -184,7 +189,7 @@ fn link(link: &Value, names: &Names) -> String {
             .ok()
             .and_then(|peer| names.of(&peer))
             .unwrap_or(&peer),
-        field("remote"),
+        super::tcp::place(link),
         say::span(number(link.get("age_s"))),
         us / 1_000,
         us % 1_000 / 100,

@@ -1,8 +1,10 @@
-//! The transports: QUIC, and optionally Noise. Link ids are unique across both.
+//! The transports: QUIC, optionally Noise over UDP, and Noise over streams. Link ids are unique across them.
 
 mod keys;
 mod noise;
 mod punch;
+mod stream;
+mod transport;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -17,6 +19,9 @@ use tom_quinn::{Event, LinkId, SendOutcome, Transport};
 use noise::{Noise, is_noise};
 
 pub(crate) use keys::QuicKeys;
+pub use stream::TcpFallback;
+pub(crate) use stream::{HTTPS, Streams, is_stream};
+pub use transport::{LinkTransport, TransportKind};
 
 /// A link of QUIC carries any frame the engine can make: an envelope of 65,533 bytes with its header.
 const MAX_FRAME: u32 = 65_538;
@@ -28,16 +33,18 @@ pub(crate) struct Media {
     noise: Option<Noise>,
     /// The checks read in this round.
     checks: VecDeque<punch::Arrived>,
+    streams: Streams,
     /// Who is dialled over both: the first failure says nothing yet. Bounded by the dials under way.
     twice: BTreeSet<PublicKey>,
 }
 
 impl Media {
-    pub(crate) const fn new(quic: Transport) -> Self {
+    pub(crate) const fn new(quic: Transport, streams: Streams) -> Self {
         Self {
             quic,
             noise: None,
             checks: VecDeque::new(),
+            streams,
             twice: BTreeSet::new(),
         }
     }
@@ -64,6 +71,21 @@ impl Media {
         self.noise.as_ref().map(Noise::local_addr)
     }
 
+    /// Where links over TCP are accepted.
+    pub(crate) fn tcp_addrs(&self) -> &[SocketAddr] {
+        &self.streams.listening
+    }
+
+    pub(crate) fn transport(&self, link: LinkId) -> LinkTransport {
+        let kind = match self.streams.links.get(&link) {
+            Some(stream) => return stream.transport,
+            None if is_noise(link) => TransportKind::Noise,
+            None => TransportKind::Quic,
+        };
+        let tcp_remote = None;
+        LinkTransport { kind, tcp_remote }
+    }
+
     /// The longest frame a link carries, in bytes.
     pub(crate) fn max_frame(&self, link: LinkId) -> u32 {
         let noise = self.noise.as_ref().filter(|_| is_noise(link));
@@ -72,6 +94,9 @@ impl Media {
 
     /// A link's round trip time; zero where nobody measures it.
     pub(crate) fn rtt(&self, link: LinkId) -> Duration {
+        if let Some(stream) = self.streams.links.get(&link) {
+            return stream.rtt;
+        }
         let stats = self.quic.link_stats(link);
         stats.map_or(Duration::ZERO, |stats| stats.rtt)
     }
@@ -86,6 +111,7 @@ impl Media {
     pub(crate) fn send(&mut self, now: Instant, link: LinkId, bytes: &[u8]) -> SendOutcome {
         match &mut self.noise {
             Some(noise) if is_noise(link) => noise.send(now, link, bytes),
+            _ if is_stream(link) => self.streams.send(link, bytes),
             Some(_) | None => self.quic.send(link, bytes),
         }
     }
@@ -94,7 +120,10 @@ impl Media {
     pub(crate) fn dial(&mut self, now: Instant, peer: &PublicKey, addrs: Vec<SocketAddr>) -> bool {
         let noise = self.noise.as_mut();
         let noise = noise.is_some_and(|noise| noise.dial(now, peer, &addrs));
-        let quic = self.quic.dial(*peer.as_bytes(), addrs).is_ok();
+        let quic = self.quic.dial(*peer.as_bytes(), addrs.clone()).is_ok();
+        if quic {
+            self.streams.want(now, peer, &addrs, false);
+        }
         if noise && quic {
             self.twice.insert(*peer);
         }
@@ -103,17 +132,22 @@ impl Media {
 
     /// Whether somebody else is still being dialled for it, so that this failure is not the end.
     pub(crate) fn is_dialled_still(&mut self, peer: &PublicKey) -> bool {
-        self.twice.remove(peer)
+        self.twice.remove(peer) || self.streams.absorbs_failure(peer)
     }
 
     /// Keeps a peer linked; false when there is no room for more.
     pub(crate) fn keep(&mut self, now: Instant, peer: &PublicKey, addrs: Vec<SocketAddr>) -> bool {
         let noise = self.noise.as_mut();
         let noise = noise.is_none_or(|noise| noise.keep(now, peer, &addrs));
-        noise && self.quic.keep(*peer.as_bytes(), addrs)
+        let kept = noise && self.quic.keep(*peer.as_bytes(), addrs.clone());
+        if kept {
+            self.streams.want(now, peer, &addrs, true);
+        }
+        kept
     }
 
     pub(crate) fn close(&mut self, now: Instant, link: LinkId) {
+        self.streams.close(now, link);
         match &mut self.noise {
             Some(noise) if is_noise(link) => noise.close(now, link),
             Some(_) | None => self.quic.close(link),
@@ -122,6 +156,7 @@ impl Media {
 
     pub(crate) fn network_changed(&mut self, now: Instant) {
         self.quic.network_changed();
+        self.streams.network_changed(now);
         if let Some(noise) = &mut self.noise {
             noise.moved(now);
         }
@@ -135,17 +170,22 @@ impl Media {
 
     /// When [`work`](Self::work) is due without anything that comes.
     pub(crate) fn deadline(&self) -> Option<Instant> {
-        self.noise.as_ref().and_then(Noise::deadline)
+        let noise = self.noise.as_ref().and_then(Noise::deadline);
+        noise.into_iter().chain(self.streams.deadline()).min()
     }
 
     /// Waits until there is something for [`work`](Self::work) to do. QUIC has a task of its own.
     pub(crate) async fn ready(&self) {
-        match &self.noise {
-            Some(noise) => tokio::select! {
-                () = noise.ready() => {}
-                () = self.quic.bare_ready() => {}
-            },
-            None => self.quic.bare_ready().await,
+        let noise = async {
+            match &self.noise {
+                Some(noise) => noise.ready().await,
+                None => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            () = noise => {}
+            () = self.quic.bare_ready() => {}
+            () = self.streams.ready() => {}
         }
     }
 
@@ -155,6 +195,7 @@ impl Media {
         if let Some(noise) = &mut self.noise {
             noise.work(now, events, &mut self.checks);
         }
+        self.streams.work(now, events, &self.quic);
     }
 
     /// Sends what waits, and appends what came of that.
@@ -163,9 +204,10 @@ impl Media {
             noise.flush(&self.quic);
             noise.tell(events);
         }
+        self.streams.tell(events);
     }
 
     pub(crate) async fn shutdown(self) {
-        self.quic.shutdown().await;
+        tokio::join!(self.quic.shutdown(), self.streams.shutdown());
     }
 }

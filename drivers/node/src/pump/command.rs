@@ -212,6 +212,7 @@ impl Pump {
             age: std::time::Duration::from_millis(self.now.since(live.since).as_millis()),
             rtt: self.media.rtt(*link),
         });
+        let transports = self.links.iter().map(|(id, _)| self.media.transport(*id));
         Report {
             address: *self.node.public(),
             name: name.map(|name| name.as_str().to_owned()),
@@ -219,6 +220,8 @@ impl Pump {
             noise: self.media.noise_addr(),
             uptime: std::time::Duration::from_millis(self.now.since(self.started).as_millis()),
             links: links.collect(),
+            transports: transports.collect(),
+            tcp: self.media.tcp_addrs().to_vec(),
             candidates: self.links.candidates().to_vec(),
             waiting: self.inbox.waiting(),
             store: self.store_state(),

@@ -126,7 +126,7 @@ impl Pump {
     fn cut_off(&mut self, live: &Live) {
         let linked = || self.links.has(&live.peer);
         let kept = self.pinned.contains_key(&live.peer);
-        if kept || !self.strays.is_unsettled(self.now) || linked() {
+        if kept || live.remote.port() == 0 || !self.strays.is_unsettled(self.now) || linked() {
             return;
         }
         // In the open network others may take the place of whoever was only passing.
@@ -164,7 +164,12 @@ impl Pump {
         let mut observed = [0; 24];
         let mut list = CandidateList::new();
         let _room = list.push(Candidate::from(live.remote));
-        let len = list.emit(&mut observed).unwrap_or(0);
+        // A stream shows no UDP address. Spec NLK-38.
+        let len = if crate::media::is_stream(link) {
+            0
+        } else {
+            list.emit(&mut observed).unwrap_or(0)
+        };
         let up = LinkEvent::Up {
             link: LinkId(link.0),
             peer: live.peer,

@@ -84,7 +84,7 @@ impl Stage {
         let here = quic.local_addr();
         let pump = Pump::new(
             node,
-            Media::new(quic),
+            Media::new(quic, crate::media::Streams::unused()),
             inbox.clone(),
             commands.downgrade(),
             Advertise::These(Vec::new()),

@@ -1,0 +1,82 @@
+//! Settings for links over TCP and WebSocket.
+
+use std::net::SocketAddr;
+
+use tom_core::entropy::Seed;
+use tom_host::{Identity, Translator, clock, random};
+
+use super::Builder;
+use crate::error::Error;
+use crate::media::{HTTPS, Streams, TcpFallback};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct TcpSettings {
+    offer: bool,
+    listen: Vec<SocketAddr>,
+    fallback: TcpFallback,
+}
+
+impl Builder {
+    /// Whether to accept links over TCP and WebSocket, for nodes whose network blocks UDP. The node listens where
+    /// they will try: at the number of its UDP port, and at 443. If it cannot have 443, it logs a warning and runs
+    /// without. Default: no.
+    #[must_use]
+    pub fn offer_tcp(mut self, offer: bool) -> Self {
+        self.tcp.offer = offer;
+        self
+    }
+
+    /// Like [`Builder::offer_tcp`], but at this address, for example one to which port 443 is forwarded. Can be
+    /// repeated.
+    #[must_use]
+    pub fn listen_tcp(mut self, addr: SocketAddr) -> Self {
+        self.tcp.listen.push(addr);
+        self
+    }
+
+    /// Where to try TCP and WebSocket when UDP gets no answer for half a second. The node returns to UDP once that
+    /// works. Default: [`TcpFallback::Public`].
+    #[must_use]
+    pub fn tcp_fallback(mut self, fallback: TcpFallback) -> Self {
+        self.tcp.fallback = fallback;
+        self
+    }
+}
+
+impl TcpSettings {
+    /// Opens the listeners. `udp` is where QUIC listens.
+    pub(super) fn open(
+        &self,
+        identity: &Identity,
+        udp: SocketAddr,
+        translator: &Translator,
+    ) -> Result<Streams, Error> {
+        let (identity, seed) = (identity.clone(), Seed::new(random()?));
+        let mut streams = Streams::new(
+            identity,
+            self.fallback,
+            translator.clone(),
+            &seed,
+            clock::now(),
+        );
+        let mut listen = |addr| {
+            streams
+                .listen(addr)
+                .map_err(|source| Error::BindTcp { addr, source })
+        };
+        for addr in &self.listen {
+            listen(*addr)?;
+        }
+        if self.offer {
+            listen(udp)?;
+            let mut https = udp;
+            https.set_port(HTTPS);
+            if let Err(error) = listen(https) {
+                tracing::warn!(
+                    "{error}. Until then, networks that admit only port 443 cannot reach this node"
+                );
+            }
+        }
+        Ok(streams)
+    }
+}

@@ -1,0 +1,68 @@
+//! Options and status lines for links over TCP.
+
+use std::net::SocketAddr;
+
+use serde_json::Value;
+use tom::{Builder, TcpFallback};
+
+/// The value of `--tcp` without an address.
+pub(super) const AUTO: &str = "auto";
+
+/// One `--tcp`.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Listen {
+    Auto,
+    At(SocketAddr),
+}
+
+impl std::str::FromStr for Listen {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        match text {
+            AUTO => Ok(Self::Auto),
+            _ => super::local(text).map(Self::At),
+        }
+    }
+}
+
+pub(super) fn listen(builder: Builder, listen: Listen) -> Builder {
+    match listen {
+        Listen::Auto => builder.offer_tcp(true),
+        Listen::At(addr) => builder.listen_tcp(addr),
+    }
+}
+
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub(super) enum Fallback {
+    Off,
+    Public,
+    Any,
+}
+
+impl From<Fallback> for TcpFallback {
+    fn from(fallback: Fallback) -> Self {
+        match fallback {
+            Fallback::Off => Self::Off,
+            Fallback::Public => Self::Public,
+            Fallback::Any => Self::Any,
+        }
+    }
+}
+
+/// Where the node accepts TCP, if it does.
+pub(super) fn status_line(status: &Value) -> Option<String> {
+    let all: Vec<_> = status["tcp"]
+        .as_array()?
+        .iter()
+        .filter_map(Value::as_str)
+        .collect();
+    (!all.is_empty()).then(|| format!("fallback   offered at {} (tcp, ws, wss)", all.join(", ")))
+}
+
+/// A link's other end and its transport. An older node names no transport.
+pub(super) fn place(link: &Value) -> String {
+    let at = link["tcp_remote"].as_str().or(link["remote"].as_str());
+    let transport = link["transport"].as_str().unwrap_or("udp");
+    format!("{} ({transport})", at.unwrap_or_default())
+}

@@ -1,0 +1,101 @@
+//! Accepts connections, within limits. Spec NLK-37.
+
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
+
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::task::JoinSet;
+use tokio_rustls::TlsAcceptor;
+
+use super::connection::{Connection, Ends, HANDSHAKE};
+use super::{Note, Shared, wire};
+
+/// Accepted connections on all listeners: half of the usual limit on open files.
+pub(super) const MAX_CONNECTIONS: usize = 512;
+/// Those from one IPv4 address or one IPv6 /64. A whole class may sit behind one NAT.
+pub(super) const MAX_PER_SOURCE: usize = 64;
+/// The pause after `accept` has failed, probably for lack of file descriptors.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// Counts as one connection until it is dropped.
+pub(super) type Permit = Arc<IpAddr>;
+
+/// The sources of the accepted connections.
+#[derive(Debug, Default)]
+pub(super) struct Quota(Mutex<Vec<Weak<IpAddr>>>);
+
+impl Quota {
+    pub(super) fn admit(&self, from: IpAddr) -> Option<Permit> {
+        let source = Arc::new(match from.to_canonical() {
+            IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() >> 64 << 64).into(),
+            ip @ IpAddr::V4(_) => ip,
+        });
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.retain(|permit| permit.strong_count() > 0);
+        let same = all
+            .iter()
+            .filter_map(Weak::upgrade)
+            .filter(|it| *it == source);
+        if all.len() >= MAX_CONNECTIONS || same.count() >= MAX_PER_SOURCE {
+            return None;
+        }
+        all.push(Arc::downgrade(&source));
+        Some(source)
+    }
+}
+
+/// `[::]` serves IPv4 too, or IPv4 alone on a system without IPv6.
+pub(super) fn bind(addr: SocketAddr) -> io::Result<TcpListener> {
+    let socket = if addr.is_ipv4() {
+        TcpSocket::new_v4()?
+    } else if let Ok(socket) = TcpSocket::new_v6() {
+        let _not_everywhere = socket2::SockRef::from(&socket).set_only_v6(false);
+        socket
+    } else if addr.ip().is_unspecified() {
+        return bind((Ipv4Addr::UNSPECIFIED, addr.port()).into());
+    } else {
+        return Err(ErrorKind::AddrNotAvailable.into());
+    };
+    // A restart must not wait for old connections. On Windows the option would let others take the port.
+    socket.set_reuseaddr(cfg!(unix))?;
+    socket.bind(addr)?;
+    socket.listen(128)
+}
+
+pub(super) async fn run(shared: Arc<Shared>, listener: TcpListener, tls: TlsAcceptor) {
+    let mut handshakes = JoinSet::new();
+    loop {
+        let Ok((tcp, mut from)) = listener.accept().await else {
+            tokio::time::sleep(PAUSE).await;
+            continue;
+        };
+        while handshakes.try_join_next().is_some() {}
+        from.set_ip(from.ip().to_canonical());
+        if let Some(from) = shared.translator.inbound(from)
+            && let Some(permit) = shared.quota.admit(from.ip())
+        {
+            handshakes.spawn(answer(shared.clone(), tcp, from, tls.clone(), permit));
+        }
+    }
+}
+
+async fn answer(
+    shared: Arc<Shared>,
+    tcp: TcpStream,
+    from: SocketAddr,
+    tls: TlsAcceptor,
+    permit: Permit,
+) {
+    let handshake = async {
+        let ends = Ends::prepare(&tcp, from)?;
+        let wire = wire::accept(tcp, &tls).await?;
+        Connection::handshake(shared.local.clone(), None, wire, ends).await
+    };
+    let ended = tokio::time::timeout(HANDSHAKE, handshake).await;
+    match ended.unwrap_or_else(|late| Err(late.into())) {
+        Ok(connection) => shared.notes.send(Note::Accepted(connection, permit)).await,
+        Err(why) => tracing::debug!(%from, %why, "no handshake over TCP"),
+    }
+}

@@ -1,0 +1,343 @@
+//! Noise links over TCP and WebSocket, for networks that block UDP. Spec: link-noise, "Where UDP is blocked".
+//!
+//! Each connection is one link with its own task. It reports the same events as a QUIC link.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `fallback.rs` | when to try TCP, and when UDP again |
+//! | `dial.rs`, `listen.rs` | how a connection comes about |
+//! | `wire.rs`, `tls.rs` | the three framings |
+//! | `channel.rs`, `connection.rs` | the Noise link of a connection, and its task |
+
+mod channel;
+mod connection;
+mod dial;
+mod fallback;
+mod listen;
+#[cfg(test)]
+mod tests;
+mod tls;
+mod wire;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::{Notify, mpsc};
+use tokio::task::JoinSet;
+use tom_core::entropy::Seed;
+use tom_core::identity::PublicKey;
+use tom_core::time::Instant;
+use tom_host::{Identity, Translator};
+use tom_quinn::{DialError, DownReason, Event, LinkId, SendOutcome, Transport};
+
+use super::LinkTransport;
+use channel::Local;
+use connection::{Connection, Queue};
+use fallback::{Dial, Fallback};
+use listen::{Permit, Quota};
+
+pub use fallback::TcpFallback;
+
+/// The port that firewalls are most likely to leave open.
+pub(crate) const HTTPS: u16 = 443;
+/// The top two bits of a stream's link id.
+const OURS: u32 = 1 << 30;
+/// Frames are bundled as on UDP, so that a small node can read them. A single frame may be longer.
+const MTU: u32 = 1_207;
+/// Notes that wait for the pump. Beyond that, connections stop reading.
+const NOTES: usize = 64;
+/// The time for sending what is queued at shutdown.
+const FLUSH: Duration = Duration::from_millis(500);
+
+pub(crate) const fn is_stream(link: LinkId) -> bool {
+    link.0 / OURS == 1
+}
+
+/// What a task tells the pump.
+enum Note {
+    Accepted(Box<Connection>, Permit),
+    /// With the candidate that led to it.
+    Dialled(Box<Connection>, SocketAddr),
+    Failed(PublicKey, DialError),
+    Link(LinkId, Event),
+}
+
+#[derive(Clone, Debug)]
+struct Notes(mpsc::Sender<Note>, Arc<Notify>);
+
+impl Notes {
+    async fn send(&self, note: Note) {
+        let _node_ended = self.0.send(note).await;
+        self.1.notify_one();
+    }
+}
+
+/// What the tasks share.
+#[derive(Debug)]
+struct Shared {
+    local: Arc<Local>,
+    translator: Translator,
+    quota: Quota,
+    notes: Notes,
+}
+
+#[derive(Debug)]
+pub(super) struct Link {
+    queue: Queue,
+    pub(super) transport: LinkTransport,
+    pub(super) rtt: Duration,
+}
+
+/// A node's listeners, dials and links over TCP. Dropping it ends them all.
+#[derive(Debug)]
+pub(crate) struct Streams {
+    shared: Arc<Shared>,
+    own: PublicKey,
+    notes: mpsc::Receiver<Note>,
+    fallback: Fallback,
+    pub(super) links: BTreeMap<LinkId, Link>,
+    last_link: u32,
+    /// Links closed here, which the pump has yet to hear of.
+    closed: Vec<LinkId>,
+    pub(super) listening: Vec<SocketAddr>,
+    /// Listeners and dials.
+    openers: JoinSet<()>,
+    connections: JoinSet<()>,
+}
+
+impl Streams {
+    pub(crate) fn new(
+        identity: Identity,
+        scope: TcpFallback,
+        translator: Translator,
+        seed: &Seed,
+        now: Instant,
+    ) -> Self {
+        let (sender, notes) = mpsc::channel(NOTES);
+        Self {
+            own: identity.address(),
+            shared: Arc::new(Shared {
+                local: Local::new(identity, seed, now),
+                translator,
+                quota: Quota::default(),
+                notes: Notes(sender, Arc::default()),
+            }),
+            notes,
+            fallback: Fallback::new(scope),
+            links: BTreeMap::new(),
+            last_link: 0,
+            closed: Vec::new(),
+            listening: Vec::new(),
+            openers: JoinSet::new(),
+            connections: JoinSet::new(),
+        }
+    }
+
+    /// Accepts all framings at this address, unless it does already.
+    pub(crate) fn listen(&mut self, addr: SocketAddr) -> io::Result<()> {
+        if !self.listening.contains(&addr) {
+            let (listener, tls) = (listen::bind(addr)?, tls::acceptor()?);
+            self.listening.push(listener.local_addr()?);
+            self.openers
+                .spawn(listen::run(self.shared.clone(), listener, tls));
+        }
+        Ok(())
+    }
+
+    /// A peer is being dialled over UDP: once, or from now on if it is `kept`.
+    pub(super) fn want(
+        &mut self,
+        now: Instant,
+        peer: &PublicKey,
+        addrs: &[SocketAddr],
+        kept: bool,
+    ) {
+        if *peer != self.own {
+            self.fallback.want(now, *peer, addrs, kept);
+        }
+    }
+
+    pub(super) fn absorbs_failure(&mut self, peer: &PublicKey) -> bool {
+        self.fallback.absorbs_failure(peer)
+    }
+
+    pub(super) fn send(&mut self, link: LinkId, bytes: &[u8]) -> SendOutcome {
+        let link = self.links.get_mut(&link);
+        link.map_or(SendOutcome::Gone, |link| link.queue.send(bytes))
+    }
+
+    /// Call this for a link of any transport.
+    pub(super) fn close(&mut self, now: Instant, link: LinkId) {
+        self.fallback.down(now, link);
+        if self.links.remove(&link).is_some() {
+            self.closed.push(link);
+        }
+    }
+
+    pub(super) fn network_changed(&mut self, now: Instant) {
+        self.fallback.network_changed(now);
+        for link in self.links.values() {
+            link.queue.network_changed();
+        }
+    }
+
+    pub(super) fn deadline(&self) -> Option<Instant> {
+        self.fallback.deadline()
+    }
+
+    pub(super) async fn ready(&self) {
+        if self.notes.is_empty() {
+            self.shared.notes.1.notified().await;
+        }
+    }
+
+    /// Reads this round's UDP `events`, appends those of the streams, and starts the dials that are due.
+    pub(super) fn work(&mut self, now: Instant, events: &mut Vec<Event>, quic: &Transport) {
+        for event in events.iter() {
+            if let Event::Up {
+                link, peer, remote, ..
+            } = *event
+                && let Ok(peer) = PublicKey::from_bytes(peer)
+            {
+                self.fallback.up(now, link, peer, Some(remote));
+            } else if let Event::Down { link, .. } = *event {
+                self.fallback.down(now, link);
+            }
+        }
+        for _ in 0..NOTES {
+            let Ok(note) = self.notes.try_recv() else {
+                break;
+            };
+            events.extend(self.note(now, note));
+        }
+        while let Some(dial) = self.fallback.next(now) {
+            match dial {
+                Dial::Tcp(peer, candidates) => self.dial(peer, &candidates),
+                Dial::Udp(peer, candidates) => {
+                    let _again_later = quic.dial(*peer.as_bytes(), candidates);
+                }
+            }
+        }
+    }
+
+    /// Appends the links that were closed here.
+    pub(super) fn tell(&mut self, events: &mut Vec<Event>) {
+        for link in self.closed.drain(..) {
+            let reason = DownReason::ClosedHere;
+            events.push(Event::Down { link, reason });
+        }
+    }
+
+    fn dial(&mut self, peer: PublicKey, candidates: &[SocketAddr]) {
+        let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
+        let own: Vec<_> = interfaces.iter().map(if_addrs::Interface::ip).collect();
+        let targets = dial::targets(self.fallback.scope, candidates, &own);
+        let (shared, addresses) = (self.shared.clone(), candidates.len());
+        while self.openers.try_join_next().is_some() {}
+        self.openers.spawn(async move {
+            let begin = tokio::time::Instant::now();
+            let note = match dial::run(&shared, peer, targets).await {
+                Ok((connection, udp)) => Note::Dialled(connection, udp),
+                Err(why) => {
+                    tracing::debug!(%peer, %why, "no link over TCP");
+                    let waited = begin.elapsed();
+                    Note::Failed(peer, DialError::NoAnswer { addresses, waited })
+                }
+            };
+            shared.notes.send(note).await;
+        });
+    }
+
+    fn note(&mut self, now: Instant, note: Note) -> Option<Event> {
+        match note {
+            Note::Accepted(connection, permit) => {
+                // The source port says nothing about UDP. Spec NLK-38.
+                let udp = SocketAddr::new(connection.ends.remote.ip(), 0);
+                let link = self.free_id();
+                (connection.peer != self.own)
+                    .then(|| self.start(now, link, connection, udp, Some(permit)))
+            }
+            Note::Dialled(connection, udp) => {
+                let link = self.free_id();
+                let needed = self.fallback.connected(now, &connection.peer, link);
+                needed.then(|| self.start(now, link, connection, udp, None))
+            }
+            Note::Failed(peer, why) => {
+                let both = self.fallback.failed(now, &peer);
+                let peer = *peer.as_bytes();
+                both.then_some(Event::DialFailed { peer, why })
+            }
+            Note::Link(id, event) => {
+                let link = self.links.get_mut(&id)?;
+                if let Event::Writable { .. } = event {
+                    link.queue.blocked = false;
+                } else if let Event::Down { .. } = event {
+                    self.links.remove(&id);
+                    self.fallback.down(now, id);
+                }
+                Some(event)
+            }
+        }
+    }
+
+    fn free_id(&mut self) -> LinkId {
+        loop {
+            self.last_link = (self.last_link + 1) % OURS;
+            let link = LinkId(OURS | self.last_link);
+            if !self.links.contains_key(&link) {
+                return link;
+            }
+        }
+    }
+
+    /// Makes a link of a connection. An accepted one has a `permit`.
+    fn start(
+        &mut self,
+        now: Instant,
+        link: LinkId,
+        mut connection: Box<Connection>,
+        udp: SocketAddr,
+        permit: Option<Permit>,
+    ) -> Event {
+        let (peer, rtt, dialed) = (connection.peer, connection.rtt, permit.is_none());
+        let transport = LinkTransport {
+            kind: connection.kind,
+            tcp_remote: Some(connection.ends.remote),
+        };
+        let (queue, orders) = Queue::new();
+        self.links.insert(
+            link,
+            Link {
+                queue,
+                transport,
+                rtt,
+            },
+        );
+        self.fallback.up(now, link, peer, None);
+        let notes = self.shared.notes.clone();
+        while self.connections.try_join_next().is_some() {}
+        self.connections.spawn(async move {
+            connection.run(link, orders, notes).await;
+            drop(permit);
+        });
+        Event::Up {
+            link,
+            peer: *peer.as_bytes(),
+            mtu: MTU,
+            dialed,
+            remote: udp,
+        }
+    }
+
+    /// Frees the ports, and gives the links a moment to send what is queued.
+    pub(super) async fn shutdown(mut self) {
+        self.notes.close();
+        self.links.clear();
+        self.openers.shutdown().await;
+        let flushed = async { while self.connections.join_next().await.is_some() {} };
+        let _late = tokio::time::timeout(FLUSH, flushed).await;
+    }
+}

@@ -1,0 +1,174 @@
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
+use bytes::{Bytes, BytesMut};
+use futures_util::{SinkExt, StreamExt};
+use tokio::net::TcpStream;
+use tokio_util::codec::Decoder;
+
+use super::channel::{Channel, MAX_UNSENT};
+use super::connection::{Order, QUEUE_BYTES};
+use super::listen::{MAX_CONNECTIONS, MAX_PER_SOURCE};
+use super::wire::{Cobs, MAX_PACKET};
+use super::*;
+use crate::media::TransportKind::{SecureWebSocket, Tcp, WebSocket};
+
+const HERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
+const START: Instant = Instant::ZERO;
+
+impl Streams {
+    /// For tests of other parts: it neither listens nor dials.
+    pub(crate) fn unused() -> Self {
+        let (identity, seed) = (Identity::from_seed([1; 32]), Seed::new([1; 32]));
+        Self::new(
+            identity,
+            TcpFallback::Off,
+            Translator::default(),
+            &seed,
+            START,
+        )
+    }
+}
+
+fn channel(own: u8, peer: Option<u8>) -> Channel {
+    let identity = |seed| Identity::from_seed([seed; 32]);
+    let local = Local::new(identity(own), &Seed::new([own; 32]), START);
+    Channel::new(local, peer.map(|it| identity(it).address()), HERE, START).unwrap()
+}
+
+fn pass(now: Instant, from: &mut Channel, to: &mut Channel) -> io::Result<()> {
+    let mut packets = from.unsent.drain(..);
+    packets.try_for_each(|packet| to.receive(now, &mut packet.to_vec()).map(drop))
+}
+
+fn exchange(now: Instant, a: &mut Channel, b: &mut Channel) -> io::Result<()> {
+    while !a.unsent.is_empty() {
+        pass(now, a, b)?;
+        pass(now, b, a)?;
+    }
+    Ok(())
+}
+
+fn linked() -> (Channel, Channel) {
+    let (mut client, mut server) = (channel(1, Some(2)), channel(2, None));
+    exchange(START, &mut client, &mut server).unwrap();
+    assert!(client.peer.is_some() && server.peer.is_some());
+    (client, server)
+}
+
+#[test]
+fn a_connection_belongs_to_one_pair_of_keys() {
+    assert!(exchange(START, &mut channel(1, Some(3)), &mut channel(2, None)).is_err());
+    assert!(exchange(START, &mut channel(3, Some(2)), &mut linked().1).is_err());
+}
+
+#[test]
+fn an_idle_link_outlives_its_session_and_a_silent_one_ends() {
+    let ((mut client, mut server), mut now) = (linked(), START);
+    while now.as_millis() < 25 * 3_600_000 {
+        now = client.deadline().min(server.deadline());
+        client.tick(now).unwrap();
+        server.tick(now).unwrap();
+        exchange(now, &mut client, &mut server).unwrap();
+    }
+    let later = |ms| Instant::from_millis(now.as_millis() + ms);
+    assert!(server.tick(later(40_000)).is_err());
+    client.probe(now);
+    assert!(client.tick(later(3_000)).is_err());
+}
+
+#[test]
+fn answers_to_a_peer_that_never_reads_are_bounded() {
+    let (mut client, mut server) = linked();
+    (0..=MAX_UNSENT).for_each(|_| client.send(START, &[]));
+    pass(START, &mut client, &mut server).unwrap();
+    assert_eq!(server.unsent.len(), MAX_UNSENT);
+}
+
+#[test]
+fn a_full_queue_blocks_and_asks_once_to_be_woken() {
+    let (mut queue, mut orders) = Queue::new();
+    for _ in 0..QUEUE_BYTES / 1_024 {
+        assert_eq!(queue.send(&[0; 1_024]), SendOutcome::Queued);
+    }
+    assert_eq!(
+        [queue.send(&[0]), queue.send(&[0])],
+        [SendOutcome::Blocked; 2]
+    );
+    assert_eq!(queue.send(&vec![0; MAX_PACKET]), SendOutcome::TooLong);
+    let all = std::iter::from_fn(|| orders.try_recv().ok());
+    assert_eq!(
+        all.filter(|it| matches!(it, Order::ReportWritable)).count(),
+        1
+    );
+}
+
+#[test]
+fn connections_are_bounded_in_all_and_per_source() {
+    let quota = Quota::default();
+    let one_network = (0..1_000).map(|host| Ipv6Addr::new(0xfd00, 0, 0, 0, host, 0, 0, 1));
+    let mut held: Vec<_> = one_network
+        .filter_map(|ip| quota.admit(ip.into()))
+        .collect();
+    assert_eq!(held.len(), MAX_PER_SOURCE);
+    held.extend((0..1_000).filter_map(|ip| quota.admit(Ipv4Addr::from_bits(ip).into())));
+    assert_eq!(held.len(), MAX_CONNECTIONS);
+    held.pop();
+    assert!(quota.admit(HERE.ip()).is_some());
+}
+
+#[test]
+fn tcp_goes_only_to_harmless_ports_of_other_public_machines() {
+    let tried = |scope, list: &str| {
+        let list: Vec<_> = list.split(' ').map(|it| it.parse().unwrap()).collect();
+        let targets = dial::targets(scope, &list, &[[11, 0, 0, 9].into()]);
+        targets
+            .iter()
+            .map(|it| it.tcp.to_string())
+            .collect::<Vec<_>>()
+    };
+    let public = |list| tried(TcpFallback::Public, list);
+    assert_eq!(public("11.0.0.1:4433"), ["11.0.0.1:4433", "11.0.0.1:443"]);
+    assert_eq!(public("11.0.0.1:25 11.0.0.1:443"), ["11.0.0.1:443"]);
+    let many = public("11.0.0.1:80 11.0.0.2:80 11.0.0.3:80 11.0.0.4:80");
+    assert_eq!(many.len(), dial::MAX_TARGETS);
+    let never = "127.0.0.1:80 10.0.0.1:80 [::ffff:10.0.0.1]:80 169.254.0.1:80 100.64.0.1:80 [fd00::1]:80 \
+                 192.0.2.7:80 [2001:db8::1]:80 224.0.0.1:80 11.0.0.1:0 11.0.0.9:80";
+    assert_eq!(public(never), [""; 0]);
+    assert_eq!(tried(TcpFallback::Off, "11.0.0.1:80"), [""; 0]);
+    assert_eq!(
+        tried(TcpFallback::Any, "127.0.0.1:4433"),
+        ["127.0.0.1:4433"]
+    );
+}
+
+#[test]
+fn empty_and_broken_frames_are_skipped() {
+    let mut bytes = BytesMut::from(&[0, 1, 0, 4, 7, 0, 2, 8, 0, 2][..]);
+    let mut codec = Cobs::new();
+    assert_eq!(codec.decode(&mut bytes).unwrap().unwrap(), [8][..]);
+    assert_eq!(codec.decode(&mut bytes).unwrap(), None);
+}
+
+#[tokio::test]
+async fn one_listener_reads_each_framing_up_to_the_longest_packet() {
+    let (listener, tls) = (listen::bind(HERE).unwrap(), tls::acceptor().unwrap());
+    let to = listener.local_addr().unwrap();
+    let packet = |len| Bytes::from(vec![0xA1; len]);
+    for kind in [Tcp, WebSocket, SecureWebSocket] {
+        let client = async {
+            let tcp = TcpStream::connect(to).await.unwrap();
+            let mut wire = wire::open(tcp, to, kind).await.unwrap();
+            wire.send(packet(MAX_PACKET)).await.unwrap();
+            let _refused = wire.send(packet(MAX_PACKET + 1)).await;
+            wire
+        };
+        let server = async {
+            let tcp = listener.accept().await.unwrap().0;
+            let (mut wire, seen) = wire::accept(tcp, &tls).await.unwrap();
+            assert_eq!(seen, kind);
+            assert_eq!(wire.next().await.unwrap().unwrap(), packet(MAX_PACKET));
+            assert!(wire.next().await.unwrap().is_err());
+        };
+        tokio::join!(client, server);
+    }
+}

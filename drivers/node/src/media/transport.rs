@@ -1,0 +1,43 @@
+//! What a link runs over, for reports.
+
+use std::net::SocketAddr;
+
+/// A protocol that carries links.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum TransportKind {
+    /// QUIC.
+    Quic,
+    /// Noise over UDP.
+    Noise,
+    /// Noise over TCP.
+    Tcp,
+    /// Noise over WebSocket.
+    WebSocket,
+    /// Noise over WebSocket inside TLS.
+    SecureWebSocket,
+}
+
+impl TransportKind {
+    /// Its stable name, as `tom --json status` prints it.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Quic => "quic",
+            Self::Noise => "noise",
+            Self::Tcp => "tcp",
+            Self::WebSocket => "ws",
+            Self::SecureWebSocket => "wss",
+        }
+    }
+}
+
+/// What one link runs over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LinkTransport {
+    /// The protocol.
+    pub kind: TransportKind,
+    /// The other end of its TCP connection, if it has one.
+    pub tcp_remote: Option<SocketAddr>,
+}
