@@ -123,6 +123,68 @@ impl FromStr for Wanted {
     }
 }
 
+/// An add-on that is newer than [`Addon`], which is closed. Its cases are those that cite the chapter
+/// of the same name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub enum Extension {
+    /// NAT traversal.
+    Traversal,
+}
+
+impl Extension {
+    /// Its name.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Traversal => "traversal",
+        }
+    }
+
+    fn named(name: &str) -> Option<Self> {
+        [Self::Traversal].into_iter().find(|it| it.name() == name)
+    }
+
+    /// The extension of a case with this `specRef`.
+    #[must_use]
+    pub fn of(spec_ref: &str) -> Option<Self> {
+        Self::named(spec_ref.split_once(".md")?.0)
+    }
+}
+
+/// A [`Wanted`] that may also name extensions, as in `relay+open+traversal@0.1`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Selection {
+    /// The profile and the add-ons of release 0.1.
+    pub wanted: Wanted,
+    /// The newer add-ons.
+    pub extensions: BTreeSet<Extension>,
+}
+
+impl fmt::Display for Selection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut names = vec![self.wanted.profile.name()];
+        names.extend(self.wanted.addons.iter().map(|it| it.name()));
+        names.extend(self.extensions.iter().map(|it| it.name()));
+        write!(f, "{}@{VERSION}", names.join("+"))
+    }
+}
+
+impl FromStr for Selection {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (names, version) = text.split_once('@').unwrap_or((text, VERSION));
+        let older = names.split('+').filter(|it| Extension::named(it).is_none());
+        let wanted = format!("{}@{version}", Vec::from_iter(older).join("+")).parse();
+        Ok(Self {
+            wanted: wanted.map_err(|why: String| why.replace("custody", "custody, traversal"))?,
+            extensions: names.split('+').filter_map(Extension::named).collect(),
+        })
+    }
+}
+
 impl FromStr for Profile {
     type Err = String;
 

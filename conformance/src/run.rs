@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 use crate::cases::{Case, File, Group, request, story};
 use crate::judge::{Diff, Status, judge};
 use crate::process::{Fault, Process};
-use crate::profile::{Addon, Profile, Wanted};
+use crate::profile::{Addon, Extension, Profile, Selection, Wanted};
 use crate::transcript::{self, Seat as _, Transcript};
 
 /// How often a port is restarted after a fault.
@@ -69,10 +69,12 @@ pub struct Hello {
 
 impl Hello {
     /// Whether it claims to do this.
-    fn claims(&self, profile: Profile, addon: Option<Addon>) -> bool {
+    fn claims(&self, profile: Profile, addon: Option<Addon>, spec_ref: &str) -> bool {
         let mut known = self.profiles.iter().filter_map(|name| name.parse().ok());
-        let named = |addon: Addon| self.profiles.iter().any(|name| name == addon.name());
-        known.any(|known: Profile| known >= profile) && addon.is_none_or(named)
+        let named = |addon: &str| self.profiles.iter().any(|name| name == addon);
+        known.any(|known: Profile| known >= profile)
+            && addon.is_none_or(|it| named(it.name()))
+            && Extension::of(spec_ref).is_none_or(|it| named(it.name()))
     }
 }
 
@@ -160,6 +162,20 @@ pub fn run(
     files: &[(PathBuf, File)],
     transcripts: &[(PathBuf, Transcript)],
 ) -> Result<Results, Fault> {
+    run_with(plan, &BTreeSet::new(), files, transcripts)
+}
+
+/// Like [`run`], but also runs the cases of these extensions.
+///
+/// # Errors
+/// The port does not even say hello.
+pub fn run_with(
+    plan: &Plan<'_>,
+    extensions: &BTreeSet<Extension>,
+    files: &[(PathBuf, File)],
+    transcripts: &[(PathBuf, Transcript)],
+) -> Result<Results, Fault> {
+    let asked = |spec_ref: &str| Extension::of(spec_ref).is_none_or(|it| extensions.contains(&it));
     let begun = now();
     let mut seat = Seat {
         plan,
@@ -180,19 +196,20 @@ pub fn run(
     });
     for (path, group) in groups.filter(|(_, it)| plan.includes(it.profile, it.addon)) {
         for case in &group.tests {
-            if !ended(&cases) {
+            if asked(&case.spec_ref) && !ended(&cases) {
                 cases.extend(one(&mut seat, &hello, path, group, case));
             }
         }
     }
-    for (path, transcript) in transcripts {
+    for (path, transcript) in transcripts.iter().filter(|(_, it)| asked(&it.spec_ref)) {
         if plan.includes(transcript.profile, transcript.addon) && !ended(&cases) {
             cases.extend(course(&mut seat, &hello, path, transcript));
         }
     }
+    let (wanted, extensions) = (plan.profile.clone(), extensions.clone());
     Ok(Results {
         suite: env!("CARGO_PKG_VERSION").to_owned(),
-        profile: plan.profile.to_string(),
+        profile: Selection { wanted, extensions }.to_string(),
         port: hello,
         took_ms: u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX),
         cases,
@@ -252,7 +269,7 @@ fn one(
         answer(seat, group, case).map(|reply| judge(case, &reply))
     });
     // Such nodes belong to no profile.
-    let claimed = hello.claims(group.profile, group.addon) && !case.asks_for_more();
+    let claimed = hello.claims(group.profile, group.addon, &case.spec_ref) && !case.asks_for_more();
     Some(Outcome {
         status: counted(seat.plan, claimed, &name, status),
         case: name,
@@ -307,11 +324,13 @@ fn course(
     let (status, diff) = put(seat, |seat| transcript::play(seat, transcript));
     // Nodes of the open network belong to no profile.
     let Transcript { profile, addon, .. } = *transcript;
-    let claimed = hello.claims(profile, None) && addon.is_none();
+    let claimed = hello.claims(profile, None, &transcript.spec_ref) && addon.is_none();
+    let area = addon.map_or(profile.name(), Addon::name);
+    let area = Extension::of(&transcript.spec_ref).map_or(area, Extension::name);
     Some(Outcome {
         status: counted(seat.plan, claimed, &name, status),
         case: name,
-        area: format!("courses, {}", addon.map_or(profile.name(), Addon::name)),
+        area: format!("courses, {area}"),
         comment: format!("{}: {}", transcript.name, transcript.seat),
         spec_ref: transcript.spec_ref.clone(),
         rules: transcript.rules.clone(),

@@ -11,7 +11,8 @@ use crate::cases::Case;
 use crate::files;
 use crate::judge::Status;
 use crate::mutants::{self, Mutant, Noticed, Results};
-use crate::run::{Plan, name, run as play};
+use crate::profile::Extension;
+use crate::run::{Plan, name, run_with as play};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -176,7 +177,7 @@ fn first_failure(port: &str, (files, transcripts): &Loaded) -> Result<Option<Str
     let all = "full+stream+open+custody".parse();
     let mut plan = Plan::new(port, all.map_err(anyhow::Error::msg)?);
     plan.first = true;
-    let results = play(&plan, files, transcripts)?;
+    let results = play(&plan, &[Extension::Traversal].into(), files, transcripts)?;
     let mut cases = results.cases.into_iter();
     let failed = cases.find(|case| case.status == Status::Fail);
     Ok(failed.map(|case| case.case))

@@ -8,9 +8,9 @@ use anyhow::{Context, Result};
 
 use crate::files;
 use crate::judge::Status;
-use crate::profile::Wanted;
+use crate::profile::Selection;
 use crate::report;
-use crate::run::{Plan, run as play};
+use crate::run::{Plan, run_with as play};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -19,7 +19,7 @@ pub(super) struct Args {
     port: String,
     /// The profile to ask for, with add-ons: `relay`, `relay+stream@0.1`
     #[arg(long, default_value = "codec")]
-    profile: Wanted,
+    profile: Selection,
     #[command(flatten)]
     sources: super::Sources,
     /// Only cases with this in their name or comment
@@ -54,13 +54,13 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     let (files, transcripts) = args.sources.load()?;
     let plan = Plan {
         port: &args.port,
-        profile: args.profile.clone(),
+        profile: args.profile.wanted.clone(),
         patience: Duration::from_millis(args.patience),
         known: known(args.known.as_deref())?,
         first: args.fail_fast,
         only: args.only.as_deref(),
     };
-    let results = match play(&plan, &files, &transcripts) {
+    let results = match play(&plan, &args.profile.extensions, &files, &transcripts) {
         Ok(results) => results,
         Err(fault) => {
             eprintln!("tom-conformance: {}: {fault}", args.port);

@@ -9,9 +9,9 @@ use notify::{Event, RecursiveMode, Watcher};
 
 use super::Loaded;
 use crate::judge::Status;
-use crate::profile::Wanted;
+use crate::profile::Selection;
 use crate::report;
-use crate::run::{Plan, run as play};
+use crate::run::{Plan, run_with as play};
 
 /// How long to wait for more of the same save, which may touch several files.
 const SETTLES: Duration = Duration::from_millis(80);
@@ -34,7 +34,7 @@ pub(super) struct Args {
     folder: PathBuf,
     /// The profile to ask for, with add-ons: `relay`, `relay+stream@0.1`
     #[arg(long, default_value = "codec")]
-    profile: Wanted,
+    profile: Selection,
     /// Only cases with this in their name or comment
     #[arg(long)]
     only: Option<String>,
@@ -62,9 +62,9 @@ fn is_source(folder: &Path, path: &Path) -> bool {
 fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
     let plan = Plan {
         only: args.only.as_deref(),
-        ..Plan::new(&args.port, args.profile.clone())
+        ..Plan::new(&args.port, args.profile.wanted.clone())
     };
-    let results = match play(&plan, &loaded.0, &loaded.1) {
+    let results = match play(&plan, &args.profile.extensions, &loaded.0, &loaded.1) {
         Ok(results) => results,
         Err(fault) => {
             println!("{}: {fault}", args.port);

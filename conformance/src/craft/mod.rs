@@ -5,6 +5,7 @@ mod drops;
 pub(crate) mod input;
 mod layout;
 mod peer;
+pub(crate) mod punch;
 
 pub(crate) use draw::*;
 pub(crate) use drops::*;

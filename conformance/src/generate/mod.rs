@@ -31,6 +31,7 @@ mod session;
 mod sheet;
 mod stories;
 mod stream;
+mod traversal;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -63,6 +64,7 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("mixed", "ToM mixed datagrams", stories::mixed::cases),
     ("edges", "ToM edges", edges::cases),
     ("rules", "ToM rules", rules::cases),
+    ("traversal", "NAT traversal", traversal::cases),
 ];
 
 /// Generates all vector files, each with its name.

@@ -1,4 +1,4 @@
-use super::{Addon, Profile, Wanted};
+use super::{Addon, Extension, Profile, Selection, Wanted};
 
 fn wanted(text: &str) -> Result<Wanted, String> {
     text.parse()
@@ -27,4 +27,14 @@ fn what_this_suite_does_not_have_is_said_and_not_taken_for_something_else() {
     ] {
         assert_eq!(wanted(text), Err(why.to_owned()), "{text}");
     }
+}
+
+#[test]
+fn traversal_is_named_like_any_other_add_on() {
+    let both: Selection = "leaf+traversal+open".parse().expect("two add-ons");
+    assert_eq!(both.extensions, [Extension::Traversal].into());
+    assert_eq!(both.to_string(), "leaf+open+traversal@0.1");
+    assert!("traversal".parse::<Selection>().is_err());
+    let unknown = "leaf+tcp".parse::<Selection>();
+    assert!(unknown.is_err_and(|why| why.contains("traversal")));
 }

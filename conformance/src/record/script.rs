@@ -10,7 +10,7 @@ use super::player::Player;
 use super::recording::{Recording, Title, answered};
 use crate::craft::*;
 use crate::profile::{Addon, Profile};
-use crate::transcript::{Outputs, Step, Transcript, since, step};
+use crate::transcript::{Outputs, Step, Transcript, nothing, since, step};
 
 /// A node among scripted peers.
 pub(crate) struct Script {
@@ -85,6 +85,13 @@ impl Script {
         self.node.reset["config"]["open"] = serde_json::from_str(settings)?;
         // Only durable nodes have prekeys.
         self.set("/config/durable", (self.open("prekeys") == true).into())
+    }
+
+    /// Turns NAT traversal on. `changes` replace the usual settings.
+    pub(super) fn traverse(&mut self, changes: Value) -> Result<()> {
+        let usual = json!({ "search": true, "lowPorts": false, "relayed": true });
+        let settings = json!({ "traversal": with(usual, changes) });
+        self.set("/config", with(self.node.reset["config"].clone(), settings))
     }
 
     /// One input, a millisecond later.
@@ -248,6 +255,16 @@ impl Script {
         let holds = !self.open("custody").is_null();
         let addon = if holds { Addon::Custody } else { Addon::Open };
         transcript.addon = self.watch.is_some().then_some(addon);
+        if self.watch.is_none() && !self.node.reset["config"]["traversal"].is_null() {
+            // Unused entropy for each round of checks would double the file.
+            let idle =
+                |step: &&mut Step| step.input == Some(input::tick()) && step.out.frames.is_empty();
+            transcript
+                .steps
+                .iter_mut()
+                .filter(idle)
+                .for_each(|step| step.entropy = nothing());
+        }
         transcript.watch = self.watch;
         Ok(transcript)
     }

@@ -101,6 +101,7 @@ impl Outputs {
                 let bytes = unhex(&output["bytes"]).unwrap_or_default();
                 self.datagram(&output["link"], &bytes);
             }
+            Some("check") => self.check(output),
             // The timing of records is up to the port.
             Some("persist" | "forget") => {}
             Some(_) | None => {
@@ -108,6 +109,10 @@ impl Outputs {
                 if let Some(event) = event.as_object_mut() {
                     // A reply may have more fields than the book names.
                     event.retain(|field, _| NAMED.contains(&field.as_str()));
+                }
+                if event["is"] == "connect" {
+                    event["ip"] = output["remote"]["ip"].clone();
+                    event["path"] = path(output);
                 }
                 // Only the last state of a message in a step counts.
                 let same = |it: &Value| it["is"] == "state" && it["message"] == event["message"];
@@ -119,6 +124,21 @@ impl Outputs {
                 self.events.sort_by_cached_key(Value::to_string);
             }
         }
+    }
+
+    /// Adds a check. A port search has thousands, so those with the same bytes and IP address share
+    /// one event.
+    fn check(&mut self, output: &Value) {
+        let (ip, bytes) = (&output["remote"]["ip"], &output["bytes"]);
+        let same = |it: &mut Value| it["ip"] == *ip && it["bytes"] == *bytes;
+        let mut paths = vec![path(output)];
+        for mut known in self.events.extract_if(.., same) {
+            paths.append(known["paths"].as_array_mut().unwrap_or(&mut Vec::new()));
+        }
+        paths.sort_by(|a, b| a.as_str().cmp(&b.as_str()));
+        self.events
+            .push(json!({ "is": "checks", "ip": ip, "bytes": bytes, "paths": paths }));
+        self.events.sort_by_cached_key(Value::to_string);
     }
 
     /// Adds the proofs of an ACK. Returns `false` for any other envelope.
@@ -160,6 +180,11 @@ impl Outputs {
             }
         }
     }
+}
+
+/// `socket:port` of a check or a `connect`: the local socket and the remote port.
+fn path(output: &Value) -> Value {
+    format!("{}:{}", output["socket"], output["remote"]["port"]).into()
 }
 
 /// The first difference of a step.

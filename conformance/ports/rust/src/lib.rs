@@ -8,6 +8,7 @@
 //! | `inspect` | requests that need no node |
 //! | `node` | a node, step by step |
 //! | `parts` | the verdict on a partly used datagram |
+//! | `traversal` | the add-on for NAT traversal |
 
 mod ask;
 mod encode;
@@ -15,6 +16,7 @@ mod fields;
 mod inspect;
 mod node;
 mod parts;
+mod traversal;
 
 use serde_json::{Value, json};
 
@@ -82,7 +84,7 @@ impl Port {
                 "version": env!("CARGO_PKG_VERSION"),
                 "language": "Rust",
                 "spec": "0.1",
-                "profiles": ["codec", "leaf", "relay", "full", "stream", "open", "custody"],
+                "profiles": ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal"],
             })),
             "inspect" if ask.text("what")? == "node" => Ok(json!({ "is": self.seat()?.tables() })),
             "inspect" => Ok(json!({ "is": inspect::inspect(ask)? })),

@@ -19,10 +19,10 @@ use tom_core::storage::{Capacities, Heap};
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::Reference;
 
-use crate::Not;
 use crate::ask::{Ask, hex, unclear};
 use crate::encode::{candidate_list, candidates, class};
 use crate::parts::{judged, parts};
+use crate::{Not, traversal};
 use setup::{draw_name, limits, named, settings};
 
 /// The durable records, in the order in which they were first written.
@@ -167,6 +167,8 @@ impl Seat {
                     .class(class(ask.number("class")?)?);
                 Input::Command(Command::Send(send))
             }
+            "check" => traversal::arrived(ask, &mut bytes)?,
+            "moved" => traversal::moved(ask, &mut bytes)?,
             "say" => {
                 bytes = ask.bytes("payload")?;
                 Input::Command(Command::Gossip(&bytes))

@@ -10,6 +10,7 @@ mod overlay;
 mod relay;
 mod routing;
 mod session;
+mod traversal;
 
 use anyhow::{Context, Result};
 
@@ -31,6 +32,9 @@ pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
         gossip::STORIES,
         overlay::STORIES,
         lookup::STORIES,
+        traversal::signals::STORIES,
+        traversal::checks::STORIES,
+        traversal::relays::STORIES,
     ];
     let mut all = Vec::new();
     for (name, profile, play) in stories.concat() {

@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 
 use crate::Not;
 use crate::ask::{Ask, hex, unclear};
-use crate::{encode, fields};
+use crate::{encode, fields, traversal};
 
 /// What is asked for.
 pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
@@ -40,6 +40,9 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
         "broadcast" => gossip::id(*ask),
         "custodyPlace" => custody::place(*ask),
         "custodyProof" => custody::proof(*ask),
+        "punch" => traversal::punch(*ask),
+        "check" => traversal::check(*ask),
+        "isCheck" => traversal::is_check(*ask),
         "encode" => Ok(json!({ "bytes": hex(&encoded(*ask)?) })),
         "stream" => stream::read(*ask),
         "identity" => keys::identity(*ask),

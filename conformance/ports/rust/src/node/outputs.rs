@@ -6,6 +6,7 @@ use tom_core::wire::Candidates;
 
 use super::Seat;
 use crate::ask::{hex, unclear};
+use crate::traversal::address;
 use crate::{Not, fields};
 
 impl Seat {
@@ -34,6 +35,18 @@ impl Seat {
                         "is": "dial", "pk": hex(peer.as_bytes()), "candidates": fields::candidates(list),
                     }));
                 }
+                Output::Check(check) => out.push(json!({
+                    "is": "check", "socket": check.socket.0, "remote": address(check.remote),
+                    "bytes": hex(check.bytes),
+                })),
+                Output::Connect {
+                    peer,
+                    socket,
+                    remote,
+                } => out.push(json!({
+                    "is": "connect", "pk": hex(peer.as_bytes()), "socket": socket.0,
+                    "remote": address(remote),
+                })),
                 Output::Close(link) => out.push(json!({ "is": "close", "link": link.0 })),
                 Output::Deliver(delivery) => out.push(json!({
                     "is": "deliver", "from": hex(delivery.from.as_bytes()),

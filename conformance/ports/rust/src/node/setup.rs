@@ -26,7 +26,8 @@ pub(super) fn settings(ask: Ask<'_>) -> Result<Settings, Not> {
             None if profile == Profile::Full => full.max_envelope,
             None => 1_200,
         })
-        .open(open(asked)?);
+        .open(open(asked)?)
+        .traversal(asked.optional("traversal", crate::traversal::settings)?);
     Ok(config)
 }
 

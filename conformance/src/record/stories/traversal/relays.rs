@@ -1,0 +1,59 @@
+//! How a node with traversal uses relays.
+
+use anyhow::ensure;
+
+use super::*;
+use crate::profile::Profile::{Full, Leaf};
+use crate::record::stories::Story;
+use crate::record::stories::overlay::{ONE, TWO};
+
+pub(in crate::record) const STORIES: &[Story] = &[
+    ("nat-only-relay", Full, only_relay),
+    ("nat-quickest-relay", Full, quickest),
+    ("nat-direct-links-only", Leaf, direct_only),
+];
+
+fn only_relay(script: &mut Script) -> Result<()> {
+    script.cites("traversal.md#relays", &["NAT-25"]);
+    script.traverse(json!({}))?;
+    script.take_part(ONE, &[ENVELOPE, FIND])?;
+    script.neighbour(1)?;
+    let to = script.peer()?;
+    script.send_seal(1, &to, b"at once")?;
+    ensure!(script.frames(1, FIND).len() == 1);
+    Ok(())
+}
+
+fn quickest(script: &mut Script) -> Result<()> {
+    script.cites("traversal.md#relays", &["NAT-26"]);
+    script.traverse(json!({}))?;
+    script.take_part(TWO, &[ENVELOPE, REACH_ASK])?;
+    script.neighbour(1)?;
+    script.neighbour(2)?;
+    let (near, far) = (script.peer()?, script.peer()?);
+    script.send(&far, b"waits for the lookup")?;
+    let asked = script.asked(1)?;
+    for link in [1, 2] {
+        script.answers(link, &asked, 255)?;
+        ensure!(script.quiet());
+    }
+    script.send(&near, b"over a common neighbour")?;
+    script.answers(2, &script.asked(2)?, 1)?;
+    script.sent_seal(2, &near).map(drop)
+}
+
+/// The offer uses the relay. The message waits for the link.
+fn direct_only(script: &mut Script) -> Result<()> {
+    script.cites("traversal.md#relays", &["NAT-29"]);
+    let settings = json!({ "relayed": false, "search": false });
+    let mut pair = script.behind_nat(settings, SEEN_ONCE)?;
+    pair.script.send(&pair.peer, b"not over a relay")?;
+    ensure!(pair.script.sent(1, DATA).len() == 1);
+    ensure!(pair.receive(1, &pair.script.out.clone())?["search"] == false);
+    pair.script.link(9, &pair.peer, true)?;
+    let data = pair.script.sent_data(9, &pair.session, &pair.peer)?;
+    pair.script.hello(9, 1, MAX_FRAME)?;
+    pair.script.arrives(9, &data.ack())?;
+    ensure!(pair.script.says("delivered"));
+    Ok(())
+}
