@@ -113,7 +113,7 @@ numbered! {
         NackLimited = 68,
         /// A TAKEN or PASSED for a reference not under way on that link.
         ReceiptUnknown = 69,
-        /// A REACH! or FOUND that matches no probe or lookup of ours.
+        /// A REACH!, FOUND or connectivity check that matches no probe, lookup or punch of ours.
         ReachUnknown = 70,
         /// A peer record with an invalid signature or key.
         BadBeat = 71,

@@ -14,7 +14,7 @@ use tom_core::Node;
 use tom_core::api::{
     DeliveryId, Event, LinkId, MessageState, Output, RecordKey, SendResult, Ticket, Verdict,
 };
-use tom_core::config::{CARRIED_BY_ALL, NetworkSettings, Profile, Settings};
+use tom_core::config::{CARRIED_BY_ALL, NetworkSettings, Profile, Settings, TraversalSettings};
 use tom_core::entropy::Seed;
 use tom_core::error::{DropReason, Refusal};
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
@@ -71,6 +71,7 @@ impl Options {
             .max_envelope(CARRIED_BY_ALL)
             .durable(self.durable)
             .seal_opens_per_second(20)
+            .traversal((self.seed % 2 == 1).then(TraversalSettings::default))
             .open(
                 self.open
                     .then(|| NetworkSettings::default().wanted(2).peers(16)),

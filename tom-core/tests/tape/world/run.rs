@@ -71,7 +71,13 @@ impl World {
                     self.delivered(at, &from, payload);
                 }
                 Output::Notify(event) => self.told(at, event),
-                Output::Heard { .. } => {}
+                // The other end replies in half of the punches.
+                Output::Check(check) if check.bytes[4] == 1 && check.bytes[5] < 128 => {
+                    let mut reply = check.bytes.to_vec();
+                    reply[4] = 0;
+                    answers.push(OwnedInput::Check(check.socket, check.remote, reply));
+                }
+                Output::Heard { .. } | Output::Check(_) | Output::Connect { .. } => {}
                 Output::Persist(record) => {
                     let written = (record.key, record.version, record.bytes.to_vec());
                     if house.written.len() > 64 {
