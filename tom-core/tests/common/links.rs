@@ -73,3 +73,14 @@ impl Village {
         self.ends.get_mut(&other).expect("its other end").wire = wire;
     }
 }
+
+pub fn up(link: LinkId, peer: PublicKey, wire: Wire, dialed: bool) -> Input<'static> {
+    Input::Link(LinkEvent::Up {
+        link,
+        peer,
+        mtu: wire.mtu,
+        max_frame: wire.max_frame,
+        dialed,
+        observed: &[],
+    })
+}

@@ -20,6 +20,7 @@ mod run;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+pub use links::up;
 use node::{Inhabitant, Size, build};
 pub use run::SentCheck;
 use tom_core::api::{
@@ -367,17 +368,6 @@ pub fn clock(unix: u64) -> Input<'static> {
         unix: UnixTime::from_secs(unix),
         error: Span::ZERO,
     }
-}
-
-pub fn up(link: LinkId, peer: PublicKey, wire: Wire, dialed: bool) -> Input<'static> {
-    Input::Link(LinkEvent::Up {
-        link,
-        peer,
-        mtu: wire.mtu,
-        max_frame: wire.max_frame,
-        dialed,
-        observed: &[],
-    })
 }
 
 /// Tables for a test node: roomy, but built quickly.

@@ -71,7 +71,7 @@ impl Options {
             .max_envelope(CARRIED_BY_ALL)
             .durable(self.durable)
             .seal_opens_per_second(20)
-            .traversal((self.seed % 2 == 1).then(TraversalSettings::default))
+            .traversal((self.open && self.seed % 2 == 1).then(TraversalSettings::default))
             .open(
                 self.open
                     .then(|| NetworkSettings::default().wanted(2).peers(16)),
