@@ -51,6 +51,7 @@ class Meeting:
     def retract(self, by: bytes, at: Candidate) -> None:
         """A neighbour has replaced this observation (NAT-1)."""
         self._seen.get(at, set()).discard(by)
+        self._seen = {address: who for address, who in self._seen.items() if who}
 
     def moved(self, number: int, observed: Candidate | None) -> None:
         """The input Moved (NAT-4)."""

@@ -111,7 +111,6 @@ class Outbox:
             return
         offers = [p.ref for p in node.sessions.pending.values() if p.peer == m.to]
         under_way = [self._refs[ref][0] for ref in offers if ref in self._refs and self._refs[ref][0].now]
-        under_way = [it for it in under_way if node.config.relayed or not it.visible]  # those cannot leave (NAT-29)
         if under_way:
             self.schedule.hasten(under_way[0])
         elif self.may_offer(m.to) and len(self.messages) < node.config.room("outbox"):

@@ -72,7 +72,11 @@ class OwnBeat:
         """All but its time."""
         node, service = self._node, self._company.rules.service
         serves = service > 0 and self._is_reached()
-        addresses = node.meeting.own_candidates()[: MAX_ADDRESSES]
+        addresses = node.meeting.own_candidates()
+        named, observed = addresses[: len(node.meeting.named)], addresses[len(node.meeting.named) :]
+        if node.punches is not None and observed:
+            named = named[: MAX_ADDRESSES - 1]  # NAT-30
+        addresses = (named + observed)[:MAX_ADDRESSES]
         relays = None if serves else self._relays() or None
         return Beat(node.me.pk, 0, service, serves, addresses, prekey=node.prekeys.told(), relays=relays)
 

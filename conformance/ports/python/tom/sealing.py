@@ -30,6 +30,8 @@ class Sealer:
             return self._put(m, self._data(m, session, plain))
         if m.session_only:
             return self._hold(m)
+        if m.visible and not node.config.relayed:
+            return self._hold(m)  # NAT-29
         if SEAL_OVER + len(plain) > envelope.SMALL_ENVELOPE:
             return self._hold(m)
         return self._put(m, self._one_shot(m, plain))
@@ -92,9 +94,7 @@ class Sealer:
 
     def _one_shot(self, m: Message, plain: bytes) -> Sealed:
         node = self._node
-        # A message that waits for a direct link leaves the handshake to a PAD, which may use relays (NAT-29).
-        stuck = m.visible and not node.config.relayed and node.routes.direct_link(m.to) is None
-        sid = self.draw_sid() if not stuck and node.outbox.may_offer(m.to) else None  # SES-11
+        sid = self.draw_sid() if node.outbox.may_offer(m.to) else None  # SES-11
         payload = SealPayload(node.me.sign_bit, sid, node.config.traits, plain)
         ephemeral, prekey = node.entropy.ephemeral(), node.prekeys.to_seal_to(m.to, m.expiry)
         sealed = handshake.seal(node.me, m.to, ephemeral, payload, expiry=m.expiry, class_=m.class_, prekey=prekey)

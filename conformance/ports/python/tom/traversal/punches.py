@@ -159,8 +159,7 @@ class Punches:
             return True
         if not self._make_room(pk):
             return False
-        if self._node.routes.direct_link(pk) is not None:
-            self._node.routes.answered(handle_of(pk), k.number, 2)
+        self._node.routes.answered(handle_of(pk), k.number, 2)
         punch = self._begin(pk, Entry(entry.token, answer=True, second=entry.second))
         punch.theirs, punch.listed, punch.accepted_at = entry, listed, self._node.now
         self._send(pk, punch)
