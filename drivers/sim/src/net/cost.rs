@@ -1,9 +1,9 @@
-//! What carrying packets costs: bytes around them, the packets of a dial, time to compute.
+//! The cost of a transport: packet overhead, handshake packets and CPU time.
 //!
-//! QUIC's sizes were measured with `tom-quinn` 0.1 (quinn 0.11, rustls 0.23, raw public keys) over
-//! loopback with 50 ms each way, every UDP packet written down between the two ends:
-//! `cargo test -p tom-quinn --test main weight -- --ignored --nocapture`. Noise's are those of the
-//! specification's chapter on the Noise link.
+//! QUIC's sizes were measured with `tom-quinn` 0.1 (quinn 0.11, rustls 0.23, raw public keys) over loopback with 50
+//! ms each way, every UDP packet logged between the two ends:
+//! `cargo test -p tom-quinn --test main weight -- --ignored --nocapture`. Noise's are those of the specification's
+//! chapter on the Noise link.
 
 use crate::scenario::model::{Size, Transport};
 use crate::time::Span;

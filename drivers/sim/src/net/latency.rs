@@ -7,8 +7,8 @@ use crate::net::nth;
 use crate::scenario::model::Latency;
 use crate::time::Span;
 
-/// The least delay between two nodes whose places come from a file; two may draw the same place. A
-/// guess at what a city's own network takes.
+/// The least delay between two nodes whose positions come from a file; two may draw the same position. A guess at
+/// what a city's own network takes.
 pub const SAME_PLACE: Span = Span::from_micros(500);
 
 /// The parsed contents of a latency file.
@@ -163,7 +163,7 @@ impl Distances {
     }
 }
 
-/// Evenly a number below `bound`; 0 when `bound` is 0.
+/// A uniform number below `bound`; 0 when `bound` is 0.
 fn scale(draw: u64, bound: u64) -> u64 {
     ((u128::from(draw) * u128::from(bound)) >> 64) as u64
 }
@@ -183,8 +183,8 @@ fn tenths(ms: f64) -> i64 {
     (ms * 10_000.0).clamp(-1e9, 1e9) as i64
 }
 
-/// Half of each round-trip time in nanoseconds. What is missing is what the other way takes, or the
-/// median of what is known of its row and column, or of all.
+/// Half of each round-trip time in nanoseconds. A missing value is taken from the reverse direction, or else is the
+/// median of its row and column, or of the whole matrix.
 fn repaired(rows: &[Vec<Option<f32>>]) -> Arc<[u64]> {
     let side = rows.len();
     let known = |row: usize, column: usize| -> Option<u64> {

@@ -9,7 +9,7 @@ use crate::time::{Span, Time};
 /// uncached query to about twice as many draws, and cuts one spell short each time.
 pub const EPOCH_SPELLS: u64 = 64;
 
-/// The most links whose place in their spells is remembered: 14 MB.
+/// The most links whose current spell is cached: 14 MB.
 const REMEMBERED: u32 = 1 << 18;
 
 /// Packet loss as a function of seed, ends, sequence number and time. Its cache affects only speed.
@@ -17,7 +17,7 @@ const REMEMBERED: u32 = 1 << 18;
 pub struct Losses {
     model: Loss,
     seed: u64,
-    /// For bursts: where links are in their spells; a link has the place its ends hash to.
+    /// For bursts: each link's current spell, in the slot that its ends hash to.
     spells: Vec<Spell>,
     /// Packets that met a bad spell.
     met: u64,
@@ -155,8 +155,8 @@ impl Walk {
         )
     }
 
-    /// An epoch begins in the state that has lasted for ever: bad with the share of time that is
-    /// bad. What is left of an exponential spell is as long as a whole one.
+    /// An epoch begins in the stationary distribution. Spells are exponential, so the rest of one is as long as a
+    /// whole one.
     fn first(&self, epoch: u64, length: u64) -> Spell {
         let both = u128::from(self.good_for.0) + u128::from(self.bad_for.0);
         let bad = (u128::from(self.draw(epoch, 0) >> 1) * both) >> 63 < u128::from(self.bad_for.0);

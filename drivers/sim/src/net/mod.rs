@@ -17,8 +17,8 @@ pub mod radio;
 pub mod sample;
 pub mod sleep;
 
-/// The sequence numbers under which these models draw with [`Purpose::Place`]; whoever else draws
-/// with it takes numbers from [`nth::FREE`] on.
+/// The sequence numbers under which these models draw with [`Purpose::Place`]. Other users take numbers from
+/// [`nth::FREE`] on.
 ///
 /// [`Purpose::Place`]: crate::draw::Purpose::Place
 pub mod nth {
@@ -52,7 +52,7 @@ pub enum Why {
     Cut,
     /// It is larger than what the path carries.
     Mtu,
-    /// Its receiver was down, stood still or slept.
+    /// Its receiver was down, suspended or asleep.
     Asleep,
     /// A NAT did not let it in or out.
     Nat,

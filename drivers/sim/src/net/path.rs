@@ -52,7 +52,7 @@ pub struct Path {
     counts: Counts,
     /// Packets held back so that others overtake them.
     held: u64,
-    /// Packets that met a bad spell in weathers that are over.
+    /// Packets that met a bad spell in earlier loss models.
     met: u64,
 }
 
@@ -157,7 +157,7 @@ impl Path {
     /// Sends a packet. Its length includes all headers. All its draws depend on `sequence`, the
     /// source's counter.
     ///
-    /// Cuts and loss are those of now: what is on its way when a cut begins arrives.
+    /// Cuts and loss apply at the time of sending. A packet already in flight when a cut begins still arrives.
     pub fn fly(&mut self, src: u32, dst: u32, sequence: u64, now: Time, bytes: u32) -> Flight {
         match self.leave(src, dst, sequence, now, bytes) {
             Ok(sent) => self.cross(src, dst, sequence, sent, bytes),

@@ -56,7 +56,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// A spammer's moment.
+    /// Runs a spammer that is due.
     pub(super) fn spam(&mut self, node: u32) {
         let Some(Some((doing, next))) = self.act_adverse(node, Adversary::spam) else {
             return;
@@ -69,8 +69,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.due(By::Node(node), now.plus(next), node, What::Spam);
     }
 
-    /// Sends what an adversary wants sent. What its core did not ask for never waits for room, so
-    /// that it takes no place from what did: over `core`. `false`: that has to wait.
+    /// Sends an adversary's datagrams. Only its core's own, over `core`, wait for room, so the others cannot displace
+    /// them. Returns `false` if the core's must wait.
     fn outward(&mut self, node: u32, core: Option<u32>, doing: Doing) -> bool {
         let mut free = true;
         for (wait, link, bytes) in doing.outward {
@@ -100,7 +100,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// What an adversary held back goes.
+    /// Sends a datagram that an adversary delayed.
     pub(super) fn later(&mut self, node: u32, link: u32, payload: Payload) {
         let mut bytes = Vec::new();
         self.payloads.take(payload, &mut bytes);

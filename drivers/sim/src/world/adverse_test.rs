@@ -1,4 +1,4 @@
-//! Each adversary does what it says, and nothing that must hold breaks.
+//! Each adversary behaves as described, and no invariant is violated.
 
 use std::sync::Arc;
 
@@ -23,9 +23,9 @@ nodes = 12
 
 type Small = World<Fast, Wheel<Item>>;
 
-/// Four relays that know each other, the first of them an adversary; eight leaves with three relays
-/// each, so that whoever has a link to the adversary has two honest ones. Leaves hear relays alone:
-/// all that is sent goes over relays to the end.
+/// Four relays that know each other, the first of them an adversary; eight leaves with three relays each, so that
+/// each leaf with a link to the adversary has two honest ones. Leaves can reach only relays, so all messages stay
+/// relayed.
 fn world(kind: AdversaryKind, seed: u64) -> Small {
     let scenario = parse(TEXT, "adverse.toml").expect("a scenario");
     let nodes = scenario.topology.nodes;
@@ -76,7 +76,7 @@ fn world(kind: AdversaryKind, seed: u64) -> Small {
         .expect("a world")
 }
 
-/// Plays it: no invariant breaks, and all arrive, each once. What the adversary has done.
+/// Runs it and checks the invariants and exactly-once delivery. Returns the adversary's counts.
 fn play(kind: AdversaryKind, seed: u64) -> (Did, Small) {
     let mut world = world(kind, seed);
     let stop = world.run(Time::ZERO.plus(Span::from_secs(300)));

@@ -52,10 +52,10 @@ pub struct IdleRow {
 /// Why nothing was measured.
 #[derive(Debug, thiserror::Error)]
 pub enum Wrong {
-    /// The bench's own scenario is not one.
+    /// The benchmark's scenario is invalid.
     #[error("{0}")]
     Scenario(#[from] ScenarioError),
-    /// A run came to something else than it must.
+    /// A run gave a wrong result.
     #[error("{nodes} nodes under {suite}: {what}")]
     Result {
         /// Nodes.
@@ -178,7 +178,7 @@ fn timed<C: SimSuite>(setup: &Setup, simulated: Span) -> Result<Timed<C>, Wrong>
 /// Measures whole nodes under all suites.
 ///
 /// # Errors
-/// A run came to something else than it must; there is no figure then.
+/// A run gave a wrong result.
 pub fn runs(quick: bool) -> Result<Vec<RunRow>, Wrong> {
     let sizes: &[(u32, u64)] = if quick {
         &[(200, 20)]
@@ -201,7 +201,7 @@ pub fn runs(quick: bool) -> Result<Vec<RunRow>, Wrong> {
 /// Measures idle nodes with four links each, after ten minutes.
 ///
 /// # Errors
-/// The run came to something else than it must.
+/// The run gave a wrong result.
 pub fn idle(size: Size, nodes: u32) -> Result<IdleRow, Wrong> {
     let scenario = Scenario::builder("idle")
         .duration(Span::from_secs(660))

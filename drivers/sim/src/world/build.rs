@@ -220,7 +220,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.buf.resize(self.buf.len().max(core.max_output()), 0);
         member.core = Some(Box::new(core));
         if let Some(recorder) = self.recorder.as_mut().filter(|r| r.node == node) {
-            // A tape is of one life: the last one.
+            // A tape covers only the time since the last start.
             *recorder = Recorder::new(node);
             recorder.born = Some((config.into(), entropy, local));
         }

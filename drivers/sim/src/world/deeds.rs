@@ -17,7 +17,7 @@ use crate::time::{Span, Time};
 use crate::trace::Fact;
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
-    /// Does one external event, and makes the next one due.
+    /// Applies one external event and schedules the next.
     pub(super) fn deed(&mut self, index: u32) {
         let schedule = Arc::clone(&self.schedule);
         let Some(external) = schedule.externals.get(index as usize) else {
@@ -33,7 +33,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.act(&external.deed);
     }
 
-    /// Makes an external event due. One at a time: the queue holds no more than what is under way.
+    /// Schedules an external event. Only one is queued at a time, which keeps the queue small.
     pub(super) fn plan(&mut self, index: u32) {
         if let Some(external) = self.schedule.externals.get(index as usize) {
             let at = external.at;
@@ -145,7 +145,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         Span::from_millis(asked.map_or(longest, core_time::Span::as_millis))
     }
 
-    /// A node is gone without a word.
+    /// Crashes a node.
     pub(crate) fn crash(&mut self, node: u32) {
         self.silent_to_peers(node);
         self.note_known(node);

@@ -22,9 +22,9 @@ pub(crate) struct Disk {
     next: u32,
     /// It is full: nothing can be written. What is there can be removed.
     pub(crate) fails: bool,
-    /// How old a copy it may be put back from. Changes are remembered for as long.
+    /// The maximum age of a backup. Changes are logged for this long.
     pub(crate) reach: Span,
-    /// What each change replaced, the oldest first: taken back in turn they make any older copy.
+    /// The undo log, oldest first.
     replaced: VecDeque<(Time, RecordKey, Content)>,
 }
 
@@ -58,7 +58,7 @@ impl Disk {
         }
     }
 
-    /// A record is another one from now on, or gone. Answers with what it was.
+    /// Replaces or removes a record, and returns the old value.
     fn put(&mut self, now: Time, key: RecordKey, content: Content) -> Content {
         let before = match content {
             Some(content) => self.records.insert(key, content),
@@ -74,8 +74,7 @@ impl Disk {
         before
     }
 
-    /// It becomes what it was at an earlier moment. Answers with the inbox records that go and those that
-    /// come back with that, in the order in which it is taken back.
+    /// Rolls back to an earlier moment. Returns the inbox records that disappear or return, in undo order.
     fn back_to(&mut self, then: Time, now: Time) -> Vec<(Content, Content)> {
         let kept = self.replaced.partition_point(|(at, ..)| *at <= then);
         let since: Vec<_> = self.replaced.range(kept..).cloned().collect();
@@ -126,7 +125,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// A node's disk is put back from a copy of this age. A node that is up ends, and starts with that.
+    /// Restores a node's disk from a backup of this age. A running node restarts.
     pub(super) fn restore(&mut self, node: u32, age: Span) {
         let now = self.now;
         let then = Time(now.0.saturating_sub(age.0));
@@ -154,7 +153,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// The oldest write is done. One that a crash has swept away is not.
+    /// Completes the oldest write, unless a crash discarded it.
     pub(super) fn stored(&mut self, node: u32, slot: u32) {
         let Some(disk) = self
             .members

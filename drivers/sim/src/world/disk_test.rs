@@ -1,4 +1,4 @@
-//! A disk becomes what it was, and a node goes on from that.
+//! Nodes continue from restored disks.
 
 use std::sync::Arc;
 
@@ -65,7 +65,7 @@ takes_after = "20s"
 
 type Small = World<Fast, Wheel<Item>>;
 
-/// Node 0 writes to node 1 after a minute; then one of them goes on from a copy.
+/// Node 0 writes to node 1 after a minute; then one of them is restored from a backup.
 fn world(restored: u32, restored_at: u64, age: Span) -> Small {
     let send = Deed::Send {
         number: 1,
@@ -94,7 +94,7 @@ fn world(restored: u32, restored_at: u64, age: Span) -> Small {
     world
 }
 
-/// Plays it to the end: what became of the message, and the share of messages taken.
+/// Plays it to the end: what became of the message, and the share of messages confirmed.
 fn play(mut world: Small) -> (Told, Option<f64>) {
     assert_eq!(world.run(at(600)), Stop::Reached);
     assert_eq!(world.restored(), 1);

@@ -24,14 +24,14 @@ pub(super) enum Follow {
     Failed(Ticket),
     /// Nobody is at the addresses to dial.
     DialFailed(tom_core::identity::PublicKey),
-    /// The application has taken a message.
+    /// The application has confirmed a message.
     Taken(DeliveryId),
     /// The application may say that it was read.
     Read(DeliveryId),
 }
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
-    /// Feeds one input to a node that runs, and does what it wants done. `None`: it does not run.
+    /// Feeds one input to a node that runs, and carries out its outputs. `None`: it does not run.
     pub(crate) fn feed(&mut self, node: u32, input: Input<'_>) -> Option<Verdict> {
         let verdict = self.handle(node, input)?;
         self.drain(node);
@@ -53,7 +53,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         Some(verdict)
     }
 
-    /// Looks at what a node made of an input.
+    /// Checks a node's result for an input.
     pub(super) fn judge(&mut self, node: u32, verdict: &Verdict) {
         self.checks.verdict(node, self.now, verdict);
         if let Verdict::Dropped(reason) = verdict {
@@ -61,7 +61,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// Takes out all outputs and does them. What they ask for goes back in at once.
+    /// Drains and carries out all outputs. The inputs that they cause are fed at once.
     pub(super) fn drain(&mut self, node: u32) {
         let mut buf = std::mem::take(&mut self.buf);
         while let Some(core) = self
@@ -137,7 +137,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// An own envelope nobody knows: a message was sealed again, or it is the core's own.
+    /// An unknown envelope of this node is a resealed message or one of the core's internal ones.
     fn resealed(&mut self, node: u32, own: &Own) {
         let open = self.checks.open_of(node);
         let Some(core) = self
@@ -174,7 +174,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// The application gets a message: it takes it at once, or after its time.
+    /// Delivers a message. The application confirms it at once or after its delay.
     fn deliver(&mut self, node: u32, delivery: &Incoming<'_>) {
         let now = self.now;
         let from = self.phone_book.by_key(&delivery.from);
@@ -213,7 +213,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.due(By::Node(node), now.plus(wait), node, What::Take { slot });
     }
 
-    /// The application takes the message in this slot, if it still has it.
+    /// The application confirms the message in this slot, if it still has it.
     pub(super) fn take(&mut self, node: u32, slot: u32) {
         let now = self.now;
         let Some(member) = self.members.get_mut(node as usize) else {
@@ -259,7 +259,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// Makes the core's deadline due, if it comes before what is due already.
+    /// Schedules the core's deadline, if it is earlier than the one scheduled.
     pub(super) fn set_wake(&mut self, node: u32) {
         let now = self.now;
         let Some(member) = self.members.get_mut(node as usize) else {

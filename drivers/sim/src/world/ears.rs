@@ -11,23 +11,23 @@ use crate::time::{Span, Time};
 /// One broadcast, and whom it has reached.
 #[derive(Clone, Debug)]
 pub struct Said {
-    /// What was said: the number of the broadcast, so that no two are the same.
+    /// The payload: the number of the broadcast, so that no two are the same.
     payload: [u8; 8],
     at: Time,
     /// The number of other nodes that were up when it was sent.
     pub others: u32,
-    /// By node: how many nodes handed it on, the speaker counted; 0 where it was not heard.
+    /// By node: the hops it took, or 0 if it did not arrive.
     hops: Vec<u16>,
     /// How many heard it.
     pub heard: u32,
-    /// The way of the last one that heard it.
+    /// The hops to the last node that received it.
     pub last_hop: u16,
     /// The time until the last node received it.
     pub took: Span,
 }
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
-    /// A node says something to everybody; false when it cannot.
+    /// Sends a broadcast. Returns false if the node cannot.
     pub(crate) fn tell_all(&mut self, node: u32) -> bool {
         let payload = (self.said.len() as u64).to_le_bytes();
         let up = self.members.iter().filter(|it| it.runs(self.now)).count();
@@ -45,12 +45,12 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         matches!(verdict, Some(Verdict::Accepted(_)))
     }
 
-    /// All that was said so far.
+    /// All broadcasts so far.
     pub(crate) fn said(&self) -> &[Said] {
         &self.said
     }
 
-    /// The application of a node hears something.
+    /// Records that a node received a broadcast.
     pub(super) fn hear(&mut self, node: u32, payload: &[u8], neighbour: &PublicKey) {
         let Some(from) = self.phone_book.by_key(neighbour) else {
             return;

@@ -18,8 +18,8 @@ use crate::time::{Span, Time};
 use crate::trace::{Fact, seen_in};
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
-    /// Sends a datagram over a link that is up, through what the node's adversary makes of it.
-    /// `false`: the access link is full, and the bytes wait for it.
+    /// Sends a datagram over a link that is up, through the node's adversary, if any. `false`: the access link is
+    /// full, and the bytes wait for it.
     pub(super) fn send_as(&mut self, node: u32, link: u32, bytes: &[u8]) -> bool {
         let adverse = self
             .members
@@ -160,7 +160,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.air.fly_surely(from, to, sequence, self.now, len)
     }
 
-    /// Keeps that a packet did not arrive, and what was in it where it was a datagram.
+    /// Traces a lost packet, with its contents if it was a datagram.
     pub(super) fn note_loss(
         &mut self,
         from: u32,
@@ -264,7 +264,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
         match state.map(|(state, dialed, _)| (state, dialed)) {
             Some((EndState::Up, _)) => {}
-            // It has overtaken the last flight of the handshake, and says the same.
+            // It has overtaken the last flight of the handshake, and completes it too.
             Some((EndState::Opening, false)) => {
                 if !self.up(node, flight.link) {
                     return self.payloads.free(flight.payload);

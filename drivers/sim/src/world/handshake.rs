@@ -93,7 +93,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 .find(|a| a.damage == Damage::None);
             arrived = arrived.zip(whole).map(|(at, packet)| at.max(packet.at));
         }
-        // Whoever answers has computed its part of the handshake first.
+        // The responder has computed its part of the handshake first.
         let computed = match turn {
             Turn::First => Span::ZERO,
             Turn::Second | Turn::Third => self.profile(from).map_or(Span::ZERO, |profile| {
@@ -183,7 +183,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// No answer came to a flight: once more, with twice the wait, or no more.
+    /// Retransmits an unanswered flight with twice the wait, or gives up.
     pub(super) fn shake_again(&mut self, node: u32, link: u32, tries: u8) {
         let now = self.now;
         let Some(end) = self
@@ -212,15 +212,14 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.shake_later(node, link, since, tries + 1);
     }
 
-    /// The flight of a handshake that began at `since` is sent for the `tries`th time again, or given
-    /// up, in its time.
+    /// Schedules retry number `tries`, or the timeout, of a handshake that began at `since`.
     fn shake_later(&mut self, node: u32, link: u32, since: Time, tries: u8) {
         let after = cost::retry(u32::from(tries)).unwrap_or(cost::DIAL_TIMEOUT);
         let what = What::Again { link, tries };
         self.due(By::Node(node), since.plus(after), node, what);
     }
 
-    /// A handshake that came to nothing.
+    /// Ends a failed handshake.
     fn dial_failed(&mut self, node: u32, link: u32) {
         let Some(end) = self.remove_end(node, link) else {
             return;
@@ -240,7 +239,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// Whether there is another end of the dials that the core asked for.
+    /// Whether another dial that the core requested still has a link end.
     fn tries(&self, node: u32, peer: u32) -> bool {
         self.members.get(node as usize).is_some_and(|member| {
             let mut ends = member.ends.iter();

@@ -19,7 +19,7 @@ pub enum What {
     Wake,
     /// Bytes arrive.
     Datagram(Flight),
-    /// An external event, by its place in the schedule.
+    /// An external event, by its index in the schedule.
     Deed(u32),
     /// The first flight of a handshake arrives, from the dialler's end `link`.
     Hello {
@@ -42,24 +42,24 @@ pub enum What {
     },
     /// A flight of a handshake that got no answer is sent again.
     Again {
-        /// The own number.
+        /// This end's link number.
         link: u32,
         /// Flights sent so far.
         tries: u8,
     },
-    /// The peer's word that it has closed the link.
+    /// The peer's notice that it closed the link.
     Closed {
-        /// The own number.
+        /// This end's link number.
         link: u32,
     },
     /// If nothing has been heard on this link, it is down.
     Listen {
-        /// The own number.
+        /// This end's link number.
         link: u32,
     },
-    /// A kept peer is dialled again.
+    /// A configured peer is dialled again.
     Redial {
-        /// Its place among the kept ones.
+        /// Its index among the configured peers.
         peer: u32,
     },
     /// A node of an open network that has no link dials somebody.
@@ -68,26 +68,26 @@ pub enum What {
     Visit,
     /// A link that was full has room again.
     Writable {
-        /// The own number.
+        /// This end's link number.
         link: u32,
     },
-    /// The application takes a message.
+    /// The application confirms a message.
     Take {
-        /// Its place in the application's hands.
+        /// Its slot in the application.
         slot: u32,
     },
     /// The disk has done what it was asked.
     Stored {
-        /// The write's place in its queue.
+        /// The write's position in its queue.
         slot: u32,
     },
-    /// A node that stood still or slept goes on.
+    /// A suspended or sleeping node resumes.
     Resume,
     /// A node with a duty cycle falls asleep.
     Sleep,
-    /// What an adversary held back goes.
+    /// An adversary's delayed datagram leaves.
     Later {
-        /// The own number of the link.
+        /// This end's link number.
         link: u32,
         /// The bytes.
         payload: Handle,
@@ -96,7 +96,7 @@ pub enum What {
     Radio,
     /// A spammer sends.
     Spam,
-    /// The checks that look at everything are made.
+    /// The periodic checks run.
     Check,
 }
 

@@ -15,7 +15,7 @@ use tom_core::report::PeerInfo;
 const PAUSE_FIRST: Span = Span::from_millis(200);
 /// The longest pause.
 const PAUSE_MAX: Span = Span::from_secs(30);
-/// How many a driver writes down of those its node knows: enough that one is there.
+/// The size of a driver's peer cache: enough for one of them to be up.
 const NOTED: usize = 16;
 
 /// How long a visit takes: time enough to become neighbours.
@@ -23,26 +23,26 @@ const STAY: Span = Span::from_secs(30);
 /// Seeds a node visits at most.
 const VISITS: u8 = 8;
 
-/// What a driver knows of the way into an open network.
+/// A driver's bootstrap state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Join {
     /// Dials since there was a link.
     tries: u8,
     /// The next one is already due.
     waiting: bool,
-    /// Whom the node knew that can be dialled, the latest first: kept on disk, as its keys are.
+    /// The peer cache, latest first. Like the node's keys, it survives a restart.
     known: Vec<u32>,
-    /// It goes to the seeds, or has done so.
+    /// It is visiting the seeds, or has visited them.
     visits: bool,
-    /// Seeds it went to, or passed by.
+    /// Seeds visited or skipped.
     visited: u8,
-    /// The one it is at.
+    /// The seed being visited.
     host: Option<u32>,
 }
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
-    /// A node has started: it joins within this time. Seeds are there before all others, and know each
-    /// other by then: who came over one would not hear of those who came over another.
+    /// Schedules a started node to join within this time. Seeds join first and know each other by then. Otherwise
+    /// nodes that used different seeds would not meet.
     pub(super) fn join_within(&mut self, node: u32, within: Span) {
         let bits = draw(self.seed, node, 0, self.now.0, Purpose::Backoff);
         let early = node < self.scenario.seeds();
@@ -59,7 +59,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.members.get_mut(node as usize)?.join.as_deref_mut()
     }
 
-    /// A link is up: the next time all are gone a new one is looked for at once, and other seeds are visited.
+    /// A link is up: resets the backoff and starts visiting the other seeds.
     pub(super) fn joined(&mut self, node: u32) {
         let (now, seed) = (self.now, self.seed);
         let Some(join) = self.join_of(node) else {
@@ -171,7 +171,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.join_again(node);
     }
 
-    /// A driver writes down whom its node knows; here when it is about to be needed.
+    /// Fills the peer cache, just before it is needed.
     pub(super) fn note_known(&mut self, node: u32) {
         let book = std::sync::Arc::clone(&self.phone_book);
         let Some(member) = self.members.get_mut(node as usize) else {

@@ -1,4 +1,4 @@
-//! With nothing but the addresses of seeds a network comes to be, and comes back.
+//! A network forms and recovers from seed addresses alone.
 
 use std::sync::Arc;
 

@@ -15,7 +15,7 @@ use crate::suite::SimSuite;
 use crate::time::Span;
 use crate::trace::Fact;
 
-/// What links of a transport cost, and how long they live without a word.
+/// A transport's costs and idle timeout.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Costs {
     pub(crate) transport: Transport,
@@ -36,14 +36,14 @@ impl Costs {
         }
     }
 
-    /// What one end of a link that was up so long has spent on keeping it alive, in bytes.
+    /// What one end of a link that was up this long has spent on keeping it alive, in bytes.
     pub(super) fn kept_alive(&self, span: Span) -> u64 {
         self.alive.map_or(0, |alive| {
             span.0 / alive.every.0.max(1) * u64::from(alive.ask + alive.answer)
         })
     }
 
-    /// How long an end that hears nothing waits, and how far back the last word may lie.
+    /// The idle timeout, and the maximum age of the last packet received.
     pub(super) fn patience(&self) -> (Span, Span) {
         match self.alive {
             Some(alive) => (cost::IDLE_TIMEOUT, alive.every),
@@ -79,7 +79,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// Sends a word to the other end: one packet.
+    /// Sends a control message to the other end: one packet.
     pub(super) fn say(&mut self, from: u32, to: u32, what: What) {
         let flight = self.launch(from, to, self.costs.word);
         self.count_link(from, self.costs.word);
@@ -160,7 +160,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// An end is lost: the core is told, the other end will notice, kept peers are dialled again.
+    /// An end is lost: the core is told, the other end will notice, configured peers are dialled again.
     pub(super) fn down(&mut self, node: u32, link: u32) {
         let Some(end) = self.remove_end(node, link) else {
             return;

@@ -14,7 +14,7 @@ use crate::time::Time;
 
 /// Each node's tables are looked at once in this many checks.
 const ROUND: u32 = 32;
-/// Seconds between two looks at what is kept for others.
+/// Seconds between samples of custody storage.
 const KEPT_EVERY: u64 = 60;
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
@@ -77,7 +77,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// What nodes have spent on being there until now.
+    /// The maintenance cost so far.
     fn upkeep(&self) -> Upkeep {
         let tally = &self.checks.tally;
         Upkeep {
@@ -103,7 +103,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// What those that are up keep for others: envelopes in all, bytes per node.
+    /// Custody at running nodes: total envelopes, and bytes per node.
     fn kept(&mut self) -> (u32, f64) {
         let (mut up, mut kept, mut bytes) = (0_u32, 0_u32, 0_u64);
         for core in self.members.iter_mut().filter_map(|it| it.core.as_mut()) {
@@ -115,8 +115,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         (kept, bytes as f64 / f64::from(up.max(1)))
     }
 
-    /// The mean number of neighbours of those that are up, and the share of them that the largest part of
-    /// the network holds together.
+    /// The mean number of neighbours of running nodes, and the share of them in the largest component.
     fn company(&mut self) -> (f64, f64) {
         let (mut up, mut near) = (0_u32, 0_u32);
         let mut links = Vec::new();

@@ -1,4 +1,4 @@
-//! What comes up in a run is seen.
+//! The situations of a run are detected.
 
 use std::sync::Arc;
 

@@ -27,21 +27,21 @@ pub struct Member<C: SimSuite> {
     pub(crate) core: Option<Box<Core<C>>>,
     pub(crate) public: PublicKey,
     pub(crate) keys: C::Keys,
-    /// Its place among the scenario's profiles.
+    /// Its index among the scenario's profiles.
     pub(crate) profile: u16,
     /// It never starts.
     pub(crate) absent: bool,
     /// How often it has started.
     pub(crate) starts: u16,
-    /// Counts everything it makes due: its part of the order of events.
+    /// The sequence number of the events that it schedules.
     pub(crate) sequence: u32,
     /// Counts the packets it sends: what the network draws for them.
     pub(crate) packets: u64,
     /// When the core's deadline is due; [`Time::NEVER`] without one.
     pub(crate) wake_at: Time,
-    /// It is suspended until then; [`Time::ZERO`] when it does not.
+    /// It is suspended until then; [`Time::ZERO`] when it is not.
     pub(crate) still_until: Time,
-    /// Since when it has stood still.
+    /// Since when it has been suspended.
     pub(crate) stood_since: Time,
     pub(crate) clock: Clock,
     /// Ends of links, in the order of their numbers.
@@ -52,13 +52,13 @@ pub struct Member<C: SimSuite> {
     pub(crate) keep: Vec<Keep>,
     /// How it gets into an open network without links of a shape.
     pub(crate) join: Option<Box<Join>>,
-    /// Messages in the application's hands, not taken yet.
+    /// Delivered messages that the application has not confirmed.
     pub(crate) hands: VecDeque<(u32, DeliveryId)>,
     pub(crate) next_hand: u32,
-    /// What it keeps, if it is durable.
+    /// Its disk, if it is durable.
     pub(crate) disk: Option<Box<Disk>>,
     pub(crate) adversary: Option<Box<Adversary>>,
-    /// What stands between it and the network.
+    /// Its NAT or firewall.
     pub(crate) nat: Option<Box<Gate>>,
     /// Bytes it has sent, links' own included.
     pub(crate) bytes_sent: u64,
@@ -88,7 +88,7 @@ pub(crate) struct End {
     pub(crate) seen_as: Endpoint,
 }
 
-/// How far a link is.
+/// A link's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum EndState {
     /// The handshake is under way.
@@ -101,7 +101,7 @@ pub(crate) enum EndState {
 #[derive(Clone, Debug)]
 pub(crate) struct Keep {
     pub(crate) peer: u32,
-    /// Dials that failed since the last one that did not.
+    /// Failed dials since the last success.
     pub(crate) failures: u8,
     /// A redial is already due.
     pub(crate) waiting: bool,
@@ -187,7 +187,7 @@ impl<C: SimSuite> Member<C> {
         Some(self.ends.remove(at))
     }
 
-    /// Adds an end of a link to `peer` at `goal`, under way; says its number.
+    /// Adds an end of a link to `peer` at `goal`, under way; returns its number.
     pub(crate) fn add_end(
         &mut self,
         peer: u32,
@@ -221,7 +221,7 @@ impl<C: SimSuite> Member<C> {
     }
 }
 
-/// Whom a public key or a handle belongs to.
+/// Maps public keys and handles to nodes.
 #[derive(Debug, Default)]
 pub(crate) struct PhoneBook(Vec<(u64, u32)>);
 

@@ -52,8 +52,8 @@ pub use restore::Restores;
 /// How many events ahead a node is fetched.
 const AHEAD: usize = 8;
 
-/// Whoever makes something due. Its number is the source in the event's key: what comes from outside
-/// is first at any moment, then the nodes in their order, then the checks.
+/// The source of an event, as in its key. At equal times external events come first, then the nodes in order, then
+/// the checks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum By {
     /// The schedule.
@@ -104,7 +104,7 @@ pub struct World<C: SimSuite, Q> {
     pub(crate) recorder: Option<recorder::Recorder>,
     /// Lookups under way, the oldest first.
     probes: Vec<probe::Probe>,
-    /// What was said to everybody.
+    /// All broadcasts.
     said: Vec<Said>,
     /// Inputs handled by nodes.
     pub(crate) events: u64,
@@ -178,8 +178,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.air.point(node)
     }
 
-    /// From here on links, applications and starting nodes draw as in the run of another seed. What
-    /// was drawn for places, clocks, identities and the schedule stays.
+    /// From here on links, applications and starting nodes draw as in the run of another seed. What was drawn for
+    /// positions, clocks, identities and the schedule stays.
     pub fn reseed(&mut self, seed: u64) {
         self.seed = seed;
         self.air.reseed(seed);
@@ -257,7 +257,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     fn happen(&mut self, key: Key, item: Item) {
         self.now = key.time;
         let node = item.target;
-        // Only what nodes send each other asks whom it is from.
+        // Only events between nodes need their source.
         let from = key.source.wrapping_sub(1);
         let bytes = bytes_of(&self.payloads, &item.what);
         self.hash.event(node, key, item.what.number(), bytes);
@@ -286,7 +286,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// Keeps a fact, where a trace is kept.
+    /// Adds a trace entry, if tracing is on.
     fn note(&mut self, node: u32, fact: Fact) {
         if let Some(trace) = &mut self.trace {
             trace.put(self.now, node, fact);
@@ -299,7 +299,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.profiles.get(usize::from(place))
     }
 
-    /// Makes something due.
+    /// Schedules an event.
     fn due(&mut self, by: By, time: Time, target: u32, what: What) {
         let counted = match by {
             By::Node(node) => self.members.get_mut(node as usize).map(|m| &mut m.sequence),

@@ -75,7 +75,7 @@ pub(super) fn address_list(at: Endpoint, out: &mut [u8; 24]) -> usize {
     list.emit(out).unwrap_or(0)
 }
 
-/// What stands between a node and the network; none where nothing does.
+/// A node's gateway, if it has one.
 pub(super) fn gate(kind: Nat, transport: Transport, node: u32) -> Option<Box<Gate>> {
     let spoken = matches!(transport, Transport::Quic | Transport::Noise);
     let gate = || Box::new(Gate::new(kind, node, nat::TIMEOUT, false));
@@ -130,7 +130,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let mut goals: Vec<Endpoint> = Vec::new();
         let list = Candidates::parse(candidates).ok().into_iter().flatten();
         for goal in list.filter_map(endpoint) {
-            // Who answers there has to prove the key; the wrong one cannot.
+            // The node at that address must prove the key, which a wrong node cannot.
             if Some(goal.ip & !INSIDE) == target && !goals.contains(&goal) {
                 goals.push(goal);
             }
@@ -145,8 +145,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// A packet leaves over this end of a link: what the other side will see it come from is put
-    /// down there. `false`: it does not get out.
+    /// Sends a packet through the gateway and records its outer source address at this link end. `false`: it is
+    /// blocked.
     pub(super) fn lets_out(&mut self, node: u32, link: u32) -> bool {
         let now = self.now;
         self.hold_open(node);
@@ -184,7 +184,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 goal.ip == node && gate.inbound(now, seen, goal).is_some()
             }
             (Some((_, goal)), None) => goal.ip == node,
-            // Its sender has given up: where nothing asks, it still arrives.
+            // Its sender has given up, but it still arrives if nothing filters it.
             (None, gate) => gate.is_none(),
         };
         if !lets {

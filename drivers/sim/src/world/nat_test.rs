@@ -65,7 +65,7 @@ nat = "{}"
     });
     let schedule = Schedule {
         externals: sends.collect(),
-        // The relays would dial: it takes the others to.
+        // The relays would normally dial, but here the nodes behind NATs must.
         links: vec![(0, 1), (0, 2), (1, 2), (0, 3), (1, 3)],
         profiles: vec![0, 0, 1, 2],
         phases: Vec::new(),

@@ -9,13 +9,13 @@ use crate::engine::Queue;
 use crate::suite::SimSuite;
 use crate::time::{Span, Time};
 
-/// Both ends have been up for so long: the beat of one that has just come is nowhere yet.
+/// The minimum uptime of both ends. A new node's peer record is not stored anywhere yet.
 const SETTLED: Span = Span::from_secs(20);
 /// A lookup ends after 10 s at the latest.
 const OVER: Span = Span::from_secs(11);
 /// Each node does it about once in this many seconds: often enough to count, too seldom to cost much.
 const EVERY: u64 = 1_200;
-/// How often two such nodes are drawn before there are none.
+/// The number of attempts to draw such a pair.
 const TRIES: u32 = 20;
 
 /// One lookup under way.
@@ -70,7 +70,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         member.is_some_and(|member| member.adversary.is_none() && member.runs(self.now))
     }
 
-    /// Whether a node has another one's beat.
+    /// Whether a node has another's peer record.
     fn knows(&mut self, node: u32, other: u32) -> bool {
         let Some(key) = self.members.get(other as usize).map(|it| it.public) else {
             return false;
@@ -82,7 +82,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         core.is_some_and(|core| core.known_peers().iter().any(|peer| peer.key == key))
     }
 
-    /// Counts a lookup of one that was there all the time.
+    /// Counts a lookup if its target was up throughout.
     fn conclude_probe(&mut self, probe: Probe) {
         let ran = |node| self.checks.truth.ran(node, probe.since);
         if ran(probe.from) && ran(probe.to) {

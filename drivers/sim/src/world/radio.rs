@@ -1,8 +1,8 @@
 //! Links over a shared radio channel: one packet at a time, each heard or not.
 //!
-//! A scenario does not say who hears whom. Nodes are in cells of [`CELL`], by their numbers: 0 to 15
-//! are the first. A link between two cells makes a bridge of either end: it sends in the cell of
-//! whoever it sends to, and has a place there too.
+//! A scenario does not say who hears whom. Nodes are in cells of [`CELL`], by their numbers: 0 to 15 are the first. A
+//! link between two cells makes a bridge of either end: it sends in its receiver's cell, and has a position there
+//! too.
 //!
 //! A link carries frames of 1,205 bytes (LNK-2) and a packet at most 255, so longer datagrams are cut
 //! into packets that are all needed. It stands in for the fragmentation of a radio driver, which is
@@ -71,7 +71,7 @@ struct Going {
     left: u32,
     /// All packets so far were heard.
     whole: bool,
-    /// Why the first packet that was not heard was not.
+    /// The reason for the first lost packet.
     missed: Option<Why>,
     /// Since when it has waited.
     since: Time,
@@ -140,7 +140,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// A radio's moment: what it was sending is over, and the next packet goes when it may.
+    /// Ends a radio's current transmission, and starts the next when allowed.
     pub(super) fn radio(&mut self, node: u32) {
         let sender = self.waves.as_mut().and_then(|waves| waves.sender(node));
         if let Some(slot) = sender.and_then(|sender| sender.on_air.take()) {
@@ -198,8 +198,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// A packet has been sent: whoever it was for has it, or not. With the last one it has the whole
-    /// datagram, or nothing.
+    /// Decides whether a sent packet was received. After the last one, the receiver has the whole datagram or
+    /// nothing.
     fn part_over(&mut self, node: u32, slot: &AirSlot) {
         let now = self.now;
         let most = self.bundle();
@@ -267,7 +267,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         Some(why)
     }
 
-    /// The first datagram in the queue comes to nothing.
+    /// Discards the first datagram in the queue.
     fn give_up(&mut self, node: u32) {
         let sender = self.waves.as_mut().and_then(|waves| waves.sender(node));
         if let Some(going) = sender.and_then(|sender| sender.queue.pop_front()) {
@@ -276,7 +276,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.room_for_stuck(node);
     }
 
-    /// One of the datagrams that found the queue full has a place now.
+    /// One of the datagrams that found the queue full fits now.
     fn room_for_stuck(&mut self, node: u32) {
         let stuck = self.members.get(node as usize).and_then(|member| {
             let mut ends = member.ends.iter();

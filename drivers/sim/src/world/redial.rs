@@ -12,7 +12,7 @@ const REDIAL_FIRST: Span = Span::from_millis(200);
 const REDIAL_MAX: Span = Span::from_secs(30);
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
-    /// A dial of a kept peer worked: the next one after a loss is at once.
+    /// A dial of a configured peer worked: the next one after a loss is at once.
     pub(super) fn reached(&mut self, node: u32, peer: u32) {
         self.joined(node);
         if let Some(keep) = self
@@ -24,8 +24,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// Without a link to a kept peer a redial is due: at once after a loss, later and later after
-    /// failures.
+    /// Schedules the redial of a configured peer: at once after a loss, with backoff after failures.
     pub(super) fn keep_up(&mut self, node: u32, peer: u32, failed: bool) {
         self.join_again(node);
         let now = self.now;
@@ -56,7 +55,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.due(By::Node(node), now.plus(wait), node, What::Redial { peer });
     }
 
-    /// Dials the kept peer in this place, if there is no link to it by now.
+    /// Dials the configured peer with this index, if there is no link to it by now.
     pub(super) fn redial(&mut self, node: u32, place: u32) {
         let now = self.now;
         let Some(member) = self.members.get_mut(node as usize) else {

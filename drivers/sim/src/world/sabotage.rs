@@ -4,7 +4,7 @@
 use crate::scenario::Deed;
 use crate::time::{Span, Time};
 
-/// A crash of one node, then another standing still within a time, and then one message delivered.
+/// A crash of one node, then another being suspended within a time, and then one message delivered.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Sabotage {
     /// Who crashes.

@@ -9,7 +9,7 @@ use crate::suite::SimSuite;
 use crate::time::{Span, Time};
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
-    /// An end that may have fallen silent: down, unless the other one is there and heard.
+    /// Takes a link end down unless its peer is up and reachable.
     pub(super) fn listen(&mut self, node: u32, link: u32) {
         let now = self.now;
         let Some(member) = self.members.get(node as usize) else {
@@ -32,8 +32,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// This end will hear nothing more: it looks after the idle timeout, less the time since the
-    /// last keep-alive.
+    /// This end will hear nothing more: it checks its link after the idle timeout, less the time since the last
+    /// keep-alive.
     pub(super) fn falls_silent(&mut self, node: u32, link: u32) {
         let (patience, every) = self.costs.patience();
         let bits = draw(self.seed, node, link, self.now.0, Purpose::Backoff);
@@ -82,7 +82,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    /// A node that stood still for longer than its links live has lost them.
+    /// A node that was suspended for longer than the idle timeout has lost its links.
     pub(super) fn resume(&mut self, node: u32) {
         let now = self.now;
         let (idle, _) = self.costs.patience();

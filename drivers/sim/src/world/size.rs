@@ -72,7 +72,7 @@ pub(super) fn settings(profile: &model::Profile, open: Option<model::Open>) -> S
             NetworkSettings::default()
                 .wanted(small_number(open.wanted))
                 .most(match profile.size {
-                    // What many can have as a neighbour has room for them.
+                    // Large nodes have room for many neighbours.
                     Size::Server => MOST_NEIGHBOURS,
                     Size::Desktop
                     | Size::Phone

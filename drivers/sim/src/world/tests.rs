@@ -102,7 +102,7 @@ fn heap_and_wheel_and_all_suites_give_one_course() {
     assert_eq!(a.events(), c.events());
 }
 
-/// Two nodes that write to each other at the same moment each begin a session, and both see both.
+/// Two nodes that write to each other at the same moment each begin a session, and both nodes see both sessions.
 #[test]
 fn handshakes_that_cross_are_seen() {
     let mut setup = setup(TEXT, 5);

@@ -226,7 +226,7 @@ impl Air {
     }
 }
 
-/// Forgets the packets that no packet overlaps whose end is still to come.
+/// Forgets packets that overlap no unfinished packet.
 fn forget(slots: &mut Vec<AirSlot>, now: Time) {
     let oldest = slots
         .iter()
