@@ -37,6 +37,7 @@
 //! | `message`, `sending`, `event`, `status` | what comes out |
 //! | `peer`, `error` | what goes in, and what goes wrong |
 //! | `bootstrap` | how a node gets its first link |
+//! | `address` | its candidates, port mappings and NAT64 |
 //! | `names` | names for people: yours, and those they claim |
 //! | `store` | what survives the process |
 //! | `pump` | the one task that drives the engine |
@@ -45,6 +46,7 @@
 //! | `tape` | the flight recorder |
 //! | `main.rs`, `cli` | the command `tom` |
 
+mod address;
 #[doc(hidden)]
 pub mod adversary;
 mod bootstrap;
@@ -80,6 +82,7 @@ mod tape {
     }
 }
 
+pub use address::{MappingProtocol, PortMapping, Reachability};
 pub use bootstrap::{Cache, Invite, InviteError};
 pub use builder::{Builder, Connectivity};
 pub use client::{Client, Outgoing};
@@ -96,8 +99,10 @@ pub use tom_core::Settings;
 pub use tom_core::api::{DeliveryId, MessageState};
 pub use tom_core::error::{DropReason, Refusal};
 pub use tom_core::identity::{AddressError, Handle, PublicKey as Address};
-pub use tom_core::report::{MessagePath, NetworkStatus, PeerInfo};
+pub use tom_core::report::{MessagePath, NatKind, NatStatus, NetworkStatus, PeerInfo};
 pub use tom_core::storage::Capacities;
 pub use tom_core::wire::{Class, MessageId, Reference};
-pub use tom_host::{Error as IdentityError, Identity, data_dir, private_dir};
+pub use tom_host::{
+    AddressKind, Error as IdentityError, Identity, Nat64Prefix, data_dir, private_dir,
+};
 pub use tom_quinn::Config as TransportConfig;

@@ -35,6 +35,8 @@ pub struct Report {
     pub tcp: Vec<SocketAddr>,
     /// The candidates it advertises.
     pub candidates: Vec<SocketAddr>,
+    /// Its NAT, port mapping and IPv6 connectivity.
+    pub reachability: crate::Reachability,
     /// The number of unconfirmed messages in the inbox.
     pub waiting: usize,
     /// Whether messages survive the process.

@@ -4,6 +4,7 @@
 
 mod common;
 
+mod addresses;
 mod bootstrap;
 mod chaos;
 mod chat;

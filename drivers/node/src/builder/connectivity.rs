@@ -94,6 +94,10 @@ impl Builder {
     /// The setting that rules out a port mapping, if any.
     fn against_mapping(&self) -> Option<&'static str> {
         let reasons = [
+            (
+                !cfg!(feature = "port-mapping"),
+                "a build without the feature `port-mapping`",
+            ),
             (self.connectivity.strict, "strict mode"),
             (self.connectivity.ipv6_only, "IPv6-only mode"),
             (
@@ -106,8 +110,31 @@ impl Builder {
             .find_map(|(holds, why)| holds.then_some(why))
     }
 
+    #[cfg(feature = "port-mapping")]
+    pub(super) fn maps_ports(&self) -> bool {
+        self.connectivity.port_mapping != Some(false) && self.against_mapping().is_none()
+    }
+
+    /// Passes the restrictions on to the engine and the transport.
+    pub(super) fn apply_connectivity(&mut self) -> Result<(), Error> {
+        self.check_connectivity()?;
+        let Connectivity {
+            relayed, strict, ..
+        } = self.connectivity;
+        let traversal = &mut self.settings.traversal;
+        // An offer reveals the outside address.
+        if self.settings.tell_seen || !relayed {
+            traversal.get_or_insert_default();
+        }
+        if let Some(traversal) = traversal {
+            traversal.relayed &= relayed;
+            traversal.search &= !strict;
+        }
+        Ok(())
+    }
+
     /// Refuses settings that contradict each other.
-    pub(super) fn check_connectivity(&self) -> Result<(), Error> {
+    fn check_connectivity(&self) -> Result<(), Error> {
         if let (Some(true), Some(why)) = (self.connectivity.port_mapping, self.against_mapping()) {
             return Err(Error::Settings(format!("{why} rules out port mapping")));
         }
@@ -127,5 +154,34 @@ impl Builder {
         }
         let mut sockets = self.listen.iter().chain(&self.noise);
         sockets.try_for_each(|addr| check("listen on", addr))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn strict_mode_turns_off_the_port_search() {
+        for strict in [false, true] {
+            let mut builder =
+                Builder::default().connectivity(Connectivity::default().strict(strict));
+            builder.apply_connectivity().unwrap();
+            assert_eq!(builder.settings.traversal.unwrap().search, !strict);
+        }
+    }
+
+    #[test]
+    fn a_demand_for_port_mapping_is_refused_where_it_cannot_be_met() {
+        let mapped = Connectivity::default().port_mapping(true);
+        let with = |connectivity| Builder::default().connectivity(connectivity);
+        for builder in [
+            with(mapped.strict(true)),
+            with(mapped.ipv6_only(true)),
+            with(mapped).advertise(Vec::new()),
+        ] {
+            let error = builder.check_connectivity().unwrap_err().to_string();
+            assert!(error.contains("rules out port mapping"), "{error}");
+        }
     }
 }

@@ -34,11 +34,7 @@ impl Builder {
     /// # Errors
     /// The identity or the store is unusable, the socket cannot be opened, or a setting is invalid.
     pub async fn start(mut self) -> Result<Client, Error> {
-        self.check_connectivity()?;
-        self.settings.open = open(&self)?;
-        self.settings.durable = self.store.is_some();
-        // A node with explicit addresses advertises no others.
-        self.settings.tell_seen &= self.advertise == Advertise::Found;
+        self.complete_settings()?;
         let identity = self.take_identity()?;
         let inbox = Arc::new(Inbox::default());
         // The store comes first: whoever still has it also has the port that friends know.
@@ -64,6 +60,9 @@ impl Builder {
         if let Some((path, size)) = &self.tape {
             pump.tape = Some(record(path, *size, &self.settings, &self.capacities, now)?);
         }
+        pump.detect_addresses(translator).await;
+        #[cfg(feature = "port-mapping")]
+        pump.addresses.allow_mapping(self.maps_ports());
         pump.restore(&records);
         pump.advertise();
         let (search, searching) = watch::channel(());
@@ -102,6 +101,15 @@ impl Builder {
         Ok(client)
     }
 
+    /// Derives the engine's settings from the builder's.
+    fn complete_settings(&mut self) -> Result<(), Error> {
+        self.settings.open = open(self)?;
+        self.settings.durable = self.store.is_some();
+        // A node with explicit addresses advertises no others.
+        self.settings.tell_seen &= self.advertise == Advertise::Found;
+        self.apply_connectivity()
+    }
+
     /// Opens the sockets, and decides whether the local network may see the node.
     fn bind(
         &mut self,
@@ -126,10 +134,6 @@ impl Builder {
                 .map_err(|source| Error::Bind { addr, source })?;
         }
         media.prepare_udp(translator);
-        // An offer reveals the outside address.
-        if self.settings.tell_seen {
-            self.settings.traversal.get_or_insert_default();
-        }
         if let Some(traversal) = &mut self.settings.traversal {
             traversal.low_ports = tom_udp::can_bind(media.local_addr(), SocketId::LOW_PORTS);
         }

@@ -1,5 +1,7 @@
 //! `tom status`
 
+mod reachability;
+
 use serde_json::{Value, json};
 use tom::Report;
 use tom::names::Names;
@@ -23,18 +25,6 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
 
 /// A node's status as JSON.
 pub(crate) fn to_json(status: &Report) -> Value {
-    let links = status.links.iter().zip(&status.transports);
-    let links = links.map(|(link, transport)| {
-        json!({
-            "peer": link.peer.to_string(),
-            "remote": link.remote.to_string(),
-            "transport": transport.kind.name(),
-            "tcp_remote": transport.tcp_remote,
-            "dialed": link.dialed,
-            "age_s": link.age.as_secs(),
-            "rtt_us": u64::try_from(link.rtt.as_micros()).unwrap_or(u64::MAX),
-        })
-    });
     let drops = status.drops().map(|(reason, count)| {
         json!({ "number": reason.code(), "reason": reason.name(), "count": count })
     });
@@ -53,8 +43,9 @@ pub(crate) fn to_json(status: &Report) -> Value {
         "listen": status.listen.to_string(),
         "tcp": status.tcp,
         "uptime_s": status.uptime.as_secs(),
-        "links": links.collect::<Vec<_>>(),
+        "links": links_to_json(status),
         "candidates": status.candidates.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        "reachability": reachability::to_json(&status.reachability),
         "waiting": status.waiting,
         "store": status.store.name(),
         "name": status.name,
@@ -91,6 +82,22 @@ pub(crate) fn to_json(status: &Report) -> Value {
         "drops": drops.collect::<Vec<_>>(),
         "tables": tables.collect::<Vec<_>>(),
     })
+}
+
+fn links_to_json(status: &Report) -> Vec<Value> {
+    let links = status.links.iter().zip(&status.transports);
+    let links = links.map(|(link, transport)| {
+        json!({
+            "peer": link.peer.to_string(),
+            "remote": link.remote.to_string(),
+            "transport": transport.kind.name(),
+            "tcp_remote": transport.tcp_remote,
+            "dialed": link.dialed,
+            "age_s": link.age.as_secs(),
+            "rtt_us": u64::try_from(link.rtt.as_micros()).unwrap_or(u64::MAX),
+        })
+    });
+    links.collect()
 }
 
 /// How many nodes there are, for people: an estimate from who is near.
@@ -152,6 +159,7 @@ fn lines(status: &Value, names: &Names) -> Vec<String> {
             at("/network/kept_bytes"),
         ));
     }
+    lines.extend(reachability::lines(&status["reachability"]));
     lines.push(format!("links      {}", array("links").count()));
     lines.extend(array("links").map(|it| link(it, names)));
     let unused: u64 = array("drops").map(|drop| number(drop.get("count"))).sum();

@@ -13,9 +13,10 @@ use std::time::Duration;
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
-use tom_host::Identity;
+use tom_host::{Identity, Translator};
 use tom_quinn::{Event, LinkId, SendOutcome, Transport};
 
+use crate::address::dial_order;
 use noise::{Noise, is_noise};
 
 pub(crate) use keys::QuicKeys;
@@ -30,6 +31,7 @@ const MAX_FRAME: u32 = 65_538;
 #[derive(Debug)]
 pub(crate) struct Media {
     quic: Transport,
+    pub(crate) translator: Translator,
     noise: Option<Noise>,
     /// The checks read in this round.
     checks: VecDeque<punch::Arrived>,
@@ -39,9 +41,10 @@ pub(crate) struct Media {
 }
 
 impl Media {
-    pub(crate) const fn new(quic: Transport, streams: Streams) -> Self {
+    pub(crate) fn new(quic: Transport, streams: Streams) -> Self {
         Self {
             quic,
+            translator: Translator::default(),
             noise: None,
             checks: VecDeque::new(),
             streams,
@@ -118,6 +121,7 @@ impl Media {
 
     /// Dials over all there is; false when that cannot begin.
     pub(crate) fn dial(&mut self, now: Instant, peer: &PublicKey, addrs: Vec<SocketAddr>) -> bool {
+        let addrs = dial_order(addrs, &self.translator);
         let noise = self.noise.as_mut();
         let noise = noise.is_some_and(|noise| noise.dial(now, peer, &addrs));
         let quic = self.quic.dial(*peer.as_bytes(), addrs.clone()).is_ok();
@@ -137,6 +141,7 @@ impl Media {
 
     /// Keeps a peer linked; false when there is no room for more.
     pub(crate) fn keep(&mut self, now: Instant, peer: &PublicKey, addrs: Vec<SocketAddr>) -> bool {
+        let addrs = dial_order(addrs, &self.translator);
         let noise = self.noise.as_mut();
         let noise = noise.is_none_or(|noise| noise.keep(now, peer, &addrs));
         let kept = noise && self.quic.keep(*peer.as_bytes(), addrs.clone());

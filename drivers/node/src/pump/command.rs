@@ -223,6 +223,7 @@ impl Pump {
             transports: transports.collect(),
             tcp: self.media.tcp_addrs().to_vec(),
             candidates: self.links.candidates().to_vec(),
+            reachability: self.addresses.report(self.node.nat()),
             waiting: self.inbox.waiting(),
             store: self.store_state(),
             copied: self.store.as_ref().is_some_and(Store::was_copied),

@@ -227,10 +227,7 @@ impl Pump {
     /// Tells the engine where this node can be dialled, if that has changed.
     pub(crate) fn advertise(&mut self) {
         self.follow_neighbours();
-        // Who speaks no QUIC dials the other one.
-        let quic = std::iter::once(self.media.local_addr());
-        let local: Vec<_> = quic.chain(self.media.noise_addr()).collect();
-        let Some(list) = self.links.new_candidates(&local) else {
+        let Some(list) = self.new_candidates() else {
             return;
         };
         let mut bytes = [0; 256];

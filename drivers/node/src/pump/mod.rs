@@ -13,9 +13,10 @@
 //! | `drain.rs` | outputs become sends, dials and deliveries |
 //! | `punch.rs` | connectivity checks become inputs |
 //! | `records.rs` | records go to the store and come back |
-//! | `links.rs` | live links, and the addresses to tell contacts |
+//! | `links.rs`, `addresses.rs` | live links, and the addresses to tell contacts |
 //! | `network.rs`, `strays.rs` | a change of this machine's network, and who was cut off by it |
 
+mod addresses;
 mod command;
 mod drain;
 mod feed;
@@ -44,6 +45,7 @@ use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
 use tom_host::{Identity, clock};
 
+use crate::address::Addresses;
 use crate::adversary::Adversary;
 use crate::event::Event;
 use crate::media::Media;
@@ -76,6 +78,7 @@ pub(crate) struct Pump {
     pub(crate) events: broadcast::Sender<Event>,
     pub(crate) commands_back: mpsc::WeakSender<Command>,
     pub(crate) links: Links,
+    pub(crate) addresses: Addresses,
     pub(crate) network: Network,
     pub(crate) strays: Strays,
     pub(crate) adversary: Option<Adversary>,
@@ -131,7 +134,8 @@ impl Pump {
             inbox,
             events: broadcast::channel(EVENTS).0,
             commands_back,
-            links: Links::new(advertise, network.addresses()),
+            links: Links::new(advertise),
+            addresses: Addresses::default(),
             network,
             strays: Strays::default(),
             adversary: None,
@@ -211,6 +215,8 @@ impl Pump {
         }
         self.inbox.close();
         self.media.shutdown().await;
+        #[cfg(feature = "port-mapping")]
+        self.addresses.remove_mappings().await;
         if let Some(store) = self.store.take() {
             // Whoever waits for the end may open the file at once.
             let _ended = tokio::task::spawn_blocking(move || drop(store)).await;
@@ -285,6 +291,7 @@ impl Pump {
         if change != Change::Same {
             tracing::info!(addresses = ?self.network.addresses(), "the network has changed");
         }
+        self.update_addresses(change == Change::New);
         match change {
             Change::Same => {}
             Change::Gone => self.strays.network_gone(),
@@ -293,8 +300,6 @@ impl Pump {
                 self.strays.network_new(self.now);
             }
         }
-        // The way out may be another one although the addresses are the same.
-        self.links.update_interfaces(self.network.addresses());
         self.advertise();
         self.call_strays();
     }

@@ -63,6 +63,11 @@ impl Lab {
         format!("{PREFIX}{}-{}-{what}", std::process::id(), self.name)
     }
 
+    /// The namespace of the router.
+    pub(crate) fn router(&self) -> String {
+        self.name("router")
+    }
+
     /// The namespace of a machine.
     pub(crate) fn machine(&self, at: u8) -> String {
         self.name(&at.to_string())

@@ -1,0 +1,82 @@
+//! This machine's addresses and routes. Nothing here sends a packet.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+
+use if_addrs::Interface;
+use tom_host::AddressKind;
+
+#[derive(Debug, Default)]
+pub(super) struct Interfaces {
+    /// The source address of the default IPv4 route.
+    pub(super) ipv4: Option<IpAddr>,
+    /// The source address of the default IPv6 route.
+    pub(super) ipv6: Option<IpAddr>,
+    /// The addresses of all interfaces, except loopback and link-local ones.
+    pub(super) all: Vec<IpAddr>,
+}
+
+impl Interfaces {
+    pub(super) fn read(all: &[IpAddr]) -> Self {
+        // Only a default route leads to the documentation ranges.
+        let towards = |ip: IpAddr| {
+            source((ip, 9).into()).filter(|ip| !is_link_local(ip) && !ip.is_loopback())
+        };
+        Self {
+            ipv4: towards(Ipv4Addr::new(192, 0, 2, 1).into()),
+            ipv6: towards(Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1).into()),
+            all: all.to_vec(),
+        }
+    }
+
+    /// The addresses that others might reach, the best first. A default route's address leads its kind.
+    pub(super) fn worth_advertising(&self, neighbours: &[IpAddr]) -> Vec<IpAddr> {
+        let mut own = Vec::new();
+        for ip in self.ipv6.iter().chain(&self.ipv4).chain(&self.all) {
+            if AddressKind::of(*ip) != AddressKind::DsLite
+                && !own.iter().any(|known| is_same_path(*known, *ip))
+            {
+                own.push(*ip);
+            }
+        }
+        // A link-local address can reveal the hardware address, so it is advertised only where it is needed.
+        if own.is_empty() || neighbours.iter().any(is_link_local) {
+            own.extend(link_local().map(|it| it.ip()));
+        }
+        own.sort_by_key(|ip| AddressKind::of(*ip));
+        own
+    }
+}
+
+/// A second address in one /64 adds no path, and would tie a temporary address to the permanent one (RFC 8981).
+pub(super) fn is_same_path(a: IpAddr, b: IpAddr) -> bool {
+    match (a, b) {
+        (IpAddr::V6(a), IpAddr::V6(b)) => a.to_bits() >> 64 == b.to_bits() >> 64,
+        _ => a == b,
+    }
+}
+
+fn is_link_local(ip: &IpAddr) -> bool {
+    AddressKind::of(*ip) == AddressKind::LinkLocal
+}
+
+fn link_local() -> impl Iterator<Item = Interface> {
+    let all = if_addrs::get_if_addrs().unwrap_or_default().into_iter();
+    all.filter(|it| it.is_oper_up() && is_link_local(&it.ip()))
+}
+
+/// The indices of the interfaces on which a link-local IPv6 peer may be.
+pub(super) fn scopes() -> Vec<u32> {
+    let usable = link_local().filter(|it| it.ip().is_ipv6());
+    usable.filter_map(|it| it.index).collect()
+}
+
+/// The source address for packets to `to`, or `None` without a route. Connecting a UDP socket reveals it.
+pub(super) fn source(to: SocketAddr) -> Option<IpAddr> {
+    let any: IpAddr = match to {
+        SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
+        SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
+    };
+    let socket = UdpSocket::bind((any, 0)).ok()?;
+    socket.connect(to).ok()?;
+    Some(socket.local_addr().ok()?.ip()).filter(|ip| !ip.is_unspecified())
+}
