@@ -9,7 +9,7 @@ from network import Fields, Host, Net
 
 from tom.candidates import from_text
 from tom.identity import Identity
-from tom.memory import Config, Entropy, Traversal
+from tom.memory import Config, Traversal
 from tom.neighbour import Link
 from tom.node import Node
 from tom.traversal.outside import OBSERVATIONS, Outside
@@ -104,7 +104,6 @@ class Capacities(unittest.TestCase):
     def test_only_a_punch_in_backoff_is_evicted(self) -> None:
         node = Node(Identity(bytes(32)), Config(traversal=Traversal()), 0, None)
         peers = [bytes([n]) * 32 for n in range(CAPACITY + 1)]
-        node.begin(0, Entropy({"id": peers}))
         assert node.punches is not None
         self.assertEqual([node.punches.offer(pk) for pk in peers], [True] * CAPACITY + [False])
         node.punches.by_peer[peers[7]].phase = Phase.BACKOFF

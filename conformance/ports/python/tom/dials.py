@@ -107,7 +107,8 @@ class Dials:
         begun = 0
         quickest = self._quickest({relay.pk for relay in relays})
         if quickest is not None:
-            self._node.routes.answered(dst, quickest.number, 1)  # ranks above the others
+            self._node.routes.answered(dst, quickest.number, 2)
+            self._node.routes.way(dst, quickest.number).rank += 1
         for relay in relays:
             k = next((k for k in self._node.links.values() if k.pk == relay.pk), None)
             if k is not None:
@@ -136,7 +137,8 @@ class Dials:
         bond = self._company.bonds[k.number]
         if not bond.visit or bond.near or bond.asked is not None:
             return None
-        if self._node.punches is not None and self._node.routes.is_standby(k):
+        has_room = 4 * len(self._node.links) <= 3 * self._node.config.room("links")
+        if self._node.punches is not None and has_room and self._node.routes.is_standby(k):
             return None
         return bond.since + IDLE if bond.used is None else bond.used + IDLE_USED
 

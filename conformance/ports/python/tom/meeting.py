@@ -56,7 +56,9 @@ class Meeting:
     def moved(self, number: int, observed: Candidate | None) -> None:
         """The input Moved (NAT-4)."""
         k = self._node.links.get(number)
-        if k is not None and self._node.punches is not None:
+        if k is None:
+            raise Refused("no such link")
+        if self._node.punches is not None:
             k.observed = observed
             self._node.punches.report(k)
 
@@ -96,11 +98,14 @@ class Meeting:
         if own and (peer.sent_at is None or node.now - peer.sent_at >= MINUTE) and self.send_list(pk, candidates.encode(own)):
             peer.sent_at = node.now
 
+    def has_session(self, pk: bytes) -> bool:
+        session = self._node.sessions.usable(pk, self._node.now)
+        return session is not None and session.open_window()
+
     def send_list(self, pk: bytes, listed: bytes) -> bool:
         """Returns False if there is no usable session or no room."""
         node = self._node
-        session = node.sessions.usable(pk, node.now)
-        if node.unix is None or session is None or not session.open_window():
+        if node.unix is None or not self.has_session(pk):
             return False
         try:
             node.outbox.control(pk, content.CANDIDATES, listed, node.unix + LIFE_S, session_only=True)  # stale soon

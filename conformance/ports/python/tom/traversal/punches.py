@@ -59,7 +59,7 @@ class Punch:
 
     @property
     def unanswered(self) -> bool:
-        return self.theirs is None and self.phase in (Phase.UNSENT, Phase.OFFERED)
+        return self.theirs is None and self.phase in (Phase.OFFERED, Phase.REACHED)
 
     @property
     def timeout(self) -> int | None:
@@ -111,10 +111,7 @@ class Punches:
         return True
 
     def _offer(self, pk: bytes, second: bool) -> None:
-        route = self._node.routes.last_proven(handle_of(pk))
-        round_trip = 0 if route is None else route[1].round_trip or 0
-        entry = Entry(self._node.entropy.id()[:8], second=second, wait=min(round_trip // 2, LONGEST_WAIT))
-        self._send(pk, self._begin(pk, entry))
+        self._send(pk, self._begin(pk, Entry(b"", second=second)))  # the token is drawn when it is sent
 
     def _make_room(self, pk: bytes) -> bool:
         """NAT-9."""
@@ -134,6 +131,12 @@ class Punches:
 
     def _send(self, pk: bytes, punch: Punch) -> None:
         settings, outside, meeting = self._settings, self.outside, self._node.meeting
+        if not meeting.has_session(pk):
+            return
+        if not punch.ours.token:
+            route = self._node.routes.last_proven(handle_of(pk))
+            round_trip = 0 if route is None else route[1].round_trip or 0
+            punch.ours = replace(punch.ours, token=self._node.entropy.id()[:8], wait=min(round_trip // 2, LONGEST_WAIT))
         punch.ours = replace(
             punch.ours, search=settings.search, low=settings.low_ports, mapping=outside.mapping, outside=outside.address
         )
@@ -151,9 +154,10 @@ class Punches:
             return False
         punch = self.by_peer.get(pk)
         if entry.answer:
-            if punch is not None and punch.phase is Phase.OFFERED and punch.ours.token == entry.token:  # NAT-8
+            if punch is not None and punch.unanswered and punch.ours.token == entry.token:  # NAT-8
                 punch.theirs, punch.listed = entry, listed
-                self._start_rounds(punch, entry, 0)
+                if punch.phase is Phase.OFFERED:
+                    self._start_rounds(punch, entry, 0)
             return True
         if k.pk == pk or (punch is not None and self._ignores_offer(pk, punch)):
             return True
@@ -168,7 +172,7 @@ class Punches:
     def _ignores_offer(self, pk: bytes, punch: Punch) -> bool:
         """NAT-7."""
         too_soon = punch.accepted_at is not None and self._node.now - punch.accepted_at < OFFER_INTERVAL
-        return too_soon or (punch.unanswered and self._node.me.pk < pk)
+        return too_soon or (punch.phase is Phase.OFFERED and self._node.me.pk < pk)
 
     # Checks
 
