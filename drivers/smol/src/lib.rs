@@ -30,7 +30,7 @@
 //!
 //! * A peer is identified by the session id in its packets. It can change its address without losing
 //!   messages.
-//! * Nodes behind NATs get a direct link by hole punching.
+//! * Nodes behind NATs get a direct link by hole punching. An IPv6-only node reaches IPv4 peers through NAT64.
 //! * Packets for one peer are sent and received in batches if the kernel supports it (GSO, GRO).
 //! * In a handshake flood, senders are asked for a cookie and a stamp. They displace no peer and get back no
 //!   more bytes than they sent. Under overload, established sessions come first.

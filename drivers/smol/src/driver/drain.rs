@@ -94,9 +94,10 @@ impl Driver {
         loop {
             self.stuck = false;
             while let Some(batch) = self.links.outgoing() {
+                let to = self.on_wire(batch.path.remote);
                 if let Some(extra) = self.extras.towards(batch.path.remote) {
-                    let _lost_if_full = extra.get_ref().send(batch);
-                } else if !self.socket.get_ref().send(batch) {
+                    let _lost_if_full = extra.get_ref().send_to(to, batch);
+                } else if !self.socket.get_ref().send_to(to, batch) {
                     self.stuck = true;
                     break;
                 }
@@ -118,6 +119,11 @@ impl Driver {
         };
         let fits = |addr: &SocketAddr| self.may_dial(*addr);
         list.map(SocketAddr::from).filter(fits).collect()
+    }
+
+    /// Where packets for `remote` really go.
+    pub(super) fn on_wire(&self, remote: SocketAddr) -> SocketAddr {
+        self.nat64.translator.outbound(remote).unwrap_or(remote)
     }
 
     fn may_dial(&self, addr: SocketAddr) -> bool {

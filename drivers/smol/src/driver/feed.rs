@@ -40,8 +40,11 @@ impl Driver {
 
     fn feed(&mut self, socket: SocketId, intake: &mut Intake) {
         self.links.hurry(intake.is_full());
-        for (path, bytes) in intake.packets() {
-            let remote = path.remote;
+        for (mut path, bytes) in intake.packets() {
+            let Some(remote) = self.nat64.translator.inbound(path.remote) else {
+                continue;
+            };
+            path.remote = remote;
             if is_check(bytes) {
                 let check = Check {
                     socket,

@@ -10,9 +10,11 @@
 //! | `feed.rs` | packets and orders become inputs |
 //! | `drain.rs` | outputs become packets, dials and messages |
 //! | `punch.rs` | hole punching |
+//! | `nat64.rs` | IPv4 peers from an IPv6-only network |
 
 mod drain;
 mod feed;
+mod nat64;
 mod punch;
 mod start;
 #[cfg(test)]
@@ -44,7 +46,7 @@ use crate::socket::{Intake, Socket};
 
 /// The maximum number of orders per round.
 const ORDERS: usize = 64;
-/// How often the wall clock is read.
+/// How often the wall clock and the NAT64 prefix are read.
 const LOOK_AGAIN: Span = Span::from_secs(60);
 
 /// A node that runs while its [`run`](Self::run) is polled.
@@ -59,6 +61,7 @@ pub struct Driver {
     extras: Extras<Async<Socket>>,
     /// Set while extra sockets are open.
     sweep_due: Option<Instant>,
+    nat64: nat64::Nat64,
     intake: Intake,
     /// The socket would block.
     stuck: bool,
@@ -160,6 +163,7 @@ impl Driver {
     fn tick(&mut self) {
         if self.clock_due <= self.now {
             self.tell_time();
+            self.refresh_nat64();
         }
         self.sweep_if_due();
         // Progress (DRV-3) ends these; the bound only keeps a bug from becoming a spin.

@@ -20,9 +20,10 @@ impl Driver {
             remote,
             bytes,
         } = *check;
+        let to = self.on_wire(remote);
         if socket == SocketId::LISTENER {
             self.extras.routes.checked(LISTENER, remote);
-            return self.socket.get_ref().send_bare(remote, bytes);
+            return self.socket.get_ref().send_bare(to, bytes);
         }
         let ports = if socket.is_low() {
             SocketId::LOW_PORTS
@@ -31,7 +32,7 @@ impl Driver {
         };
         let bind = |addr| Async::new(Socket::bind_to(addr)?);
         if let Some(extra) = self.extras.for_check(socket.0, ports, remote, bind) {
-            extra.get_ref().send_bare(remote, bytes);
+            extra.get_ref().send_bare(to, bytes);
             self.sweep_due.get_or_insert(self.now.plus(SWEEP));
         }
     }

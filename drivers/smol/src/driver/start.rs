@@ -14,6 +14,7 @@ use tom_core::wire::{Candidate, CandidateList};
 use tom_host::{Identity, clock, random};
 use tom_udp::{Extras, can_bind};
 
+use super::nat64::Nat64;
 use super::{Driver, LOOK_AGAIN, ORDERS};
 use crate::client::Client;
 use crate::endpoint::{self, Endpoint};
@@ -76,6 +77,7 @@ impl Driver {
             },
             extras: Extras::new(socket.local()),
             sweep_due: None,
+            nat64: Nat64::default(),
             socket: Async::new(socket).map_err(refused)?,
             intake: Intake::new(),
             stuck: false,
@@ -90,6 +92,7 @@ impl Driver {
             alarm: None,
         };
         driver.tell_time();
+        driver.refresh_nat64();
         driver.tell_addresses();
         for (peer, addresses) in options.peers {
             driver
@@ -110,6 +113,13 @@ impl Driver {
             error: Span::from_secs(1),
         };
         self.engine.handle_input(self.now, clock);
+    }
+
+    pub(super) fn refresh_nat64(&mut self) {
+        let local = self.socket.get_ref().local();
+        if local.ip() == Ipv6Addr::UNSPECIFIED {
+            self.nat64.refresh(&found(local));
+        }
     }
 
     fn tell_addresses(&mut self) {
