@@ -71,10 +71,7 @@ impl Driver {
             engine,
             links: Endpoint::new(identity, config, &seed()?, now),
             peers: BTreeMap::new(),
-            told: match options.advertise {
-                Some(list) => list,
-                None => found(socket.local()),
-            },
+            told: options.advertise.unwrap_or_else(|| found(socket.local())),
             extras: Extras::new(socket.local()),
             sweep_due: None,
             nat64: Nat64::default(),
