@@ -71,13 +71,8 @@ impl World {
                     self.delivered(at, &from, payload);
                 }
                 Output::Notify(event) => self.told(at, event),
-                // The other end replies in half of the punches.
-                Output::Check(check) if check.bytes[4] == 1 && check.bytes[5] < 128 => {
-                    let mut reply = check.bytes.to_vec();
-                    reply[4] = 0;
-                    answers.push(OwnedInput::Check(check.socket, check.remote, reply));
-                }
-                Output::Heard { .. } | Output::Check(_) | Output::Connect { .. } => {}
+                Output::Check(check) => answers.extend(reply_to(check)),
+                Output::Heard { .. } | Output::Connect { .. } | Output::Forget(_) => {}
                 Output::Persist(record) => {
                     let written = (record.key, record.version, record.bytes.to_vec());
                     if house.written.len() > 64 {
@@ -95,7 +90,6 @@ impl World {
                         }
                     }
                 }
-                Output::Forget(_) => {}
                 _ => panic!("a variant that this test does not know"),
             }
             self.houses[at].transcript.push((self.now, rendered));
@@ -223,4 +217,11 @@ impl World {
             self.feed(at, OwnedInput::Tick);
         }
     }
+}
+
+/// The other end replies to the dialler in half of the punches.
+fn reply_to(check: tom_core::api::Check<'_>) -> Option<OwnedInput> {
+    let mut reply = check.bytes.to_vec();
+    let replies = std::mem::take(&mut reply[4]) == 1 && reply[5] < 128;
+    replies.then_some(OwnedInput::Check(check.socket, check.remote, reply))
 }
