@@ -1,6 +1,7 @@
 //! A node's settings.
 
 mod connectivity;
+mod links;
 mod start;
 mod tcp;
 
@@ -51,6 +52,7 @@ pub struct Builder {
     open: Option<bool>,
     name: Option<String>,
     transport: tom_quinn::Config,
+    phone: bool,
     noise: Option<SocketAddr>,
     tcp: tcp::TcpSettings,
     adversary: Option<Adversary>,
@@ -75,6 +77,7 @@ impl Default for Builder {
             open: None,
             name: None,
             transport: tom_quinn::Config::default(),
+            phone: false,
             noise: None,
             tcp: tcp::TcpSettings::default(),
             adversary: None,

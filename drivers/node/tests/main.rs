@@ -14,6 +14,7 @@ mod crash;
 mod decode;
 mod demo;
 mod driver_check;
+mod early_data;
 mod friends;
 mod memory;
 mod messages;

@@ -127,7 +127,7 @@ fn two_alone_find_each_other_again_after_a_move_and_a_long_outage() {
     two.hear_each_other("after the outage");
 }
 
-/// One dials where the other no longer is, has given it up, and answers it that there is no such link.
+/// One dials where the other no longer is, and has given it up.
 #[test]
 fn whoever_comes_back_calls_a_neighbour_that_has_given_it_up() {
     let Some(lab) = Lab::new("given-up", 2) else {
@@ -139,7 +139,6 @@ fn whoever_comes_back_calls_a_neighbour_that_has_given_it_up() {
     let links = |at: usize| status(&two.dirs[at])["links"].as_array().unwrap().len();
     lab.deafen(1, 0);
     wait_for("one has given the other up", || links(1) == 0);
-    assert_eq!(links(0), 1);
     lab.pull_the_plug(0);
     thread::sleep(Duration::from_secs(2));
     lab.undeafen(1, 0);

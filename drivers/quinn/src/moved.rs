@@ -76,6 +76,11 @@ pub(crate) fn there(shared: &Shared, newest: &Link) {
     }
 }
 
+/// Whether this machine has an address, tested by binding to it.
+pub(crate) fn is_own(ip: IpAddr) -> bool {
+    UdpSocket::bind((ip, 0)).is_ok()
+}
+
 /// Whether this machine has lost an address, tested by binding to it.
 fn is_gone(ip: IpAddr) -> bool {
     let bound = UdpSocket::bind((ip.to_canonical(), 0));

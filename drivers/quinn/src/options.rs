@@ -19,7 +19,7 @@ pub struct Options {
     pub probe: bool,
     /// Gives up peers on this machine as quickly. Otherwise they get the whole idle timeout, because their
     /// silence means a busy process and never a broken path.
-    pub probe_loopback: bool,
+    pub probe_local: bool,
     /// A longer keep-alive interval for all links, at most 30 s. Peers are asked to respect it. Needs `probe`.
     pub rest: Option<Duration>,
     /// Resumes sessions with known peers, and reports their [`Early`](crate::Early) links.

@@ -13,7 +13,7 @@ const OFTEN: Duration = Duration::from_millis(200);
 
 fn side(seed: u8, keep_alive: Duration, rest: Option<Duration>) -> Side {
     let mut options = Options::default();
-    (options.probe, options.probe_loopback, options.rest) = (true, true, rest);
+    (options.probe, options.probe_local, options.rest) = (true, true, rest);
     let config = Config {
         keep_alive,
         idle_timeout: NEVER * 2,

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use tom_host::replace;
-use tom_quinn::{Config, Events, Transport};
+use tom_quinn::{Config, Events, Options, Transport};
 
 use crate::error::Error;
 use crate::media::QuicKeys;
@@ -18,7 +18,7 @@ pub(crate) fn listen(
     addr: Option<SocketAddr>,
     data: Option<&Path>,
     keys: &Arc<QuicKeys>,
-    config: &Config,
+    config: (&Config, Options),
 ) -> Result<(Transport, Events), Error> {
     let at = |port| bind((Ipv6Addr::UNSPECIFIED, port).into(), keys, config);
     let again = || data.and_then(last).and_then(|port| at(port).ok());
@@ -50,14 +50,14 @@ fn remember(dir: &Path, port: u16) {
 fn bind(
     addr: SocketAddr,
     keys: &Arc<QuicKeys>,
-    config: &Config,
+    (config, options): (&Config, Options),
 ) -> Result<(Transport, Events), Error> {
     let refused = |addr| move |source| Error::Bind { addr, source };
     let any = addr.is_ipv6() && addr.ip().is_unspecified();
-    match Transport::bind(addr, keys.clone(), config.clone()) {
+    match Transport::bind_with(addr, keys.clone(), config.clone(), options) {
         Err(why) if any && why.kind() != ErrorKind::AddrInUse => {
             let v4 = SocketAddr::from((Ipv4Addr::UNSPECIFIED, addr.port()));
-            Transport::bind(v4, keys.clone(), config.clone()).map_err(refused(v4))
+            Transport::bind_with(v4, keys.clone(), config.clone(), options).map_err(refused(v4))
         }
         bound => bound.map_err(refused(addr)),
     }

@@ -119,7 +119,8 @@ impl Builder {
         self.transport.jitter_seed = u64::from_le_bytes(random()?);
         let keys = Arc::new(QuicKeys(identity.clone()));
         let data = self.sources.data.as_deref();
-        let (transport, events) = port::listen(self.listen, data, &keys, &self.transport)?;
+        let config = (&self.transport, self.link_options());
+        let (transport, events) = port::listen(self.listen, data, &keys, config)?;
         if !translator.allows(transport.local_addr().ip()) {
             let why = "an IPv6-only node cannot run, because this system has no IPv6";
             return Err(Error::Settings(why.into()));
@@ -172,7 +173,7 @@ fn open(builder: &Builder) -> Result<Option<NetworkSettings>, Error> {
         })?),
         None => None,
     };
-    Ok(Some(builder.settings.open.unwrap_or_default().name(name)))
+    Ok(Some(builder.network_settings().name(name)))
 }
 
 #[cfg(feature = "tape")]

@@ -119,6 +119,15 @@ impl Media {
         }
     }
 
+    /// Describes a QUIC link whose handshake still runs.
+    pub(crate) fn early(&self, link: LinkId) -> Option<tom_quinn::Early> {
+        self.quic.early(link)
+    }
+
+    pub(crate) fn send_early(&self, link: LinkId, bytes: &[u8]) {
+        self.quic.send_early(link, bytes);
+    }
+
     /// Dials over all there is; false when that cannot begin.
     pub(crate) fn dial(&mut self, now: Instant, peer: &PublicKey, addrs: Vec<SocketAddr>) -> bool {
         let addrs = dial_order(addrs, &self.translator);

@@ -48,6 +48,9 @@ impl Pump {
 
     fn transmit(&mut self, transmit: &Transmit<'_>) {
         let link = tom_quinn::LinkId(transmit.link.0);
+        if self.send_early(link, transmit.bytes) {
+            return;
+        }
         let outcome = match &self.adversary {
             None => self.media.send(self.now, link, transmit.bytes),
             Some(adversary) => {
@@ -119,28 +122,34 @@ impl Pump {
                 tracing::debug!(%peer, socket = socket.0, %remote, "a check got through");
                 self.media.connect(self.now, &peer, socket, remote);
             }
-            Output::Close(LinkId(link)) => self.media.close(self.now, tom_quinn::LinkId(link)),
-            Output::Notify(fact) => {
-                if let Fact::Message { id, state } = fact {
-                    self.message_reached(id, state);
-                }
-                if let Fact::Kept { id, holders } = fact
-                    && let Some(watched) = self.watched.get(&id)
-                {
-                    watched.send_modify(|progress| progress.holders = holders);
-                }
-                if let Fact::Twin { by } = fact {
-                    self.twin = Some(by);
-                }
-                if let Some(event) = Event::from_core(fact) {
-                    let _nobody_listens = self.events.send(event);
-                }
+            Output::Close(LinkId(link)) => {
+                self.early.remove(&tom_quinn::LinkId(link));
+                self.media.close(self.now, tom_quinn::LinkId(link));
             }
+            Output::Notify(Fact::NeighbourGone { peer }) if self.is_early(&peer) => {}
+            Output::Notify(fact) => self.notify(fact),
             // No application of this driver listens to broadcasts yet.
             Output::Heard { .. } => {}
             Output::Persist(record) => self.persist(&record),
             Output::Forget(key) => self.forget(key),
             Output::Check(_) | Output::Connect { .. } | _ => {}
+        }
+    }
+
+    fn notify(&mut self, fact: Fact) {
+        if let Fact::Message { id, state } = fact {
+            self.message_reached(id, state);
+        }
+        if let Fact::Kept { id, holders } = fact
+            && let Some(watched) = self.watched.get(&id)
+        {
+            watched.send_modify(|progress| progress.holders = holders);
+        }
+        if let Fact::Twin { by } = fact {
+            self.twin = Some(by);
+        }
+        if let Some(event) = Event::from_core(fact) {
+            let _nobody_listens = self.events.send(event);
         }
     }
 

@@ -51,19 +51,11 @@ impl Pump {
     }
 
     pub(super) fn transport_event(&mut self, event: Event) {
+        if self.early_event(&event) {
+            return;
+        }
         match event {
-            // What is dropped is sent again; what a slow disk is still to write must not grow forever.
-            Event::Received { .. } if self.is_behind() => {}
-            Event::Received { link, bytes } => {
-                if self.adversary.is_some() {
-                    return self.received_by_adversary(link, &bytes);
-                }
-                let mut bytes = bytes::BytesMut::from(bytes);
-                self.input(Input::Datagram {
-                    link: LinkId(link.0),
-                    bytes: &mut bytes,
-                });
-            }
+            Event::Received { link, bytes } => self.received(link, bytes),
             Event::Up {
                 link,
                 peer,
@@ -121,17 +113,26 @@ impl Pump {
         }
     }
 
-    /// Remembers a neighbour that may not find this node where it is now. Those kept connected are dialled
-    /// anyway.
+    /// Redials a neighbour that may not find this node where it is now.
     fn cut_off(&mut self, live: &Live) {
-        let linked = || self.links.has(&live.peer);
-        let kept = self.pinned.contains_key(&live.peer);
-        if kept || live.remote.port() == 0 || !self.strays.is_unsettled(self.now) || linked() {
+        // The transport redials a kept peer, but only at the addresses it was given.
+        let kept = self.pinned.get(&live.peer);
+        let kept = kept.is_some_and(|at| at.contains(&live.remote));
+        if kept || live.remote.port() == 0 || self.links.has(&live.peer) {
             return;
         }
         // In the open network others may take the place of whoever was only passing.
-        if self.node.settings().open.is_none() || self.is_neighbour(&live.peer) {
+        if self.node.settings().open.is_some() && !self.is_neighbour(&live.peer) {
+            return;
+        }
+        // A router that restarts changes nothing on this machine. The only sign is that links end.
+        let ip = live.remote.ip();
+        let routed = !ip.is_loopback() && !self.network.addresses().contains(&ip);
+        let alone = self.links.iter().next().is_none();
+        if self.strays.is_unsettled(self.now) || (routed && alone) {
             self.strays.lost(live.peer, live.remote, self.now);
+        } else if routed && live.dialed {
+            let _once = self.media.dial(self.now, &live.peer, vec![live.remote]);
         }
     }
 
@@ -161,6 +162,15 @@ impl Pump {
     fn link_up(&mut self, link: tom_quinn::LinkId, live: Live, mtu: u32) {
         tracing::debug!(peer = %live.peer, %link, remote = %live.remote, dialed = live.dialed, mtu,
             "link up");
+        if !self.promote(link, mtu) && !self.offer_link(link, &live, mtu) {
+            return self.media.close(self.now, link);
+        }
+        self.links.insert(link, live);
+        self.advertise();
+    }
+
+    /// Tells the engine of a link. Returns whether it had room.
+    pub(super) fn offer_link(&mut self, link: tom_quinn::LinkId, live: &Live, mtu: u32) -> bool {
         let mut observed = [0; 24];
         let mut list = CandidateList::new();
         let _room = list.push(Candidate::from(live.remote));
@@ -181,10 +191,23 @@ impl Pump {
         let verdict = self.link_input(up);
         if !matches!(verdict, Verdict::Accepted(_)) {
             tracing::warn!(peer = %live.peer, ?verdict, "the engine has no room for this link");
-            return self.media.close(self.now, link);
+            return false;
         }
-        self.links.insert(link, live);
-        self.advertise();
+        true
+    }
+
+    fn received(&mut self, link: tom_quinn::LinkId, bytes: bytes::Bytes) {
+        // An empty datagram is a probe. Others are dropped while the disk is behind, and are sent again.
+        if bytes.is_empty() || self.is_behind() {
+            return;
+        }
+        if self.adversary.is_some() {
+            return self.received_by_adversary(link, &bytes);
+        }
+        self.input(Input::Datagram {
+            link: LinkId(link.0),
+            bytes: &mut bytes::BytesMut::from(bytes),
+        });
     }
 
     fn received_by_adversary(&mut self, link: tom_quinn::LinkId, bytes: &[u8]) {

@@ -14,11 +14,13 @@
 //! | `punch.rs` | connectivity checks become inputs |
 //! | `records.rs` | records go to the store and come back |
 //! | `links.rs`, `addresses.rs` | live links, and the addresses to tell contacts |
+//! | `early/` | links that carry envelopes before their handshake ends |
 //! | `network.rs`, `strays.rs` | a change of this machine's network, and who was cut off by it |
 
 mod addresses;
 mod command;
 mod drain;
+mod early;
 mod feed;
 mod links;
 mod network;
@@ -81,6 +83,7 @@ pub(crate) struct Pump {
     pub(crate) addresses: Addresses,
     pub(crate) network: Network,
     pub(crate) strays: Strays,
+    pub(crate) early: BTreeMap<tom_quinn::LinkId, early::EarlyLink>,
     pub(crate) adversary: Option<Adversary>,
     pub(crate) tape: Option<crate::tape::Taping>,
     pub(crate) store: Option<Store>,
@@ -138,6 +141,7 @@ impl Pump {
             addresses: Addresses::default(),
             network,
             strays: Strays::default(),
+            early: BTreeMap::new(),
             adversary: None,
             tape: None,
             store: None,
@@ -287,6 +291,7 @@ impl Pump {
         self.set_now();
         self.notice_clock_step();
         self.media.sweep_routes();
+        self.expire_early_links();
         let change = self.network.check(self.now);
         if change != Change::Same {
             tracing::info!(addresses = ?self.network.addresses(), "the network has changed");

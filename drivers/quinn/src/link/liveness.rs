@@ -131,7 +131,7 @@ impl Link {
     /// Probes until the peer is heard, or until it has had its chance. Spec QLK-5.
     async fn answers(&self, before: u64, shared: &Shared) -> bool {
         let config = &shared.config;
-        let quick = shared.options.probe_loopback || !self.remote().ip().is_loopback();
+        let quick = || shared.options.probe_local || !moved::is_own(self.remote().ip());
         let (mut probes, mut waited) = (0, Duration::ZERO);
         loop {
             let (asked, step) = (Instant::now(), self.step());
@@ -148,7 +148,7 @@ impl Link {
             // A dialler that has moved unawares saves the link with its next keep-alive.
             let may_migrate = !self.dialed && silent < config.keep_alive + GRACE;
             let idle = silent.min(waited + config.keep_alive) >= config.idle_timeout;
-            if (idle && probes >= SUSPECT) || (quick && probes >= GIVE_UP && !may_migrate) {
+            if (idle && probes >= SUSPECT) || (probes >= GIVE_UP && !may_migrate && quick()) {
                 return false;
             }
             self.probe();
@@ -160,7 +160,7 @@ impl Link {
         // What was on its way already proves nothing.
         sleep(self.step()).await;
         let before = self.heard();
-        let local = self.remote().ip().is_loopback();
+        let local = moved::is_own(self.remote().ip());
         for _ in 0..if local { GIVE_UP } else { GIVE_UP / 2 } {
             self.probe();
             sleep(self.step()).await;

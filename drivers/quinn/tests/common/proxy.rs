@@ -19,6 +19,8 @@ pub(crate) struct Path {
     pub(crate) hold: bool,
     /// Forwards from another port, like a NAT with a new mapping. The old port is dead.
     pub(crate) remapped: bool,
+    /// Forwards to this listener instead.
+    pub(crate) listener: Option<SocketAddr>,
     /// The dialler's packets, dropped or not.
     pub(crate) recorded: Vec<Vec<u8>>,
     /// The listener's packets that are held back.
@@ -75,21 +77,22 @@ async fn forward(sockets: [UdpSocket; 3], listener: SocketAddr, path: Arc<Mutex<
     let (mut there, mut here, mut dialler) = ([0; 2_048], [0; 2_048], None);
     loop {
         tokio::select! {
-            Ok((len, from)) = front.recv_from(&mut there) => {
-                path.lock().unwrap().recorded.push(there[..len].to_vec());
-                dialler = Some(from);
-                if path.lock().unwrap().passes() {
-                    let _ = back().send_to(&there[..len], listener).await;
+                    Ok((len, from)) = front.recv_from(&mut there) => {
+                        path.lock().unwrap().recorded.push(there[..len].to_vec());
+                        dialler = Some(from);
+                        if path.lock().unwrap().passes() {
+        let listener = path.lock().unwrap().listener.unwrap_or(listener);
+                            let _ = back().send_to(&there[..len], listener).await;
+                        }
+                    }
+                    Ok(len) = back().recv(&mut here) => {
+                        let mut path = path.lock().unwrap();
+                        if path.passes() {
+                            path.held.push(here[..len].to_vec());
+                        }
+                    }
+                    () = tokio::time::sleep(Duration::from_millis(10)) => {}
                 }
-            }
-            Ok(len) = back().recv(&mut here) => {
-                let mut path = path.lock().unwrap();
-                if path.passes() {
-                    path.held.push(here[..len].to_vec());
-                }
-            }
-            () = tokio::time::sleep(Duration::from_millis(10)) => {}
-        }
         if let Some(dialler) = dialler.filter(|_| !path.lock().unwrap().hold) {
             let held = std::mem::take(&mut path.lock().unwrap().held);
             for packet in held {
