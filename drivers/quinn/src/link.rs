@@ -46,6 +46,8 @@ pub(crate) struct Link {
 struct Out {
     datagrams: Lane,
     messages: Lane,
+    /// The first datagrams since the peer last answered. Kept only on watched links that can migrate.
+    recent: Option<Vec<Bytes>>,
 }
 
 #[derive(Debug, Default)]
@@ -78,6 +80,7 @@ impl Link {
             out: Mutex::new(Out {
                 datagrams: Lane::new(datagram_bytes),
                 messages: Lane::new(message_bytes),
+                recent: None,
             }),
             datagrams_wait: Notify::new(),
             messages_wait: Notify::new(),
@@ -133,6 +136,12 @@ impl Link {
             return self.blocked_or_gone();
         }
         let data = Bytes::copy_from_slice(bytes);
+        if let Some(recent) = &mut out.recent
+            && recent.len() < liveness::RECENT
+            && !data.is_empty()
+        {
+            recent.push(data.clone());
+        }
         if idle {
             // The waiting send is the one that never makes QUIC discard older datagrams; asked
             // once, it either takes the datagram now or leaves it to the lane.

@@ -89,6 +89,27 @@ async fn a_link_survives_a_new_mapping_until_the_next_keep_alive_migrates_it() {
 }
 
 #[tokio::test]
+async fn the_first_sixteen_datagrams_that_went_to_the_old_address_are_repeated() {
+    let (mut a, mut b) = (side(1, NEVER, None), side(2, NEVER, None));
+    let (there, back, proxy) = link(&mut a, &mut b).await;
+    proxy.path().cut = true;
+    // Packets in flight would pass for an answer. A stall can use up one wait.
+    tokio::time::sleep(OFTEN).await;
+    tokio::time::sleep(OFTEN).await;
+    (0..20).for_each(|number| queued(b.transport.send(back, &[number])));
+    let sent = || b.transport.link_stats(back).unwrap().datagrams_sent;
+    eventually("the link is probed", async || sent() > 21).await;
+    proxy.path().remapped = true;
+    proxy.path().cut = false;
+    queued(a.transport.send(there, b"moved"));
+    for number in 0..16 {
+        assert_eq!(a.message().await, [number]);
+    }
+    queued(b.transport.send(back, b"end"));
+    assert_eq!(a.message().await, b"end");
+}
+
+#[tokio::test]
 async fn one_silent_link_makes_the_others_migrate_or_end() {
     let [mut a, mut relay, mut friend, mut idle] = [1, 2, 3, 4].map(|it| side(it, NEVER, None));
     let (_, at_relay, to_relay) = link(&mut a, &mut relay).await;

@@ -24,6 +24,8 @@ const GIVE_UP: u32 = 12;
 const TAIL: Duration = Duration::from_millis(1_500);
 /// How long an end waits for a keep-alive that is overdue.
 const GRACE: Duration = Duration::from_secs(1);
+/// How many unanswered datagrams are sent again after the peer has moved.
+pub(super) const RECENT: usize = 16;
 /// In `Liveness::unanswered`: no new data waits for an answer.
 const NOTHING: u64 = u64::MAX;
 
@@ -70,6 +72,7 @@ impl Link {
 
     /// Watches the link until it ends.
     pub(crate) async fn watch(&self, shared: &Shared) {
+        self.lock().recent = (!self.dialed).then(Vec::new);
         let ask = self.ask_for_rest(shared.options.rest);
         let all = async { tokio::join!(ask, self.grant_rest(), self.keep_alive(shared)) };
         tokio::select! {
@@ -117,15 +120,30 @@ impl Link {
             }
             busy = sent != NOTHING;
             let before = if busy { sent } else { self.probe() };
+            let remote = self.remote();
             if !self.answers(before, shared).await {
                 return self.give_up();
             }
+            self.settle_recent(self.remote() != remote);
             // A peer validates the path when it sees this end at a new address.
             let count = self.connection.stats().frame_rx.path_challenge;
             if std::mem::replace(&mut challenges, count) != count && self.dialed {
                 moved::outside(shared);
             }
         }
+    }
+
+    /// Forgets the recent datagrams, or repeats them if they went to the peer's old address. Their senders would
+    /// retry too, but seconds later.
+    fn settle_recent(&self, moved: bool) {
+        let mut out = self.lock();
+        let Some(mut recent) = out.recent.take() else {
+            return;
+        };
+        for bytes in recent.drain(..).filter(|_| moved) {
+            let _lost_at_worst = self.send_datagram(&mut out, &bytes);
+        }
+        out.recent = Some(recent);
     }
 
     /// Probes until the peer is heard, or until it has had its chance. Spec QLK-5.
