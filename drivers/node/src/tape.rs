@@ -2,7 +2,7 @@
 
 use tom_core::api::{Input, Output, Verdict};
 use tom_core::time::Instant;
-use tom_tape::{Entry, Recorder, Ring};
+use tom_tape::{Line, Recorder, Ring};
 
 /// A tape being recorded. Each entry is written at once, so that neither a panic nor a kill costs
 /// more than the last; a disk that fails ends the tape, never the node.
@@ -14,24 +14,24 @@ pub(crate) struct Taping {
 
 impl Taping {
     /// Record first, since the engine decrypts in place.
-    pub(crate) fn before(&mut self, now: Instant, input: &Input<'_>) -> Entry {
-        self.recorder.input_entry(now, input)
+    pub(crate) fn before(&mut self, now: Instant, input: &Input<'_>) -> Line {
+        self.recorder.input_line(now, input)
     }
 
-    pub(crate) fn after(&mut self, mut entry: Entry, verdict: Verdict) {
-        self.recorder.answered(&mut entry, verdict);
-        self.put(&entry);
+    pub(crate) fn after(&mut self, mut line: Line, verdict: Verdict) {
+        self.recorder.answered(&mut line.entry, verdict);
+        self.put(&line);
     }
 
     pub(crate) fn output(&mut self, now: Instant, output: &Output<'_>) {
-        if let Some(entry) = self.recorder.output_entry(now, output) {
-            self.put(&entry);
+        if let Some(line) = self.recorder.output_line(now, output) {
+            self.put(&line);
         }
     }
 
-    fn put(&mut self, entry: &Entry) {
+    fn put(&mut self, line: &Line) {
         if let Some(ring) = &mut self.ring
-            && let Err(error) = ring.push(entry)
+            && let Err(error) = ring.push_line(line)
         {
             tracing::error!("the tape ends here: {error}");
             self.ring = None;

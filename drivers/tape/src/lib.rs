@@ -4,7 +4,8 @@
 //! messages appear as numbers that are local to the tape.
 //!
 //! [`Recorder`] turns a node's inputs and outputs into [`Entry`]s, [`Ring`] keeps the latest of them
-//! in a bounded file, [`read`] gives a tape back.
+//! in a bounded file, [`read`] gives a tape back. A [`Line`] is an entry that can also tell of NAT
+//! traversal.
 
 mod entry;
 mod legacy;
@@ -12,7 +13,9 @@ mod recorder;
 mod ring;
 #[cfg(feature = "transcripts")]
 pub mod transcript;
+mod traversal;
 
 pub use entry::{Config, Entry, Frame, Header, Limits, What};
 pub use recorder::Recorder;
-pub use ring::{Ring, Tape, read};
+pub use ring::{Ring, Tape, read, read_lines};
+pub use traversal::{FirstLine, Line, Traversal, TraversalConfig};

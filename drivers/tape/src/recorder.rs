@@ -10,6 +10,7 @@ use tom_core::time::{Instant, UnixTime};
 use tom_core::wire::{Candidates, FrameType, Head, MessageId};
 
 use crate::entry::{self, Entry, Frame, Header, Limits, What};
+use crate::traversal::{Line, Traversal};
 
 /// How many aliases are remembered. An evicted one gets a new number if it appears again.
 const NAMES: usize = 65_536;
@@ -178,6 +179,31 @@ impl Recorder {
             _ => What::Tick,
         };
         self.at(now, what)
+    }
+
+    /// Like [`Self::input_entry`], but also describes the inputs of NAT traversal.
+    pub fn input_line(&mut self, now: Instant, input: &Input<'_>) -> Line {
+        let mut line = Line::from(self.input_entry(now, input));
+        if let Input::Check(check) = input {
+            let socket = check.socket.0;
+            line.traversal = Some(Traversal::Check { socket });
+        } else if let Input::Moved { link, .. } = input {
+            line.traversal = Some(Traversal::Moved { link: link.0 });
+        }
+        line
+    }
+
+    /// Like [`Self::output_entry`], but also describes [`Output::Connect`]. Outgoing checks are left
+    /// out, like all transmissions: one port search would fill a small tape.
+    pub fn output_line(&mut self, now: Instant, output: &Output<'_>) -> Option<Line> {
+        let Output::Connect { peer, socket, .. } = output else {
+            return self.output_entry(now, output).map(Line::from);
+        };
+        let (peer, socket) = (self.peers.get(*peer), socket.0);
+        Some(Line {
+            entry: self.at(now, What::Tick),
+            traversal: Some(Traversal::Connect { peer, socket }),
+        })
     }
 
     /// Completes an input's entry with the node's verdict.

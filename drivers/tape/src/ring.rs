@@ -9,13 +9,14 @@ use std::io::{self, BufRead, Write};
 use std::path::{Path, PathBuf};
 
 use crate::entry::{Entry, Header, What};
+use crate::traversal::{FirstLine, Line};
 
 /// A tape being written.
 #[derive(Debug)]
 pub struct Ring {
     path: PathBuf,
     file: File,
-    header: Header,
+    first: FirstLine,
     /// The maximum file size, in bytes.
     bound: usize,
     len: usize,
@@ -42,16 +43,24 @@ impl Ring {
     /// # Errors
     /// The file cannot be written.
     pub fn create(path: &Path, bound: usize, header: Header) -> io::Result<Self> {
+        Self::create_with(path, bound, FirstLine::new(header, None))
+    }
+
+    /// Like [`Self::create`], with the whole first line.
+    ///
+    /// # Errors
+    /// The file cannot be written.
+    pub fn create_with(path: &Path, bound: usize, first: FirstLine) -> io::Result<Self> {
         let mut ring = Self {
             path: path.to_owned(),
             file: fresh(path)?,
-            header,
+            first,
             bound: bound.max(Self::SMALLEST),
             len: 0,
             lines: VecDeque::new(),
             before: BTreeMap::new(),
         };
-        let first = line(&ring.header)?;
+        let first = line(&ring.first)?;
         ring.file.write_all(first.as_bytes())?;
         ring.len = first.len();
         Ok(ring)
@@ -62,7 +71,18 @@ impl Ring {
     /// # Errors
     /// The file cannot be written.
     pub fn push(&mut self, entry: &Entry) -> io::Result<()> {
-        let line = line(entry)?;
+        self.append(line(entry)?)
+    }
+
+    /// Adds a line.
+    ///
+    /// # Errors
+    /// The file cannot be written.
+    pub fn push_line(&mut self, next: &Line) -> io::Result<()> {
+        self.append(line(next)?)
+    }
+
+    fn append(&mut self, line: String) -> io::Result<()> {
         if self.len + line.len() > self.bound {
             self.make_room()?;
         }
@@ -79,12 +99,12 @@ impl Ring {
             && let Some(line) = self.lines.pop_front()
         {
             kept -= line.len();
-            self.header.dropped += 1;
+            self.first.header.dropped += 1;
             self.forget(serde_json::from_str(&line)?);
         }
         let beside = self.path.with_extension("tape-new");
         let mut file = fresh(&beside)?;
-        let mut all = line(&self.header)?;
+        let mut all = line(&self.first)?;
         for (up, blocked) in self.before.values() {
             all.push_str(&line(up)?);
             if let Some(blocked) = blocked {
@@ -155,10 +175,20 @@ impl Ring {
 /// # Errors
 /// The file cannot be read, or is no tape of this version.
 pub fn read(path: &Path) -> io::Result<Tape> {
+    let (FirstLine { header, .. }, lines) = read_lines(path)?;
+    let entries = lines.into_iter().map(|line| line.entry).collect();
+    Ok(Tape { header, entries })
+}
+
+/// Like [`read`], but keeps what the tape says about NAT traversal.
+///
+/// # Errors
+/// The file cannot be read, or is no tape of this version.
+pub fn read_lines(path: &Path) -> io::Result<(FirstLine, Vec<Line>)> {
     let mut lines = io::BufReader::new(File::open(path)?).lines();
     let first = lines.next().transpose()?.unwrap_or_default();
-    let header: Header = serde_json::from_str(&first)?;
-    if header.format != "tom-tape" || header.version != 1 {
+    let first: FirstLine = serde_json::from_str(&first)?;
+    if first.header.format != "tom-tape" || first.header.version != 1 {
         return Err(io::Error::other("not a tape of version 1"));
     }
     let mut entries = Vec::new();
@@ -170,7 +200,7 @@ pub fn read(path: &Path) -> io::Result<Tape> {
             Err(error) => return Err(error.into()),
         }
     }
-    Ok(Tape { header, entries })
+    Ok((first, entries))
 }
 
 fn line(value: &impl serde::Serialize) -> io::Result<String> {

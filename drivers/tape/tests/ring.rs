@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
-use tom_core::api::{Input, LinkEvent, LinkId};
-use tom_core::config::Settings;
+use tom_core::api::{Check, Input, LinkEvent, LinkId, Output, SocketId};
+use tom_core::config::{Settings, TraversalSettings};
 use tom_core::identity::{Keys, SoftKeys};
 use tom_core::storage::Capacities;
 use tom_core::time::{Instant, UnixTime};
-use tom_tape::{Recorder, Ring, What, read};
+use tom_tape::{Entry, FirstLine, Header, Recorder, Ring, Traversal, What, read, read_lines};
 
 fn file(name: &str) -> PathBuf {
     let name = format!("tom-tape-{}-{name}", std::process::id());
@@ -103,4 +103,59 @@ fn a_line_that_was_cut_off_is_left_out() {
     std::fs::remove_file(&path).unwrap();
     assert_eq!(tape.entries.len(), 1);
     assert_eq!(tape.header.started, 7);
+}
+
+#[test]
+fn traversal_is_recorded_without_addresses_and_old_readers_see_ticks() {
+    let (path, now) = (file("traversal"), Instant::from_millis(0));
+    let (config, limits) = (Settings::default(), Capacities::minimum());
+    let header = Recorder::header_for(&config, &limits, UnixTime::from_secs(0));
+    let first = FirstLine::new(header, Some(TraversalSettings::default().low_ports(true)));
+    let mut ring = Ring::create_with(&path, 0, first.clone()).unwrap();
+    let mut recorder = Recorder::new(now);
+    let peer = *SoftKeys::from_seed([1; 32]).public();
+    let (socket, remote) = (SocketId(7), "192.0.2.1:4433".parse().unwrap());
+    let (bytes, link, observed) = (b"\0ToM\0a secret", LinkId(3), &[][..]);
+    let connect = Output::Connect {
+        peer,
+        socket,
+        remote,
+    };
+    let lines = [
+        recorder.input_line(
+            now,
+            &Input::Check(Check {
+                socket,
+                remote,
+                bytes,
+            }),
+        ),
+        recorder.input_line(now, &Input::Moved { link, observed }),
+        recorder.output_line(now, &connect).unwrap(),
+    ];
+    for line in lines.iter().cycle().take(3_000) {
+        ring.push_line(line).unwrap();
+    }
+    let (read_first, read) = read_lines(&path).unwrap();
+    let text = std::fs::read_to_string(&path).unwrap();
+    std::fs::remove_file(&path).unwrap();
+
+    assert!(read_first.header.dropped > 0);
+    assert_eq!(read_first.traversal, first.traversal);
+    assert!(read.ends_with(&lines));
+    let expected = [
+        Traversal::Check { socket: 7 },
+        Traversal::Moved { link: 3 },
+        Traversal::Connect { peer: 1, socket: 7 },
+    ];
+    assert_eq!(lines.map(|line| line.traversal), expected.map(Some));
+    assert!(!text.contains("192.0.2") && !text.contains("secret"));
+    let (head, rest) = text.split_once('\n').unwrap();
+    assert_eq!(serde_json::from_str::<Header>(head).unwrap().version, 1);
+    for line in rest.lines() {
+        assert_eq!(
+            serde_json::from_str::<Entry>(line).unwrap().what,
+            What::Tick
+        );
+    }
 }

@@ -185,7 +185,8 @@ fn record(
     now: tom_core::time::Instant,
 ) -> Result<crate::tape::Taping, Error> {
     let header = tom_tape::Recorder::header_for(settings, capacities, clock::unix());
-    let ring = tom_tape::Ring::create(path, size, header)
+    let first = tom_tape::FirstLine::new(header, settings.traversal);
+    let ring = tom_tape::Ring::create_with(path, size, first)
         .map_err(|why| Error::Settings(format!("the tape {}: {why}", path.display())))?;
     Ok(crate::tape::Taping {
         recorder: tom_tape::Recorder::new(now),
