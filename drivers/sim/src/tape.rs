@@ -3,13 +3,14 @@
 //! A tape has no keys and no payloads (spec: driver, "Tapes"), so the bytes differ. The links, message
 //! sizes, peers and clock steps are the same. The node gets number 0, and its peers are numbered in
 //! order of appearance. Blocked links, bundle sizes and traffic between peers are not reproduced.
+//! If the node traversed NATs, all nodes do, with the default settings and no NAT in their way.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, bail};
-use tom_tape::{Entry, Header, Tape, What, read};
+use tom_tape::{Entry, Header, Line, What, read_lines};
 
 use crate::net::latency::Table;
 use crate::scenario::model::{Latency, Priority, Profile, Shape, Size};
@@ -41,11 +42,11 @@ pub fn is_tape(text: &str) -> bool {
 /// # Errors
 /// The file is not a tape, or nothing on it can be played.
 pub fn setup(path: &Path, seed: u64) -> anyhow::Result<Setup> {
-    let tape =
-        read(path).with_context(|| format!("{}: cannot be read as a tape", path.display()))?;
-    let mut score = Score::new(&tape);
-    for entry in &tape.entries {
-        score.entry(entry);
+    let (first, lines) = read_lines(path)
+        .with_context(|| format!("{}: cannot be read as a tape", path.display()))?;
+    let mut score = Score::new(&lines);
+    for line in &lines {
+        score.entry(&line.entry);
     }
     if score.externals.is_empty() {
         bail!("{}: nothing on this tape can be played", path.display());
@@ -55,15 +56,18 @@ pub fn setup(path: &Path, seed: u64) -> anyhow::Result<Setup> {
         .file_stem()
         .map_or("tape".into(), |stem| stem.to_string_lossy());
     let duration = score.end.plus(AFTER);
-    let scenario = Scenario::builder(&name)
+    let mut scenario = Scenario::builder(&name)
         .about("A real node's tape, played among simulated peers.")
         .duration(Span(duration.0))
         .nodes(nodes)
         .latency(Latency::Constant(DELAY))
         .shape(Shape::None)
-        .profile(profile(&tape.header))
+        .profile(profile(&first.header))
         .everybody_writes(0.0)
         .build()?;
+    if first.traversal.is_some() {
+        scenario.scenario.schema = 2;
+    }
     score.externals.sort_by_key(|external| external.at);
     renumber(&mut score.externals);
     let schedule = Schedule {
@@ -123,9 +127,9 @@ struct Score {
 }
 
 impl Score {
-    fn new(tape: &Tape) -> Self {
-        let ups = tape.entries.iter().filter_map(|entry| {
-            if let What::Up { peer, .. } = entry.what {
+    fn new(lines: &[Line]) -> Self {
+        let ups = lines.iter().filter_map(|line| {
+            if let What::Up { peer, .. } = line.entry.what {
                 Some(peer)
             } else {
                 None

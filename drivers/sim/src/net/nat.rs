@@ -1,5 +1,7 @@
 //! Network address translation, in the terms of RFC 4787.
 
+use std::ops::Range;
+
 use crate::draw::mix;
 use crate::scenario::model::Nat;
 use crate::time::{Span, Time};
@@ -10,6 +12,12 @@ pub const TIMEOUT: Span = Span::from_secs(30);
 
 /// The most mappings that a NAT holds. It evicts the least recently used.
 pub const TABLE: usize = 256;
+
+/// The most mappings of a NAT in a run with traversal: the table of a small Linux router.
+pub(crate) const LARGE_TABLE: usize = 4_096;
+
+/// Linux maps a port of this range to another one of this range (RFC 4787, REQ-3a).
+const LOW_PORTS: Range<u16> = 600..1_024;
 
 /// An IPv4 address and a UDP port.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -27,6 +35,10 @@ struct Translator {
     ip: u32,
     timeout: Span,
     hairpin: bool,
+    /// It has a large table and keeps low ports low.
+    linux: bool,
+    /// The next port of a symmetric NAT that counts its ports up.
+    next: Option<u16>,
     /// One entry per inner endpoint and remote one; those of a cone share the outer port.
     table: Vec<Entry>,
 }
@@ -67,6 +79,8 @@ impl Gate {
             ip,
             timeout,
             hairpin,
+            linux: false,
+            next: None,
             table: Vec::new(),
         };
         let chain = match kind {
@@ -81,6 +95,14 @@ impl Gate {
             ],
         };
         Self { kind, chain }
+    }
+
+    /// Makes the NATs behave like Linux. With `sequential`, symmetric ones count their ports up.
+    pub(crate) fn like_linux(&mut self, sequential: bool) {
+        for step in &mut self.chain {
+            step.linux = true;
+            step.next = sequential.then(|| mix(u64::from(step.ip)) as u16);
+        }
     }
 
     /// Sends from `inner` to `to`: the endpoint the receiver sees, or `None` if it does not get out.
@@ -118,6 +140,9 @@ impl Translator {
             entry.port
         } else {
             let port = self.port(inner, remote);
+            if let Some(next) = self.next.as_mut().filter(|_| port >= LOW_PORTS.end) {
+                *next = port.wrapping_add(1);
+            }
             self.make_room();
             self.table.push(Entry {
                 inner,
@@ -152,8 +177,10 @@ impl Translator {
             ^ u64::from(inner.ip) << 32
             ^ u64::from(inner.port) << 16
             ^ u64::from(remote.port));
+        let low = self.linux && LOW_PORTS.contains(&inner.port);
         let first = match self.kind {
-            Kind::Symmetric => drawn as u16,
+            Kind::Symmetric if low => LOW_PORTS.start + (drawn % LOW_PORTS.len() as u64) as u16,
+            Kind::Symmetric => self.next.unwrap_or(drawn as u16),
             Kind::FullCone | Kind::Restricted | Kind::PortRestricted => {
                 if let Some(entry) = self.table.iter().find(|entry| entry.inner == inner) {
                     return entry.port;
@@ -161,6 +188,16 @@ impl Translator {
                 inner.port
             }
         };
+        if low {
+            // There are few of these ports, so flows to different remotes share them.
+            let taken = |port| {
+                self.table
+                    .iter()
+                    .any(|it| (it.port, it.remote) == (port, remote))
+            };
+            let mut ports = (first..LOW_PORTS.end).chain(LOW_PORTS);
+            return ports.find(|port| !taken(*port)).unwrap_or(first);
+        }
         let taken = |port| self.table.iter().any(|entry| entry.port == port);
         (0..=u16::MAX)
             .map(|step| first.wrapping_add(step))
@@ -169,7 +206,8 @@ impl Translator {
     }
 
     fn make_room(&mut self) {
-        if self.table.len() < TABLE {
+        let capacity = if self.linux { LARGE_TABLE } else { TABLE };
+        if self.table.len() < capacity {
             return;
         }
         let oldest = (0..self.table.len()).min_by_key(|at| self.table[*at].used);

@@ -201,3 +201,34 @@ fn nothing_in_between_changes_nothing_and_a_wall_stops_all() {
     assert_eq!(wall.outbound(s(0), INNER[0], SERVER), None);
     assert_eq!(wall.inbound(s(0), SERVER, INNER[0]), None);
 }
+
+#[test]
+fn a_linux_router_keeps_low_ports_low() {
+    for kind in [Nat::PortRestricted, Nat::Symmetric, Nat::Cgnat] {
+        let mut gate = gate(kind);
+        gate.like_linux(false);
+        let inner = Endpoint {
+            port: 700,
+            ..INNER[0]
+        };
+        for port in 1..=500 {
+            let to = Endpoint { port, ..SERVER };
+            let outer = gate.outbound(s(0), inner, to).unwrap();
+            assert!((600..1_024).contains(&outer.port));
+            assert_eq!(gate.inbound(s(0), to, outer), Some(inner));
+        }
+    }
+}
+
+#[test]
+fn a_sequential_router_counts_up_and_forgets_when_its_large_table_is_full() {
+    let mut gate = gate(Nat::Symmetric);
+    gate.like_linux(true);
+    let to = |port| Endpoint { port, ..SERVER };
+    let outer: Vec<Endpoint> = (0..=super::LARGE_TABLE as u16)
+        .map(|n| gate.outbound(Time(n.into()), INNER[0], to(n)).unwrap())
+        .collect();
+    assert_eq!(outer[9].port, outer[0].port + 9);
+    assert_eq!(gate.inbound(s(1), to(0), outer[0]), None);
+    assert_eq!(gate.inbound(s(1), to(1), outer[1]), Some(INNER[0]));
+}

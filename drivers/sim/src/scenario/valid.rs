@@ -86,10 +86,10 @@ fn head(h: &Head) -> Check {
         "write a short one",
     )?;
     ensure(
-        h.schema == 1,
+        matches!(h.schema, 1 | 2),
         "scenario.schema",
         format!("schema {} is not known here", h.schema),
-        "this program reads schema 1",
+        "this program reads schemas 1 and 2",
     )?;
     ensure(
         h.duration > Span::ZERO && h.duration <= LONGEST_RUN,

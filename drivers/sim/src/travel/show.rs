@@ -249,6 +249,9 @@ pub fn describe<C: SimSuite, Q: Queue<Item>>(
             return format!("{at} s  outside: {deed}");
         }
         What::Check => return format!("{at} s  the checks look at everything"),
+        What::Datagram(flight) if flight.link == crate::world::NO_LINK => {
+            "gets a connectivity check".to_owned()
+        }
         What::Datagram(flight) => {
             let bytes = world.payloads.get(flight.payload);
             let frames: Vec<String> = seen_in(bytes)

@@ -11,7 +11,7 @@ use tom_core::storage::Heap;
 use super::member::{Member, PhoneBook};
 use super::radio::Waves;
 use super::recorder::Recorder;
-use super::{By, Item, What, World, links, nat, size};
+use super::{By, Item, Traversal, What, World, links, nat, size};
 use crate::check::Checks;
 use crate::draw::Stream;
 use crate::engine::Queue;
@@ -21,7 +21,7 @@ use crate::net::clock::{Clock, true_wall_ms};
 use crate::net::latency::{NoTable, Table};
 use crate::net::path::Path;
 use crate::net::sleep;
-use crate::scenario::model::{Nat, Profile, Shape};
+use crate::scenario::model::{Nat, Profile, Shape, Transport};
 use crate::scenario::{Deed, External, Scenario, Schedule};
 
 use crate::suite::SimSuite;
@@ -84,12 +84,29 @@ impl Setup {
     /// # Errors
     /// The scenario names a latency file and there is no table.
     pub fn build<C: SimSuite, Q: Queue<Item>>(&self) -> Result<World<C, Q>, NoTable> {
+        self.build_with(self.scenario.traversal().then(Traversal::default))
+    }
+
+    /// Like [`Self::build`], but with or without NAT traversal, whatever the scenario says.
+    ///
+    /// # Errors
+    /// The scenario names a latency file and there is no table.
+    pub fn build_with<C: SimSuite, Q: Queue<Item>>(
+        &self,
+        traversal: Option<Traversal>,
+    ) -> Result<World<C, Q>, NoTable> {
         C::begin();
         let topology = &self.scenario.topology;
         let profiles: Arc<[Profile]> = self.scenario.profiles().into();
         let mut bandwidth = |node| self.profile_of(&profiles, node)?.bandwidth;
         let air = Path::new(topology, self.seed, &self.table, &mut bandwidth)?;
-        let members = self.members::<C>(&profiles);
+        let mut members = self.members::<C>(&profiles);
+        let udp = matches!(topology.transport, Transport::Quic | Transport::Noise);
+        let traversal = traversal.filter(|_| udp);
+        if let Some(traversal) = traversal {
+            let gates = members.iter_mut().filter_map(|member| member.nat.as_mut());
+            gates.for_each(|gate| gate.like_linux(traversal.sequential));
+        }
         let scenario = &self.scenario.scenario;
         let converge = scenario.faults_until.and(scenario.converge_within);
         let nodes = topology.nodes;
@@ -102,6 +119,8 @@ impl Setup {
             payloads: Payloads::default(),
             phone_book: Arc::new(PhoneBook::new(members.iter().map(|m| m.public))),
             natted: members.iter().any(|member| member.nat.is_some()),
+            traversal,
+            sockets: super::traversal::Sockets::default(),
             meeting: matches!(topology.shape, Shape::Contacts { .. }).then(BTreeSet::new),
             waves: Waves::new(topology.transport, self.seed, nodes),
             members,
@@ -199,6 +218,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             return;
         };
         let config = size::settings(profile, self.scenario.open());
+        let config = config.traversal(self.traversal.map(|it| it.settings));
         member.starts += 1;
         let again = member.starts > 1;
         let mut entropy = [0; 32];
@@ -221,8 +241,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         member.core = Some(Box::new(core));
         if let Some(recorder) = self.recorder.as_mut().filter(|r| r.node == node) {
             // A tape covers only the time since the last start.
-            *recorder = Recorder::new(node);
-            recorder.born = Some((config.into(), entropy, local));
+            recorder.restart(config, entropy, local);
         }
         member.wake_at = Time::NEVER;
         member.still_until = Time::ZERO;
@@ -250,7 +269,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             self.feed(node, Input::Restored(record));
         }
         let mut list = [0; 24];
-        let len = nat::address_list(self.own_endpoint(node), &mut list);
+        let len = self.address_list(self.own_endpoint(node), &mut list);
         let list = list.get(..len).unwrap_or_default();
         self.feed(node, Input::Command(Command::Candidates(list)));
     }

@@ -149,6 +149,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     pub(crate) fn crash(&mut self, node: u32) {
         self.silent_to_peers(node);
         self.note_known(node);
+        self.sockets.close_all(node);
         let Some(member) = self.members.get_mut(node as usize) else {
             return;
         };

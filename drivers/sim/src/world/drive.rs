@@ -111,6 +111,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 .and_then(|member| member.end(transmit.link.0))
                 .map(|end| end.peer),
             Output::Dial { .. }
+            | Output::Check(_)
+            | Output::Connect { .. }
             | Output::Close(_)
             | Output::Deliver(_)
             | Output::Heard { .. }
@@ -132,6 +134,12 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             Output::Notify(event) => self.notice(node, event),
             Output::Heard { payload, neighbour } => self.hear(node, payload, &neighbour),
             Output::Persist(record) => self.persist(node, record),
+            Output::Check(check) => self.send_check(node, &check),
+            Output::Connect {
+                peer,
+                socket,
+                remote,
+            } => self.connect(node, &peer, socket, remote),
             Output::Forget(key) => self.forget(node, key),
             _ => {}
         }

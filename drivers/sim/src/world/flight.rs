@@ -5,6 +5,7 @@ use tom_core::api::{Input, LinkEvent, LinkId};
 use super::item::Flight;
 use super::member::EndState;
 use super::radio::{LARGEST_FRAME, PART_HEAD};
+use super::traversal::{CHECK_WIRE, NO_LINK};
 use super::{By, Item, What, World};
 use crate::engine::Queue;
 use crate::engine::payload::Handle as Payload;
@@ -233,9 +234,11 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let now = self.now;
         if !flight.landed {
             let len = self.payloads.get(flight.payload).len();
-            let wire = u32::try_from(len)
-                .unwrap_or(u32::MAX)
-                .saturating_add(self.overhead());
+            let len = u32::try_from(len).unwrap_or(u32::MAX);
+            let wire = match flight.link {
+                NO_LINK => CHECK_WIRE,
+                _ => len.saturating_add(self.overhead()),
+            };
             match self.air.land(node, now, wire) {
                 Ok(at) if at > now => {
                     flight.landed = true;
@@ -248,6 +251,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                     return self.payloads.free(flight.payload);
                 }
             }
+        }
+        if flight.link == NO_LINK {
+            return self.check_arrives(from, node, flight);
         }
         let state = self
             .members

@@ -24,13 +24,13 @@ enum Turn {
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     /// Dials a node where it is seen.
     pub(super) fn dial(&mut self, node: u32, peer: u32, asked: bool) {
-        self.dial_at(node, peer, nat::outer(peer), asked, Span::ZERO);
+        self.dial_at((node, nat::PORT), peer, nat::outer(peer), asked, Span::ZERO);
     }
 
-    /// Begins a handshake, now or a little later.
+    /// Begins a handshake from a local port, now or a little later.
     pub(super) fn dial_at(
         &mut self,
-        node: u32,
+        (node, port): (u32, u16),
         peer: u32,
         goal: Endpoint,
         asked: bool,
@@ -40,7 +40,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let Some(member) = self.members.get_mut(node as usize) else {
             return;
         };
-        let link = member.add_end(peer, None, asked, begins, goal);
+        let link = member.add_end(peer, None, asked, begins, (port, goal));
         self.checks.tally.dials += u64::from(after == Span::ZERO);
         if self.costs.flights.is_empty() {
             return self.plug(node, link, peer);
@@ -62,7 +62,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let Some(other) = other.filter(|other| other.runs(now)) else {
             return self.dial_failed(node, link);
         };
-        let theirs = other.add_end(node, Some(link), false, now, nat::outer(node));
+        let theirs = other.add_end(node, Some(link), false, now, (nat::PORT, nat::outer(node)));
         if let Some(end) = self
             .members
             .get_mut(node as usize)
@@ -114,9 +114,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         if !member.runs(now) {
             return self.air.count(Why::Asleep);
         }
-        if self.natted && !self.lets_in(from, link, node) {
+        let Some(port) = self.port_reached(from, link, node) else {
             return;
-        }
+        };
         let seen = self.seen_from(from, link);
         let Some(member) = self.members.get_mut(node as usize) else {
             return;
@@ -131,7 +131,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 end.link
             }
             None => {
-                let mine = member.add_end(from, Some(link), false, now, seen);
+                let mine = member.add_end(from, Some(link), false, now, (port, seen));
                 self.shake_later(node, mine, now, 1);
                 mine
             }

@@ -103,7 +103,7 @@ pub enum What {
 /// Bytes on their way to one end of a link.
 #[derive(Clone, Copy, Debug)]
 pub struct Flight {
-    /// The receiver's number for the link.
+    /// The receiver's number for the link, or 0 for a connectivity check.
     pub link: u32,
     /// The bytes.
     pub payload: Handle,

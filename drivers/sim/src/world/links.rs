@@ -6,7 +6,7 @@
 use tom_core::api::{Input, LinkEvent, LinkId, Verdict};
 
 use super::member::{End, EndState};
-use super::{By, Item, What, World, nat};
+use super::{By, Item, What, World};
 use crate::check::Situation;
 use crate::engine::Queue;
 use crate::net::cost::{self, KeepAlive};
@@ -110,7 +110,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             return false;
         };
         let mut list = [0; 24];
-        let len = nat::address_list(goal, &mut list);
+        let len = self.address_list(goal, &mut list);
         let up = LinkEvent::Up {
             link: LinkId(link),
             peer,

@@ -82,6 +82,8 @@ pub(crate) struct End {
     pub(crate) stuck: Option<Payload>,
     /// Since when it has been up: what its keep-alives have cost follows from it.
     pub(crate) since: Time,
+    /// The local port of its socket.
+    pub(crate) port: u16,
     /// Where its packets go.
     pub(crate) goal: Endpoint,
     /// Where its last packet came from as the other side sees it. Kept only where there are NATs.
@@ -194,7 +196,7 @@ impl<C: SimSuite> Member<C> {
         theirs: Option<u32>,
         asked: bool,
         now: Time,
-        goal: Endpoint,
+        (port, goal): (u16, Endpoint),
     ) -> u32 {
         let link = self.next_link;
         self.next_link += 1;
@@ -207,6 +209,7 @@ impl<C: SimSuite> Member<C> {
             state: EndState::Opening,
             stuck: None,
             since: now,
+            port,
             goal,
             seen_as: Endpoint::default(),
         });

@@ -27,6 +27,7 @@ mod restore;
 pub(crate) mod sabotage;
 mod silence;
 pub mod size;
+mod traversal;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -48,6 +49,8 @@ pub use item::{Item, What};
 pub(crate) use member::EndState;
 pub use member::Member;
 pub use restore::Restores;
+pub(crate) use traversal::NO_LINK;
+pub use traversal::Traversal;
 
 /// How many events ahead a node is fetched.
 const AHEAD: usize = 8;
@@ -88,6 +91,9 @@ pub struct World<C: SimSuite, Q> {
     pub(crate) costs: links::Costs,
     /// Somebody is behind a NAT.
     natted: bool,
+    /// How nodes traverse NATs, if they do.
+    traversal: Option<Traversal>,
+    sockets: traversal::Sockets,
     /// Who meets whom now, the smaller number first, where links are for those alone.
     meeting: Option<BTreeSet<(u32, u32)>>,
     /// The radios, where they carry the links.

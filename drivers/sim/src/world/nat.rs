@@ -6,6 +6,8 @@
 //! are kept alive, which is more often than any NAT forgets, a link that is up keeps its mapping:
 //! its packets pass, and its mappings are renewed when something else asks the gate.
 
+use std::net::SocketAddrV4;
+
 use tom_core::identity::PublicKey;
 use tom_core::wire::{Candidate, CandidateList, Candidates};
 
@@ -20,7 +22,7 @@ use crate::suite::SimSuite;
 use crate::time::Span;
 
 /// The port of every simulated node.
-const PORT: u16 = 4433;
+pub(super) const PORT: u16 = 4433;
 
 /// The bit that inner addresses have. The next one is [`Gate::new`]'s, for what stands between two
 /// NATs.
@@ -38,10 +40,10 @@ pub(super) const fn outer(node: u32) -> Endpoint {
 }
 
 /// Where a node behind a NAT sees itself.
-const fn inner(node: u32) -> Endpoint {
+const fn inner(node: u32, port: u16) -> Endpoint {
     Endpoint {
         ip: node | INSIDE,
-        port: PORT,
+        port,
     }
 }
 
@@ -64,15 +66,30 @@ fn endpoint(candidate: Candidate) -> Option<Endpoint> {
             let ip = u32::from_be_bytes([a, b, c, d]);
             Some(Endpoint { ip, port })
         }
-        Candidate::V6 { .. } | Candidate::V4 { .. } => None,
+        Candidate::V4 { address, port } => from_ipv4(address, port),
+        Candidate::V6 { .. } => None,
     }
 }
 
-/// A candidate list of this one endpoint.
-pub(super) fn address_list(at: Endpoint, out: &mut [u8; 24]) -> usize {
-    let mut list = CandidateList::new();
-    let _room = list.push(address(at));
-    list.emit(out).unwrap_or(0)
+/// An endpoint in a run with traversal, which needs public IPv4 addresses. Inner addresses are in
+/// 10/8. Outer ones spread over 11/8 to 74/8, so that nodes rarely share a block.
+pub(super) fn ipv4(at: Endpoint) -> SocketAddrV4 {
+    let [_, a, b, c] = at.ip.to_be_bytes();
+    let octets = match at.ip & INSIDE {
+        0 => [11 + c % 64, c / 64, b, a],
+        _ => [10, a, b, c],
+    };
+    SocketAddrV4::new(octets.into(), at.port)
+}
+
+/// The inverse of [`ipv4`].
+pub(super) fn from_ipv4(octets: [u8; 4], port: u16) -> Option<Endpoint> {
+    let ip = match octets {
+        [10, a, b, c] => u32::from_be_bytes([0, a, b, c]) | INSIDE,
+        [low @ 11..=74, high @ 0..4, b, a] => u32::from_be_bytes([0, a, b, high * 64 + (low - 11)]),
+        _ => return None,
+    };
+    Some(Endpoint { ip, port })
 }
 
 /// A node's gateway, if it has one.
@@ -83,6 +100,19 @@ pub(super) fn gate(kind: Nat, transport: Transport, node: u32) -> Option<Box<Gat
 }
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
+    /// Writes a candidate list of this one endpoint, and returns its length.
+    pub(super) fn address_list(&self, at: Endpoint, out: &mut [u8; 24]) -> usize {
+        let mut list = CandidateList::new();
+        let _room = list.push(match self.traversal {
+            Some(_) => Candidate::V4 {
+                address: ipv4(at).ip().octets(),
+                port: at.port,
+            },
+            None => address(at),
+        });
+        list.emit(out).unwrap_or(0)
+    }
+
     /// Whether a node is behind a NAT.
     pub(super) fn behind(&self, node: u32) -> bool {
         let member = self.members.get(node as usize);
@@ -92,7 +122,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     /// Where a node sees itself.
     pub(super) fn own_endpoint(&self, node: u32) -> Endpoint {
         if self.behind(node) {
-            inner(node)
+            inner(node, PORT)
         } else {
             outer(node)
         }
@@ -120,12 +150,15 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
+    /// Whether these are two nodes that can exchange packets now, as far as a contact trace says.
+    pub(super) fn may_meet(&self, a: u32, b: u32) -> bool {
+        let meeting = self.meeting.as_ref();
+        a != b && meeting.is_none_or(|all| all.contains(&(a.min(b), a.max(b))))
+    }
+
     /// The core wants a link to somebody it was told addresses of: all of them, one after the other.
     pub(super) fn dial_candidates(&mut self, node: u32, peer: PublicKey, candidates: &[u8]) {
-        let reached = |it: &u32| {
-            let meeting = self.meeting.as_ref();
-            *it != node && meeting.is_none_or(|all| all.contains(&(node.min(*it), node.max(*it))))
-        };
+        let reached = |it: &u32| self.may_meet(node, *it);
         let target = self.phone_book.by_key(&peer).filter(reached);
         let mut goals: Vec<Endpoint> = Vec::new();
         let list = Candidates::parse(candidates).ok().into_iter().flatten();
@@ -140,7 +173,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         };
         let mut after = Span::ZERO;
         for goal in goals {
-            self.dial_at(node, target, goal, true, after);
+            self.dial_at((node, PORT), target, goal, true, after);
             after = Span(after.0 + STAGGER.0);
         }
     }
@@ -148,49 +181,60 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     /// Sends a packet through the gateway and records its outer source address at this link end. `false`: it is
     /// blocked.
     pub(super) fn lets_out(&mut self, node: u32, link: u32) -> bool {
-        let now = self.now;
         self.hold_open(node);
-        let Some(member) = self.members.get_mut(node as usize) else {
+        let end = self.members.get(node as usize).and_then(|it| it.end(link));
+        let Some((port, goal)) = end.map(|end| (end.port, end.goal)) else {
             return false;
         };
-        let Some(goal) = member.end(link).map(|end| end.goal) else {
-            return false;
-        };
-        let seen = match &mut member.nat {
-            Some(gate) => gate.outbound(now, inner(node), goal),
-            None => Some(outer(node)),
-        };
-        if let (Some(end), Some(seen)) = (member.end_mut(link), seen) {
+        let seen = self.outbound(node, port, goal);
+        if let (Some(end), Some(seen)) = (self.members[node as usize].end_mut(link), seen) {
             end.seen_as = seen;
-        }
-        if seen.is_none() {
-            self.air.count(Why::Nat);
         }
         seen.is_some()
     }
 
-    /// A packet arrives from the sender's end `link`: whether it is let in.
-    pub(super) fn lets_in(&mut self, from: u32, link: u32, node: u32) -> bool {
-        let now = self.now;
-        self.hold_open(node);
-        let end = self.members.get(from as usize).and_then(|it| it.end(link));
-        let ends = end.map(|end| (end.seen_as, end.goal));
-        let gate = self
-            .members
-            .get(node as usize)
-            .and_then(|it| it.nat.as_ref());
-        let lets = match (ends, gate) {
-            (Some((seen, goal)), Some(gate)) => {
-                goal.ip == node && gate.inbound(now, seen, goal).is_some()
-            }
-            (Some((_, goal)), None) => goal.ip == node,
-            // Its sender has given up, but it still arrives if nothing filters it.
-            (None, gate) => gate.is_none(),
+    /// Sends a packet from a local port through the node's gate. Returns its source as others see it.
+    pub(super) fn outbound(&mut self, node: u32, port: u16, goal: Endpoint) -> Option<Endpoint> {
+        let seen = match &mut self.members.get_mut(node as usize)?.nat {
+            Some(gate) => gate.outbound(self.now, inner(node, port), goal),
+            None => Some(Endpoint { ip: node, port }),
         };
-        if !lets {
+        if seen.is_none() {
             self.air.count(Why::Nat);
         }
-        lets
+        seen
+    }
+
+    /// The local port that a packet reaches, if the gate lets it in and a socket is open there.
+    pub(super) fn inbound(&self, node: u32, seen: Endpoint, goal: Endpoint) -> Option<u16> {
+        let port = match &self.members.get(node as usize)?.nat {
+            Some(gate) => gate.inbound(self.now, seen, goal)?.port,
+            None => goal.port,
+        };
+        let open = self.traversal.is_none() || self.socket_at(node, port).is_some();
+        (goal.ip == node && open).then_some(port)
+    }
+
+    /// A packet arrives from the sender's end `link`: whether it is let in.
+    pub(super) fn lets_in(&mut self, from: u32, link: u32, node: u32) -> bool {
+        self.port_reached(from, link, node).is_some()
+    }
+
+    /// A packet arrives from the sender's end `link`: the local port that it reaches.
+    pub(super) fn port_reached(&mut self, from: u32, link: u32, node: u32) -> Option<u16> {
+        if !self.natted {
+            return Some(PORT);
+        }
+        self.hold_open(node);
+        let port = match self.members.get(from as usize).and_then(|it| it.end(link)) {
+            Some(end) => self.inbound(node, end.seen_as, end.goal),
+            // Its sender has given up. Without a NAT it still arrives.
+            None => (!self.behind(node)).then_some(PORT),
+        };
+        if port.is_none() {
+            self.air.count(Why::Nat);
+        }
+        port
     }
 
     /// What the sender of a packet that is let in looks like from here.
@@ -207,7 +251,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     }
 
     /// The links of a node that are kept alive have kept their mappings.
-    fn hold_open(&mut self, node: u32) {
+    pub(super) fn hold_open(&mut self, node: u32) {
         let now = self.now;
         if self.gated() {
             return;
@@ -219,7 +263,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             return;
         };
         for end in member.ends.iter().filter(|end| end.state == EndState::Up) {
-            gate.outbound(now, inner(node), end.goal);
+            gate.outbound(now, inner(node, end.port), end.goal);
         }
     }
 }

@@ -5,6 +5,8 @@
 use std::hash::Hasher;
 
 use siphasher::sip::SipHasher13;
+use tom_core::api;
+use tom_core::config::{Settings, TraversalSettings};
 use tom_core::output::Output;
 use tom_core::storage::Storage;
 use tom_core::tape::{Owned, OwnedInput};
@@ -31,6 +33,9 @@ pub struct Recorder {
     pub born: Option<(Config, [u8; 32], Instant)>,
     /// What was done to it.
     pub done: Vec<Done>,
+    traversal: Option<TraversalSettings>,
+    /// The inputs that [`Done`] cannot hold, each with the index in `done` that it precedes.
+    newer: Vec<(usize, Instant, OwnedInput)>,
     outputs: Outputs,
 }
 
@@ -42,10 +47,15 @@ struct Outputs {
 }
 
 impl Outputs {
-    fn put(&mut self, output: Option<&Output<'_>>) {
+    fn put(&mut self, output: Option<&api::Output<'_>>) {
         if let Some(output) = output {
             self.count += 1;
-            self.hasher.write(format!("{output:?}").as_bytes());
+            // The hash covers the `Debug` text of the released type, if that has the output.
+            let text = match Output::try_from(output.clone()) {
+                Ok(released) => format!("{released:?}"),
+                Err(_) => format!("{output:?}"),
+            };
+            self.hasher.write(text.as_bytes());
         }
         self.hasher.write_u8(0xff);
     }
@@ -63,24 +73,33 @@ impl Recorder {
             node,
             born: None,
             done: Vec::new(),
+            traversal: None,
+            newer: Vec::new(),
             outputs: Outputs::default(),
         }
     }
 
-    pub(super) fn input(&mut self, node: u32, now: Instant, input: &tom_core::api::Input<'_>) {
+    pub(super) fn restart(&mut self, settings: Settings, seed: [u8; 32], now: Instant) {
+        *self = Self::new(self.node);
+        self.born = Some((settings.into(), seed, now));
+        self.traversal = settings.traversal;
+    }
+
+    pub(super) fn input(&mut self, node: u32, now: Instant, input: &api::Input<'_>) {
         if node == self.node
-            && let Some(Ok(owned)) = OwnedInput::of(input).map(Owned::try_from)
+            && let Some(input) = OwnedInput::of(input)
         {
-            self.done.push(Done::Input(now, owned));
+            match Owned::try_from(input.clone()) {
+                Ok(owned) => self.done.push(Done::Input(now, owned)),
+                Err(_) => self.newer.push((self.done.len(), now, input)),
+            }
         }
     }
 
-    pub(super) fn polled(&mut self, node: u32, output: Option<&tom_core::api::Output<'_>>) {
+    pub(super) fn polled(&mut self, node: u32, output: Option<&api::Output<'_>>) {
         if node == self.node {
             self.done.push(Done::Poll);
-            // The hash covers the `Debug` text of the released type.
-            let output = output.and_then(|output| Output::try_from(output.clone()).ok());
-            self.outputs.put(output.as_ref());
+            self.outputs.put(output);
         }
     }
 
@@ -101,17 +120,24 @@ impl Recorder {
     ) -> Result<(u64, u64), &'static str> {
         let (config, seed, at) = self.born.ok_or("nothing was recorded")?;
         let seed = tom_core::entropy::Seed::new(seed);
-        let mut core: Node<S, C::Keys, C> = Node::with_suite(storage, keys, config, seed, at)
+        let settings = Settings::from(config).traversal(self.traversal);
+        let mut core: Node<S, C::Keys, C> = Node::build(storage, keys, settings, seed, at)
             .map_err(|_| "no core can be built of these capacities")?;
         let mut buf = vec![0; core.max_output()];
         let mut outputs = Outputs::default();
-        for done in &self.done {
+        let mut newer = self.newer.iter().peekable();
+        for (index, done) in self.done.iter().enumerate() {
+            while let Some((_, now, input)) = newer.next_if(|(before, ..)| *before == index) {
+                input.feed(&mut core, *now);
+            }
             match done {
                 Done::Input(now, owned) => {
                     owned.feed(&mut core, *now);
                 }
                 Done::Poll => {
-                    let output = core.poll(&mut buf).map_err(|_| "the buffer is too short")?;
+                    let output = core
+                        .poll_output(&mut buf)
+                        .map_err(|_| "the buffer is too short")?;
                     outputs.put(output.as_ref());
                 }
             }

@@ -46,6 +46,15 @@ pub struct Scenario {
     pub assert: Vec<Assert>,
 }
 
+impl Scenario {
+    /// Whether the nodes traverse NATs, as `tom node` does. They do from `schema = 2` on. Schema 1 has
+    /// the same keys and keeps the runs of release 0.1.
+    #[must_use]
+    pub const fn traversal(&self) -> bool {
+        self.scenario.schema >= 2
+    }
+}
+
 /// The name, duration and phases of a scenario.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
@@ -55,7 +64,7 @@ pub struct Head {
     /// One sentence on what it shows.
     #[serde(default)]
     pub about: String,
-    /// The version of this format: 1.
+    /// The version of this format: 1 or 2. See [`Scenario::traversal`].
     #[serde(default = "defaults::int::<1>")]
     pub schema: u32,
     /// How long the run lasts, in simulated time.
