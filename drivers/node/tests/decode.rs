@@ -100,3 +100,25 @@ fn bytes_come_from_stdin_too() {
             .starts_with("    0  PASSED")
     );
 }
+
+#[test]
+fn a_connectivity_check_and_an_offer_show_their_token() {
+    let expected = "    0  magic                    00546f4d
+    4  role                     1
+    5  token                    0102030405060708
+";
+    assert_eq!(
+        decoded("00546f4d 01 0102030405060708"),
+        (0, expected.into())
+    );
+    let offer = "03 01 1011 0102030405060708 14 2800 c6336407 8813";
+    let (code, out, _) = run(&["decode", "--as", "content", offer]);
+    let expected = "    4  PUNCH
+    4    token                  0102030405060708
+   12    flags                  20
+   13    wait                   40
+   15    address                c6336407
+   19    port                   5000
+";
+    assert!(code == 0 && out.ends_with(expected), "{out}");
+}

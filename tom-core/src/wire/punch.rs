@@ -9,8 +9,8 @@ use super::candidates::{self, Candidate, MAX_CANDIDATES};
 pub const CHECK_LEN: usize = 13;
 const MAGIC: [u8; 4] = *b"\0ToM";
 
-const KIND: u8 = 16;
-const LEN: u8 = 17;
+pub(super) const KIND: u8 = 16;
+pub(super) const LEN: u8 = 17;
 const ANSWER: u8 = 0x01;
 const SECOND: u8 = 0x02;
 const SEARCH: u8 = 0x04;

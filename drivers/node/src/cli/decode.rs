@@ -4,7 +4,9 @@ use std::ops::Range;
 
 use clap::{Args, ValueEnum};
 use serde_json::{Value as Json, json};
-use tom_core::wire::{Value, describe_content, describe_datagram, describe_envelope};
+use tom_core::wire::{
+    Value, describe_check, describe_content, describe_datagram, describe_envelope,
+};
 
 use super::{COULD_NOT, Common, DONE, WrongInput, say};
 
@@ -19,7 +21,7 @@ pub(crate) struct DecodeArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Form {
-    /// Frames or an envelope, by the first byte
+    /// Frames, an envelope or a connectivity check, by the first bytes
     Guess,
     /// A link datagram: a sequence of frames
     Frames,
@@ -47,18 +49,12 @@ pub(crate) fn run(common: &Common, args: &DecodeArgs) -> anyhow::Result<u8> {
         args.hex.clone()
     };
     let bytes = say::unhex(&hex).map_err(WrongInput)?;
-    let Some(first) = bytes.first() else {
+    if bytes.is_empty() {
         return Err(
             WrongInput("there are no bytes to decode; give them in hexadecimal".into()).into(),
         );
-    };
-    let form = match args.form {
-        // Frame types are small numbers; an envelope begins with its version in the high nibble.
-        Form::Guess if first >> 4 == 0 => Form::Frames,
-        Form::Guess => Form::Envelope,
-        said @ (Form::Frames | Form::Envelope | Form::Content) => said,
-    };
-    let fields = walk(form, &bytes);
+    }
+    let fields = walk(args.form, &bytes);
     let bad = fields.iter().any(|field| field.bad);
     if common.json {
         let fields: Vec<Json> = fields.iter().map(to_json).collect();
@@ -113,6 +109,9 @@ fn walk(form: Form, bytes: &[u8]) -> Vec<Field> {
         });
     };
     match form {
+        Form::Guess if describe_check(bytes, &mut visit) => {}
+        // Frame types are small numbers; an envelope begins with its version in the high nibble.
+        Form::Guess if matches!(bytes, [0..16, ..]) => describe_datagram(bytes, &mut visit),
         Form::Frames => describe_datagram(bytes, &mut visit),
         Form::Content => describe_content(bytes, &mut visit),
         Form::Envelope | Form::Guess => describe_envelope(bytes, &mut visit),

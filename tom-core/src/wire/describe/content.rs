@@ -4,6 +4,7 @@ use super::Value;
 use super::walk::{Walk, Walked};
 use crate::wire::candidates::{KIND_V4, KIND_V6, MAX_CANDIDATES};
 use crate::wire::content::{ASKS_ACK, ContentKind, HAS_ORIG, KIND};
+use crate::wire::punch;
 
 /// Walks a whole plaintext.
 pub(super) fn walk(w: &mut Walk<'_, '_>) -> Walked {
@@ -54,10 +55,27 @@ pub(super) fn candidates(w: &mut Walk<'_, '_>) -> Walked {
                 w.bytes("address", address)?;
                 w.int("port", 2)?;
             }
+            None if kind == u64::from(punch::KIND) && len >= usize::from(punch::LEN) => {
+                signal(&mut w.part(len))?
+            }
             None => {
                 w.bytes("unknown", len)?;
             }
         }
     }
     w.end()
+}
+
+/// Walks the value of a PUNCH entry.
+fn signal(w: &mut Walk<'_, '_>) -> Walked {
+    w.tell("PUNCH", w.all(), Value::Part);
+    w.bytes("token", 8)?;
+    w.int("flags", 1)?;
+    w.int("wait", 2)?;
+    w.bytes("address", 4)?;
+    w.int("port", 2)?;
+    if w.left() > 0 {
+        w.bytes("unknown", w.left())?;
+    }
+    Ok(())
 }

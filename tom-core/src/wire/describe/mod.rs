@@ -54,6 +54,15 @@ pub fn describe_content(bytes: &[u8], visit: &mut Visit<'_>) {
     report(&mut walk, Content::parse(bytes).err(), noticed);
 }
 
+/// Visits the fields of a connectivity check. Returns `false`, and visits nothing, for other bytes.
+pub fn describe_check(bytes: &[u8], visit: &mut Visit<'_>) -> bool {
+    let mut walk = Walk::new(bytes, visit);
+    super::punch::is_check(bytes)
+        && walk.bytes("magic", 4).is_ok()
+        && walk.int("role", 1).is_ok()
+        && walk.bytes("token", 8).is_ok()
+}
+
 /// Reports the codec's drop reason at the range where the walk stopped.
 fn report(walk: &mut Walk<'_, '_>, drop: Option<DropReason>, noticed: walk::Walked) {
     if let Some(drop) = drop {
