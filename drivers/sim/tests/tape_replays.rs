@@ -2,9 +2,12 @@
 
 use std::io::Write;
 
+use tom_core::config::{Settings, TraversalSettings};
+use tom_core::storage::Capacities;
+use tom_core::time::UnixTime;
 use tom_sim::run::{QueueKind, Verdict, run};
 use tom_sim::tape::{is_tape, setup};
-use tom_tape::{Entry, Header, What};
+use tom_tape::{Entry, FirstLine, Header, Recorder, Ring, What};
 
 fn up(link: u32, peer: u32, dialed: bool) -> What {
     What::Up {
@@ -82,6 +85,7 @@ fn the_same_life_among_simulated_peers() {
         .iter()
         .map(|external| external.to_string())
         .collect();
+    assert!(!setup.scenario.traversal());
     assert_eq!(text.len(), 4 + 5 + 1 + 1, "{text:#?}");
     let outcome = run(&setup, QueueKind::Wheel);
     assert_eq!(outcome.verdict, Verdict::Passed, "{:?}", outcome.wrong);
@@ -93,4 +97,24 @@ fn the_same_life_among_simulated_peers() {
     );
     assert_eq!(outcome.situations.get("clock_stepped"), Some(&1));
     assert_eq!(run(&setup, QueueKind::Heap).hash, outcome.hash);
+}
+
+#[test]
+fn a_tape_with_traversal_is_replayed_with_it() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let path = dir.path().join("node.tape");
+    let header = Recorder::header_for(
+        &Settings::default(),
+        &Capacities::desktop(),
+        UnixTime::from_secs(0),
+    );
+    let first = FirstLine::new(header, Some(TraversalSettings::default()));
+    let mut ring = Ring::create_with(&path, 0, first).expect("a file");
+    for (ms, what) in [(100, up(1, 7, true)), (1_000, send(8, 20, Some(1)))] {
+        ring.push(&Entry { ms, what }).expect("room");
+    }
+    let setup = setup(&path, 1).expect("a run");
+    assert!(setup.scenario.traversal());
+    let outcome = run(&setup, QueueKind::Wheel);
+    assert_eq!(outcome.metrics.get("proven_rate"), Some(&1.0));
 }

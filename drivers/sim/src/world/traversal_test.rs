@@ -22,9 +22,9 @@ const KINDS: [&str; 6] = [
     "cgnat",
 ];
 
-/// The time since the first message.
+/// The time since the first message. The links to the relays are up by then.
 fn after(ms: u64) -> Time {
-    Time::ZERO.plus(Span::from_millis(5_000 + ms))
+    Time::ZERO.plus(Span::from_millis(15_000 + ms))
 }
 
 /// Nodes 2 and 3 are behind NATs and have links to the relays 0 and 1. Node 2 writes at these times.
