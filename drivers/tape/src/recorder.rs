@@ -175,7 +175,7 @@ impl Recorder {
             },
             Input::Reseed(_) => What::Reseed,
             // Of an input that this format lacks, only the time is recorded.
-            Input::Command(_) => What::Tick,
+            Input::Command(_) | Input::Check(_) | Input::Moved { .. } => What::Tick,
             _ => What::Tick,
         };
         self.at(now, what)
@@ -232,6 +232,8 @@ impl Recorder {
             | Output::Heard { .. }
             | Output::Transmit(_)
             | Output::Dial { .. }
+            | Output::Check(_)
+            | Output::Connect { .. }
             | Output::Persist(_)
             | Output::Forget(_) => return None,
             _ => return None,

@@ -62,6 +62,7 @@ impl Checks {
             | Output::Heard { .. }
             | Output::Notify(_)
             | Output::Forget(_) => None,
+            Output::Check(_) | Output::Connect { .. } => None,
             _ => None,
         }
     }

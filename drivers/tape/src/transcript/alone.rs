@@ -66,6 +66,8 @@ impl<K: Keys> Alone<K> {
                 Output::Notify(_)
                 | Output::Heard { .. }
                 | Output::Dial { .. }
+                | Output::Check(_)
+                | Output::Connect { .. }
                 | Output::Close(_)
                 | Output::Persist(_)
                 | Output::Forget(_) => {}
