@@ -152,7 +152,11 @@ impl Builder {
         if let Advertise::These(addrs) = &self.advertise {
             addrs.iter().try_for_each(|addr| check("advertise", addr))?;
         }
-        let mut sockets = self.listen.iter().chain(&self.noise);
+        let mut sockets = self
+            .listen
+            .iter()
+            .chain(&self.noise)
+            .chain(&self.tcp.listen);
         sockets.try_for_each(|addr| check("listen on", addr))
     }
 }

@@ -12,7 +12,7 @@ use crate::media::{HTTPS, Streams, TcpFallback};
 #[derive(Clone, Debug, Default)]
 pub(super) struct TcpSettings {
     offer: bool,
-    listen: Vec<SocketAddr>,
+    pub(super) listen: Vec<SocketAddr>,
     fallback: TcpFallback,
 }
 

@@ -6,6 +6,10 @@ use super::*;
 fn contradictions_are_refused() {
     for (args, why) in [
         (
+            "--ipv6-only --tcp 127.0.0.1:0",
+            "cannot listen on the IPv4 address",
+        ),
+        (
             "--ipv6-only --listen 127.0.0.1:0",
             "cannot listen on the IPv4 address",
         ),
