@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use tom_core::api::RecordKind;
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_host::clock;
 
@@ -75,6 +76,17 @@ pub(super) fn reading(all: &BTreeMap<Key, Kept>) -> Reading {
 }
 
 impl Kept {
+    /// When it was first put, given its previous version. A message's expiry moves only when the clock steps. Its
+    /// start then moves by as much, so that its age stays right.
+    pub(super) fn since_after(&self, [kind, ..]: &Key, old: &Self) -> UnixTime {
+        let is_message = *kind == RecordKind::Outbox.code();
+        let ends = old.end.zip(self.end).filter(|_| is_message);
+        ends.map_or(old.since, |(old_end, end)| {
+            let sum = old.since.as_secs().saturating_add(end.as_secs());
+            UnixTime::from_secs(sum.saturating_sub(old_end.as_secs()))
+        })
+    }
+
     /// How old it is at this time.
     pub fn age(&self, unix: UnixTime) -> Span {
         Span::from_secs(unix.as_secs().saturating_sub(self.since.as_secs()))

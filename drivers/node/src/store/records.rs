@@ -228,7 +228,9 @@ impl Records {
                 let old = old.and_then(|old| Some(self.cipher.decrypt(old.value())?.1));
                 let kept = Kept {
                     place: old.as_ref().map_or(kept.place, |old| old.place),
-                    since: old.as_ref().map_or(kept.since, |old| old.since),
+                    since: old
+                        .as_ref()
+                        .map_or(kept.since, |old| kept.since_after(key, old)),
                     ..kept.clone()
                 };
                 records.insert(name, self.cipher.seal(key, &kept)?.as_slice())?;
