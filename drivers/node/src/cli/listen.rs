@@ -79,6 +79,12 @@ async fn print(
         confirmed.context("the node has stopped, and will hand over this message once more")?;
         left -= 1;
         if args.read {
+            if message.get("in_session") == Some(&Value::Bool(false)) {
+                // The new session is usable once the confirmation is durable. An earlier receipt would start a second
+                // handshake.
+                std::mem::replace(node, host.talk().await?).finish().await;
+                node.listen(None).await?;
+            }
             let read = Request::Read {
                 from: from.to_owned(),
                 id: id.unwrap_or_default().to_owned(),
