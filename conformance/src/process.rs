@@ -149,7 +149,7 @@ impl Process {
 
     fn ended(&mut self) -> Fault {
         // Its output is closed. Wait briefly for the exit status.
-        for _ in 0..50 {
+        for _ in 0..300 {
             if let Ok(Some(status)) = self.child.try_wait() {
                 return Fault::Crash(status.to_string());
             }

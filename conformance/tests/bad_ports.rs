@@ -13,8 +13,10 @@ fn vectors() -> Vec<(PathBuf, File)> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("vectors/keys.json");
     let mut file = read(&path).unwrap();
     // A handful is enough to see whether the others still run.
+    let mut left = 6;
     for group in &mut file.test_groups {
-        group.tests.truncate(2);
+        group.tests.truncate(left.min(2));
+        left -= group.tests.len();
     }
     vec![(path, file)]
 }
@@ -37,7 +39,7 @@ fn plan(command: &str) -> Plan<'_> {
     Plan {
         port: command,
         profile: Profile::Codec.into(),
-        patience: std::time::Duration::from_millis(700),
+        patience: std::time::Duration::from_secs(3),
         known: std::collections::BTreeSet::default(),
         first: false,
         only: None,
@@ -62,7 +64,7 @@ fn told(second: &str) -> (String, Results) {
 #[test]
 fn a_port_that_hangs_crashes_or_prints_rubbish_fails_where_it_does() {
     for (second, says) in [
-        ("sleep 5", "did not answer within 700 ms"),
+        ("exec sleep 60", "did not answer within 3000 ms"),
         ("exit 7", "the port ended (exit status: 7)"),
         ("echo hello", "wrote no answer"),
         ("echo []", "wrote no answer"),

@@ -5,7 +5,9 @@ use std::net::SocketAddr;
 use std::process::Stdio;
 use std::time::Duration;
 
-use crate::common::{Dir, Ears, LOCAL, Node, run, status, tom, wait_for};
+use crate::common::{
+    Dir, Ears, LOCAL, Node, fixed_address, rebind, run, soon, status, tom, wait_for,
+};
 use serde_json::Value;
 use tom::{Builder, Client, Identity, Peer};
 
@@ -25,7 +27,7 @@ fn at(client: &Client) -> Peer {
 
 /// Waits until the node has exactly so many links.
 async fn linked(client: &Client, count: usize) {
-    for _ in 0..2_000 {
+    for _ in 0..6_000 {
         if client.report().await.unwrap().links.len() == count {
             return;
         }
@@ -37,24 +39,16 @@ async fn linked(client: &Client, count: usize) {
 /// Waits until a node that runs as a process has a link with this peer.
 fn meets(dir: &Dir, peer: &str) {
     let address = peer.split('@').next().unwrap();
-    for _ in 0..200 {
+    wait_for(&format!("a link with {address}"), || {
         let links = status(dir)["links"].clone();
-        if links
-            .as_array()
-            .unwrap()
-            .iter()
-            .any(|link| link["peer"] == address)
-        {
-            return;
-        }
-        std::thread::sleep(Duration::from_millis(50));
-    }
-    panic!("no link with {address}");
+        let mut links = links.as_array().unwrap().iter();
+        links.any(|link| link["peer"] == address)
+    });
 }
 
 #[tokio::test]
 async fn a_seed_may_go_once_the_node_has_joined() {
-    let seed = node(1).start().await.unwrap();
+    let seed = rebind(|| node(1).listen(fixed_address())).await;
     let friend = node(2).start().await.unwrap();
     let newcomer = node(3).seed(at(&seed)).start().await.unwrap();
     linked(&newcomer, 1).await;
@@ -64,11 +58,7 @@ async fn a_seed_may_go_once_the_node_has_joined() {
     seed.shutdown().await;
     linked(&newcomer, 1).await;
     // It comes back and is not dialled: nobody needs it.
-    let again = node(1)
-        .listen(there.place.parse().unwrap())
-        .start()
-        .await
-        .unwrap();
+    let again = rebind(|| node(1).listen(there.place.parse().unwrap())).await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     linked(&newcomer, 1).await;
     // With the last link gone it is needed again.
@@ -80,8 +70,8 @@ async fn a_seed_may_go_once_the_node_has_joined() {
 async fn a_dead_seed_does_not_hide_a_live_one() {
     let live = node(4).start().await.unwrap();
     let mut builder = node(5);
-    for n in 10..16 {
-        let dead = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
+    let silent = [(); 6].map(|()| std::net::UdpSocket::bind("127.0.0.1:0").unwrap());
+    for (n, dead) in (10..).zip(&silent) {
         let address = Identity::from_seed([n; 32]).address();
         let dead = format!("{address}@{}", dead.local_addr().unwrap());
         builder = builder.seed(dead.parse().unwrap());
@@ -95,8 +85,8 @@ async fn a_dead_seed_does_not_hide_a_live_one() {
 async fn a_friend_is_looked_for_while_others_remain_and_a_stranger_is_not() {
     let dir = Dir::new("boot-friend");
     let (friend, stranger) = (
-        node(30).start().await.unwrap(),
-        node(31).start().await.unwrap(),
+        rebind(|| node(30).listen(fixed_address())).await,
+        rebind(|| node(31).listen(fixed_address())).await,
     );
     let other = node(32).start().await.unwrap();
     let own = node(33).data(dir.path()).start().await.unwrap();
@@ -117,9 +107,9 @@ async fn a_friend_is_looked_for_while_others_remain_and_a_stranger_is_not() {
     friend.shutdown().await;
     stranger.shutdown().await;
     linked(&own, 1).await;
-    let again = |seed, was: &Peer| node(seed).listen(was.place.parse().unwrap()).start();
-    let stranger = again(31, &stranger_was).await.unwrap();
-    let friend = again(30, &friend_was).await.unwrap();
+    let again = |seed, was: &Peer| node(seed).listen(was.place.parse().unwrap());
+    let stranger = rebind(|| again(31, &stranger_was)).await;
+    let friend = rebind(|| again(30, &friend_was)).await;
     linked(&friend, 1).await;
     assert!(stranger.report().await.unwrap().links.is_empty());
 }
@@ -134,12 +124,7 @@ fn the_file_of_seeds_and_the_memory_of_peers_give_a_first_link() {
     let node = Node::start(&dir, &LOCAL);
     meets(&dir, &seed.peer);
     let peers = dir.path().join("peers");
-    for _ in 0..100 {
-        if peers.exists() {
-            break;
-        }
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    wait_for("it is written down", || peers.exists());
     assert_eq!(std::fs::read_to_string(&peers).unwrap().trim(), seed.peer);
     drop(node);
     std::fs::remove_file(&seeds).unwrap();
@@ -222,7 +207,9 @@ fn an_invite_names_who_made_it_and_says_when_nobody_answers() {
     assert!(said[0].contains("`Ann-A.`"), "{said:?}");
     assert!(said[1].contains("looks like your `bob`"), "{said:?}");
     assert!(
-        said[2].contains("nobody answers the invite of Ann A."),
+        said[2..]
+            .concat()
+            .contains("nobody answers the invite of Ann A."),
         "{said:?}"
     );
     assert!(said[3].contains(&at.to_string()), "{said:?}");
@@ -275,7 +262,9 @@ fn every_command_that_joins_keeps_the_name() {
 #[test]
 fn a_running_node_says_that_an_invite_is_unanswered_and_goes_on_trying() {
     let (host_dir, dir) = (Dir::new("boot-late"), Dir::new("boot-early"));
-    let silent = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
+    let silent = (0..9)
+        .find_map(|_| std::net::UdpSocket::bind(fixed_address()).ok())
+        .unwrap();
     let at = silent.local_addr().unwrap().to_string();
     let invite = format!("tom://{}@{at}", host_dir.run(&["id"]).1.trim());
     let node = Node::start(&dir, &LOCAL);
@@ -298,5 +287,5 @@ fn a_neighbour_is_remembered_as_a_friend_soon_after_the_first_message() {
     assert_eq!(dir.run(&["send", friend.address(), "hi"]).0, 0);
     let begin = std::time::Instant::now();
     wait_for("a friend", || peers().contains("# above"));
-    assert!(begin.elapsed() < Duration::from_secs(10));
+    assert!(begin.elapsed() < soon());
 }

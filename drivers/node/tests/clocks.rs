@@ -3,12 +3,12 @@
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use serde_json::Value;
 
 use crate::common::clock::clock_shim;
-use crate::common::{Dir, LOCAL, Node, SOMEBODY, status, wait_for};
+use crate::common::{Dir, LOCAL, Node, SOMEBODY, soon, status, tom, wait_for};
 
 #[test]
 fn a_wrong_clock_is_corrected_and_named_until_it_is_set() {
@@ -45,6 +45,26 @@ fn a_wrong_clock_is_corrected_and_named_until_it_is_set() {
     set(0);
     let begin = Instant::now();
     wait_for("it is right", || status(&wrong)["clock_ahead_s"] == 0);
-    assert!(begin.elapsed() < Duration::from_secs(10));
+    assert!(begin.elapsed() < soon());
     assert_eq!(wrong.run(&["outbox"]).1.lines().count(), 1);
+}
+
+#[test]
+fn setting_the_clock_does_not_age_a_stored_message() {
+    let [tools, dir] = ["age-clock", "age"].map(Dir::new);
+    let Some(shim) = clock_shim(&tools) else {
+        return;
+    };
+    let send = ["send", SOMEBODY, "hi", "--no-wait", LOCAL[0], LOCAL[1]];
+    let mut behind = tom();
+    behind.env("LD_PRELOAD", shim).env("CLOCK_AHEAD", "-172800");
+    let sent = behind.args(["--data", dir.text()]).args(send).output();
+    assert!(sent.unwrap().status.success());
+    assert_eq!(dir.run(&send).0, 0);
+    let (_, outbox, _) = dir.run(&["--json", "outbox"]);
+    assert_eq!(outbox.lines().count(), 2);
+    for line in outbox.lines() {
+        let message: Value = serde_json::from_str(line).unwrap();
+        assert!(message["age_s"].as_u64().unwrap() < 3_600, "{message}");
+    }
 }

@@ -4,19 +4,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Write};
-use std::net::UdpSocket;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::common::Dir;
+use crate::common::{Dir, fixed_address};
 use tom::{Client, Identity, Outgoing, Peer, TransportConfig};
 
 /// Nodes at once; each even one writes with the next.
 const NODES: usize = 8;
 const KILLS: u32 = 500;
+/// The killing goes on until more messages than this were accepted.
+const AT_STAKE: usize = 150;
 /// Messages a node sends in one life: not so many that those of all lives fill a table of the other.
 const PER_LIFE: u32 = 6;
 /// For the last messages to arrive once nobody is killed any more.
@@ -179,7 +180,9 @@ fn listen(life: &mut Child, log: &Mutex<Log>) {
 fn lives(node: usize, ports: &[u16], dir: &Dir, log: &Mutex<Log>, kills: &AtomicU32) {
     let mut dice = node as u32 + 1;
     for life in 0.. {
-        let last = kills.fetch_add(1, Ordering::Relaxed) >= KILLS;
+        let count = kills.fetch_add(1, Ordering::Relaxed);
+        let enough = log.lock().unwrap().accepted.len() > AT_STAKE;
+        let last = count >= if enough { KILLS } else { 2 * KILLS };
         if last {
             log.lock().unwrap().last.push(format!("{node}-{life}"));
         }
@@ -188,6 +191,8 @@ fn lives(node: usize, ports: &[u16], dir: &Dir, log: &Mutex<Log>, kills: &Atomic
         dice = dice.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
         // Every third life does not get beyond its start.
         let most = if life % 3 == 0 { 100 } else { 1_000 };
+        // A slow disk needs longer lives.
+        let most = if count < KILLS { most } else { 5 * most };
         let after = Duration::from_millis(u64::from(dice >> 16) % most);
         std::thread::scope(|scope| {
             scope.spawn(move || {
@@ -215,15 +220,7 @@ fn killed_nodes_lose_nothing_and_repeat_nothing() {
     let dirs: Vec<Dir> = (0..NODES)
         .map(|at| Dir::new(&format!("crash-{at}")))
         .collect();
-    // Below the ephemeral ports, so that no other test is given one while its node is dead.
-    let first = 10_000 + (std::process::id() % 2_000) as u16 * 10;
-    let sockets: Vec<UdpSocket> = (first..32_768)
-        .filter_map(|port| UdpSocket::bind(("127.0.0.1", port)).ok())
-        .take(NODES)
-        .collect();
-    let port = |socket: &UdpSocket| socket.local_addr().unwrap().port();
-    let ports: Vec<u16> = sockets.iter().map(port).collect();
-    drop(sockets);
+    let ports: Vec<u16> = (0..NODES).map(|_| fixed_address().port()).collect();
     let (log, kills) = (Mutex::new(Log::default()), AtomicU32::new(0));
     let begin = Instant::now();
     std::thread::scope(|scope| {
@@ -243,5 +240,5 @@ fn killed_nodes_lose_nothing_and_repeat_nothing() {
     );
     assert_eq!(log.wrong, Vec::<String>::new());
     assert_eq!(log.missing(), Vec::<&String>::new());
-    assert!(log.accepted.len() > 150, "too little was at stake");
+    assert!(log.accepted.len() > AT_STAKE, "too little was at stake");
 }

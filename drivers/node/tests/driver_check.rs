@@ -3,7 +3,7 @@
 use std::sync::mpsc;
 use std::time::Duration;
 
-use crate::common::Dir;
+use crate::common::{Dir, fixed_address, rebind};
 use tokio::runtime::{Builder, Runtime};
 use tom::{Client, Identity, Outgoing, Peer};
 use tom_core::driver_check::{End, Part, Plan, Subject, run};
@@ -37,25 +37,29 @@ impl Subject for Two {
             .enable_all()
             .build()
             .unwrap();
+        if self.ports[at] == 0 {
+            self.ports[at] = fixed_address().port();
+        }
         let listen = format!("127.0.0.1:{}", self.ports[at]).parse().unwrap();
-        let mut builder = Client::builder()
-            .identity(Identity::from_seed(part.identity))
-            .open(false);
-        builder = if self.noise {
-            builder.listen("127.0.0.1:0".parse().unwrap()).noise(listen)
-        } else {
-            builder.listen(listen)
+        let builder = || {
+            let mut builder = Client::builder()
+                .identity(Identity::from_seed(part.identity))
+                .open(false);
+            builder = if self.noise {
+                builder.listen("127.0.0.1:0".parse().unwrap()).noise(listen)
+            } else {
+                builder.listen(listen)
+            };
+            if let Some(dir) = &self.dir {
+                builder = builder.store(dir.path().join(at.to_string()));
+            }
+            if self.houses[other].is_some() {
+                let peer = format!("{}@127.0.0.1:{}", part.peer, self.ports[other]);
+                builder = builder.peer(peer.parse::<Peer>().unwrap());
+            }
+            builder
         };
-        if let Some(dir) = &self.dir {
-            builder = builder.store(dir.path().join(at.to_string()));
-        }
-        if self.houses[other].is_some() {
-            let peer = format!("{}@127.0.0.1:{}", part.peer, self.ports[other]);
-            builder = builder.peer(peer.parse::<Peer>().unwrap());
-        }
-        let client = runtime.block_on(builder.start()).unwrap();
-        let noise = runtime.block_on(client.report()).unwrap().noise;
-        self.ports[at] = noise.unwrap_or(client.local_addr()).port();
+        let client = runtime.block_on(rebind(builder));
         let (tx, delivered) = mpsc::channel();
         let mut messages = client.messages();
         runtime.spawn(async move {
@@ -89,7 +93,7 @@ impl Subject for Two {
 
     fn stop(&mut self, end: End) -> bool {
         if let Some(house) = self.houses[end as usize].take() {
-            house.runtime.shutdown_timeout(Duration::from_secs(1));
+            house.runtime.shutdown_timeout(Duration::from_secs(30));
             self.taken[end as usize].extend(house.delivered.try_iter());
         }
         true

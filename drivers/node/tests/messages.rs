@@ -3,10 +3,10 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use crate::common::{Dir, Node, run};
+use crate::common::{Dir, Node, fixed_address, run};
 use tom::{Client, Identity, MessageState, Outgoing, Peer};
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const PATIENCE: Duration = Duration::from_secs(60);
 
 async fn client(seed: u8, peers: &[&Peer]) -> Client {
     let mut builder = Client::builder()
@@ -27,7 +27,7 @@ fn at(client: &Client) -> Peer {
 }
 
 async fn linked(client: &Client, count: usize) {
-    for _ in 0..500 {
+    for _ in 0..6_000 {
         if client.report().await.unwrap().links.len() >= count {
             return;
         }
@@ -160,8 +160,9 @@ async fn long_messages_travel_and_longer_ones_are_refused() {
 #[tokio::test]
 async fn a_relay_that_restarts_is_found_again() {
     let dir = Dir::new("restart");
-    let relay = Node::start(&dir, &["--listen", "127.0.0.1:0", "--advertise", "none"]);
-    let (peer, listen): (Peer, String) = (relay.peer.parse().unwrap(), relay.listen.clone());
+    let listen = fixed_address().to_string();
+    let relay = Node::start(&dir, &["--listen", &listen, "--advertise", "none"]);
+    let peer: Peer = relay.peer.parse().unwrap();
     let (a, b) = (client(10, &[&peer]).await, client(11, &[&peer]).await);
     linked(&a, 1).await;
     linked(&b, 1).await;

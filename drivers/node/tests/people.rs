@@ -73,7 +73,7 @@ fn two_people_chat_each_over_their_running_node() {
 fn a_chat_without_a_node_is_one_and_says_what_is_not_proven() {
     let dir = Dir::new("chat-alone");
     let mut chat = tom()
-        .args(["--data", dir.text(), "chat", SOMEBODY, "--wait", "2"])
+        .args(["--data", dir.text(), "chat", SOMEBODY, "--wait", "4"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()
@@ -131,7 +131,7 @@ fn a_trace_that_nobody_takes_claims_no_delivery() {
     // With a store it would have the message safely, and say so.
     let keeps_nothing = [&LOCAL[..], &["--no-store"]].concat();
     let b = Node::start(&b_dir, &keeps_nothing);
-    let trace = ["--data", a_dir.text(), "trace", address(&b), "--wait", "3"];
+    let trace = ["--data", a_dir.text(), "trace", address(&b), "--wait", "8"];
     let (code, out, err) = run(&[&trace[..], &LOCAL, &["--seed", &b.peer]].concat());
     assert_eq!(code, 3, "{out}{err}");
     assert!(out.contains("their node says it has it; no proof"), "{out}");

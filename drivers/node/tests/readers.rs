@@ -8,7 +8,9 @@ use std::os::unix::net::UnixStream;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use crate::common::{Dir, Node, run, status, tom, wait_for};
+use crate::common::{
+    Dir, Node, SOMEBODY, run, status, tom, wait_for, wait_for_link, wait_for_listener,
+};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
@@ -16,7 +18,7 @@ use serde_json::Value;
 struct Two {
     from: Dir,
     dir: Dir,
-    _sender: Node,
+    sender: Node,
     node: Node,
 }
 
@@ -25,10 +27,11 @@ impl Two {
         let (from, dir) = (Dir::new(&format!("{name}-from")), Dir::new(name));
         let node = Node::start(&dir, &["--listen", "127.0.0.1:0"]);
         let sender = Node::start(&from, &["--listen", "127.0.0.1:0", "--peer", &node.peer]);
+        wait_for_link(&from);
         Self {
             from,
             dir,
-            _sender: sender,
+            sender,
             node,
         }
     }
@@ -156,8 +159,15 @@ fn what_is_read_while_the_node_is_told_to_end_does_not_come_again() {
     let mut listen = two.listen(&[], Stdio::piped());
     has_printed(&listen);
     let node = Pid::from_child(&two.node.process);
+    // An idle listener's stream ends as soon as the node has noticed the signal.
+    let mut idle = UnixStream::connect(two.dir.path().join("control")).unwrap();
+    writeln!(idle, r#"{{"do":"listen","from":"{SOMEBODY}"}}"#).unwrap();
+    let mut idle = BufReader::new(idle);
+    assert_eq!(answer(&mut idle)["listening"], true);
     kill_process(node, Signal::TERM).unwrap();
-    std::thread::sleep(Duration::from_millis(500));
+    assert_eq!(text(idle), "");
+    // A node that does not wait for its reader would be gone by now.
+    std::thread::sleep(Duration::from_millis(200));
     let mut lines = BufReader::new(listen.stdout.take().unwrap()).lines();
     assert!(lines.next().unwrap().unwrap().ends_with(": one"));
     assert!(lines.next().is_none());
@@ -193,7 +203,7 @@ fn what_was_read_does_not_come_again_after_a_crash() {
 fn listeners_are_told_that_the_node_has_stopped() {
     let mut two = Two::start("stopped");
     let listen = two.listen(&[], Stdio::piped());
-    std::thread::sleep(Duration::from_millis(500));
+    wait_for_listener(&two.dir);
     // The end of its stdin ends this node in good order.
     drop(two.node.process.stdin.take());
     let (code, said) = end(listen);
@@ -214,7 +224,8 @@ fn a_message_has_one_id_a_time_and_your_name_for_its_sender() {
     assert_eq!(message["name"], "Ann");
     let time: jiff::Timestamp = message["time"].as_str().unwrap().parse().unwrap();
     let off = time.duration_since(before).as_secs();
-    assert!((-2..=2).contains(&off), "{off} s off");
+    let took = jiff::Timestamp::now().duration_since(before).as_secs();
+    assert!((-2..=took + 2).contains(&off), "{off} s off");
     // Any second half of an id will do, since its recipient cannot know it.
     let away = Dir::new("told-away");
     let (_, away, _) = away.run(&["id"]);
@@ -229,10 +240,19 @@ fn a_message_has_one_id_a_time_and_your_name_for_its_sender() {
 }
 
 #[test]
+fn the_first_read_receipt_starts_no_second_handshake() {
+    let two = Two::start("receipt");
+    two.write(&["hello"]);
+    assert_eq!(two.dir.run(&["listen", "--read", "--count", "1"]).0, 0);
+    assert_eq!(two.dir.run(&["send", two.sender.address(), "back"]).0, 0);
+    assert_eq!(status(&two.from)["counters"]["seals_opened"], 0);
+}
+
+#[test]
 fn nobody_sees_an_old_trace() {
     let two = Two::start("traced");
     let trace = ["--data", two.from.text(), "trace", two.node.address()];
-    let (code, _, err) = run(&[&trace[..], &["--wait", "1"]].concat());
+    let (code, _, err) = run(&[&trace[..], &["--wait", "6"]].concat());
     assert_eq!(code, 0, "{err}");
     wait_for("its end", || status(&two.dir)["waiting"] == 0);
     two.write(&["hello"]);

@@ -6,10 +6,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use crate::common::lab::{Lab, address};
-use crate::common::{Dir, Node, run, status, wait_for};
-
-/// How long friends may take.
-const SOON: Duration = Duration::from_secs(10);
+use crate::common::{Dir, Node, run, soon, status, wait_for};
 
 /// Where a node is linked with another one.
 fn remotes(dir: &Dir, peer: &str) -> Vec<String> {
@@ -25,7 +22,7 @@ fn meet_soon(when: &str, dir: &Dir, peer: &str) {
     let begin = Instant::now();
     wait_for(when, || !remotes(dir, peer).is_empty());
     let took = begin.elapsed();
-    assert!(took < SOON, "{when}: {took:?}");
+    assert!(took < soon(), "{when}: {took:?}");
 }
 
 /// Waits until a node has written down where another one is.
@@ -35,7 +32,7 @@ fn has_noted(dir: &Dir, what: &str) {
     wait_for("it is written down", || {
         std::fs::read_to_string(&peers).is_ok_and(|text| text.contains(what))
     });
-    assert!(begin.elapsed() < SOON, "{what}: {:?}", begin.elapsed());
+    assert!(begin.elapsed() < soon(), "{what}: {:?}", begin.elapsed());
 }
 
 fn invite(dir: &Dir) -> String {
@@ -116,10 +113,10 @@ fn five_friends_who_were_all_off_for_a_night_are_together_in_the_morning() {
     let begin = Instant::now();
     for dir in &dirs[1..] {
         let said = ["--data", dir.text(), "send", &host, "good morning"];
-        let (code, out, err) = run(&[&said[..], &["--wait", "10"]].concat());
+        let (code, out, err) = run(&[&said[..], &["--wait", "60"]].concat());
         assert_eq!(code, 0, "{out}{err}");
     }
-    assert!(begin.elapsed() < SOON, "{:?}", begin.elapsed());
+    assert!(begin.elapsed() < soon(), "{:?}", begin.elapsed());
 }
 
 #[test]

@@ -1,9 +1,8 @@
 //! `tom node --tape`: the file tells what happened and gives nothing away.
 
 use std::path::Path;
-use std::time::Duration;
 
-use crate::common::{Dir, Node, run};
+use crate::common::{Dir, Node, run, wait_for};
 use tom_tape::{Ring, Tape, What, read};
 
 const TEXT: &str = "a text that must not be on the tape";
@@ -41,7 +40,11 @@ fn a_tape_tells_what_happened_and_gives_nothing_away() {
         assert_eq!(code, 0, "{out}{err}");
     }
     assert_eq!(listening.join().unwrap().0, 0);
-    std::thread::sleep(Duration::from_millis(200));
+    let has_three = |path: &Path, which| read(path).is_ok_and(|tape| count(&tape, which) >= 3);
+    wait_for("both tapes are written", || {
+        has_three(&a_tape, |w| matches!(w, What::State { state: 4, .. }))
+            && has_three(&b_tape, |w| matches!(w, What::Taken { .. }))
+    });
     let (peers, ports) = ([a.peer.clone(), b.peer.clone()], [&a, &b].map(port));
     drop((a, b)); // killed: no word of farewell
 

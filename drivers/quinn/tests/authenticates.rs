@@ -43,8 +43,7 @@ async fn another_identity_at_the_address_is_refused() {
             why: expected
         }
     );
-    b.never(Duration::from_millis(300), |_| true).await;
-    assert_eq!(b.transport.stats().handshakes_failed, 1);
+    refused_one(&mut b).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -81,8 +80,7 @@ async fn refused_as_client(key: Option<Key>, raw_keys: bool, alpn: &[u8]) {
             "{error:?}"
         );
     }
-    server.never(Duration::from_millis(300), |_| true).await;
-    assert_eq!(server.transport.stats().handshakes_failed, 1);
+    refused_one(&mut server).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -152,6 +150,7 @@ async fn a_server_of_another_protocol_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "measures speed, so it needs a quiet machine"]
 async fn connecting_takes_less_than_a_tenth_of_a_second() {
     // The best of five: the machine may be busy with something else.
     let mut best = Duration::MAX;
@@ -162,4 +161,15 @@ async fn connecting_takes_less_than_a_tenth_of_a_second() {
     }
     println!("both sides up after {best:?}");
     assert!(best < Duration::from_millis(100), "{best:?}");
+}
+
+/// That one handshake has failed, and no event tells of it.
+async fn refused_one(side: &mut Side) {
+    for _ in 0..100 {
+        side.never(Duration::from_millis(300), |_| true).await;
+        if side.transport.stats().handshakes_failed > 0 {
+            break;
+        }
+    }
+    assert_eq!(side.transport.stats().handshakes_failed, 1);
 }

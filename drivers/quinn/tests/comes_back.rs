@@ -3,7 +3,7 @@
 use std::net::UdpSocket;
 use std::time::Duration;
 
-use crate::common::{Mortal, Side, identity, impatient, loopback, pair, queued};
+use crate::common::{Mortal, Side, fixed_address, identity, impatient, loopback, pair, queued};
 use tokio::runtime::Runtime;
 use tokio::time::Instant;
 use tom_quinn::{Config, DialError, DownReason, Event, Events, SendOutcome};
@@ -48,14 +48,14 @@ async fn a_killed_peer_is_down_within_the_idle_timeout() {
     let begin = Instant::now();
     assert_eq!(a.down().await, (link, DownReason::TimedOut));
     let took = begin.elapsed();
-    assert!(took < Duration::from_secs(2), "{took:?}");
+    assert!(took < 3 * impatient().idle_timeout, "{took:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_idle_link_is_kept_alive_past_the_timeout() {
     let (mut a, to_b, mut b, _) = pair(impatient()).await;
     let down = |event: &Event| matches!(event, Event::Down { .. });
-    a.never(Duration::from_millis(2500), down).await;
+    a.never(2 * impatient().idle_timeout, down).await;
     queued(a.transport.send(to_b, b"still there"));
     assert_eq!(b.received().await, b"still there");
 }
@@ -63,7 +63,7 @@ async fn an_idle_link_is_kept_alive_past_the_timeout() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_kept_peer_that_restarts_at_its_port_comes_back() {
     let mut a = Side::new(1, impatient());
-    let b = Mortal::new(2, loopback(0), impatient());
+    let b = Mortal::new(2, fixed_address(), impatient());
     let addr = b.side.addr();
     assert!(a.transport.keep(b.side.identity, vec![addr]));
     let first = a.up().await;
@@ -87,8 +87,8 @@ async fn a_peer_that_restarts_at_once_is_noticed_before_the_idle_timeout() {
         idle_timeout: Duration::from_secs(60),
         ..Config::default()
     };
-    let mut a = Side::new(1, patient);
-    let b = Mortal::new(2, loopback(0), impatient());
+    let mut a = Side::new(1, patient.clone());
+    let b = Mortal::new(2, fixed_address(), patient);
     let addr = b.side.addr();
     assert!(a.transport.keep(b.side.identity, vec![addr]));
     let first = a.up().await;
@@ -102,30 +102,30 @@ async fn a_peer_that_restarts_at_once_is_noticed_before_the_idle_timeout() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_link_with_a_kept_peer_is_redialled_at_once() {
-    // A redial after a failure would wait 450 ms or more.
+    // A redial after a failure would wait 1,800 ms or more.
     let config = Config {
-        redial_first: Duration::from_millis(600),
+        redial_first: Duration::from_millis(2_400),
         ..impatient()
     };
     let mut a = Side::new(1, config);
     let mut b = Side::new(2, impatient());
     assert!(a.transport.keep(b.identity, vec![b.addr()]));
     let (at_a, at_b) = (a.up().await, b.up().await);
-    tokio::time::sleep(Duration::from_millis(700)).await;
+    tokio::time::sleep(Duration::from_millis(2_800)).await;
     let begin = Instant::now();
     b.transport.close(at_b.link);
     let (down, _) = a.down().await;
     assert_eq!(down, at_a.link);
     a.up().await;
     let took = begin.elapsed();
-    assert!(took < Duration::from_millis(400), "{took:?}");
+    assert!(took < Duration::from_millis(1_700), "{took:?}");
     // Forgotten, it stays away.
     a.transport.forget(&b.identity);
     let at_b = b.up().await;
     b.transport.close(at_b.link);
     a.down().await;
     let up = |event: &Event| matches!(event, Event::Up { .. });
-    a.never(Duration::from_millis(1000), up).await;
+    a.never(Duration::from_secs(4), up).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

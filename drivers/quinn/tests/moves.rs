@@ -3,7 +3,7 @@
 use std::net::UdpSocket;
 use std::time::Duration;
 
-use crate::common::{Mortal, Side, identity, loopback, pair, queued};
+use crate::common::{Mortal, Side, fixed_address, identity, loopback, pair, queued};
 use tokio::time::Instant;
 use tom_quinn::{Config, DownReason, Event};
 
@@ -58,13 +58,13 @@ async fn a_peer_that_comes_from_elsewhere_ends_the_link_it_was_cut_off_from() {
 async fn a_kept_peer_is_dialled_at_once_when_the_network_is_another() {
     let wait = Duration::from_secs(40);
     let config = Config {
-        dial_timeout: Duration::from_millis(300),
+        dial_timeout: Duration::from_secs(3),
         redial_first: wait,
         redial_max: wait,
         ..patient()
     };
     let mut a = Side::new(1, config);
-    let silent = UdpSocket::bind(loopback(0)).unwrap();
+    let silent = UdpSocket::bind(fixed_address()).unwrap();
     let addr = silent.local_addr().unwrap();
     assert!(a.transport.keep(identity(2), vec![addr]));
     let failed = |event| matches!(event, Event::DialFailed { .. }).then_some(());

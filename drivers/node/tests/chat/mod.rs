@@ -3,7 +3,7 @@
 mod piped;
 mod terminal;
 
-use crate::common::{Dir, LOCAL, Node};
+use crate::common::{Dir, LOCAL, Node, wait_for_link};
 use terminal::Terminal;
 
 /// Two people with nodes that run, who call each other ann and bob.
@@ -24,6 +24,9 @@ impl Pair {
         let at_ann = Node::start(&ann, &[&LOCAL[..], &["--peer", &at_bob.peer]].concat());
         ann.run(&["name", "bob", at_bob.address()]);
         bob.run(&["name", "ann", at_ann.address()]);
+        // Lines that wait for a link may overtake each other.
+        wait_for_link(&ann);
+        wait_for_link(&bob);
         let nodes = vec![at_ann, at_bob];
         Self { ann, bob, nodes }
     }
@@ -60,10 +63,10 @@ fn what_comes_in_leaves_the_line_being_typed_alone() {
         pair.bob_says(&format!("blanks{}12:00:00 ann: and more", " ".repeat(67)));
         let rows = terminal.wait("both messages are there", |rows| {
             rows.iter().any(|row| row.contains("more"))
+                && rows.last().unwrap() == "  > half 漢字 🎉 typ"
         });
         let heard: Vec<_> = rows.iter().filter_map(|row| timed(row)).collect();
         assert_eq!(heard, ["bob: hi there", "bob: blanks"], "{rows:?}");
-        assert_eq!(rows.last().unwrap(), "  > half 漢字 🎉 typ");
         terminal.types("ed");
         terminal.press("Enter");
         // Nobody reads it yet.
@@ -91,12 +94,10 @@ fn own_lines_are_marked_once_the_other_side_has_read_them() {
     ann.types("are you there?");
     ann.press("Enter");
     ann.wait_for_typing("✓✓>");
-    let rows = bob.rows();
-    assert!(
+    bob.wait("the line is shown", |rows| {
         rows.iter()
-            .any(|row| timed(row) == Some("ann: are you there?")),
-        "{rows:?}"
-    );
+            .any(|row| timed(row) == Some("ann: are you there?"))
+    });
     // Arrow keys bring it back.
     ann.press("Up");
     ann.wait_for_typing("✓✓> are you there?");
@@ -168,7 +169,11 @@ fn a_chat_says_that_its_node_has_ended() {
         return;
     };
     ann.wait_for_typing("  >");
+    // The prompt appears before the chat listens.
+    pair.bob_says("hi");
+    ann.wait("the chat listens", |rows| rows.concat().contains("bob: hi"));
     ann.types("hello?");
+    ann.wait_for_typing("  > hello?");
     pair.nodes.remove(0);
     assert_eq!(ann.code(), "exit code 1");
     let rows = ann.rows();

@@ -88,17 +88,20 @@ fn input_of_any_bytes_is_sent_and_a_line_that_cannot_be_is_named() {
 fn a_program_learns_that_its_line_was_read() {
     let pair = Pair::new("read");
     let mut ann = Chat::start(&pair.ann, &["--json", "chat", "bob"]);
-    let mut bob = Chat::start(&pair.bob, &["--json", "chat", "ann"]);
     let mut input = ann.process.stdin.take().unwrap();
     writeln!(input, "hello").unwrap();
-    assert_eq!(bob.text(), "hello");
-    let mut states = Vec::new();
-    while states.last().is_none_or(|state| state != "read") {
+    let mut reaches = |state: &str| loop {
         let news = ann.json();
         assert_eq!(news["line"], 1, "{news}");
-        states.push(news["sent"]["state"].as_str().unwrap().to_owned());
-    }
-    assert!(states.contains(&"delivered".to_owned()), "{states:?}");
+        if news["sent"]["state"] == state {
+            break;
+        }
+    };
+    // Of states reached together only the furthest is reported, so Bob reads later.
+    reaches("delivered");
+    let mut bob = Chat::start(&pair.bob, &["--json", "chat", "ann"]);
+    assert_eq!(bob.text(), "hello");
+    reaches("read");
 }
 
 #[test]

@@ -9,6 +9,7 @@ pub(crate) mod lab;
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -195,4 +196,56 @@ impl Drop for Ears {
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
+}
+
+/// A free address for a node that will restart. Its port is below the ephemeral ones, so that no other test is given
+/// it meanwhile.
+pub(crate) fn fixed_address() -> SocketAddr {
+    static COUNT: AtomicU32 = AtomicU32::new(0);
+    let first = std::process::id() % 200 * 100;
+    (0..1_000)
+        .map(|_| 10_000 + (first + COUNT.fetch_add(1, Ordering::Relaxed)) % 20_000)
+        .map(|port| SocketAddr::from(([127, 0, 0, 1], port as u16)))
+        .find(|address| std::net::UdpSocket::bind(address).is_ok())
+        .unwrap()
+}
+
+/// Starts a node at an address that this process has just closed. A child that another test is spawning holds a copy
+/// of every socket until it runs its program, so the first tries may fail.
+pub(crate) async fn rebind(builder: impl Fn() -> tom::Builder) -> tom::Client {
+    for _ in 0..200 {
+        if let Ok(client) = builder().start().await {
+            return client;
+        }
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    builder().start().await.unwrap()
+}
+
+/// The limit for what must not wait for a slow timer: those take 30 s or more. `.ci/run --full` is for a quiet
+/// machine, and asks for the 10 s that users can expect.
+pub(crate) fn soon() -> Duration {
+    let full = std::env::var_os("TOM_FULL").is_some();
+    Duration::from_secs(if full { 10 } else { 25 })
+}
+
+/// Waits until a running node has a link.
+pub(crate) fn wait_for_link(dir: &Dir) {
+    wait_for("a link", || status(dir)["links"][0].is_object());
+}
+
+/// Waits until a `tom listen` has reached the node. If the node ended before that, the command would become one.
+#[cfg(unix)]
+pub(crate) fn wait_for_listener(dir: &Dir) {
+    use std::io::Write;
+
+    wait_for("a listener", || {
+        let mut node = std::os::unix::net::UnixStream::connect(dir.path().join("control")).unwrap();
+        // It confirms nothing, so it takes no message.
+        writeln!(node, r#"{{"do":"listen","from":null,"confirm":true}}"#).unwrap();
+        node.shutdown(std::net::Shutdown::Write).unwrap();
+        let answers = std::io::read_to_string(node).unwrap();
+        let first: Value = serde_json::from_str(answers.lines().next().unwrap()).unwrap();
+        first["others"].as_u64().unwrap() > 0
+    });
 }

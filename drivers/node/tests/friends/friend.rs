@@ -13,10 +13,8 @@ use serde_json::Value;
 
 use super::tally::Tally;
 use crate::common::lab::Lab;
-use crate::common::{Dir, Node, status};
+use crate::common::{Dir, Node, status, wait_for_listener};
 
-/// For a reader to reach its node. Where none runs it would become one.
-const REACHES: Duration = Duration::from_millis(500);
 /// For a reader to see that its node has gone.
 const ENDS: Duration = Duration::from_secs(10);
 
@@ -124,7 +122,7 @@ impl Friend {
             }
         });
         self.reader = Some((reader, reads));
-        std::thread::sleep(REACHES);
+        wait_for_listener(&self.dir);
     }
 
     pub(crate) fn stop(&mut self, how: End) {

@@ -16,13 +16,11 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use crate::common::clock::clock_shim;
 use crate::common::lab::Lab;
-use crate::common::{Dir, wait_for};
+use crate::common::{Dir, soon, wait_for};
 use friend::{End, Friend};
 use tally::Tally;
 
 const ALL: usize = 5;
-/// How long friends may take to be linked again.
-const SOON: Duration = Duration::from_secs(10);
 /// For the last messages to arrive.
 const SETTLE: Duration = Duration::from_secs(120);
 const MINUTE: i64 = 60;
@@ -123,7 +121,7 @@ fn trouble(name: &'static str, secs: u64, events: u64, seed: u64) {
         "all linked {took:?} after the last event, all arrived or given up after {settled:?}"
     );
     tally.judge();
-    assert!(took < SOON, "{took:?}");
+    assert!(took < soon(), "{took:?}");
 }
 
 /// Everybody writes to everybody until it is over.

@@ -15,6 +15,7 @@ pub mod raw;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use ed25519_dalek::{Signer, SigningKey};
@@ -205,11 +206,11 @@ pub fn queued(outcome: SendOutcome) {
     assert_eq!(outcome, SendOutcome::Queued);
 }
 
-/// Settings with which a silent peer is down within a second.
+/// Settings with which a silent peer is down after two seconds.
 pub fn impatient() -> Config {
     Config {
         keep_alive: Duration::from_millis(200),
-        idle_timeout: Duration::from_millis(900),
+        idle_timeout: Duration::from_secs(2),
         ..Config::default()
     }
 }
@@ -240,4 +241,16 @@ impl Mortal {
         .join()
         .unwrap();
     }
+}
+
+/// A free address for a node that will restart. Its port is below the ephemeral ones, so that no other test is given
+/// it meanwhile.
+pub fn fixed_address() -> SocketAddr {
+    static COUNT: AtomicU32 = AtomicU32::new(0);
+    let first = std::process::id() % 200 * 100;
+    (0..1_000)
+        .map(|_| 10_000 + (first + COUNT.fetch_add(1, Ordering::Relaxed)) % 20_000)
+        .map(|port| SocketAddr::from(([127, 0, 0, 1], port as u16)))
+        .find(|address| std::net::UdpSocket::bind(address).is_ok())
+        .unwrap()
 }

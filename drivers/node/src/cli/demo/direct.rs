@@ -10,6 +10,8 @@ use super::{PATIENCE, Stage, Step, must, shown, until};
 
 /// Messages that must cross no relay.
 const MESSAGES: usize = 20;
+/// How often they are sent at most.
+const ROUNDS: u32 = 3;
 /// How long the relay must have been idle before counting begins.
 const STILL: Duration = Duration::from_millis(300);
 
@@ -33,21 +35,16 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     .await?;
     let moved = begin.elapsed();
 
-    let before = until("C coming to rest", || async {
-        let before = c.number("/counters/forwarded").await?;
-        tokio::time::sleep(STILL).await;
-        Ok((c.number("/counters/forwarded").await? == before).then_some(before))
-    })
-    .await?;
-    let slowest = send_directly(&a, &b, &hears, &mut ids).await?;
-    let after = c.number("/counters/forwarded").await?;
-    must(after == before, || {
-        format!(
-            "C handed on {} envelopes during the direct messages",
-            after - before
-        )
-    })?;
-
+    // On a busy machine B may answer so late that A rightly retries over C. Then count again.
+    let mut rounds = 1;
+    let (before, after, slowest) = loop {
+        let retries = a.number("/counters/retries").await?;
+        let counted = bypass(&a, &b, &c, &hears, &mut ids).await;
+        if counted.is_ok() || rounds == ROUNDS || a.number("/counters/retries").await? == retries {
+            break counted?;
+        }
+        rounds += 1;
+    };
     cable_a.cut().await?;
     cable_b.cut().await?;
     let back = a.send(b.address, "over C again", PATIENCE).await?;
@@ -89,6 +86,32 @@ async fn behind_cable(stage: &Stage, name: &str, relay: &Child) -> anyhow::Resul
     Ok((node, cable))
 }
 
+/// Checks that direct messages bypass C. Returns its counter before and after, and the slowest message's time.
+async fn bypass(
+    a: &Child,
+    b: &Child,
+    c: &Child,
+    hears: &super::ears::Ears,
+    ids: &mut Vec<String>,
+) -> anyhow::Result<(u64, u64, Duration)> {
+    let before = until("C coming to rest", || async {
+        let before = c.number("/counters/forwarded").await?;
+        tokio::time::sleep(STILL).await;
+        Ok((c.number("/counters/forwarded").await? == before).then_some(before))
+    })
+    .await?;
+    let slowest = send_directly(a, b, hears, ids).await?;
+    let after = c.number("/counters/forwarded").await?;
+    must(after == before, || {
+        format!(
+            "C handed on {} envelopes during the direct messages",
+            after - before
+        )
+    })?;
+
+    Ok((before, after, slowest))
+}
+
 /// Sends messages that must cross no relay, and returns the time of the slowest.
 async fn send_directly(
     a: &Child,
@@ -98,7 +121,7 @@ async fn send_directly(
 ) -> anyhow::Result<Duration> {
     let mut slowest = Duration::ZERO;
     for n in 0..MESSAGES {
-        let text = format!("direct {n}");
+        let text = format!("direct {:x}", super::random()?);
         let sent = a.send(b.address, &text, PATIENCE).await?;
         must(sent.delivered, || {
             format!("direct message {n} is {}", sent.state)

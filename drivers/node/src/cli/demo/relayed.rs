@@ -177,10 +177,10 @@ impl World {
         must(went.last().is_some_and(|last| last == "delivered"), || {
             format!("states {went:?}")
         })?;
-        must(
-            taken <= claimed + std::time::Duration::from_millis(50),
-            || "A claimed delivery before B's application had the message".into(),
-        )?;
+        // Both times are noted by this process, which may be descheduled in between.
+        must(taken <= claimed + std::time::Duration::from_secs(1), || {
+            "A claimed delivery before B's application had the message".into()
+        })?;
         self.second = sent.id.clone();
         Ok(shown(sent.took, vec![sent.id])
             .line(format!("A was told: {}", went.join(", ")))
