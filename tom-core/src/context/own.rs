@@ -1,5 +1,7 @@
 //! The node's own small state, such as its addresses.
 
+use core::net::SocketAddr;
+
 use super::HOUSEKEEPING;
 use crate::time::Instant;
 use crate::wire::{Candidate, CandidateList, Candidates, Handle, MAX_CANDIDATES};
@@ -64,9 +66,10 @@ impl Own {
         }
     }
 
-    /// Forgets an observed address that is out of date.
-    pub(crate) fn forget(&mut self, address: Candidate) {
-        self.observed.retain(|(known, _, _)| *known != address);
+    /// Forgets the observed addresses that are out of date.
+    pub(crate) fn forget(&mut self, stale: impl Fn(SocketAddr) -> bool) {
+        self.observed
+            .retain(|(known, _, _)| !stale((*known).into()));
     }
 
     /// The addresses that the driver gave.

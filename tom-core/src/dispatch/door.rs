@@ -5,7 +5,7 @@
 use crate::api::{Check, LinkId, Record, RecordKey};
 use crate::bounded::Idx;
 use crate::context::{Arrival, BAD, Fault, Step};
-use crate::delivery::Receipt;
+use crate::delivery::{Message, Receipt};
 use crate::egress::{Link, LinkRef, Prepared};
 use crate::error::{DropReason, Misuse, Refusal};
 use crate::identity::PublicKey;
@@ -153,6 +153,10 @@ pub(super) trait Traversal {
     fn observed_at(&mut self, at: LinkRef, list: Candidates<'_>) {}
     /// Sends a message over a direct link, or tries to get one. Spec NAT-29.
     fn launch_direct(&mut self, idx: Idx, at: ContactRef) {}
+    /// Whether a message's second copy avoids the direct link. Spec NAT-33.
+    fn fails_over(&self, message: &Message) -> bool {
+        false
+    }
     /// A probe has ended. True: messages go on waiting for the overlay. Spec NAT-26.
     fn outlasts_probe(&mut self, dst: Handle) -> bool {
         false

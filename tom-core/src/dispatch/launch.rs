@@ -109,7 +109,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             dst,
             from: None,
             last: message.link.map(|link| link.id),
-            attempt: message.attempt,
+            attempt: message.attempt + u8::from(self.fails_over(message)),
             frame: message.envelope.len() as usize + FRAMING,
             asked,
         };

@@ -18,6 +18,8 @@ pub(crate) struct OpenLink {
     pub(crate) ours: bool,
     /// Whether the link is temporary. This end then closes it when it is idle.
     pub(crate) visit: bool,
+    /// Whether the link was punched through an extra socket.
+    pub(crate) extra_socket: bool,
     /// When the peer last said no.
     pub(crate) refused: Option<Instant>,
     /// When the link came up.
@@ -46,6 +48,7 @@ impl OpenLink {
             instead: false,
             ours: false,
             visit: false,
+            extra_socket: false,
             refused: None,
             since: Instant::ZERO,
             used: None,

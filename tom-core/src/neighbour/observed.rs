@@ -16,7 +16,7 @@ pub(crate) fn on_moved(cx: &mut Context<'_>, link: LinkId, address: &[u8]) -> St
     if let Some(link) = cx.out.link_mut(at) {
         link.observed = address.try_into().map_err(|_| bad)?;
     }
-    repeat(cx, at);
+    cx.out.push(at, Queue::Control, LinkJob::Observed);
     Ok(None)
 }
 

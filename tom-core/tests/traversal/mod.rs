@@ -277,3 +277,34 @@ fn checks_that_the_driver_does_not_drain_meet_backpressure() {
     village.input(B, Input::Tick);
     assert_eq!(village.houses[B].checks.len(), 2 + 40);
 }
+
+/// NAT-4, NAT-31.
+#[test]
+fn an_address_from_before_a_redial_is_not_offered() {
+    let mut village = Village::stable_homes();
+    village.see(A, &[OUTSIDE_A; 2]);
+    RELAYS.iter().for_each(|relay| village.part(A, *relay));
+    let plain = village.add(Settings::default());
+    village.link(B, plain, Wire::default());
+    let (_, link) = village.link(A, plain, Wire::default());
+    let observed = &list(&["203.0.113.9:4433"]);
+    village.input(plain, Input::Moved { link, observed });
+    village.begin();
+    assert_eq!(
+        village.remotes(B)[..2],
+        ["10.1.0.2:4433", "203.0.113.9:4433"].map(addr)
+    );
+}
+
+/// NAT-32.
+#[test]
+fn a_link_on_an_extra_socket_says_nothing_about_the_nat() {
+    let mut village = Village::stable_homes();
+    village.begin();
+    village.pass(B, A, OUTSIDE_B);
+    let (_, link) = village.link(A, B, Wire::default());
+    let observed = &list(&["198.51.100.1:50000"]);
+    village.input(B, Input::Moved { link, observed });
+    village.wait(10);
+    assert_eq!(village.houses[A].node.nat().kind, NatKind::Stable);
+}

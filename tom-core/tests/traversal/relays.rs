@@ -121,3 +121,18 @@ fn many_interfaces_do_not_push_the_outside_address_out_of_the_peer_record() {
     let record = &village.houses[B].node.known_peers()[0];
     assert_eq!(record.addresses.as_slice()[3], addr(OUTSIDE_A).into());
 }
+
+/// NAT-33.
+#[test]
+fn the_standby_carries_the_second_copy_from_either_end() {
+    for (from, to) in [(A, B), (B, A)] {
+        let mut village = Village::stable_homes();
+        village.begin();
+        let (link, _) = village.link(A, B, Wire::default());
+        village.wait(1_000);
+        village.deafen(A, link, true);
+        let id = village.send(from, to, b"after a change of network");
+        let took = village.run_until_delivered(from, id, Span::from_secs(5));
+        assert_eq!(took, Some(Span::from_millis(300 + 20)));
+    }
+}

@@ -109,7 +109,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn open_link_up(&mut self, at: LinkRef) {
-        let Some(link) = self.cx.out.link(at) else {
+        let Some(link) = self.cx.out.link_mut(at) else {
             return;
         };
         let now = self.cx.now;
@@ -120,8 +120,9 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         let punched = self
             .open
             .traversal()
-            .is_some_and(|mut it| it.forget(&link.peer));
-        net::link_up(self, at, link.handle, introduced || punched);
+            .is_some_and(|mut it| it.on_link_up(link));
+        let handle = link.handle;
+        net::link_up(self, at, handle, introduced || punched);
     }
 
     fn open_link_down(&mut self, gone: &Link, successor: Option<LinkRef>) {

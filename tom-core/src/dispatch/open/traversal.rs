@@ -4,7 +4,7 @@ use crate::api::{Check, LinkId};
 use crate::bounded::Idx;
 use crate::context::{CANDIDATES_LEN, Step};
 use crate::crypto::Suite;
-use crate::delivery::{FRAMING, Receipt};
+use crate::delivery::{FRAMING, Message, Receipt};
 use crate::dispatch::World;
 use crate::dispatch::door::Traversal;
 use crate::egress::{LinkRef, Prepared};
@@ -136,6 +136,19 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
         self.request_session(idx);
         self.offer_punch(at);
         self.delivery.wake_at(&self.cx, idx, LINK_WAIT);
+    }
+
+    #[inline]
+    fn fails_over(&self, message: &Message) -> bool {
+        let dst = message.contact.handle;
+        message.attempt == 1
+            && !message.taken
+            && self.cx.config.traversal.is_some()
+            && self
+                .routing
+                .linked_to(&self.cx, dst)
+                .is_some_and(|at| message.link == Some(at))
+            && self.routing.has_route(&self.cx.out, dst)
     }
 
     fn outlasts_probe(&mut self, dst: Handle) -> bool {

@@ -21,6 +21,7 @@ use super::maker::Maker;
 use crate::api::SocketId;
 use crate::bounded::{Entry, HeapTable, Idx, Table};
 use crate::config::Settings;
+use crate::egress::Link;
 use crate::entropy::Drbg;
 use crate::error::TableName;
 use crate::identity::PublicKey;
@@ -175,8 +176,16 @@ impl Tables<'_> {
             .min_by_key(|(due, _)| *due);
     }
 
-    /// Forgets the punch with a peer. False: there was none. Spec NAT-21.
-    pub(crate) fn forget(&mut self, peer: &PublicKey) -> bool {
+    /// A link has come up. True: it ends a punch. Spec NAT-21, NAT-32.
+    pub(crate) fn on_link_up(&mut self, link: &mut Link) -> bool {
+        if let Some(Phase::Heard { path, .. }) = self.find(&link.peer).map(|(_, it)| it.phase) {
+            link.open.extra_socket = path.socket != SocketId::LISTENER;
+        }
+        self.forget(&link.peer)
+    }
+
+    /// Forgets the punch with a peer. False: there was none.
+    fn forget(&mut self, peer: &PublicKey) -> bool {
         let idx = self.find(peer).map(|(idx, _)| idx);
         let found = idx.is_some_and(|idx| self.punches.discard(idx));
         self.schedule();

@@ -71,10 +71,10 @@ pub(super) fn is_public(ip: &Ipv4Addr) -> bool {
 }
 
 impl Tables<'_> {
-    /// Notes the address at which a neighbour sees this node. Spec NAT-1.
+    /// Notes the address at which a neighbour sees this node. Spec NAT-1, NAT-31, NAT-32.
     pub(crate) fn observe(&mut self, cx: &mut Context<'_>, link: LinkRef, seen: Candidate) {
-        let (Some(by), SocketAddr::V4(at)) = (cx.out.link(link).map(|it| it.handle), seen.into())
-        else {
+        let reporter = cx.out.link(link).filter(|it| !it.open.extra_socket);
+        let (Some(by), SocketAddr::V4(at)) = (reporter.map(|it| it.handle), seen.into()) else {
             return;
         };
         let before = self.outside().map(|at| *at.ip());
@@ -82,7 +82,7 @@ impl Tables<'_> {
         if let Some(slot) = all.iter().position(|it| it.by == by) {
             let old = all.remove(slot).at;
             if old != at {
-                cx.own.forget(SocketAddr::V4(old).into());
+                cx.own.forget(|it| it == old.into());
             }
         }
         if is_public(at.ip()) || !cx.own.given().contains(&seen) {
@@ -93,6 +93,13 @@ impl Tables<'_> {
             let _has_room = all.push(Observation { by, link, at });
         }
         if self.outside().map(|at| *at.ip()) != before {
+            let current = |at| {
+                self.state
+                    .observations
+                    .iter()
+                    .any(|it| at == SocketAddr::V4(it.at))
+            };
+            cx.own.forget(|at| at.is_ipv4() && !current(at));
             self.forget_backoffs();
         }
     }
