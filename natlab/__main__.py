@@ -13,7 +13,7 @@ from pathlib import Path
 
 from . import report, sandbox, trials
 from .lab import Lab
-from .network import RESOLVER, Internet
+from .network import RESOLVERS, Internet
 from .nodes import Programs
 from .rows import ROWS
 from .trials import Result
@@ -72,7 +72,7 @@ def parse() -> argparse.Namespace:
 def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
     result, row = Result(), ROWS[name]
     try:
-        sandbox.prepare(RESOLVER)
+        sandbox.prepare(RESOLVERS)
         # By default a node tries no TCP towards the ranges for documentation, which stand for the internet here.
         os.environ["TOM_TCP_FALLBACK"] = "any"
         internet = Internet(args.delay, args.loss)
@@ -99,7 +99,7 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
         (logs / "result.json").write_text(json.dumps(asdict(result)))
         lab.inspect()
     except (sandbox.Failure, OSError) as error:
-        result.error = str(error)
+        result.error, result.crashed = str(error), isinstance(error, sandbox.Crash)
     return result
 
 
@@ -123,10 +123,11 @@ def fault(name: str, result: Result) -> str:
 
 def check(name: str) -> bool:
     for number in range(1, TRIES + 1):
-        problem = fault(name, run_once(name, number))
+        result = run_once(name, number)
+        problem = fault(name, result)
         print(f"{name}: try {number} of {TRIES}: {problem}" if problem else f"{name}: ok", flush=True)
-        if not problem:
-            return True
+        if result.crashed or not problem:
+            return not problem
     return False
 
 

@@ -7,7 +7,7 @@ import time
 from .network import Host, Internet
 from .nodes import Iroh, Node, Programs, Smol, Tom
 from .rows import SYMMETRIC, Change, Row
-from .sandbox import Failure, wait_until
+from .sandbox import Crash, Failure, wait_until
 
 
 class Lab:
@@ -18,6 +18,8 @@ class Lab:
         hosts = {name: Host(name) for name in "ab"}
         for name, host in hosts.items():
             self.routers[name][-1].attach(host)
+            if row.a[0].ipv6:
+                self.routers[name][-1].start_dns64()
         self.seeds: list[Node] = []
         for index in range(seeds):
             self.seeds.append(self.start_seed(internet.seed(index)))
@@ -42,12 +44,18 @@ class Lab:
     def join(self, host: Host, to: str = "") -> Node:
         node: Node
         if self.iroh:
-            relays = " ".join(seed.address for seed in self.seeds)
+            # iroh crosses NAT64 by the relay's name.
+            by_name = self.row.a[0].ipv6
+            relays = " ".join(f"https://{it.host.name}.test" if by_name else it.address for it in self.seeds)
             node = Iroh(host, self.programs, f"node {relays}", self.row.low_ports)
-        elif self.row.noise:
+        elif host.name in self.row.noise:
             node = Smol(host, self.programs, self.contacts("--peer", 4434), self.row.low_ports, to)
+        elif self.row.noise:
+            node = Tom(host, self.programs, f"{self.contacts('--peer')} --link quic,noise", self.row.low_ports)
         else:
-            node = Tom(host, self.programs, f"{self.contacts()} {self.programs.home_flags}", self.row.low_ports)
+            # In the open network, two nodes of one home would link through their peer records before any message.
+            seeds = self.contacts("--seed" if self.row.b else "--peer")
+            node = Tom(host, self.programs, f"{seeds} {self.programs.home_flags}", self.row.low_ports)
         if not wait_until(node.has_joined, 30):
             raise Failure(f"node {host.name} reached no seed")
         return node
@@ -83,9 +91,9 @@ class Lab:
         """Saves each node's status beside its log. Fails if a node has ended or counted a bug."""
         for node in (self.a, self.b, *self.seeds):
             if node.process.poll() is not None:
-                raise Failure(f"node {node.host.name} has ended")
+                raise Crash(f"node {node.host.name} has ended")
             if isinstance(node, Tom):
                 status = node.status()
                 node.log.with_suffix(".json").write_text(json.dumps(status))
                 if status["counters"]["bugs"]:
-                    raise Failure(f"node {node.host.name} counted a bug")
+                    raise Crash(f"node {node.host.name} counted a bug")

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from .sandbox import FILES, has_interface, run, wait_until
 
-RESOLVER = "2001:db8:53::1"
+RESOLVERS = ("2001:db8:53::1", "10.53.0.1")
 # Not the well-known prefix, so a node has to discover it.
 NAT64_PREFIX = "2001:db8:64::"
 SEED_NETWORKS = ("198.51.100", "192.0.2")
@@ -85,7 +85,8 @@ class Router(Host):
         self.nat, self.hosts = nat, 0
         self.lan = f"2001:db8:{number}:1::" if nat.ipv6 else f"{nat.inside}.{number}."
         self.length = 64 if nat.ipv6 else 24
-        self.ip("link add lan up type bridge", f"addr add {self.lan}1/{self.length} dev lan")
+        resolvers = (f"addr add {it} dev lo" for it in RESOLVERS)
+        self.ip("link add lan up type bridge", f"addr add {self.lan}1/{self.length} dev lan", *resolvers)
         if Path("/proc/sys/net/bridge").exists():
             # The inside is a plain switch: what stays there must not pass the NAT.
             self.sysctl({"bridge.bridge-nf-call-iptables": 0, "bridge.bridge-nf-call-ip6tables": 0})
@@ -149,12 +150,17 @@ class Router(Host):
             "link set nat64 up",
             "route add 10.64.0.0/24 dev nat64",
             f"route add {NAT64_PREFIX}/96 dev nat64",
-            f"addr add {RESOLVER}/128 dev lo",
         )
         self.start(f"tayga --nodetach --config {config}")
-        records = " ".join(f"--host-record=ipv4only.arpa,192.0.0.{it},{NAT64_PREFIX}c000:{it:x}" for it in (170, 171))
+        wait_until(lambda: "LOWER_UP" in self.run("ip link show nat64"))
+
+    def start_dns64(self) -> None:
+        """Answers for the name that reveals the prefix (RFC 7050), and for the seeds."""
+        names = [("ipv4only.arpa", "192.0.0.170"), ("ipv4only.arpa", "192.0.0.171")]
+        names += [(f"s{index + 1}.test", f"{network}.2") for index, network in enumerate(SEED_NETWORKS)]
+        records = " ".join(f"--host-record={name},{address},{NAT64_PREFIX}{address}" for name, address in names)
         self.start(f"dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts {records}")
-        wait_until(lambda: ":53 " in self.run("ss -lun") and "LOWER_UP" in self.run("ip link show nat64"))
+        wait_until(lambda: ":53 " in self.run("ss -lun"))
 
     def block_udp(self) -> None:
         """Lets only TCP to port 443 through."""

@@ -9,8 +9,8 @@ from .trials import Result
 
 HEADER = """Times are in ms: median (maximum).
 
-| row | joined | first proof | then direct | runs direct | within the goal | messages lost |
-|---|---:|---:|---:|---:|---:|---:|"""
+| row | joined | first proof | direct, from the send | from the proof | runs direct | within the goal | messages lost |
+|---|---:|---:|---:|---:|---:|---:|---:|"""
 
 
 def percentile(times: list[float], percent: float) -> str:
@@ -30,7 +30,8 @@ def table_row(name: str, results: list[Result]) -> str:
         name,
         spread(it.joined for it in results),
         spread(it.first for it in results),
-        spread(direct),
+        spread(it.first + it.direct for it in results if it.first and it.direct is not None),
+        spread(max(0, it) for it in direct),
         f"{len(direct)} of {len(results)}",
         f"{sum(it <= goal for it in direct)} in {goal:g} s" if goal else "",
         f"{messages.count(None)} of {len(messages)}",

@@ -34,7 +34,8 @@ class Row:
     # Seconds from the first proof to a direct link. None if the relay is enough.
     goal: float | None = 0.4
     low_ports: bool = False
-    noise: bool = False
+    # The homes that run tom-smol, which has only the Noise link.
+    noise: str = ""
     changes: tuple[tuple[str, Change], ...] = ()
 
 
@@ -52,10 +53,12 @@ ROWS = {
     "accepting": Row(ACCEPTING, RESTRICTED, 10),
     "both-accepting": Row(ACCEPTING, ACCEPTING, None),
     "udp-blocked": Row(BLOCKED, RESTRICTED, None),
-    "nat64": Row(IPV6, RESTRICTED, None),
+    "nat64": Row(IPV6, RESTRICTED, 3),
     "ipv6": Row(IPV6, IPV6),
-    "noise": Row(noise=True),
-    "noise-symmetric": Row(SYMMETRIC, RESTRICTED, 3, noise=True),
+    "noise": Row(noise="ab"),
+    "noise-symmetric": Row(SYMMETRIC, RESTRICTED, 3, noise="ab"),
+    "noise-mixed": Row(SYMMETRIC, RESTRICTED, 3, noise="b"),
+    "noise-nat64": Row(IPV6, RESTRICTED, 3, noise="ab"),
     "udp-unblocked": Row(BLOCKED, RESTRICTED, None, changes=(("a", Change.UNBLOCK),)),
     "restart": Row(changes=(("a", Change.RESTART), ("b", Change.RESTART))),
     "timeout": Row(changes=(("a", Change.FORGET), ("b", Change.FORGET))),

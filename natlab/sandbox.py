@@ -21,6 +21,10 @@ class Failure(Exception):
     """A run could not go on."""
 
 
+class Crash(Failure):
+    """A node has ended or counted a bug. Neither chance nor a busy machine explains that."""
+
+
 def isolated(*arguments: str) -> list[str]:
     """The command that runs this program in a new sandbox."""
     user = ["--map-root-user"] if os.geteuid() else []
@@ -28,7 +32,7 @@ def isolated(*arguments: str) -> list[str]:
     return [*unshare, *user, "env", f"PYTHONPATH={ROOT}", sys.executable, "-S", "-m", "natlab", "--inside", *arguments]
 
 
-def prepare(resolver: str) -> None:
+def prepare(resolvers: tuple[str, ...]) -> None:
     """Hides the machine's namespaces and its resolver."""
     if os.getpid() != 1 or Path("/proc/net/route").read_text().count("\n") > 1:
         raise Failure("this is not a fresh sandbox")
@@ -38,7 +42,7 @@ def prepare(resolver: str) -> None:
     if original.is_relative_to(FILES):
         original.parent.mkdir(parents=True, exist_ok=True)
         original.touch()
-    (FILES / "resolver").write_text(f"nameserver {resolver}\n")
+    (FILES / "resolver").write_text("".join(f"nameserver {it}\n" for it in resolvers))
     run(f"mount -n --bind {FILES}/resolver {original}")
 
 

@@ -16,9 +16,10 @@ PING_INTERVAL = 54 * 60 / 2752
 @dataclass
 class Result:
     error: str = ""
+    crashed: bool = False
     joined: float | None = None
     first: float | None = None
-    # Counted from the first proof.
+    # Counted from the first proof. Negative if the link came before it.
     direct: float | None = None
     pings: list[float | None] = field(default_factory=list)
     # For each change: the next message, and the first one that is direct again.
@@ -36,7 +37,7 @@ def meet(lab: Lab, result: Result, limit: float) -> None:
     if result.first is None:
         raise Failure("the first message was not proven")
     if wait_until(lambda: a.is_direct(b), limit):
-        result.direct = max(0, a.direct_at.get(b.address, time.monotonic()) - proven)
+        result.direct = max(-result.first, a.direct_at.get(b.address, time.monotonic()) - proven)
 
 
 def talk(lab: Lab, result: Result, limit: float) -> None:
