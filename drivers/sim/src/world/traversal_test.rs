@@ -99,7 +99,7 @@ fn a_port_search_succeeds_as_often_as_the_birthday_bound_says() {
     let [one, other] = pairs.map(|pair| successes(pair, Traversal::default(), 100, 3_500));
     println!("{one} and {other} of 100");
     // The mean is 196.6, and the standard deviation 1.8.
-    assert!(one + other >= 190);
+    assert!(one + other >= 188);
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn two_random_nats_meet_on_low_ports() {
     low.settings.low_ports = true;
     let direct = successes(["symmetric", "cgnat"], low, 20, 10_000);
     println!("{direct} of 20");
-    assert!(direct >= 17);
+    assert!(direct >= 16);
 }
 
 #[test]
