@@ -31,7 +31,14 @@ impl Interfaces {
     /// The addresses that others might reach, the best first. A default route's address leads its kind.
     pub(super) fn worth_advertising(&self, neighbours: &[IpAddr]) -> Vec<IpAddr> {
         let mut own = Vec::new();
-        for ip in self.ipv6.iter().chain(&self.ipv4).chain(&self.all) {
+        // A public address beside the default routes may be the one that a VPN is meant to hide.
+        let routed = self.ipv4.or(self.ipv6).is_some();
+        let is_global = |kind: AddressKind| kind.is_public() || kind.is_tunnel();
+        let others = self
+            .all
+            .iter()
+            .filter(|ip| !(routed && is_global(AddressKind::of(**ip))));
+        for ip in self.ipv6.iter().chain(&self.ipv4).chain(others) {
             if AddressKind::of(*ip) != AddressKind::DsLite
                 && !own.iter().any(|known| is_same_path(*known, *ip))
             {

@@ -49,21 +49,27 @@ fn a_socket_on_one_address_advertises_only_that() {
 
 #[test]
 fn the_best_of_each_family_and_socket_survive_the_limit() {
-    let own = "3fff:9::1 3fff:1::1 3fff:2::1 3fff:3::1 fd00::1 192.168.0.7 172.17.0.1 100.64.0.1";
-    let best = "[3fff:9::1]:7 192.168.0.7:7 [3fff:9::1]:8 192.168.0.7:8 [3fff:1::1]:7 172.17.0.1:7";
+    let own = "3fff:9::1 fd01::1 fd02::1 fd03::1 192.168.0.7 172.17.0.1 100.64.0.1";
+    let best = "[3fff:9::1]:7 192.168.0.7:7 [3fff:9::1]:8 192.168.0.7:8 172.17.0.1:7 [fd01::1]:7";
     assert_eq!(advertised(&machine("[::]:7 [::]:8", own)), addrs(best));
 }
 
 #[test]
 fn ds_lite_and_a_second_address_of_one_prefix_are_not_advertised() {
-    let node = machine("[::]:7", "3fff::abcd 3fff::1 192.0.0.4");
-    assert_eq!(advertised(&node), addrs("[3fff::abcd]:7"));
+    let node = machine("[::]:7", "fd00::abcd fd00::1 192.0.0.4");
+    assert_eq!(advertised(&node), addrs("[fd00::abcd]:7"));
+}
+
+#[test]
+fn public_addresses_beside_a_vpn_are_not_advertised() {
+    let node = machine("[::]:7", "10.8.0.2 fd00::2 198.51.100.7 3fff::1 2002::1");
+    assert_eq!(advertised(&node), addrs("10.8.0.2:7 [fd00::2]:7"));
 }
 
 #[test]
 fn tunnels_come_last_and_restrictions_remove_candidates() {
-    let mut node = machine("[::]:7", "2001::1 2002::1 100.64.0.1");
-    let all = addrs("100.64.0.1:7 [2002::1]:7 [2001::1]:7");
+    let mut node = machine("[::]:7", "2002::1 100.64.0.1");
+    let all = addrs("100.64.0.1:7 [2002::1]:7");
     assert_eq!(advertised(&node), all);
     node.translator = Connectivity::default().strict(true).translator();
     assert_eq!(advertised(&node), all[..1]);
