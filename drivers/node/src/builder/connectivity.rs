@@ -39,8 +39,8 @@ impl Default for Connectivity {
 }
 
 impl Connectivity {
-    /// Links use no IPv4 packets, and no IPv4 interface is advertised. In a network that has only IPv6, the node still
-    /// reaches IPv4 peers through NAT64. Default: no.
+    /// Links use no IPv4 packets, and no IPv4 interface is a candidate. In a network that has only IPv6, the node still
+    /// reaches IPv4 peers through NAT64. Multicast DNS and the resolver are not restricted. Default: no.
     #[must_use]
     pub const fn ipv6_only(mut self, ipv6_only: bool) -> Self {
         self.ipv6_only = ipv6_only;
@@ -69,7 +69,7 @@ impl Connectivity {
     /// - QUIC 0-RTT data, which an eavesdropper can replay. The protocol's own 0-RTT messages are not affected.
     /// - Port mapping, which changes the router's configuration.
     /// - The port search against symmetric NATs, which looks like a port scan. Plain hole punching stays on.
-    /// - Links to and from 6to4 and Teredo addresses. The node does not advertise its own either.
+    /// - Links to and from 6to4 and Teredo addresses. The node's own are not candidates either.
     #[must_use]
     pub const fn strict(mut self, strict: bool) -> Self {
         self.strict = strict;

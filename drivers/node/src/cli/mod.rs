@@ -18,6 +18,7 @@ mod node;
 mod outbox;
 mod peers;
 mod reader;
+mod restrictions;
 mod say;
 mod send;
 mod serve;
@@ -112,6 +113,8 @@ pub(crate) struct Join {
     /// Store no messages on disk: unsent and unread ones are lost when the process ends
     #[arg(long, env = "TOM_NO_STORE")]
     pub(crate) no_store: bool,
+    #[command(flatten)]
+    restrictions: restrictions::Restrictions,
 }
 
 /// Where the messages of a data directory are kept.
@@ -174,6 +177,7 @@ impl Join {
             && self.invites.is_empty()
             && !self.lan
             && !self.closed
+            && self.restrictions == restrictions::Restrictions::default()
             && self.name.is_none()
             && self.advertise.is_none();
         if nothing {
@@ -181,13 +185,15 @@ impl Join {
         }
         Err(WrongInput(format!(
             "a node runs with the files in {} and does this; leave out --peer, --seed, --join, \
-             --lan, --closed, --name, --listen and --advertise, or give --data another directory",
+             --lan, --closed, --ipv6-only, --no-port-mapping, --no-relay, --strict, \
+             --name, --listen and --advertise, or give --data another directory",
             dir.display()
         )))
     }
 
     pub(crate) fn builder(&self, dir: &std::path::Path) -> anyhow::Result<tom::Builder> {
         let mut builder = tom::Client::builder().data(dir).lan(self.lan);
+        builder = builder.connectivity(self.restrictions.connectivity());
         if !self.no_store {
             builder = builder.store(store(dir));
         }

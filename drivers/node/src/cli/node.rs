@@ -27,8 +27,6 @@ pub(crate) struct NodeArgs {
     /// --closed, --advertise or only --peer. From then on everybody in that network can see its address and port
     #[arg(long, conflicts_with = "lan")]
     no_lan: bool,
-    #[command(flatten)]
-    restrictions: Restrictions,
     /// Transports, separated by commas. Noise uses the port after that of --listen, or any port
     #[arg(
         long,
@@ -62,34 +60,6 @@ pub(crate) struct NodeArgs {
     with_parent: bool,
 }
 
-/// The flags for [`tom::Connectivity`].
-#[derive(Debug, Args)]
-struct Restrictions {
-    /// Use no IPv4 for links. In an IPv6-only network, IPv4 peers are still reached through NAT64
-    #[arg(long)]
-    ipv6_only: bool,
-    /// Never ask the router to forward a port (PCP, NAT-PMP, UPnP)
-    #[arg(long)]
-    no_port_mapping: bool,
-    /// Send messages over direct links only. Relays still help to set those up, and this node still relays for others
-    #[arg(long)]
-    no_relay: bool,
-    /// Use no QUIC 0-RTT data, no port mapping, no port search against symmetric NATs, and no 6to4 or Teredo address
-    #[arg(long)]
-    strict: bool,
-}
-
-impl Restrictions {
-    fn connectivity(&self) -> tom::Connectivity {
-        let mut connectivity = tom::Connectivity::default();
-        connectivity.port_mapping = self.no_port_mapping.then_some(false);
-        connectivity
-            .ipv6_only(self.ipv6_only)
-            .relayed(!self.no_relay)
-            .strict(self.strict)
-    }
-}
-
 pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
     if args.with_parent {
         die_with_parent();
@@ -98,7 +68,6 @@ pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
     let listener = serve::claim(&dir)?;
     let adversary = args.adversary.then(Adversary::default);
     let mut builder = args.join.builder(&dir)?.lan_when_alone(!args.no_lan);
-    builder = builder.connectivity(args.restrictions.connectivity());
     if let Some(adversary) = &adversary {
         builder = builder.adversary(adversary.clone());
     }

@@ -85,6 +85,11 @@ fn without_relaying_a_message_needs_a_direct_link() {
         host
     };
     let recipient = start(2, &[]);
+    // A running node must not ignore the flag.
+    let (_, _, err) = relay
+        .dir
+        .run(&["send", "--no-relay", recipient.node.address(), "hi"]);
+    assert!(err.contains("leave out"), "{err}");
     assert!(start(1, &[]).reaches(&recipient, "60"));
     assert!(!start(1, &["--no-relay"]).reaches(&recipient, "3"));
     let unblocked = start(0, &["--no-relay"]);
