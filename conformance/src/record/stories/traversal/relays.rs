@@ -4,12 +4,13 @@ use anyhow::ensure;
 
 use super::*;
 use crate::profile::Profile::{Full, Leaf};
-use crate::record::stories::Story;
 use crate::record::stories::overlay::{ONE, TWO};
+use crate::record::stories::{Story, first_sent};
 
 pub(in crate::record) const STORIES: &[Story] = &[
     ("nat-only-relay", Full, only_relay),
     ("nat-quickest-relay", Full, quickest),
+    ("nat-standby-takes-over", Leaf, standby),
     ("nat-direct-links-only", Leaf, direct_only),
 ];
 
@@ -40,6 +41,19 @@ fn quickest(script: &mut Script) -> Result<()> {
     script.send(&near, b"over a common neighbour")?;
     script.answers(2, &script.asked(2)?, 1)?;
     script.sent_seal(2, &near).map(drop)
+}
+
+/// The direct link is silent, so the second copy goes over the relay.
+fn standby(script: &mut Script) -> Result<()> {
+    script.cites("traversal.md#relays", &["NAT-33"]);
+    let mut pair = script.behind_nat(json!({}), SEEN_ONCE)?;
+    pair.message(40)?;
+    pair.script.up_as(9, &pair.peer, 1, MAX_FRAME)?;
+    pair.script.send(&pair.peer, b"unheard")?;
+    let data = pair.script.sent_data(9, &pair.session, &pair.peer)?;
+    let (_, second) = first_sent(&script.run(500)?, 1, DATA).context("no copy over the relay")?;
+    ensure!(second == attempt(&data.bytes, 1));
+    script.arrives(1, &data.ack())
 }
 
 /// The offer uses the relay. The message waits for the link.

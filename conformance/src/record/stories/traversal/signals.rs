@@ -9,6 +9,7 @@ use crate::record::stories::Story;
 pub(in crate::record) const STORIES: &[Story] = &[
     ("nat-outside-address", Leaf, outside),
     ("nat-neighbour-moves", Leaf, moves),
+    ("nat-stale-observations", Leaf, stale),
     ("nat-offer-and-answer", Leaf, offer),
     ("nat-offers-ignored", Leaf, ignored),
     ("nat-offers-cross", Leaf, cross),
@@ -64,6 +65,28 @@ fn moves(script: &mut Script) -> Result<()> {
     script.datagram(1, &ping(0))?;
     ensure!(script.frames(1, CANDIDATES) == [list(&[router(2)], &[])]);
     Ok(())
+}
+
+/// Neither an address of an earlier network nor that of an extra socket is offered.
+fn stale(script: &mut Script) -> Result<()> {
+    script.cites("traversal.md#the-outside-address", &["NAT-31", "NAT-32"]);
+    let mut pair = script.behind_nat(json!({}), &[OWN, router(5_000), router(5_000)])?;
+    pair.offer(0)?;
+    pair.check_arrives(7, PEER_OUTSIDE, true)?;
+    pair.script.up_as(9, &pair.peer, 1, MAX_FRAME)?;
+    let moved = v4([192, 0, 2, 1], 1);
+    script.link_is(2, "down")?;
+    script.link_is(3, "down")?;
+    script.observed(1, moved)?;
+    script.observed(9, v4([192, 0, 2, 1], 2))?;
+    let peer = script.peer()?;
+    let mut pair = script.pair(peer)?;
+    pair.token = vec![7; 8];
+    pair.signal(1, 0)?;
+    let answer = pair.script.sent_data(1, &pair.session, &pair.peer)?;
+    let expected = list(&[OWN], &[&punch(&pair.token, ANSWER | SEARCH, 0, moved)]);
+    ensure!(unhex(&answer.fields["content"])?[1..] == expected);
+    script.arrives(1, &answer.ack())
 }
 
 /// An offer has seven addresses at most. Only the answer with its token starts the checks.
