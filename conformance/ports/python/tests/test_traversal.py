@@ -89,6 +89,14 @@ class Punching(unittest.TestCase):
         self.assertEqual(self.talk("random", "random"), [False, False])
         self.assertEqual(len(self.a.tokens), 2)
 
+    def test_the_standby_carries_the_first_retry(self) -> None:
+        self.talk("stable", "stable")
+        a, b = self.a, self.a.peer
+        a.net.loses = lambda source, target, data: {source, target} == {a, b}
+        a.send(b, "again")
+        a.net.run(400)
+        self.assertEqual(b.texts()[-1], "again")
+
     def test_without_relays_messages_wait_for_the_direct_link(self) -> None:
         self.assertEqual(self.talk("stable", "stable", relayed=False), [True, True])
         self.assertEqual(self.talk("random", "random", relayed=False), [])

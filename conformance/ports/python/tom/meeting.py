@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -48,10 +49,9 @@ class Meeting:
         if self._node.punches is not None:
             self._node.punches.own_addresses(named)
 
-    def retract(self, by: bytes, at: Candidate) -> None:
-        """A neighbour has replaced this observation (NAT-1)."""
-        self._seen.get(at, set()).discard(by)
-        self._seen = {address: who for address, who in self._seen.items() if who}
+    def retract(self, is_stale: Callable[[Candidate], bool]) -> None:
+        """Removes observed addresses (NAT-1, NAT-31)."""
+        self._seen = {address: who for address, who in self._seen.items() if not is_stale(address)}
 
     def moved(self, number: int, observed: Candidate | None) -> None:
         """The input Moved (NAT-4)."""
@@ -157,9 +157,9 @@ class Meeting:
         if self._node.punches is not None:
             self._node.punches.outside.link_down(number)
 
-    def link_up(self, pk: bytes) -> None:
+    def link_up(self, k: Link) -> None:
         if self._node.punches is not None:
-            self._node.punches.link_up(pk)
-        peer = self._peers.get(pk)
+            self._node.punches.link_up(k)
+        peer = self._peers.get(k.pk)
         if peer is not None:
             peer.dialled, peer.pause, peer.next_dial = False, FIRST_REPEAT, 0

@@ -42,6 +42,7 @@ class Link:
     dialed: bool
     order: int  # links count in the order they came up
     observed: Candidate | None = None  # where the driver sees the neighbour
+    socket: int = 0  # on which its punch ended (NAT-32)
     greeted: bool = False
     profile: int = link.RELAY  # until its HELLO it is one that forwards (LNK-9)
     their_max: int = link.MIN_FRAME

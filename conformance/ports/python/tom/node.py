@@ -156,7 +156,7 @@ class Node:
             self.company.link_up(k)
         if observed is not None:
             self.put(k, FIRST, link.Candidates((observed,)))  # LNK-31
-        self.meeting.link_up(pk)
+        self.meeting.link_up(k)
         self._one_of_two(k)
         self.twins.link_up(k)
         self.outbox.schedule.link_up()

@@ -46,7 +46,7 @@ class Schedule:
             m.waits = Waits.ANSWER
             return
         last = m.tried if m.attempt else None
-        q = Query(m.handle, len(now.env.raw), m.attempt, m.to, last)
+        q = Query(m.handle, len(now.env.raw), 2 if self._standby_takes_over(m, now) else m.attempt, m.to, last)
         chosen = self._node.routes.choose(q, may_ask)
         if chosen is Verdict.ASK and company is not None and not company.searches.may_ask(m.handle):
             chosen = self._node.routes.choose(q, may_ask=False)
@@ -59,6 +59,16 @@ class Schedule:
             self._queue(m, now, chosen)
         else:
             m.waits = Waits.LINK
+
+    def _standby_takes_over(self, m: Message, now: Sealed) -> bool:
+        """NAT-33."""
+        routes = self._node.routes
+        if self._node.punches is None or m.attempt != 1:
+            return False
+        direct = routes.direct_link(m.to)
+        copy = None if direct is None else now.copies.get(direct.number)
+        has_route = any(dst == m.handle and not way.failed for (dst, _), way in routes.ways.items())
+        return copy is not None and not copy.taken and has_route
 
     def _waits_for_lookup(self, m: Message) -> bool:
         """OVL-22, NAT-25, NAT-26."""

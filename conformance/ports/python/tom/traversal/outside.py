@@ -40,6 +40,10 @@ class Outside:
     def link_down(self, number: int) -> None:
         self._seen = {pk: seen for pk, seen in self._seen.items() if seen[0] != number}
 
+    def is_stale(self, address: Candidate) -> bool:
+        """NAT-31."""
+        return len(address.ip) == 4 and all(seen != address for _, seen in self._seen.values())
+
     def _observers(self, address: Candidate) -> tuple[int, int]:
         """How many neighbours report this IP address, and how many of them also report this port."""
         ports = [seen.port for _, seen in self._seen.values() if seen.ip == address.ip]

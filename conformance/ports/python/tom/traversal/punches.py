@@ -51,7 +51,7 @@ class Punch:
     due: int | None = None  # of the next round or repeated reply
     round: int = 0
     search: list[Path] = field(default_factory=list)
-    reply: Path | None = None
+    path: Path | None = None  # of the Connect, or of the latest reply
 
     @property
     def dialler(self) -> bool:
@@ -83,11 +83,13 @@ class Punches:
         self._forget_backoffs()
 
     def observed(self, k: Link, address: Candidate) -> None:
+        if k.socket != 0:
+            return  # NAT-32
         before = self.outside.ip
         replaced = self.outside.observe(k, address)
-        if replaced is not None:
-            self._node.meeting.retract(k.pk, replaced)
+        self._node.meeting.retract(lambda it: it == replaced)
         if self.outside.ip != before:
+            self._node.meeting.retract(self.outside.is_stale)
             self._forget_backoffs()
 
     def report(self, k: Link) -> None:
@@ -219,9 +221,10 @@ class Punches:
             punch.phase, punch.until = Phase.REACHED, self._node.now + TIMEOUT
             punch.due = None if punch.dialler else self._node.now + REPLY_INTERVAL
             if punch.dialler:
+                punch.path = path
                 self._node.emit(Connect(pk, *path))
         if not punch.dialler:
-            punch.reply = path
+            punch.path = path
             self._check(punch, path, self._budget)
 
     def _expecting(self, data: bytes) -> tuple[bytes, Punch]:
@@ -232,9 +235,11 @@ class Punches:
 
     # The end of a punch
 
-    def link_up(self, pk: bytes) -> None:
+    def link_up(self, k: Link) -> None:
         """NAT-21."""
-        self.by_peer.pop(pk, None)
+        punch = self.by_peer.pop(k.pk, None)
+        if punch is not None and punch.path is not None:
+            k.socket = punch.path[0]
 
     def _fail(self, pk: bytes, punch: Punch) -> None:
         """NAT-22 to NAT-24."""
@@ -262,8 +267,8 @@ class Punches:
             if punch.timeout is not None and punch.timeout <= now:
                 self._fail(pk, punch)
             elif punch.due is not None and punch.due <= now:
-                if punch.reply is not None:
+                if punch.path is not None:
                     punch.due = now + REPLY_INTERVAL
-                    self._check(punch, punch.reply, self._budget)
+                    self._check(punch, punch.path, self._budget)
                 elif punch.theirs is not None:
                     self._round(pk, punch, punch.theirs)
