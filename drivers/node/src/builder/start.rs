@@ -37,7 +37,7 @@ impl Builder {
         self.complete_settings()?;
         let identity = self.take_identity()?;
         let inbox = Arc::new(Inbox::default());
-        // The store comes first: whoever still has it also has the port that friends know.
+        // Open the store first. A process that still holds it also holds the port that friends know.
         let (store, records) = open_store(self.store.take(), identity.address(), &inbox).await?;
         let translator = self.connectivity.translator();
         let (media, events) = self.bind(&identity, &translator)?;

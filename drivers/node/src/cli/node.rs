@@ -10,7 +10,7 @@ use tom::adversary::Adversary;
 
 use super::{Common, DONE, Join, WrongInput, invited, metrics, say, serve, tcp};
 
-/// What links run over.
+/// A transport for links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Medium {
     /// QUIC
@@ -55,7 +55,7 @@ pub(crate) struct NodeArgs {
     /// Be a relay that can be told to misbehave
     #[arg(long, hide = true)]
     adversary: bool,
-    /// End when stdin does
+    /// Exit when stdin is closed
     #[arg(long, hide = true)]
     with_parent: bool,
 }
@@ -174,7 +174,7 @@ fn plain(error: tom::Error) -> anyhow::Error {
     }
 }
 
-/// Whether this machine has no address but its own.
+/// Whether this machine has only loopback addresses.
 fn is_cut_off() -> bool {
     if_addrs::get_if_addrs().is_ok_and(|all| all.iter().all(if_addrs::Interface::is_loopback))
 }
@@ -183,7 +183,7 @@ fn is_cut_off() -> bool {
 fn next_to(listen: Option<SocketAddr>) -> SocketAddr {
     let mut addr = listen.unwrap_or((Ipv6Addr::UNSPECIFIED, 0).into());
     if addr.port() != 0 {
-        // After the last port comes any.
+        // There is no port after the last one, so use any.
         addr.set_port(addr.port().wrapping_add(1));
     }
     addr
@@ -228,7 +228,7 @@ pub(crate) async fn ended(with_stdin: bool) {
     }
 }
 
-/// Has the system end this process when the one that started it is gone, even if it is stopped.
+/// Makes the system kill this process when its parent exits, even if it is suspended.
 pub(crate) fn die_with_parent() {
     #[cfg(any(target_os = "linux", target_os = "android"))]
     {

@@ -100,7 +100,7 @@ fn links_to_json(status: &Report) -> Vec<Value> {
     links.collect()
 }
 
-/// How many nodes there are, for people: an estimate from who is near.
+/// The size of the network as text, estimated from the nearest handles.
 pub(crate) fn size(status: &Value) -> String {
     let at = |path| status.pointer(path).and_then(Value::as_u64).unwrap_or(0);
     let size = at("/network/size");

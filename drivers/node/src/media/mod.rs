@@ -36,7 +36,7 @@ pub(crate) struct Media {
     /// The checks read in this round.
     checks: VecDeque<punch::Arrived>,
     streams: Streams,
-    /// Who is dialled over both: the first failure says nothing yet. Bounded by the dials under way.
+    /// Peers dialled over both transports, whose first failure is not final. Bounded by the dials under way.
     twice: BTreeSet<PublicKey>,
 }
 
@@ -128,7 +128,7 @@ impl Media {
         self.quic.send_early(link, bytes);
     }
 
-    /// Dials over all there is; false when that cannot begin.
+    /// Dials over all transports. Returns false if no dial could start.
     pub(crate) fn dial(&mut self, now: Instant, peer: &PublicKey, addrs: Vec<SocketAddr>) -> bool {
         let addrs = dial_order(addrs, &self.translator);
         let noise = self.noise.as_mut();
@@ -143,7 +143,7 @@ impl Media {
         noise || quic
     }
 
-    /// Whether somebody else is still being dialled for it, so that this failure is not the end.
+    /// Whether another transport is still dialling this peer, so that this failure is not final.
     pub(crate) fn is_dialled_still(&mut self, peer: &PublicKey) -> bool {
         self.twice.remove(peer) || self.streams.absorbs_failure(peer)
     }
@@ -182,7 +182,7 @@ impl Media {
         }
     }
 
-    /// When [`work`](Self::work) is due without anything that comes.
+    /// When [`work`](Self::work) is due if nothing arrives.
     pub(crate) fn deadline(&self) -> Option<Instant> {
         let noise = self.noise.as_ref().and_then(Noise::deadline);
         noise.into_iter().chain(self.streams.deadline()).min()
@@ -203,7 +203,7 @@ impl Media {
         }
     }
 
-    /// Reads what has come, does what is due, and appends what came of it.
+    /// Reads packets, runs timers and appends the resulting events.
     pub(crate) fn work(&mut self, now: Instant, events: &mut Vec<Event>) {
         self.read_bare(now, events);
         if let Some(noise) = &mut self.noise {
@@ -212,7 +212,7 @@ impl Media {
         self.streams.work(now, events, &self.quic);
     }
 
-    /// Sends what waits, and appends what came of that.
+    /// Sends queued packets and appends the resulting events.
     pub(crate) fn flush(&mut self, events: &mut Vec<Event>) {
         if let Some(noise) = &mut self.noise {
             noise.flush(&self.quic);

@@ -21,10 +21,10 @@ use tom_smol::socket::{Intake, Socket};
 use super::punch::Arrived;
 use punched::{NOISE_PORT, Punched, QUIC_SOCKETS};
 
-/// Set in the numbers of Noise links, which so are never those of QUIC.
+/// Set in the ids of Noise links, to distinguish them from QUIC's.
 const OURS: u32 = 1 << 31;
 
-/// The Noise links of a node. They speak as those of QUIC do, so that the pump does not tell them apart.
+/// A node's Noise links. They produce the same events as QUIC links, so the pump treats both alike.
 #[derive(Debug)]
 pub(super) struct Noise {
     endpoint: Endpoint<Identity>,
@@ -32,13 +32,13 @@ pub(super) struct Noise {
     /// Another handle of the socket, to wait with.
     waits: UdpSocket,
     intake: Intake,
-    /// The socket takes nothing for now.
+    /// The socket's send buffer is full.
     stuck: bool,
     /// Links closed here: the pump is told, as by QUIC.
     closed: Vec<LinkId>,
     /// Links that take nothing more until they are writable.
     full: BTreeSet<LinkId>,
-    /// At how many addresses whom is being dialled.
+    /// The number of addresses being dialled for each peer.
     dialled: BTreeMap<PublicKey, usize>,
     punched: Punched,
     pub(super) translator: Translator,
@@ -115,7 +115,7 @@ impl Noise {
         links.into_iter().chain(self.punched.deadline()).min()
     }
 
-    /// Reads what is there, lets time pass, and appends what came of it.
+    /// Reads packets, runs timers and appends the resulting events.
     pub(super) fn work(
         &mut self,
         now: Instant,
@@ -144,7 +144,7 @@ impl Noise {
         }
         self.intake = intake;
         self.connect_due(now, events);
-        // After a pause the answers that wait there come before anybody is given up for silence.
+        // After a pause, read the waiting answers before any peer times out.
         self.endpoint.tick(now);
         self.tell(events);
     }
@@ -244,7 +244,7 @@ impl Noise {
         self.closed.push(link);
     }
 
-    /// Gives the socket what waits for it.
+    /// Sends queued packets.
     pub(super) fn flush(&mut self, quic: &Transport) {
         self.stuck = false;
         while let Some(batch) = self.endpoint.outgoing() {

@@ -33,7 +33,7 @@ pub(crate) struct Posted {
     pub(crate) progress: watch::Receiver<Progress>,
 }
 
-/// That there is a link with a peer.
+/// How a dial request ended with a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Linked {
     /// There was one.
@@ -42,7 +42,7 @@ pub(crate) enum Linked {
     Now,
 }
 
-/// What the application wants beside sending.
+/// The application's requests, other than sending.
 #[derive(Debug)]
 pub(crate) enum Command {
     Read {
@@ -80,10 +80,10 @@ pub(crate) enum Command {
     Dial {
         peer: PublicKey,
         addrs: Vec<SocketAddr>,
-        /// Told when there is a link, dropped when the dial has failed.
+        /// Notified when there is a link, dropped when the dial has failed.
         ended: oneshot::Sender<Linked>,
     },
-    /// End the link that this node dialled, unless the two are neighbours or it is kept.
+    /// End the link that this node dialled, unless the two are neighbours or the peer is configured.
     Leave {
         peer: PublicKey,
     },
@@ -121,7 +121,7 @@ impl Pump {
                     holders: 0,
                 });
                 self.watched.insert(id, progress);
-                // Accepted is what a crash does not take back. Spec DRV-30.
+                // A message is accepted only once it would survive a crash. Spec DRV-30.
                 self.tell.push(Box::new(move || {
                     let _ = post.reply.send(Ok(Posted {
                         id,
@@ -129,7 +129,7 @@ impl Pump {
                     }));
                 }));
             }
-            // Room comes when something settles; whoever sends waits as long as they like.
+            // Room appears when a message settles. The caller decides how long to wait.
             Verdict::Refused(Refusal::Full(_) | Refusal::Backpressure) => return Some(post),
             Verdict::Refused(refusal) => {
                 let _ = post.reply.send(Err(refusal));
@@ -141,7 +141,7 @@ impl Pump {
         None
     }
 
-    /// Has the engine do something; says why not.
+    /// Gives the engine a command, or returns why it was refused.
     fn order(&mut self, command: api::Command<'_>) -> Result<(), Refusal> {
         match self.insist(|| Input::Command(command)) {
             Verdict::Refused(refusal) => Err(refusal),

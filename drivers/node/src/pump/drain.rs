@@ -25,7 +25,7 @@ fn declared(path: &[u8]) -> Vec<Hop> {
 }
 
 impl Pump {
-    /// Takes out all outputs. What the sends say goes back in at once.
+    /// Drains all outputs. The results of sends are fed back at once.
     pub(super) fn drain(&mut self) {
         let mut buf = std::mem::take(&mut self.buf);
         loop {
@@ -163,7 +163,7 @@ impl Pump {
         }
     }
 
-    /// The addresses a contact gave, less those no contact has any business to make us dial.
+    /// A contact's addresses, without those that it must not make this node dial.
     fn dialable(&self, candidates: &[u8]) -> Vec<SocketAddr> {
         let Ok(list) = Candidates::parse(candidates) else {
             return Vec::new();

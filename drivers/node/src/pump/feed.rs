@@ -121,7 +121,7 @@ impl Pump {
         if kept || live.remote.port() == 0 || self.links.has(&live.peer) {
             return;
         }
-        // In the open network others may take the place of whoever was only passing.
+        // In the open network, other nodes can replace a casual neighbour.
         if self.node.settings().open.is_some() && !self.is_neighbour(&live.peer) {
             return;
         }

@@ -29,11 +29,10 @@ pub(crate) struct Live {
     pub(crate) stuck: Option<Vec<u8>>,
 }
 
-/// People this node has written to that are told from strangers: whoever writes to more keeps none of them
-/// linked.
+/// The maximum number of friends. A node that writes to more people keeps none of them linked.
 const MAX_FRIENDS: usize = 256;
 
-/// Who is there, and who matters.
+/// The current neighbours and friends.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Company {
     /// Those with a link.
@@ -96,7 +95,7 @@ impl Links {
         });
     }
 
-    /// Who is there, from now until the node ends.
+    /// Watches the neighbours and friends until the node stops.
     pub(crate) fn company(&self) -> watch::Receiver<Company> {
         self.company.subscribe()
     }

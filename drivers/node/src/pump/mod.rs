@@ -62,7 +62,7 @@ use time::Wall;
 pub(crate) use command::{Command, Linked, Post};
 pub(crate) use links::{Advertise, Company};
 
-/// Transport events fed in one round at most; beyond, outputs are drained in between.
+/// The maximum number of transport events fed before outputs are drained.
 const BATCH: usize = 64;
 /// Commands fed in one round at most.
 const COMMANDS: usize = 64;
@@ -70,7 +70,7 @@ const COMMANDS: usize = 64;
 const EVENTS: usize = 512;
 /// How often wall time is looked at again.
 const MINUTE: Duration = Duration::from_secs(60);
-/// How often this machine's addresses are.
+/// How often this machine's addresses are checked.
 const SECOND: Duration = Duration::from_secs(1);
 
 pub(crate) struct Pump {
@@ -109,7 +109,7 @@ pub(crate) struct Pump {
     pub(crate) dialling: BTreeMap<PublicKey, oneshot::Sender<Linked>>,
 }
 
-/// Tells somebody something.
+/// A callback.
 pub(crate) type Tell = Box<dyn FnOnce() + Send>;
 
 /// What comes into a pump.
@@ -189,7 +189,7 @@ impl Pump {
                 _ = network.tick() => self.every_second(),
                 _ = again.tick() => self.every_minute(),
             }
-            // Whatever else is there comes along, so that its frames share datagrams.
+            // Feed all other pending input too, so that its frames share datagrams.
             intake.events.try_recv_many(&mut events, BATCH);
             if free {
                 take_waiting(&mut intake.posts, &mut posts);
@@ -222,7 +222,7 @@ impl Pump {
         #[cfg(feature = "port-mapping")]
         self.addresses.remove_mappings().await;
         if let Some(store) = self.store.take() {
-            // Whoever waits for the end may open the file at once.
+            // The caller of shutdown may reopen the file at once.
             let _ended = tokio::task::spawn_blocking(move || drop(store)).await;
         }
         if let Some(reply) = end {

@@ -1,7 +1,7 @@
 //! Notices that this machine has moved to another network, lost it, or slept.
 //!
-//! The list of own addresses is read every second: that takes some microseconds, works on every
-//! system, and needs no right that a telephone denies.
+//! The list of own addresses is read every second: that takes some microseconds, works on every system, and needs no
+//! permission that a phone denies.
 
 use std::net::IpAddr;
 
@@ -9,15 +9,15 @@ use tokio::sync::watch;
 use tokio::time::Instant as Moment;
 use tom_core::time::{Instant, Span};
 
-/// A machine that was away for longer has slept: others may have given it up.
+/// A longer gap means that the machine slept, and its links may have timed out.
 const SLEPT: Span = Span::from_secs(3);
 
-/// What has become of the network since the last look.
+/// How the network has changed since the last check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
     /// Nothing.
     Same,
-    /// This machine has no address left but its own.
+    /// Only loopback addresses are left.
     Gone,
     /// It has other addresses, has them again, or has slept.
     New,
@@ -29,7 +29,7 @@ pub(crate) struct Network {
     addrs: Vec<IpAddr>,
     /// The same moment on a clock that counts sleep and on one that does not.
     seen: (Instant, Moment),
-    /// Told when there is another one.
+    /// Notified when the network changes.
     changed: watch::Sender<()>,
 }
 
@@ -42,7 +42,7 @@ impl Network {
         }
     }
 
-    /// Tells of each change, until the node ends.
+    /// Reports each change until the node stops.
     pub(crate) fn changes(&self) -> watch::Receiver<()> {
         self.changed.subscribe()
     }
@@ -80,7 +80,7 @@ impl Network {
     }
 }
 
-/// The addresses of all interfaces that run; none of loopback, and none that mean one cable only.
+/// The addresses of all running interfaces, except loopback and link-local ones.
 fn own_addresses() -> Vec<IpAddr> {
     let all = if_addrs::get_if_addrs().unwrap_or_default();
     let mut addrs: Vec<IpAddr> = all

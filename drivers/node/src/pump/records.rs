@@ -10,8 +10,8 @@ use crate::status::StoreHealth;
 use crate::store::{Answer, Kept, Store};
 
 impl Pump {
-    /// Feeds the wall clock, and before anything else what the store has. Its records go by the clock as it was
-    /// when they were written: if that has been set since, their messages live on. Spec DRV-16, DRV-31.
+    /// Feeds the wall clock and the stored records, before any other input. Records use the clock that they were
+    /// written under, so their messages survive if it has been set since. Spec DRV-16, DRV-31.
     pub(crate) fn restore(&mut self, all: &[(RecordKey, Kept)]) {
         let then = self.store.as_ref().map(Store::time);
         if let Some(then) = then {
@@ -46,14 +46,14 @@ impl Pump {
     }
 
     pub(super) fn persist(&mut self, record: &Record<'_>) {
-        // First, so that the record does not end by a clock that was wrong.
+        // First, so that a wrong clock does not expire the record.
         self.sync_store_time();
         if let Some(store) = &mut self.store {
             store.put(record);
         }
     }
 
-    /// Has the store go by the engine's time. Spec DRV-31.
+    /// Sets the store's clock to the engine's time. Spec DRV-31.
     pub(super) fn sync_store_time(&mut self) {
         let time = self.time();
         if let Some(store) = &mut self.store {
@@ -70,7 +70,7 @@ impl Pump {
         }
     }
 
-    /// The application took this message before the last restart: its sender waits for the proof alone.
+    /// The application confirmed this message before the last restart: its sender waits for the proof alone.
     pub(super) fn was_taken(&self, id: DeliveryId) -> bool {
         let store = self.store.as_ref();
         store.is_some_and(|store| store.was_taken(id))
@@ -100,7 +100,7 @@ impl Pump {
         }
     }
 
-    /// Tells what waits for this round's records; without a store at once.
+    /// Runs the callbacks once this round's records are durable, or at once without a store.
     pub(super) fn tell_once_durable(&mut self) {
         if self.tell.is_empty() {
             return;

@@ -1,6 +1,6 @@
 //! Neighbours that were cut off when this node's network changed.
 //!
-//! They may have its old address and dial in vain, so this node calls them: where they were seen last.
+//! They may be dialling its old address, so this node dials them where they were last seen.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -8,14 +8,14 @@ use std::net::SocketAddr;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
-/// Strays remembered at most; those beyond have to find this node by themselves.
+/// The capacity. Further neighbours have to find this node themselves.
 const MOST: usize = 64;
-/// A link that is lost so soon after a change was lost by it.
+/// A link lost within this time of a change is attributed to it.
 const UNSETTLED: Span = Span::from_secs(30);
-/// The wait for a dial's end, and so the first between two calls; it doubles up to the longest.
+/// The wait for a dial to end, which is also the first retry interval. It doubles up to the maximum.
 const FIRST: Span = Span::from_secs(10);
 const LONGEST: Span = Span::from_secs(60);
-/// Calls to somebody who does not answer.
+/// The maximum number of dials to a silent peer.
 const CALLS: u32 = 8;
 
 #[derive(Debug)]
@@ -26,7 +26,7 @@ struct Stray {
     calls: u32,
 }
 
-/// Who is to be called.
+/// The neighbours to dial again.
 #[derive(Debug, Default)]
 pub(crate) struct Strays {
     strays: BTreeMap<PublicKey, Stray>,
@@ -37,7 +37,7 @@ pub(crate) struct Strays {
 }
 
 impl Strays {
-    /// The network is gone: who is lost from now on is called once there is one.
+    /// The network is gone. Neighbours lost from now on are dialled when it returns.
     pub(crate) fn network_gone(&mut self) {
         self.cut_off = true;
     }
@@ -74,7 +74,7 @@ impl Strays {
         self.strays.remove(peer);
     }
 
-    /// Whom to call now, and where.
+    /// The peers to dial now, with their addresses.
     pub(crate) fn due(&mut self, now: Instant) -> Vec<(PublicKey, SocketAddr)> {
         if self.cut_off {
             return Vec::new();

@@ -1,8 +1,8 @@
-//! One tape, one course: what the conformance suite does to a node, done to this pump from outside.
+//! Runs the conformance suite's transcripts against the pump, from outside.
 //!
-//! Its clocks stand where the tape says, and it is called then. A neighbour with a socket and keys of its own makes
-//! the link over QUIC and sends the datagrams, an application sends and takes messages. The same inputs go into an
-//! engine alone: what comes out has to be the same to the byte, and at the same moment.
+//! The tape sets the pump's clocks and wakes it. A neighbour with its own socket and keys connects over QUIC and
+//! sends the datagrams. An application sends and confirms messages. A bare engine gets the same inputs, and both must
+//! produce the same bytes at the same time.
 #![allow(
     clippy::wildcard_enum_match_arm,
     reason = "a test looks at what it is about"
@@ -43,7 +43,7 @@ fn engine(story: &Story) -> Node<Heap, Identity> {
         Settings::default(),
     );
     let keys = Identity::from_seed(story.identity);
-    // Of the seed only the moments of retries are drawn: what leaves the node stands on the tape.
+    // The seed affects only retry times. The bytes that leave the node are on the tape.
     let mut node =
         Node::with_settings(heap, keys, config, Seed::new([0; 32]), story.started).unwrap();
     node.clock(story.started, story.unix);
@@ -162,7 +162,7 @@ impl Stage {
         assert_eq!(std::mem::take(&mut self.came), want, "{what}");
     }
 
-    /// Has the link come up; gives what the pump has to tell its engine of it.
+    /// Brings the link up and returns the input that the pump must feed its engine.
     async fn link(&mut self, dialed: bool) -> OwnedInput {
         let there = self.transport.local_addr();
         let peer = self.who.address();
@@ -190,7 +190,7 @@ impl Stage {
         }
     }
 
-    /// Does from outside what the step says; gives the input that has to become of it.
+    /// Performs the step from outside and returns the input that it must cause.
     async fn act(&mut self, step: &Step) -> OwnedInput {
         match &step.to_input() {
             OwnedInput::Up { dialed, .. } => return self.link(*dialed).await,

@@ -14,7 +14,7 @@ const STEP: u64 = 3;
 pub(crate) struct Wall {
     /// Wall time less monotonic time, in seconds.
     offset: i64,
-    /// So many seconds ahead of the neighbours' clocks, as the log says.
+    /// The last logged offset ahead of the neighbours' clocks, in seconds.
     ahead: i64,
 }
 
@@ -52,7 +52,7 @@ impl Pump {
         (self.now.as_millis() / 1_000).cast_signed()
     }
 
-    /// The time that the engine goes by.
+    /// The time that the engine uses.
     pub(super) fn time(&self) -> UnixTime {
         let offset = self.wall.map_or(0, |wall| wall.offset);
         let unix = offset + self.uptime() - self.node.clock_ahead();
