@@ -9,6 +9,7 @@ mod tests;
 use tom_core::api::{self, Input, LinkEvent, MessageState};
 use tom_core::error::TableName;
 use tom_core::identity::PublicKey;
+use tom_core::report::PeerInfo;
 use tom_core::time::Span;
 use tom_core::wire::{Frame, Frames};
 use tom_quinn::{Event, LinkId};
@@ -115,10 +116,18 @@ impl Pump {
     /// an address that may be dead.
     fn waits_for(&mut self, peer: &PublicKey) -> bool {
         let alone = self.links.iter().next().is_none();
-        self.node
+        let waits = self
+            .node
             .unsettled()
             .iter()
-            .any(|it| alone || (it.to == *peer && it.state == MessageState::Pending))
+            .any(|it| alone || (it.to == *peer && it.state == MessageState::Pending));
+        waits && (alone || self.accepts_dials(peer))
+    }
+
+    /// Whether a peer is reached without hole punching, which the engine stops when it gets any link.
+    fn accepts_dials(&mut self, peer: &PublicKey) -> bool {
+        let serves = |it: &PeerInfo| it.key == *peer && it.serves;
+        self.pinned.contains_key(peer) || self.node.known_peers().iter().any(serves)
     }
 
     pub(super) fn is_early(&self, peer: &PublicKey) -> bool {

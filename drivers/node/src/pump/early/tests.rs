@@ -111,6 +111,21 @@ async fn early_links_are_bounded_and_expire_unreported() {
 }
 
 #[tokio::test]
+async fn beside_a_relay_only_a_peer_that_accepts_dials_gets_early_data() {
+    let (mut pump, peer) = (pump(4), live(1).peer);
+    pump.feed_wall_clock();
+    assert!(!pump.waits_for(&peer));
+    pump.input(Input::Command(api::Command::Send(api::Outgoing::new(
+        peer, b"hello",
+    ))));
+    assert!(pump.waits_for(&peer));
+    up(&mut pump, 2, 2);
+    assert!(!pump.waits_for(&peer));
+    pump.pinned.insert(peer, Vec::new());
+    assert!(pump.waits_for(&peer));
+}
+
+#[tokio::test]
 async fn a_full_early_link_gets_no_more_datagrams() {
     let (mut pump, link) = (pump(2), LinkId(1));
     pump.admit(link, live(1), 1_200);
