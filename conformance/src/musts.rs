@@ -37,7 +37,7 @@ pub fn rules(book: &Path) -> Result<Vec<Rule>> {
                 place = format!("{chapter}#{}", anchor(line));
             }
             let id = line.strip_prefix("- **").and_then(|it| it.split_once("**"));
-            if let Some((id, _)) = id.filter(|(id, _)| id.contains('-')) {
+            if let Some((id, _)) = id.filter(|(id, _)| id.contains('-') && !id.contains(' ')) {
                 rules.push(Rule {
                     id: id.to_owned(),
                     place: place.clone(),
