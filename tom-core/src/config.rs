@@ -273,6 +273,15 @@ impl Settings {
         cfg!(feature = "relay") && !matches!(self.profile, Profile::Leaf)
     }
 
+    /// Whether the node has traversal.
+    pub(crate) const fn punches(&self) -> bool {
+        #[cfg(feature = "open")]
+        if self.traversal.is_some() {
+            return true;
+        }
+        false
+    }
+
     /// Whether the application's messages wait for a direct link. Spec NAT-29.
     pub(crate) const fn direct_only(&self) -> bool {
         #[cfg(feature = "open")]

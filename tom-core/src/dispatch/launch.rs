@@ -10,7 +10,7 @@ use crate::crypto::Suite;
 use crate::delivery::{FRAMING, OFFER_AGAIN, Purpose, Why, attempts_spent, end_of};
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::DropReason;
-use crate::identity::Keys;
+use crate::identity::{Keys, PublicKey};
 use crate::routing::{Asker, Choice, Outcome, Wish};
 use crate::session::ContactRef;
 use crate::time::Span;
@@ -183,13 +183,34 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !due || left == 0 || stands {
             return;
         }
+        self.post_request(
+            at,
+            to,
+            Span::from_secs(left).min(self.cx.config.max_lifetime()),
+        );
+    }
+
+    /// Requests a session if a proof came without its RESP. Spec NAT-34.
+    pub(super) fn replace_lost_resp(&mut self, at: ContactRef) {
+        if let Some(contact) = self.session.contacts.get(at)
+            && contact.send.is_none()
+            && contact
+                .requested
+                .is_none_or(|last| self.cx.now.since(last) >= REQUEST_EVERY)
+            && self.session_request(at).is_none()
+        {
+            self.post_request(at, contact.key, REQUEST_EVERY);
+        }
+    }
+
+    fn post_request(&mut self, at: ContactRef, to: PublicKey, lifetime: Span) {
         let post = Post {
             to,
             kind: ContentKind::Pad,
             body: &[],
             class: Class::Control,
             trace: false,
-            lifetime: Span::from_secs(left).min(self.cx.config.max_lifetime()),
+            lifetime,
             purpose: Purpose::Protocol,
         };
         let asked = match self.session_request(at) {
@@ -200,7 +221,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             None => self.ready_to_offer(at) && self.post(post).is_ok(),
         };
         if asked {
-            self.session.contacts.note_request(now, at);
+            self.session.contacts.note_request(self.cx.now, at);
         }
     }
 

@@ -15,8 +15,8 @@ use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey, SharedSecret, XPublic};
 use crate::time::Instant;
 use crate::wire::{
-    Commit, Handle, Head, KID_AT, Kind, Reference, SealPayload, Secret, Sid, data_sealed_at,
-    seal_noise_at,
+    Commit, ContentHead, ContentKind, Handle, Head, KID_AT, Kind, Reference, SealPayload, Secret,
+    Sid, data_sealed_at, seal_noise_at,
 };
 
 /// A decrypted 0-RTT message.
@@ -126,6 +126,7 @@ impl Tables<'_> {
                 peer: payload.terms,
                 reference,
                 expiry: head.expiry,
+                explicit: bytes.get(content.clone()).is_some_and(is_empty_pad),
             };
             self.answer::<C>(me.public, now, config, contact, &responder, offer)
         });
@@ -315,4 +316,9 @@ fn noise_drop(error: NoiseError) -> DropReason {
         NoiseError::WeakKey => DropReason::WeakKey,
         NoiseError::BadTag => DropReason::BadSeal,
     }
+}
+
+fn is_empty_pad(content: &[u8]) -> bool {
+    content.len() == 1
+        && ContentHead::parse(content).is_ok_and(|(head, _)| head.kind == ContentKind::Pad)
 }

@@ -20,6 +20,8 @@ pub(super) struct Offer {
     pub(super) peer: Terms,
     pub(super) reference: Reference,
     pub(super) expiry: u32,
+    /// The message does nothing but request a session.
+    pub(super) explicit: bool,
 }
 
 /// A handshake of ours that was answered.
@@ -54,10 +56,11 @@ impl Tables<'_> {
             .is_some_and(|last| now.since(last) < ANSWER_EVERY);
         // A session that has used up its counters must be replaced, however young it is.
         let idx = contact.send.and_then(|sid| self.sessions.find(&sid.0));
-        let worn = idx
-            .and_then(|idx| self.sessions.get(idx))
-            .is_some_and(|session| session.rx.is_worn());
-        if recent && !worn {
+        let current = idx.and_then(|idx| self.sessions.get(idx));
+        let worn = current.is_some_and(|session| session.rx.is_worn());
+        // Its RESP was lost, and a punch waits for it. Spec NAT-35.
+        let lost = config.punches() && offer.explicit && current.is_some_and(|it| it.resp.live);
+        if recent && !worn && !lost {
             return None;
         }
         self.make_room(at)?;

@@ -1,10 +1,10 @@
 //! Offers, answers and failures.
 
 use super::*;
-use crate::common::{Disk, small};
+use crate::common::{Disk, small, wire};
 use proptest::prelude::*;
-use tom_core::wire::Candidates;
 use tom_core::wire::punch::Signal;
+use tom_core::wire::{Candidates, Kind};
 
 proptest! {
     /// NAT-5.
@@ -136,4 +136,24 @@ fn a_full_table_of_punches_falls_back_to_dials_and_recovers() {
     village.wait(100);
     assert_eq!(village.tries(late).len(), 1);
     village.assert_sound();
+}
+
+/// NAT-34, NAT-35.
+#[test]
+fn a_lost_resp_delays_the_punch_by_one_round_trip() {
+    for (mut losses, start) in [(0, Some(50)), (1, Some(70)), (99, None)] {
+        let mut village = Village::stable_homes();
+        village.keep_sent = true;
+        village.meddler = Some(Box::new(move |_, to, bytes| {
+            wire::lose_envelopes(bytes, |it| {
+                let lost = to == A && wire::kind(it) == Kind::Resp && losses > 0;
+                losses -= u32::from(lost);
+                lost
+            });
+        }));
+        village.send(A, B, b"hello");
+        let took = village.run_until(Span::from_secs(200), |it| !it.houses[A].checks.is_empty());
+        assert_eq!(took, start.map(Span::from_millis));
+        assert!(village.carried(A).len() <= 3, "message, request and offer");
+    }
 }

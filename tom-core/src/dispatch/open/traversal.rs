@@ -50,6 +50,9 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
         }
         let both = self.open.traversal().zip(self.session.contacts.get(at));
         let offered = both.is_some_and(|(mut it, contact)| it.offer(self.cx.now, contact.key));
+        if offered {
+            self.replace_lost_resp(at);
+        }
         self.send_signal(at);
         offered
     }
