@@ -6,6 +6,7 @@ import os
 import signal
 import subprocess
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
@@ -28,6 +29,11 @@ COMMANDS = """commands:
 """
 # A search for ports can miss, so `check` tries a row again.
 TRIES = 8
+# The exit code of `probe` on a machine that lacks something.
+UNSUPPORTED = 77
+# Building a lab takes the most CPU time, so runs start this many seconds apart.
+STAGGER = 0.4
+STARTING = threading.Lock()
 
 
 def parse() -> argparse.Namespace:
@@ -43,7 +49,7 @@ def parse() -> argparse.Namespace:
     add("--bin", type=Path, default=sandbox.ROOT / "target/debug", help="the programs' folder (target/debug)")
     add("--iroh", action="store_true", help="measure iroh-node in place of tom")
     add("--runs", type=int, default=1, help="runs of each row (1)")
-    add("--jobs", type=int, default=8, help="runs at a time (8)")
+    add("--jobs", type=int, default=32, help="most runs at a time (32)")
     add("--delay", type=float, default=0, help="ms between any two sites, one way (0)")
     add("--loss", type=float, default=0, help="percent of packets lost between any two sites (0)")
     add("--seeds", type=int, choices=[1, 2], default=1, help="public nodes (1)")
@@ -69,6 +75,17 @@ def parse() -> argparse.Namespace:
     return args
 
 
+def probe() -> None:
+    try:
+        sandbox.prepare(RESOLVERS)
+        internet = Internet()
+        internet.ip("tuntap add probe mode tun")
+        internet.home("a", ROWS["sequential"].a)[0].forget_mappings()
+    except sandbox.Failure as error:
+        print(error, file=sys.stderr)
+        sys.exit(UNSUPPORTED)
+
+
 def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
     result, row = Result(), ROWS[name]
     try:
@@ -76,10 +93,6 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
         # By default a node tries no TCP towards the ranges for documentation, which stand for the internet here.
         os.environ["TOM_TCP_FALLBACK"] = "any"
         internet = Internet(args.delay, args.loss)
-        if args.command == "probe":
-            internet.ip("tuntap add probe mode tun")
-            internet.home("a", row.a)[0].forget_mappings()
-            return result
         logs = args.logs / f"{name}-{number}" if args.logs else sandbox.FILES
         logs.mkdir(parents=True, exist_ok=True)
         programs = Programs(args.bin.resolve(), logs, args.log_level, args.home_flags, args.seed_flags)
@@ -95,7 +108,7 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
         elif args.command == "soak":
             trials.soak(lab, result, args.pings, args.change_every)
         else:
-            trials.talk(lab, result, args.wait)
+            trials.talk(lab, result)
         (logs / "result.json").write_text(json.dumps(asdict(result)))
         lab.inspect()
     except (sandbox.Failure, OSError) as error:
@@ -104,6 +117,8 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
 
 
 def run_once(name: str, number: int) -> Result:
+    with STARTING:
+        time.sleep(STAGGER)
     command = sandbox.isolated(name, str(number), *sys.argv[1:])
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     if done.returncode:
@@ -148,12 +163,12 @@ def measure(args: argparse.Namespace, pool: ThreadPoolExecutor) -> bool:
 def main() -> None:
     os.environ["PATH"] += ":/usr/sbin:/sbin"
     args = parse()
-    if args.inside:
+    if args.inside and args.command == "probe":
+        probe()
+    elif args.inside:
         print(json.dumps(asdict(run_inside(args, *args.inside))))
-    elif args.command == "shell":
+    elif args.command in ("shell", "probe"):
         sys.exit(subprocess.call(sandbox.isolated(args.rows[0], "1", *sys.argv[1:])))
-    elif args.command == "probe":
-        sys.exit(run_once("sequential", 1).error or 0)
     else:
         # Die at once on Ctrl-C. The sandboxes die with this process.
         signal.signal(signal.SIGINT, signal.SIG_DFL)

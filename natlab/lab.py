@@ -53,8 +53,7 @@ class Lab:
         elif self.row.noise:
             node = Tom(host, self.programs, f"{self.contacts('--peer')} --link quic,noise", self.row.low_ports)
         else:
-            # In the open network, two nodes of one home would link through their peer records before any message.
-            seeds = self.contacts("--seed" if self.row.b else "--peer")
+            seeds = self.contacts("--peer" if self.row.closed else "--seed")
             node = Tom(host, self.programs, f"{seeds} {self.programs.home_flags}", self.row.low_ports)
         if not wait_until(node.has_joined, 30):
             raise Failure(f"node {host.name} reached no seed")

@@ -144,7 +144,9 @@ class Router(Host):
 
     def start_nat64(self) -> None:
         config = FILES / f"{self.name}.tayga"
-        config.write_text(f"tun-device nat64\nipv4-addr 10.64.0.1\ndynamic-pool 10.64.0.0/24\nprefix {NAT64_PREFIX}/96\n")
+        config.write_text(
+            f"tun-device nat64\nipv4-addr 10.64.0.1\ndynamic-pool 10.64.0.0/24\nprefix {NAT64_PREFIX}/96\n"
+        )
         self.ip(
             "tuntap add nat64 mode tun",
             "link set nat64 up",
@@ -230,6 +232,8 @@ class Internet(Host):
         # A point-to-point line: a lost ARP request would stall it for a second.
         line = "address 02:00:00:00:00:01 arp off up"
         self.ip(f"link set {far} netns {host.name}", f"link set {near} {line}", f"addr add {gateway}/26 dev {near}")
-        host.ip(f"link set {far} name wan {line}", f"addr add {host.address}/26 dev wan", f"route add default via {gateway}")
+        host.ip(
+            f"link set {far} name wan {line}", f"addr add {host.address}/26 dev wan", f"route add default via {gateway}"
+        )
         # Without ARP, packets to an unused address would bounce between the two ends.
         host.ip(f"rule add iif wan to {network}.0/24 blackhole")

@@ -34,6 +34,8 @@ class Row:
     # Seconds from the first proof to a direct link. None if the relay is enough.
     goal: float | None = 0.4
     low_ports: bool = False
+    # The homes stay out of the open network.
+    closed: bool = False
     # The homes that run tom-smol, which has only the Noise link.
     noise: str = ""
     changes: tuple[tuple[str, Change], ...] = ()
@@ -46,10 +48,12 @@ ROWS = {
     "symmetric": Row(SYMMETRIC, SYMMETRIC, None),
     "symmetric-low-ports": Row(SYMMETRIC, SYMMETRIC, 10, low_ports=True),
     "sequential": Row(SEQUENTIAL, SEQUENTIAL, 10),
-    "same-nat": Row(RESTRICTED, (), 0.2),
-    "same-nat-hairpin": Row((Nat(hairpin=True),), (), 0.2),
+    # In the open network, these would link through their peer records before any message.
+    "same-nat": Row(RESTRICTED, (), 0.2, closed=True),
+    "same-nat-hairpin": Row((Nat(hairpin=True),), (), 0.2, closed=True),
     "double": Row(RESTRICTED * 2, RESTRICTED * 2),
     "carrier": Row(CARRIER, CARRIER),
+    "carrier-closed": Row(CARRIER, CARRIER, closed=True),
     "accepting": Row(ACCEPTING, RESTRICTED, 10),
     "both-accepting": Row(ACCEPTING, ACCEPTING, None),
     "udp-blocked": Row(BLOCKED, RESTRICTED, None),

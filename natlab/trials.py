@@ -5,6 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
 from .lab import Lab
+from .network import HOME_NETWORK
 from .nodes import Tom
 from .rows import Change
 from .sandbox import PATIENCE, Failure, wait_until
@@ -40,7 +41,7 @@ def meet(lab: Lab, result: Result, limit: float) -> None:
         result.direct = max(-result.first, a.direct_at.get(b.address, time.monotonic()) - proven)
 
 
-def talk(lab: Lab, result: Result, limit: float) -> None:
+def talk(lab: Lab, result: Result) -> None:
     """Goes through the row's changes, then sends messages both ways. A direct link must do without the seeds."""
     a, b = lab.a, lab.b
     for name, change in lab.row.changes:
@@ -48,9 +49,9 @@ def talk(lab: Lab, result: Result, limit: float) -> None:
         lab.apply(name, change)
         changed = time.monotonic()
         result.next_message.append(a.ping(b, PATIENCE))
-        direct = wait_until(lambda: pings_directly(lab, result), max(limit, PATIENCE))
+        direct = wait_until(lambda: pings_directly(lab, result))
         result.direct_again.append(time.monotonic() - changed if direct else None)
-    if isinstance(a, Tom) and not lab.row.b and "203.0.113." in a.remote(b):
+    if isinstance(a, Tom) and not lab.row.b and HOME_NETWORK in a.remote(b):
         result.notes.append("linked through the router")
     if [result.direct, *result.direct_again][-1] is not None:
         lab.unplug_seeds()
