@@ -7,7 +7,9 @@ import unittest
 
 from network import Fields, Host, Net
 
+from tom import envelope, link
 from tom.candidates import from_text
+from tom.envelope import RespBody
 from tom.identity import Identity
 from tom.memory import Config, Traversal
 from tom.neighbour import Link
@@ -20,7 +22,7 @@ class BehindNat(Host):
     """A node behind a NAT that filters by address and port. Its ports are stable, sequential or random."""
 
     def __init__(self, net: Net, ip: str, ports: str, **settings: bool) -> None:
-        super().__init__(net, ip, traversal={"search": True, "lowPorts": False, "relayed": True} | settings)
+        super().__init__(net, ip, "full", traversal={"search": True, "lowPorts": False, "relayed": True} | settings)
         net.hosts.append(self)
         self.ip, self.ports = ip, ports
         self.random = random.Random(ip)
@@ -58,7 +60,7 @@ class BehindNat(Host):
 
 
 class Punching(unittest.TestCase):
-    def talk(self, ours: str, theirs: str, **settings: bool) -> list[bool]:
+    def talk(self, ours: str, theirs: str, lose_resp: bool = False, **settings: bool) -> list[bool]:
         """Sends two messages nine seconds apart. Returns, for each one delivered, whether it came directly."""
         net = Net()
         self.a, b = BehindNat(net, "11.0.0.1", ours, **settings), BehindNat(net, "11.0.0.2", theirs, **settings)
@@ -67,9 +69,18 @@ class Punching(unittest.TestCase):
             for m, end in enumerate((self.a, b)):
                 end.dial(relay, 2 * n + m, end.outer(0, relay.name, 4_433))
         net.run(100)
+        lost: list[bytes] = []
+
+        def loses(_source: Host, _target: Host, data: bytes) -> bool:
+            if lose_resp and not lost and data[0] == link.ENVELOPE and isinstance(envelope.parse(data[5:]).body, RespBody):
+                lost.append(data)
+            return data in lost
+
+        net.loses = loses
         for _ in range(2):
             self.a.send(b)
             net.run(9_000)
+        self.assertEqual(bool(lost), lose_resp)
         return [it["direct"] for it in b.delivered]
 
     def test_stable_mappings_need_no_search(self) -> None:
@@ -96,6 +107,9 @@ class Punching(unittest.TestCase):
         a.send(b, "again")
         a.net.run(400)
         self.assertEqual(b.texts()[-1], "again")
+
+    def test_a_lost_resp_does_not_prevent_the_punch(self) -> None:
+        self.assertEqual(self.talk("stable", "stable", lose_resp=True), [False, True])
 
     def test_without_relays_messages_wait_for_the_direct_link(self) -> None:
         self.assertEqual(self.talk("stable", "stable", relayed=False), [True, True])

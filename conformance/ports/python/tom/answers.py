@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from . import handshake
-from .content import RespPayload, SealPayload
+from .content import ASKS_ACK, PAD, RespPayload, SealPayload
 from .drops import Drop, Reason
 from .envelope import FULL, NACK_NO_ROUTE, NO_KEY, Envelope, NackBody, RespBody, SealBody
 from .handshake import Opened
@@ -37,7 +37,8 @@ class Answers:
             return
         last = self._answered.get(opened.sender)
         if last is not None and node.now - last < MINUTE and not self._worn_out(opened.sender):
-            return
+            if not self._lost_its_resp(opened.sender, payload):
+                return
         if not node.sessions.room():
             return
         sid = node.outbox.sealer.draw_sid()
@@ -50,6 +51,12 @@ class Answers:
         node.records.save_session(session)
         node.send_answer(k, env.raw)
         node.outbox.session_stands(session)
+
+    def _lost_its_resp(self, peer: bytes, payload: SealPayload) -> bool:
+        """NAT-35."""
+        session = self._node.sessions.current(peer)
+        is_empty_pad = payload.content in (bytes([PAD]), bytes([PAD | ASKS_ACK]))
+        return self._node.punches is not None and is_empty_pad and session is not None and session.resp is not None
 
     def _worn_out(self, peer: bytes) -> bool:
         """A fast pair may use a session up within the minute."""

@@ -119,6 +119,17 @@ class Outbox:
             return
         self._padded[m.to] = now
 
+    def replace_lost_resp(self, peer: bytes) -> None:
+        """Requests a session if there is none and no SEAL in flight offers one (NAT-34)."""
+        node, last = self._node, self._padded.get(peer)
+        if node.unix is None or node.sessions.of(peer) or (last is not None and node.now - last < PAD_EVERY):
+            return
+        offers = {p.ref for p in node.sessions.pending.values() if p.peer == peer}
+        in_flight = any(m.now is not None and m.now.ref in offers for m in self.messages.values())
+        if not in_flight and self.may_offer(peer) and len(self.messages) < node.config.room("outbox"):
+            self._padded[peer] = node.now
+            self.control(peer, content.PAD, b"", node.unix + 60)
+
     # Sealing again
 
     def seal_again(self, m: Message, renew: bool = False) -> None:

@@ -107,6 +107,7 @@ class Punches:
         """Offers a punch unless one is under way or in back-off (NAT-6). Returns False if the table is full."""
         if not self._make_room(pk):
             return False
+        self._node.outbox.replace_lost_resp(pk)
         old = self.by_peer.get(pk)
         if old is None or (old.phase is Phase.BACKOFF and old.until <= self._node.now):
             self._offer(pk, second=False)
