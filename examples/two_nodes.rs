@@ -108,6 +108,8 @@ fn drain(
             | Output::Close(_)
             | Output::Heard { .. }
             | Output::Persist(_)
+            | Output::Check(_)
+            | Output::Connect { .. }
             | Output::Forget(_) => {}
             _ => {}
         }

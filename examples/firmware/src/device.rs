@@ -159,6 +159,8 @@ impl Device {
                 | Output::Heard { .. }
                 | Output::Close(_)
                 | Output::Persist(_)
+                | Output::Check(_)
+                | Output::Connect { .. }
                 | Output::Forget(_) => {}
                 _ => {}
             }

@@ -284,6 +284,8 @@ fn envelope_lengths(two: &mut Two, who: Who) -> Vec<usize> {
             | Output::Dial { .. }
             | Output::Close(_)
             | Output::Persist(_)
+            | Output::Check(_)
+            | Output::Connect { .. }
             | Output::Forget(_) => {}
             _ => {}
         }

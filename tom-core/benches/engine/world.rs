@@ -182,6 +182,8 @@ impl Two {
                 | Output::Heard { .. }
                 | Output::Dial { .. }
                 | Output::Close(_)
+                | Output::Check(_)
+                | Output::Connect { .. }
                 | Output::Forget(_) => {}
                 _ => {}
             }
