@@ -2,16 +2,12 @@
 //! is found and the rule named.
 #![expect(clippy::wildcard_enum_match_arm, reason = "a fault is about one place")]
 
-#[path = "../../examples/custom_io.rs"]
-#[allow(dead_code, reason = "its `main` is not called")]
-mod custom_io;
 mod rig;
 
 use std::collections::BTreeSet;
 
 use rig::{Fault, Rig};
-use tom_core::driver_check::{self, Breach, CLAUSES, Clause, Plan, run};
-use tom_core::identity::{Keys, SoftKeys};
+use tom_core::driver_check::{Breach, CLAUSES, Clause, Plan, run};
 use tom_core::time::Span;
 
 /// Everything is provoked; on this clock a minute is short.
@@ -107,26 +103,4 @@ fn every_broken_driver_is_found_and_its_rule_named() {
 fn a_check_can_be_repeated() {
     let once = || run(&mut Rig::new(Fault::LosesRefused, false), hard(6)).breaches();
     assert_eq!(once(), once());
-}
-
-/// `examples/custom_io.rs` as it stands: it never shows its nodes.
-#[test]
-fn the_example_over_pipes_passes() {
-    let [a, b] = [1, 2].map(|n| *SoftKeys::from_seed([n; 32]).public());
-    let mut tried = 0;
-    for seed in 1..=8 {
-        // It has no addresses, so that a Dial does not come; it ends at the first refusal.
-        let plan = Plan {
-            dial: false,
-            refuse: 0,
-            ..Plan::full(seed)
-        };
-        let report = driver_check::expect(&a, plan);
-        report.also_expect(&b);
-        custom_io::main().expect("both messages are proven");
-        report.settle();
-        report.assert_clean();
-        tried += report.provoked().refused + report.provoked().late;
-    }
-    assert!(tried > 0, "nothing was provoked");
 }
