@@ -178,9 +178,10 @@ impl World {
             format!("states {went:?}")
         })?;
         // Both times are noted by this process, which may be descheduled in between.
-        must(taken <= claimed + std::time::Duration::from_secs(1), || {
-            "A claimed delivery before B's application had the message".into()
-        })?;
+        must(
+            taken <= claimed + std::time::Duration::from_millis(50),
+            || "A claimed delivery before B's application had the message".into(),
+        )?;
         self.second = sent.id.clone();
         Ok(shown(sent.took, vec![sent.id])
             .line(format!("A was told: {}", went.join(", ")))
