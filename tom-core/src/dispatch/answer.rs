@@ -2,7 +2,7 @@
 //! delivery, "States"; routing, "Return routes"; session, "Answer".
 
 use super::World;
-use super::door::Door;
+use super::door::{Door, Traversal};
 use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
 use crate::context::Step;
@@ -137,6 +137,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.session.persist(&mut self.cx, answered.sid);
         }
         self.delivery.session_ready(&self.cx, answered.contact);
+        self.send_signal(answered.contact);
         Ok(None)
     }
 

@@ -140,8 +140,8 @@ fn a_full_table_of_punches_falls_back_to_dials_and_recovers() {
 
 /// NAT-34, NAT-35.
 #[test]
-fn a_lost_resp_delays_the_punch_by_one_round_trip() {
-    for (mut losses, start) in [(0, Some(50)), (1, Some(70)), (99, None)] {
+fn a_lost_resp_is_replaced_once() {
+    for (mut losses, start) in [(0, Some(50)), (1, Some(170)), (99, None)] {
         let mut village = Village::stable_homes();
         village.keep_sent = true;
         village.meddler = Some(Box::new(move |_, to, bytes| {
@@ -156,4 +156,26 @@ fn a_lost_resp_delays_the_punch_by_one_round_trip() {
         assert_eq!(took, start.map(Span::from_millis));
         assert!(village.carried(A).len() <= 3, "message, request and offer");
     }
+}
+
+/// NAT-34.
+#[test]
+fn a_resp_that_the_proof_overtakes_starts_no_second_handshake() {
+    let mut village = Village::stable_homes();
+    village.keep_sent = true;
+    village.meddler = Some(Box::new(|_, to, bytes| {
+        wire::lose_envelopes(bytes, |it| to == A && wire::kind(it) == Kind::Resp);
+    }));
+    let id = village.send(A, B, b"hello");
+    village
+        .run_until_delivered(A, id, Span::from_secs(1))
+        .unwrap();
+    village.wait(50);
+    let mut sent = village.envelopes(B).into_iter();
+    let (_, resp) = sent.find(|(_, it)| wire::kind(it) == Kind::Resp).unwrap();
+    let (link, _) = village.envelopes(A)[0];
+    village.inject(A, link, &wire::framed(&resp));
+    village.wait(500);
+    assert_eq!(village.carried(A).len(), 2, "message and offer");
+    assert_eq!(village.tries(A).len(), 1);
 }

@@ -23,6 +23,12 @@ use crate::wire::{CandidateList, Candidates, Handle};
 const LINK_WAIT: Span = Span::from_secs(10);
 
 impl<'a, K: Keys, C: Suite> Host<'a> for World<'a, K, C> {
+    fn session_missing(&mut self, peer: &PublicKey) {
+        if let Some(at) = self.session.contacts.find(peer) {
+            self.replace_lost_resp(at);
+        }
+    }
+
     /// The driver may have other ways than UDP to reach these addresses. Spec NAT-22.
     fn punch_failed(&mut self, peer: &PublicKey, candidates: &CandidateList) {
         let Some(at) = self.session.contacts.find(peer) else {
@@ -50,9 +56,6 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
         }
         let both = self.open.traversal().zip(self.session.contacts.get(at));
         let offered = both.is_some_and(|(mut it, contact)| it.offer(self.cx.now, contact.key));
-        if offered {
-            self.replace_lost_resp(at);
-        }
         self.send_signal(at);
         offered
     }

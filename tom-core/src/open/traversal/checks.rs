@@ -3,7 +3,7 @@
 use core::net::SocketAddr;
 
 use super::search::Search;
-use super::{NatKind, PATIENCE, Path, Phase, Punch, Tables, dials};
+use super::{NatKind, Need, PATIENCE, Path, Phase, Punch, RESP_WAIT, Tables, dials};
 use crate::api::{Check, SocketId};
 use crate::bounded::Idx;
 use crate::context::Context;
@@ -12,7 +12,7 @@ use crate::error::DropReason;
 use crate::identity::PublicKey;
 use crate::time::{Instant, Span};
 use crate::wire::punch::{CHECK_LEN, Signal, check};
-use crate::wire::{Candidate, CandidateList, MAX_CANDIDATES};
+use crate::wire::{Candidate, MAX_CANDIDATES};
 
 const ROUND: Span = Span::from_millis(20);
 /// The first round of a search, and the checks that it adds to each round.
@@ -49,8 +49,8 @@ fn has_global_v6(list: &[Candidate]) -> bool {
 }
 
 impl Tables<'_> {
-    /// Advances the punch that is due first. If it has failed, returns its peer and the peer's addresses.
-    pub(super) fn advance(&mut self, cx: &mut Context<'_>) -> Option<(PublicKey, CandidateList)> {
+    /// Advances the punch that is due first.
+    pub(super) fn advance(&mut self, cx: &mut Context<'_>) -> Option<Need> {
         let (_, idx) = self.state.next.filter(|(due, _)| *due <= cx.now)?;
         if !self.state.outputs.is_empty() || !cx.out.has_room() {
             return None;
@@ -65,6 +65,12 @@ impl Tables<'_> {
             ROUNDS
         };
         match punch.phase {
+            Phase::Unsent if !punch.waited => {
+                self.punches.get_mut(idx)?.waited = true;
+                let rest = Span::from_millis(PATIENCE.as_millis() - RESP_WAIT.as_millis());
+                self.enter(idx, Phase::Unsent, punch.due.plus(rest));
+                return (!punch.ours.answer).then_some(Need::Session(punch.peer));
+            }
             Phase::Unsent | Phase::Backoff => {
                 self.forget(&punch.peer);
             }

@@ -1,6 +1,6 @@
 //! How traversal plugs into the node. It has a timer, but no link frames and no records.
 
-use super::{Store, Tables};
+use super::{Need, Store, Tables};
 use crate::concern::{Concern, Inputs, Lend};
 use crate::context::Context;
 use crate::egress::{Encoded, LinkRef};
@@ -11,6 +11,9 @@ use crate::wire::CandidateList;
 
 /// The node around traversal.
 pub(crate) trait Host<'a>: Lend<'a, Store> {
+    /// An offer still waits for a session.
+    fn session_missing(&mut self, peer: &PublicKey);
+
     /// A punch has failed. The offer of a second try may be waiting.
     fn punch_failed(&mut self, peer: &PublicKey, candidates: &CandidateList);
 }
@@ -38,8 +41,10 @@ impl Concern for Tables<'_> {
 impl<'a, H: Host<'a>> Inputs<H> for Store {
     fn tick(host: &mut H) {
         let (store, cx) = host.lend();
-        if let Some((peer, candidates)) = store.and_then(|it| it.view().advance(cx)) {
-            host.punch_failed(&peer, &candidates);
+        match store.and_then(|it| it.view().advance(cx)) {
+            Some(Need::Session(peer)) => host.session_missing(&peer),
+            Some(Need::Fallback(peer, candidates)) => host.punch_failed(&peer, &candidates),
+            None => {}
         }
     }
 }

@@ -36,6 +36,9 @@ const PUNCHES: u32 = 64;
 /// How long a punch waits for a session, an answer or a link.
 const PATIENCE: Span = Span::from_secs(5);
 
+/// How long a RESP may lag behind the proof. Spec NAT-34.
+const RESP_WAIT: Span = Span::from_millis(100);
+
 /// A local socket and a remote address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Path {
@@ -70,6 +73,8 @@ struct Punch {
     /// The peer's offers are ignored until then.
     next_offer: Instant,
     failures: u32,
+    /// Whether the wait for a late RESP is over.
+    waited: bool,
 }
 
 impl Entry for Punch {
@@ -77,6 +82,13 @@ impl Entry for Punch {
     fn key(&self) -> [u8; 8] {
         self.peer.handle().0
     }
+}
+
+/// What a punch needs from the rest of the node.
+enum Need {
+    Session(PublicKey),
+    /// It has failed. These are the peer's addresses.
+    Fallback(PublicKey, CandidateList),
 }
 
 /// Whether the sender of this signal is the dialler.

@@ -1,6 +1,6 @@
 //! Offers, answers, and what follows a failure. Spec: traversal, "Offer and answer" and "The end of a punch".
 
-use super::{PATIENCE, Phase, Punch, Tables};
+use super::{Need, PATIENCE, Phase, Punch, RESP_WAIT, Tables};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::entropy::Draw;
@@ -28,7 +28,8 @@ impl Tables<'_> {
         let punch = Punch {
             peer,
             phase: Phase::Unsent,
-            due: now.plus(PATIENCE),
+            due: now.plus(RESP_WAIT),
+            waited: false,
             ours: Signal::default(),
             theirs: None,
             candidates: CandidateList::new(),
@@ -124,8 +125,8 @@ impl Tables<'_> {
         Some(ours)
     }
 
-    /// Prepares the second try, or starts the back-off. Returns the peer and its addresses. Spec NAT-23, NAT-24.
-    pub(super) fn fail(&mut self, now: Instant, idx: Idx) -> Option<(PublicKey, CandidateList)> {
+    /// Prepares the second try, or starts the back-off. Spec NAT-23, NAT-24.
+    pub(super) fn fail(&mut self, now: Instant, idx: Idx) -> Option<Need> {
         let punch = self.punches.get_mut(idx)?;
         let (peer, candidates) = (punch.peer, core::mem::take(&mut punch.candidates));
         if punch.theirs.is_some() && !punch.ours.answer && !punch.ours.second {
@@ -135,6 +136,6 @@ impl Tables<'_> {
             let wait = backoff(BACKOFF_FIRST, BACKOFF_MAX, punch.failures);
             self.enter(idx, Phase::Backoff, now.plus(wait));
         }
-        Some((peer, candidates))
+        Some(Need::Fallback(peer, candidates))
     }
 }
