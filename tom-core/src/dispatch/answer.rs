@@ -136,8 +136,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if self.cx.config.keeps_records() {
             self.session.persist(&mut self.cx, answered.sid);
         }
-        self.delivery.session_ready(&self.cx, answered.contact);
         self.send_signal(answered.contact);
+        self.delivery.session_ready(&self.cx, answered.contact);
         Ok(None)
     }
 
