@@ -9,13 +9,17 @@ from network import Fields, Host, Net
 
 from tom import envelope, link
 from tom.candidates import from_text
-from tom.envelope import RespBody
+from tom.envelope import RespBody, SealBody
 from tom.identity import Identity
 from tom.memory import Config, Traversal
 from tom.neighbour import Link
 from tom.node import Node
 from tom.traversal.outside import OBSERVATIONS, Outside
 from tom.traversal.punches import CAPACITY, Phase
+
+
+def carries(data: bytes, body: type) -> bool:
+    return data[0] == link.ENVELOPE and isinstance(envelope.parse(data[5:]).body, body)
 
 
 class BehindNat(Host):
@@ -60,7 +64,7 @@ class BehindNat(Host):
 
 
 class Punching(unittest.TestCase):
-    def talk(self, ours: str, theirs: str, lose_resp: bool = False, **settings: bool) -> list[bool]:
+    def talk(self, ours: str, theirs: str, lose_resp: bool = False, delay_resp: bool = False, **settings: bool) -> list[bool]:
         """Sends two messages nine seconds apart. Returns, for each one delivered, whether it came directly."""
         net = Net()
         self.a, b = BehindNat(net, "11.0.0.1", ours, **settings), BehindNat(net, "11.0.0.2", theirs, **settings)
@@ -71,16 +75,19 @@ class Punching(unittest.TestCase):
         net.run(100)
         lost: list[bytes] = []
 
-        def loses(_source: Host, _target: Host, data: bytes) -> bool:
-            if lose_resp and not lost and data[0] == link.ENVELOPE and isinstance(envelope.parse(data[5:]).body, RespBody):
+        def loses(source: Host, target: Host, data: bytes) -> bool:
+            if (lose_resp or delay_resp) and not lost and target is self.a and carries(data, RespBody):
                 lost.append(data)
+                if delay_resp:
+                    number = next(n for n, (host, _) in target.links.items() if host is source)
+                    net.later(net.delay + 99, lambda: target.step("datagram", link=number, bytes=data.hex()))
             return data in lost
 
         net.loses = loses
         for _ in range(2):
             self.a.send(b)
             net.run(9_000)
-        self.assertEqual(bool(lost), lose_resp)
+        self.assertEqual(bool(lost), lose_resp or delay_resp)
         return [it["direct"] for it in b.delivered]
 
     def test_stable_mappings_need_no_search(self) -> None:
@@ -110,6 +117,10 @@ class Punching(unittest.TestCase):
 
     def test_a_lost_resp_does_not_prevent_the_punch(self) -> None:
         self.assertEqual(self.talk("stable", "stable", lose_resp=True), [False, True])
+
+    def test_a_late_resp_releases_the_offer_without_another_handshake(self) -> None:
+        self.assertEqual(self.talk("stable", "stable", delay_resp=True), [False, True])
+        self.assertEqual(sum(source == self.a.name and carries(data, SealBody) for source, _, data in self.a.net.sent), 1)
 
     def test_without_relays_messages_wait_for_the_direct_link(self) -> None:
         self.assertEqual(self.talk("stable", "stable", relayed=False), [True, True])

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 
 CAPACITY = 64  # NAT-9
 TIMEOUT = 5_000  # for a session, an answer or a link
+RESP_WAIT = 100  # NAT-34
 LONGEST_WAIT = 250
 OFFER_INTERVAL = 1_000
 ROUND_INTERVAL, REPLY_INTERVAL, PING_INTERVAL = 20, 100, 15_000
@@ -48,7 +49,7 @@ class Punch:
     phase: Phase = Phase.UNSENT
     theirs: Entry | None = None
     listed: tuple[Candidate, ...] = ()
-    due: int | None = None  # of the next round or repeated reply
+    due: int | None = None  # of the session request, next round or repeated reply
     round: int = 0
     search: list[Path] = field(default_factory=list)
     path: Path | None = None  # of the Connect, or of the latest reply
@@ -107,14 +108,15 @@ class Punches:
         """Offers a punch unless one is under way or in back-off (NAT-6). Returns False if the table is full."""
         if not self._make_room(pk):
             return False
-        self._node.outbox.replace_lost_resp(pk)
         old = self.by_peer.get(pk)
         if old is None or (old.phase is Phase.BACKOFF and old.until <= self._node.now):
             self._offer(pk, second=False)
         return True
 
     def _offer(self, pk: bytes, second: bool) -> None:
-        self._send(pk, self._begin(pk, Entry(b"", second=second)))  # the token is drawn when it is sent
+        punch = self._begin(pk, Entry(b"", second=second))  # the token is drawn when it is sent
+        punch.due = self._node.now + RESP_WAIT
+        self._send(pk, punch)
 
     def _make_room(self, pk: bytes) -> bool:
         """NAT-9."""
@@ -146,7 +148,7 @@ class Punches:
         if not meeting.send_list(pk, wire.encode(meeting.own_candidates(), punch.ours)):
             return
         if punch.theirs is None:
-            punch.phase, punch.until = Phase.OFFERED, self._node.now + TIMEOUT
+            punch.phase, punch.until, punch.due = Phase.OFFERED, self._node.now + TIMEOUT, None
         else:
             self._start_rounds(punch, punch.theirs, min(punch.theirs.wait, LONGEST_WAIT))
 
@@ -268,7 +270,10 @@ class Punches:
             if punch.timeout is not None and punch.timeout <= now:
                 self._fail(pk, punch)
             elif punch.due is not None and punch.due <= now:
-                if punch.path is not None:
+                if punch.phase is Phase.UNSENT:
+                    punch.due = None
+                    self._node.outbox.replace_lost_resp(pk)
+                elif punch.path is not None:
                     punch.due = now + REPLY_INTERVAL
                     self._check(punch, punch.path, self._budget)
                 elif punch.theirs is not None:
