@@ -1,6 +1,7 @@
 //! Discovers the NAT64 prefix of a network that has only IPv6 (RFC 7050).
 
 use std::net::{SocketAddr, ToSocketAddrs};
+use std::panic::AssertUnwindSafe;
 use std::thread::{Builder, JoinHandle};
 
 use tom_host::{Nat64Prefix, Translator};
@@ -8,8 +9,8 @@ use tom_host::{Nat64Prefix, Translator};
 #[derive(Debug, Default)]
 pub(super) struct Nat64 {
     pub(super) translator: Translator,
-    /// The system's resolver blocks, so it runs on a thread.
-    lookup: Option<JoinHandle<()>>,
+    /// The system's resolver blocks, so it runs on a thread. It is never joined, so no panic passes through it.
+    lookup: AssertUnwindSafe<Option<JoinHandle<()>>>,
 }
 
 impl Nat64 {
@@ -23,7 +24,7 @@ impl Nat64 {
             let translator = self.translator.clone();
             translator.set_prefix(translator.prefix().or(Some(Nat64Prefix::WELL_KNOWN)));
             let lookup = move || translator.set_prefix(look_up().or(translator.prefix()));
-            self.lookup = Builder::new().spawn(lookup).ok();
+            *self.lookup = Builder::new().spawn(lookup).ok();
         }
     }
 }
