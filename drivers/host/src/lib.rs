@@ -16,7 +16,9 @@ mod identity;
 #[cfg(test)]
 mod tests;
 
-pub use address::{AddressKind, Nat64Prefix, Translator, may_be_dialled};
+pub use address::{
+    AddressKind, Nat64Prefix, Translator, candidate_list, may_be_dialled, source_address,
+};
 pub use error::Error;
 pub use files::{beside, is_private, new_private, private_dir, replace, sync_dir};
 pub use identity::{Identity, data_dir};

@@ -1,7 +1,7 @@
 //! IPv4 addresses embedded in IPv6 addresses (RFC 6052).
 
 use std::fmt;
-use std::net::{Ipv4Addr, Ipv6Addr};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
 
 /// The prefix lengths of RFC 6052, in bits.
 const LENGTHS: [u8; 6] = [96, 64, 56, 48, 40, 32];
@@ -40,6 +40,16 @@ impl Nat64Prefix {
         // Only one length fits, even if the prefix contains the same bytes: the suffix must be zero.
         let mut prefixes = LENGTHS.iter().filter_map(|bits| Self::new(answer, *bits));
         prefixes.find(|prefix| IPV4_ONLY.iter().any(|ip| prefix.embed(*ip) == answer))
+    }
+
+    /// Asks the system's resolver for this network's prefix (RFC 7050). This blocks.
+    #[must_use]
+    pub fn look_up() -> Option<Self> {
+        let mut answers = ("ipv4only.arpa", 0).to_socket_addrs().ok()?;
+        answers.find_map(|answer| match answer {
+            SocketAddr::V6(answer) => Self::discover(*answer.ip()),
+            SocketAddr::V4(_) => None,
+        })
     }
 
     /// The IPv6 address that stands for `ip`.

@@ -1,9 +1,9 @@
 //! This machine's addresses and routes. Nothing here sends a packet.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use if_addrs::Interface;
-use tom_host::AddressKind;
+use tom_host::{AddressKind, source_address};
 
 #[derive(Debug, Default)]
 pub(super) struct Interfaces {
@@ -19,7 +19,7 @@ impl Interfaces {
     pub(super) fn read(all: &[IpAddr]) -> Self {
         // Only a default route leads to the documentation ranges.
         let towards = |ip: IpAddr| {
-            source((ip, 9).into()).filter(|ip| !is_link_local(ip) && !ip.is_loopback())
+            source_address((ip, 9).into()).filter(|ip| !is_link_local(ip) && !ip.is_loopback())
         };
         Self {
             ipv4: towards(Ipv4Addr::new(192, 0, 2, 1).into()),
@@ -75,15 +75,4 @@ fn link_local() -> impl Iterator<Item = Interface> {
 pub(super) fn scopes() -> Vec<u32> {
     let usable = link_local().filter(|it| it.ip().is_ipv6());
     usable.filter_map(|it| it.index).collect()
-}
-
-/// The source address for packets to `to`, or `None` without a route. Connecting a UDP socket reveals it.
-pub(super) fn source(to: SocketAddr) -> Option<IpAddr> {
-    let any: IpAddr = match to {
-        SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
-        SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
-    };
-    let socket = UdpSocket::bind((any, 0)).ok()?;
-    socket.connect(to).ok()?;
-    Some(socket.local_addr().ok()?.ip()).filter(|ip| !ip.is_unspecified())
 }

@@ -1,6 +1,5 @@
 //! Discovers the NAT64 prefix through DNS (RFC 7050).
 
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use tokio::sync::oneshot;
@@ -53,9 +52,7 @@ impl Drop for Discovery {
 }
 
 async fn look_up() -> Option<Nat64Prefix> {
-    let mut answers = tokio::net::lookup_host(("ipv4only.arpa", 0)).await.ok()?;
-    answers.find_map(|answer| match answer {
-        SocketAddr::V6(answer) => Nat64Prefix::discover(*answer.ip()),
-        SocketAddr::V4(_) => None,
-    })
+    tokio::task::spawn_blocking(Nat64Prefix::look_up)
+        .await
+        .ok()?
 }

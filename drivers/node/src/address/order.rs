@@ -20,7 +20,7 @@ pub(crate) fn dial_order(addrs: Vec<SocketAddr>, translator: &Translator) -> Vec
     let has_route = |addr: &SocketAddr| {
         translator
             .outbound(*addr)
-            .and_then(interfaces::source)
+            .and_then(tom_host::source_address)
             .is_some()
     };
     let (routed, others) = scoped.partition(has_route);

@@ -4,7 +4,7 @@ use tom_core::api::{self, Input, LinkEvent, LinkId, Verdict};
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::report::PeerInfo;
-use tom_core::wire::{Candidate, CandidateList};
+use tom_host::candidate_list;
 use tom_quinn::{Event, SendOutcome};
 
 use super::links::Live;
@@ -171,14 +171,11 @@ impl Pump {
 
     /// Tells the engine of a link. Returns whether it had room.
     pub(super) fn offer_link(&mut self, link: tom_quinn::LinkId, live: &Live, mtu: u32) -> bool {
-        let mut observed = [0; 24];
-        let mut list = CandidateList::new();
-        let _room = list.push(Candidate::from(live.remote));
         // A stream shows no UDP address. Spec NLK-38.
-        let len = if crate::media::is_stream(link) {
-            0
+        let observed = if crate::media::is_stream(link) {
+            Vec::new()
         } else {
-            list.emit(&mut observed).unwrap_or(0)
+            candidate_list(&[live.remote])
         };
         let up = LinkEvent::Up {
             link: LinkId(link.0),
@@ -186,7 +183,7 @@ impl Pump {
             mtu,
             max_frame: self.media.max_frame(link),
             dialed: live.dialed,
-            observed: observed.get(..len).unwrap_or_default(),
+            observed: &observed,
         };
         let verdict = self.link_input(up);
         if !matches!(verdict, Verdict::Accepted(_)) {
@@ -253,15 +250,7 @@ impl Pump {
         let Some(list) = self.new_candidates() else {
             return;
         };
-        let mut bytes = [0; 256];
-        let mut candidates = CandidateList::new();
-        for addr in list {
-            if !candidates.push(Candidate::from(addr)) {
-                break;
-            }
-        }
-        let len = candidates.emit(&mut bytes).unwrap_or(0);
-        let list = bytes.get(..len).unwrap_or_default();
+        let list = &candidate_list(&list);
         let verdict = self.input(Input::Command(api::Command::Candidates(list)));
         if !matches!(verdict, Verdict::Accepted(_)) {
             tracing::warn!(?verdict, "the engine did not take this node's addresses");

@@ -100,13 +100,11 @@ impl Links {
         self.company.subscribe()
     }
 
-    /// Notes where the other ends are now, as `remote` says: they may have moved.
-    pub(crate) fn update_remotes(&mut self, remote: impl Fn(LinkId) -> Option<SocketAddr>) {
-        for (link, live) in &mut self.live {
-            if let Some(now) = remote(*link).filter(|now| *now != live.remote) {
-                self.company.send_modify(|company| company.version += 1);
-                live.remote = now;
-            }
+    /// Notes that a link's other end has moved.
+    pub(crate) fn set_remote(&mut self, link: LinkId, remote: SocketAddr) {
+        if let Some(live) = self.live.get_mut(&link) {
+            live.remote = remote;
+            self.company.send_modify(|company| company.version += 1);
         }
     }
 

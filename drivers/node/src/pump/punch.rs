@@ -1,7 +1,7 @@
 //! Feeds the inputs of NAT traversal: checks, and neighbours that have moved.
 
 use tom_core::api::{Check, Input, LinkId};
-use tom_core::wire::{Candidate, CandidateList};
+use tom_host::candidate_list;
 
 use super::Pump;
 
@@ -24,15 +24,11 @@ impl Pump {
             (remote != live.remote).then_some((*link, remote))
         });
         for (link, remote) in moved.collect::<Vec<_>>() {
-            self.links
-                .update_remotes(|it| (it == link).then_some(remote));
-            let mut observed = [0; 24];
-            let mut list = CandidateList::new();
-            let _room = list.push(Candidate::from(remote));
-            let len = list.emit(&mut observed).unwrap_or(0);
+            self.links.set_remote(link, remote);
+            let observed = &candidate_list(&[remote]);
             self.insist(|| Input::Moved {
                 link: LinkId(link.0),
-                observed: observed.get(..len).unwrap_or_default(),
+                observed,
             });
         }
     }

@@ -5,20 +5,12 @@ use std::net::SocketAddr;
 use tom_core::api::{self, Check, DeliveryId, Input, LinkEvent, LinkId, SocketId, Verdict};
 use tom_core::error::Refusal;
 use tom_core::wire::punch::is_check;
-use tom_core::wire::{Candidate, CandidateList};
+use tom_host::candidate_list;
 
 use super::Driver;
 use crate::client::{Order, Post, Status};
 use crate::endpoint::{Datagram, Event};
 use crate::socket::Intake;
-
-/// Writes a candidate list of one address.
-fn observed(remote: SocketAddr, buf: &mut [u8; 24]) -> &[u8] {
-    let mut list = CandidateList::new();
-    let _room = list.push(Candidate::from(remote));
-    let len = list.emit(buf).unwrap_or(0);
-    buf.get(..len).unwrap_or_default()
-}
 
 impl Driver {
     /// Reads the listener and one extra socket once; false when there was nothing.
@@ -71,8 +63,7 @@ impl Driver {
         if let Some((_, known)) = self.peers.get_mut(&link)
             && std::mem::replace(known, remote) != remote
         {
-            let mut buf = [0; 24];
-            let observed = observed(remote, &mut buf);
+            let observed = &candidate_list(&[remote]);
             self.insist(|| Input::Moved { link, observed });
         }
     }
@@ -96,7 +87,6 @@ impl Driver {
                     remote,
                     dialed,
                 } => {
-                    let mut buf = [0; 24];
                     let size = |len| u32::try_from(len).unwrap_or(u32::MAX);
                     let up = LinkEvent::Up {
                         link,
@@ -104,7 +94,7 @@ impl Driver {
                         mtu: size(self.links.config().mtu()),
                         max_frame: size(self.links.config().max_frame()),
                         dialed,
-                        observed: observed(remote, &mut buf),
+                        observed: &candidate_list(&[remote]),
                     };
                     match self.insist(|| Input::Link(up)) {
                         Verdict::Accepted(_) => {

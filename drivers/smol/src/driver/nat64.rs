@@ -1,6 +1,6 @@
 //! Discovers the NAT64 prefix of a network that has only IPv6 (RFC 7050).
 
-use std::net::{SocketAddr, ToSocketAddrs};
+use std::net::SocketAddr;
 use std::panic::AssertUnwindSafe;
 use std::thread::{Builder, JoinHandle};
 
@@ -23,16 +23,9 @@ impl Nat64 {
         } else if self.lookup.as_ref().is_none_or(JoinHandle::is_finished) {
             let translator = self.translator.clone();
             translator.set_prefix(translator.prefix().or(Some(Nat64Prefix::WELL_KNOWN)));
-            let lookup = move || translator.set_prefix(look_up().or(translator.prefix()));
+            let lookup =
+                move || translator.set_prefix(Nat64Prefix::look_up().or(translator.prefix()));
             *self.lookup = Builder::new().spawn(lookup).ok();
         }
     }
-}
-
-fn look_up() -> Option<Nat64Prefix> {
-    let mut answers = ("ipv4only.arpa", 0).to_socket_addrs().ok()?;
-    answers.find_map(|answer| match answer {
-        SocketAddr::V6(answer) => Nat64Prefix::discover(*answer.ip()),
-        SocketAddr::V4(_) => None,
-    })
 }

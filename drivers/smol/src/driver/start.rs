@@ -1,7 +1,7 @@
 //! Starts a node.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use async_io::{Async, Timer};
 use tom_core::Node;
@@ -10,8 +10,7 @@ use tom_core::config::{CARRIED_BY_ALL, TraversalSettings};
 use tom_core::entropy::Seed;
 use tom_core::storage::Heap;
 use tom_core::time::{Span, UnixTime};
-use tom_core::wire::{Candidate, CandidateList};
-use tom_host::{Identity, clock, random};
+use tom_host::{Identity, candidate_list, clock, random, source_address};
 use tom_udp::{Extras, can_bind};
 
 use super::nat64::Nat64;
@@ -120,16 +119,9 @@ impl Driver {
     }
 
     fn tell_addresses(&mut self) {
-        let mut list = CandidateList::new();
-        for addr in &self.told {
-            if !list.push(Candidate::from(*addr)) {
-                break;
-            }
-        }
-        let mut bytes = [0; 256];
-        let len = list.emit(&mut bytes).unwrap_or(0);
-        let list = Command::Candidates(bytes.get(..len).unwrap_or_default());
-        self.engine.handle_input(self.now, Input::Command(list));
+        let list = candidate_list(&self.told);
+        self.engine
+            .handle_input(self.now, Input::Command(Command::Candidates(&list)));
     }
 }
 
@@ -149,21 +141,9 @@ fn found(local: SocketAddr) -> Vec<SocketAddr> {
     if !local.ip().is_unspecified() {
         return vec![local];
     }
-    let v4 = (
-        Ipv4Addr::UNSPECIFIED.into(),
-        Ipv4Addr::new(192, 0, 2, 1).into(),
-    );
-    let v6 = (
-        Ipv6Addr::UNSPECIFIED.into(),
-        Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1).into(),
-    );
-    let ways: [(std::net::IpAddr, std::net::IpAddr); 2] = [v6, v4];
-    let leaves_from = |(bind, to)| {
-        let socket = UdpSocket::bind((bind, 0)).ok()?;
-        socket.connect((to, 9)).ok()?;
-        Some(socket.local_addr().ok()?.ip()).filter(|ip| !ip.is_unspecified())
-    };
-    let ips = ways.into_iter().filter_map(leaves_from);
+    let v4 = (Ipv4Addr::new(192, 0, 2, 1), 9).into();
+    let v6 = (Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1), 9).into();
+    let ips = [v6, v4].into_iter().filter_map(source_address);
     ips.filter(|ip| local.is_ipv6() || ip.is_ipv4())
         .map(|ip| SocketAddr::new(ip, local.port()))
         .collect()
