@@ -21,7 +21,7 @@ pub(crate) fn on_moved(cx: &mut Context<'_>, link: LinkId, address: &[u8]) -> St
 }
 
 pub(crate) fn repeat(cx: &mut Context<'_>, at: LinkRef) {
-    if cx.config.traversal.is_some() {
+    if cx.config.punches() {
         cx.out.push(at, Queue::Control, LinkJob::Observed);
     }
 }

@@ -200,7 +200,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn find_route(&mut self, dst: Handle) -> bool {
-        if self.cx.config.traversal.is_some() {
+        if self.cx.config.punches() {
             return self.find_relay(dst);
         }
         net::find_route(self, dst)

@@ -51,7 +51,7 @@ impl<'a, K: Keys, C: Suite> Host<'a> for World<'a, K, C> {
 
 impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
     fn offer_punch(&mut self, at: ContactRef) -> bool {
-        if self.cx.config.traversal.is_none() || self.linked(at) {
+        if !self.cx.config.punches() || self.linked(at) {
             return false;
         }
         let both = self.open.traversal().zip(self.session.contacts.get(at));
@@ -149,7 +149,7 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
         let dst = message.contact.handle;
         message.attempt == 1
             && !message.taken
-            && self.cx.config.traversal.is_some()
+            && self.cx.config.punches()
             && self
                 .routing
                 .linked_to(&self.cx, dst)
@@ -158,7 +158,7 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
     }
 
     fn outlasts_probe(&mut self, dst: Handle) -> bool {
-        let waits = self.cx.config.traversal.is_some() && self.is_seeking(dst);
+        let waits = self.cx.config.punches() && self.is_seeking(dst);
         if waits {
             self.routing.end_quiet(dst);
         }

@@ -107,7 +107,7 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
             soon = GREET_AGAIN;
             cx.out.push(at, Queue::Control, LinkJob::Hello);
         } else if is_spent(cx, link, crowded) {
-            let keeps_standby = cx.config.traversal.is_some() && !crowded;
+            let keeps_standby = cx.config.punches() && !crowded;
             if !(keeps_standby && routing.is_standby(&cx.out, at.id)) {
                 host.close_link(at.id);
             }

@@ -135,7 +135,7 @@ impl Tables<'_> {
 fn published(cx: &Context<'_>) -> heapless::Vec<Candidate, MAX_ADDRESSES> {
     let all = cx.own.addresses();
     let (given, observed) = all.as_slice().split_at(cx.own.given().len());
-    let reserved = usize::from(cx.config.traversal.is_some() && !observed.is_empty());
+    let reserved = usize::from(cx.config.punches() && !observed.is_empty());
     given
         .iter()
         .take(MAX_ADDRESSES - reserved)
