@@ -325,6 +325,11 @@ pub fn conclude<C: SimSuite, Q: Queue<Item>>(
             outcome.metrics.insert(metric.name().to_owned(), value);
         }
     }
+    if scenario.open().is_some() {
+        outcome
+            .metrics
+            .extend(checks.open_figures(None, whole, &figures));
+    }
     for situation in Situation::ALL {
         let times = checks.tally.seen(*situation).map_or(0, |(times, _)| times);
         outcome

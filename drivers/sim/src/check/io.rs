@@ -15,7 +15,7 @@ impl Checks {
         now: Time,
         output: &Output<'_>,
         over: Option<u32>,
-    ) -> Option<Own> {
+    ) -> Vec<Own> {
         if self.hushed == Some(node) {
             let what = format!("woken before its deadline, it put out {output:?}");
             self.violate(Invariant::DeadlinesComplete, now, node, what);
@@ -36,35 +36,43 @@ impl Checks {
                     );
                     self.violate_about(Invariant::NoFalseDelivered, now, node, what, Some(number));
                 }
-                let own = wire::own_envelope(bytes)?;
-                if own.attempt >= 2 {
-                    self.tally.saw(Situation::SecondRetry, now);
-                }
-                let unknown = self.unknown(node, own);
-                if let Some(number) = self.proofs.number(node, own.reference) {
-                    self.truth.leaves(number);
-                }
-                if over.is_some_and(|over| self.proofs.turns(node, own.reference, over)) {
-                    self.tally.saw(Situation::Failover, now);
-                }
-                unknown
+                let own = wire::own_envelopes(bytes);
+                return own
+                    .filter_map(|own| self.own_leaves(node, now, own, over))
+                    .collect();
             }
             Output::Persist(record) => {
                 if self.wire.shows(record.bytes) && !self.truth.is_end(node) {
                     let what = "a record of a node that has no part in it holds a payload".into();
                     self.violate(Invariant::NoPlaintext, now, node, what);
                 }
-                None
             }
             Output::Dial { .. }
             | Output::Close(_)
             | Output::Deliver(_)
             | Output::Heard { .. }
             | Output::Notify(_)
-            | Output::Forget(_) => None,
-            Output::Check(_) | Output::Connect { .. } => None,
-            _ => None,
+            | Output::Forget(_)
+            | Output::Check(_)
+            | Output::Connect { .. } => {}
+            _ => {}
         }
+        Vec::new()
+    }
+
+    /// An envelope leaves its sender. Returns it if it carries no known message, as a probe does not.
+    fn own_leaves(&mut self, node: u32, now: Time, own: Own, over: Option<u32>) -> Option<Own> {
+        if own.attempt >= 2 {
+            self.tally.saw(Situation::SecondRetry, now);
+        }
+        let unknown = self.unknown(node, own);
+        if let Some(number) = self.proofs.number(node, own.reference) {
+            self.truth.leaves(number, &own);
+        }
+        if over.is_some_and(|over| self.proofs.turns(node, own.reference, over)) {
+            self.tally.saw(Situation::Failover, now);
+        }
+        unknown
     }
 
     /// Whether this envelope of the node still has to be matched to a message.
@@ -87,7 +95,7 @@ impl Checks {
     /// Records the new envelope of a resealed message.
     pub(crate) fn carries(&mut self, node: u32, own: &Own, number: u32, now: Time) {
         self.tally.saw(Situation::Resealed, now);
-        self.truth.leaves(number);
+        self.truth.leaves(number, own);
         self.proofs.expect(node, own, number);
     }
 
@@ -98,7 +106,10 @@ impl Checks {
         now: Time,
         bytes: &[u8],
     ) {
-        self.wire.comes(node, now, bytes);
+        for (reference, head) in wire::carried(bytes) {
+            self.wire.comes(node, now, reference, head.attempt);
+            self.truth.reaches(node, reference, &head);
+        }
         let came = self.proofs.arrive::<C>(node, bytes);
         for number in came.proven {
             self.truth.proof_came(number, now);

@@ -84,14 +84,18 @@ pub fn judge(scenario: &Scenario, checks: &Checks, figures: &Figures) -> Vec<(Ju
         else {
             continue;
         };
-        let Some(metric) = Metric::from_name(metric) else {
-            continue;
-        };
         let class = class.as_ref().and_then(|class| {
             let place = scenario.traffic.iter().position(|t| t.class == *class)?;
             u16::try_from(place).ok()
         });
-        let measured = checks.figure(metric, class, window_of(scenario, *window), figures);
+        let window = window_of(scenario, *window);
+        let measured = match Metric::from_name(metric) {
+            Some(metric) => checks.figure(metric, class, window, figures),
+            None => {
+                let mut all = checks.open_figures(class, window, figures).into_iter();
+                all.find_map(|(name, value)| (name == *metric).then_some(value))
+            }
+        };
         let holds = measured.is_some_and(|measured| op.holds(measured, *value));
         let assert = format!("{metric} {} {value}", op.sign());
         judged.push((Judged { assert, measured }, holds));
@@ -177,7 +181,7 @@ impl Checks {
             Metric::StretchP50 => rank(0.5, stretch),
             Metric::DetourP99 => rank(0.99, detour),
             Metric::RoundTripsP50 => rank(0.5, round_trips),
-            Metric::FirstTryRate => of(|told| told.delivered.is_some() && !told.again),
+            Metric::FirstTryRate => of(|told| told.within_tries(1)),
             Metric::LookUpRate => per(self.tally.looked_up.0, self.tally.looked_up.1 as f64),
             Metric::Maintenance => figures.upkeep.rate(figures.upkeep.bytes),
             Metric::DialsPerMinute => figures.upkeep.rate(figures.upkeep.dials * 60),
@@ -211,7 +215,7 @@ impl Checks {
     }
 
     /// Whether a message had a chance to arrive, and so counts in this rate.
-    fn is_fair(&self, told: &Told, metric: Metric, figures: &Figures) -> bool {
+    pub(super) fn is_fair(&self, told: &Told, metric: Metric, figures: &Figures) -> bool {
         let honest = |node: u32| figures.adverse.binary_search(&node).is_err();
         let all = !matches!(metric, Metric::HonestRate | Metric::MetRate);
         (all || honest(told.from) && honest(told.to))
@@ -310,7 +314,10 @@ fn quantile(values: impl Iterator<Item = f64>, share: f64) -> Option<f64> {
 }
 
 /// The share of messages for which a condition holds.
-fn share<'a>(told: impl Iterator<Item = &'a Told>, holds: impl Fn(&Told) -> bool) -> Option<f64> {
+pub(super) fn share<'a>(
+    told: impl Iterator<Item = &'a Told>,
+    holds: impl Fn(&Told) -> bool,
+) -> Option<f64> {
     let (mut all, mut some) = (0_u64, 0_u64);
     for told in told {
         all += 1;

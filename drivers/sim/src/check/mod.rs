@@ -6,6 +6,7 @@
 mod faults;
 mod io;
 mod metrics;
+mod open;
 mod pace;
 mod proofs;
 mod spent;

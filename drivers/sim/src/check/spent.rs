@@ -5,7 +5,7 @@ use tom_core::wire::{FRAME_HEAD_LEN, FrameType};
 use crate::time::Span;
 
 /// The number of frame types counted separately. The last slot is for unknown types.
-const TYPES: usize = 22;
+const TYPES: usize = 30;
 /// The frame that carries a whole broadcast. Spec: gossip, "Frames".
 const GOSSIP: usize = 17;
 
@@ -46,6 +46,16 @@ impl Spent {
     fn add(&mut self, at: usize, bytes: u64) {
         if let Some(sum) = self.frames.get_mut(at) {
             *sum += bytes;
+        }
+    }
+
+    /// The difference from an earlier value.
+    pub(crate) fn since(&self, before: &Self) -> Self {
+        Self {
+            dials: self.dials - before.dials,
+            keep_alive: self.keep_alive.saturating_sub(before.keep_alive),
+            broadcasts: self.broadcasts - before.broadcasts,
+            frames: std::array::from_fn(|at| self.frames[at] - before.frames[at]),
         }
     }
 
@@ -93,6 +103,14 @@ const NAMES: [&str; TYPES] = [
     "IHAVE",
     "GRAFT",
     "PRUNE",
+    "CHECK",
+    "STORE",
+    "STORED",
+    "LINKS",
+    "ROUTE",
+    "REPLY",
+    "NEAR",
+    "MEMBERS",
     "others",
 ];
 

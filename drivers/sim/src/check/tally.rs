@@ -32,6 +32,12 @@ pub struct Tally {
     pub(crate) warm: Upkeep,
     /// When that was, and what had gone over links by then.
     pub(crate) warm_links: (Time, OnLinks),
+    /// The same by purpose.
+    pub(crate) warm_spent: Spent,
+    /// The same by profile, sent and received.
+    pub(crate) warm_classes: Vec<Upkeep>,
+    /// By class: bytes sent and received per node and second since then.
+    pub(crate) class_rates: Vec<(String, f64)>,
     /// Lookups of running nodes: the successful ones, and all.
     pub looked_up: (u64, u64),
     /// Samples of the bytes in custody per running node, with their times.

@@ -2,6 +2,7 @@
 #![expect(deprecated, reason = "released with a field of type `State`")]
 
 mod restarts;
+mod way;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,8 +37,7 @@ pub struct Told {
     pub delivered: Option<Time>,
     /// It arrived over a direct link.
     pub direct: bool,
-    /// A copy of it left.
-    left: bool,
+    pub(crate) way: way::Way,
     /// It was sent again before it was delivered.
     pub again: bool,
     /// How often an application got it.
@@ -89,7 +89,7 @@ impl Told {
             state: tom_core::output::State::Pending,
             delivered: None,
             direct: false,
-            left: false,
+            way: way::Way::NONE,
             again: false,
             deliveries: 0,
             in_start: 0,
@@ -122,6 +122,8 @@ pub(crate) struct Truth {
     /// By sender and the first half of its id.
     by_id: BTreeMap<(u32, Reference), u32>,
     by_delivery: BTreeMap<(u32, DeliveryId), u32>,
+    /// The message and the try of each copy that has not arrived, by reference and attempt.
+    copies: BTreeMap<(Reference, u8), (u32, u8)>,
     /// Not settled, by sender.
     open: BTreeSet<(u32, u32)>,
     /// Not proven and not expired, in the order they were accepted.
@@ -154,6 +156,7 @@ impl Truth {
             told: vec![None; messages],
             by_id: BTreeMap::new(),
             by_delivery: BTreeMap::new(),
+            copies: BTreeMap::new(),
             open: BTreeSet::new(),
             waiting: BTreeSet::new(),
             ending: BTreeSet::new(),
@@ -227,6 +230,7 @@ impl Truth {
         let same_life = told.delivered.is_some() && told.in_start == starts;
         let again = same_life || told.over && !unknown;
         told.deliveries += 1;
+        told.way.delivered();
         told.in_start = starts;
         told.direct |= direct && told.delivered.is_none();
         told.delivered.get_or_insert(now);
@@ -263,14 +267,6 @@ impl Truth {
             if let Some(told) = self.get_mut(number) {
                 told.taken = true;
             }
-        }
-    }
-
-    /// A copy of a message leaves, perhaps not the first.
-    pub(crate) fn leaves(&mut self, number: u32) {
-        if let Some(told) = self.get_mut(number) {
-            told.again |= told.left && told.delivered.is_none();
-            told.left = true;
         }
     }
 

@@ -98,12 +98,10 @@ impl Wire {
         self.clock_error_ms
     }
 
-    /// Inspects an incoming datagram and records when the node got each envelope to forward.
-    pub(crate) fn comes(&mut self, node: u32, now: Time, bytes: &[u8]) {
-        for (reference, head) in carried(bytes) {
-            // The latest copy counts: one before it may have been dropped, which cannot be seen.
-            self.held.insert((node, reference, head.attempt), now);
-        }
+    /// Records when a node got a copy to forward.
+    pub(crate) fn comes(&mut self, node: u32, now: Time, reference: Reference, attempt: u8) {
+        // The latest copy counts: one before it may have been dropped, which cannot be seen.
+        self.held.insert((node, reference, attempt), now);
     }
 
     /// Forgets copies that were dropped long ago.
@@ -172,7 +170,7 @@ impl Wire {
 }
 
 /// The messages in a datagram, by reference, each with its header.
-fn carried(bytes: &[u8]) -> impl Iterator<Item = (Reference, Head)> + '_ {
+pub(super) fn carried(bytes: &[u8]) -> impl Iterator<Item = (Reference, Head)> + '_ {
     Frames::new(bytes).flatten().filter_map(|frame| {
         let Frame::Envelope { bytes, .. } = frame else {
             return None;
@@ -183,12 +181,8 @@ fn carried(bytes: &[u8]) -> impl Iterator<Item = (Reference, Head)> + '_ {
     })
 }
 
-/// The first envelope in a datagram that comes from its sender itself and asks for a proof.
-pub(crate) fn own_envelope(bytes: &[u8]) -> Option<Own> {
-    own_envelopes(bytes).next()
-}
-
-/// All of them. A relay takes one hop away before it forwards, so all hops left means the sender.
+/// The envelopes in a datagram that come from their sender itself and ask for a proof. A relay takes
+/// one hop away before it forwards, so all hops left means the sender.
 pub(crate) fn own_envelopes(bytes: &[u8]) -> impl Iterator<Item = Own> + '_ {
     Frames::new(bytes).flatten().filter_map(|frame| {
         let Frame::Envelope { bytes, .. } = frame else {

@@ -8,6 +8,7 @@ use super::load::{Loaded, suite};
 use super::{code, say, trace};
 use crate::run::{Outcome, QueueKind, Verdict};
 use crate::scenario::model::SuiteKind;
+use crate::scenario::names::SPENT;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -119,8 +120,12 @@ fn print(outcome: &Outcome) {
             wrong.detail
         ));
     }
+    let mut warm = Vec::new();
     for (name, value) in &outcome.metrics {
-        say::line(&format!("  {name:<24} {value:.6}"));
+        match name.strip_prefix(SPENT) {
+            Some(purpose) => warm.push(format!("{purpose} {:.1}", value / 1e3)),
+            None => say::line(&format!("  {name:<24} {value:.6}")),
+        }
     }
     let figures = outcome.asserts.iter().filter(|it| it.starts_with("metric"));
     for (assert, measured) in figures.zip(&outcome.measured) {
@@ -133,6 +138,9 @@ fn print(outcome: &Outcome) {
         .map(|(name, bytes)| format!("{name} {:.1}", *bytes as f64 / 1e3))
         .collect();
     say::line(&format!("  kB on links: {}", spent.join(", ")));
+    if !warm.is_empty() {
+        say::line(&format!("  kB since the warm-up: {}", warm.join(", ")));
+    }
     let came_up: Vec<String> = outcome
         .situations
         .iter()

@@ -20,6 +20,9 @@ pub const DIAL_TIMEOUT: Span = Span::from_secs(10);
 /// A link that hears nothing for this long is down: `idle_timeout` of `tom-quinn`'s defaults.
 pub const IDLE_TIMEOUT: Span = Span::from_secs(15);
 
+/// The keep-alive interval of a QUIC link at rest in the open network (QLK-4).
+pub const REST: Span = Span::from_secs(25);
+
 /// A Noise link is down when its datagrams go unanswered for this long (NLK-22). An end that sends
 /// nothing never times out.
 pub const NOISE_DEAD: Span = Span::from_secs(60);

@@ -93,7 +93,7 @@ named! {
         GiniLoad = "gini_load",
         /// The median time to proof, in round trips of the direct path.
         RoundTripsP50 = "round_trips_p50",
-        /// The share delivered without a retry, among messages whose recipient was up.
+        /// The share delivered whose first attempt reached the recipient, among messages whose recipient was up.
         FirstTryRate = "first_try_rate",
         /// In an open network: the success rate of lookups for running, unknown nodes.
         LookUpRate = "look_up_rate",
@@ -271,5 +271,27 @@ named! {
         RelaysForget = "relays_forget",
         /// After the last fault everything is proven in time: liveness.
         Converges = "converges",
+    }
+}
+
+/// The share delivered within five tries.
+pub(crate) const FIVE_TRIES: &str = "five_tries_rate";
+/// The mean number of relays that a delivered message crossed.
+pub(crate) const RELAYS: &str = "relays_mean";
+/// Followed by a profile's class: bytes sent and received per node and second since the warm-up.
+pub(crate) const CLASS_RATE: &str = "bytes_per_s.";
+/// Followed by a purpose: bytes on links since the warm-up.
+pub(crate) const SPENT: &str = "spent.";
+
+/// Whether assertions can name this metric beside those of [`Metric`].
+pub(crate) fn is_open_metric(name: &str) -> bool {
+    [FIVE_TRIES, RELAYS].contains(&name) || name.starts_with(CLASS_RATE)
+}
+
+/// The unit of any metric.
+pub(crate) fn measure(metric: &str) -> Measure {
+    match metric {
+        FIVE_TRIES => Measure::Ratio,
+        _ => Metric::from_name(metric).map_or(Measure::Number, Metric::measure),
     }
 }

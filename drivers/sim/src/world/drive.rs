@@ -121,10 +121,10 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             | Output::Forget(_) => None,
             _ => None,
         };
-        if self.checked
-            && let Some(own) = self.checks.output(node, self.now, &output, over)
-        {
-            self.resealed(node, &own);
+        if self.checked {
+            for own in self.checks.output(node, self.now, &output, over) {
+                self.resealed(node, &own);
+            }
         }
         match output {
             Output::Transmit(transmit) => self.transmit(node, &transmit),
@@ -201,6 +201,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
         if let (Some(number), Some(over)) = (number, over) {
             self.note(node, Fact::Delivered { number, over });
+            self.converse(number, over);
         }
         let number = u64::from(number.unwrap_or(0));
         let bits = draw(self.seed, node, 0, number, Purpose::Application);

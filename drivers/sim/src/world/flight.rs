@@ -83,6 +83,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             self.note_loss(node, peer, Some(Why::Nat), Some(payload));
             return self.payloads.free(payload);
         }
+        if self.costs.rests {
+            self.expect_answer(node, link);
+        }
         let before = self.bytes_sent(node);
         let cable = self.costs.transport == Transport::Cable;
         let flown = if len > self.bundle() && self.costs.transport == Transport::Quic {
@@ -146,6 +149,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         member.packets += 1;
         let sequence = member.packets;
         member.bytes_sent += u64::from(wire);
+        self.count_received(to, wire.into());
         self.air.fly(from, to, sequence, self.now, wire)
     }
 
@@ -157,7 +161,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         };
         member.packets += 1;
         let sequence = member.packets;
-        member.bytes_sent += cost::stream(len, mtu).1;
+        let (_, wire) = cost::stream(len, mtu);
+        member.bytes_sent += wire;
+        self.count_received(to, wire);
         self.air.fly_surely(from, to, sequence, self.now, len)
     }
 

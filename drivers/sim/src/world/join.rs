@@ -2,14 +2,15 @@
 //!
 //! A node without links dials seed nodes and previously known peers in turn, with exponential backoff
 //! and without waiting for earlier dials. After its first link it visits the other seed nodes, whose
-//! neighbours may not know it yet. The core manages all other links.
+//! neighbours may not know it yet. It closes these links unless they lead to neighbours.
+//! The core manages all other links.
 
+use super::member::End;
 use super::{By, Item, What, World};
 use crate::draw::{Purpose, draw};
 use crate::engine::Queue;
 use crate::suite::SimSuite;
-use crate::time::Span;
-use tom_core::report::PeerInfo;
+use crate::time::{Span, Time};
 
 /// The pause after the first dial; it doubles while there is no link.
 const PAUSE_FIRST: Span = Span::from_millis(200);
@@ -32,12 +33,14 @@ pub(crate) struct Join {
     waiting: bool,
     /// The peer cache, latest first. Like the node's keys, it survives a restart.
     known: Vec<u32>,
-    /// It is visiting the seeds, or has visited them.
-    visits: bool,
-    /// Seeds visited or skipped.
+    /// When it next looks at its visits.
+    next_visit: Option<Time>,
+    /// The seeds that it has visited or had a link to, one bit each.
     visited: u8,
     /// The seed being visited.
     host: Option<u32>,
+    /// The links that it has dialled to join or to visit, and still has.
+    links: Vec<u32>,
 }
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
@@ -49,7 +52,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let wait = Span(if early { 0 } else { bits % within.0.max(1) });
         if let Some(join) = self.join_of(node) {
             join.tries = 0;
-            (join.visits, join.visited, join.host) = (false, 0, None);
+            (join.next_visit, join.visited, join.host) = (None, 0, None);
             join.waiting = true;
             self.due(By::Node(node), self.now.plus(wait), node, What::Join);
         }
@@ -61,54 +64,87 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     /// A link is up: resets the backoff and starts visiting the other seeds.
     pub(super) fn joined(&mut self, node: u32) {
-        let (now, seed) = (self.now, self.seed);
         let Some(join) = self.join_of(node) else {
             return;
         };
         join.tries = 0;
-        if !join.visits {
-            join.visits = true;
-            let wait = Span(draw(seed, node, 1, now.0, Purpose::Backoff) % STAY.0);
-            self.due(By::Node(node), now.plus(wait), node, What::Visit);
+        if join.next_visit.is_none() && (join.visited == 0 || !join.links.is_empty()) {
+            let bits = draw(self.seed, node, 1, self.now.0, Purpose::Backoff);
+            self.visit_after(node, Span(bits % STAY.0));
         }
     }
 
-    /// Ends a visit, unless the two have become neighbours, and begins the next.
+    fn visit_after(&mut self, node: u32, wait: Span) {
+        let at = self.now.plus(wait);
+        if let Some(join) = self.join_of(node) {
+            join.next_visit = Some(at);
+            self.due(By::Node(node), at, node, What::Visit);
+        }
+    }
+
+    /// Ends the visits that are over and begins the next.
     pub(super) fn visit(&mut self, node: u32) {
         let turns = u32::from(VISITS).min(self.scenario.seeds());
-        let book = std::sync::Arc::clone(&self.phone_book);
-        let Some(member) = self.members.get_mut(node as usize) else {
+        let member = &mut self.members[node as usize];
+        let Some(join) = member.join.as_mut().filter(|_| member.core.is_some()) else {
             return;
         };
+        if join.next_visit.take_if(|at| *at == self.now).is_none() {
+            return;
+        }
+        let met = member.ends.iter().map(|end| end.peer).chain([node]);
+        for seed in met.filter(|peer| *peer < turns) {
+            join.visited |= 1 << seed;
+        }
+        let mut hosts = (0..turns).map(|turn| node.wrapping_add(turn) % turns);
+        let next = hosts.find(|host| join.visited & (1 << host) == 0);
+        join.visited |= next.map_or(0, |host| 1 << host);
+        let last = std::mem::replace(&mut join.host, next);
+        if next.is_some() || !join.links.is_empty() {
+            self.visit_after(node, STAY);
+        }
+        self.leave(node, last);
+        if let Some(host) = next {
+            self.call_on(node, host);
+        }
+    }
+
+    /// Closes the driver's links to peers that have not become neighbours. Only the link to `host` goes
+    /// while the node has no neighbour at all.
+    fn leave(&mut self, node: u32, host: Option<u32>) {
+        let member = &mut self.members[node as usize];
         let (Some(join), Some(core)) = (&mut member.join, &mut member.core) else {
             return;
         };
-        if let Some(host) = join.host.take() {
-            let near = |peer: &PeerInfo| peer.near && book.by_key(&peer.key) == Some(host);
-            let end = member
-                .ends
-                .iter()
-                .find(|end| end.peer == host && end.dialed);
-            if let Some(link) = end.map(|end| end.link)
-                && !core.known_peers().iter().any(near)
-            {
-                self.close(node, link);
-            }
-        }
-        let Some(member) = self.members.get_mut(node as usize) else {
-            return;
+        let peers = core.known_peers().into_iter().filter(|peer| peer.near);
+        let near: Vec<u32> = peers
+            .filter_map(|peer| self.phone_book.by_key(&peer.key))
+            .collect();
+        let over = |end: &&End| {
+            let settled = !near.is_empty() && self.now.since(end.since) >= STAY;
+            !near.contains(&end.peer) && (settled || host == Some(end.peer))
         };
-        let ends = &member.ends;
-        let Some(join) = &mut member.join else { return };
-        while u32::from(join.visited) < turns {
-            let host = node.wrapping_add(join.visited.into()) % turns;
-            join.visited += 1;
-            if host != node && !ends.iter().any(|end| end.peer == host) {
-                join.host = Some(host);
-                self.dial(node, host, false);
-                return self.due(By::Node(node), self.now.plus(STAY), node, What::Visit);
-            }
+        let own = member
+            .ends
+            .iter()
+            .filter(|end| join.links.contains(&end.link));
+        let (over, kept): (Vec<&End>, Vec<&End>) = own.partition(over);
+        join.links = kept.iter().map(|end| end.link).collect();
+        let over: Vec<u32> = over.iter().map(|end| end.link).collect();
+        for link in over {
+            self.hang_up(node, link);
         }
+    }
+
+    /// Dials a peer for as long as a visit takes.
+    fn call_on(&mut self, node: u32, peer: u32) {
+        let member = &mut self.members[node as usize];
+        if let Some(join) = &mut member.join {
+            join.links
+                .retain(|link| member.ends.iter().any(|end| end.link == *link));
+            join.links.push(member.next_link);
+        }
+        self.dial(node, peer, false);
     }
 
     /// Without a link the next dial is due after its pause.
@@ -166,7 +202,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let under_way = ends.any(|end| end.peer == target && end.dialed);
         // The only seed waits for others to come.
         if target != node && !under_way {
-            self.dial(node, target, false);
+            self.call_on(node, target);
         }
         self.join_again(node);
     }

@@ -6,13 +6,14 @@
 use tom_core::api::{Input, LinkEvent, LinkId, Verdict};
 
 use super::member::{End, EndState};
-use super::{By, Item, What, World};
+use super::{By, Item, What, World, rest};
 use crate::check::Situation;
 use crate::engine::Queue;
 use crate::net::cost::{self, KeepAlive};
+use crate::scenario::Scenario;
 use crate::scenario::model::Transport;
 use crate::suite::SimSuite;
-use crate::time::Span;
+use crate::time::{Span, Time};
 use crate::trace::Fact;
 
 /// A transport's costs and idle timeout.
@@ -24,28 +25,37 @@ pub(crate) struct Costs {
     /// A packet that says that a link is closed.
     word: u32,
     alive: Option<KeepAlive>,
+    /// Whether links rest, as QUIC links of the open network do.
+    pub(super) rests: bool,
 }
 
 impl Costs {
-    pub(crate) fn of(transport: Transport) -> Self {
+    pub(crate) fn of(scenario: &Scenario) -> Self {
+        let transport = scenario.topology.transport;
         Self {
             transport,
             flights: cost::flights(transport),
             word: cost::packet(transport, 1),
             alive: cost::keep_alive(transport),
+            rests: transport == Transport::Quic && scenario.open().is_some(),
         }
     }
 
-    /// What one end of a link that was up this long has spent on keeping it alive, in bytes.
-    pub(super) fn kept_alive(&self, span: Span) -> u64 {
-        self.alive.map_or(0, |alive| {
-            span.0 / alive.every.0.max(1) * u64::from(alive.ask + alive.answer)
-        })
+    /// What one end of a link that is up has spent on keeping it alive, in bytes.
+    fn kept_alive(&self, end: &End, now: Time) -> u64 {
+        match self.alive {
+            Some(alive) if self.rests => rest::kept_alive(alive, end, now),
+            Some(alive) => {
+                now.since(end.since).0 / alive.every.0.max(1) * u64::from(alive.ask + alive.answer)
+            }
+            None => 0,
+        }
     }
 
     /// The idle timeout, and the maximum age of the last packet received.
     pub(super) fn patience(&self) -> (Span, Span) {
         match self.alive {
+            Some(_) if self.rests => (Span(cost::REST.0 + rest::GIVE_UP.0), cost::REST),
             Some(alive) => (cost::IDLE_TIMEOUT, alive.every),
             None => (cost::NOISE_DEAD, cost::NOISE_OWES),
         }
@@ -64,7 +74,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     /// What an end has spent on being kept alive until now, in bytes.
     pub(super) fn kept_alive(&self, end: &End) -> u64 {
         match end.state {
-            EndState::Up => self.costs.kept_alive(self.now.since(end.since)),
+            EndState::Up => self.costs.kept_alive(end, self.now),
             EndState::Opening => 0,
         }
     }
@@ -74,6 +84,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let alive = self.kept_alive(end);
         if let Some(member) = self.members.get_mut(node as usize) {
             member.bytes_sent += alive;
+            // The other end has sent as much, within three bytes a keep-alive.
+            member.bytes_received += alive;
             member.link_bytes += alive;
             self.checks.tally.spent.keep_alive += alive;
         }
@@ -143,6 +155,16 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             self.say_closed(node, end.peer, theirs);
         }
         self.keep_up(node, end.peer, true);
+    }
+
+    /// The driver closes a link of its own accord, and tells the core.
+    pub(super) fn hang_up(&mut self, node: u32, link: u32) {
+        let end = self.members[node as usize].end(link);
+        let known = end.is_some_and(|end| end.state == EndState::Up);
+        self.close(node, link);
+        if known {
+            self.feed(node, Input::Link(LinkEvent::Down { link: LinkId(link) }));
+        }
     }
 
     pub(super) fn say_closed(&mut self, node: u32, peer: u32, theirs: u32) {

@@ -35,6 +35,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         if now.as_secs() == self.scenario.scenario.warmup.as_secs() {
             self.checks.tally.warm = self.upkeep();
             self.checks.tally.warm_links = (now, self.on_links());
+            self.checks.tally.warm_classes = self.class_totals();
+            self.checks.tally.warm_spent = self.checks.tally.spent;
+            self.checks.tally.warm_spent.keep_alive += self.alive_now();
         }
         self.due(By::Checks, now.plus(crate::check::EVERY), 0, What::Check);
     }
@@ -180,6 +183,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         tally.bytes = figures.bytes.all;
         if self.scenario.open().is_some() {
             figures.upkeep = self.upkeep().since(tally.warm);
+            tally.class_rates = self.class_rates();
             (figures.neighbours, figures.connected) = self.company();
             figures.residue.0 += u64::from(self.kept().0);
         }

@@ -62,7 +62,9 @@ pub struct Member<C: SimSuite> {
     pub(crate) nat: Option<Box<Gate>>,
     /// Bytes it has sent, links' own included.
     pub(crate) bytes_sent: u64,
-    /// Of them those of handshakes and keep-alives.
+    /// Bytes that others have sent to it while it ran.
+    pub(crate) bytes_received: u64,
+    /// Of the bytes sent, those of handshakes and keep-alives.
     pub(crate) link_bytes: u64,
 }
 
@@ -82,6 +84,8 @@ pub(crate) struct End {
     pub(crate) stuck: Option<Payload>,
     /// Since when it has been up: what its keep-alives have cost follows from it.
     pub(crate) since: Time,
+    /// Since when its link has been kept from resting.
+    pub(crate) awake_since: Option<Time>,
     /// The local port of its socket.
     pub(crate) port: u16,
     /// Where its packets go.
@@ -135,6 +139,7 @@ impl<C: SimSuite> Member<C> {
             adversary: None,
             nat: None,
             bytes_sent: 0,
+            bytes_received: 0,
             link_bytes: 0,
         }
     }
@@ -209,6 +214,7 @@ impl<C: SimSuite> Member<C> {
             state: EndState::Opening,
             stuck: None,
             since: now,
+            awake_since: None,
             port,
             goal,
             seen_as: Endpoint::default(),

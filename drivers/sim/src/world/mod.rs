@@ -6,6 +6,7 @@
 mod adverse;
 pub mod bench;
 mod build;
+mod classes;
 mod deeds;
 mod disk;
 mod drive;
@@ -22,6 +23,7 @@ mod probe;
 mod radio;
 pub mod recorder;
 mod redial;
+mod rest;
 mod restore;
 #[cfg(test)]
 pub(crate) mod sabotage;
@@ -96,6 +98,8 @@ pub struct World<C: SimSuite, Q> {
     sockets: traversal::Sockets,
     /// Who meets whom now, the smaller number first, where links are for those alone.
     meeting: Option<BTreeSet<(u32, u32)>>,
+    /// The pairs that have exchanged a message, the smaller number first, where links rest.
+    acquainted: BTreeSet<(u32, u32)>,
     /// The radios, where they carry the links.
     waves: Option<Box<radio::Waves>>,
     pub(crate) profiles: Arc<[Profile]>,

@@ -71,12 +71,12 @@ fn endpoint(candidate: Candidate) -> Option<Endpoint> {
     }
 }
 
-/// An endpoint in a run with traversal, which needs public IPv4 addresses. Inner addresses are in
-/// 10/8. Outer ones spread over 11/8 to 74/8, so that nodes rarely share a block.
+/// An endpoint as traversal and the ring need it: with an IPv4 address. Inner addresses are in 10/8.
+/// Outer ones are public, in 11/8 to 74/8, and four million nodes have a /24 each.
 pub(super) fn ipv4(at: Endpoint) -> SocketAddrV4 {
     let [_, a, b, c] = at.ip.to_be_bytes();
     let octets = match at.ip & INSIDE {
-        0 => [11 + c % 64, c / 64, b, a],
+        0 => [11 + c % 64, a % 64 * 4 + c / 64, b, a / 64],
         _ => [10, a, b, c],
     };
     SocketAddrV4::new(octets.into(), at.port)
@@ -86,7 +86,9 @@ pub(super) fn ipv4(at: Endpoint) -> SocketAddrV4 {
 pub(super) fn from_ipv4(octets: [u8; 4], port: u16) -> Option<Endpoint> {
     let ip = match octets {
         [10, a, b, c] => u32::from_be_bytes([0, a, b, c]) | INSIDE,
-        [low @ 11..=74, high @ 0..4, b, a] => u32::from_be_bytes([0, a, b, high * 64 + (low - 11)]),
+        [low @ 11..=74, high, b, host @ 0..4] => {
+            u32::from_be_bytes([0, host * 64 + high / 4, b, high % 4 * 64 + (low - 11)])
+        }
         _ => return None,
     };
     Some(Endpoint { ip, port })
@@ -103,12 +105,14 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     /// Writes a candidate list of this one endpoint, and returns its length.
     pub(super) fn address_list(&self, at: Endpoint, out: &mut [u8; 24]) -> usize {
         let mut list = CandidateList::new();
-        let _room = list.push(match self.traversal {
-            Some(_) => Candidate::V4 {
+        let public = self.traversal.is_some() || self.scenario.open().is_some();
+        let _room = list.push(if public {
+            Candidate::V4 {
                 address: ipv4(at).ip().octets(),
                 port: at.port,
-            },
-            None => address(at),
+            }
+        } else {
+            address(at)
         });
         list.emit(out).unwrap_or(0)
     }

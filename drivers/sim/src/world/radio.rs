@@ -182,6 +182,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         match air.transmit(&radio, peer / CELL, node, attempt, now, bytes) {
             Ok(slot) => {
                 member.bytes_sent += u64::from(bytes);
+                self.count_received(peer, bytes.into());
                 self.waves.as_mut()?.sender(node)?.on_air = Some(slot);
                 Some(slot.until)
             }

@@ -21,6 +21,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             .and_then(|member| member.keep.iter_mut().find(|keep| keep.peer == peer))
         {
             keep.failures = 0;
+            self.keep_awake(node, peer);
         }
     }
 

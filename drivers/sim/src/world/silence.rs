@@ -1,7 +1,7 @@
 //! Detects dead links. Keep-alives are not simulated one by one. Instead, an end checks its link after
 //! anything that could have cut it.
 
-use super::member::EndState;
+use super::member::{End, EndState};
 use super::{By, Item, What, World};
 use crate::draw::{Purpose, draw};
 use crate::engine::Queue;
@@ -18,18 +18,16 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let Some(end) = member.end(link).filter(|end| end.state == EndState::Up) else {
             return;
         };
-        if !member.runs(now) {
-            return;
-        }
-        let peer = end.peer;
-        let there = end.theirs.is_some_and(|theirs| {
-            self.members
-                .get(peer as usize)
-                .is_some_and(|other| other.runs(now) && other.end(theirs).is_some())
-        });
-        if !there || !self.air.passes(peer, node) {
+        if member.runs(now) && !self.hears(node, end) {
             self.down(node, link);
         }
+    }
+
+    /// Whether the other end of a link is there, and its packets get through.
+    pub(super) fn hears(&self, node: u32, end: &End) -> bool {
+        let other = &self.members[end.peer as usize];
+        let there = end.theirs.is_some_and(|theirs| other.end(theirs).is_some());
+        there && other.runs(self.now) && self.air.passes(end.peer, node)
     }
 
     /// This end will hear nothing more: it checks its link after the idle timeout, less the time since the last
@@ -95,10 +93,13 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let stood = now.since(member.stood_since);
         member.still_until = Time::ZERO;
         member.wake_at = Time::NEVER;
-        if stood >= idle {
-            let links: Vec<u32> = member.ends.iter().map(|end| end.link).collect();
-            for link in links {
+        let links: Vec<u32> = member.ends.iter().map(|end| end.link).collect();
+        for link in links {
+            if stood >= idle {
                 self.down(node, link);
+            } else if self.costs.rests {
+                // The peer may have given up meanwhile.
+                self.falls_silent(node, link);
             }
         }
         self.set_wake(node);

@@ -158,3 +158,10 @@ fn every_node_has_an_ipv4_address_of_its_own() {
         assert_eq!(super::endpoint(nat::ipv4(at).into()), Some(at));
     }
 }
+
+#[test]
+fn no_two_nodes_share_an_address_block() {
+    let block = |node| nat::ipv4(nat::outer(node)).ip().to_bits() >> 8;
+    let blocks: std::collections::BTreeSet<u32> = (0..100_000).map(block).collect();
+    assert_eq!(blocks.len(), 100_000);
+}

@@ -69,6 +69,12 @@ impl Truth {
         Span(lives.map(|(up, down)| now.min(*down).since(*up).0).sum())
     }
 
+    /// The total uptime of one node.
+    pub(crate) fn time_up_of(&self, node: u32, now: Time) -> Span {
+        let lives = self.lives.get(node as usize).into_iter().flatten();
+        Span(lives.map(|(up, down)| now.min(*down).since(*up).0).sum())
+    }
+
     /// Whether a node has been up all the time since.
     pub(crate) fn ran(&self, node: u32, since: Time) -> bool {
         let life = self.lives.get(node as usize).and_then(|lives| lives.last());

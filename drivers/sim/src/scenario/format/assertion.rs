@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::values::{Scalar, window};
 use crate::scenario::error::Bad;
 use crate::scenario::model::{Assert, Op};
-use crate::scenario::names::{Invariant, Measure, Metric, Situation};
+use crate::scenario::names::{Invariant, Measure, Metric, Situation, is_open_metric, measure};
 use crate::scenario::units::{self, Unit};
 use crate::time::Span;
 
@@ -23,10 +23,6 @@ pub(crate) struct Keys<V> {
     value: Option<V>,
 }
 
-fn measure(metric: &str) -> Measure {
-    Metric::from_name(metric).map_or(Measure::Number, Metric::measure)
-}
-
 fn known(what: &str, name: String, all: &[impl ToString]) -> Result<String, Bad> {
     match all.iter().any(|it| it.to_string() == name) {
         true => Ok(name),
@@ -38,7 +34,10 @@ impl TryFrom<Keys<Scalar>> for Assert {
     type Error = Bad;
 
     fn try_from(keys: Keys<Scalar>) -> Result<Self, Bad> {
-        let metric = keys.metric.map(|it| known("metric", it, Metric::ALL));
+        let metric = keys.metric.map(|it| match is_open_metric(&it) {
+            true => Ok(it),
+            false => known("metric", it, Metric::ALL),
+        });
         let metric = metric.transpose()?;
         let read = |Scalar(text)| match metric.as_deref().map(measure) {
             Some(Measure::Ratio) => units::read_share(&text),

@@ -5,7 +5,7 @@ use crate::scenario::churn::DAY;
 use crate::scenario::defaults::LONGEST_LIFE;
 use crate::scenario::error::did_you_mean;
 use crate::scenario::model::{Assert, Churn, Fault, Op, Pattern, Pick, Scenario, Traffic};
-use crate::scenario::names::{Measure, Metric};
+use crate::scenario::names::{CLASS_RATE, Measure, measure};
 use crate::scenario::units::show_span;
 use crate::time::Span;
 
@@ -247,7 +247,17 @@ pub(super) fn assert(s: &Scenario, path: &str, assert: &Assert) -> Check {
             format!("end it at {} at most", show_span(s.scenario.duration)),
         )?;
     }
-    let measure = Metric::from_name(metric).map_or(Measure::Number, Metric::measure);
+    if let Some(class) = metric.strip_prefix(CLASS_RATE) {
+        let profiles = s.profiles();
+        let known = || profiles.iter().map(|it| it.class.as_str());
+        ensure(
+            known().any(|it| it == class),
+            key("metric"),
+            format!("there is no profile of class `{class}`"),
+            did_you_mean(class, known()),
+        )?;
+    }
+    let measure = measure(metric);
     let most = match measure {
         Measure::Ratio => 1.0,
         Measure::Seconds | Measure::Number => f64::MAX,

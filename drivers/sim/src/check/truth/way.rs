@@ -1,0 +1,69 @@
+//! Which copy of a message arrived, and over how many relays.
+
+use tom_core::wire::{Head, MAX_HOPS, Reference};
+
+use super::{Told, Truth};
+use crate::check::Own;
+
+/// How a message travelled. Tries count from 1, across all its envelopes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Way {
+    /// The latest try that left its sender.
+    tried: u8,
+    /// The earliest try that reached the recipient, even if a later one overtook it.
+    pub(crate) arrived: Option<u8>,
+    /// The relays of the copy that arrived first. Unknown for mail from a holder.
+    pub(crate) relays: Option<u8>,
+}
+
+impl Way {
+    pub(super) const NONE: Self = Self {
+        tried: 0,
+        arrived: None,
+        relays: None,
+    };
+
+    /// A delivery without any copy from the sender came from a holder. That counts as one more try.
+    pub(super) fn delivered(&mut self) {
+        self.arrived
+            .get_or_insert(self.tried.max(1).saturating_add(1));
+    }
+}
+
+impl Told {
+    /// Whether it was delivered, and one of its first `tries` reached the recipient.
+    pub(crate) fn within_tries(&self, tries: u8) -> bool {
+        self.delivered.is_some() && self.way.arrived.is_some_and(|it| it <= tries)
+    }
+}
+
+impl Truth {
+    /// A copy of a message leaves its sender, perhaps not the first.
+    pub(crate) fn leaves(&mut self, number: u32, own: &Own) {
+        let copy = (own.reference, own.attempt);
+        let known = self.copies.contains_key(&copy);
+        let Some(told) = self.get_mut(number) else {
+            return;
+        };
+        told.again |= told.way.tried > 0 && told.delivered.is_none();
+        if !known {
+            let tried = told.way.tried.max(own.attempt).saturating_add(1);
+            told.way.tried = tried;
+            self.copies.insert(copy, (number, tried));
+        }
+    }
+
+    /// A copy reaches a node, which may be its recipient.
+    pub(crate) fn reaches(&mut self, node: u32, reference: Reference, head: &Head) {
+        let copy = (reference, head.attempt);
+        let Some(&(number, tried)) = self.copies.get(&copy) else {
+            return;
+        };
+        if let Some(told) = self.get_mut(number).filter(|told| told.to == node) {
+            let way = &mut told.way;
+            way.arrived = Some(way.arrived.map_or(tried, |before| before.min(tried)));
+            way.relays.get_or_insert(MAX_HOPS.saturating_sub(head.hop));
+            self.copies.remove(&copy);
+        }
+    }
+}
