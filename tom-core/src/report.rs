@@ -59,9 +59,19 @@ pub struct MessagePath {
     /// How many holders have recently shown that they store it. Spec CUS-3.
     #[cfg(feature = "open")]
     pub holders: u8,
+    #[cfg(feature = "open")]
+    pub(crate) declared: crate::context::Trace,
 }
 
 impl MessagePath {
+    /// The relays that claim to have carried it, first relay first. Only a recipient in the open network reports
+    /// them, and only for an empty message that asked for a trace. The last four such reports are kept.
+    #[cfg(feature = "open")]
+    pub fn relays(&self) -> impl Iterator<Item = crate::wire::TraceEntry> + '_ {
+        let trace = crate::wire::Trace::parse(&self.declared);
+        trace.into_iter().flat_map(|trace| trace.entries())
+    }
+
     /// The first attempt and the latest ones, oldest first.
     #[must_use]
     pub fn attempts(&self) -> &[SendAttempt] {

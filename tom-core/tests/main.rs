@@ -31,6 +31,7 @@ mod noise_snow;
 mod noise_vectors;
 mod open_network;
 mod open_rules;
+mod path_receipt;
 mod path_report;
 mod predecessor_failures;
 mod prekeys;

@@ -11,6 +11,8 @@ mod launch;
 mod link;
 #[cfg(feature = "open")]
 mod open;
+#[cfg(feature = "open")]
+mod path_receipt;
 mod poll;
 mod receive;
 mod records;

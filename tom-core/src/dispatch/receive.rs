@@ -232,10 +232,22 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let parsed = Content::parse(content)?;
         match parsed.body {
             ContentBody::Bytes(body) => {
-                self.delivery
-                    .store_in_inbox(&mut self.cx, &mut self.session, receipt, body, trace)
+                let step = self.delivery.store_in_inbox(
+                    &mut self.cx,
+                    &mut self.session,
+                    receipt,
+                    body,
+                    trace,
+                );
+                #[cfg(feature = "open")]
+                if body.is_empty() && step.is_ok() {
+                    self.send_path_receipt(receipt, trace);
+                }
+                step
             }
-            ContentBody::Pad(_) => {
+            ContentBody::Pad(_pad) => {
+                #[cfg(feature = "open")]
+                self.note_path_receipt(receipt.contact, _pad);
                 self.delivery
                     .protocol_done(&mut self.cx, &self.routing, receipt);
                 Ok(None)

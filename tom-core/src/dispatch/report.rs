@@ -25,6 +25,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     in_session: message.session.is_some(),
                     #[cfg(feature = "open")]
                     holders: self.open.custody().map_or(0, |it| it.holders(id)),
+                    #[cfg(feature = "open")]
+                    declared: self.declared_path(id),
                 })
             }
             Found::Past(idx) => {
@@ -41,6 +43,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     in_session: proof.in_session,
                     #[cfg(feature = "open")]
                     holders: 0,
+                    #[cfg(feature = "open")]
+                    declared: self.declared_path(id),
                 })
             }
         }

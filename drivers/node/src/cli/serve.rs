@@ -306,6 +306,9 @@ fn path(report: &MessagePath) -> Value {
             "passed_ms": attempt.passed.map(|span| span.as_millis()),
         })
     });
+    let relays = report
+        .relays()
+        .map(|relay| json!({ "relay": say::hex(&relay.handle), "held_ms": relay.ms }));
     json!({
         "id": say::id(report.id.reference()),
         "state": report.state.name(),
@@ -313,6 +316,7 @@ fn path(report: &MessagePath) -> Value {
         "sends": report.sends,
         "in_session": report.in_session,
         "attempts": attempts.collect::<Vec<_>>(),
+        "declared": relays.collect::<Vec<_>>(),
         "backups": report.backups().iter().map(ToString::to_string).collect::<Vec<_>>(),
     })
 }

@@ -4,19 +4,23 @@ use std::time::Duration;
 
 use clap::Args;
 use serde_json::{Value, json};
-use tom::names::Names;
+use tom::names::{Names, claimed};
 
 use super::control::{Conversation, Request};
 use super::host::Host;
 use super::who::Who;
 use super::{Common, DONE, Join, NOT_PROVEN, say, who};
 
+/// How often the node is asked whether the recipient has reported the relays.
+const POLL: Duration = Duration::from_millis(20);
+
 /// An empty message is a message: the core has no other envelope that an application can send and that is
 /// acknowledged.
 #[derive(Debug, Args)]
 #[command(
     after_help = "A trace is an empty message. A node with a store proves delivery at once; any other does when \
-                  an application confirms the message. There, `tom --json listen` lists the relays under \
+                  an application confirms the message. A recipient in the open network reports the relays back, \
+                  up to 8. At any recipient, `tom --json listen` lists them under \
                   \"declared\". Their claims are not verified. After the wait, the recipient no longer sees the trace."
 )]
 pub(crate) struct TraceArgs {
@@ -45,8 +49,9 @@ pub(crate) async fn run(common: &Common, args: TraceArgs) -> anyhow::Result<u8> 
     let mut last = node.answer().await?.unwrap_or_default();
     let wait = Duration::from_secs(args.wait);
     let _over = tokio::time::timeout(wait, furthest(&mut node, &mut last)).await;
-    let id = text(&last, "id").to_owned();
-    let path = host.talk().await?.ask(&Request::Path { id }).await?;
+    let mut node = host.talk().await?;
+    let path = path(&mut node, &last, wait / 4).await?;
+    let peers = node.ask(&Request::Peers).await?;
     if !is_delivered(&last) {
         host.warn(common.json).await;
     }
@@ -54,7 +59,11 @@ pub(crate) async fn run(common: &Common, args: TraceArgs) -> anyhow::Result<u8> 
     if common.json {
         say::line(json!({ "delivery": last, "path": path }));
     } else {
-        tell(&who, &who::names(&dir)?, &last, &path);
+        let names = who::names(&dir)?;
+        tell(&who, &names, &last, &path);
+        for line in relays(&path, &names, &peers) {
+            say::line(line);
+        }
     }
     Ok(if is_delivered(&last) {
         DONE
@@ -70,6 +79,56 @@ async fn furthest(node: &mut Conversation, last: &mut Value) -> anyhow::Result<(
         *last = answer;
     }
     Ok(())
+}
+
+/// The path report. The relays come in a message of their own, which a recipient of release 0.1 never sends.
+async fn path(node: &mut Conversation, last: &Value, wait: Duration) -> anyhow::Result<Value> {
+    let status = node.ask(&Request::Status).await?;
+    let open = status
+        .pointer("/network/neighbours")
+        .and_then(Value::as_u64)
+        > Some(0);
+    let (id, begun) = (text(last, "id").to_owned(), tokio::time::Instant::now());
+    let request = Request::Path { id };
+    loop {
+        let path = node.ask(&request).await?;
+        let relayed = list(&path, "attempts")
+            .last()
+            .is_some_and(|it| !is_direct(it));
+        let expected = open && relayed && is_delivered(last) && list(&path, "declared").is_empty();
+        if !expected || begun.elapsed() >= wait {
+            return Ok(path);
+        }
+        tokio::time::sleep(POLL).await;
+    }
+}
+
+/// One line for each relay: the start of its handle, and its name if this node knows one.
+fn relays(path: &Value, names: &Names, peers: &Value) -> Vec<String> {
+    let name = |relay: &str| {
+        let mut named = names.iter();
+        if let Some((name, _)) = named.find(|(_, who)| who.handle().to_string().starts_with(relay))
+        {
+            return Some(name.to_owned());
+        }
+        let mut known = peers
+            .as_array()?
+            .iter()
+            .filter(|peer| !text(peer, "name").is_empty());
+        let peer = known.find(|peer| text(peer, "handle").starts_with(relay))?;
+        Some(claimed(
+            text(peer, "name"),
+            &text(peer, "address").parse().ok()?,
+        ))
+    };
+    let line = |(at, hop): (u32, &Value)| {
+        let (relay, held) = (text(hop, "relay"), after(hop, "held_ms").unwrap_or(0));
+        let name = name(relay)
+            .map(|name| format!(" ({name})"))
+            .unwrap_or_default();
+        format!("relay {at}    {relay}{name}: says it held it for {held} ms")
+    };
+    (1..).zip(list(path, "declared")).map(line).collect()
 }
 
 fn is_delivered(delivery: &Value) -> bool {

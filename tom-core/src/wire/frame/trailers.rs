@@ -117,7 +117,7 @@ impl<'a> Trace<'a> {
     }
 
     /// The entries, first relay first.
-    pub fn entries(&self) -> impl ExactSizeIterator<Item = TraceEntry> + 'a {
+    pub fn entries(&self) -> impl ExactSizeIterator<Item = TraceEntry> + use<'a> {
         self.entries.iter().map(|&[a, b, c, d, m0, m1]| TraceEntry {
             handle: [a, b, c, d],
             ms: u16::from_le_bytes([m0, m1]),
