@@ -215,6 +215,16 @@ impl Transport {
         self.runtime.spawn(moved::here(self.shared.clone()));
     }
 
+    /// Gives this end of a link a longer keep-alive interval, at most 30 s, or the usual one again. The peer keeps
+    /// its own pace. Has no effect without [`Options::probe`], or with an idle timeout under 15 s.
+    pub fn relax(&self, link: LinkId, interval: Option<Duration>) {
+        if self.shared.options.may_rest(&self.shared.config)
+            && let Some(link) = self.shared.registry().get(link)
+        {
+            link.relax(interval.unwrap_or_default());
+        }
+    }
+
     /// Closes a link at once and discards its queued messages. [`Event::Down`] follows.
     pub fn close(&self, link: LinkId) {
         if let Some(link) = self.shared.registry().get(link) {

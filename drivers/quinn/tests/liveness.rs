@@ -159,3 +159,25 @@ async fn a_peer_without_options_keeps_its_own_pace_with_a_resting_one() {
     queued(plain.transport.send(back, b"hello"));
     assert_eq!(phone.message().await, b"hello");
 }
+
+#[tokio::test]
+async fn a_link_rests_only_while_both_ends_relax_it() {
+    let (mut a, mut b) = (side(1, OFTEN, None), side(2, OFTEN, None));
+    let (there, back, proxy) = link(&mut a, &mut b).await;
+    a.transport.relax(there, Some(NEVER));
+    b.transport.relax(back, Some(NEVER));
+    eventually("ten usual intervals pass in silence", async || {
+        proxy.path().recorded.clear();
+        tokio::time::sleep(OFTEN * 10).await;
+        proxy.path().recorded.is_empty()
+    })
+    .await;
+    b.transport.relax(back, None);
+    eventually("keep-alives are answered", async || {
+        proxy.path().recorded.len() > 5
+    })
+    .await;
+    proxy.path().cut = true;
+    queued(a.transport.send(there, b"anybody?"));
+    times_out(&mut a, there).await;
+}

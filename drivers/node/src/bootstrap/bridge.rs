@@ -2,7 +2,7 @@
 //!
 //! Two groups with different seeds stay apart until a node meets both. So after joining, a node visits its other
 //! seeds, and later an occasional random peer. The two exchange peer records. The link is then closed unless they
-//! have become neighbours.
+//! have become neighbours. A phone visits only its seeds, since each visit costs a handshake.
 
 use std::time::Duration;
 
@@ -16,8 +16,6 @@ use crate::peer::Peer;
 const AT_FIRST: usize = 8;
 /// The interval between later visits. It is long because seeds serve many nodes.
 const AGAIN: Duration = Duration::from_secs(600);
-/// How long a visit takes: time enough to become neighbours.
-pub(super) const STAY: Duration = Duration::from_secs(30);
 
 /// A seed that was not met yet.
 #[derive(Debug)]

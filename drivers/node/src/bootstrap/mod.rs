@@ -94,6 +94,8 @@ pub(crate) struct Sources {
     pub(crate) lan: LocalNetwork,
     /// Search the local network without announcing this node.
     pub(crate) hidden: bool,
+    /// Make no occasional visits.
+    pub(crate) phone: bool,
 }
 
 impl Sources {

@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep_until};
 use tom_core::identity::PublicKey;
 
 use super::backoff::LONGEST;
-use super::bridge::{Bridge, STAY};
+use super::bridge::Bridge;
 use super::cache::Cache;
 use super::circle::{Circle, Wanted};
 use super::dials::{Dials, MAX_SOURCES};
@@ -56,6 +56,7 @@ struct Seeker {
     /// Where the node's socket is bound.
     local: SocketAddr,
     open: bool,
+    phone: bool,
     commands: mpsc::WeakSender<Command>,
     network: watch::Receiver<()>,
     invites: mpsc::Receiver<Peer>,
@@ -94,6 +95,7 @@ pub(crate) async fn seek(sources: Sources, node: Node, local: SocketAddr) {
         own: node.address,
         local,
         open: node.open,
+        phone: sources.phone,
         commands: node.commands,
         network: node.network,
         invites: node.invites,
@@ -153,7 +155,8 @@ impl Seeker {
                     changed.map_err(|_| Ended)?;
                     self.dials.anew(Instant::now(), |_| true);
                 }
-                Some(Ok((peer, _))) = dials.join_next() => {
+                Some(Ok((peer, link))) = dials.join_next() => {
+                    self.leave(peer.address, link).await;
                     let longest = if self.circle.is_alone() { LONGEST } else { LONGEST_LINKED };
                     self.dials.ended(&peer, Instant::now(), longest);
                 }
@@ -167,9 +170,7 @@ impl Seeker {
                     if let Some(bridge) = &mut bridge {
                         bridge.ended(&peer, link.is_some(), Instant::now());
                     }
-                    if link == Some(Linked::Now) && !self.circle.is_friend(&peer.address) {
-                        tokio::spawn(leave(self.commands.clone(), peer.address));
-                    }
+                    self.leave(peer.address, link).await;
                 }
                 Some(peer) = self.invites.recv() => {
                     self.befriend(peer);
@@ -178,6 +179,16 @@ impl Seeker {
                 peer = find(&mut self.lan) => self.meet(peer),
                 () = at(wake) => {}
             }
+        }
+    }
+
+    /// Lets a new link to a stranger end once the node has other neighbours.
+    async fn leave(&self, peer: PublicKey, link: Option<Linked>) {
+        if link == Some(Linked::Now)
+            && !self.circle.is_friend(&peer)
+            && let Some(commands) = self.commands.upgrade()
+        {
+            let _ended = commands.send(Command::Leave { peer }).await;
         }
     }
 
@@ -220,8 +231,11 @@ impl Seeker {
         Bridge::new(others.cloned(), Instant::now())
     }
 
-    /// All peers known from these sources. They may be in another network.
+    /// The peers worth an occasional visit. They may be in another network.
     fn known(&mut self) -> Vec<Peer> {
+        if self.phone {
+            return Vec::new();
+        }
         let file = self.file.as_mut().map(SeedFile::read).unwrap_or_default();
         let cached = self.cache.as_ref().map(Cache::peers).unwrap_or_default();
         [&self.seeds, file, cached].concat()
@@ -282,14 +296,6 @@ impl Seeker {
             tracing::warn!(%error, "the peers cannot be remembered; is the data directory writable?");
         }
         Ok(())
-    }
-}
-
-/// Ends a visit, unless the two have become neighbours.
-async fn leave(commands: mpsc::WeakSender<Command>, peer: PublicKey) {
-    tokio::time::sleep(STAY).await;
-    if let Some(commands) = commands.upgrade() {
-        let _ended = commands.send(Command::Leave { peer }).await;
     }
 }
 

@@ -7,39 +7,60 @@ use tom_quinn::Options;
 
 use super::Builder;
 
-/// A phone's keep-alive interval. It leaves time for retries before a mapping of 30 s times out.
-const PHONE_KEEP_ALIVE: Duration = Duration::from_secs(25);
+/// The keep-alive interval at rest. It leaves time for retries before a mapping of 30 s times out.
+const REST: Duration = Duration::from_secs(25);
 /// The neighbours that a phone looks for, and the most that it accepts.
 const PHONE_WANTED: u8 = 3;
 const PHONE_MOST: u8 = 4;
 /// A phone's service level in its peer record.
 const PHONE_SERVICE: u8 = 2;
+/// The most neighbours that a server accepts, and its service level.
+const SERVER_MOST: u8 = 112;
+const SERVER_SERVICE: u8 = 4;
 
 impl Builder {
-    /// Saves battery and data: the node keeps three or four neighbours, and each QUIC link has one keep-alive
-    /// every 25 s. If its router silently gets another address, it may be unreachable for that long. Default: no.
+    /// Saves battery and data: in a large network the node stays out of the ring and keeps only its two homes as
+    /// neighbours. Even links to contacts have just one keep-alive every 25 s. If its router silently gets another
+    /// address, it may be unreachable for that long. Default: no.
     #[must_use]
     pub fn phone(mut self, phone: bool) -> Self {
         self.phone = phone;
         self
     }
 
+    /// Offers more to the open network: the node keeps up to 112 neighbours, which shortens everybody's routes. For a
+    /// machine that is always on and that strangers can dial. Ignored on a [phone](Self::phone). Default: no.
+    #[must_use]
+    pub fn server(mut self, server: bool) -> Self {
+        self.server = server;
+        self
+    }
+
+    /// The interval of links at rest, if it differs from that of the others. One that was set on purpose stays.
+    pub(super) fn rest_interval(&self) -> Option<Duration> {
+        let usual = self.transport.keep_alive == tom_quinn::Config::default().keep_alive;
+        (usual && self.settings.open.is_some() && !self.phone).then_some(REST)
+    }
+
     pub(super) fn link_options(&self) -> Options {
         let mut options = Options::default();
         options.probe = true;
-        options.rest = self.phone.then_some(PHONE_KEEP_ALIVE);
+        options.rest = self.phone.then_some(REST);
         options.early_data = !self.connectivity.strict;
         options
     }
 
     pub(super) fn network_settings(&self) -> NetworkSettings {
         let open = self.settings.open.unwrap_or_default();
-        if !self.phone {
-            return open;
+        if self.phone {
+            open.wanted(open.wanted.min(PHONE_WANTED))
+                .most(open.most.min(PHONE_MOST))
+                .service(open.service.min(PHONE_SERVICE))
+        } else if self.server {
+            open.most(SERVER_MOST).service(SERVER_SERVICE)
+        } else {
+            open
         }
-        open.wanted(open.wanted.min(PHONE_WANTED))
-            .most(open.most.min(PHONE_MOST))
-            .service(open.service.min(PHONE_SERVICE))
     }
 }
 

@@ -56,6 +56,7 @@ impl Builder {
         let mut pump = Pump::new(node, media, inbox, commands.downgrade(), advertise, now);
         pump.adversary = self.adversary.take();
         pump.store = store;
+        pump.rest.interval = self.rest_interval();
         #[cfg(feature = "tape")]
         if let Some((path, size)) = &self.tape {
             pump.tape = Some(record(path, *size, &self.settings, &self.capacities, now)?);
@@ -104,6 +105,7 @@ impl Builder {
     /// Derives the engine's settings from the builder's.
     fn complete_settings(&mut self) -> Result<(), Error> {
         self.settings.open = open(self)?;
+        self.sources.phone = self.phone;
         self.settings.durable = self.store.is_some();
         // A node with explicit addresses advertises no others.
         self.settings.tell_seen &= self.advertise == Advertise::Found;

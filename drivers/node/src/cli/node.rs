@@ -40,9 +40,12 @@ pub(crate) struct NodeArgs {
     /// try, at the UDP port's number and at 443. Can be repeated
     #[arg(long, value_name = "ADDR:PORT", num_args = 0..=1, default_missing_value = tcp::AUTO)]
     tcp: Vec<tcp::Listen>,
-    /// Save battery and data: keep fewer neighbours, with a keep-alive every 25 s
+    /// Save battery and data: keep two neighbours in a large network, and send keep-alives only every 25 s
     #[arg(long)]
     phone: bool,
+    /// Keep up to 112 neighbours. For a machine that is always on and that strangers can dial
+    #[arg(long, conflicts_with = "phone")]
+    server: bool,
     /// Serve counters for Prometheus at http://127.0.0.1:PORT/metrics
     #[arg(long, value_name = "127.0.0.1:PORT", value_parser = metrics::loopback)]
     metrics: Option<SocketAddr>,
@@ -80,7 +83,7 @@ pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
         builder = builder.noise(next_to(args.join.listen));
     }
     builder = args.tcp.into_iter().fold(builder, tcp::listen);
-    builder = builder.phone(args.phone);
+    builder = builder.phone(args.phone).server(args.server);
     if let Some(tape) = args.tape {
         builder = builder.tape(tape, args.tape_size);
     }

@@ -160,6 +160,11 @@ impl Media {
         kept
     }
 
+    /// Sets a QUIC link's keep-alive interval. That of Noise links is always long.
+    pub(crate) fn relax(&self, link: LinkId, interval: Option<Duration>) {
+        self.quic.relax(link, interval);
+    }
+
     pub(crate) fn close(&mut self, now: Instant, link: LinkId) {
         self.streams.close(now, link);
         match &mut self.noise {

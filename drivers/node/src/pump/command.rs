@@ -83,7 +83,7 @@ pub(crate) enum Command {
         /// Notified when there is a link, dropped when the dial has failed.
         ended: oneshot::Sender<Linked>,
     },
-    /// End the link that this node dialled, unless the two are neighbours or the peer is configured.
+    /// End the link that this node dialled, once it is no longer needed.
     Leave {
         peer: PublicKey,
     },
@@ -116,6 +116,7 @@ impl Pump {
         match verdict {
             Verdict::Accepted(Some(id)) => {
                 self.links.written_to(post.to);
+                self.rest.message(post.to, self.now);
                 let (progress, watching) = watch::channel(Progress {
                     state: MessageState::Pending,
                     holders: 0,

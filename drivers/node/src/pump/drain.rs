@@ -51,6 +51,7 @@ impl Pump {
         if self.send_early(link, transmit.bytes) {
             return;
         }
+        self.rest.sent(link, transmit.bytes, self.now);
         let outcome = match &self.adversary {
             None => self.media.send(self.now, link, transmit.bytes),
             Some(adversary) => {
@@ -86,6 +87,7 @@ impl Pump {
                 self.inbox.confirm(delivery.id, None);
             }
             Output::Deliver(delivery) => {
+                self.rest.message(delivery.from, self.now);
                 let now = self.time().as_secs();
                 let end = self.node.end_of(delivery.id);
                 let ends = end.map_or(now, UnixTime::as_secs);

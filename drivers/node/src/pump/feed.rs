@@ -136,20 +136,9 @@ impl Pump {
         }
     }
 
-    fn is_neighbour(&mut self, peer: &PublicKey) -> bool {
+    pub(super) fn is_neighbour(&mut self, peer: &PublicKey) -> bool {
         let is = |view: &PeerInfo| view.near && view.key == *peer;
         self.node.known_peers().iter().any(is)
-    }
-
-    pub(super) fn leave(&mut self, peer: &PublicKey) {
-        if self.pinned.contains_key(peer) || self.is_neighbour(peer) {
-            return;
-        }
-        for (link, live) in self.links.iter() {
-            if live.dialed && live.peer == *peer {
-                self.media.close(self.now, *link);
-            }
-        }
     }
 
     pub(super) fn call_strays(&mut self) {

@@ -108,6 +108,10 @@ impl Links {
         }
     }
 
+    pub(crate) fn get(&self, link: LinkId) -> Option<&Live> {
+        self.live.get(&link)
+    }
+
     pub(crate) fn get_mut(&mut self, link: LinkId) -> Option<&mut Live> {
         self.live.get_mut(&link)
     }

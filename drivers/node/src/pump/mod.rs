@@ -14,6 +14,7 @@
 //! | `punch.rs` | connectivity checks become inputs |
 //! | `records.rs` | records go to the store and come back |
 //! | `links.rs`, `addresses.rs` | live links, and the addresses to tell contacts |
+//! | `rest.rs` | which idle links rest, and which are closed |
 //! | `early/` | links that carry envelopes before their handshake ends |
 //! | `network.rs`, `strays.rs` | a change of this machine's network, and who was cut off by it |
 
@@ -26,6 +27,7 @@ mod links;
 mod network;
 mod punch;
 mod records;
+mod rest;
 mod strays;
 #[cfg(test)]
 mod tests;
@@ -83,6 +85,7 @@ pub(crate) struct Pump {
     pub(crate) addresses: Addresses,
     pub(crate) network: Network,
     pub(crate) strays: Strays,
+    pub(crate) rest: rest::Rest,
     pub(crate) early: BTreeMap<tom_quinn::LinkId, early::EarlyLink>,
     pub(crate) adversary: Option<Adversary>,
     pub(crate) tape: Option<crate::tape::Taping>,
@@ -141,6 +144,7 @@ impl Pump {
             addresses: Addresses::default(),
             network,
             strays: Strays::default(),
+            rest: rest::Rest::default(),
             early: BTreeMap::new(),
             adversary: None,
             tape: None,
@@ -307,6 +311,8 @@ impl Pump {
         }
         self.advertise();
         self.call_strays();
+        self.close_spare_links();
+        self.pace_links();
     }
 
     /// Runs every minute: feeds wall time, and forgets messages that nobody watches.

@@ -37,6 +37,8 @@ pub(super) struct Liveness {
     alive: Mutex<Instant>,
     /// The keep-alive interval that the peer asked for, in milliseconds, or 0.
     peer_rest: AtomicU64,
+    /// This end's own longer interval for this link, in milliseconds, or 0.
+    relaxed: AtomicU64,
     wake: Notify,
 }
 
@@ -46,6 +48,7 @@ impl Liveness {
             unanswered: AtomicU64::new(NOTHING),
             alive: Mutex::new(Instant::now()),
             peer_rest: AtomicU64::new(0),
+            relaxed: AtomicU64::new(0),
             wake: Notify::new(),
         }
     }
@@ -66,6 +69,13 @@ impl Link {
         let unanswered = &self.liveness.unanswered;
         if unanswered.load(Ordering::Relaxed) == NOTHING {
             unanswered.store(self.heard(), Ordering::Relaxed);
+            self.liveness.wake.notify_one();
+        }
+    }
+
+    pub(crate) fn relax(&self, interval: Duration) {
+        let millis = u64::try_from(interval.min(LONGEST_REST).as_millis()).unwrap_or(0);
+        if self.liveness.relaxed.swap(millis, Ordering::Relaxed) > millis {
             self.liveness.wake.notify_one();
         }
     }
@@ -104,7 +114,9 @@ impl Link {
             let due = || {
                 let theirs = Duration::from_millis(state.peer_rest.load(Ordering::Relaxed));
                 let rests = (shared.options.rest.unwrap_or_default(), theirs);
-                state.alive() + pause(shared.config.keep_alive, rests, self.dialed, busy)
+                let agreed = pause(shared.config.keep_alive, rests, self.dialed, busy);
+                let relaxed = Duration::from_millis(state.relaxed.load(Ordering::Relaxed));
+                state.alive() + agreed.max(in_turn(relaxed, self.dialed && theirs < relaxed))
             };
             let wanted = tokio::select! {
                 () = state.wake.notified() => false,
@@ -217,7 +229,14 @@ fn pause(usual: Duration, rests: (Duration, Duration), dialed: bool, busy: bool)
     let interval = ours.max(theirs);
     if busy && interval == usual {
         TAIL.min(usual)
-    } else if ours > theirs || (ours == theirs && dialed) {
+    } else {
+        in_turn(interval, ours > theirs || (ours == theirs && dialed))
+    }
+}
+
+/// The end that goes second waits a little longer, so that only one sends keep-alives.
+fn in_turn(interval: Duration, first: bool) -> Duration {
+    if first {
         interval
     } else {
         interval + GRACE.min(interval / 2)
