@@ -1,18 +1,23 @@
-//! A black hole: it accepts envelopes, answers TAKEN and forwards nothing.
+//! A black hole: it accepts envelopes, answers TAKEN and forwards nothing. A selective one forwards probes.
 
 use tom_core::wire::{Reference, TakenWriter, message_id};
 
 use super::frames::split;
 use super::{Adversary, Doing, Scene};
+use crate::scenario::model::AdversaryKind;
 use crate::time::Span;
 
 impl Adversary {
     pub(super) fn swallow(&mut self, scene: Scene<'_>, link: u32, bytes: &[u8], doing: &mut Doing) {
         let mut answer = Vec::new();
         for raw in split(bytes) {
-            let id = raw
-                .for_others(scene.me)
-                .and_then(|(bytes, _)| message_id(bytes));
+            let id = raw.for_others(scene.me).and_then(|(bytes, envelope)| {
+                let id = message_id(bytes)?;
+                let copy = (id.reference(), envelope.head.attempt);
+                let spared =
+                    self.kind == AdversaryKind::SELECTIVE && !scene.messages.contains_key(&copy);
+                (!spared).then_some(id)
+            });
             let Some(id) = id else {
                 doing.inward.extend_from_slice(raw.bytes);
                 continue;

@@ -2,7 +2,7 @@
 //!
 //! An adversary is a legitimate neighbour: it proves its identity, keeps its links and has messages of
 //! its own. It never reads keys. Its behaviour depends only on the seed and on the bytes it sees, and
-//! its memory is bounded.
+//! its memory is bounded. Only a selective one is told more: which envelopes are probes.
 
 mod corrupt;
 mod delay;
@@ -15,6 +15,7 @@ mod spam;
 
 use tom_core::identity::Handle;
 
+use crate::check::truth::Copies;
 use crate::draw::{Chance, Purpose, draw, happens};
 use crate::scenario::model::AdversaryKind;
 use crate::time::{Span, Time};
@@ -76,6 +77,8 @@ pub(crate) struct Scene<'a> {
     pub(crate) links: &'a [u32],
     /// The longest datagram its links carry in one packet.
     pub(crate) longest: usize,
+    /// The copies that carry messages of applications, and so are not probes.
+    pub(crate) messages: &'a Copies,
 }
 
 /// An adversary's sequence of draws for one link.
@@ -145,7 +148,9 @@ impl Adversary {
     pub(crate) fn incoming(&mut self, scene: Scene<'_>, link: u32, bytes: &[u8]) -> Doing {
         let mut doing = Doing::default();
         match self.kind {
-            AdversaryKind::BlackHole => self.swallow(scene, link, bytes, &mut doing),
+            AdversaryKind::BlackHole | AdversaryKind::SELECTIVE => {
+                self.swallow(scene, link, bytes, &mut doing)
+            }
             AdversaryKind::Lie => self.lie_inward(scene, link, bytes, &mut doing),
             AdversaryKind::Replay(chance) => {
                 doing.inward = bytes.to_vec();
@@ -165,7 +170,7 @@ impl Adversary {
         let mut doing = Doing::default();
         let now = Span::ZERO;
         match self.kind {
-            AdversaryKind::BlackHole | AdversaryKind::Spam(_) => {
+            AdversaryKind::BlackHole | AdversaryKind::SELECTIVE | AdversaryKind::Spam(_) => {
                 doing.outward.push((now, link, bytes.to_vec()));
             }
             AdversaryKind::Delay(span) => self.hold(scene, link, span, bytes, &mut doing),

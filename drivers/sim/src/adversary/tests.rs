@@ -10,6 +10,7 @@ use super::frames::{put, put_envelope, split};
 use super::*;
 
 const ME: Handle = Handle([7; 8]);
+static NO_MESSAGES: Copies = Copies::new();
 const LINKS: &[u32] = &[1, 2, 3];
 
 fn scene(now: Time) -> Scene<'static> {
@@ -20,6 +21,7 @@ fn scene(now: Time) -> Scene<'static> {
         me: ME,
         links: LINKS,
         longest: 1_400,
+        messages: &NO_MESSAGES,
     }
 }
 
@@ -161,4 +163,21 @@ fn rubbish_is_of_all_kinds_and_mostly_well_formed() {
     assert!(kinds.len() >= 3, "{kinds:?}");
     assert!(wrong > 50 && wrong < 1_000, "{wrong} of {sent}");
     assert!(spammer.spam(scene(Time::ZERO)).is_none(), "not its moment");
+}
+
+#[test]
+fn a_selective_relay_swallows_messages_and_forwards_probes() {
+    let (real, probe) = (message(1, 8), message(2, 8));
+    let (bytes, _) = split(&real).next().unwrap().envelope().unwrap();
+    let reference = tom_core::wire::message_id(bytes).unwrap().reference();
+    let messages = &Copies::from([((reference, 0), (1, 1))]);
+    let scene = Scene {
+        messages,
+        ..scene(Time::ZERO)
+    };
+    let mut relay = Adversary::new(AdversaryKind::SELECTIVE, Time::ZERO);
+    let doing = relay.incoming(scene, 1, &[&real[..], &probe].concat());
+    assert_eq!((doing.inward, relay.did.swallowed), (probe, 1));
+    let forwarded = relay.outgoing(scene, 2, &message(2, 7)).outward;
+    assert_eq!(forwarded, [(Span::ZERO, 2, message(2, 7))]);
 }

@@ -122,8 +122,7 @@ pub(crate) struct Truth {
     /// By sender and the first half of its id.
     by_id: BTreeMap<(u32, Reference), u32>,
     by_delivery: BTreeMap<(u32, DeliveryId), u32>,
-    /// The message and the try of each copy that has not arrived, by reference and attempt.
-    copies: BTreeMap<(Reference, u8), (u32, u8)>,
+    pub(crate) copies: Copies,
     /// Not settled, by sender.
     open: BTreeSet<(u32, u32)>,
     /// Not proven and not expired, in the order they were accepted.
@@ -140,6 +139,9 @@ pub(crate) struct Truth {
     /// When the last message accepted before the end of faults was proven.
     converged: Option<Time>,
 }
+
+/// The message and the try of each copy that has not arrived, by reference and attempt.
+pub(crate) type Copies = BTreeMap<(Reference, u8), (u32, u8)>;
 
 type Broken = (Invariant, String);
 

@@ -7,7 +7,7 @@ use anyhow::{Context, bail};
 use super::say;
 use super::sweep::seeds;
 use crate::oracle::data_dir;
-use crate::paper::{Claim, Extent, Growth, Seeds, Table, rows};
+use crate::paper::{Claim, Extent, Growth, Part, Seeds, Table, rows};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -20,9 +20,15 @@ pub(super) struct Args {
     /// The directory of data files; overrides TOM_SIM_DATA
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
-    /// Larger networks: 20,000 nodes for crowd, 30,000 for size too (hours, and more than 13 GB)
+    /// Larger networks: 20,000 nodes for crowd, 30,000 for size too (slow, and many GB)
     #[arg(long)]
     full: bool,
+    /// Measure only these parts of the size claim
+    #[arg(long, value_delimiter = ',', value_name = "PART,..")]
+    parts: Vec<Part>,
+    /// Measure the size claim with these numbers of nodes
+    #[arg(long, value_delimiter = ',', value_name = "N,..")]
+    sizes: Vec<u32>,
     /// Plot the size claim into this SVG file
     #[arg(long, value_name = "FILE")]
     plot: Option<PathBuf>,
@@ -50,18 +56,22 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     if args.plot.is_some() && !claims.contains(&Claim::Size) {
         bail!("only `size` is drawn: name it too, or leave --plot out");
     }
+    if args.parts.len() + args.sizes.len() > 0 && !claims.contains(&Claim::Size) {
+        bail!("--parts and --sizes apply to `size` only: name it too, or leave them out");
+    }
     let mut table = Vec::new();
     for claim in claims {
         say::error(&format!("{} ...", claim.name()));
-        match (claim, &args.plot) {
-            (Claim::Size, Some(path)) => {
-                let growth = Growth::measure(extent, &args.seeds)?;
-                std::fs::write(path, growth.plot())
-                    .with_context(|| format!("{}: cannot be written", path.display()))?;
-                table.extend(growth.rows());
-            }
-            _ => table.extend(rows(*claim, extent, &args.seeds, data.as_deref())?),
+        if *claim != Claim::Size {
+            table.extend(rows(*claim, extent, &args.seeds, data.as_deref())?);
+            continue;
         }
+        let growth = Growth::select(&args.parts, &args.sizes, extent, &args.seeds)?;
+        if let Some(path) = &args.plot {
+            std::fs::write(path, growth.plot())
+                .with_context(|| format!("{}: cannot be written", path.display()))?;
+        }
+        table.extend(growth.rows());
     }
     say::line(Table(&table).to_string().trim_end());
     let held = table.iter().all(|row| row.holds != Some(false));

@@ -36,7 +36,7 @@ pub(super) fn rows(effort: Effort) -> Vec<Row> {
 }
 
 /// The mean hops of this many lookups from a node for another.
-pub(crate) fn mean_hops(nodes: u32, bucket: u32, lookups: u32) -> f64 {
+fn mean_hops(nodes: u32, bucket: u32, lookups: u32) -> f64 {
     let mut stream = Stream::new(1, &format!("kademlia {nodes} {bucket}"));
     let mut ids: Vec<u64> = (0..nodes).map(|_| stream.bits()).collect();
     ids.sort_unstable();

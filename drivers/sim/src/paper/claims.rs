@@ -2,17 +2,16 @@
 
 use std::path::Path;
 
+use super::Row;
 use super::play::{File, Played, Seeds, file};
 use super::size::Growth;
-use super::{Estimate, Row};
-use crate::oracle::kademlia;
 use crate::scenario::ScenarioError;
-use crate::scenario::model::{Op, Open};
+use crate::scenario::model::Op;
 
 /// A group of rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Claim {
-    /// How many nodes a lookup asks in a row.
+    /// How many lookups succeed.
     LookUp,
     /// What arrives in the minute after many nodes are gone at once.
     Crash,
@@ -91,7 +90,7 @@ pub fn rows(
     data: Option<&Path>,
 ) -> Result<Vec<Row>, ScenarioError> {
     match claim {
-        Claim::LookUp => Ok(hops()),
+        Claim::LookUp => look_ups(&[30, 300], seeds),
         Claim::Crash => crash(seeds),
         Claim::Churn => churn(seeds),
         Claim::Size => Ok(Growth::measure(extent, seeds)?.rows()),
@@ -120,35 +119,16 @@ const BROADCAST: u32 = 1_000;
 const CROWD: u32 = 10_000;
 const FULL_CROWD: u32 = 20_000;
 
-/// The entries per bucket in a full table of this size. Spec OVL-9.
-fn part(nodes: u32, table: u32) -> u32 {
-    let known = |each: u32| (1..32).map(|bit| (nodes >> bit).min(each)).sum::<u32>();
-    (1..=table)
-        .take_while(|each| known(*each) <= table)
-        .last()
-        .unwrap_or(1)
-}
-
-/// Greedy lookups in static tables as full as a node's are, by the engine of the oracles.
-fn hops() -> Vec<Row> {
-    let table = Open::default().peers;
-    let kademlia = [(1_000, 1.97), (10_000, 2.57), (100_000, 3.16)];
-    let row = |(nodes, published): (u32, f64)| {
-        let hops = kademlia::mean_hops(nodes, part(nodes, table), LOOK_UPS);
-        Row {
-            what: format!("hops of a look-up among {nodes} nodes, mean"),
-            published: format!("{published} (Kademlia, k = 20, static tables)"),
-            ours: Some(Estimate::exact(hops)),
-            seeds: 1,
-            holds: Some(hops <= published),
-            command: "tom-sim paper look-up".to_owned(),
-        }
+/// Lookups along the ring, in the network of the size claim.
+pub(super) fn look_ups(sizes: &[u32], seeds: &Seeds) -> Result<Vec<Row>, ScenarioError> {
+    let row = |nodes: &u32| {
+        let played = Played::new(&file!("size-rest"), Some(*nodes), seeds, None)?;
+        let what = format!("lookups that find a running node among {nodes}");
+        let asked = "at least 0.99 (asked for here)";
+        Ok(played.row(&what, asked, "look_up_rate", Some((Op::AtLeast, 0.99))))
     };
-    kademlia.into_iter().map(row).collect()
+    sizes.iter().map(row).collect()
 }
-
-/// Lookups whose hops are counted.
-const LOOK_UPS: u32 = 10_000;
 
 fn crash(seeds: &Seeds) -> Result<Vec<Row>, ScenarioError> {
     let cases = [

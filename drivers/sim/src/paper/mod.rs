@@ -14,6 +14,7 @@ use std::fmt;
 pub use claims::{Claim, Extent, rows};
 pub use play::Seeds;
 pub use size::Growth;
+pub(crate) use size::Part;
 
 /// One claim.
 #[derive(Clone, Debug, PartialEq)]

@@ -7,7 +7,7 @@ use super::{Estimate, Row};
 use crate::draw::Stream;
 use crate::load::Loaded;
 use crate::report::quantile;
-use crate::run::{Outcome, QueueKind, run};
+use crate::run::{Outcome, QueueKind, Verdict, run};
 use crate::scenario::ScenarioError;
 use crate::scenario::model::Op;
 
@@ -75,6 +75,7 @@ impl<'a> Played<'a> {
     }
 
     /// A row of what the first assertion about a metric measured, in its window; `bar`: what it must be.
+    /// Without such an assertion, the whole run counts.
     pub(super) fn asserted(
         &self,
         what: &str,
@@ -88,8 +89,10 @@ impl<'a> Played<'a> {
                 .asserts
                 .iter()
                 .filter(|it| it.starts_with("metric "));
-            let place = figures.into_iter().position(|it| it.starts_with(&begins))?;
-            *outcome.measured.get(place)?
+            match figures.into_iter().position(|it| it.starts_with(&begins)) {
+                Some(place) => *outcome.measured.get(place)?,
+                None => outcome.metrics.get(metric).copied(),
+            }
         };
         self.row_of(what, published, of, bar)
     }
@@ -103,12 +106,15 @@ impl<'a> Played<'a> {
     ) -> Row {
         let values: Vec<f64> = self.outcomes.iter().filter_map(of).collect();
         let ours = estimate(&values);
+        // A run that broke an invariant ended early, and its figures prove nothing.
+        let sound = self.outcomes.iter().all(|it| it.verdict <= Verdict::Failed);
         Row {
             what: what.to_owned(),
             published: published.to_owned(),
             ours,
             seeds: self.seeds.clone().count(),
-            holds: bar.map(|(op, bar)| ours.is_some_and(|ours| op.holds(ours.median, bar))),
+            holds: bar
+                .map(|(op, bar)| sound && ours.is_some_and(|ours| op.holds(ours.median, bar))),
             command: self.command.clone(),
         }
     }

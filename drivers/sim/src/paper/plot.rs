@@ -21,14 +21,32 @@ pub(super) struct Panel {
     pub(super) lines: Vec<Vec<Point>>,
 }
 
+/// What a line is about.
+#[derive(Debug)]
+pub(super) struct Group {
+    pub(super) who: &'static str,
+    pub(super) colour: usize,
+    /// The figures are those of release 0.1, and the line is dashed.
+    pub(super) released: bool,
+}
+
+impl Group {
+    fn name(&self) -> String {
+        let when = if self.released { ", release 0.1" } else { "" };
+        format!("{}{when}", self.who)
+    }
+
+    const fn colour(&self) -> &'static str {
+        COLOURS[self.colour % COLOURS.len()]
+    }
+}
+
 const WIDTH: f64 = 880.0;
-const HEIGHT: f64 = 340.0;
+const HEIGHT: f64 = 440.0;
 /// Between the plots, with room for the numbers at their side.
 const GAP: f64 = 56.0;
 const TOP: f64 = 84.0;
 const BOTTOM: f64 = HEIGHT - 56.0;
-/// Marks of the groups stand side by side where their values are the same.
-const BESIDE: f64 = 4.0;
 /// Colours that differ in brightness too.
 const COLOURS: [&str; 2] = ["#1f4e9c", "#c4611a"];
 
@@ -48,18 +66,16 @@ impl Axes {
     }
 
     fn y(&self, value: f64) -> f64 {
-        BOTTOM - value / self.most * (BOTTOM - TOP)
+        BOTTOM - libm::log10(value.max(1.0)) / libm::log10(self.most) * (BOTTOM - TOP)
     }
 }
 
-/// The least of 1, 2, 5, 10, 20 ... of which five reach `most`.
-fn step(most: f64) -> f64 {
-    let tens = [0.001, 0.01, 0.1, 1.0, 10.0, 100.0, 1e3, 1e4, 1e5, 1e6];
-    let steps = tens.into_iter().flat_map(|ten| [ten, 2.0 * ten, 5.0 * ten]);
-    steps
-        .into_iter()
-        .find(|step| step * 5.0 >= most)
-        .unwrap_or(most)
+/// 1, 2, 5, 10, 20 and so on, up to the first that is above `most`.
+fn ticks(most: f64) -> Vec<f64> {
+    let tens = [1.0, 10.0, 100.0, 1e3, 1e4, 1e5, 1e6].into_iter();
+    let mut ticks: Vec<f64> = tens.flat_map(|ten| [ten, 2.0 * ten, 5.0 * ten]).collect();
+    ticks.truncate(ticks.partition_point(|tick| *tick <= most) + 1);
+    ticks
 }
 
 /// With a comma between thousands.
@@ -72,7 +88,7 @@ fn number(value: f64, digits: usize) -> String {
 }
 
 /// Draws the plots side by side, with what their lines are about above them.
-pub(super) fn figure(title: &str, groups: &[&str], panels: &[Panel]) -> String {
+pub(super) fn figure(title: &str, groups: &[Group], panels: &[Panel]) -> String {
     let mut out = format!(
         r##"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {HEIGHT}" width="{WIDTH}" height="{HEIGHT}" role="img" aria-labelledby="t d" font-family="system-ui, -apple-system, Segoe UI, Helvetica, Arial, sans-serif" font-size="12">
 <title id="t">{title}</title>
@@ -82,32 +98,33 @@ pub(super) fn figure(title: &str, groups: &[&str], panels: &[Panel]) -> String {
         words(groups, panels)
     );
     let mut x = GAP;
-    for (place, group) in groups.iter().enumerate() {
-        mark(&mut out, place, x, 26.0);
-        text(&mut out, (x + 12.0, 30.0), "start", group);
-        x += 28.0 + 7.0 * group.len() as f64;
+    for group in groups {
+        let name = group.name();
+        polyline(&mut out, group, &[(x, 26.0), (x + 24.0, 26.0)]);
+        text(&mut out, (x + 30.0, 30.0), "start", &name);
+        x += 50.0 + 6.0 * name.len() as f64;
     }
     text(
         &mut out,
         (WIDTH - 20.0, 30.0),
         "end",
-        "median over the seeds, with its 95 % interval",
+        "logarithmic axes; bars: 95 % intervals",
     );
     let wide = (WIDTH - 20.0) / panels.len().max(1) as f64 - GAP;
     for (place, panel) in panels.iter().enumerate() {
         let left = GAP + place as f64 * (wide + GAP);
-        draw(&mut out, panel, left, wide);
+        draw(&mut out, groups, panel, left, wide);
     }
     out.push_str("</svg>\n");
     out
 }
 
 /// All values as text, for screen readers.
-fn words(groups: &[&str], panels: &[Panel]) -> String {
+fn words(groups: &[Group], panels: &[Panel]) -> String {
     let mut out = String::new();
     for panel in panels {
         for (group, line) in groups.iter().zip(&panel.lines) {
-            let _never = write!(out, "{}, {group}: ", panel.title);
+            let _never = write!(out, "{}, {}: ", panel.title, group.name());
             let points = line
                 .iter()
                 .map(|it| format!("{} among {}", it.value, it.nodes));
@@ -117,12 +134,10 @@ fn words(groups: &[&str], panels: &[Panel]) -> String {
     out.trim_end().to_owned()
 }
 
-fn draw(out: &mut String, panel: &Panel, left: f64, wide: f64) {
+fn draw(out: &mut String, groups: &[Group], panel: &Panel, left: f64, wide: f64) {
     let points = || panel.lines.iter().flatten();
     let highest = points().map(|it| it.value.high).fold(0.0, f64::max);
-    // Where nothing is lost, the axis shows how little would be seen.
-    let step = step(highest.max(1.0));
-    let ticks = (highest.max(1.0) / step).ceil();
+    let ticks = ticks(highest.max(1.0));
     let logs = || points().map(|it| libm::log10(f64::from(it.nodes)));
     let axes = Axes {
         left,
@@ -131,7 +146,7 @@ fn draw(out: &mut String, panel: &Panel, left: f64, wide: f64) {
             logs().fold(f64::INFINITY, f64::min),
             logs().fold(f64::NEG_INFINITY, f64::max),
         ),
-        most: ticks * step,
+        most: ticks.last().copied().unwrap_or(highest),
     };
     let _never = writeln!(
         out,
@@ -139,16 +154,14 @@ fn draw(out: &mut String, panel: &Panel, left: f64, wide: f64) {
         TOP - 18.0,
         panel.title
     );
-    for tick in 0..=ticks as u32 {
-        let value = f64::from(tick) * step;
+    for value in ticks {
         let y = axes.y(value);
         let _never = writeln!(
             out,
             r##"<line x1="{left:.1}" y1="{y:.1}" x2="{:.1}" y2="{y:.1}" stroke="#d5d9e0"/>"##,
             left + wide
         );
-        let digits = usize::from(step < 1.0);
-        text(out, (left - 6.0, y + 4.0), "end", &number(value, digits));
+        text(out, (left - 6.0, y + 4.0), "end", &number(value, 0));
     }
     let mut sizes: Vec<u32> = points().map(|it| it.nodes).collect();
     sizes.sort_unstable();
@@ -158,54 +171,44 @@ fn draw(out: &mut String, panel: &Panel, left: f64, wide: f64) {
         text(out, (axes.x(nodes), BOTTOM + 18.0), "middle", &name);
     }
     text(out, (left + wide / 2.0, BOTTOM + 38.0), "middle", "nodes");
-    for (place, line) in panel.lines.iter().enumerate() {
-        curve(out, &axes, place, line);
+    for (group, line) in groups.iter().zip(&panel.lines) {
+        curve(out, &axes, group, line);
     }
 }
 
 /// One group's line: its medians, and at each the interval.
-fn curve(out: &mut String, axes: &Axes, place: usize, line: &[Point]) {
-    let colour = colour(place);
-    let x = |it: &Point| axes.x(it.nodes) + BESIDE * (2.0 * place as f64 - 1.0);
-    let corners = line
-        .iter()
-        .map(|it| format!("{:.1},{:.1}", x(it), axes.y(it.value.median)));
-    let _never = writeln!(
-        out,
-        r#"<polyline points="{}" fill="none" stroke="{colour}" stroke-width="1.5"/>"#,
-        corners.collect::<Vec<_>>().join(" ")
-    );
+fn curve(out: &mut String, axes: &Axes, group: &Group, line: &[Point]) {
+    let colour = group.colour();
+    let corner = |it: &Point| (axes.x(it.nodes), axes.y(it.value.median));
+    polyline(out, group, &line.iter().map(corner).collect::<Vec<_>>());
     for point in line {
-        let (x, low, high) = (x(point), axes.y(point.value.low), axes.y(point.value.high));
+        let ((x, y), value) = (corner(point), point.value);
+        let (low, high) = (axes.y(value.low), axes.y(value.high));
+        if !group.released {
+            let _never = writeln!(
+                out,
+                r#"<path d="M{x:.1} {low:.1}V{high:.1}" stroke="{colour}"/><circle cx="{x:.1}" cy="{y:.1}" r="3.5" fill="{colour}"/>"#
+            );
+        }
+        // Old values stand above their line and new ones below, so equal ones stay apart.
+        let y = if group.released { y - 7.0 } else { y + 15.0 };
+        let label = number(value.median, usize::from(value.median < 20.0));
         let _never = writeln!(
             out,
-            r#"<path d="M{x:.1} {low:.1}V{high:.1}M{:.1} {low:.1}h6M{:.1} {high:.1}h6" stroke="{colour}"/>"#,
-            x - 3.0,
-            x - 3.0
+            r#"<text x="{x:.1}" y="{y:.1}" text-anchor="middle" font-size="11" fill="{colour}">{label}</text>"#
         );
-        mark(out, place, x, axes.y(point.value.median));
     }
 }
 
-fn colour(place: usize) -> &'static str {
-    COLOURS.get(place % COLOURS.len()).unwrap_or(&"#222a36")
-}
-
-/// A group's mark: a disc, or a square.
-fn mark(out: &mut String, place: usize, x: f64, y: f64) {
-    let colour = colour(place);
-    let _never = if place == 0 {
-        writeln!(
-            out,
-            r#"<circle cx="{x:.1}" cy="{y:.1}" r="3.5" fill="{colour}"/>"#
-        )
-    } else {
-        let (x, y) = (x - 3.0, y - 3.0);
-        writeln!(
-            out,
-            r#"<rect x="{x:.1}" y="{y:.1}" width="6" height="6" fill="{colour}"/>"#
-        )
-    };
+fn polyline(out: &mut String, group: &Group, corners: &[(f64, f64)]) {
+    let corners = corners.iter().map(|(x, y)| format!("{x:.1},{y:.1}"));
+    let _never = writeln!(
+        out,
+        r#"<polyline points="{}" fill="none" stroke="{}" stroke-width="1.5" stroke-dasharray="{}"/>"#,
+        corners.collect::<Vec<_>>().join(" "),
+        group.colour(),
+        if group.released { "4 4" } else { "none" }
+    );
 }
 
 fn text(out: &mut String, (x, y): (f64, f64), anchor: &str, words: &str) {

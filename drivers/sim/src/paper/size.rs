@@ -1,59 +1,176 @@
-//! The claim that a larger network delivers sooner and for less. It does not: the rationale says why.
+//! What the size of a network does to delay and cost.
 
 use super::play::{File, Played, Seeds, file};
-use super::plot::{Panel, Point, figure};
+use super::plot::{Group, Panel, Point, figure};
 use super::{Estimate, Extent, Row};
 use crate::scenario::ScenarioError;
+use crate::scenario::model::Op;
 
-/// The delay relative to the direct path among 3,000 nodes, divided by that among 30.
-const ASKED: f64 = 0.8;
-/// Nodes of a run of many minutes: it is played with the first seed only.
-const LARGE: u32 = 30_000;
+/// The numbers of nodes for which there are limits.
+const SIZES: [u32; 4] = [30, 300, 3_000, 30_000];
 
-/// One figure of a network of some size.
+/// A part of the table: one scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum Part {
+    Strangers,
+    Holes,
+    Rest,
+    Friends,
+}
+
+/// One figure of a part. Its lists follow [`SIZES`].
+#[derive(Clone, Copy, Debug)]
 struct Measure {
     what: &'static str,
     metric: &'static str,
-    /// The title of its plot.
-    title: &'static str,
-    /// As it is drawn.
-    shown: fn(f64) -> f64,
+    op: Op,
+    limits: &'static [f64],
+    /// The medians that release 0.1 measured.
+    released: &'static [f64],
 }
 
-const MEASURES: [Measure; 3] = [
-    Measure {
-        what: "delay by that of the straight path, median",
-        metric: "stretch_p50",
-        title: "delay, by that of the straight path",
-        shown: |times| times,
-    },
-    Measure {
-        what: "bytes on links per byte delivered",
-        metric: "overhead",
-        title: "bytes on links per byte delivered",
-        shown: |bytes| bytes,
-    },
-    Measure {
-        what: "delivered",
-        metric: "delivery_rate",
-        title: "messages lost, in %",
-        shown: |delivered| (1.0 - delivered) * 100.0,
-    },
+impl Measure {
+    const fn new(what: &'static str, metric: &'static str, op: Op) -> Self {
+        Self {
+            what,
+            metric,
+            op,
+            limits: &[],
+            released: &[],
+        }
+    }
+
+    const fn limits(self, limits: &'static [f64]) -> Self {
+        Self { limits, ..self }
+    }
+
+    const fn released(self, released: &'static [f64]) -> Self {
+        Self { released, ..self }
+    }
+
+    fn row(&self, part: Part, nodes: u32, played: &Played<'_>) -> Row {
+        let column = SIZES.iter().position(|size| *size == nodes);
+        let of = |list: &[f64]| list.get(column?).copied();
+        let limit = of(self.limits);
+        let mut published = limit.map_or("-".to_owned(), |it| format!("{} {it}", self.op.sign()));
+        published.extend(of(self.released).map(|it| format!(" (release 0.1: {it})")));
+        let what = format!("{}, {nodes} nodes: {}", part.name(), self.what);
+        played.asserted(
+            &what,
+            &published,
+            self.metric,
+            limit.map(|it| (self.op, it)),
+        )
+    }
+}
+
+const DELAY: Measure = Measure::new(
+    "delay over that of the direct path, median",
+    "stretch_p50",
+    Op::AtMost,
+);
+const BYTES: Measure = Measure::new("bytes on links per byte delivered", "overhead", Op::AtMost);
+const FIRST_TRY: Measure = Measure::new("arrived at first try", "first_try_rate", Op::AtLeast);
+const DELIVERED: Measure = Measure::new("delivered", "delivery_rate", Op::AtLeast);
+
+const STRANGERS: &[Measure] = &[
+    DELAY
+        .limits(&[2.0, 3.0, 4.0, 5.0])
+        .released(&[2.3, 6.4, 13.5]),
+    BYTES
+        .limits(&[25.0, 35.0, 45.0, 60.0])
+        .released(&[153.0, 306.0, 472.0]),
+    FIRST_TRY.limits(&[0.99, 0.98, 0.97, 0.93]),
+    DELIVERED.limits(&[0.99; 4]),
+    Measure::new("relays, mean", "relays_mean", Op::AtMost),
 ];
+const HOLES: &[Measure] = &[FIRST_TRY.limits(&[0.95; 3]), DELIVERED];
+const REST: &[Measure] = &[
+    Measure::new("B/s, phone", "bytes_per_s.mobile", Op::AtMost).limits(&[25.0; 4]),
+    Measure::new("B/s, behind a home NAT", "bytes_per_s.home", Op::AtMost),
+    Measure::new(
+        "B/s, behind an office NAT",
+        "bytes_per_s.office",
+        Op::AtMost,
+    ),
+    Measure::new("B/s, computer in the ring", "bytes_per_s.open", Op::AtMost).limits(&[200.0; 4]),
+    Measure::new("B/s, server", "bytes_per_s.server", Op::AtMost),
+];
+/// No worse than in release 0.1: the limits are the ends of its 95 % intervals.
+const FRIENDS: &[Measure] = &[
+    DELAY
+        .limits(&[1.369, 1.369, 1.37])
+        .released(&[1.335, 1.362, 1.363]),
+    BYTES
+        .limits(&[3.119, 3.238, 3.373])
+        .released(&[3.016, 3.224, 3.364]),
+    DELIVERED.limits(&[1.0, 1.0, 0.99992]),
+];
+
+impl Part {
+    const ALL: [Self; 4] = [Self::Strangers, Self::Holes, Self::Rest, Self::Friends];
+
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Strangers => "strangers",
+            Self::Holes => "strangers, 30 % swallow",
+            Self::Rest => "at rest",
+            Self::Friends => "friends",
+        }
+    }
+
+    const fn plan(self) -> (File, &'static [Measure]) {
+        match self {
+            Self::Strangers => (file!("size"), STRANGERS),
+            Self::Holes => (file!("size-holes"), HOLES),
+            Self::Rest => (file!("size-rest"), REST),
+            Self::Friends => (file!("talk"), FRIENDS),
+        }
+    }
+
+    /// The seeds to play, if any. A large run averages over many nodes, so it gets only the first.
+    fn seeds(self, nodes: u32, seeds: &Seeds) -> Option<Seeds> {
+        match (self, nodes) {
+            (Self::Holes | Self::Friends, 30_000..) => None,
+            (_, 3_000..) => Some(*seeds.start()..=*seeds.start()),
+            _ => Some(seeds.clone()),
+        }
+    }
+}
 
 /// How the metrics change as the network grows.
 #[derive(Debug)]
 pub struct Growth {
     curves: Vec<Curve>,
-    seeds: Seeds,
 }
 
-/// The same people in networks of several sizes.
+/// One figure in networks of several sizes.
 #[derive(Debug)]
 struct Curve {
-    who: &'static str,
-    /// By number of nodes, a row for each measure.
-    sizes: Vec<(u32, Vec<Row>)>,
+    part: Part,
+    measure: Measure,
+    rows: Vec<(u32, Row)>,
+}
+
+impl Curve {
+    /// The measured points, and those of release 0.1.
+    fn lines(&self) -> [Vec<Point>; 2] {
+        let now = |(nodes, row): &(u32, Row)| {
+            Some(Point {
+                nodes: *nodes,
+                value: row.ours?,
+            })
+        };
+        let then = |(nodes, value): (u32, &f64)| Point {
+            nodes,
+            value: Estimate::exact(*value),
+        };
+        let released = SIZES.into_iter().zip(self.measure.released);
+        [
+            self.rows.iter().filter_map(now).collect(),
+            released.map(then).collect(),
+        ]
+    }
 }
 
 impl Growth {
@@ -62,95 +179,72 @@ impl Growth {
     /// # Errors
     /// A scenario is invalid.
     pub fn measure(extent: Extent, seeds: &Seeds) -> Result<Self, ScenarioError> {
-        let sizes: &[u32] = match extent {
-            Extent::Usual => &[30, 300, 3_000],
-            Extent::Full => &[30, 300, 3_000, LARGE],
-        };
-        Self::of_sizes(sizes, seeds)
+        Self::select(&[], &[], extent, seeds)
     }
 
-    pub(super) fn of_sizes(sizes: &[u32], seeds: &Seeds) -> Result<Self, ScenarioError> {
-        let cases = [(file!("talk"), "friends"), (file!("size"), "strangers")];
-        let curve = |(file, who): (File, &'static str)| {
-            let sizes = sizes.iter().map(|nodes| {
-                let first = *seeds.start()..=*seeds.start();
-                let seeds = if *nodes < LARGE { seeds } else { &first };
-                let played = Played::new(&file, Some(*nodes), seeds, None)?;
-                let row = |it: &Measure| {
-                    let what = format!("{who}, {nodes} nodes, 60 % behind NATs: {}", it.what);
-                    played.asserted(&what, "-", it.metric, None)
-                };
-                Ok((*nodes, MEASURES.iter().map(row).collect()))
-            });
-            let sizes = sizes.collect::<Result<_, ScenarioError>>()?;
-            Ok(Curve { who, sizes })
+    /// Plays these parts at these sizes. An empty list stands for all.
+    pub(crate) fn select(
+        parts: &[Part],
+        sizes: &[u32],
+        extent: Extent,
+        seeds: &Seeds,
+    ) -> Result<Self, ScenarioError> {
+        let sizes = match (sizes, extent) {
+            ([], Extent::Usual) => &SIZES[..3],
+            ([], Extent::Full) => &SIZES,
+            _ => sizes,
         };
-        Ok(Self {
-            curves: cases.into_iter().map(curve).collect::<Result<_, _>>()?,
-            seeds: seeds.clone(),
-        })
+        let chosen = |part: &Part| parts.is_empty() || parts.contains(part);
+        let mut curves = Vec::new();
+        for part in Part::ALL.into_iter().filter(chosen) {
+            let (file, measures) = part.plan();
+            let first = curves.len();
+            curves.extend(measures.iter().map(|&measure| Curve {
+                part,
+                measure,
+                rows: Vec::new(),
+            }));
+            for &nodes in sizes {
+                let Some(seeds) = part.seeds(nodes, seeds) else {
+                    continue;
+                };
+                let played = Played::new(&file, Some(nodes), &seeds, None)?;
+                for curve in &mut curves[first..] {
+                    let row = curve.measure.row(part, nodes, &played);
+                    curve.rows.push((nodes, row));
+                }
+            }
+        }
+        Ok(Self { curves })
     }
 
     /// The rows of the table.
     #[must_use]
     pub fn rows(&self) -> Vec<Row> {
-        let of_curve = |curve: &Curve| {
-            let mut rows: Vec<Row> = Vec::new();
-            rows.extend(
-                curve
-                    .sizes
-                    .iter()
-                    .flat_map(|(_, rows)| rows.iter().cloned()),
-            );
-            rows.push(self.asked(curve));
-            rows
-        };
-        self.curves.iter().flat_map(of_curve).collect()
+        let rows = self.curves.iter().flat_map(|curve| &curve.rows);
+        rows.map(|(_, row)| row.clone()).collect()
     }
 
-    /// How much sooner messages arrive among 3,000 than among 30.
-    fn asked(&self, curve: &Curve) -> Row {
-        let delay = |nodes| {
-            let (_, rows) = curve.sizes.iter().find(|(size, _)| *size == nodes)?;
-            Some(rows.first()?.ours?.median)
-        };
-        let less = delay(3_000).zip(delay(30)).map(|(many, few)| many / few);
-        Row {
-            what: format!("{}: delay among 3000 nodes by that among 30", curve.who),
-            published: format!("{ASKED} (asked for here; the rationale says why not)"),
-            ours: less.map(Estimate::exact),
-            seeds: self.seeds.clone().count(),
-            holds: Some(less.is_some_and(|less| less <= ASKED)),
-            command: "tom-sim paper size".to_owned(),
-        }
-    }
-
-    /// The same as a picture: an SVG document.
+    /// Delay and cost beside those of release 0.1, as an SVG document.
     #[must_use]
     pub fn plot(&self) -> String {
-        let panel = |(place, measure): (usize, &Measure)| {
-            let point = |(nodes, rows): &(u32, Vec<Row>)| {
-                let ours = rows.get(place)?.ours?;
-                let ends = [ours.low, ours.high].map(measure.shown);
-                Some(Point {
-                    nodes: *nodes,
-                    value: Estimate {
-                        median: (measure.shown)(ours.median),
-                        low: ends[0].min(ends[1]),
-                        high: ends[0].max(ends[1]),
-                    },
-                })
-            };
-            let lines = self.curves.iter();
-            Panel {
-                title: measure.title,
-                lines: lines
-                    .map(|curve| curve.sizes.iter().filter_map(point).collect())
-                    .collect(),
-            }
+        let of = |metric: &'static str| {
+            self.curves
+                .iter()
+                .filter(move |it| it.measure.metric == metric)
         };
-        let panels: Vec<Panel> = MEASURES.iter().enumerate().map(panel).collect();
-        let who: Vec<&str> = self.curves.iter().map(|curve| curve.who).collect();
-        figure("What changes when the network grows", &who, &panels)
+        let panels = [DELAY, BYTES].map(|it| Panel {
+            title: it.what,
+            lines: of(it.metric).flat_map(Curve::lines).collect(),
+        });
+        let pair = |(colour, curve): (usize, &Curve)| {
+            [false, true].map(|released| Group {
+                who: curve.part.name(),
+                colour,
+                released,
+            })
+        };
+        let groups: Vec<Group> = of(DELAY.metric).enumerate().flat_map(pair).collect();
+        figure("What changes when the network grows", &groups, &panels)
     }
 }

@@ -15,8 +15,8 @@ fn a_median_lies_in_its_interval() {
 }
 
 #[test]
-fn look_ups_take_no_more_hops_than_kademlias() {
-    for row in rows(Claim::LookUp, Extent::Usual, &(1..=1), None).unwrap() {
+fn look_ups_find_running_nodes() {
+    for row in super::claims::look_ups(&[40], &(1..=1)).unwrap() {
         assert_eq!(row.holds, Some(true), "{row:?}");
     }
 }
@@ -65,21 +65,24 @@ fn a_claim_that_does_not_hold_shows() {
 
 #[test]
 fn what_changes_with_size_is_drawn_with_every_figure_of_its_table() {
-    let growth = Growth::of_sizes(&[12, 24], &(1..=2)).unwrap();
+    let growth = Growth::select(&[], &[12, 30], Extent::Usual, &(1..=1)).unwrap();
     let picture = growth.plot();
     assert_eq!(picture, growth.plot(), "drawn again it is the same");
     assert!(
         !picture.contains("NaN") && !picture.contains("inf"),
         "{picture}"
     );
-    // Two groups, two sizes, three measures; and a mark for each group above.
-    assert_eq!(picture.matches("<circle").count(), 2 * 3 + 1, "{picture}");
-    assert_eq!(picture.matches("<path").count(), 2 * 2 * 3, "{picture}");
+    // Two groups, two sizes, two measures.
+    assert_eq!(picture.matches("<circle").count(), 2 * 2 * 2, "{picture}");
+    assert_eq!(picture.matches("<path").count(), 2 * 2 * 2, "{picture}");
     let drawn = |row: &Row| {
         row.ours
             .is_some_and(|ours| picture.contains(&ours.to_string()))
     };
     let rows = growth.rows();
+    assert!(rows.iter().all(|row| row.ours.is_some()), "{rows:?}");
+    let limited = |row: &Row| row.published == "<= 25 (release 0.1: 153)" && row.holds.is_some();
+    assert!(rows.iter().any(limited) && picture.contains("472 among 3000"));
     let measured = rows.iter().filter(|row| row.what.contains("path, median"));
     assert!(
         measured.clone().count() == 4 && measured.clone().all(drawn),

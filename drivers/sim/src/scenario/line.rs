@@ -101,6 +101,9 @@ impl fmt::Display for Deed {
 }
 
 fn adversary(f: &mut fmt::Formatter<'_>, kind: Option<AdversaryKind>) -> fmt::Result {
+    if kind == Some(AdversaryKind::SELECTIVE) {
+        return f.write_str("selective");
+    }
     f.write_str(kind.map_or("honest", Into::into))?;
     match kind {
         None | Some(AdversaryKind::BlackHole | AdversaryKind::Lie) => Ok(()),
@@ -343,7 +346,7 @@ fn weather(words: &mut Words<'_>) -> Result<Option<Loss>, LineError> {
 }
 
 fn turn(words: &mut Words<'_>) -> Result<Option<AdversaryKind>, LineError> {
-    let known = [&["honest"], AdversaryKind::VARIANTS].concat();
+    let known = [&["honest"], AdversaryKind::VARIANTS, &["selective"]].concat();
     Ok(Some(match words.next("what it turns into")? {
         "honest" => return Ok(None),
         "black-hole" => AdversaryKind::BlackHole,
@@ -351,6 +354,7 @@ fn turn(words: &mut Words<'_>) -> Result<Option<AdversaryKind>, LineError> {
         "replay" => AdversaryKind::Replay(words.chance()?),
         "spam" => AdversaryKind::Spam(words.number("packets a second")?),
         "corrupt" => AdversaryKind::Corrupt(words.chance()?),
+        "selective" => AdversaryKind::SELECTIVE,
         "lie" => AdversaryKind::Lie,
         other => return Err(Bad::unknown("adversary", other, &known).into()),
     }))

@@ -28,6 +28,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             me: member.public.handle(),
             links: &links,
             longest,
+            messages: &self.checks.truth.copies,
         };
         let adversary = member.adversary.as_mut()?;
         Some(act(adversary, scene))

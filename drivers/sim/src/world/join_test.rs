@@ -74,3 +74,24 @@ fn who_is_left_alone_joins_when_others_are_back() {
     until(&mut world, 200);
     assert!(world.members().iter().all(|member| member.links() > 0));
 }
+
+#[test]
+fn a_link_to_a_seed_stays_only_between_neighbours() {
+    let mut world = world(40, &[], false);
+    until(&mut world, 200);
+    let book = Arc::clone(&world.phone_book);
+    let mut left = 0;
+    for member in &mut world.members[2..] {
+        let Some(first) = member.end(1).map(|end| end.peer) else {
+            left += 1;
+            continue;
+        };
+        let peers = member.core.as_mut().unwrap().known_peers();
+        assert!(
+            peers
+                .iter()
+                .any(|peer| peer.near && book.by_key(&peer.key) == Some(first))
+        );
+    }
+    assert!(left > 0);
+}

@@ -88,3 +88,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.due(By::Node(node), at, node, What::Listen { link });
     }
 }
+
+#[cfg(test)]
+#[path = "rest_test.rs"]
+mod tests;

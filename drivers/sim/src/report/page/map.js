@@ -25,6 +25,7 @@ function drawMap() {
   const p = projection(width, height);
   pen.clearRect(0, 0, width, height);
   drawLinks(pen, p);
+  drawWay(pen, p);
   drawJourney(pen, p);
   drawPackets(pen, p);
   drawNodes(pen, p);
@@ -40,13 +41,32 @@ function drawLinks(pen, p) {
       pen.lineTo(p.x(b), p.y(b));
     }
     pen.strokeStyle = whole ? colours.link : colours.half;
-    pen.globalAlpha = world.links.size > 1500 ? 0.45 : 1;
+    pen.globalAlpha = (world.links.size > 1500 ? 0.45 : 1) * (view.message ? 0.4 : 1);
     pen.lineWidth = 1;
     pen.setLineDash(whole ? [] : [3, 3]);
     pen.stroke();
   }
   pen.setLineDash([]);
   pen.globalAlpha = 1;
+}
+
+/** The whole way of the message that is looked at, at any moment: an arrow for each link. */
+function drawWay(pen, p) {
+  const way = wayOf(view.message);
+  pen.strokeStyle = colours.accent;
+  pen.lineWidth = 3;
+  pen.beginPath();
+  way.slice(1).forEach((to, hop) => {
+    const x0 = p.x(way[hop]), y0 = p.y(way[hop]), x1 = p.x(to), y1 = p.y(to);
+    const x = (x0 + x1) / 2, y = (y0 + y1) / 2, angle = Math.atan2(y1 - y0, x1 - x0);
+    pen.moveTo(x0, y0);
+    pen.lineTo(x1, y1);
+    for (const side of [-0.5, 0.5]) {
+      pen.moveTo(x, y);
+      pen.lineTo(x - 11 * Math.cos(angle + side), y - 11 * Math.sin(angle + side));
+    }
+  });
+  pen.stroke();
 }
 
 /** The hops of the message that is looked at, as far as they have been. */
@@ -135,9 +155,9 @@ function drawNodes(pen, p) {
   labels(pen, p);
 }
 
-/** Nodes with a ring around them: the two ends of the message, the node that is looked at. */
+/** Nodes with a ring around them: the ends and relays of the message, the node that is looked at. */
 function marked() {
-  const all = [];
+  const all = wayOf(view.message).slice(1, -1).map((node) => [node, colours.dim]);
   const i = place.get(view.message);
   if (i !== undefined) all.push([M.from[i], colours.accent], [M.to[i], colours.accent]);
   if (view.node >= 0) all.push([view.node, colours.ink]);

@@ -6,6 +6,25 @@ function frameAbout(fact, message) {
   return frameStart[fact];
 }
 
+/** The nodes that the first copy to arrive has crossed, ends included. Empty if the trace does not show them all. */
+function wayOf(message) {
+  const i = place.get(message), copies = [];
+  for (const fact of journeys.get(message) ?? []) {
+    if (F.k[fact] !== ARRIVED) continue;
+    for (let f = frameStart[fact]; f < frameStart[fact + 1]; f++) {
+      if (R.m[f] === message && [0, 2].includes(R.k[f])) copies.push({ fact, id: `${R.e[f]}/${R.attempt[f]}` });
+    }
+  }
+  const way = [M.to[i]];
+  let hop = copies.find(({ fact }) => F.n[fact] === way[0]);
+  while (hop) {
+    way.unshift(F.a[hop.fact]);
+    if (way[0] === M.from[i]) return way;
+    hop = copies.find(({ fact, id }) => id === hop.id && fact < hop.fact && F.n[fact] === way[0]);
+  }
+  return [];
+}
+
 function lookAtMessage(number, go) {
   view.message = number;
   view.node = -1;
@@ -57,7 +76,8 @@ function summary(i, facts) {
   }
   const list = make('dl', '');
   const row = (name, ...value) => list.append(make('dt', '', name), make('dd', '', ...value));
-  row('way', nodeLink(M.from[i]), ' → ', nodeLink(M.to[i]), M.direct[i] ? ' (direct)' : '');
+  const relays = wayOf(M.number[i]).slice(1, -1).flatMap((node) => [nodeLink(node), ' → ']);
+  row('way', nodeLink(M.from[i]), ' → ', ...relays, nodeLink(M.to[i]), M.direct[i] ? ' (direct)' : '');
   row('accepted', seconds(M.at[i]));
   row('delivered', M.delivered[i] < 0 ? 'never' : `${seconds(M.delivered[i])}, after ${((M.delivered[i] - M.at[i]) / 1000).toFixed(1)} ms`);
   row('proven', M.proven[i] < 0 ? 'never' : `${seconds(M.proven[i])}, after ${((M.proven[i] - M.at[i]) / 1000).toFixed(1)} ms`);

@@ -1,5 +1,6 @@
 //! The TOML form of a scenario. Keys and defaults are serde attributes on the types in `model`.
 
+pub(super) mod adversary;
 pub(super) mod assertion;
 pub(super) mod print;
 pub(super) mod read;

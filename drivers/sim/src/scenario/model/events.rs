@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{Dist, Loss};
 use crate::draw::Chance;
 use crate::scenario::defaults;
+use crate::scenario::format::adversary::Written;
 use crate::scenario::format::values;
 use crate::time::Span;
 
@@ -300,24 +301,27 @@ pub struct Adversary {
 
 /// What an adversary does.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize)]
-#[serde(rename_all = "kebab-case")]
+#[serde(from = "Written", into = "Written")]
 #[derive(strum::IntoStaticStr, strum::VariantNames)]
 #[strum(serialize_all = "kebab-case")]
 pub enum AdversaryKind {
     /// Accepts envelopes, answers TAKEN and forwards nothing.
     BlackHole,
     /// Forwards after this delay.
-    #[serde(with = "values::delay")]
     Delay(Span),
     /// Replays each packet with this probability.
-    #[serde(with = "values::per_packet")]
     Replay(Chance),
     /// Sends each neighbour this many meaningless packets per second.
-    #[serde(with = "values::spam")]
     Spam(u32),
     /// Corrupts forwarded envelopes with this probability.
-    #[serde(with = "values::per_packet")]
     Corrupt(Chance),
     /// Sends false PASSED, REACH!, ACK and NACK messages.
     Lie,
+}
+
+impl AdversaryKind {
+    /// Swallows the messages of applications, but forwards probes. It never confuses the two.
+    ///
+    /// Scenarios call it `selective`. As this enum is closed, its value is a delay without end.
+    pub const SELECTIVE: Self = Self::Delay(Span(u64::MAX));
 }

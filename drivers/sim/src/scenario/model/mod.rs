@@ -48,7 +48,7 @@ pub struct Scenario {
 
 impl Scenario {
     /// Whether the nodes traverse NATs, as `tom node` does. They do from `schema = 2` on. Schema 1 has
-    /// the same keys and keeps the runs of release 0.1.
+    /// the same keys and no traversal.
     #[must_use]
     pub const fn traversal(&self) -> bool {
         self.scenario.schema >= 2
