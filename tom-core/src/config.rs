@@ -86,9 +86,9 @@ impl core::fmt::Debug for Name {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NetworkSettings {
-    /// The target number of neighbours, 1 to 32.
+    /// How many links the node chooses, 1 to 32: two homes, and in the ring the rest as long links.
     pub wanted: u8,
-    /// The maximum number of neighbours, `wanted` to 64.
+    /// With this many neighbours, `wanted` to 112, it accepts only nodes that need it as a home or a leaf.
     pub most: u8,
     /// How many peer records to cache, 16 to 65,536. Each takes half a kilobyte.
     pub peers: u32,
@@ -140,7 +140,8 @@ impl NetworkSettings {
     }
 
     fn check(&self) -> Result<(), ConfigError> {
-        let neighbours = (1..=32).contains(&self.wanted) && (self.wanted..=64).contains(&self.most);
+        let neighbours =
+            (1..=32).contains(&self.wanted) && (self.wanted..=112).contains(&self.most);
         if !neighbours {
             return Err(ConfigError::Capacity(TableName::Links));
         }

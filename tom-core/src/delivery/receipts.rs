@@ -11,6 +11,10 @@ use crate::routing;
 use crate::session::ContactRef;
 use crate::wire::{Reference, References};
 
+/// The round trip assumed for a way along the ring. Spec RNG-22.
+#[cfg(feature = "open")]
+const RING_RTT: crate::time::Span = crate::time::Span::from_millis(400);
+
 impl Tables<'_> {
     /// Handles TAKEN. Spec LNK-21.
     pub(crate) fn on_taken(
@@ -54,7 +58,15 @@ impl Tables<'_> {
             if hastened {
                 continue;
             }
-            let rtt = routing.rtt(dst, at.id).unwrap_or_default();
+            let rtt = routing.rtt(dst, at.id);
+            #[cfg(feature = "open")]
+            let rtt = rtt.or_else(|| {
+                cx.out
+                    .link(at)
+                    .filter(|link| link.open.routes && link.handle != dst)
+                    .map(|_| RING_RTT)
+            });
+            let rtt = rtt.unwrap_or_default();
             let first = cx.config.retry_first.max(rtt.times(3));
             self.wake_at(cx, idx, backoff(first, cx.config.retry_max, rounds));
         }

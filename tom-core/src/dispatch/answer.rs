@@ -40,6 +40,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if let Some(found) = self.delivery.find(proof.reference) {
             return match self.delivery.prove(&found, &proof.secret, self.cx.now) {
                 Ok(settled) => {
+                    self.link_proved(link, proof.reference);
                     self.on_settled(settled, Some(link));
                     Ok(())
                 }
@@ -53,6 +54,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .pass_proof::<C>(&mut self.cx, link, expiry, proof);
         if in_custody && step == Err(DropReason::AckUnknown) {
             return Ok(());
+        }
+        if step.is_ok() {
+            self.link_proved(link, proof.reference);
         }
         step
     }
@@ -78,7 +82,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             if !to_recipient {
                 let rtt = settled.round_trip.filter(|_| same);
                 self.routing.proven(dst, link, rtt, self.cx.now);
-                self.introduce(settled.contact);
+                if self.proven_over_relay(&settled, link) {
+                    self.introduce(settled.contact);
+                }
             }
         }
         self.message_settled(settled.id);

@@ -5,10 +5,11 @@
 use crate::api::{Check, LinkId, Record, RecordKey};
 use crate::bounded::Idx;
 use crate::context::{Arrival, BAD, Fault, Step};
-use crate::delivery::{Message, Receipt};
+use crate::delivery::{Message, Receipt, Settled};
 use crate::egress::{Link, LinkRef, Prepared};
 use crate::error::{DropReason, Misuse, Refusal};
 use crate::identity::PublicKey;
+use crate::routing::{Guide, Wish};
 use crate::session::{Contact, ContactRef, Decrypted, SealRequest, Sealed};
 use crate::time::Instant;
 use crate::wire::open::GossipId;
@@ -78,13 +79,21 @@ pub(super) trait Door {
     /// A neighbour has said the time.
     fn clock_heard(&mut self, at: LinkRef, hello: &Hello) {}
 
-    /// Starts looking for a route if none is known. True while the search goes on. Spec OVL-22.
-    fn find_route(&mut self, dst: Handle) -> bool {
-        false
+    /// The next hop of a message of this node. Spec RNG-21.
+    fn guide_own(&mut self, idx: Idx, wish: Wish) -> Guide {
+        Guide::Open
     }
-    /// The same for a copy that came from a leaf, which cannot look by itself.
-    fn find_route_for(&mut self, from: LinkRef, dst: Handle) -> bool {
-        false
+    /// The next hop of a copy for another node.
+    fn guide_copy(&mut self, arrival: &Arrival, wish: Wish) -> Guide {
+        Guide::Open
+    }
+    /// A datagram has come over a link.
+    fn link_heard(&mut self, at: LinkRef) {}
+    /// A proof of an envelope that this node sent or forwarded has come over a link. Spec RNG-30.
+    fn link_proved(&mut self, at: LinkRef, reference: Reference) {}
+    /// A message was proven over a relay. False: it is too early for an introduction. Spec RNG-23.
+    fn proven_over_relay(&mut self, settled: &Settled, at: LinkRef) -> bool {
+        true
     }
     /// Whether a reachability probe is allowed. Spec OVL-24.
     fn may_probe(&mut self, dst: Handle) -> bool {
@@ -94,7 +103,7 @@ pub(super) trait Door {
     /// The outbox has a new message.
     fn message_accepted(&mut self) {}
     fn message_settled(&mut self, id: MessageId) {}
-    /// A proof for none of this node's envelopes. True: custody knows it. Spec CUS-8.
+    /// A proof for none of this node's envelopes. True: it is for custody or a probe. Spec CUS-8.
     fn custody_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, DropReason> {
         Ok(false)
     }
@@ -155,10 +164,6 @@ pub(super) trait Traversal {
     fn launch_direct(&mut self, idx: Idx, at: ContactRef) {}
     /// Whether a message's second copy avoids the direct link. Spec NAT-33.
     fn fails_over(&self, message: &Message) -> bool {
-        false
-    }
-    /// A probe has ended. True: messages go on waiting for the overlay. Spec NAT-26.
-    fn outlasts_probe(&mut self, dst: Handle) -> bool {
         false
     }
 }

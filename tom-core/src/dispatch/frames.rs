@@ -20,6 +20,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let Some(link) = self.cx.out.find(link) else {
             return Err(self.cx.drop(DropReason::UnknownLink));
         };
+        self.link_heard(link);
         let mut first = None;
         let mut at = 0;
         // A HELLO of another version closes the link. Ignore the frames after it. Spec LNK-10.
@@ -169,8 +170,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let copy = self
             .routing
             .admit(&mut self.cx, link, bytes, head, commit)?;
-        let sought = self.find_route_for(link, head.dst);
+        let guide = self.guide_copy(&copy.0, copy.1);
         self.routing
-            .relay(&mut self.cx, copy, bytes, commit.is_some(), trace, sought)
+            .relay(&mut self.cx, copy, bytes, commit.is_some(), trace, guide)
     }
 }

@@ -11,7 +11,7 @@ use crate::delivery::{FRAMING, OFFER_AGAIN, Purpose, Why, attempts_spent, end_of
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
-use crate::routing::{Asker, Choice, Outcome, Wish};
+use crate::routing::{Asker, Choice, Guide, Outcome, Wish};
 use crate::session::ContactRef;
 use crate::time::Span;
 use crate::wire::{Class, ContentKind, ReachAnswer};
@@ -20,8 +20,6 @@ use crate::wire::{Class, ContentKind, ReachAnswer};
 const NOWHERE_WAIT: Span = Span::from_secs(30);
 /// An empty 0-RTT message asks for a session at most this often.
 const REQUEST_EVERY: Span = Span::from_secs(60);
-/// How long a message waits for a lookup before it uses the routes already known. Spec OVL-22.
-const LOOKUP_WAIT: Span = Span::from_secs(4);
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(super) fn message_due(&mut self, idx: Idx) {
@@ -96,15 +94,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         }
         let dst = message.contact.handle;
-        if !asked && self.find_route(dst) {
-            self.delivery.set_awaits_route(idx, true);
-            self.delivery.wake_at(&self.cx, idx, LOOKUP_WAIT);
-            return;
-        }
-        let asked = asked || !self.may_probe(dst);
-        let Some(message) = self.delivery.outbox.get(idx) else {
-            return;
-        };
         let wish = Wish {
             dst,
             from: None,
@@ -113,6 +102,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             frame: message.envelope.len() as usize + FRAMING,
             asked,
         };
+        if let Guide::Over(link) = self.guide_own(idx, wish) {
+            return self.delivery.enqueue(&mut self.cx, idx, link);
+        }
+        let asked = asked || !self.may_probe(dst);
+        let wish = Wish { asked, ..wish };
         let mut choice = self.routing.choose(&self.cx.out, self.cx.now, wish);
         if choice == Choice::Probe {
             let until = self.cx.now.plus(self.cx.config.ask_wait);
@@ -246,7 +240,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let (dst, why) = match outcome {
             Outcome::Pending => return,
             Outcome::Found(dst) => (dst, Why::Route),
-            Outcome::Ended(dst) if self.outlasts_probe(dst) => return,
             Outcome::Ended(dst) => (dst, Why::Silence),
         };
         self.delivery.retry_for(&self.cx, dst, why);

@@ -162,7 +162,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// Writes content to the start of the scratch buffer.
-    fn put_content(&mut self, head: ContentHead, body: &[u8]) -> Result<usize, Fault> {
+    pub(super) fn put_content(&mut self, head: ContentHead, body: &[u8]) -> Result<usize, Fault> {
         let too_long = Refusal::Misuse(Misuse::TooLong { max: 0 });
         self.cx.scratch.complete();
         let at = head.emit(&mut self.cx.scratch).map_err(|_| too_long)?;

@@ -87,6 +87,11 @@ pub(crate) enum OverlayJob {
     },
     /// This node's peer record, for the neighbour to store.
     Keep,
+    Links {
+        resend: bool,
+    },
+    /// A finished frame, by its serial number.
+    Parcel(u32),
 }
 
 #[derive(Clone, Copy, Debug)]

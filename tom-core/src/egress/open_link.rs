@@ -1,7 +1,10 @@
 //! The part of a link's entry that only builds with the feature `open` have.
 
 use crate::policy::FixedBucket;
-use crate::time::Instant;
+use crate::time::{Instant, Span};
+
+/// A node that said no is not asked again for this long. Spec OVL-33.
+pub(crate) const REFUSED: Span = Span::from_secs(30);
 
 /// The open network's state for one link.
 #[derive(Clone, Debug)]
@@ -12,12 +15,17 @@ pub(crate) struct OpenLink {
     pub(crate) active: bool,
     /// When this end sent its request. `None` after an answer or a timeout.
     pub(crate) asked: Option<Instant>,
-    /// Whether the request is meant to replace a more distant neighbour.
-    pub(crate) instead: bool,
-    /// Whether the node requested the dial, rather than the driver dialling by itself.
+    /// How often it has sent that request.
+    pub(crate) asks: u8,
+    /// The peer routes over the ring.
+    pub(crate) routes: bool,
+    /// For how long an answer has been outstanding, in half seconds begun.
+    pub(crate) silence: u8,
+    /// Whether a stranger dialled it at this node's present addresses.
+    pub(crate) stranger: bool,
+    /// Whether the node requested the dial, rather than the driver dialling by itself. It then closes
+    /// the link when it is idle.
     pub(crate) ours: bool,
-    /// Whether the link is temporary. This end then closes it when it is idle.
-    pub(crate) visit: bool,
     /// Whether the link was punched through an extra socket.
     pub(crate) extra_socket: bool,
     /// When the peer last said no.
@@ -40,14 +48,20 @@ pub(crate) struct OpenLink {
 }
 
 impl OpenLink {
+    pub(crate) fn may_ask(&self, now: Instant) -> bool {
+        self.active || self.refused.is_none_or(|at| now.since(at) >= REFUSED)
+    }
+
     pub(crate) const fn new() -> Self {
         Self {
             member: false,
             active: false,
             asked: None,
-            instead: false,
+            asks: 0,
+            routes: false,
+            silence: 0,
+            stranger: false,
             ours: false,
-            visit: false,
             extra_socket: false,
             refused: None,
             since: Instant::ZERO,

@@ -19,6 +19,16 @@ pub(crate) enum Choice {
     Nowhere,
 }
 
+/// What the open network says about the next hop. Spec RNG-21.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Guide {
+    /// Nothing, so the usual choice applies.
+    Open,
+    Over(LinkRef),
+    /// The copy waits here for its destination.
+    Hold,
+}
+
 /// What the choice depends on.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wish {
@@ -37,6 +47,22 @@ pub(crate) struct Wish {
 impl Tables<'_> {
     /// The next hop for an envelope. Spec RTE-2, RTE-39, RTE-1.
     pub(crate) fn choose(&self, out: &Egress<'_>, now: Instant, wish: Wish) -> Choice {
+        match self.choose_known(out, wish) {
+            Ok(link) => Choice::Over(link),
+            Err(direct) => match (self.choose_unknown(out, now, wish), direct) {
+                (Choice::Nowhere, Some(direct)) => Choice::Over(direct),
+                (choice, _) => choice,
+            },
+        }
+    }
+
+    /// The direct link or the best route. Failing that, the direct link as a last resort, if there is one.
+    #[inline(always)]
+    pub(crate) fn choose_known(
+        &self,
+        out: &Egress<'_>,
+        wish: Wish,
+    ) -> Result<LinkRef, Option<LinkRef>> {
         let usable = |at: LinkRef| {
             out.link(at)
                 .filter(|link| Some(at.id) != wish.from && link.carries(wish.frame))
@@ -50,7 +76,7 @@ impl Tables<'_> {
         if let Some(direct) = direct
             && (wish.attempt < 2 || !avoid(direct.id))
         {
-            return Choice::Over(direct);
+            return Ok(direct);
         }
         let best = route.and_then(|route| {
             route
@@ -61,13 +87,7 @@ impl Tables<'_> {
                 .filter(|via| wish.attempt < 2 || via.rank > RANK_FAILED)
                 .max_by_key(|via| (via.source == Source::Proof, via.rank))
         });
-        if let Some(via) = best {
-            return Choice::Over(via.link);
-        }
-        match (self.choose_unknown(out, now, wish), direct) {
-            (Choice::Nowhere, Some(direct)) => Choice::Over(direct),
-            (choice, _) => choice,
-        }
+        best.map(|via| via.link).ok_or(direct)
     }
 
     /// No next hop is known, or the known one has just failed. Spec RTE-3.

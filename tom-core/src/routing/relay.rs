@@ -1,6 +1,6 @@
 //! Relaying: from an envelope for another node to a frame for the next hop. Spec: routing, "Forwarding".
 
-use super::{Asker, Choice, Copy, Forward, Return, Tables, Wish};
+use super::{Asker, Choice, Copy, Forward, Guide, Return, Tables, Wish};
 use crate::bounded::Idx;
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Arrival, Context, Fault, Step, Trace};
@@ -74,7 +74,7 @@ impl Tables<'_> {
         Ok((arrival, wish))
     }
 
-    /// Forwards an admitted copy, or holds it while a route is `sought`. Tells the neighbour if it was taken.
+    /// Forwards an admitted copy, or holds it. Tells the neighbour if it was taken.
     #[inline]
     pub(crate) fn relay(
         &mut self,
@@ -83,18 +83,18 @@ impl Tables<'_> {
         bytes: &[u8],
         tell: bool,
         trace: &Trace,
-        sought: bool,
+        guide: Guide,
     ) -> Step {
         let Arrival {
             link,
             head,
             reference,
         } = arrival;
-        let step = if sought {
+        let step = if guide == Guide::Hold {
             let held = self.hold(cx, arrival, bytes, tell, trace, None);
             held.map(|_| None).map_err(Fault::from)
         } else {
-            self.forward_by(cx, arrival, bytes, tell, trace, wish)
+            self.forward_by(cx, (arrival, wish), bytes, tell, trace, guide)
         };
         if step.is_err() {
             self.unnote_copy(reference, head.attempt);
@@ -109,13 +109,16 @@ impl Tables<'_> {
     fn forward_by(
         &mut self,
         cx: &mut Context<'_>,
-        arrival: Arrival,
+        (arrival, wish): (Arrival, Wish),
         bytes: &[u8],
         tell: bool,
         trace: &Trace,
-        wish: Wish,
+        guide: Guide,
     ) -> Step {
-        let mut choice = self.choose(&cx.out, cx.now, wish);
+        let mut choice = match guide {
+            Guide::Over(to) => Choice::Over(to),
+            Guide::Open | Guide::Hold => self.choose(&cx.out, cx.now, wish),
+        };
         if choice == Choice::Probe {
             let until = cx.now.plus(cx.config.ask_wait);
             let asked = self.is_probing(wish.dst)

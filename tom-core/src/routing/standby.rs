@@ -1,9 +1,9 @@
 //! The relay of a pair that is behind NATs. Spec: traversal, "Relays".
 
-use super::routes::Via;
+use super::routes::{RANK_FAILED, Via};
 use super::{Source, Tables};
 use crate::api::LinkId;
-use crate::egress::Egress;
+use crate::egress::{Egress, LinkRef};
 use crate::time::Span;
 use crate::wire::Handle;
 
@@ -29,22 +29,16 @@ impl Tables<'_> {
         standbys.any(|via| via.link.id == id)
     }
 
-    /// Breaks a tie between the best routes in favour of the nearest neighbour. Spec NAT-27.
-    pub(crate) fn prefer_nearest(&mut self, out: &Egress<'_>, dst: Handle) {
-        let rtt = |via: &Via| out.link(via.link).and_then(|link| link.rtt);
-        let vias = self
-            .route_mut(dst)
-            .into_iter()
-            .flat_map(|route| &mut route.vias);
-        if let Some(via) = vias.max_by_key(|via| (via.rank, rtt(via).map(core::cmp::Reverse))) {
-            via.rank += 1;
-        }
+    /// Whether a route has failed since its last answer or proof.
+    pub(crate) fn has_failed(&self, dst: Handle, id: LinkId) -> bool {
+        let mut vias = self.route(dst).into_iter().flat_map(|route| &route.vias);
+        vias.any(|via| via.link.id == id && via.rank <= RANK_FAILED)
     }
 
-    /// Allows another probe for a destination at once. Spec NAT-26.
-    pub(crate) fn end_quiet(&mut self, dst: Handle) {
+    /// Forgets the routes that a shortcut replaces. Spec OVL-23.
+    pub(crate) fn keep_routes(&mut self, dst: Handle, keep: impl Fn(LinkRef) -> bool) {
         if let Some(route) = self.route_mut(dst) {
-            route.quiet_until = None;
+            route.vias.retain(|via| keep(via.link));
         }
     }
 }

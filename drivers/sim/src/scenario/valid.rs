@@ -171,7 +171,7 @@ fn topology(t: &Topology) -> Check {
 /// The ranges that the core accepts.
 fn open(open: &Open) -> Check {
     in_range("open.wanted", open.wanted, 1..=32)?;
-    in_range("open.most", open.most, open.wanted..=64)?;
+    in_range("open.most", open.most, open.wanted..=112)?;
     in_range("open.peers", open.peers, 16..=65_536)?;
     ensure(
         (10..=86_400).contains(&open.epoch.as_secs()),

@@ -9,7 +9,7 @@ use tom_core::{Config, Settings};
 use crate::scenario::model::{self, Size};
 
 /// The most neighbours that any node may take.
-const MOST_NEIGHBOURS: u8 = 64;
+const MOST_NEIGHBOURS: u8 = 112;
 
 /// The tables of a named size. Spec MEM-9.
 #[must_use]

@@ -4,6 +4,7 @@ mod clock;
 mod custody;
 mod overlay;
 mod prekeys;
+mod ring;
 mod traversal;
 
 use crate::open::overlay as net;
@@ -22,7 +23,8 @@ use crate::identity::{Keys, PublicKey};
 use crate::neighbour::{clocks, twins};
 use crate::open::Stores;
 use crate::open::custody::{Host as _, Proven};
-use crate::open::overlay::{DIAL_LIFE, FEATURE, Goal};
+use crate::open::overlay::{DIAL_LIFE, FEATURES, Origin};
+use crate::routing::{Guide, Wish};
 use crate::session::{Contact, ContactRef, Decrypted, Recover, SealRequest, Sealed};
 use crate::time::Instant;
 use crate::wire::open::GossipId;
@@ -36,12 +38,14 @@ impl<'a, K, C> crate::open::Node<'a> for World<'a, K, C> {
 
 impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     fn look_up(&mut self, handle: Handle) -> Step {
-        if self.cx.config.open.is_none() {
+        let Some(mut overlay) = self.open.overlay() else {
             return NOT_OPEN;
-        }
-        if !net::start_lookup(self, handle, Goal::Around) {
+        };
+        if !self.cx.out.links.iter().any(|(_, link)| link.open.member) {
             return Err(Refusal::Backpressure.into());
         }
+        overlay.find_record(&mut self.cx, handle, Origin::Find(handle, 0));
+        overlay.look_up_among_old_nodes(&mut self.cx, &self.routing, handle, 0);
         Ok(None)
     }
 
@@ -123,6 +127,9 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
             .is_some_and(|mut it| it.on_link_up(link));
         let handle = link.handle;
         net::link_up(self, at, handle, introduced || punched);
+        if self.cx.config.open.is_some() {
+            self.routing.forward_waiting(&mut self.cx, handle);
+        }
     }
 
     fn open_link_down(&mut self, gone: &Link, successor: Option<LinkRef>) {
@@ -130,11 +137,13 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn link_refused(&mut self, handle: Handle) {
-        net::dial_ended(self, handle);
+        if let Some(mut overlay) = self.open.overlay() {
+            overlay.dial_failed(&self.cx, handle);
+        }
     }
 
     fn open_dial_failed(&mut self, peer: &PublicKey) {
-        net::dial_failed(self, peer.handle());
+        self.link_refused(peer.handle());
     }
 
     fn second_link(&mut self, peer: &PublicKey) {
@@ -147,7 +156,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
 
     fn features(&self) -> u32 {
         let member = if self.cx.config.open.is_some() {
-            FEATURE
+            FEATURES
         } else {
             0
         };
@@ -177,7 +186,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
             traversal.forget_backoffs();
         }
         if let Some(mut overlay) = self.open.overlay() {
-            overlay.moved(&self.cx);
+            overlay.moved(&mut self.cx);
         }
     }
 
@@ -199,21 +208,43 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         self.check_clock();
     }
 
-    fn find_route(&mut self, dst: Handle) -> bool {
-        if self.cx.config.punches() {
-            return self.find_relay(dst);
-        }
-        net::find_route(self, dst)
+    #[inline]
+    fn guide_own(&mut self, idx: Idx, wish: Wish) -> Guide {
+        self.cx
+            .config
+            .open
+            .is_some()
+            .then(|| self.route_own(idx, wish))
+            .flatten()
+            .map_or(Guide::Open, Guide::Over)
     }
 
-    fn find_route_for(&mut self, from: LinkRef, dst: Handle) -> bool {
-        self.cx.config.open.is_some()
-            && self
-                .cx
-                .out
-                .link(from)
-                .is_some_and(|link| link.greeted && !link.relays)
-            && net::find_route(self, dst)
+    #[inline]
+    fn guide_copy(&mut self, arrival: &Arrival, wish: Wish) -> Guide {
+        if self.cx.config.open.is_none() {
+            return Guide::Open;
+        }
+        self.route_copy(arrival, wish)
+    }
+
+    #[inline]
+    fn link_heard(&mut self, at: LinkRef) {
+        if self.cx.config.open.is_some()
+            && let Some(link) = self.cx.out.link_mut(at)
+        {
+            link.open.silence = 0;
+        }
+    }
+
+    #[inline]
+    fn link_proved(&mut self, at: LinkRef, reference: Reference) {
+        if let Some(mut overlay) = self.open.overlay() {
+            overlay.note_proof(&self.cx, reference, at);
+        }
+    }
+
+    fn proven_over_relay(&mut self, settled: &Settled, at: LinkRef) -> bool {
+        self.shorten_route(settled, at)
     }
 
     fn may_probe(&mut self, dst: Handle) -> bool {
@@ -235,6 +266,13 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn custody_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, DropReason> {
+        if self
+            .open
+            .overlay()
+            .is_some_and(|mut it| it.on_probe_proof(&self.cx, proof))
+        {
+            return Ok(true);
+        }
         let Some(mut custody) = self.open.custody() else {
             return Ok(false);
         };

@@ -2,19 +2,19 @@
 
 use crate::api::LinkId;
 use crate::concern::Concern;
-use crate::context::Context;
+use crate::context::{Context, Step};
 use crate::crypto::Suite;
 use crate::delivery::Why;
 use crate::dispatch::{World, each_concern};
 use crate::egress::LinkRef;
-use crate::identity::Keys;
+use crate::error::DropReason;
+use crate::identity::{Keys, PublicKey};
 use crate::open::custody::Host as _;
-use crate::open::overlay::{Lookup, NetworkStatus, PeerInfo};
-use crate::open::{custody, overlay};
+use crate::open::overlay;
+use crate::open::overlay::{NetworkStatus, PeerInfo, Via};
 use crate::routing;
-use crate::routing::Outcome;
-use crate::wire::Handle;
-use crate::wire::open::{Beat, Prekey};
+use crate::wire::open::{Beat, CustodyFrameType, Prekey};
+use crate::wire::{Body, Envelope, FRAME_HEAD_LEN, Frame, Frames, Handle, Proof};
 
 impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
     type Keys = K;
@@ -43,10 +43,19 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
 
     fn learnt(&mut self, handle: Handle, record: &Beat<'_>) {
         self.remember_prekey(handle, record);
+        if !record.routes
+            && let Some(mut custody) = self.open.custody()
+        {
+            custody.on_sighted(&self.cx, |dst| dst == handle);
+        }
     }
 
     /// The route is a guess, like the answer to a reachability probe.
     fn route_found(&mut self, dst: Handle, at: LinkRef) {
+        if let Some(overlay) = self.open.overlay() {
+            self.routing
+                .keep_routes(dst, |over| overlay.is_last_relay(&self.cx, over, dst));
+        }
         self.routing.answered(dst, at, 2, self.cx.now);
         self.delivery.retry_for(&self.cx, dst, Why::Route);
         if let Some(mut custody) = self.open.custody() {
@@ -57,18 +66,63 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
         }
     }
 
-    fn no_route(&mut self, dst: Handle) {
-        self.probe_ended(Outcome::Ended(dst));
-    }
-
-    fn holders_found(&mut self, lookup: &Lookup) {
-        if let Some((mut custody, cx, routing, mut overlay)) = self.custody() {
-            custody.on_holders(cx, routing, &mut overlay, lookup);
+    fn listed(&mut self, at: LinkRef, heads: &[u32]) {
+        let named = |dst: Handle| heads.contains(&overlay::head(dst));
+        let held = self
+            .routing
+            .forwards
+            .iter()
+            .filter(|(_, it)| it.to.is_none() && it.from != at)
+            .map(|(_, it)| it.dst);
+        let own = self.delivery.outbox.iter().map(|(_, it)| it.contact.handle);
+        let mut waiting = heapless::Vec::<Handle, 16>::new();
+        for dst in held
+            .chain(own)
+            .filter(|dst| named(*dst) && !self.routing.reaches(&self.cx, *dst))
+        {
+            if !waiting.contains(&dst) {
+                let _the_others_retry = waiting.push(dst);
+            }
+        }
+        for dst in waiting {
+            self.route_found(dst, at);
+        }
+        if let Some(mut custody) = self.open.custody() {
+            custody.on_sighted(&self.cx, named);
         }
     }
 
+    fn leaf_set_changed(&mut self) {
+        if let Some(mut custody) = self.open.custody() {
+            custody.turn_all(self.cx.now);
+        }
+    }
+
+    fn mail(&mut self, via: Via, frame: &[u8]) -> Step {
+        if let Some(Ok(Frame::Envelope { bytes, .. })) = Frames::new(frame).next()
+            && let Envelope {
+                head,
+                body: Body::Ack(acks),
+                ..
+            } = Envelope::parse(bytes)?
+        {
+            return self.on_acks(via.link(), head.expiry, acks);
+        }
+        let kind = frame.first().copied().and_then(CustodyFrameType::from_code);
+        let (kind, (mut custody, cx, routing, mut overlay)) =
+            kind.zip(self.custody()).ok_or(DropReason::UnknownFrame)?;
+        let body = frame.get(FRAME_HEAD_LEN..).unwrap_or_default();
+        custody.on_frame(cx, routing, &mut overlay, via, kind, body)
+    }
+
+    fn send_probe(&mut self, at: LinkRef, to: &PublicKey) -> Option<Proof> {
+        self.probe_relay(at, to)
+    }
+
     fn collect(&mut self) {
-        custody::collect(self);
+        if let Some(mut custody) = self.open.custody() {
+            custody.turn_own(self.cx.now);
+        }
     }
 
     fn tidy(&mut self) {
@@ -107,23 +161,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let Some(overlay) = self.open.overlay() else {
             return NetworkStatus::default();
         };
-        let (size, size_error) = overlay.size(self.me.handle);
-        let near = self
-            .cx
-            .out
-            .links
-            .iter()
-            .filter(|(_, link)| link.open.active);
-
         NetworkStatus {
-            neighbours: u32::try_from(near.count()).unwrap_or(u32::MAX),
-            peers: overlay.peers.len(),
-            serves: overlay.serves(self.cx.now),
-            size,
-            size_error,
-            look_ups: overlay.lookups.len(),
             kept,
             kept_bytes,
+            ..overlay.status(self.cx.now)
         }
     }
 }

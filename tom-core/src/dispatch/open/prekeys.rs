@@ -30,8 +30,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// Seals a contact's unsent messages again, to its new prekey. The lookup for a first message
-    /// finds the prekey only after that message was sealed. Spec PRE-5.
+    /// Seals a contact's unsent messages again, to its new prekey. Spec PRE-5.
     fn seal_to_prekey(&mut self, dst: Handle) {
         // A message that is sealed again moves to the end. Stop before reaching it again.
         let last = self.delivery.outbox.newest();

@@ -11,13 +11,11 @@ use crate::egress::{LinkRef, Prepared};
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
 use crate::neighbour::observed;
-use crate::open::overlay;
 use crate::open::traversal::{Host, NatStatus};
-use crate::routing::Asker;
 use crate::session::ContactRef;
 use crate::time::Span;
 use crate::wire::punch::Signal;
-use crate::wire::{CandidateList, Candidates, Handle};
+use crate::wire::{CandidateList, Candidates};
 
 /// How often a message that may not be relayed tries for a direct link.
 const LINK_WAIT: Span = Span::from_secs(10);
@@ -156,46 +154,9 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
                 .is_some_and(|at| message.link == Some(at))
             && self.routing.has_route(&self.cx.out, dst)
     }
-
-    fn outlasts_probe(&mut self, dst: Handle) -> bool {
-        let waits = self.cx.config.punches() && self.is_seeking(dst);
-        if waits {
-            self.routing.end_quiet(dst);
-        }
-        waits
-    }
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Looks for a common neighbour while the overlay looks for a route. True: the message is to wait.
-    /// Spec NAT-25, NAT-26.
-    pub(super) fn find_relay(&mut self, dst: Handle) -> bool {
-        if self.routing.reaches(&self.cx, dst) {
-            return false;
-        }
-        let begins = !self.is_seeking(dst);
-        if !overlay::find_route(self, dst) {
-            if self.routing.reaches(&self.cx, dst) {
-                self.routing.prefer_nearest(&self.cx.out, dst);
-            }
-            return false;
-        }
-        let relays = self.cx.out.links.iter().filter(|(_, link)| link.relays);
-        if relays.count() == 1 {
-            return false;
-        }
-        if begins {
-            let (now, wait) = (self.cx.now, self.cx.config.ask_wait);
-            self.routing
-                .probe(&mut self.cx.out, now, dst, Asker::Here, 1, now.plus(wait));
-        }
-        true
-    }
-
-    fn is_seeking(&mut self, dst: Handle) -> bool {
-        self.open.overlay().is_some_and(|it| it.is_seeking(dst))
-    }
-
     pub(crate) fn nat(&mut self) -> NatStatus {
         self.open
             .traversal()

@@ -11,7 +11,7 @@ use crate::entropy::Drbg;
 use crate::open::overlay;
 use crate::routing;
 use crate::timer::{Deadlines, Timer};
-use crate::wire::open::{CustodyFrame, CustodyFrameType};
+use crate::wire::open::CustodyFrameType;
 use crate::wire::{MessageId, Reference, Secret};
 
 /// Custody's tables and those it borrows.
@@ -74,20 +74,14 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Option<Step> {
         let kind = CustodyFrameType::from_code(ftype)?;
         let (mut custody, cx, routing, mut overlay) = host.custody()?;
-        Some(match CustodyFrame::parse(kind, body) {
-            Ok(CustodyFrame::Check { nonce, references }) => {
-                custody.on_check(cx, &mut overlay, at, nonce, references)
-            }
-            Ok(CustodyFrame::Store { nonce, envelope }) => {
-                custody.on_store(cx, routing, &mut overlay, at, nonce, envelope)
-            }
-            Ok(CustodyFrame::Stored {
-                nonce,
-                reference,
-                proof,
-            }) => custody.on_stored(cx, at, nonce, reference, proof),
-            Err(reason) => Err(reason.into()),
-        })
+        Some(custody.on_frame(
+            cx,
+            routing,
+            &mut overlay,
+            overlay::Via::Link(at),
+            kind,
+            body,
+        ))
     }
 
     fn tick(host: &mut H) {

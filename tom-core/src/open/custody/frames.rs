@@ -1,7 +1,8 @@
 //! Answers CHECK, STORE and STORED, and the ACK or NACK of a held envelope. Spec: custody.
 
 use super::persist::{forgets, persist};
-use super::timers::TURN;
+use super::routed::is_nearest;
+use super::timers::{SPREAD, TURN};
 use super::{New, Tables};
 use crate::api::Event;
 use crate::config::MAX_LIFE;
@@ -10,13 +11,13 @@ use crate::crypto::Suite;
 use crate::egress::{CustodyJob, LinkRef, Queue};
 use crate::error::DropReason;
 use crate::open::overlay;
-use crate::open::overlay::{distance, may_request};
-use crate::wire::open::{Checked, STORED_ENVELOPE_AT, place_of, proof_of};
+use crate::open::overlay::{Via, may_request};
+use crate::wire::open::{
+    Checked, CustodyFrame, CustodyFrameType, STORED_ENVELOPE_AT, place_of, proof_of,
+};
 use crate::wire::{Envelope, Handle, Kind, MessageId, NackCode, Proof, Reference, message_id};
 use crate::{crypto, routing};
 
-/// A node refuses a place if this many other nodes are nearer to it. Spec CUS-6.
-const NEARER: usize = 8;
 /// The most STOREs handled per neighbour and minute. Spec CUS-10.
 const STORES_PER_MINUTE: u32 = 600;
 /// The most proofs of possession checked per neighbour and minute. Spec CUS-10.
@@ -36,68 +37,108 @@ pub(crate) enum Proven {
 }
 
 impl Tables<'_> {
-    /// Handles CHECK. Its sender is maintaining the place, so this node postpones its own turn.
+    /// Handles a frame that came over a link or along the ring. Spec CUS-2.
+    pub(crate) fn on_frame(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        overlay: &mut overlay::Tables<'_>,
+        via: Via,
+        kind: CustodyFrameType,
+        body: &[u8],
+    ) -> Step {
+        match (CustodyFrame::parse(kind, body)?, via) {
+            (CustodyFrame::Check { nonce, references }, Via::Link(_) | Via::Route(..)) => {
+                self.on_check(cx, overlay, via, nonce, references)
+            }
+            (CustodyFrame::Store { nonce, envelope }, Via::Link(_) | Via::Route(..)) => {
+                self.on_store(cx, routing, overlay, via, nonce, envelope)
+            }
+            (
+                CustodyFrame::Stored {
+                    nonce,
+                    reference,
+                    proof,
+                },
+                Via::Link(_) | Via::Reply(..),
+            ) => self.on_stored(cx, overlay, via, nonce, reference, proof),
+            _ => Err(DropReason::UnknownFrame.into()),
+        }
+    }
+
+    /// Handles CHECK. A leaf that sends it is maintaining the place, so this node postpones its own turn.
     /// Spec CUS-9.
-    pub(super) fn on_check(
+    fn on_check(
         &mut self,
         cx: &mut Context<'_>,
         overlay: &mut overlay::Tables<'_>,
-        at: LinkRef,
+        via: Via,
         nonce: u32,
         references: Checked<'_>,
     ) -> Step {
-        may_request(cx, at)?;
+        if let Via::Link(at) = via {
+            may_request(cx, at)?;
+        }
+        let from = cx
+            .out
+            .link(via.link())
+            .filter(|_| matches!(via, Via::Link(_)));
+        let from_leaf = from.is_some_and(|link| overlay.leaf_set().contains(&link.handle));
         let now = cx.now;
         let wait = overlay.about(TURN);
         for reference in references {
-            if self.tell_proof(cx, at, reference) {
+            if self.tell_proof(cx, overlay, via, reference) {
                 continue;
             }
             if let Some(idx) = self.items.find(&reference.0)
                 && let Some(item) = self.items.get(idx)
                 && let Some(place) = self.places.find(&item.place.0)
-                && self.places.get(place).is_some_and(|it| it.tries == 0)
+                && self.places.get(place).is_some_and(|it| {
+                    from_leaf
+                        && it.tries == 0
+                        && !it.is_sender()
+                        && !it.has_news()
+                        && !is_nearest(cx, overlay, it.dst)
+                })
             {
                 self.turns.set(place, now.plus(wait));
             }
-            let job = CustodyJob::Stored { nonce, reference };
-            cx.out.push(at, Queue::Control, job);
+            self.tell_stored(cx, overlay, via, nonce, reference);
         }
         Ok(None)
     }
 
     /// Handles STORE, and answers whether the envelope is now held. Spec CUS-6.
-    pub(super) fn on_store(
+    fn on_store(
         &mut self,
         cx: &mut Context<'_>,
         routing: &routing::Tables<'_>,
         overlay: &mut overlay::Tables<'_>,
-        at: LinkRef,
+        via: Via,
         nonce: u32,
         bytes: &[u8],
     ) -> Step {
         let now = cx.now;
-        let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
-        if !link.open.stores.take(now, STORES_PER_MINUTE) {
+        let link = cx.out.link_mut(via.link()).ok_or(DropReason::UnknownLink)?;
+        // A ROUTE has been charged already.
+        let routed = matches!(via, Via::Route(..));
+        if !routed && !link.open.stores.take(now, STORES_PER_MINUTE) {
             return Err(DropReason::RateLimited.into());
         }
-        let (source, near) = (link.handle, link.open.active);
+        let (source, routes) = (link.handle, link.open.routes);
         let envelope = Envelope::parse(bytes)?;
         let head = envelope.head;
         cx.check_life(&head, false)?;
         let reference = message_id(bytes).ok_or(DropReason::Truncated)?.reference();
-        if self.tell_proof(cx, at, reference) {
+        if self.tell_proof(cx, overlay, via, reference) {
             return Ok(None);
         }
         if self.items.find(&reference.0).is_some() {
-            let job = CustodyJob::Stored { nonce, reference };
-            cx.out.push(at, Queue::Control, job);
+            self.tell_stored(cx, overlay, via, nonce, reference);
             return Ok(None);
         }
         let place = place_of(head.dst, head.expiry);
-        let wanted = head.kind == Kind::Seal
-            && head.dst != cx.me
-            && (near || belongs_here(cx, overlay, place));
+        let wanted = head.kind == Kind::Seal && head.dst != cx.me;
         // Without wall time it expires after the maximum lifetime. Spec CUS-11.
         let end = cx.clock.when(u64::from(head.expiry));
         let end = end.unwrap_or(now.plus(MAX_LIFE)).min(now.plus(MAX_LIFE));
@@ -115,34 +156,44 @@ impl Tables<'_> {
             };
             if self.put(&new, forgets(cx.config, &mut cx.out)) {
                 persist(cx, reference);
-                let wait = overlay.about(TURN);
+                let passes_on = routed || !routes || is_nearest(cx, overlay, head.dst);
+                let wait = overlay.about(if passes_on { SPREAD } else { TURN });
                 self.plan_turn(cx, place, wait);
                 if let Some(to) = routing.linked_to(cx, head.dst) {
                     self.hand_over_more(cx, place, to);
                 }
             }
         }
-        let job = CustodyJob::Stored { nonce, reference };
-        cx.out.push(at, Queue::Control, job);
+        self.tell_stored(cx, overlay, via, nonce, reference);
         Ok(None)
     }
 
     /// Handles STORED. Sends the envelope to a node that lacks it. Spec CUS-4, CUS-5.
-    pub(super) fn on_stored(
+    fn on_stored(
         &mut self,
         cx: &mut Context<'_>,
-        at: LinkRef,
+        overlay: &mut overlay::Tables<'_>,
+        via: Via,
         nonce: u32,
         reference: Reference,
         proof: [u8; 8],
     ) -> Step {
         let now = cx.now;
-        let from = cx.out.link(at).map(|link| link.handle);
+        let at = via.link();
         let idx = self.items.find(&reference.0);
         let idx = idx.ok_or(DropReason::ReceiptUnknown)?;
         let item = self.items.get(idx).ok_or(DropReason::ReceiptUnknown)?;
         let (place, envelope) = (item.place, item.envelope);
         let place = self.place(place).ok_or(DropReason::ReceiptUnknown)?;
+        let from = if let Via::Reply(_, from) = via {
+            // A node that was also asked directly counts once.
+            if place.asked.contains(&from) || from == cx.me {
+                return Ok(None);
+            }
+            Some(Handle::NONE)
+        } else {
+            cx.out.link(at).map(|link| link.handle)
+        };
         let asked = place.asked.iter().position(|it| Some(*it) == from);
         let asked = asked.filter(|_| place.nonce == nonce);
         let bit = 1u8 << asked.ok_or(DropReason::ReceiptUnknown)?;
@@ -153,8 +204,12 @@ impl Tables<'_> {
             let carried = cx.out.link(at).is_some_and(|link| link.carries(frame));
             if item.given & bit == 0 && carried {
                 item.given |= bit;
-                let job = CustodyJob::Store { nonce, reference };
-                cx.out.push(at, Queue::Bulk, job);
+                if matches!(via, Via::Reply(..)) {
+                    self.route_store(cx, overlay, nonce, idx);
+                } else {
+                    let job = CustodyJob::Store { nonce, reference };
+                    cx.out.push(at, Queue::Bulk, job);
+                }
             }
             return Ok(None);
         }
@@ -170,14 +225,10 @@ impl Tables<'_> {
             return Err(DropReason::BadProof.into());
         }
         item.held |= bit;
-        let name = item.place;
         let holders = u8::try_from(item.held.count_ones()).unwrap_or(0);
         if let Some(id) = item.own.filter(|_| holders > item.told) {
             item.told = holders;
             cx.out.notify(Event::Kept { id, holders });
-        }
-        if let Some(place) = self.place(name) {
-            place.holds |= bit;
         }
         Ok(None)
     }
@@ -242,8 +293,8 @@ impl Tables<'_> {
         let Proof { reference, secret } = proof;
         let over = self.place(place).and_then(|it| it.over);
         if let Some(place) = self.mark_done(cx, (reference, secret)) {
-            // The holder that handed it over tells the others, even if a relay brought the proof.
-            if from == Some(dst) || over == Some(link) {
+            // The holder that handed it over tells the nearest member, which tells its leaf set.
+            if from == Some(dst) || over == Some(link) || is_nearest(cx, overlay, dst) {
                 self.tell_soon(cx, overlay, place);
             } else {
                 // The node that sent us the proof also tells the others.
@@ -251,13 +302,4 @@ impl Tables<'_> {
             }
         }
     }
-}
-
-/// Whether this node is one of those nearest to a place, as far as it knows. Spec CUS-6.
-fn belongs_here(cx: &Context<'_>, overlay: &overlay::Tables<'_>, place: Handle) -> bool {
-    let nearest = overlay.nearest::<NEARER>(place, |peer| peer.serves);
-    let own = distance(place, cx.me);
-    let nearer = nearest.iter().filter_map(|idx| overlay.peers.get(*idx));
-    let nearer = nearer.filter(|peer| distance(place, peer.handle) < own);
-    nearer.count() < NEARER
 }

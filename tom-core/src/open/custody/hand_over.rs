@@ -31,6 +31,19 @@ impl Tables<'_> {
         }
     }
 
+    /// Plans a turn for the recipients that seem to be back. Their homes get the first try. Spec CUS-7.
+    pub(crate) fn on_sighted(&mut self, cx: &Context<'_>, which: impl Fn(Handle) -> bool) {
+        let at = cx.now.plus(AGAIN.times(3));
+        for (idx, _) in self
+            .places
+            .iter()
+            .filter(|(_, it)| it.is_holder() && which(it.dst))
+        {
+            self.turns
+                .set(idx, self.turns.get(idx).map_or(at, |due| due.min(at)));
+        }
+    }
+
     /// Hands over a new envelope to a connected recipient, without repeating the others.
     pub(super) fn hand_over_more(&mut self, cx: &mut Context<'_>, place: Handle, at: LinkRef) {
         if self.place(place).and_then(|it| it.over) == Some(at) {

@@ -36,7 +36,7 @@ impl Place {
             untold: 0,
             nonce: 0,
             asked: heapless::Vec::new(),
-            holds: 0,
+
             turns: 0,
             over: None,
             round: 0,
@@ -147,6 +147,15 @@ impl Tables<'_> {
             if place.is_sender() {
                 self.turns.set(idx, now);
             }
+        }
+    }
+
+    /// Schedules a turn for all places, spread over the next seconds. Spec CUS-9.
+    pub(crate) fn turn_all(&mut self, now: Instant) {
+        for (n, (idx, _)) in (20..).zip(self.places.iter()) {
+            let at = now.plus(crate::time::Span::from_millis(250 * n));
+            self.turns
+                .set(idx, self.turns.get(idx).map_or(at, |due| due.min(at)));
         }
     }
 

@@ -1,19 +1,17 @@
 //! Custody: nodes hold messages for recipients that are offline. Spec: custody.
 //!
 //! An undelivered envelope goes to a few holders. They do not need the sender after that: the
-//! envelope names its recipient, its expiry and the commitment for its proof. Each message has a
-//! *place* among the handles. The nodes nearest to the place are its holders, and the recipient
-//! looks there when it returns. The sender is the first holder, so one mechanism serves both
-//! depositing and repair.
+//! envelope names its recipient, its expiry and the commitment for its proof. The holders are
+//! the member of the ring nearest to the recipient's handle, its leaf set, and the sender's homes. The recipient's
+//! homes are among them. The sender is the first holder, so one mechanism serves both depositing and repair.
 //!
-//! Envelopes are grouped by place. All those of a place are checked, handed over and repaired
+//! Envelopes are grouped by *place*: one recipient and one day. All those of a place are checked, handed over and repaired
 //! together.
 //!
-//! This concern never decrypts an envelope. The overlay does its lookups and dials.
+//! This concern never decrypts an envelope.
 
 mod chain;
 mod concern;
-mod copies;
 mod deposit;
 mod done;
 mod encode;
@@ -23,6 +21,7 @@ mod keep;
 mod persist;
 mod record;
 mod replicate;
+mod routed;
 mod share;
 #[cfg(test)]
 mod tests;
@@ -35,7 +34,6 @@ pub(crate) use frames::Proven;
 pub(crate) use keep::New;
 pub(crate) use record::{Restored, custody_end, read as read_record};
 pub(crate) use share::Source;
-pub(crate) use timers::collect;
 
 use chain::{Along, Ends, Knot};
 
@@ -101,11 +99,9 @@ pub(crate) struct Place {
     own: u32,
     /// How many proofs the other holders do not know yet.
     untold: u32,
-    /// The nonce of the current CHECK, and the nodes it went to.
+    /// The nonce of the current CHECK, and the nodes it went to. `Handle::NONE` stands for the ring.
     pub(crate) nonce: u32,
     pub(crate) asked: heapless::Vec<Handle, ASKED>,
-    /// A mask of those that proved possession of any envelope.
-    pub(crate) holds: u8,
     /// How often the others were asked.
     pub(crate) turns: u32,
     /// The link and the round of the current hand-over.
@@ -170,8 +166,6 @@ impl Entry for Mine {
 pub(crate) struct State {
     /// When to scan the outbox for messages to deposit.
     pub(crate) deposit_at: Option<Instant>,
-    /// The share of holders found alive: see [`copies`].
-    alive: u32,
 }
 
 /// The memory of this concern.
@@ -237,10 +231,7 @@ impl Store {
             sources: make.table(capacity),
             heaviest: make.timers(capacity),
             pool: make.pool(blocks),
-            state: State {
-                deposit_at: None,
-                alive: copies::AT_FIRST,
-            },
+            state: State { deposit_at: None },
         }
     }
 

@@ -9,16 +9,15 @@ use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, WORK};
 use crate::open::overlay;
-use crate::open::overlay::Goal;
 use crate::policy::backoff;
-use crate::routing;
 use crate::time::Span;
 use crate::wire::Handle;
-use crate::wire::open::place_of;
 
 /// The interval between a place's turns. A sender starts with the shorter one. Spec CUS-9.
 pub(super) const TURN: Span = Span::from_secs(600);
 const FIRST_TURN: Span = Span::from_secs(60);
+/// The delay before a new envelope is passed on to the other holders.
+pub(super) const SPREAD: Span = Span::from_millis(500);
 
 /// Does what is due. Bounded work.
 pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
@@ -47,38 +46,39 @@ pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
     }
 }
 
-/// A place's turn: hand it over, or look for its recipient and its other holders.
-fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) {
-    let Some((mut custody, cx, routing, mut overlay)) = host.custody() else {
-        return;
+/// A place's turn: it is handed over if its recipient is in sight, and its other holders are asked.
+/// Spec CUS-7, CUS-9.
+fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
+    let (mut custody, cx, routing, mut overlay) = host.custody()?;
+    custody.turns.clear(idx);
+    let place = custody.places.get_mut(idx)?;
+    let (name, dst, holds, news) = (place.place, place.dst, place.is_holder(), place.has_news());
+    place.turns = place.turns.saturating_add(1);
+    let wait = if place.is_sender() {
+        backoff(FIRST_TURN, TURN, place.turns)
+    } else {
+        TURN
     };
-    let Some((place, recipient)) = custody.start_turn(cx, routing, &mut overlay, idx) else {
-        return;
-    };
-    let has_time = cx.unix().is_some();
-    if let Some(dst) = recipient {
-        overlay::find_route(host, dst);
+    custody.turns.set(idx, cx.now.plus(overlay.about(wait)));
+    let here = routing.linked_to(cx, dst);
+    let route = here
+        .or_else(|| overlay.naming(cx, dst))
+        .or_else(|| routing.known_hop(cx, dst));
+    let handing = route.filter(|_| holds).map(|at| {
+        overlay.expect_answer(cx, at);
+        custody.hand_over(cx, name, at)
+    });
+    // A hand-over may keep failing, so the first turn and the slow ones ask the others anyway.
+    // Without wall time only the recipient may get the envelopes. Spec CUS-11.
+    let repeats = handing.is_some_and(|again| again < FIRST_TURN) && custody.place(name)?.turns > 1;
+    if repeats && !news || cx.unix().is_none() {
+        return None;
     }
-    // Without wall time only the recipient may get it. Spec CUS-11.
-    if has_time {
-        overlay::start_lookup(host, place, Goal::Custody);
+    custody.ask_holders(cx, routing, &mut overlay, name);
+    if holds && (overlay.is_old_node(dst) || overlay.is_among_old_nodes()) {
+        overlay::find_shortcut(host, dst, 2);
     }
-}
-
-/// Looks up this node's own places, so that their holders hand over. Also asks for news of its own
-/// messages. Spec CUS-12.
-pub(crate) fn collect<'a>(host: &mut impl Host<'a>) {
-    let Some((mut custody, cx, _, _)) = host.custody() else {
-        return;
-    };
-    custody.turn_own(cx.now);
-    let (me, Some(unix)) = (cx.me, cx.unix()) else {
-        return;
-    };
-    for end in [unix, unix + MAX_LIFE.as_secs()] {
-        let place = place_of(me, u32::try_from(end).unwrap_or(u32::MAX));
-        overlay::start_lookup(host, place, Goal::Custody);
-    }
+    Some(())
 }
 
 impl Tables<'_> {
@@ -90,42 +90,6 @@ impl Tables<'_> {
         {
             self.turns.set(idx, at);
         }
-    }
-
-    /// Starts a place's turn: plans the next one, and hands over if there is a route. Returns the place to
-    /// look up and the recipient to find, unless the hand-over is enough. Spec CUS-7, CUS-9.
-    fn start_turn(
-        &mut self,
-        cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
-        overlay: &mut overlay::Tables<'_>,
-        idx: Idx,
-    ) -> Option<(Handle, Option<Handle>)> {
-        let now = cx.now;
-        self.turns.clear(idx);
-        let place = self.places.get_mut(idx)?;
-        let (name, dst) = (place.place, place.dst);
-        let (holds, sends) = (place.is_holder(), place.is_sender());
-        place.turns = place.turns.saturating_add(1);
-        let wait = if sends {
-            backoff(FIRST_TURN, TURN, place.turns)
-        } else {
-            TURN
-        };
-        let wait = overlay.about(wait);
-        self.turns.set(idx, now.plus(wait));
-        if holds {
-            let here = routing.linked_to(cx, dst);
-            if let Some(at) = here.or_else(|| routing.known_hop(cx, dst)) {
-                let again = self.hand_over(cx, name, at);
-                // A hand-over through a relay may keep failing. In that case do both lookups
-                // anyway.
-                if here.is_some() || again < TURN {
-                    return None;
-                }
-            }
-        }
-        Some((name, holds.then_some(dst)))
     }
 
     /// Recomputes all expiry timers after wall time was set or stepped. Spec CUS-11.

@@ -2,72 +2,70 @@
 //! Spec: overlay, "Neighbours".
 
 use super::concern::{COLLECT, Host};
-use super::dials::FEEL;
-use super::exchange::SHUFFLE;
 use super::links::may_request;
-use super::publish::{SETTLE, changed};
-use super::seek::CHOSEN;
+use super::publish::changed;
+use super::ring::{Neighbour, seen_at};
 use super::{Chore, Tables};
 use crate::context::{Context, Step};
-use crate::egress::{Link, LinkRef, OverlayJob, Queue};
+use crate::egress::{LinkRef, OverlayJob, Queue, REFUSED};
 use crate::error::DropReason;
-use crate::time::{Instant, Span};
-use crate::wire::Handle;
-use crate::wire::open::Attachment;
+use crate::time::Span;
+use crate::wire::open::{Attachment, address_block};
+
+/// The wait for an answer to ASK or NEED, before it is repeated.
+const ANSWER: Span = Span::from_secs(2);
+/// A request that stays unanswered this many times counts as refused.
+const ASKS: u8 = 4;
 
 /// A NEIGHBOUR frame. Spec OVL-10.
 pub(super) fn on_neighbour<'a>(host: &mut impl Host<'a>, at: LinkRef, what: Attachment) -> Step {
     let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     may_request(cx, at)?;
-    let most = usize::from(overlay.rules.most);
-    let near = count_active(cx, false);
     let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
     link.open.member = true;
+    let (active, asked, routes) = (
+        link.open.active,
+        link.open.asked.is_some(),
+        link.open.routes,
+    );
     match what {
-        Attachment::Ask | Attachment::Need if link.open.active => say(cx, at, Attachment::Yes),
-        Attachment::Ask if near >= most => {
-            say(cx, at, Attachment::No);
-            overlay.tell_peers(cx, at, false);
-        }
         Attachment::Ask | Attachment::Need => {
-            if near >= most
-                && let Some(last) = to_evict(cx)
-            {
-                deactivate(host, last);
+            let urgent = what == Attachment::Need;
+            if !active && !overlay.make_room_for(cx, at, urgent) {
+                say(cx, at, Attachment::No);
+                if urgent || !routes {
+                    overlay.tell_peers(cx, at, false);
+                }
+                return Ok(None);
             }
-            activate(host, at);
-            let (_, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
             say(cx, at, Attachment::Yes);
-        }
-        Attachment::Yes if link.open.asked.is_some() => {
-            let instead = core::mem::take(&mut link.open.instead);
-            activate(host, at);
-            let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
-            overlay.tell_peers(cx, at, true);
-            if instead && let Some((worst, _)) = overlay.worst_choice(cx) {
-                deactivate(host, worst);
+            overlay.activate(cx, at);
+            if let Some(neighbour) = overlay.neighbour_mut(at) {
+                (neighbour.keeps, neighbour.urgent) = (true, urgent);
             }
         }
-        // Nothing was asked: the other end wrongly takes the link for active.
-        Attachment::Yes if !link.open.active => say(cx, at, Attachment::Bye),
-        Attachment::Yes => {}
-        Attachment::No => {
-            link.open.asked = None;
-            link.open.refused = Some(cx.now);
-            overlay.seek_soon(cx);
+        Attachment::Yes if active => return Ok(None),
+        Attachment::Yes if asked && overlay.make_room_for(cx, at, true) => {
+            overlay.activate(cx, at);
+            if !routes || overlay.knows_few() {
+                overlay.tell_peers(cx, at, true);
+            }
         }
+        Attachment::Yes => say(cx, at, Attachment::Bye),
+        Attachment::No if asked => overlay.refused(cx, at),
+        Attachment::No => {}
         Attachment::Bye => {
-            link.open.active = false;
-            link.open.asked = None;
-            link.open.refused = Some(cx.now);
-            overlay.seek_soon(cx);
-            changed(host);
+            overlay.deactivate(cx, at);
+            if !routes {
+                overlay.refused(cx, at);
+            }
         }
     }
+    changed(host);
     Ok(None)
 }
 
-/// Admits a frame that only an active neighbour may send. Spec GSP-2.
+/// Admits a frame that only an active neighbour may send. Spec GSP-1.
 pub(crate) fn require_active<'a>(host: &mut impl Host<'a>, at: LinkRef) -> Step {
     let (_, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     let link = cx.out.link(at).ok_or(DropReason::UnknownLink)?;
@@ -86,92 +84,134 @@ fn say(cx: &mut Context<'_>, at: LinkRef, what: Attachment) {
     cx.out.push(at, Queue::Control, OverlayJob::Neighbour(what));
 }
 
-fn activate<'a>(host: &mut impl Host<'a>, at: LinkRef) {
-    let Some((mut overlay, cx, _)) = host.overlay() else {
-        return;
-    };
-    overlay.mark_active(cx, at);
-    changed(host);
-}
-
-fn deactivate<'a>(host: &mut impl Host<'a>, at: LinkRef) {
-    let Some((_, cx, _)) = host.overlay() else {
-        return;
-    };
-    if let Some(link) = cx.out.link_mut(at) {
-        link.open.active = false;
-        link.open.visit |= link.dialed && link.open.ours;
-        say(cx, at, Attachment::Bye);
-        changed(host);
-    }
-}
-
 impl Tables<'_> {
-    /// Makes a link active.
-    fn mark_active(&mut self, cx: &mut Context<'_>, at: LinkRef) {
-        let now = cx.now;
-        if count_active(cx, false) == 0 && self.rules.custody > 0 {
-            // Holders may have something for this node. Spec CUS-12.
+    /// Asks a linked node to become a neighbour, unless it is one or has just been asked. Spec OVL-33.
+    pub(super) fn invite(&mut self, cx: &mut Context<'_>, at: LinkRef, what: Attachment) {
+        let Some(link) = cx
+            .out
+            .link(at)
+            .filter(|link| link.greeted && !link.open.active)
+        else {
+            return;
+        };
+        if link
+            .open
+            .asked
+            .is_some_and(|asked| !self.is_due(cx, asked.plus(ANSWER)))
+        {
+            return;
+        }
+        if link.open.asks >= ASKS || !link.open.member {
+            return self.refused(cx, at);
+        }
+        if let Some(link) = cx.out.link_mut(at) {
+            link.open.asked = Some(cx.now);
+            link.open.asks += 1;
+        }
+        say(cx, at, what);
+        self.review_in(cx, ANSWER);
+    }
+
+    fn refused(&mut self, cx: &mut Context<'_>, at: LinkRef) {
+        let Some(link) = cx.out.link_mut(at) else {
+            return;
+        };
+        (link.open.asked, link.open.asks, link.open.refused) = (None, 0, Some(cx.now));
+        let handle = link.handle;
+        self.note_full(cx, handle);
+        if self.state.ring.near.holds(handle) {
+            self.avoid(cx, handle, REFUSED);
+        }
+    }
+
+    /// Makes a link active. There must be room for it.
+    pub(super) fn activate(&mut self, cx: &mut Context<'_>, at: LinkRef) {
+        let (now, first) = (cx.now, self.neighbours.is_empty());
+        let Some(link) = cx.out.link_mut(at).filter(|link| !link.open.active) else {
+            return;
+        };
+        link.open.active = self
+            .neighbours
+            .insert(Neighbour::new(at, link.handle, now))
+            .is_ok();
+        (link.open.asked, link.open.asks) = (None, 0);
+        if link.open.routes {
+            cx.out
+                .push(at, Queue::Control, OverlayJob::Links { resend: false });
+        }
+        if first && self.rules.custody > 0 {
+            // Holders may have news of this node's messages. Spec CUS-12.
             self.state.collected = false;
             self.soon(Chore::Collect, now.plus(COLLECT));
         }
-        if let Some(link) = cx.out.link_mut(at) {
-            link.open.active = true;
-            link.open.asked = None;
-        }
-
-        self.state.lonely = 0;
-        let shuffle = self.about(SHUFFLE);
-        self.soon(Chore::Shuffle, now.plus(shuffle));
-        let feel = self.about(FEEL);
-        self.soon(Chore::Feel, now.plus(feel));
-        if self.rules.service > 0 && self.state.reached.is_none() {
-            // Nobody has shown yet that this node can be dialled: a neighbour's neighbour tries.
-            self.soon(Chore::Feel, now.plus(SETTLE));
-        }
+        self.review_soon(cx);
     }
 
-    /// The most distant neighbour that this node dialled, excluding those chosen by its secret.
-    pub(super) fn worst_choice(&self, cx: &Context<'_>) -> Option<(LinkRef, Span)> {
-        let chosen: heapless::Vec<Handle, 2> = (0..CHOSEN)
-            .filter_map(|n| {
-                let target = self.state.secret.wrapping_add(n);
-                nearest_neighbour(cx, Handle(super::scatter(target).to_be_bytes()))
-            })
+    fn deactivate(&mut self, cx: &mut Context<'_>, at: LinkRef) {
+        if let Some(link) = cx.out.link_mut(at).filter(|link| link.open.active) {
+            // What it carried for the ring is no reason to keep it. Spec OVL-15.
+            (link.open.active, link.open.since) = (false, cx.now);
+            link.open.used.take_if(|_| link.open.routes);
+        }
+        self.forget_neighbour(cx, at.id);
+    }
+
+    pub(super) fn forget_neighbour(
+        &mut self,
+        cx: &Context<'_>,
+        id: crate::api::LinkId,
+    ) -> Option<Neighbour> {
+        self.review_soon(cx);
+        self.neighbours.remove(self.neighbours.find(&id.0)?)
+    }
+
+    /// Says BYE where neither end needs the link. Returns whether there was such a link. Spec RNG-12.
+    pub(super) fn release_unneeded(&mut self, cx: &mut Context<'_>) -> bool {
+        let before = self.neighbours.len();
+        for at in self.neighbour_links() {
+            if self
+                .neighbour(at)
+                .is_some_and(|it| !it.keeps && !self.needs(it.handle))
+            {
+                say(cx, at, Attachment::Bye);
+                self.deactivate(cx, at);
+            }
+        }
+        self.neighbours.len() < before
+    }
+
+    /// Whether another neighbour fits, if necessary in the place of one. Spec OVL-31, OVL-32.
+    fn make_room_for(&mut self, cx: &mut Context<'_>, at: LinkRef, urgent: bool) -> bool {
+        let links = cx.out.links.capacity();
+        let room = self.neighbours.capacity().min(links - links / 4);
+        let needed = cx.out.link(at).is_some_and(|link| self.needs(link.handle));
+        if !urgent && !needed {
+            return self.neighbours.len() < room.min(self.rules.most.into());
+        }
+        if self.neighbours.len() < room {
+            return true;
+        }
+        let block = |at| cx.out.link(at).and_then(seen_at).and_then(address_block);
+        let blocks: heapless::Vec<_, { crate::wire::open::MAX_LISTED }> = self
+            .neighbours
+            .iter()
+            .filter_map(|(_, it)| block(it.at))
             .collect();
-        let own = cx.out.links.iter().filter(|(_, link)| {
-            link.open.active && link.open.ours && !chosen.contains(&link.handle)
-        });
-        let far = own.filter_map(|(idx, link)| Some((LinkRef { idx, id: link.id }, link.rtt?)));
-        far.max_by_key(|(at, rtt)| (*rtt, at.id))
+        let crowd = |at| block(at).map_or(0, |own| blocks.iter().filter(|it| **it == own).count());
+        let least = crowd(at) + 2;
+        let spare =
+            self.neighbours.iter().map(|(_, it)| it).filter(|it| {
+                !self.needs(it.handle) && (needed || !it.urgent || crowd(it.at) >= least)
+            });
+        let rtt = |at| cx.out.link(at).and_then(|link| link.rtt);
+        let Some(last) = spare
+            .max_by_key(|it| (!it.urgent, crowd(it.at), rtt(it.at)))
+            .map(|it| it.at)
+        else {
+            return false;
+        };
+        say(cx, last, Attachment::Bye);
+        self.deactivate(cx, last);
+        true
     }
-}
-
-/// Counts the active neighbours. With `asked`, pending requests count too.
-pub(super) fn count_active(cx: &Context<'_>, asked: bool) -> usize {
-    let count = |link: &Link| link.open.active || asked && link.open.asked.is_some();
-    cx.out.links.iter().filter(|(_, link)| count(link)).count()
-}
-
-/// The active neighbour that makes room for a node in need: the one with the longest round trip,
-/// except for the two oldest. Spec OVL-10.
-fn to_evict(cx: &Context<'_>) -> Option<LinkRef> {
-    let mut old: heapless::Vec<(Instant, LinkRef), 64> = heapless::Vec::new();
-    for (idx, link) in cx.out.links.iter() {
-        if link.open.active {
-            let _more_are_not_looked_at = old.push((link.open.since, LinkRef { idx, id: link.id }));
-        }
-    }
-    old.sort_unstable_by_key(|(since, at)| (*since, at.id));
-    let trip = |at: LinkRef| cx.out.link(at).and_then(|link| link.rtt);
-    old.iter()
-        .skip(2)
-        .max_by_key(|(since, at)| (trip(*at), *since))
-        .map(|(_, at)| *at)
-}
-
-fn nearest_neighbour(cx: &Context<'_>, target: Handle) -> Option<Handle> {
-    let near = cx.out.links.iter().filter(|(_, link)| link.open.active);
-    near.map(|(_, link)| link.handle)
-        .min_by_key(|handle| super::distance(target, *handle))
 }

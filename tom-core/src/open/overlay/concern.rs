@@ -1,24 +1,24 @@
 //! How the overlay plugs into the node: its frames, its timers, and what it needs from others.
 
 use super::active::on_neighbour;
+use super::bridge::on_found;
 use super::exchange::{learn, on_meet, on_peers};
 use super::links::{may_request, tidy};
 use super::publish::{publish, sign};
-use super::search::{advance_due, on_found};
-use super::{Chore, Lookup, Store, Tables};
+use super::{Chore, Store, Tables, Via, ring};
 use crate::api::LinkId;
 use crate::concern::{Concern, Inputs};
 use crate::context::{Context, Step};
 use crate::crypto::Suite;
-use crate::egress::{Encoded, LinkRef, OverlayJob, Queue};
+use crate::egress::{Encoded, LinkRef, OverlayJob};
 use crate::entropy::Drbg;
 use crate::error::DropReason;
-use crate::identity::Keys;
+use crate::identity::{Keys, PublicKey};
 use crate::routing;
 use crate::time::Span;
 use crate::timer::{Deadlines, Timer};
-use crate::wire::Handle;
-use crate::wire::open::{Beat, OpenFrame, Prekey};
+use crate::wire::open::{Beat, OpenFrame, Prekey, RingFrameType};
+use crate::wire::{Handle, Proof};
 
 /// The node around the overlay. These calls may come back into the overlay, so its tables are borrowed
 /// again after each.
@@ -36,11 +36,14 @@ pub(crate) trait Host<'a> {
     fn learnt(&mut self, handle: Handle, record: &Beat<'_>);
     /// The neighbour on this link relays to `dst`.
     fn route_found(&mut self, dst: Handle, at: LinkRef);
-    /// The search for a route has failed.
-    fn no_route(&mut self, dst: Handle);
-    /// A lookup for the holders of a place has ended.
-    fn holders_found(&mut self, lookup: &Lookup);
-    /// It is time to collect what holders have for this node.
+    /// This neighbour's list has new entries, with these heads of handles.
+    fn listed(&mut self, at: LinkRef, heads: &[u32]);
+    fn leaf_set_changed(&mut self);
+    /// A frame that came along the ring is not the overlay's own.
+    fn mail(&mut self, via: Via, frame: &[u8]) -> Step;
+    /// Sends an empty message over a link, and returns the proof that it is to bring.
+    fn send_probe(&mut self, at: LinkRef, to: &PublicKey) -> Option<Proof>;
+    /// It is time to ask holders for news of this node's messages.
     fn collect(&mut self);
     /// It is time to forget what has expired.
     fn tidy(&mut self);
@@ -71,6 +74,9 @@ impl Concern for Tables<'_> {
 
 impl<'a, H: Host<'a>> Inputs<H> for Store {
     fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Option<Step> {
+        if let Some(kind) = RingFrameType::from_code(ftype) {
+            return Some(ring::on_frame(host, at, kind, body));
+        }
         match OpenFrame::parse(ftype, body) {
             Ok(frame) => Some(on_frame(host, at, frame)),
             Err(DropReason::UnknownFrame) => None,
@@ -87,9 +93,10 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
                 return;
             }
             match overlay.due(cx.now) {
-                Some(Chore::Seek) => overlay.seek(cx, routing),
-                Some(Chore::Shuffle) => overlay.shuffle(cx),
-                Some(Chore::Feel) => overlay.dial_at_random(cx, routing),
+                Some(Chore::Review) => ring::review(host),
+                Some(Chore::Watch) => ring::watch(host),
+                Some(Chore::LookUp) => overlay.advance_lookups(cx, routing),
+                Some(Chore::Meet) => overlay.ask_to_be_dialled(cx),
                 Some(Chore::Sign) => sign(host),
                 Some(Chore::Publish) => publish(host),
                 Some(Chore::Tidy) => tidy(host),
@@ -97,13 +104,12 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
                 None => break,
             }
         }
-        advance_due(host);
     }
 }
 
 /// Answers a frame of the overlay. Spec OVL-2.
 fn on_frame<'a>(host: &mut impl Host<'a>, at: LinkRef, frame: OpenFrame<'_>) -> Step {
-    let (_, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
+    let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     match frame {
         OpenFrame::Neighbour(what) => on_neighbour(host, at, what),
         OpenFrame::Peers {
@@ -119,8 +125,7 @@ fn on_frame<'a>(host: &mut impl Host<'a>, at: LinkRef, frame: OpenFrame<'_>) -> 
         }
         OpenFrame::Find { nonce, handle } => {
             may_request(cx, at)?;
-            let job = OverlayJob::Found { nonce, handle };
-            cx.out.push(at, Queue::Control, job);
+            overlay.on_find(cx, at, nonce, handle);
             Ok(None)
         }
         OpenFrame::Found {
@@ -136,7 +141,7 @@ fn on_frame<'a>(host: &mut impl Host<'a>, at: LinkRef, frame: OpenFrame<'_>) -> 
     }
 }
 
-/// The delays before the first and second search for held messages, once a node has a neighbour.
+/// The delays before the first and second request for news from holders, once a node has a neighbour.
 /// Spec CUS-12.
 pub(super) const COLLECT: Span = Span::from_secs(1);
 const COLLECT_AGAIN: Span = Span::from_secs(60);

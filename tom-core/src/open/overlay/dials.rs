@@ -1,59 +1,61 @@
 //! The dials that the overlay asks for. Spec: overlay, "Neighbours".
 
-use super::active::count_active;
-use super::concern::Host;
 use super::publish::SETTLE;
-use super::routes::found_nothing;
-use super::search::on_unreachable;
 use super::{Chore, Tables};
 use crate::context::Context;
-use crate::egress::{LocalJob, OverlayJob, Prepared, Queue};
+use crate::egress::{LinkRef, LocalJob, OverlayJob, Prepared, Queue};
 use crate::identity::PublicKey;
 use crate::routing;
 use crate::time::Span;
-use crate::wire::Handle;
+use crate::wire::open::MAX_ADDRESSES;
+use crate::wire::{Candidate, CandidateList, Handle};
 
-/// A node that no stranger has dialled asks for a dial this many times in a row. After that it asks
-/// once per `ASK_EVERY` random dials. Spec OVL-12.
-const ASK_FIRST: u32 = 6;
-const ASK_EVERY: u32 = 2;
-/// The first and the longest interval between random dials. The interval doubles each time. Spec
-/// OVL-13.
-pub(super) const FEEL: Span = Span::from_secs(60);
-const FEEL_CALM: Span = Span::from_secs(300);
+/// The pauses, in seconds, after each of a node's first requests to be dialled. Spec OVL-34.
+const MEET_PAUSES: [u64; 3] = [3, 12, 45];
+const MEET_CALM: Span = Span::from_secs(3_600);
 /// A dial is forgotten if the driver reports no result within this time. Spec DRV-24.
 pub(crate) const DIAL_LIFE: Span = Span::from_secs(60);
 
-/// The driver could not reach a peer.
-pub(crate) fn dial_failed<'a>(host: &mut impl Host<'a>, handle: Handle) {
-    let Some((mut overlay, cx, _)) = host.overlay() else {
-        return;
-    };
-    if let Some(idx) = overlay.peers.find(&handle.0)
-        && let Some(peer) = overlay.peers.get_mut(idx)
-    {
-        peer.failed = Some(cx.now);
+/// An encoded candidate list.
+pub(super) type Packed = heapless::Vec<u8, 84>;
+
+/// Encodes the first four candidates.
+pub(super) fn pack(candidates: impl Iterator<Item = Candidate>) -> Packed {
+    let mut list = CandidateList::new();
+    for candidate in candidates.take(MAX_ADDRESSES) {
+        let _four_fit = list.push(candidate);
     }
-    dial_ended(host, handle);
-    let Some((mut overlay, cx, _)) = host.overlay() else {
-        return;
-    };
-    overlay.seek_soon(cx);
+    let mut bytes = [0; 84];
+    let len = list.emit(&mut bytes).unwrap_or(0);
+    bytes.into_iter().take(len).collect()
 }
 
-/// A dial has ended without a link. Whatever waited for it goes on.
-pub(crate) fn dial_ended<'a>(host: &mut impl Host<'a>, handle: Handle) {
-    let Some((mut overlay, _, _)) = host.overlay() else {
-        return;
-    };
-    let dial = overlay.forget_dial(handle);
-    on_unreachable(host, handle);
-    for dst in dial.into_iter().flat_map(|dial| dial.reach) {
-        found_nothing(host, dst);
-    }
+/// Encodes the first IPv4 and the first IPv6 candidate.
+pub(super) fn short_list(candidates: impl Iterator<Item = Candidate>) -> Packed {
+    let (mut v4, mut v6) = (true, true);
+    pack(candidates.filter(|it| {
+        core::mem::take(if matches!(it, Candidate::V4 { .. }) {
+            &mut v4
+        } else {
+            &mut v6
+        })
+    }))
 }
 
 impl Tables<'_> {
+    /// A dial has ended without a link. Spec RNG-13.
+    pub(crate) fn dial_failed(&mut self, cx: &Context<'_>, handle: Handle) {
+        if let Some(peer) = self
+            .peers
+            .find(&handle.0)
+            .and_then(|idx| self.peers.get_mut(idx))
+        {
+            peer.failed = Some(cx.now);
+        }
+        self.forget_dial(handle);
+        self.avoid(cx, handle, super::peers::TRY_AGAIN);
+    }
+
     /// Dials a node by its peer record, unless there is a link or a dial already. `reach` is a
     /// destination that it relays to. Returns `false` if no dial is under way.
     pub(crate) fn visit(
@@ -63,17 +65,16 @@ impl Tables<'_> {
         who: Handle,
         reach: Option<Handle>,
     ) -> bool {
-        let peer = self.peers.find(&who.0).and_then(|idx| self.peers.get(idx));
-        let Some(peer) = peer.filter(|peer| peer.is_worth_a_dial(cx.now)) else {
+        let Some(peer) = self.peer(who).filter(|peer| peer.is_worth_a_dial(cx.now)) else {
             return false;
         };
-        let key = peer.key;
-        let mut list = [0; 84];
-        let addresses = peer.record().and_then(|record| record.addresses);
-        let Some(Ok(len)) = addresses.map(|list_of| list_of.to_list().emit(&mut list)) else {
-            return false;
-        };
-        self.dial_at(cx, routing, key, list.get(..len).unwrap_or_default(), reach)
+        let packed = pack(
+            peer.record()
+                .and_then(|record| record.addresses)
+                .into_iter()
+                .flatten(),
+        );
+        self.dial_at(cx, routing, peer.key, &packed, reach)
     }
 
     /// Dials a key at these addresses. Spec OVL-15.
@@ -122,49 +123,68 @@ impl Tables<'_> {
         self.dials.remove(idx)
     }
 
-    /// Dials a random node. That shows whether it can be dialled, and it may be nearer than the
-    /// current neighbours. If no stranger has dialled this node, also asks for that. Spec OVL-12,
-    /// OVL-13.
-    pub(super) fn dial_at_random(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>) {
-        let (now, me) = (cx.now, cx.me);
-        let near = count_active(cx, false);
-        if near == 0 {
+    /// Asks for a stranger's dial, unless one has shown that this node serves. Spec OVL-34.
+    pub(super) fn ask_to_be_dialled(&mut self, cx: &mut Context<'_>) {
+        let now = cx.now;
+        if self.rules.service == 0 {
             return;
         }
-        // Ask sooner while this node does not know whether it can be dialled.
-        let unsure = self.rules.service > 0 && !self.serves(now);
-        if self.state.unsure != unsure {
-            (self.state.unsure, self.state.felt) = (unsure, 0);
-            if self.state.reached.is_some() {
-                // It has stopped serving, so its peer record must change.
-                self.soon(Chore::Sign, now.plus(SETTLE));
-            }
+        if cx.out.links.iter().any(|(_, link)| link.open.stranger) {
+            self.state.reached = Some(now);
         }
-        let tries = self.state.felt;
-        self.state.felt = tries.saturating_add(1);
-        let first = if unsure { SETTLE } else { FEEL };
-        let wait = crate::policy::backoff(first, FEEL_CALM, tries.saturating_add(1));
-        let wait = self.about(wait);
-        self.soon(Chore::Feel, now.plus(wait));
-        if let Some(end) = self.serves_until().filter(|end| now < *end) {
-            self.soon(Chore::Feel, end);
+        if let Some(check) = self
+            .state
+            .reached
+            .map(|at| at.plus(self.rules.epoch))
+            .filter(|at| now < *at)
+        {
+            self.state.meets = 0;
+            return self.soon(Chore::Meet, check);
         }
         let salt = self.state.rng.next_u64();
-        let asks = tries < ASK_FIRST || tries.is_multiple_of(ASK_EVERY);
-        if unsure
-            && asks
-            && !self.state.own.is_empty()
-            && let Some((at, _)) = self.any_neighbour(cx, None)
-        {
-            let by = Handle::NONE;
-            cx.out
-                .push(at, Queue::Control, OverlayJob::Meet { by, who: me });
+        let links = cx.out.links.iter().filter(|(_, link)| link.open.member);
+        let drawn = links.min_by_key(|(_, link)| {
+            (
+                !link.open.active,
+                super::scatter(salt ^ u64::from(link.id.0)),
+            )
+        });
+        let Some(at) = drawn.map(|(idx, link)| LinkRef { idx, id: link.id }) else {
+            self.state.meets = 0;
+            return;
+        };
+        cx.out.push(
+            at,
+            Queue::Control,
+            OverlayJob::Meet {
+                by: Handle::NONE,
+                who: cx.me,
+            },
+        );
+        let calm = if self.is_small() {
+            self.rules.epoch
+        } else {
+            MEET_CALM
+        };
+        let pause = MEET_PAUSES.get(self.state.meets as usize).copied();
+        let pause = self.about(pause.map_or(calm, Span::from_secs));
+        self.state.meets = self.state.meets.saturating_add(1);
+        self.soon(Chore::Meet, now.plus(pause));
+    }
+
+    /// The driver has given other addresses, which earlier dials say nothing about.
+    pub(crate) fn moved(&mut self, cx: &mut Context<'_>) {
+        if self.state.own.is_empty() {
+            return;
         }
-        if (!unsure || tries >= ASK_FIRST)
-            && let Some(who) = self.pick_unlinked(cx, routing, salt, true)
-        {
-            self.visit(cx, routing, who, None);
+        let mut next = cx.out.links.oldest();
+        while let Some((idx, link)) = next.and_then(|idx| Some((idx, cx.out.links.get_mut(idx)?))) {
+            link.open.stranger = false;
+            next = cx.out.links.after(idx);
         }
+        self.state.meets = 0;
+        self.soon(Chore::Sign, cx.now.plus(SETTLE));
+        self.soon(Chore::Meet, cx.now.plus(SETTLE.times(2)));
     }
 
     /// Copies a dial's candidates out, for the driver.

@@ -1,17 +1,15 @@
 //! Neighbours exchange peer records. Spec OVL-6, OVL-8, OVL-12.
 
-use super::active::count_active;
 use super::concern::Host;
-use super::{Chore, Tables};
+use super::{Neighbour, Tables, head};
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, OverlayJob, Queue};
 use crate::error::DropReason;
-use crate::time::Span;
 use crate::wire::Handle;
 use crate::wire::open::{Beat, Beats};
 
-/// Peer records are exchanged this often. Spec OVL-8.
-pub(super) const SHUFFLE: Span = Span::from_secs(60);
+/// A node with fewer peer records than this asks for more whenever it can.
+const FEW: u32 = 16;
 /// The most peer records handled per neighbour and minute. Each new one costs a signature check.
 /// Spec OVL-8.
 const RECORDS_PER_MINUTE: u32 = 240;
@@ -31,10 +29,18 @@ pub(super) fn learn<'a, H: Host<'a>>(
     if !link.open.records.take(now, RECORDS_PER_MINUTE) {
         return Err(DropReason::RateLimited);
     }
+    let from = link.handle;
+    let known = overlay.time_of(from);
     let learnt = overlay.put(record, (me, unix, skew), |record| {
         record.verify::<H::Suite>()
     })?;
     if let Some(handle) = learnt {
+        if handle == from && !record.routes && record.head.time > known {
+            overlay.place_record(cx, handle);
+        }
+        if handle == from && overlay.needs(handle) {
+            overlay.soon(super::Chore::Sign, now.plus(super::publish::SETTLE));
+        }
         host.learnt(handle, record);
     }
     Ok(learnt)
@@ -66,9 +72,7 @@ pub(super) fn on_peers<'a>(
     if wanted {
         overlay.tell_peers(cx, at, false);
     }
-    if count_active(cx, true) < usize::from(overlay.rules.wanted) {
-        overlay.seek_soon(cx);
-    }
+    overlay.review_soon(cx);
     learnt?;
     Ok(None)
 }
@@ -93,7 +97,11 @@ pub(super) fn on_meet<'a>(
         // MEET is forwarded only once, and only for the neighbour that sent it.
         return Err(DropReason::WrongLink.into());
     }
-    if let Some((to, by)) = overlay.any_neighbour(cx, Some(who)) {
+    // A member pays for the dial if there is one, since other neighbours may be phones.
+    let large = !overlay.is_small();
+    if let Some((to, by)) = overlay.any_neighbour(|it| {
+        it.handle != who && it.names(who).is_none() && (!large || it.position.is_some())
+    }) {
         cx.out
             .push(to, Queue::Control, OverlayJob::Meet { by, who });
     }
@@ -108,31 +116,37 @@ impl Tables<'_> {
             .push(at, Queue::Control, OverlayJob::Peers { wanted, salt });
     }
 
-    /// Exchanges peer records with one neighbour. Spec OVL-8.
+    /// Exchanges peer records with one neighbour.
     pub(super) fn shuffle(&mut self, cx: &mut Context<'_>) {
-        let now = cx.now;
-        let near = count_active(cx, false);
-        if near == 0 {
-            return;
-        }
-        let wait = self.about(SHUFFLE);
-        self.soon(Chore::Shuffle, now.plus(wait));
-        if let Some((at, _)) = self.any_neighbour(cx, None) {
+        if let Some((at, _)) = self
+            .any_neighbour(|it| !it.urgent)
+            .or_else(|| self.any_neighbour(|_| true))
+        {
             self.tell_peers(cx, at, true);
         }
     }
 
-    /// A random active neighbour other than `but`.
-    pub(crate) fn any_neighbour(
+    pub(super) fn knows_few(&self) -> bool {
+        self.peers.len() < FEW
+    }
+
+    /// Asks a neighbour for the records of nodes that it has listed, so that a small network knows itself.
+    pub(super) fn ask_about(&mut self, cx: &mut Context<'_>, at: LinkRef, heads: &[u32]) {
+        let known = |it: &u32| {
+            *it == head(cx.me) || self.peers.iter().any(|(_, peer)| head(peer.handle) == *it)
+        };
+        if self.knows_few() && self.state.ring.size < FEW.into() && !heads.iter().all(known) {
+            self.tell_peers(cx, at, true);
+        }
+    }
+
+    /// A random active neighbour among those that `which` selects.
+    pub(super) fn any_neighbour(
         &mut self,
-        cx: &Context<'_>,
-        but: Option<Handle>,
+        which: impl Fn(&Neighbour) -> bool,
     ) -> Option<(LinkRef, Handle)> {
-        let links = cx.out.links.iter();
-        let near = links.filter(|(_, link)| link.open.active && Some(link.handle) != but);
-        let count = near.clone().count();
-        let turn = self.state.rng.below(count as u64) as usize;
-        let mut near = near.map(|(idx, link)| (LinkRef { idx, id: link.id }, link.handle));
-        near.nth(turn)
+        let mut all = self.neighbours.iter().filter(|(_, it)| which(it));
+        let turn = self.state.rng.below(all.clone().count() as u64) as usize;
+        all.nth(turn).map(|(_, it)| (it.at, it.handle))
     }
 }

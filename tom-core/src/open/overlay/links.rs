@@ -1,18 +1,22 @@
 //! Links of the open network: they come up, greet, fall idle and go. Spec: overlay, "Neighbours".
 
 use super::concern::Host;
-use super::dials::{DIAL_LIFE, dial_ended};
+use super::dials::DIAL_LIFE;
 use super::publish::{SETTLE, changed, sign};
 use super::{Chore, Tables};
 use crate::api::LinkId;
 use crate::context::Context;
-use crate::egress::{Link, LinkJob, LinkRef, Queue};
+use crate::egress::{Link, LinkJob, LinkRef, OverlayJob, Queue};
 use crate::error::DropReason;
 use crate::time::Span;
 use crate::wire::{Handle, Hello, Ping};
 
-/// The bit of HELLO's features that says: this node takes part. Spec OVL-1.
-pub(crate) const FEATURE: u32 = 1;
+/// The bits of HELLO's features that say: this node takes part, and routes over the ring. Spec OVL-1, RNG-1.
+const TAKES_PART: u32 = 1;
+const ROUTES: u32 = 8;
+pub(crate) const FEATURES: u32 = TAKES_PART | ROUTES;
+/// A member whose link went down is not chosen for this long. Spec RNG-13.
+const LOST: Span = Span::from_secs(30);
 /// The idle timeout of a temporary link. It is longer if the link has carried an envelope. Spec
 /// OVL-15.
 const IDLE: Span = Span::from_secs(15);
@@ -41,20 +45,25 @@ pub(crate) fn link_up<'a>(host: &mut impl Host<'a>, at: LinkRef, handle: Handle,
 
 /// A link is gone. A `successor` to the same peer takes over its role.
 pub(crate) fn link_down<'a>(host: &mut impl Host<'a>, gone: &Link, successor: Option<LinkRef>) {
-    if successor.is_none() && !gone.greeted {
-        dial_ended(host, gone.handle);
-    }
     let Some((mut overlay, cx, _)) = host.overlay() else {
         return;
     };
     overlay.meet(gone.handle, cx.now);
-    if let Some(link) = successor.and_then(|at| cx.out.link_mut(at)) {
-        link.open.active |= gone.open.active;
-    } else if gone.open.active {
-        overlay.state.lonely = 0;
-        overlay.state.rest = None;
-        overlay.seek_soon(cx);
-        return changed(host);
+    let neighbour = overlay.forget_neighbour(cx, gone.id);
+    match (neighbour, successor) {
+        (Some(old), Some(at)) => {
+            overlay.activate(cx, at);
+            if let Some(new) = overlay.neighbour_mut(at) {
+                (new.keeps, new.urgent) = (true, old.urgent);
+            }
+        }
+        (Some(_), None) => {
+            overlay.avoid(cx, gone.handle, LOST);
+            overlay.note_loss(cx);
+            return changed(host);
+        }
+        (None, None) if overlay.needs(gone.handle) => overlay.avoid(cx, gone.handle, LOST),
+        (None, _) => {}
     }
     host.neighbours_changed();
 }
@@ -64,10 +73,11 @@ pub(crate) fn on_hello<'a>(host: &mut impl Host<'a>, at: LinkRef, hello: &Hello,
     let Some((mut overlay, cx, _)) = host.overlay() else {
         return;
     };
-    if hello.features & FEATURE == 0 {
+    overlay.soon(Chore::Review, cx.now);
+    if hello.features & TAKES_PART == 0 {
         return;
     }
-    overlay.greeted(cx, at, first);
+    overlay.greeted(cx, at, hello, first);
     if !first {
         return;
     }
@@ -78,12 +88,7 @@ pub(crate) fn on_hello<'a>(host: &mut impl Host<'a>, at: LinkRef, hello: &Hello,
     let Some((mut overlay, cx, _)) = host.overlay() else {
         return;
     };
-    overlay.invite(cx, at);
-    // A node that the driver dialled by itself may know another part of the network.
-    let stranger = |link: &Link| link.dialed && !link.open.ours && link.open.asked.is_none();
-    if cx.out.link(at).is_some_and(stranger) {
-        overlay.tell_peers(cx, at, true);
-    }
+    overlay.welcome(cx, at);
 }
 
 /// Closes idle links, repeats HELLO where none came, and forgets what has expired. Spec OVL-15.
@@ -119,6 +124,7 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
     };
     overlay.soon(Chore::Tidy, cx.now.plus(soon));
     overlay.purge_expired(cx);
+    overlay.purge_requests(cx);
 }
 
 impl Tables<'_> {
@@ -133,11 +139,12 @@ impl Tables<'_> {
         let asked = self.dials.find(&handle.0).is_some();
         if link.dialed {
             link.open.ours = asked;
-            link.open.visit = asked;
         } else if !asked && !introduced && self.is_stranger(handle, now) {
+            link.open.stranger = true;
             let served = self.serves(now);
             self.state.reached = Some(now);
             if !served {
+                self.soon(Chore::Review, now);
                 self.soon(Chore::Sign, now.plus(SETTLE));
             }
         }
@@ -146,12 +153,13 @@ impl Tables<'_> {
     }
 
     /// Notes the HELLO of a member of the open network, and measures the round trip after the first.
-    fn greeted(&mut self, cx: &mut Context<'_>, at: LinkRef, first: bool) {
+    fn greeted(&mut self, cx: &mut Context<'_>, at: LinkRef, hello: &Hello, first: bool) {
         let now = cx.now;
         let Some(link) = cx.out.link_mut(at) else {
             return;
         };
         link.open.member = true;
+        link.open.routes = hello.features & ROUTES != 0;
         if !first {
             // It repeats its HELLO because it has not received ours.
             let again = link.open.greeted_again;
@@ -171,6 +179,41 @@ impl Tables<'_> {
                 reply: false,
             }),
         );
+    }
+
+    /// Introduces this node after a link's first HELLO. Spec OVL-21, RNG-17.
+    fn welcome(&mut self, cx: &mut Context<'_>, at: LinkRef) {
+        let Some(link) = cx.out.link(at) else {
+            return;
+        };
+        let (routes, by_driver) = (link.open.routes, link.dialed && !link.open.ours);
+        let stranger = link.dialed && link.relays && !self.needs(link.handle);
+        if routes {
+            cx.out.push(at, Queue::Control, OverlayJob::Keep);
+            if self.state.ring.position.is_some() {
+                cx.out
+                    .push(at, Queue::Control, OverlayJob::Links { resend: false });
+            }
+            if stranger {
+                self.ask_stranger(cx, at);
+            }
+        }
+        if by_driver && !self.neighbours.is_empty() && (!routes || self.knows_few()) {
+            self.tell_peers(cx, at, true);
+        }
+        if self.state.meets == 0 {
+            self.soon(Chore::Meet, cx.now.plus(SETTLE));
+        }
+    }
+
+    /// Measures a link's round trip. Spec LNK-30.
+    pub(crate) fn on_pong(&mut self, cx: &mut Context<'_>, at: LinkRef, ping: Ping) {
+        if let Some(link) = cx.out.link_mut(at)
+            && let Some((_, sent)) = link.open.pinged.take_if(|(nonce, _)| *nonce == ping.nonce)
+        {
+            link.saw_rtt(cx.now.since(sent));
+            self.review_soon(cx);
+        }
     }
 
     /// Forgets peer records and dials that have expired.
@@ -199,8 +242,11 @@ fn is_spent(cx: &Context<'_>, link: &Link, crowded: bool) -> bool {
         Some(used) => now.since(used) >= IDLE_USED || crowded && now.since(used) >= IDLE,
         None => now.since(open.since) >= IDLE,
     };
-    let ends = open.visit || crowded && !link.dialed;
-    ends && idle && !open.active && open.asked.is_none() && cx.out.has_room()
+    let ends = open.ours || crowded && !link.dialed;
+    ends && idle
+        && !open.active
+        && open.asked.is_none_or(|at| now.since(at) >= IDLE)
+        && cx.out.has_room()
 }
 
 /// The link to close so that a stranger can come: the one that has been idle longest. Spec OVL-15.

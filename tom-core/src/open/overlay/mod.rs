@@ -1,41 +1,39 @@
-//! The overlay: neighbours, peer records and lookups. Spec: overlay.
+//! The overlay: neighbours, peer records and the ring. Spec: overlay.
 //!
-//! A node maintains a few active neighbours, whose links both ends keep up. Each node signs a *peer
-//! record* that describes it. Neighbours exchange records regularly, so every node knows a random
-//! sample of the network and can replace a neighbour at any time. The nodes nearest to a handle
-//! also store its record, and a lookup finds it there. One table serves all of this. It holds few
-//! of the distant handles, and ever more of the near ones.
-//!
-//! This concern knows nothing about messages, and `routing` ranks the routes.
+//! A node has a few active neighbours, whose links both ends keep up. `ring` decides who they are, and routes
+//! over them. Each node also signs a *peer record* that describes it. Its neighbours and the member nearest to
+//! its handle store that record. `bridge` keeps nodes of release 0.1 within reach.
 
 mod active;
+mod bridge;
 mod concern;
 mod dials;
 mod encode;
 mod exchange;
 mod links;
-mod lookup;
 mod own;
 mod peers;
 mod publish;
+mod ring;
 mod routes;
-mod search;
-mod seek;
 #[cfg(test)]
 mod tests;
 mod view;
 
 pub(crate) use active::require_active;
 pub(crate) use concern::Host;
-pub(crate) use dials::{DIAL_LIFE, dial_ended, dial_failed};
-pub(crate) use links::{FEATURE, idlest, link_down, link_up, may_request, on_hello};
-pub(crate) use lookup::{Goal, HopState, Lookup, PATHS, short_list};
+pub(crate) use dials::DIAL_LIFE;
+pub(crate) use links::{FEATURES, idlest, link_down, link_up, may_request, on_hello};
 pub(crate) use own::Relay;
 pub(crate) use peers::{Peer, distance, scatter};
 pub(crate) use publish::changed;
-pub(crate) use routes::find_route;
-pub(crate) use search::start_lookup;
+pub(crate) use ring::{Aim, Origin, Via, head, point};
+pub(crate) use routes::{dial_towards, find_shortcut};
 pub use view::{NetworkStatus, PeerInfo};
+
+use bridge::Lookup;
+use dials::{Packed, pack, short_list};
+use ring::{Member, Neighbour, Parcel, Ring, Trail};
 
 use super::maker::Maker;
 use crate::bounded::{Entry, HeapTable, Table};
@@ -46,7 +44,7 @@ use crate::identity::PublicKey;
 use crate::report::TableUsage;
 use crate::time::{Instant, Span};
 use crate::wire::Handle;
-use crate::wire::open::MAX_BEAT;
+use crate::wire::open::{MAX_BEAT, MAX_LISTED};
 
 /// The most concurrent lookups.
 const LOOKUPS: u32 = 16;
@@ -61,33 +59,39 @@ const SEEK_LEAST_OFTEN: Span = Span::from_secs(300);
 const MET: usize = 64;
 /// How long a NAT may admit a node after we sent it something. Spec OVL-12.
 const MAPPED: Span = Span::from_secs(300);
-/// The length of a list with one IPv4 and one IPv6 candidate.
-pub(crate) const CANDIDATES_LEN: usize = 29;
+/// How many members of the ring are remembered.
+const MEMBERS: u32 = 192;
+/// The most requests whose way back is remembered, and the most frames that wait for their links.
+const TRAILS: u32 = 512;
+const PARCELS: u32 = 128;
 
 /// Periodic tasks, each with its own timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Chore {
-    /// Look for neighbours, while there are too few.
-    Seek,
-    /// Exchange peer records with a neighbour.
-    Shuffle,
-    /// Dial a random node, to test whether it can be dialled.
-    Feel,
+    /// Bring the links in line with the ring.
+    Review,
+    /// Check the links that owe an answer.
+    Watch,
+    /// Move the lookups among old nodes on.
+    LookUp,
+    /// Ask to be dialled by a stranger.
+    Meet,
     /// Sign our peer record again.
     Sign,
-    /// Store our peer record where lookups will find it.
+    /// Store our peer record with the neighbours and on the ring.
     Publish,
     /// Remove expired entries and close idle links.
     Tidy,
-    /// Look for messages that holders have for this node.
+    /// Ask holders for news of this node's messages.
     Collect,
 }
 
 impl Chore {
-    pub(crate) const ALL: [Self; 7] = [
-        Self::Seek,
-        Self::Shuffle,
-        Self::Feel,
+    pub(crate) const ALL: [Self; 8] = [
+        Self::Review,
+        Self::Watch,
+        Self::LookUp,
+        Self::Meet,
         Self::Sign,
         Self::Publish,
         Self::Tidy,
@@ -100,27 +104,22 @@ impl Chore {
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub(crate) struct State {
     pub(crate) rng: Drbg,
-    /// Chooses two neighbours by a rule that nobody else can guess. Spec OVL-11.
+    /// Aims the long links at points that nobody else can guess. Spec RNG-11.
     pub(crate) secret: u64,
     /// Our latest signed peer record. Empty until the first is signed.
     pub(crate) own: heapless::Vec<u8, MAX_BEAT>,
-    /// Whether our addresses have changed since then.
-    pub(crate) moved: bool,
     /// When it was last published.
     pub(crate) published: Option<Instant>,
     /// When a stranger's dial last came in.
     pub(crate) reached: Option<Instant>,
     /// When each chore is due, in the order of [`Chore::ALL`].
     due: [Option<Instant>; Chore::ALL.len()],
-    /// The number of consecutive failed searches for a neighbour.
-    pub(crate) lonely: u32,
-    /// No dials for new neighbours happen before this instant.
-    pub(crate) rest: Option<Instant>,
-    /// The number of consecutive random dials or requests to be dialled.
-    pub(crate) felt: u32,
-    /// Whether the node was unsure, at the last random dial, that it can be dialled.
-    pub(crate) unsure: bool,
-    /// Whether it has looked for held messages since it last had no neighbours.
+    /// The number of consecutive requests to be dialled.
+    pub(crate) meets: u32,
+    pub(crate) ring: Ring,
+    /// The number of the latest parcel.
+    serial: u32,
+    /// Whether it has asked its holders since it last had no neighbours.
     pub(crate) collected: bool,
     /// Recently contacted nodes, with the time of the last contact.
     met: heapless::Vec<(Handle, Instant), MET>,
@@ -147,7 +146,7 @@ pub(crate) struct Dial {
     pub(crate) handle: Handle,
     pub(crate) key: PublicKey,
     /// A candidate list.
-    pub(crate) packed: heapless::Vec<u8, 84>,
+    pub(crate) packed: Packed,
     /// Destinations that the dialled node relays to, and that messages here wait for.
     pub(crate) reach: heapless::Vec<Handle, 4>,
     pub(crate) at: Instant,
@@ -167,6 +166,10 @@ pub(crate) struct Store {
     peers: HeapTable<Peer>,
     lookups: HeapTable<Lookup>,
     dials: HeapTable<Dial>,
+    members: HeapTable<Member>,
+    neighbours: HeapTable<Neighbour>,
+    trails: HeapTable<Trail>,
+    parcels: HeapTable<Parcel>,
     state: State,
     rules: NetworkSettings,
 }
@@ -174,8 +177,12 @@ pub(crate) struct Store {
 /// The concern's tables, lent by the storage for one input.
 pub(crate) struct Tables<'a> {
     pub(crate) peers: Table<'a, Peer>,
-    pub(crate) lookups: Table<'a, Lookup>,
+    lookups: Table<'a, Lookup>,
     pub(crate) dials: Table<'a, Dial>,
+    members: Table<'a, Member>,
+    neighbours: Table<'a, Neighbour>,
+    trails: Table<'a, Trail>,
+    parcels: Table<'a, Parcel>,
     pub(crate) state: &'a mut State,
     pub(crate) rules: NetworkSettings,
 }
@@ -200,27 +207,22 @@ impl Store {
             peers: make.table(rules.peers),
             lookups: make.table(LOOKUPS),
             dials: make.table(DIALS),
+            members: make.table(MEMBERS),
+            neighbours: make.table(MAX_LISTED as u32),
+            trails: make.table(TRAILS),
+            parcels: make.table(PARCELS),
             state: State {
                 secret: make.rng.next_u64(),
                 rng: make.rng,
                 own: heapless::Vec::new(),
-                moved: false,
                 published: None,
                 reached: None,
                 // Until there is a link, only tidying is scheduled.
-                due: [
-                    None,
-                    None,
-                    None,
-                    None,
-                    None,
-                    Some(now.plus(Span::from_secs(10))),
-                    None,
-                ],
-                lonely: 0,
-                rest: None,
-                felt: 0,
-                unsure: false,
+                due: Chore::ALL
+                    .map(|it| (it == Chore::Tidy).then(|| now.plus(Span::from_secs(10)))),
+                meets: 0,
+                ring: Ring::default(),
+                serial: 0,
                 collected: false,
                 met: heapless::Vec::new(),
                 sought: heapless::Vec::new(),
@@ -234,6 +236,10 @@ impl Store {
             peers: self.peers.view(),
             lookups: self.lookups.view(),
             dials: self.dials.view(),
+            members: self.members.view(),
+            neighbours: self.neighbours.view(),
+            trails: self.trails.view(),
+            parcels: self.parcels.view(),
             state: &mut self.state,
             rules: self.rules,
         }
@@ -243,6 +249,10 @@ impl Store {
         self.peers.give_back();
         self.lookups.give_back();
         self.dials.give_back();
+        self.members.give_back();
+        self.neighbours.give_back();
+        self.trails.give_back();
+        self.parcels.give_back();
     }
 }
 
@@ -264,9 +274,7 @@ impl Tables<'_> {
 
     /// The next deadline.
     pub(crate) fn wake(&self) -> Option<Instant> {
-        let chores = self.state.due.iter().flatten().copied();
-        let lookups = self.lookups.iter().map(|(_, lookup)| lookup.wake);
-        chores.chain(lookups).min()
+        self.state.due.iter().flatten().copied().min()
     }
 
     /// Draws a nonce for a request.
@@ -333,17 +341,10 @@ impl Tables<'_> {
         sought.push(begun).is_ok()
     }
 
-    /// Whether a probe for a destination is allowed. One is allowed after each lookup. Spec OVL-24.
+    /// Whether a probe for a destination is allowed. One is allowed after each search. Spec OVL-24.
     pub(crate) fn may_probe(&mut self, dst: Handle, now: Instant) -> bool {
         let mut sought = self.state.sought.iter_mut();
         let last = sought.find(|sought| sought.dst == dst && now.since(sought.at) < sought.wait);
         last.is_none_or(|last| !core::mem::replace(&mut last.asked, true))
-    }
-
-    /// Whether a lookup of this destination, or a dial towards it, is under way.
-    pub(crate) fn is_seeking(&self, dst: Handle) -> bool {
-        let asks = |lookup: &Lookup| lookup.goal == Goal::Find && lookup.target == dst;
-        self.lookups.iter().any(|(_, lookup)| asks(lookup))
-            || self.dials.iter().any(|(_, dial)| dial.reach.contains(&dst))
     }
 }

@@ -36,6 +36,7 @@ impl Said<'_> {
                 }
             })?;
         }
+        record.routes()?;
         Ok(record)
     }
 }

@@ -11,7 +11,7 @@ use crate::wire::{Candidate, Handle};
 /// The most peer records per address block in one part of the table. Spec OVL-9.
 const PER_BLOCK: usize = 2;
 /// A peer that could not be dialled is left alone for this long.
-const TRY_AGAIN: Span = Span::from_secs(60);
+pub(super) const TRY_AGAIN: Span = Span::from_secs(60);
 
 /// A node whose peer record is stored here.
 #[derive(Clone, Debug)]
@@ -21,6 +21,7 @@ pub(crate) struct Peer {
     /// When the peer record was signed, in Unix seconds.
     pub(crate) time: u32,
     pub(crate) serves: bool,
+    pub(crate) routes: bool,
     /// When a dial last failed.
     pub(crate) failed: Option<Instant>,
     /// The block its first public address is in; 0 for none.
@@ -78,6 +79,15 @@ fn block(candidates: impl Iterator<Item = Candidate>) -> u64 {
 }
 
 impl Tables<'_> {
+    pub(crate) fn peer(&self, handle: Handle) -> Option<&Peer> {
+        self.peers.get(self.peers.find(&handle.0)?)
+    }
+
+    /// When the stored peer record of a handle was signed, or 0 if there is none.
+    pub(crate) fn time_of(&self, handle: Handle) -> u32 {
+        self.peer(handle).map_or(0, |peer| peer.time)
+    }
+
     /// Whether a peer record is neither expired nor from the future. Spec OVL-7.
     pub(crate) fn is_fresh(&self, time: u32, unix: u64, skew: Span) -> bool {
         is_fresh(time, unix, self.rules.epoch, skew)
@@ -108,6 +118,7 @@ impl Tables<'_> {
             peer.time = record.head.time;
             peer.serves = record.head.serves;
             peer.failed = None;
+            peer.routes = record.routes;
             peer.block = block(record.addresses.into_iter().flatten());
             peer.record.clear();
             let _bounded = peer.record.extend_from_slice(record.as_bytes());
@@ -125,6 +136,7 @@ impl Tables<'_> {
             time: record.head.time,
             serves: record.head.serves,
             failed: None,
+            routes: record.routes,
             block,
             record: heapless::Vec::new(),
         };

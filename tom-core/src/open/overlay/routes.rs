@@ -1,90 +1,83 @@
-//! From a destination's peer record to a route. Spec OVL-22 to OVL-24.
+//! A shortcut to a destination: its peer record is fetched, and it or its homes are dialled.
+//! Spec OVL-22 to OVL-24.
 
-use super::Goal;
 use super::concern::Host;
-use super::search::start_lookup;
-use crate::identity::PublicKey;
+use super::ring::{Aim, Origin};
+use super::{Packed, Tables, pack};
+use crate::context::Context;
+use crate::egress::LinkRef;
+use crate::identity::{PublicKey, handle_of};
 use crate::wire::Handle;
+use crate::wire::open::{MAX_RELAYS, OpenFrame};
 
-/// Relays of a destination that are dialled at once. Spec OVL-23.
-const RELAYS: usize = 2;
-
-/// Starts looking for a route to `dst` if none is known. True while the search goes on. Spec OVL-22.
-pub(crate) fn find_route<'a>(host: &mut impl Host<'a>, dst: Handle) -> bool {
+/// Looks for a shortcut over so many of the destination's relays, unless that was just tried. Returns whether
+/// it did. Spec OVL-22.
+pub(crate) fn find_shortcut<'a>(host: &mut impl Host<'a>, dst: Handle, relays: u8) -> bool {
     let Some((mut overlay, cx, routing)) = host.overlay() else {
         return false;
     };
-    if routing.reaches(cx, dst) {
+    if cx.out.links.is_empty()
+        || routing.linked_to(cx, dst).is_some()
+        || !overlay.begin_to_seek(dst, cx.now)
+    {
         return false;
     }
-    if overlay.is_seeking(dst) {
-        return true;
+    let asked = overlay.find_record(cx, dst, Origin::Find(dst, relays));
+    overlay.look_up_among_old_nodes(cx, routing, dst, relays);
+    if !asked || overlay.is_old_node(dst) {
+        dial_towards(host, dst, relays);
     }
-    if !overlay.begin_to_seek(dst, cx.now) {
-        return false;
-    }
-    // A stored peer record saves the lookup, unless it names nobody to dial.
-    let dead_end = overlay.leads_nowhere(dst);
-    if !dead_end && dial_towards(host, dst) {
-        // If one of its relays is linked already, the route exists at once.
-        return host
-            .overlay()
-            .is_some_and(|(_, cx, routing)| !routing.reaches(cx, dst));
-    }
-    start_lookup(host, dst, Goal::Find)
+    true
 }
 
-/// Dials a destination or its relays. False: no peer record is known, or nobody in it can be dialled.
-/// Spec OVL-23.
-pub(super) fn dial_towards<'a>(host: &mut impl Host<'a>, dst: Handle) -> bool {
-    let Some((mut overlay, cx, routing)) = host.overlay() else {
-        return false;
-    };
-    let mut relays: heapless::Vec<([u8; 32], heapless::Vec<u8, 29>), 3> = heapless::Vec::new();
-    let peer = overlay
-        .peers
-        .find(&dst.0)
-        .and_then(|idx| overlay.peers.get(idx));
-    let Some(peer) = peer else {
-        return false;
-    };
-    let serves = peer.serves;
-    if let Some(record) = peer.record() {
-        for relay in record.relays.into_iter().flatten() {
-            let _three_fit = relays.push((relay.key, super::short_list(relay.candidates)));
-        }
-    }
-    let mut begun = (serves || relays.is_empty()) && overlay.visit(cx, routing, dst, Some(dst));
-    let mut left = RELAYS;
-    for (key, packed) in relays {
-        if left == 0 {
-            break;
-        }
-        let Ok(key) = PublicKey::from_bytes(key) else {
-            continue;
-        };
-        let Some((mut overlay, cx, routing)) = host.overlay() else {
-            break;
-        };
-        if let Some(at) = routing.linked_to(cx, key.handle()) {
-            if key.handle() != dst {
-                host.route_found(dst, at);
-            }
-        } else if !overlay.dial_at(cx, routing, key, &packed, Some(dst)) {
-            continue;
-        }
-        begun = true;
-        left -= 1;
-    }
-    begun
-}
-
-/// A lookup or a dial has failed. If it was the last hope, waiting messages go by what is known.
-pub(super) fn found_nothing<'a>(host: &mut impl Host<'a>, dst: Handle) {
-    let Some((overlay, cx, routing)) = host.overlay() else {
+/// Dials a destination, or `most` of the relays in its peer record. With 0 it does nothing. Spec OVL-23.
+pub(crate) fn dial_towards<'a>(host: &mut impl Host<'a>, dst: Handle, most: u8) {
+    let Some((mut overlay, cx, routing)) = host.overlay().filter(|_| most > 0) else {
         return;
     };
-    if !overlay.is_seeking(dst) && !routing.reaches(cx, dst) {
-        host.no_route(dst);
+    let Some(record) = overlay.peer(dst).and_then(|peer| peer.record()) else {
+        return;
+    };
+    let named = record.relays.into_iter().flatten();
+    let relays: heapless::Vec<([u8; 32], Packed), MAX_RELAYS> =
+        named.map(|it| (it.key, pack(it.candidates))).collect();
+    if record.head.serves || relays.is_empty() {
+        overlay.visit(cx, routing, dst, Some(dst));
+    }
+    for (key, packed) in relays.into_iter().take(most.into()) {
+        let (Ok(key), Some((mut overlay, cx, routing))) =
+            (PublicKey::from_bytes(key), host.overlay())
+        else {
+            continue;
+        };
+        match routing.linked_to(cx, key.handle()) {
+            Some(at) => host.route_found(dst, at),
+            None => drop(overlay.dial_at(cx, routing, key, &packed, Some(dst))),
+        }
+    }
+}
+
+impl Tables<'_> {
+    /// Sends FIND along the ring. False: there is nobody to ask. Spec OVL-19.
+    pub(crate) fn find_record(
+        &mut self,
+        cx: &mut Context<'_>,
+        handle: Handle,
+        origin: Origin,
+    ) -> bool {
+        let mut frame = [0; 15];
+        OpenFrame::find(&mut frame, 0, handle).is_ok()
+            && self.request(cx, Aim::at_node(handle, 0), origin, &frame)
+    }
+
+    /// Whether a link's peer has a link to `dst`, by its own list or by the record of `dst`.
+    pub(crate) fn is_last_relay(&self, cx: &Context<'_>, at: LinkRef, dst: Handle) -> bool {
+        let relay = cx.out.link(at).map(|link| link.handle);
+        let named = self.peer(dst).and_then(|peer| peer.record()?.relays);
+        self.is_named_by(at, dst)
+            || named
+                .into_iter()
+                .flatten()
+                .any(|it| Some(handle_of(&it.key)) == relay)
     }
 }

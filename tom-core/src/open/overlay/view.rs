@@ -1,14 +1,10 @@
 //! What an application may see of the open network.
 
 use super::Tables;
-use super::peers::distance;
 use crate::bounded::Idx;
 use crate::identity::PublicKey;
-use crate::wire::open::Beat;
-use crate::wire::{CandidateList, Handle};
-
-/// How many handles the estimate of the network's size uses.
-const SAMPLE: usize = 16;
+use crate::time::Instant;
+use crate::wire::CandidateList;
 
 /// A node whose peer record is stored here.
 #[derive(Clone, Debug)]
@@ -50,17 +46,13 @@ pub struct NetworkStatus {
     pub kept: u32,
     /// Their bytes.
     pub kept_bytes: u64,
+    /// Its position on the ring, if it is a member. Spec: ring.
+    pub position: Option<u64>,
+    /// The neighbours through which strangers reach it.
+    pub homes: u32,
 }
 
 impl Tables<'_> {
-    /// Whether a destination's peer record is a dead end: it cannot be dialled and names no relays.
-    /// Spec OVL-23.
-    pub(crate) fn leads_nowhere(&self, dst: Handle) -> bool {
-        let peer = self.peers.find(&dst.0).and_then(|idx| self.peers.get(idx));
-        let relays = |record: Beat<'_>| record.relays.is_some_and(|mut list| list.next().is_some());
-        peer.is_some_and(|peer| !peer.serves && !peer.record().is_some_and(relays))
-    }
-
     /// One peer, as an application may see it.
     pub(crate) fn show(&self, idx: Idx, near: bool) -> Option<PeerInfo> {
         let peer = self.peers.get(idx)?;
@@ -78,24 +70,18 @@ impl Tables<'_> {
         })
     }
 
-    /// Estimates the number of serving nodes from the distance to the nearest ones. Also returns
-    /// the standard error in percent. Spec OVL-20.
-    ///
-    /// Handles are uniform, so the k-th nearest of n lies at a share of about k / n of the handle
-    /// space. The estimate is (k - 1) / share, with a relative error of 1 / sqrt(k - 2).
-    pub(crate) fn size(&self, me: Handle) -> (u64, u8) {
-        let near: heapless::Vec<Idx, SAMPLE> = self.nearest(me, |peer| peer.serves);
-        let k = near.len() as u64;
-        let last = near.last().and_then(|idx| self.peers.get(*idx));
-        let Some(last) = last.filter(|_| k >= 4) else {
-            return (k, 100);
-        };
-        let away = distance(me, last.handle).max(1);
-        let size = u128::from(k - 1) * (1u128 << 64) / u128::from(away);
-        let error = 100 / (k - 2).isqrt().max(1);
-        (
-            u64::try_from(size).unwrap_or(u64::MAX).max(k),
-            u8::try_from(error).unwrap_or(100),
-        )
+    /// All but what custody adds. Spec OVL-20.
+    pub(crate) fn status(&self, now: Instant) -> NetworkStatus {
+        NetworkStatus {
+            neighbours: self.neighbours.len(),
+            peers: self.peers.len(),
+            serves: self.serves(now),
+            size: self.state.ring.size,
+            size_error: if self.is_small() { 100 } else { 58 },
+            look_ups: self.open_finds(now),
+            position: self.state.ring.position,
+            homes: self.homes().len() as u32,
+            ..NetworkStatus::default()
+        }
     }
 }

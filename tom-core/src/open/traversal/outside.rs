@@ -63,11 +63,7 @@ pub struct NatStatus {
 }
 
 pub(super) fn is_public(ip: &Ipv4Addr) -> bool {
-    let reserved = matches!(
-        ip.octets(),
-        [0 | 224.., ..] | [100, 64..=127, ..] | [192, 0, 0, _]
-    );
-    !(reserved || ip.is_private() || ip.is_loopback() || ip.is_link_local())
+    crate::wire::open::address_block(SocketAddr::from((*ip, 0)).into()).is_some()
 }
 
 impl Tables<'_> {

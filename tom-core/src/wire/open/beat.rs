@@ -36,6 +36,7 @@ const TAG_ADDRESSES: u8 = 1;
 const TAG_NAME: u8 = 2;
 const TAG_PREKEY: u8 = 3;
 const TAG_RELAYS: u8 = 4;
+const TAG_ROUTES: u8 = 5;
 
 /// A prefix of the signed bytes, for domain separation.
 const LABEL: &[u8] = b"tom-beat";
@@ -88,6 +89,8 @@ pub struct Beat<'a> {
     pub prekey: Option<Prekey>,
     /// Neighbours that relay to it, at most [`MAX_RELAYS`].
     pub relays: Option<Contacts<'a>>,
+    /// Whether it routes over the ring. Nodes of release 0.1 do not.
+    pub routes: bool,
 }
 
 impl<'a> Beat<'a> {
@@ -128,6 +131,7 @@ impl<'a> Beat<'a> {
             name: None,
             prekey: None,
             relays: None,
+            routes: false,
         };
         beat.fields(reader.announced(len)?)?;
         let _signature: [u8; SIGNATURE_LEN] = reader.array()?;
@@ -168,6 +172,10 @@ impl<'a> Beat<'a> {
                     });
                 }
                 TAG_RELAYS => self.relays = Some(Contacts::read(&mut value, MAX_RELAYS)?),
+                TAG_ROUTES => {
+                    self.routes = true;
+                    continue;
+                }
                 _ => continue,
             }
             value.end()?;
@@ -288,6 +296,14 @@ impl<'a> BeatWriter<'a> {
             fill(&mut ContactsWriter::start(out, MAX_RELAYS)?);
             Ok(())
         })
+    }
+
+    /// Says that the node routes over the ring.
+    ///
+    /// # Errors
+    /// [`TooShort`] when the buffer is too short.
+    pub fn routes(&mut self) -> Result<(), TooShort> {
+        self.field(TAG_ROUTES, |_| Ok(()))
     }
 
     fn field(

@@ -1,7 +1,7 @@
 //! The frames and peer records of the open network. Spec: overlay.
 //!
-//! Their frame types start at 11. Those of the broadcast tree start at 17, and those of custody
-//! at 21. A node outside the open network skips them like any unknown frame, so [`super::Frame`]
+//! Their frame types start at 11. Those of the broadcast tree start at 17, those of custody
+//! at 21, and those of the ring at 24. A node outside the open network skips them like any unknown frame, so [`super::Frame`]
 //! does not include them.
 
 mod beat;
@@ -9,6 +9,7 @@ mod contact;
 mod custody;
 mod frame;
 mod gossip;
+mod ring;
 #[cfg(test)]
 mod tests;
 
@@ -24,4 +25,9 @@ pub use custody::{
 pub use frame::{Attachment, Beats, FoundWriter, MAX_BEATS, OpenFrame, OpenFrameType, PeersWriter};
 pub use gossip::{
     GossipFrame, GossipFrameType, GossipId, HaveWriter, Haves, MAX_GOSSIP, MAX_HAVES,
+};
+pub(crate) use ring::deciding_block;
+pub use ring::{
+    LinksHead, Listed, Locator, MAX_LISTED, MAX_MEMBERS, Members, ROUTE_HEAD_LEN, ROUTE_HOPS,
+    RingFrame, RingFrameType, Slots, address_block, position_of,
 };

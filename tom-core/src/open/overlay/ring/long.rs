@@ -1,0 +1,176 @@
+//! A member's long links, spread over the logarithm of the distance. Spec RNG-11.
+
+use super::{Origin, SERVER, gap, knob};
+use crate::context::Context;
+use crate::open::overlay::{Tables, scatter};
+use crate::policy::backoff;
+use crate::routing;
+use crate::time::{Instant, Span};
+use crate::wire::Handle;
+use crate::wire::open::Attachment;
+
+/// The most long links.
+const MOST: usize = 48;
+/// The first and the longest interval between searches for one long link.
+const SEARCH_FIRST: Span = Span::from_secs(8);
+const SEARCH_CALM: Span = Span::from_secs(3_600);
+/// The least time between any two searches.
+const STAGGER: Span = Span::from_millis(250);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct LongLinks {
+    slots: heapless::Vec<Slot, MOST>,
+    /// The size of the ring for which the targets were laid out.
+    size: u64,
+    /// No search starts before this moment.
+    next: Instant,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Slot {
+    /// The chosen member's position and handle.
+    chosen: Option<(u64, Handle)>,
+    /// The member chosen before, which stays until the new one is a neighbour.
+    outgoing: Option<(u64, Handle)>,
+    due: Instant,
+    searches: u32,
+}
+
+impl LongLinks {
+    pub(super) fn holds(&self, handle: Handle) -> bool {
+        self.slots
+            .iter()
+            .flat_map(|it| [it.chosen, it.outgoing])
+            .flatten()
+            .any(|(_, it)| it == handle)
+    }
+}
+
+impl Tables<'_> {
+    /// The point at which a slot aims. Slots alternate between the two sides.
+    fn target(&self, own: u64, slot: usize) -> u64 {
+        let long = &self.state.ring.long;
+        let secret = self.state.secret;
+        // In 256ths of a halving, from half the ring down to a few members' distance.
+        let range = u64::from((long.size / knob(3, 8)).max(2).ilog2()) * 256;
+        let within = scatter(secret.wrapping_add(slot as u64)) % range;
+        let depth = (range * slot as u64 + within) / long.slots.len().max(1) as u64;
+        let distance = ((512 - depth % 256) << 54) >> (depth / 256);
+        if (secret ^ slot as u64) & 1 == 0 {
+            own.wrapping_add(distance)
+        } else {
+            own.wrapping_sub(distance)
+        }
+    }
+
+    pub(super) fn review_long_links(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+    ) {
+        let Some(own) = self.state.ring.position else {
+            return;
+        };
+        self.lay_out(cx);
+        for n in 0..self.state.ring.long.slots.len() {
+            let Some(mut slot) = self.state.ring.long.slots.get(n).copied() else {
+                return;
+            };
+            let usable = |position| {
+                self.member(position)
+                    .is_some_and(|it| it.is_candidate(cx.now) && it.full <= cx.now)
+            };
+            if slot.chosen.is_some_and(|(position, _)| !usable(position)) {
+                slot.chosen = slot
+                    .outgoing
+                    .take()
+                    .filter(|(position, _)| usable(*position));
+                if slot.chosen.is_none() {
+                    slot.due = slot.due.min(cx.now.plus(SEARCH_FIRST));
+                }
+            }
+            if let Some((position, handle)) = slot.chosen {
+                self.link_to(cx, routing, position, Attachment::Ask, true);
+                let neighbour = routing
+                    .linked_to(cx, handle)
+                    .and_then(|at| self.neighbour(at));
+                slot.outgoing
+                    .take_if(|_| neighbour.is_some_and(|it| it.trust.has_passed()));
+            }
+            if self.is_due(cx, slot.due.max(self.state.ring.long.next)) {
+                self.ask_near(cx, self.target(own, n), None, Origin::Long(n as u8));
+                slot.searches = slot.searches.saturating_add(knob(4, 3) as u32);
+                let wait = self.about(backoff(SEARCH_FIRST, SEARCH_CALM, slot.searches));
+                slot.due = self.review_in(cx, wait);
+                self.state.ring.long.next = cx.now.plus(STAGGER);
+            }
+            if let Some(it) = self.state.ring.long.slots.get_mut(n) {
+                *it = slot;
+            }
+        }
+    }
+
+    /// Sets the number of slots. They are laid out again only if the ring's size has changed greatly.
+    fn lay_out(&mut self, cx: &Context<'_>) {
+        let (size, long) = (self.state.ring.size, &mut self.state.ring.long);
+        if size < long.size * 4 && long.size < size * 8 {
+            return;
+        }
+        let wanted = if self.rules.service == SERVER {
+            u64::from(self.rules.most) * knob(5, 20) / 64
+        } else {
+            knob(6, self.rules.wanted.saturating_sub(2).into())
+        };
+        let wanted = wanted
+            .min(size / knob(7, 8))
+            .min((cx.out.links.capacity() / 4).into());
+        long.size = size;
+        let _bounded = long.slots.resize_default(MOST.min(wanted as usize));
+        for slot in &mut long.slots {
+            (slot.due, slot.searches) = (cx.now.plus(Span::from_secs(2)), 0);
+        }
+    }
+
+    /// The members near a slot's target have been named. Chooses the cheapest, if it is worth a dial.
+    pub(super) fn choose_long_link(&mut self, cx: &Context<'_>, n: usize) {
+        let Some((own, slot)) = self
+            .state
+            .ring
+            .position
+            .zip(self.state.ring.long.slots.get(n))
+        else {
+            return;
+        };
+        let target = self.target(own, n);
+        let reach = (gap(own, target) / 4).max(self.spacing() * 3);
+        let is_neighbour = |handle| self.neighbours.iter().any(|(_, it)| it.handle == handle);
+        let free = self.members.iter().map(|(_, it)| it).filter(|it| {
+            gap(it.position, target) <= reach
+                && it.is_candidate(cx.now)
+                && it.full <= cx.now
+                && !self.needs(it.handle)
+                && !is_neighbour(it.handle)
+        });
+        let Some(best) = free.min_by_key(|it| self.cost(it)) else {
+            return;
+        };
+        let current = slot.chosen.and_then(|(position, _)| self.member(position));
+        if current.is_some_and(|it| {
+            gap(it.position, target) / 4 <= reach && self.cost(it) * 2 <= self.cost(best) * 3
+        }) {
+            return;
+        }
+        let best = (best.position, best.handle);
+        if let Some(slot) = self.state.ring.long.slots.get_mut(n) {
+            slot.outgoing = slot.outgoing.or(slot.chosen);
+            slot.chosen = Some(best);
+        }
+    }
+
+    /// A member has no room for a long link. Spec RNG-13.
+    pub(crate) fn note_full(&mut self, cx: &Context<'_>, handle: Handle) {
+        let until = cx.now.plus(self.rules.epoch);
+        self.change_member(handle, |it| it.full = until);
+        self.review_soon(cx);
+    }
+}

@@ -1,0 +1,246 @@
+//! The members that this node knows of, and whether it is one itself. Spec: ring, "Members".
+
+use super::{SERVER, SMALL, gap, point, sector};
+use crate::bounded::Entry;
+use crate::context::Context;
+use crate::egress::Link;
+use crate::identity::handle_of;
+use crate::open::overlay::publish::published;
+use crate::open::overlay::{Packed, Tables, pack};
+use crate::time::{Instant, Span};
+use crate::wire::open::{Locator, address_block, deciding_block, position_of};
+use crate::wire::{Candidate, Candidates, Handle};
+
+/// A member counts as present for this long after it was last named.
+const FRESH: Span = Span::from_secs(20);
+/// The size of the ring is estimated from this many members. Spec OVL-20.
+const SAMPLE: usize = 6;
+/// The service class of a phone.
+const PHONE: u8 = 2;
+/// A node with room for fewer links is too small to be a member of a large ring.
+const LEAST_LINKS: u32 = 16;
+
+/// A member of the ring. Only a link to it confirms any of this.
+#[derive(Clone, Debug)]
+pub(crate) struct Member {
+    pub(super) position: u64,
+    pub(super) key: [u8; 32],
+    pub(super) handle: Handle,
+    pub(super) addresses: Packed,
+    pub(super) service: u8,
+    pub(super) coordinates: [i16; 3],
+    /// When it was last named.
+    pub(super) heard: Instant,
+    /// The shortest round trip measured.
+    pub(super) rtt: Option<Span>,
+    /// It is not chosen before this moment.
+    pub(super) avoid: Instant,
+    /// It is not chosen for a long link before this moment.
+    pub(super) full: Instant,
+    /// How often in a row it failed its probes.
+    pub(super) failures: u8,
+}
+
+impl Entry for Member {
+    type Key = [u8; 8];
+    fn key(&self) -> [u8; 8] {
+        self.position.to_be_bytes()
+    }
+}
+
+impl Member {
+    pub(super) fn is_candidate(&self, now: Instant) -> bool {
+        self.avoid <= now && now.since(self.heard) < FRESH
+    }
+
+    pub(super) fn locator(&self) -> Option<Locator<'_>> {
+        Some(Locator {
+            service: self.service,
+            coordinates: self.coordinates,
+            addresses: Candidates::parse(&self.addresses).ok()?,
+        })
+    }
+}
+
+impl Tables<'_> {
+    pub(super) fn member(&self, position: u64) -> Option<&Member> {
+        self.members
+            .get(self.members.find(&position.to_be_bytes())?)
+    }
+
+    pub(super) fn member_mut(&mut self, position: u64) -> Option<&mut Member> {
+        self.members
+            .get_mut(self.members.find(&position.to_be_bytes())?)
+    }
+
+    /// Notes a member and returns its position. `first_hand`: the member says so itself.
+    pub(super) fn note_member(
+        &mut self,
+        cx: &Context<'_>,
+        key: [u8; 32],
+        locator: Locator<'_>,
+        first_hand: bool,
+    ) -> Option<u64> {
+        let handle = Some(handle_of(&key)).filter(|handle| *handle != cx.me)?;
+        let position = position_of(handle, locator.addresses);
+        if !first_hand && self.neighbours.iter().any(|(_, it)| it.handle == handle) {
+            return Some(position);
+        }
+        let old = self.members.find(&position.to_be_bytes());
+        let old = old
+            .and_then(|idx| self.members.remove(idx))
+            .filter(|it| it.key == key);
+        if self.members.is_full() {
+            let stalest = self.members.iter().min_by_key(|(_, it)| {
+                (
+                    self.neighbours.iter().any(|(_, n)| n.handle == it.handle),
+                    it.heard.max(it.avoid),
+                )
+            });
+            self.members.discard(stalest?.0);
+        }
+        let old = old.as_ref();
+        let member = Member {
+            position,
+            key,
+            handle,
+            addresses: pack(locator.addresses),
+            service: locator.service,
+            coordinates: locator.coordinates,
+            heard: cx.now,
+            rtt: old.and_then(|it| it.rtt),
+            avoid: old.map_or(Instant::ZERO, |it| it.avoid),
+            full: old.map_or(Instant::ZERO, |it| it.full),
+            failures: old.map_or(0, |it| it.failures),
+        };
+        self.members.insert(member).ok().map(|_| position)
+    }
+
+    /// Changes the entries of a node. It has several if its address has changed.
+    pub(super) fn change_member(&mut self, handle: Handle, change: impl Fn(&mut Member)) {
+        let mut next = self.members.oldest();
+        while let Some(idx) = next {
+            next = self.members.after(idx);
+            self.members
+                .get_mut(idx)
+                .filter(|it| it.handle == handle)
+                .map(&change);
+        }
+    }
+
+    /// Keeps a member from being chosen for a while. Spec RNG-13.
+    pub(crate) fn avoid(&mut self, cx: &Context<'_>, handle: Handle, wait: Span) {
+        let until = self.review_in(cx, wait);
+        self.change_member(handle, |it| it.avoid = it.avoid.max(until));
+        self.review_soon(cx);
+    }
+
+    /// Joins or leaves the ring. Spec RNG-4.
+    pub(super) fn take_position(&mut self, cx: &Context<'_>) {
+        self.state.ring.size = self.estimate_size(cx.me);
+        let all = published(cx);
+        let public = |family| {
+            all.iter()
+                .copied()
+                .find(|it| address_block(*it).is_some_and(|[of, ..]| of == family))
+        };
+        let addresses = match [public(4), public(6)] {
+            [None, None] => pack(all.iter().copied()),
+            public => pack(public.into_iter().flatten()),
+        };
+        let weak = self.rules.service == PHONE || cx.out.links.capacity() < LEAST_LINKS;
+        let ring = &self.state.ring;
+        // The two limits differ, so that a weak node does not come and go.
+        let enough = if ring.position.is_some() {
+            4 * SMALL
+        } else {
+            SMALL
+        };
+        let joins = self.serves(cx.now) && cx.config.forwards() && !(weak && ring.size >= enough);
+        let position = joins.then(|| position_of(cx.me, all.iter().copied()));
+        if position != ring.position {
+            self.state.ring.near.restart();
+            self.state.ring.long = Default::default();
+        } else if addresses == ring.addresses {
+            return;
+        }
+        let tell = position.or(self.state.ring.position).is_some();
+        (self.state.ring.position, self.state.ring.addresses) = (position, addresses);
+        if tell {
+            self.owe_lists();
+        }
+    }
+
+    pub(super) fn own_locator(&self) -> Option<Locator<'_>> {
+        let ring = &self.state.ring;
+        let addresses = if ring.position.is_some() {
+            ring.addresses.as_slice()
+        } else {
+            &[0]
+        };
+        Some(Locator {
+            service: self.rules.service.min(SERVER),
+            coordinates: ring.coordinates,
+            addresses: Candidates::parse(addresses).ok()?,
+        })
+    }
+
+    /// The positions of the neighbours and of their neighbours.
+    pub(super) fn in_sight(&self) -> impl Iterator<Item = u64> {
+        self.neighbours.iter().flat_map(|(_, it)| {
+            it.position
+                .into_iter()
+                .chain(it.list.iter().filter_map(|it| it.position()))
+        })
+    }
+
+    /// Positions are uniform, so the k-th nearest of n lies at about k / 2n of the ring. Spec OVL-20.
+    fn estimate_size(&self, me: Handle) -> u64 {
+        let own = self.state.ring.position;
+        let from = own.unwrap_or(point(me));
+        let near = nearest::<SAMPLE>(self.in_sight().chain(own), |it| gap(it, from));
+        let Some(last) = near.last().filter(|_| near.is_full()) else {
+            return near.len() as u64;
+        };
+        let others = SAMPLE as u64 - u64::from(own.is_some());
+        ((1 << 63) / (gap(*last, from) / (others - 1)).max(1 << 32)).max(SMALL)
+    }
+}
+
+/// The `N` positions at the least distance, nearest first, with one per address block.
+pub(super) fn nearest<const N: usize>(
+    positions: impl Iterator<Item = u64>,
+    distance: impl Fn(u64) -> u64,
+) -> heapless::Vec<u64, N> {
+    let mut best = heapless::Vec::<u64, N>::new();
+    for position in positions {
+        let away = distance(position);
+        let same = |it: &u64| sector(*it) == sector(position);
+        if best.is_full() && best.last().is_some_and(|last| distance(*last) <= away)
+            || best.iter().any(|it| same(it) && distance(*it) <= away)
+        {
+            continue;
+        }
+        best.retain(|it| !same(it));
+        best.truncate(N - 1);
+        let _room = best.insert(best.partition_point(|it| distance(*it) < away), position);
+    }
+    best
+}
+
+/// The address at which a link's peer is seen.
+pub(crate) fn seen_at(link: &Link) -> Option<Candidate> {
+    Candidates::parse(&link.observed).ok()?.next()
+}
+
+/// Whether a link bears out the address that gives its peer a position. Spec RNG-5.
+pub(super) fn confirms(cx: &Context<'_>, link: &Link, locator: Locator<'_>) -> bool {
+    let claimed = deciding_block(locator.addresses);
+    match (seen_at(link).map(address_block), claimed) {
+        (Some(None), _) => true,
+        (Some(Some(_)), None) => false,
+        (Some(Some(seen)), Some(claimed)) if seen.first() == claimed.first() => seen == claimed,
+        (Some(Some(_)), Some(_)) => link.dialed,
+        (None, _) => link.dialed || deciding_block(published(cx).into_iter()).is_none(),
+    }
+}

@@ -1,0 +1,149 @@
+//! The ring: which links a node keeps, and how a frame finds its way over them. Spec: ring.
+//!
+//! Nodes that strangers can dial are *members*, each at a position that follows from its address. Every node
+//! keeps links to two *homes*, which are members next to its handle. Members also keep a *leaf set* and some
+//! *long links*. Neighbours tell each other their lists of neighbours, so each hop looks two ahead.
+
+mod answer;
+mod coordinates;
+mod explore;
+mod lists;
+mod long;
+mod members;
+mod near;
+mod next_hop;
+mod requests;
+mod silence;
+mod trust;
+
+pub(super) use answer::on_frame;
+pub(super) use lists::Neighbour;
+pub(super) use members::{Member, seen_at};
+pub(crate) use next_hop::Aim;
+pub(crate) use requests::{Origin, Via};
+pub(super) use requests::{Parcel, Trail};
+pub(super) use silence::watch;
+
+use super::concern::Host;
+use super::{Chore, Packed, Tables};
+use crate::context::Context;
+use crate::time::{Instant, Span};
+use crate::wire::Handle;
+
+/// Changes are collected for this long before the node reviews its links.
+const BATCH: Span = Span::from_millis(100);
+/// In a ring with fewer members than this, each is in the leaf set of all others. Spec RNG-6.
+const SMALL: u64 = 6;
+/// The service class of a server.
+const SERVER: u8 = 4;
+
+/// This node's place in the ring.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Ring {
+    /// `None`: it is not a member.
+    pub(crate) position: Option<u64>,
+    /// The addresses of its locator.
+    addresses: Packed,
+    /// The estimated number of members.
+    pub(super) size: u64,
+    coordinates: [i16; 3],
+    list: lists::OwnList,
+    pub(super) near: near::Near,
+    long: long::LongLinks,
+    explore: explore::Explore,
+    retried: trust::Retried,
+}
+
+/// The point of a handle on the ring.
+pub(crate) const fn point(handle: Handle) -> u64 {
+    u64::from_be_bytes(handle.0)
+}
+
+/// What a list holds of a handle.
+pub(crate) const fn head(handle: Handle) -> u32 {
+    u32::from_be_bytes(handle.head())
+}
+
+/// The distance between two points, the shorter way round. Spec RNG-3.
+fn gap(a: u64, b: u64) -> u64 {
+    a.wrapping_sub(b).min(b.wrapping_sub(a))
+}
+
+/// The part of a position that all members of one address block share.
+const fn sector(position: u64) -> u32 {
+    (position >> 32) as u32
+}
+
+/// Brings the node's links in line with what it knows of the ring.
+pub(super) fn review<'a>(host: &mut impl Host<'a>) {
+    let Some((mut overlay, cx, routing)) = host.overlay() else {
+        return;
+    };
+    overlay.take_position(cx);
+    overlay.fit_coordinates(cx);
+    overlay.choose_near(cx, routing);
+    overlay.review_long_links(cx, routing);
+    overlay.explore(cx, routing);
+    let released = overlay.release_unneeded(cx);
+    let moved = overlay.leaf_set_changed();
+    if released {
+        super::changed(host);
+    }
+    if moved {
+        host.leaf_set_changed();
+    }
+    trust::probe_neighbours(host);
+    if let Some((mut overlay, cx, _)) = host.overlay() {
+        overlay.update_list(cx);
+        overlay.send_lists(cx);
+    }
+}
+
+impl Tables<'_> {
+    pub(super) fn review_soon(&mut self, cx: &Context<'_>) {
+        self.soon(Chore::Review, cx.now.plus(BATCH));
+    }
+
+    /// Whether a moment has come. If not, a review is planned for it.
+    pub(super) fn is_due(&mut self, cx: &Context<'_>, at: Instant) -> bool {
+        if cx.now < at {
+            self.soon(Chore::Review, at);
+        }
+        cx.now >= at
+    }
+
+    /// Plans a review after `wait`, and returns its moment.
+    pub(super) fn review_in(&mut self, cx: &Context<'_>, wait: Span) -> Instant {
+        let at = cx.now.plus(wait);
+        self.soon(Chore::Review, at);
+        at
+    }
+
+    /// Whether the ring has too few members to choose among. Spec RNG-6.
+    pub(crate) const fn is_small(&self) -> bool {
+        self.state.ring.size < SMALL
+    }
+
+    /// The mean distance between adjacent members.
+    fn spacing(&self) -> u64 {
+        u64::MAX / self.state.ring.size.max(SMALL)
+    }
+
+    /// Whether this node needs a link to that one. Spec RNG-12.
+    pub(super) fn needs(&self, handle: Handle) -> bool {
+        self.state.ring.near.holds(handle) || self.state.ring.long.holds(handle)
+    }
+}
+
+extern crate std;
+pub(crate) fn knob(n: usize, default: u64) -> u64 {
+    static K: std::sync::OnceLock<[Option<u64>; 20]> = std::sync::OnceLock::new();
+    K.get_or_init(|| {
+        core::array::from_fn(|i| {
+            std::env::var(std::format!("K{i}"))
+                .ok()
+                .and_then(|v| v.parse().ok())
+        })
+    })[n]
+        .unwrap_or(default)
+}

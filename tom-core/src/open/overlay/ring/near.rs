@@ -1,0 +1,312 @@
+//! The links that a position decides: homes and the leaf set. Spec: ring, "Links".
+
+use super::members::nearest;
+use super::{Origin, knob, point};
+use crate::context::Context;
+use crate::egress::{Link, LinkRef};
+use crate::identity::PublicKey;
+use crate::open::overlay::publish::{SETTLE, published};
+use crate::open::overlay::{Chore, Tables, pack};
+use crate::policy::backoff;
+use crate::routing;
+use crate::time::{Instant, Span};
+use crate::wire::open::{Attachment, address_block, deciding_block};
+use crate::wire::{Candidates, Handle};
+
+/// The number of homes. Spec RNG-7.
+pub(super) const HOMES: usize = 2;
+/// The first interval between two NEARs for one point. Spec RNG-9.
+const ASK_AGAIN: Span = Span::from_secs(1);
+/// The first interval between a member's checks of its position. Spec RNG-10.
+const CHECK_AGAIN: Span = Span::from_secs(4);
+/// The delay before a dial that could not be started is tried again.
+const DIAL_AGAIN: Span = Span::from_secs(5);
+
+type Four<T> = heapless::Vec<T, 4>;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Near {
+    /// The homes, best first, and what stands in for missing ones. They need not be neighbours yet.
+    pub(crate) homes: Four<Handle>,
+    pub(super) leaves: Four<Handle>,
+    /// Former homes and leaves, which stay until their successors work.
+    outgoing: Four<Handle>,
+    /// The leaves that were neighbours at the last review.
+    linked: Four<Handle>,
+    /// The searches around the handle and around the position.
+    searches: [Search; 2],
+    check: Search,
+}
+
+/// The pace of requests for one point.
+#[derive(Clone, Copy, Debug, Default)]
+struct Search {
+    last: Instant,
+    tries: u32,
+    /// The position whose member is wanted.
+    missing: Option<u64>,
+}
+
+impl Near {
+    fn all(&self) -> impl Iterator<Item = Handle> {
+        self.homes
+            .iter()
+            .chain(&self.leaves)
+            .chain(&self.outgoing)
+            .copied()
+    }
+
+    pub(crate) fn holds(&self, handle: Handle) -> bool {
+        self.all().any(|it| it == handle)
+    }
+
+    /// Ends the back-offs.
+    pub(super) fn restart(&mut self) {
+        (self.searches, self.check) = Default::default();
+    }
+}
+
+/// The two nearest positions on each side of a point.
+fn around<I: Iterator<Item = u64>>(point: u64, positions: impl Fn() -> I) -> Four<u64> {
+    let after = nearest::<2>(positions(), |it| it.wrapping_sub(point));
+    let before = nearest::<2>(positions(), |it| point.wrapping_sub(it));
+    after
+        .iter()
+        .copied()
+        .chain(before.into_iter().filter(|it| !after.contains(it)))
+        .collect()
+}
+
+impl Tables<'_> {
+    /// Chooses the homes and the leaf set, and asks for the links that are missing. Spec RNG-7, RNG-8.
+    pub(super) fn choose_near(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>) {
+        let old = self.state.ring.near.clone();
+        let own = self.state.ring.position;
+        let (mut homes, homes_known) = self.candidates(cx, point(cx.me), 0);
+        let (leaves, leaves_known) = own
+            .map(|own| self.candidates(cx, own, 1))
+            .unwrap_or_default();
+        homes.sort_unstable_by_key(|position| {
+            let member = self.member(*position);
+            // A home stays unless another is much better.
+            let weight = |handle| {
+                if old.homes.contains(&handle) || leaves.contains(position) {
+                    2
+                } else {
+                    3
+                }
+            };
+            (
+                member.map(|it| self.cost(it) * weight(it.handle)),
+                *position,
+            )
+        });
+        homes.truncate(if own.is_some() {
+            self.homes_wanted().min(knob(2, 2) as usize)
+        } else {
+            self.homes_wanted()
+        });
+        let mut link_all = |positions: &[u64], dial| -> Four<Handle> {
+            positions
+                .iter()
+                .filter_map(|it| self.link_to(cx, routing, *it, Attachment::Need, dial))
+                .collect()
+        };
+        let (mut homes, leaves) = (
+            link_all(&homes, homes_known),
+            link_all(&leaves, leaves_known),
+        );
+        if leaves.len() < HOMES {
+            self.adopt(cx, &mut homes, self.homes_wanted(), |_| true);
+        }
+        if self.is_among_old_nodes() {
+            let wanted = homes.len() + HOMES;
+            self.adopt(cx, &mut homes, wanted, |link| !link.open.routes);
+        }
+        let neighbour = |handle| {
+            routing
+                .linked_to(cx, handle)
+                .and_then(|at| self.neighbour(at))
+        };
+        let works =
+            |handle: &Handle| neighbour(*handle).is_some_and(|it| !it.trust.is_being_probed());
+        let unsettled = homes.iter().chain(&leaves).filter(|it| !works(it)).count();
+        let former = old
+            .all()
+            .filter(|it| !homes.contains(it) && !leaves.contains(it));
+        let outgoing = former
+            .filter(|it| neighbour(*it).is_some())
+            .take(unsettled.min(4))
+            .collect();
+        if homes != old.homes {
+            self.soon(Chore::Sign, cx.now.plus(SETTLE));
+        }
+        let near = &mut self.state.ring.near;
+        (near.homes, near.leaves, near.outgoing) = (homes, leaves, outgoing);
+        self.check_position(cx);
+    }
+
+    pub(super) fn homes_wanted(&self) -> usize {
+        HOMES.min(self.rules.wanted.into())
+    }
+
+    /// The known members around a point. False: nearer ones are about to be named, so a dial can wait.
+    /// Spec RNG-9.
+    fn candidates(&mut self, cx: &mut Context<'_>, point: u64, search: usize) -> (Four<u64>, bool) {
+        let now = cx.now;
+        let avoided = self.members.iter().filter(|(_, it)| now < it.avoid);
+        let avoided: heapless::Vec<u64, 64> = avoided.map(|(_, it)| it.position).take(64).collect();
+        let other = |it: &u64| *it as u32 != super::head(cx.me) && !avoided.contains(it);
+        let known = || {
+            self.members
+                .iter()
+                .filter(|(_, it)| it.is_candidate(now))
+                .map(|(_, it)| it.position)
+        };
+        let mut missing = None;
+        let listed = around(point, || self.in_sight().filter(other));
+        for position in around(point, || listed.iter().copied().chain(known())) {
+            match self.member_mut(position) {
+                Some(member) if listed.contains(&position) => member.heard = now,
+                Some(_) => {}
+                None => missing = missing.or(Some(position)),
+            }
+        }
+        let found = around(point, || {
+            self.members
+                .iter()
+                .filter(|(_, it)| it.is_candidate(now))
+                .map(|(_, it)| it.position)
+        });
+        let Some(mut pace) = self.state.ring.near.searches.get(search).copied() else {
+            return (found, true);
+        };
+        let missing = missing.or(found.is_empty().then_some(point));
+        if missing != pace.missing {
+            (pace.missing, pace.tries) =
+                (missing, pace.tries.min(u32::from(missing.is_some()) * 2));
+        }
+        let wait = |tries| backoff(ASK_AGAIN, Span::from_secs(60), tries);
+        if let Some(missing) = missing
+            && (pace.tries == 0 || self.is_due(cx, pace.last.plus(wait(pace.tries))))
+        {
+            let target = if pace.tries % 2 == 0 { point } else { missing };
+            if self.ask_near(cx, target, None, Origin::Near) {
+                (pace.last, pace.tries) = (now, pace.tries.saturating_add(1));
+                self.review_in(cx, wait(pace.tries));
+            }
+        }
+        if let Some(it) = self.state.ring.near.searches.get_mut(search) {
+            *it = pace;
+        }
+        (found, pace.tries != 1)
+    }
+
+    /// Asks a random neighbour who is next to this member. That joins strands of the ring. Spec RNG-10.
+    fn check_position(&mut self, cx: &mut Context<'_>) {
+        let Search { last, tries, .. } = self.state.ring.near.check;
+        let wait = backoff(CHECK_AGAIN, self.rules.epoch, tries);
+        if let Some(own) = self.state.ring.position
+            && self.is_due(cx, last.plus(wait))
+            && let Some((over, _)) = self.any_neighbour(|it| it.position.is_some())
+        {
+            self.ask_near(cx, own, Some(over), Origin::Near);
+            self.state.ring.near.check = Search {
+                last: cx.now,
+                tries: tries.saturating_add(1),
+                missing: None,
+            };
+            self.review_in(cx, wait);
+        }
+    }
+
+    /// Fills `homes` up with forwarding nodes that are linked already. Spec RNG-7.
+    fn adopt(
+        &mut self,
+        cx: &mut Context<'_>,
+        homes: &mut Four<Handle>,
+        wanted: usize,
+        which: impl Fn(&Link) -> bool,
+    ) {
+        while homes.len() < wanted.min(4) {
+            let free = cx.out.links.iter().filter(|(_, link)| {
+                link.open.member
+                    && link.relays
+                    && link.open.may_ask(cx.now)
+                    && !homes.contains(&link.handle)
+                    && which(link)
+            });
+            let Some((idx, link)) = free.min_by_key(|(_, link)| (!link.dialed, !link.open.active))
+            else {
+                return;
+            };
+            let _room = homes.push(link.handle);
+            self.invite(cx, LinkRef { idx, id: link.id }, Attachment::Need);
+        }
+    }
+
+    /// Takes the next step towards having a member as a neighbour, and returns its handle.
+    pub(super) fn link_to(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        position: u64,
+        what: Attachment,
+        dial: bool,
+    ) -> Option<Handle> {
+        let handle = self.member(position)?.handle;
+        if let Some(at) = routing.linked_to(cx, handle) {
+            self.invite(cx, at, what);
+        } else if dial && !self.dial_member(cx, routing, position) {
+            self.avoid(cx, handle, DIAL_AGAIN);
+        }
+        Some(handle)
+    }
+
+    /// Dials a member, if possible at the address that gives it its position. Spec RNG-5.
+    pub(super) fn dial_member(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        position: u64,
+    ) -> bool {
+        let Some(member) = self.member(position) else {
+            return false;
+        };
+        if self.dials.find(&member.handle.0).is_some() {
+            return true;
+        }
+        let (Ok(key), Ok(all)) = (
+            PublicKey::from_bytes(member.key),
+            Candidates::parse(&member.addresses),
+        ) else {
+            return false;
+        };
+        let family = |block: Option<[u8; 6]>| block.map(|[family, ..]| family);
+        let block = deciding_block(all);
+        let shared = family(block) == family(deciding_block(published(cx).into_iter()));
+        let packed = pack(all.filter(|it| !shared || address_block(*it) == block));
+        self.dial_at(cx, routing, key, &packed, None)
+    }
+
+    /// The neighbours in the leaf set.
+    pub(crate) fn leaf_set(&self) -> Four<Handle> {
+        self.among_neighbours(&self.state.ring.near.leaves)
+    }
+
+    /// The homes that are neighbours, best first.
+    pub(crate) fn homes(&self) -> Four<Handle> {
+        self.among_neighbours(&self.state.ring.near.homes)
+    }
+
+    fn among_neighbours(&self, handles: &Four<Handle>) -> Four<Handle> {
+        let linked = |handle: &Handle| self.neighbours.iter().any(|(_, it)| it.handle == *handle);
+        handles.iter().copied().filter(linked).collect()
+    }
+
+    /// Whether the leaf set has changed since the last call.
+    pub(super) fn leaf_set_changed(&mut self) -> bool {
+        let now = self.leaf_set();
+        core::mem::replace(&mut self.state.ring.near.linked, now.clone()) != now
+    }
+}

@@ -1,0 +1,213 @@
+//! Finds neighbours that take messages and do not forward them. Spec: ring, "Relays that drop".
+
+use super::{Member, Origin, knob, point};
+use crate::context::Context;
+use crate::egress::LinkRef;
+use crate::identity::PublicKey;
+use crate::open::overlay::{Host, Tables, scatter};
+use crate::time::{Instant, Span};
+use crate::wire::{Proof, Reference};
+
+/// The least wait for a probe's proof. Spec RNG-27.
+const PATIENCE: Span = Span::from_secs(2);
+/// A neighbour is probed this often, and is left alone for at most this long. Spec RNG-27, RNG-29.
+const HOUR: Span = Span::from_secs(3_600);
+/// It is left alone for this long when it first fails. Its targets may just have crashed.
+const FIRST_FAILURE: Span = Span::from_secs(60);
+/// After so many lost probes in a row a neighbour is suspect, and then has failed. Spec RNG-28, RNG-29.
+const SUSPECT: u8 = 2;
+const FAILED: u8 = 4;
+/// A link's score counts from the first number of copies on, and is halved at the second. Spec RNG-30.
+const SCORED: (u8, u8) = (6, 32);
+
+/// The latest envelopes that were retried over another link, each with the link of the lost copy.
+pub(super) type Retried = heapless::Vec<(Reference, LinkRef), 16>;
+
+/// What is known about whether a neighbour forwards.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Trust {
+    /// The proof that the latest probe is to bring.
+    awaited: Option<Proof>,
+    /// When that probe is lost, or the next one is due.
+    due: Instant,
+    /// The probes lost in a row.
+    lost: u8,
+    passed: bool,
+    /// The copies that could have been proven over this link, and those that were.
+    expected: u8,
+    proven: u8,
+}
+
+impl Trust {
+    /// The trust in a new neighbour. One that has failed before is suspect until it passes.
+    pub(super) fn of(member: &Member) -> Self {
+        match member.failures {
+            0 => Self::default(),
+            _ => Self {
+                lost: SUSPECT,
+                due: member.avoid,
+                ..Self::default()
+            },
+        }
+    }
+
+    pub(super) const fn is_suspect(&self) -> bool {
+        self.lost >= SUSPECT
+    }
+
+    pub(super) const fn has_passed(&self) -> bool {
+        self.passed
+    }
+
+    pub(super) const fn is_being_probed(&self) -> bool {
+        !self.passed && self.awaited.is_some()
+    }
+}
+
+/// Sends the probes that are due. Spec RNG-27.
+pub(super) fn probe_neighbours<'a>(host: &mut impl Host<'a>) {
+    if knob(13, 1) == 0 {
+        return;
+    }
+    let links = host
+        .overlay()
+        .map(|(overlay, ..)| overlay.neighbour_links());
+    for at in links.into_iter().flatten() {
+        let target = host
+            .overlay()
+            .and_then(|(mut overlay, cx, _)| overlay.next_probe(cx, at));
+        if let Some(proof) = target.and_then(|target| host.send_probe(at, &target))
+            && let Some((mut overlay, cx, _)) = host.overlay()
+        {
+            overlay.expect_answer(cx, at);
+            if let Some(neighbour) = overlay.neighbour_mut(at) {
+                neighbour.trust.awaited = Some(proof);
+            }
+        }
+    }
+}
+
+impl Tables<'_> {
+    /// Counts a lost probe, and returns the recipient of the next one if that is due.
+    fn next_probe(&mut self, cx: &mut Context<'_>, at: LinkRef) -> Option<PublicKey> {
+        let neighbour = self.neighbour(at)?;
+        let (position, mut trust) = (neighbour.position?, neighbour.trust);
+        if self.is_small() && trust.lost == 0 && trust.awaited.is_none()
+            || !self.is_due(cx, trust.due)
+        {
+            return None;
+        }
+        trust.lost += u8::from(trust.awaited.take().is_some());
+        if trust.lost >= FAILED {
+            self.fail(cx, at, FIRST_FAILURE);
+            return None;
+        }
+        let link = cx.out.link(at)?;
+        let target = self.probe_target(cx, at);
+        let wait = match target {
+            Some(_) => link.rtt.unwrap_or_default().times(4),
+            None => cx.now.since(link.open.since),
+        };
+        trust.due = self.review_in(cx, wait.clamp(PATIENCE, HOUR));
+        self.neighbour_mut(at)?.trust = trust;
+        if target.is_none() || trust.lost == SUSPECT {
+            self.ask_near(cx, position, Some(at), Origin::Near);
+        }
+        target
+    }
+
+    /// A random member in the neighbour's list whose key is known.
+    fn probe_target(&mut self, cx: &Context<'_>, at: LinkRef) -> Option<PublicKey> {
+        let salt = self.state.rng.next_u64();
+        let neighbour = self.neighbour(at)?;
+        let listed = neighbour
+            .list
+            .iter()
+            .filter_map(|it| self.member(it.position()?));
+        let others = listed.filter(|it| it.handle != neighbour.handle);
+        let drawn =
+            others.min_by_key(|it| (cx.now < it.avoid, scatter(salt ^ point(it.handle))))?;
+        PublicKey::from_bytes(drawn.key).ok()
+    }
+
+    /// Stops relying on a neighbour for `first`, or for an hour if it has failed before. Spec RNG-29.
+    fn fail(&mut self, cx: &Context<'_>, at: LinkRef, first: Span) -> Option<()> {
+        let member = self.member_mut(self.neighbour(at)?.position?)?;
+        member.avoid = cx.now.plus(if member.failures == 0 { first } else { HOUR });
+        member.failures = member.failures.saturating_add(1);
+        self.neighbour_mut(at)?.trust = Trust::of(member);
+        self.review_soon(cx);
+        Some(())
+    }
+
+    /// Returns whether a proof is that of a probe.
+    pub(crate) fn on_probe_proof(&mut self, cx: &Context<'_>, proof: Proof) -> bool {
+        let probed = self
+            .neighbours
+            .iter()
+            .find(|(_, it)| it.trust.awaited == Some(proof));
+        let Some((at, handle)) = probed.map(|(_, it)| (it.at, it.handle)) else {
+            return false;
+        };
+        let due = cx.now.plus(self.about(HOUR));
+        if let Some(it) = self.neighbour_mut(at) {
+            it.trust = Trust {
+                awaited: None,
+                due,
+                lost: 0,
+                passed: true,
+                ..it.trust
+            };
+        }
+        self.change_member(handle, |it| it.failures = 0);
+        self.review_soon(cx);
+        true
+    }
+
+    /// An envelope's copy over this link brought no proof, and the next takes another. With `None`, no link is
+    /// to blame for any copy.
+    pub(crate) fn note_retry(&mut self, reference: Reference, lost_on: Option<LinkRef>) {
+        let retried = &mut self.state.ring.retried;
+        retried.retain(|(it, link)| *it != reference || lost_on.is_some_and(|at| at != *link));
+        let Some(lost_on) = lost_on else { return };
+        if retried.is_full() {
+            retried.remove(0);
+        }
+        let _room = retried.push((reference, lost_on));
+    }
+
+    /// A valid proof came over this link. Copies lost on other links now count against them. Spec RNG-30.
+    pub(crate) fn note_proof(&mut self, cx: &Context<'_>, reference: Reference, over: LinkRef) {
+        self.score(cx, over, true);
+        while let Some(n) = self
+            .state
+            .ring
+            .retried
+            .iter()
+            .position(|(it, _)| *it == reference)
+        {
+            let (_, lost_on) = self.state.ring.retried.remove(n);
+            if lost_on != over {
+                self.score(cx, lost_on, false);
+            }
+        }
+    }
+
+    fn score(&mut self, cx: &Context<'_>, at: LinkRef, proven: bool) {
+        let small = self.is_small();
+        let Some(trust) = self.neighbour_mut(at).map(|it| &mut it.trust) else {
+            return;
+        };
+        if trust.expected >= SCORED.1 {
+            (trust.expected, trust.proven) = (trust.expected / 2, trust.proven / 2);
+        }
+        trust.expected += 1;
+        trust.proven += u8::from(proven);
+        if !small
+            && u64::from(trust.expected) >= knob(14, SCORED.0.into())
+            && u64::from(trust.proven) * 100 < u64::from(trust.expected) * knob(15, 40)
+        {
+            self.fail(cx, at, HOUR);
+        }
+    }
+}

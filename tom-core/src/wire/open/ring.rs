@@ -1,0 +1,405 @@
+//! The frames of the ring. Spec: ring, "Frames".
+
+use sha2::{Digest, Sha256};
+
+use super::beat::{MAX_ADDRESSES, MAX_SERVICE};
+use super::frame::{close, open};
+use crate::error::DropReason;
+use crate::wire::bytes::{Reader, TooShort, Writer};
+use crate::wire::candidates::{self, Candidate, Candidates};
+use crate::wire::{FRAME_HEAD_LEN, Handle};
+
+/// The number of slots in a neighbour list. A whole list fits the frame that every node accepts.
+pub const MAX_LISTED: usize = 112;
+/// The most members in a MEMBERS frame.
+pub const MAX_MEMBERS: usize = 8;
+/// The `hop` with which a ROUTE starts.
+pub const ROUTE_HOPS: u8 = 16;
+/// The length of a ROUTE or REPLY without the frame inside it.
+pub const ROUTE_HEAD_LEN: usize = FRAME_HEAD_LEN + 13;
+
+/// The type of a frame of the ring.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[repr(u8)]
+#[non_exhaustive]
+pub enum RingFrameType {
+    /// A node describes itself and its neighbours.
+    Links = 24,
+    /// A request that travels to a point on the ring.
+    Route = 25,
+    /// An answer that travels back.
+    Reply = 26,
+    /// Asks for the members near the target of its ROUTE.
+    Near = 27,
+    /// The answer to NEAR.
+    Members = 28,
+}
+
+impl RingFrameType {
+    /// The type with this number.
+    #[must_use]
+    pub const fn from_code(code: u8) -> Option<Self> {
+        match code {
+            24 => Some(Self::Links),
+            25 => Some(Self::Route),
+            26 => Some(Self::Reply),
+            27 => Some(Self::Near),
+            28 => Some(Self::Members),
+            _ => None,
+        }
+    }
+
+    /// The type's number.
+    #[must_use]
+    pub const fn code(self) -> u8 {
+        self as u8
+    }
+
+    /// Its name in the specification.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Links => "LINKS",
+            Self::Route => "ROUTE",
+            Self::Reply => "REPLY",
+            Self::Near => "NEAR",
+            Self::Members => "MEMBERS",
+        }
+    }
+}
+
+/// The /24 or /36 of a public address, as a family byte and five bytes of prefix. Spec RNG-3.
+#[must_use]
+pub fn address_block(candidate: Candidate) -> Option<[u8; 6]> {
+    match candidate {
+        Candidate::V4 { address, .. } => match address {
+            [0 | 10 | 127 | 224.., ..]
+            | [100, 64..=127, ..]
+            | [169, 254, ..]
+            | [172, 16..=31, ..]
+            | [192, 168, ..]
+            | [192, 0, 0, _] => None,
+            [a, b, c, _] => Some([4, a, b, c, 0, 0]),
+        },
+        Candidate::V6 { address, .. } => {
+            let [a, b, c, d, e, ..] = address;
+            (a & 0xe0 == 0x20).then_some([6, a, b, c, d, e & 0xf0])
+        }
+    }
+}
+
+/// The block that decides a position: that of the first public IPv4 address, or else IPv6 address.
+pub(crate) fn deciding_block(addresses: impl Iterator<Item = Candidate>) -> Option<[u8; 6]> {
+    addresses
+        .filter_map(address_block)
+        .min_by_key(|[family, ..]| *family)
+}
+
+/// The position on the ring of a node with this handle and these addresses. Spec RNG-3.
+#[must_use]
+pub fn position_of(handle: Handle, addresses: impl Iterator<Item = Candidate>) -> u64 {
+    let sector = deciding_block(addresses).map_or(handle.head(), |block| {
+        let hash = Sha256::new().chain_update(b"tom-posn").chain_update(block);
+        let [a, b, c, d, ..]: [u8; 32] = hash.finalize().into();
+        [a, b, c, d]
+    });
+    u64::from(u32::from_be_bytes(sector).max(1)) << 32
+        | u64::from(u32::from_be_bytes(handle.head()))
+}
+
+/// Where a node is, and what it can do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Locator<'a> {
+    /// Its service class, as in a peer record.
+    pub service: u8,
+    /// Its network coordinates in ms: x, y and height.
+    pub coordinates: [i16; 3],
+    /// Where it can be dialled, at most [`MAX_ADDRESSES`].
+    pub addresses: Candidates<'a>,
+}
+
+impl<'a> Locator<'a> {
+    fn read(reader: &mut Reader<'a>) -> Result<Self, DropReason> {
+        let service = reader.u8()?;
+        if service > MAX_SERVICE {
+            return Err(DropReason::BadFlags);
+        }
+        let coordinates = [reader.u16()?, reader.u16()?, reader.u16()?].map(u16::cast_signed);
+        if reader
+            .rest()
+            .first()
+            .is_some_and(|count| usize::from(*count) > MAX_ADDRESSES)
+        {
+            return Err(DropReason::BadCount);
+        }
+        let addresses = Candidates::read(reader)?;
+        Ok(Self {
+            service,
+            coordinates,
+            addresses,
+        })
+    }
+
+    fn write(&self, w: &mut Writer<'_>) -> Result<(), TooShort> {
+        w.u8(self.service)?;
+        for value in self.coordinates {
+            w.u16(value.cast_unsigned())?;
+        }
+        candidates::emit(w, self.addresses.take(MAX_ADDRESSES))
+    }
+}
+
+/// One slot of a neighbour list.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Listed {
+    /// The round trip to the neighbour in units of 4 ms, 1 to 127. The slot is empty if this is 0.
+    pub delay: u8,
+    /// Whether the neighbour is a server.
+    pub server: bool,
+    /// The upper half of its position, or 0 if it is not in the ring.
+    pub sector: u32,
+    /// The first four bytes of its handle, as a big-endian number.
+    pub head: u32,
+}
+
+impl Listed {
+    /// The neighbour's position, if it is in the ring.
+    #[must_use]
+    pub fn position(&self) -> Option<u64> {
+        (self.delay != 0 && self.sector != 0)
+            .then(|| u64::from(self.sector) << 32 | u64::from(self.head))
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<(u8, Self), DropReason> {
+        let slot = reader.u8()?;
+        if usize::from(slot) >= MAX_LISTED {
+            return Err(DropReason::BadCount);
+        }
+        let link = reader.u8()?;
+        let listed = Self {
+            delay: link & 0x7f,
+            server: link & 0x80 != 0,
+            sector: u32::from_be_bytes(reader.array()?),
+            head: u32::from_be_bytes(reader.array()?),
+        };
+        Ok((slot, listed))
+    }
+}
+
+/// The checked slots of a LINKS frame, each with its number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Slots<'a>(Reader<'a>);
+
+impl Iterator for Slots<'_> {
+    type Item = (u8, Listed);
+
+    fn next(&mut self) -> Option<Self::Item> {
+        Listed::read(&mut self.0).ok()
+    }
+}
+
+/// The checked entries of a MEMBERS frame: keys, which are not validated, and locators.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Members<'a>(Reader<'a>);
+
+impl<'a> Iterator for Members<'a> {
+    type Item = ([u8; 32], Locator<'a>);
+
+    fn next(&mut self) -> Option<Self::Item> {
+        member(&mut self.0).ok()
+    }
+}
+
+fn member<'a>(reader: &mut Reader<'a>) -> Result<([u8; 32], Locator<'a>), DropReason> {
+    Ok((reader.array()?, Locator::read(reader)?))
+}
+
+/// The part of a LINKS frame before its slots.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LinksHead<'a> {
+    /// The sender is in the ring.
+    pub member: bool,
+    /// The sender needs this link.
+    pub keep: bool,
+    /// The sender asks for the receiver's whole list.
+    pub resend: bool,
+    /// The version that the slots change. With 0 they are the whole list.
+    pub since: u32,
+    /// The version of the list after the change. With 0 the frame has no list.
+    pub version: u32,
+    /// The sender.
+    pub locator: Locator<'a>,
+}
+
+/// A checked view of one frame.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RingFrame<'a> {
+    /// A node describes itself and its neighbours.
+    Links(LinksHead<'a>, Slots<'a>),
+    /// A request that travels to a point on the ring.
+    Route {
+        /// Matches the answers to this request.
+        nonce: u32,
+        /// How many more times it may be forwarded.
+        hop: u8,
+        /// The point.
+        target: u64,
+        /// One whole frame, of which only the length is checked.
+        frame: &'a [u8],
+    },
+    /// An answer that travels back.
+    Reply {
+        /// The nonce of the request.
+        nonce: u32,
+        /// The `hop` with which the request arrived.
+        hop: u8,
+        /// The node that answers. This is not authenticated.
+        from: Handle,
+        /// One whole frame, of which only the length is checked.
+        frame: &'a [u8],
+    },
+    /// Asks for the members near the target of its ROUTE.
+    Near,
+    /// The answer to NEAR.
+    Members(Members<'a>),
+}
+
+impl<'a> RingFrame<'a> {
+    /// A NEAR frame.
+    pub const NEAR: [u8; 3] = [RingFrameType::Near.code(), 0, 0];
+
+    /// Checks the body of a frame. Spec RNG-2.
+    ///
+    /// # Errors
+    /// The drop reason, if the body is malformed.
+    pub fn parse(kind: RingFrameType, body: &'a [u8]) -> Result<Self, DropReason> {
+        let mut r = Reader::new(body);
+        let frame = match kind {
+            RingFrameType::Links => {
+                let flags = r.u8()?;
+                if flags > 7 {
+                    return Err(DropReason::BadFlags);
+                }
+                let head = LinksHead {
+                    member: flags & 1 != 0,
+                    keep: flags & 2 != 0,
+                    resend: flags & 4 != 0,
+                    since: r.u32()?,
+                    version: r.u32()?,
+                    locator: Locator::read(&mut r)?,
+                };
+                Self::Links(head, Slots(counted(&mut r, MAX_LISTED, Listed::read)?))
+            }
+            RingFrameType::Route | RingFrameType::Reply => {
+                let (nonce, hop) = (r.u32()?, r.u8()?);
+                if hop > ROUTE_HOPS {
+                    return Err(DropReason::BadCount);
+                }
+                let (point, frame) = (r.array()?, r.rest());
+                let (_type, len) = (r.u8()?, r.u16()?);
+                r.announced(len.into())?;
+                if kind == RingFrameType::Route {
+                    Self::Route {
+                        nonce,
+                        hop,
+                        target: u64::from_be_bytes(point),
+                        frame,
+                    }
+                } else {
+                    Self::Reply {
+                        nonce,
+                        hop,
+                        from: Handle(point),
+                        frame,
+                    }
+                }
+            }
+            RingFrameType::Near => Self::Near,
+            RingFrameType::Members => Self::Members(Members(counted(&mut r, MAX_MEMBERS, member)?)),
+        };
+        r.end()?;
+        Ok(frame)
+    }
+
+    /// Writes a LINKS frame and returns its length.
+    ///
+    /// # Errors
+    /// [`TooShort`] when `out` is too short.
+    pub fn links(
+        out: &mut [u8],
+        head: &LinksHead<'_>,
+        slots: impl Iterator<Item = (u8, Listed)> + Clone,
+    ) -> Result<usize, TooShort> {
+        let mut w = open(out, RingFrameType::Links.code())?;
+        w.u8(u8::from(head.member) | u8::from(head.keep) << 1 | u8::from(head.resend) << 2)?;
+        w.u32(head.since)?;
+        w.u32(head.version)?;
+        head.locator.write(&mut w)?;
+        let slots = slots.take(MAX_LISTED);
+        w.u8(slots.clone().count() as u8)?;
+        for (slot, listed) in slots {
+            w.put(&[slot, listed.delay | u8::from(listed.server) << 7])?;
+            w.put(&listed.sector.to_be_bytes())?;
+            w.put(&listed.head.to_be_bytes())?;
+        }
+        close(w)
+    }
+
+    /// Writes a MEMBERS frame and returns its length.
+    ///
+    /// # Errors
+    /// [`TooShort`] when `out` is too short.
+    pub fn members<'m>(
+        out: &mut [u8],
+        members: impl Iterator<Item = ([u8; 32], Locator<'m>)> + Clone,
+    ) -> Result<usize, TooShort> {
+        let mut w = open(out, RingFrameType::Members.code())?;
+        let members = members.take(MAX_MEMBERS);
+        w.u8(members.clone().count() as u8)?;
+        for (key, locator) in members {
+            w.put(&key)?;
+            locator.write(&mut w)?;
+        }
+        close(w)
+    }
+
+    /// The bytes of a ROUTE or REPLY that precede a frame of `len` bytes. `point` is `target` or `from`.
+    ///
+    /// # Errors
+    /// [`TooShort`] when the whole would be longer than a frame may be.
+    pub fn wrapper(
+        kind: RingFrameType,
+        nonce: u32,
+        hop: u8,
+        point: [u8; 8],
+        len: usize,
+    ) -> Result<[u8; ROUTE_HEAD_LEN], TooShort> {
+        let mut out = [0; ROUTE_HEAD_LEN];
+        let mut w = Writer::new(&mut out);
+        w.u8(kind.code())?;
+        let body = len.saturating_add(ROUTE_HEAD_LEN - FRAME_HEAD_LEN);
+        w.u16(body.try_into().map_err(|_| TooShort)?)?;
+        w.u32(nonce)?;
+        w.u8(hop)?;
+        w.put(&point)?;
+        Ok(out)
+    }
+}
+
+/// Checks a counted list at the end of a frame, and returns a reader at its first entry.
+fn counted<'a, T>(
+    reader: &mut Reader<'a>,
+    most: usize,
+    entry: impl Fn(&mut Reader<'a>) -> Result<T, DropReason>,
+) -> Result<Reader<'a>, DropReason> {
+    let count = reader.u8()?;
+    if usize::from(count) > most {
+        return Err(DropReason::BadCount);
+    }
+    let first = *reader;
+    for _ in 0..count {
+        entry(reader)?;
+    }
+    Ok(first)
+}
