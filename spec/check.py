@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks the specification against itself and the code. Run from anywhere; prints what is wrong.
 
-* every rule id is unique, its chapter's numbers have no gap, it says MUST; every MUST has an id
+* every rule id is unique, its chapter's numbers have no gap but those in its line "Retired numbers", it says MUST; every MUST has an id
 * every rule cited, here or in the code, exists; every page and heading the code names; every link and anchor
 * drops.md lists exactly the reasons of tom-core/src/error.rs, names and numbers
 * driver.md lists exactly the calls of Node, and the inputs, commands, outputs, events, wake reasons and record kinds with their numbers
@@ -56,8 +56,10 @@ def rules():
                     say(where, f"{name} does not say MUST")
             elif re.search(r"\bMUST\b", line) and not (path.stem == "conventions" and ("RFC 2119" in line or "Every MUST" in line)):
                 say(where, "a MUST without an id")
+            elif line.startswith("Retired numbers:"):
+                numbers += map(int, re.findall(r"\d+", line))
         if sorted(numbers) != list(range(1, len(numbers) + 1)):
-            say(path.name, f"rule numbers are not 1..={len(numbers)}")
+            say(path.name, f"rule numbers, with the retired ones, are not 1..={len(numbers)}")
     return found
 
 

@@ -177,6 +177,32 @@ local STRUCTS = {
     { name = "ref", type = "bytes", size = 8 },
     { name = "proof", type = "bytes", size = 8 },
   },
+  links = {
+    { name = "flags", type = "bits", size = 1, bits = "links_flags" },
+    { name = "since", type = "u32", size = 4 },
+    { name = "version", type = "u32", size = 4 },
+    { name = "locator", type = "struct", size = "rest", of = "locator" },
+    { name = "count", type = "u8", size = 1, least = 0, most = 112 },
+    { name = "slots", type = "struct", size = "rest", of = "listed", times = "count" },
+  },
+  route = {
+    { name = "nonce", type = "u32", size = 4 },
+    { name = "hop", type = "u8", size = 1, least = 0, most = 16 },
+    { name = "target", type = "bytes", size = 8 },
+    { name = "frame", type = "struct", size = "rest", of = "frame" },
+  },
+  reply = {
+    { name = "nonce", type = "u32", size = 4 },
+    { name = "hop", type = "u8", size = 1, least = 0, most = 16 },
+    { name = "from", type = "bytes", size = 8 },
+    { name = "frame", type = "struct", size = "rest", of = "frame" },
+  },
+  near = {
+  },
+  members = {
+    { name = "count", type = "u8", size = 1, least = 0, most = 8 },
+    { name = "members", type = "struct", size = "rest", of = "member", times = "count" },
+  },
   proof = {
     { name = "ref", type = "bytes", size = 8 },
     { name = "secret", type = "bytes", size = 16 },
@@ -210,6 +236,24 @@ local STRUCTS = {
   had = {
     { name = "id", type = "bytes", size = 8 },
     { name = "round", type = "u8", size = 1 },
+  },
+  locator = {
+    { name = "class", type = "u8", size = 1, enum = "service", least = 0, most = 4 },
+    { name = "x", type = "i16", size = 2 },
+    { name = "y", type = "i16", size = 2 },
+    { name = "height", type = "i16", size = 2 },
+    { name = "count", type = "u8", size = 1, least = 0, most = 4 },
+    { name = "candidates", type = "struct", size = "rest", of = "candidate", times = "count" },
+  },
+  listed = {
+    { name = "slot", type = "u8", size = 1, least = 0, most = 111 },
+    { name = "link", type = "bits", size = 1, bits = "listed_link" },
+    { name = "sector", type = "bytes", size = 4 },
+    { name = "head", type = "bytes", size = 4 },
+  },
+  member = {
+    { name = "pk", type = "bytes", size = 32 },
+    { name = "locator", type = "struct", size = "rest", of = "locator" },
   },
   trace = {
     { name = "trace", type = "struct", size = "rest", of = "trace_entry", times = "rest" },
@@ -272,24 +316,34 @@ local BITS = {
     { name = "reserved1", low = 1, width = 7, mask = 254, value = 0 },
     { name = "answer", low = 0, width = 1, mask = 1 },
   },
+  links_flags = {
+    { name = "reserved3", low = 3, width = 5, mask = 248, value = 0 },
+    { name = "resend", low = 2, width = 1, mask = 4 },
+    { name = "keep", low = 1, width = 1, mask = 2 },
+    { name = "member", low = 0, width = 1, mask = 1 },
+  },
   service = {
     { name = "reserved4", low = 4, width = 4, mask = 240, value = 0 },
     { name = "serves", low = 3, width = 1, mask = 8 },
     { name = "class", low = 0, width = 3, mask = 7, enum = "service", least = 0, most = 4 },
   },
+  listed_link = {
+    { name = "server", low = 7, width = 1, mask = 128 },
+    { name = "delay", low = 0, width = 7, mask = 127 },
+  },
 }
 local ENUMS = {
   packet = { told = true, names = { [161] = "INIT", [162] = "RESP", [163] = "DATA", [164] = "COOKIE", [165] = "INIT2" }, of = { [161] = "init", [162] = "link_resp", [163] = "link_data", [164] = "cookie", [165] = "init2" } },
-  ftype = { told = true, names = { [1] = "HELLO", [2] = "ENVELOPE", [3] = "TAKEN", [4] = "PASSED", [5] = "REACH?", [6] = "REACH!", [7] = "CANDIDATES", [8] = "PING", [9] = "FRAG", [10] = "BUNDLE", [11] = "NEIGHBOUR", [12] = "PEERS", [13] = "MEET", [14] = "FIND", [15] = "FOUND", [16] = "KEEP", [17] = "GOSSIP", [18] = "IHAVE", [19] = "GRAFT", [20] = "PRUNE", [21] = "CHECK", [22] = "STORE", [23] = "STORED" }, of = { [1] = "hello", [2] = "carried", [3] = "taken", [4] = "passed", [5] = "reach_ask", [6] = "reach_answer", [7] = "candidates", [8] = "ping", [11] = "neighbour", [12] = "peers", [13] = "meet", [14] = "find", [15] = "found", [16] = "keep", [17] = "gossip", [18] = "ihave", [19] = "graft", [20] = "prune", [21] = "check", [22] = "store", [23] = "stored" } },
+  ftype = { told = true, names = { [1] = "HELLO", [2] = "ENVELOPE", [3] = "TAKEN", [4] = "PASSED", [5] = "REACH?", [6] = "REACH!", [7] = "CANDIDATES", [8] = "PING", [9] = "FRAG", [10] = "BUNDLE", [11] = "NEIGHBOUR", [12] = "PEERS", [13] = "MEET", [14] = "FIND", [15] = "FOUND", [16] = "KEEP", [17] = "GOSSIP", [18] = "IHAVE", [19] = "GRAFT", [20] = "PRUNE", [21] = "CHECK", [22] = "STORE", [23] = "STORED", [24] = "LINKS", [25] = "ROUTE", [26] = "REPLY", [27] = "NEAR", [28] = "MEMBERS" }, of = { [1] = "hello", [2] = "carried", [3] = "taken", [4] = "passed", [5] = "reach_ask", [6] = "reach_answer", [7] = "candidates", [8] = "ping", [11] = "neighbour", [12] = "peers", [13] = "meet", [14] = "find", [15] = "found", [16] = "keep", [17] = "gossip", [18] = "ihave", [19] = "graft", [20] = "prune", [21] = "check", [22] = "store", [23] = "stored", [24] = "links", [25] = "route", [26] = "reply", [27] = "near", [28] = "members" } },
   nack = { told = false, names = { [1] = "NO_KEY", [2] = "TOO_BIG", [3] = "FULL", [4] = "NO_ROUTE" }, of = {  } },
   profile = { told = false, names = { [1] = "leaf", [2] = "relay", [3] = "full" }, of = {  } },
   neighbour = { told = false, names = { [1] = "ASK", [2] = "NEED", [3] = "YES", [4] = "NO", [5] = "BYE" }, of = {  } },
   trailer = { told = false, names = { [1] = "TRACE", [2] = "STAMP" }, of = { [1] = "trace", [2] = "stamp" } },
   candidate = { told = false, names = { [4] = "IPv4", [6] = "IPv6" }, of = { [4] = "ipv4", [6] = "ipv6" } },
-  beat = { told = false, names = { [1] = "ADDRESSES", [2] = "NAME", [3] = "PREKEY", [4] = "RELAYS" }, of = { [1] = "addresses", [2] = "called", [3] = "prekey", [4] = "relays" } },
+  service = { told = false, names = { [0] = "nothing", [1] = "a small machine on mains", [2] = "a telephone", [3] = "a computer", [4] = "a server" }, of = {  } },
+  beat = { told = false, names = { [1] = "ADDRESSES", [2] = "NAME", [3] = "PREKEY", [4] = "RELAYS", [5] = "ROUTES" }, of = { [1] = "addresses", [2] = "called", [3] = "prekey", [4] = "relays" } },
   kind = { told = true, names = { [1] = "SEAL", [2] = "RESP", [3] = "DATA", [4] = "ACK", [5] = "NACK", [6] = "BEAT", [7] = "GROUP", [8] = "CTRL", [9] = "CERT" }, of = { [1] = "seal", [2] = "resp", [3] = "data", [4] = "ack", [5] = "nack" } },
   class = { told = false, names = { [0] = "control", [1] = "interactive", [2] = "normal", [3] = "bulk" }, of = {  } },
-  service = { told = false, names = { [0] = "nothing", [1] = "a small machine on mains", [2] = "a telephone", [3] = "a computer", [4] = "a server" }, of = {  } },
 }
 local LENGTHS = { [161] = 117, [162] = 65, [164] = 22, [165] = 141 }
 
@@ -301,7 +355,7 @@ tom.experts = { unfit }
 
 -- One ProtoField per field of wire.toml, named tom.STRUCTURE.FIELD, and per bit, tom.STRUCTURE.FIELD.BIT.
 local FIELDS = {}
-local MAKE = { u8 = "uint8", u16 = "uint16", u32 = "uint32", option = "uint32", u56 = "uint64", bool = "bool", bytes = "bytes",
+local MAKE = { u8 = "uint8", u16 = "uint16", i16 = "int16", u32 = "uint32", option = "uint32", u56 = "uint64", bool = "bool", bytes = "bytes",
   sealed = "bytes", ipv4 = "ipv4", ipv6 = "ipv6", struct = "bytes" }
 do
   local all = {}
@@ -323,7 +377,7 @@ do
             add(of, ProtoField.uint8(of, b.name, base.DEC, b.enum and ENUMS[b.enum].names or nil, b.mask))
           end
         end
-      elseif MAKE[f.type]:match("^uint") then
+      elseif MAKE[f.type]:match("^u?int") then
         add(abbr, ProtoField[MAKE[f.type]](abbr, f.name, base.DEC, names))
       else
         add(abbr, ProtoField[MAKE[f.type]](abbr, f.name))
@@ -410,7 +464,7 @@ local function structs(f, field, tvb, at, to, tree, scope, told)
     if not behind then return f.whole and to or nil end
     item:set_len(behind - at)
     at, left = behind, left - 1
-    if not f.times and at < to then return refuse(item, (to - at) .. " bytes behind the end") end
+    if not f.times and not f.ends_itself and at < to then return refuse(item, (to - at) .. " bytes behind the end") end
   end
   return at
 end
@@ -432,7 +486,7 @@ function walk(name, tvb, at, to, tree, outer, told)
       elseif f.type == "struct" then
         at = structs(f, field, tvb, at, at + size, tree, scope, told)
       else
-        local number = f.type:match("^u") and size <= 4
+        local number = f.type:match("^[ui]%d") and size <= 4
         local item = number and tree:add_le(field, tvb(at, size)) or f.type == "u56" and tree:add(field, tvb(at, size), tvb(at, size):le_uint64())
           or tree:add(field, tvb(at, size))
         if number then

@@ -18,7 +18,7 @@ tom.experts = { unfit }
 
 -- One ProtoField per field of wire.toml, named tom.STRUCTURE.FIELD, and per bit, tom.STRUCTURE.FIELD.BIT.
 local FIELDS = {}
-local MAKE = { u8 = "uint8", u16 = "uint16", u32 = "uint32", option = "uint32", u56 = "uint64", bool = "bool", bytes = "bytes",
+local MAKE = { u8 = "uint8", u16 = "uint16", i16 = "int16", u32 = "uint32", option = "uint32", u56 = "uint64", bool = "bool", bytes = "bytes",
   sealed = "bytes", ipv4 = "ipv4", ipv6 = "ipv6", struct = "bytes" }
 do
   local all = {}
@@ -40,7 +40,7 @@ do
             add(of, ProtoField.uint8(of, b.name, base.DEC, b.enum and ENUMS[b.enum].names or nil, b.mask))
           end
         end
-      elseif MAKE[f.type]:match("^uint") then
+      elseif MAKE[f.type]:match("^u?int") then
         add(abbr, ProtoField[MAKE[f.type]](abbr, f.name, base.DEC, names))
       else
         add(abbr, ProtoField[MAKE[f.type]](abbr, f.name))
@@ -127,7 +127,7 @@ local function structs(f, field, tvb, at, to, tree, scope, told)
     if not behind then return f.whole and to or nil end
     item:set_len(behind - at)
     at, left = behind, left - 1
-    if not f.times and at < to then return refuse(item, (to - at) .. " bytes behind the end") end
+    if not f.times and not f.ends_itself and at < to then return refuse(item, (to - at) .. " bytes behind the end") end
   end
   return at
 end
@@ -149,7 +149,7 @@ function walk(name, tvb, at, to, tree, outer, told)
       elseif f.type == "struct" then
         at = structs(f, field, tvb, at, at + size, tree, scope, told)
       else
-        local number = f.type:match("^u") and size <= 4
+        local number = f.type:match("^[ui]%d") and size <= 4
         local item = number and tree:add_le(field, tvb(at, size)) or f.type == "u56" and tree:add(field, tvb(at, size), tvb(at, size):le_uint64())
           or tree:add(field, tvb(at, size))
         if number then

@@ -5,7 +5,7 @@ from pathlib import Path
 
 SPEC = Path(__file__).resolve().parent.parent
 ROOT = SPEC.parent
-NUMBERS = {"u8": 1, "u16": 2, "u32": 4, "u56": 7}
+NUMBERS = {"u8": 1, "u16": 2, "i16": 2, "u32": 4, "u56": 7}
 TYPES = {*NUMBERS, "bool", "bits", "bytes", "text", "ipv4", "ipv6", "option", "sealed", "struct"}
 TAG = 16
 
@@ -46,6 +46,11 @@ class Field:
     suite: str = ""
     note: str = ""
     last: bool = False
+
+    @property
+    def ends_itself(self):
+        """Whether this is one structure of variable length that other fields follow."""
+        return self.type == "struct" and self.size == "rest" and bool(self.of) and not self.times and not self.last
 
 
 @dataclass
@@ -120,7 +125,7 @@ class Layout:
             refuse(f.of and f.of not in self.structs, where, f"no structure {f.of!r}")
             refuse(f.type == "struct" and bool(f.of) == bool(f.by), where, "a structure is named by `of` or by `by`")
             refuse(f.type in NUMBERS and struct.coding == "fixed" and f.size != NUMBERS[f.type], where, f"a {f.type} has {f.size} bytes")
-            counted = f.times not in ("", "rest")
+            counted = f.times not in ("", "rest") or f.ends_itself
             refuse(f.size == "rest" and not f.last and not counted, where, "nothing can stand behind the rest")
             refuse(isinstance(f.size, str) and f.size != "rest" and f.size not in seen, where, f"its size {f.size!r} is not known there")
             refuse(f.times and f.times != "rest" and f.times not in seen, where, f"its number {f.times!r} is not known there")

@@ -65,7 +65,7 @@ class Reader:
 
     def value(self, field, raw, place, where):
         if field.type in NUMBERS:
-            return int.from_bytes(raw, "little")
+            return int.from_bytes(raw, "little", signed=field.type == "i16")
         if field.type == "text" and raw != field.value.encode():
             raise Unfit(f"{where}: {raw}, not {field.value}")
         if field.type == "bool":
@@ -87,6 +87,8 @@ class Reader:
 
     def structs(self, struct, field, at, place):
         """A field made of structures: one that fills it, or several."""
+        if field.ends_itself:
+            return self.struct(self.layout.structs[field.of], at, place)
         if not field.times:
             return self.filled(struct, field, at, place)
         if not field.suite:  # trailers: each may be there or not
@@ -128,7 +130,7 @@ class Reader:
             if field.by and not field.suite:
                 of = [self.layout.structs[v["of"]] for v in self.layout.enum_by(struct, field.by).values if v.get("of")]
                 found += [n for inner in of if not inner.suite for n in self.names(inner)]
-            elif field.type == "struct" and field.times and not field.suite:
+            elif field.type == "struct" and field.of and not field.suite:
                 found += self.names(self.layout.structs[field.of])
         return list(dict.fromkeys(n for n in found if n))
 
