@@ -181,7 +181,7 @@ local STRUCTS = {
     { name = "flags", type = "bits", size = 1, bits = "links_flags" },
     { name = "since", type = "u32", size = 4 },
     { name = "version", type = "u32", size = 4 },
-    { name = "locator", type = "struct", size = "rest", of = "locator" },
+    { name = "locator", type = "struct", size = "rest", of = "locator", ends_itself = true },
     { name = "count", type = "u8", size = 1, least = 0, most = 112 },
     { name = "slots", type = "struct", size = "rest", of = "listed", times = "count" },
   },
@@ -253,7 +253,7 @@ local STRUCTS = {
   },
   member = {
     { name = "pk", type = "bytes", size = 32 },
-    { name = "locator", type = "struct", size = "rest", of = "locator" },
+    { name = "locator", type = "struct", size = "rest", of = "locator", ends_itself = true },
   },
   trace = {
     { name = "trace", type = "struct", size = "rest", of = "trace_entry", times = "rest" },

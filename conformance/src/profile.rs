@@ -130,6 +130,8 @@ impl FromStr for Wanted {
 pub enum Extension {
     /// NAT traversal.
     Traversal,
+    /// The ring, and its bridge to nodes of release 0.1.
+    Ring,
 }
 
 impl Extension {
@@ -138,17 +140,23 @@ impl Extension {
     pub const fn name(self) -> &'static str {
         match self {
             Self::Traversal => "traversal",
+            Self::Ring => "ring",
         }
     }
 
     fn named(name: &str) -> Option<Self> {
-        [Self::Traversal].into_iter().find(|it| it.name() == name)
+        [Self::Traversal, Self::Ring]
+            .into_iter()
+            .find(|it| it.name() == name)
     }
 
     /// The extension of a case with this `specRef`.
     #[must_use]
     pub fn of(spec_ref: &str) -> Option<Self> {
-        Self::named(spec_ref.split_once(".md")?.0)
+        match spec_ref.split_once(".md")?.0 {
+            "bridge" => Some(Self::Ring),
+            chapter => Self::named(chapter),
+        }
     }
 }
 
@@ -179,7 +187,8 @@ impl FromStr for Selection {
         let older = names.split('+').filter(|it| Extension::named(it).is_none());
         let wanted = format!("{}@{version}", Vec::from_iter(older).join("+")).parse();
         Ok(Self {
-            wanted: wanted.map_err(|why: String| why.replace("custody", "custody, traversal"))?,
+            wanted: wanted
+                .map_err(|why: String| why.replace("custody", "custody, traversal, ring"))?,
             extensions: names.split('+').filter_map(Extension::named).collect(),
         })
     }

@@ -114,9 +114,9 @@ def hexed(text):
 
 
 def marked(tree):
-    """Whether something in it is marked as not fitting. A frame says nothing of the envelope in it."""
+    """Whether something in it is marked as not fitting. A frame says nothing of the envelope or frame in it."""
     if isinstance(tree, list):
         return any(map(marked, tree))
     if not isinstance(tree, dict):
         return False
-    return any(key == "tom.unfit" or (not key.endswith(".envelope_tree") and marked(value)) for key, value in tree.items())
+    return any(key == "tom.unfit" or (not key.endswith((".envelope_tree", ".frame_tree")) and marked(value)) for key, value in tree.items())

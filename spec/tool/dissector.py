@@ -48,7 +48,8 @@ def tables(layout):
             # What says how long it is loses itself when it does not fit, not what is behind it.
             whole = isinstance(f.size, str) and f.size != "rest"
             yield "    " + table({"name": f.name, "type": f.type, "size": f.size, "bits": f.bits, "iff": f.iff, "enum": f.enum,
-                                  "of": f.of if f.type == "struct" else "", "by": f.by, "by_enum": by_enum, "times": f.times, "whole": whole, **limits(f)}) + ","
+                                  "of": f.of if f.type == "struct" else "", "by": f.by, "by_enum": by_enum, "times": f.times, "whole": whole,
+                                  "ends_itself": f.ends_itself, **limits(f)}) + ","
         yield "  },"
     yield "}"
     yield "local BITS = {"

@@ -46,11 +46,7 @@ class Field:
     suite: str = ""
     note: str = ""
     last: bool = False
-
-    @property
-    def ends_itself(self):
-        """Whether this is one structure of variable length that other fields follow."""
-        return self.type == "struct" and self.size == "rest" and bool(self.of) and not self.times and not self.last
+    ends_itself: bool = False
 
 
 @dataclass

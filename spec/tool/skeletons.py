@@ -45,7 +45,7 @@ def typescript(layout):
 
 def go(layout):
     # As gofmt has it: no line with one entry beside another such, and an empty line before the comment.
-    return ["var fields = map[string]string{", *mapping(layout, "\t", 130), "}", ""]
+    return ["var fields = map[string]string{", *mapping(layout, "\t", 160), "}", ""]
 
 
 def c(layout):

@@ -177,7 +177,8 @@ fn first_failure(port: &str, (files, transcripts): &Loaded) -> Result<Option<Str
     let all = "full+stream+open+custody".parse();
     let mut plan = Plan::new(port, all.map_err(anyhow::Error::msg)?);
     plan.first = true;
-    let results = play(&plan, &[Extension::Traversal].into(), files, transcripts)?;
+    let extensions = [Extension::Traversal, Extension::Ring].into();
+    let results = play(&plan, &extensions, files, transcripts)?;
     let mut cases = results.cases.into_iter();
     let failed = cases.find(|case| case.status == Status::Fail);
     Ok(failed.map(|case| case.case))

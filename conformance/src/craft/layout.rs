@@ -33,6 +33,11 @@ pub(crate) const PRUNE: u8 = 20;
 pub(crate) const CHECK: u8 = 21;
 pub(crate) const STORE: u8 = 22;
 pub(crate) const STORED: u8 = 23;
+pub(crate) const LINKS: u8 = 24;
+pub(crate) const ROUTE: u8 = 25;
+pub(crate) const REPLY: u8 = 26;
+pub(crate) const NEAR: u8 = 27;
+pub(crate) const MEMBERS: u8 = 28;
 
 // Flags of a header.
 pub(crate) const P: u8 = 0x02;

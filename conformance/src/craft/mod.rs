@@ -29,3 +29,9 @@ pub(crate) fn with(mut value: serde_json::Value, more: serde_json::Value) -> ser
 pub(crate) const fn unix_at(now: u64) -> u32 {
     UNIX + ((now - START) / 1_000) as u32
 }
+
+/// The candidates with these IP addresses, which spaces separate.
+pub(crate) fn addresses(ips: &str) -> serde_json::Value {
+    let candidate = |ip| serde_json::json!({ "ip": ip, "port": 4_711 });
+    ips.split_whitespace().map(candidate).collect()
+}

@@ -26,6 +26,7 @@ mod keys;
 mod oneshot;
 mod open;
 mod prekeys;
+mod ring;
 mod rules;
 mod session;
 mod sheet;
@@ -65,6 +66,7 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("edges", "ToM edges", edges::cases),
     ("rules", "ToM rules", rules::cases),
     ("traversal", "NAT traversal", traversal::cases),
+    ("ring", "the ring", ring::cases),
 ];
 
 /// Generates all vector files, each with its name.

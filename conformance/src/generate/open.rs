@@ -16,15 +16,15 @@ use crate::profile::Addon;
 
 /// An unsigned peer record.
 #[derive(Clone, Debug)]
-struct Draft {
-    seed: [u8; 32],
+pub(super) struct Draft {
+    pub(super) seed: [u8; 32],
     time: u32,
-    service: u8,
+    pub(super) service: u8,
     fields: Vec<u8>,
 }
 
 impl Draft {
-    fn new(sheet: &mut Sheet) -> Self {
+    pub(super) fn new(sheet: &mut Sheet) -> Self {
         Self {
             seed: sheet.array(),
             time: UNIX,
@@ -33,7 +33,7 @@ impl Draft {
         }
     }
 
-    fn with(mut self, tag: u8, value: &[u8]) -> Self {
+    pub(super) fn with(mut self, tag: u8, value: &[u8]) -> Self {
         self.fields.extend([tag, value.len() as u8]);
         self.fields.extend(value);
         self
@@ -50,7 +50,7 @@ impl Draft {
         cat![head, len.to_le_bytes(), self.fields]
     }
 
-    fn signed(&self) -> Vec<u8> {
+    pub(super) fn signed(&self) -> Vec<u8> {
         signed(self.seed, b"tom-beat", &self.said())
     }
 }

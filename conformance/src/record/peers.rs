@@ -52,7 +52,7 @@ impl Script {
         self.signed_beat(of, json!({ "serves": false, "prekey": prekey }))
     }
 
-    fn signed_beat(&self, of: &Peer, fields: Value) -> Result<Vec<u8>> {
+    pub(super) fn signed_beat(&self, of: &Peer, fields: Value) -> Result<Vec<u8>> {
         let fields = with(fields, json!({ "time": unix_at(self.now), "service": 3 }));
         unhex(&inspect("signBeat", &json!({ "seed": of.seed, "fields": fields }))?["bytes"])
     }

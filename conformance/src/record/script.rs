@@ -69,9 +69,9 @@ impl Script {
             "nonce": self.hex_list(3, 4),
         });
         if self.watch.is_some() {
-            // Custody needs more lookups.
-            let holds = !self.open("custody").is_null();
-            entropy["find"] = self.hex_list(if holds { 12 } else { 4 }, 4).into();
+            // Custody and the ring make more requests.
+            let busy = !self.open("custody").is_null() || self.title.name.starts_with("ring");
+            entropy["find"] = self.hex_list(if busy { 12 } else { 4 }, 4).into();
         }
         if self.open("prekeys") == true {
             entropy["prekey"] = self.hex_list(1, 32).into();

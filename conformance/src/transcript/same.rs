@@ -7,7 +7,7 @@ use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::craft::{ACK, ENVELOPE, HELLO, TAKEN, hex, split_frames, unframed, unhex};
+use crate::craft::{ACK, ENVELOPE, HELLO, LINKS, ROUTE, TAKEN, hex, split_frames, unframed, unhex};
 use crate::judge::Diff;
 
 /// The fields that are compared in outputs other than transmissions.
@@ -81,13 +81,17 @@ impl Outputs {
         self.events.sort_by_cached_key(Value::to_string);
     }
 
-    /// Keeps only frames of these types.
+    /// Keeps only frames of these types. For a ROUTE, the frame inside must be of one too.
     pub fn watch(&mut self, types: &BTreeSet<u8>) {
+        let byte = |hex: &str, at: usize| u8::from_str_radix(hex.get(2 * at..2 * at + 2)?, 16).ok();
         self.frames.retain(|frame| {
             let (_, frame) = frame.split_once(':').unwrap_or_default();
             let ftype = match frame.split_once(' ') {
                 Some(("HELLO", _)) => Some(HELLO),
-                Some((ftype, _)) => u8::from_str_radix(ftype, 16).ok(),
+                Some((ftype, body)) => match byte(ftype, 0) {
+                    Some(ROUTE) if types.contains(&ROUTE) => byte(body, 13).or(Some(ROUTE)),
+                    ftype => ftype,
+                },
                 None => None,
             };
             ftype.is_some_and(|ftype| types.contains(&ftype))
@@ -174,12 +178,35 @@ impl Outputs {
                 }
                 (ENVELOPE, [_, _, envelope @ ..]) if self.proofs(link, envelope) => {}
                 _ => {
-                    let frame = format!("{ftype:02x} {}", hex(body));
+                    let plain = (ftype == LINKS).then(|| plain_links(body)).flatten();
+                    let frame = format!("{ftype:02x} {}", hex(plain.as_deref().unwrap_or(body)));
                     self.frames.insert(format!("{link}:{frame}"));
                 }
             }
         }
     }
+}
+
+/// The body of a LINKS without what a node may choose. Spec: conformance, "Ring".
+fn plain_links(body: &[u8]) -> Option<Vec<u8>> {
+    let mut body = body.to_vec();
+    let mut count_at = 17;
+    for _ in 0..*body.get(16)? {
+        count_at += 2 + usize::from(*body.get(count_at + 1)?);
+    }
+    let (head, slots) = body.split_at_mut_checked(count_at + 1)?;
+    let [flags, versions @ .., _class] = head.first_chunk_mut::<10>()?;
+    *flags &= !2;
+    for version in versions.as_chunks_mut().0 {
+        *version = u32::from(*version != [0; 4]).to_le_bytes();
+    }
+    head.get_mut(10..16)?.fill(0);
+    let slots = slots.as_chunks_mut::<10>().0;
+    for [number, link, ..] in &mut *slots {
+        (*number, *link) = (0, *link & 0x80 | (*link & 0x7f).min(1));
+    }
+    slots.sort_unstable();
+    Some(body)
 }
 
 /// `socket:port` of a check or a `connect`: the local socket and the remote port.

@@ -12,7 +12,7 @@ use tom_core::wire::{
 use crate::ask::hex;
 
 /// The fields of both objects.
-fn joined(head: Value, body: Value) -> Value {
+pub(crate) fn joined(head: Value, body: Value) -> Value {
     let mut all = Map::new();
     for part in [head, body] {
         if let Value::Object(part) = part {

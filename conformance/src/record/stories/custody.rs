@@ -23,7 +23,6 @@ pub(super) const STORIES: &[Story] = &[
     ("one-neighbour-fills-its-share", Full, its_share),
     ("has-its-message-kept", Full, has_it_kept),
     ("has-a-long-message-kept", Full, has_a_letter_kept),
-    ("looks-for-what-is-kept", Full, looks_for_it),
     ("sealed-to-a-prekey", Full, to_a_prekey),
     ("prekey-of-tomorrow", Full, of_tomorrow),
     ("opened-by-its-prekey", Full, by_its_prekey),
@@ -58,14 +57,14 @@ impl Script {
     }
 
     /// A holder's proof that it has an envelope.
-    fn held(&mut self, nonce: &[u8], envelope: &[u8]) -> Result<Vec<u8>> {
+    pub(super) fn held(&mut self, nonce: &[u8], envelope: &[u8]) -> Result<Vec<u8>> {
         let bytes = patched(envelope, 2, &[0]);
         let ask = json!({ "nonce": u32::from_le_bytes(nonce.try_into()?), "bytes": hex(&bytes) });
         unhex(&inspect("custodyProof", &ask)?["proof"])
     }
 
     /// A stranger's message that lives for `life` seconds.
-    fn sealed(&mut self, to: &Peer, life: u32) -> Result<Sealed> {
+    pub(super) fn sealed(&mut self, to: &Peer, life: u32) -> Result<Sealed> {
         let from = self.peer()?;
         Sealed::make("seal", self.ask_seal(&from, to, &[0x81, 5], life))
     }
@@ -87,27 +86,13 @@ impl Script {
         let ask = json!({ "bytes": hex(beat), "unix": unix, "skew": 600 });
         Ok(inspect("beat", &ask)?["prekey"].clone())
     }
-
-    /// The handles asked for over a link.
-    fn asked_for(&self, link: u32) -> Vec<Vec<u8>> {
-        let all = self.frames(link, FIND);
-        all.iter()
-            .filter_map(|body| Some(body.get(4..)?.to_vec()))
-            .collect()
-    }
-
-    /// The place for a recipient's envelopes with this expiry.
-    fn place(&mut self, dst: &[u8], expiry: u32) -> Result<Vec<u8>> {
-        let ask = json!({ "dst": hex(dst), "expiry": expiry });
-        unhex(&inspect("custodyPlace", &ask)?["place"])
-    }
 }
 
 /// After its HELLO the recipient gets the envelope until it proves it. Then queries get the proof.
 fn kept(script: &mut Script) -> Result<()> {
     script.cites(
-        "custody.md#keeping-it",
-        &["CUS-5", "CUS-6", "CUS-7", "CUS-8"],
+        "ring.md#requests",
+        &["CUS-5", "CUS-6", "CUS-7", "CUS-8", "CUS-9"],
     );
     script.take_part(KEEPER, &[ENVELOPE, STORED])?;
     script.neighbour(1)?;
@@ -127,6 +112,7 @@ fn kept(script: &mut Script) -> Result<()> {
     script.arrives(2, &seal.ack())?;
     script.wait(4_100)?;
     ensure!(script.sent(2, SEAL).is_empty());
+    ensure!(script.proves(1, &seal), "its home gets the proof");
     let check = cat![[1], seal.reference];
     for (ftype, rest) in [(CHECK, &check), (STORE, &seal.bytes)] {
         script.datagram(1, &frame(ftype, &cat![[9; 4], rest]))?;
@@ -207,36 +193,32 @@ fn its_share(script: &mut Script) -> Result<()> {
 }
 
 fn has_it_kept(script: &mut Script) -> Result<()> {
-    script.cites("custody.md#having-it-kept", &["CUS-3", "CUS-4", "CUS-5"]);
-    script.take_part(KEEPER, &[FIND, CHECK, STORE])?;
+    script.cites("ring.md#requests", &["CUS-3", "CUS-4", "CUS-5"]);
+    script.take_part(KEEPER, &[ROUTE, CHECK, STORE])?;
     has_kept(script, b"until you are back")
 }
 
 /// Nobody has a session with the recipient, and no relay would have to carry it.
 fn has_a_letter_kept(script: &mut Script) -> Result<()> {
-    script.cites("custody.md#having-it-kept", &["CUS-3", "ENV-8"]);
-    script.take_part(KEEPER, &[FIND, CHECK, STORE])?;
+    script.cites("ring.md#requests", &["CUS-3", "ENV-8"]);
+    script.take_part(KEEPER, &[ROUTE, CHECK, STORE])?;
     has_kept(script, &[7; 3_000])
 }
 
-/// After five seconds without a proof, the node nearest to the place gets CHECK and then STORE.
+/// After five seconds without a proof, the home and the nearest member get CHECK and then STORE.
 fn has_kept(script: &mut Script, payload: &[u8]) -> Result<()> {
-    script.neighbour(1)?;
-    // The node's initial lookups are over by then.
-    script.wait(15_000)?;
+    script.home(1)?;
+    // The node has published its record by then.
+    script.wait(6_000)?;
     let to = script.peer()?;
     script.send(&to, payload)?;
-    ensure!(script.asked_for(1).iter().eq([&to.handle]));
-    script.wait(4_900)?;
-    ensure!(script.frames(1, FIND).is_empty());
-    script.wait(200)?;
-    let ends = unix_at(script.now) + 86_300;
-    let place = script.place(&to.handle, ends)?;
-    let question = script.frames(1, FIND).pop().context("no question")?;
-    let (nonce, asked) = question.split_at_checked(4).context("a short question")?;
-    ensure!(asked == place);
-    script.datagram(1, &frame(FOUND, &cat![nonce, [0, 0]]))?;
+    script.now += 4_990;
+    script.datagram(1, &ping(2))?;
+    ensure!(script.out.frames.is_empty());
+    script.wait(110)?;
     let check = script.frames(1, CHECK).pop().context("nobody was asked")?;
+    let (request, routed) = script.requested(&to.handle)?;
+    ensure!(routed == frame(CHECK, &check));
     let (nonce, rest) = check.split_at_checked(4).context("a short CHECK")?;
     let reference = rest.get(1..).context("a short CHECK")?;
     script.datagram(1, &frame(STORED, &cat![nonce, reference, [0; 8]]))?;
@@ -249,29 +231,15 @@ fn has_kept(script: &mut Script, payload: &[u8]) -> Result<()> {
     let held = script.held(nonce, &envelope)?;
     script.datagram(1, &frame(STORED, &cat![nonce, reference, held]))?;
     ensure!(script.has("kept"));
+    let lacking = frame(STORED, &cat![nonce, reference, [0; 8]]);
+    script.replies(1, &request, &lacking)?;
+    let (request, routed) = script.requested(&to.handle)?;
+    ensure!(routed == frame(STORE, &store));
+    script.replies(1, &request, &frame(STORED, &cat![nonce, reference, held]))?;
+    ensure!(script.has("kept"));
     // Its recipient proves the copy: the message is delivered.
     script.prove(1, &to, &envelope)?;
     ensure!(script.says("delivered"));
-    Ok(())
-}
-
-/// A second after it has a neighbour, the node looks up its places for today and tomorrow.
-fn looks_for_it(script: &mut Script) -> Result<()> {
-    script.cites("custody.md#coming-back", &["CUS-1", "CUS-12"]);
-    script.take_part(KEEPER, &[FIND])?;
-    script.neighbour(1)?;
-    script.wait(900)?;
-    ensure!(script.asked_for(1).is_empty());
-    script.wait(200)?;
-    let me = script.me.handle.clone();
-    let mut places = vec![
-        script.place(&me, UNIX + 1)?,
-        script.place(&me, UNIX + 86_401)?,
-    ];
-    let mut asked = script.asked_for(1);
-    places.sort_unstable();
-    asked.sort_unstable();
-    ensure!(asked == places);
     Ok(())
 }
 
@@ -318,7 +286,10 @@ fn of_tomorrow(script: &mut Script) -> Result<()> {
 /// The peer record has a prekey once it is durable, and a new one the next day. After two days,
 /// messages to the first no longer decrypt.
 fn by_its_prekey(script: &mut Script) -> Result<()> {
-    script.cites("prekeys.md#prekeys", &["PRE-1", "PRE-2", "PRE-3", "PRE-6"]);
+    script.cites(
+        "ring.md#the-ring",
+        &["RNG-1", "PRE-1", "PRE-2", "PRE-3", "PRE-6"],
+    );
     script.take_part(FORGETS, &[ENVELOPE, FOUND])?;
     let from = script.neighbour(1)?;
     script.wait(3_000)?;

@@ -70,7 +70,7 @@ impl Script {
     }
 
     /// Checks that the last step had no watched output and no drop.
-    fn silent(&self) -> Result<()> {
+    pub(super) fn silent(&self) -> Result<()> {
         ensure!(self.quiet(), "{:?} {:?}", self.out, self.drops);
         Ok(())
     }

@@ -5,14 +5,14 @@ mod delivery;
 mod gossip;
 pub(super) mod last_reply;
 mod link;
-mod lookup;
 mod overlay;
 mod relay;
+mod ring;
 mod routing;
 mod session;
 mod traversal;
 
-use anyhow::{Context, Result};
+use anyhow::{Result, ensure};
 
 use super::script::Script;
 use crate::profile::Profile;
@@ -31,22 +31,28 @@ pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
         custody::STORIES,
         gossip::STORIES,
         overlay::STORIES,
-        lookup::STORIES,
+        ring::lists::STORIES,
+        ring::requests::STORIES,
+        ring::messages::STORIES,
         traversal::signals::STORIES,
         traversal::checks::STORIES,
         traversal::relays::STORIES,
     ];
-    let mut all = Vec::new();
+    let (mut all, mut failed) = (Vec::new(), Vec::new());
     for (name, profile, play) in stories.concat() {
         let mut script = Script::new(name, profile)?;
-        let played = play(&mut script);
-        played.with_context(|| format!("{name}, after {:?} {:?}", script.out, script.drops))?;
+        if let Err(why) = play(&mut script) {
+            let Script { out, drops, .. } = script;
+            failed.push(format!("{name}: {why:#}, after {out:?} {drops:?}"));
+            continue;
+        }
         if script.watch.is_none() {
             // Records delayed outputs too, such as a proof that waits to be bundled.
             script.run(1_000)?;
         }
         all.push((format!("{name}.node"), script.transcript()?));
     }
+    ensure!(failed.is_empty(), "{}", failed.join("\n"));
     Ok(all)
 }
 

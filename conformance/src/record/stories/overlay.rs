@@ -9,16 +9,16 @@ use crate::profile::Profile::Full;
 use crate::record::script::Script;
 
 pub(super) const ASK: u8 = 1;
-const NEED: u8 = 2;
+pub(super) const NEED: u8 = 2;
 const YES: u8 = 3;
 const NO: u8 = 4;
 const BYE: u8 = 5;
 
 /// Settings: the node wants one neighbour, or two.
 pub(super) const ONE: &str = r#"{ "wanted": 1, "most": 3, "class": 0 }"#;
-pub(super) const TWO: &str = r#"{ "wanted": 2, "most": 8, "class": 0 }"#;
+const TWO: &str = r#"{ "wanted": 2, "most": 8, "class": 0 }"#;
 /// Settings: the node wants one neighbour and serves strangers.
-const SERVING: &str = r#"{ "wanted": 1, "most": 3, "class": 3 }"#;
+pub(super) const SERVING: &str = r#"{ "wanted": 1, "most": 3, "class": 3 }"#;
 
 pub(super) const STORIES: &[Story] = &[
     ("greeting-again", Full, greeting_again),
@@ -31,7 +31,7 @@ pub(super) const STORIES: &[Story] = &[
     ("one-block-of-addresses", Full, one_block),
     ("somebody-to-be-met", Full, to_be_met),
     ("nobody-dials-any-more", Full, nobody_dials),
-    ("nobody-dialled-at-once", Full, not_at_once),
+    ("asks-to-be-dialled", Full, asks_to_be_dialled),
 ];
 
 impl Script {
@@ -85,11 +85,12 @@ fn greeting_again(script: &mut Script) -> Result<()> {
     Ok(())
 }
 
-/// A peer without neighbours always finds room. The two oldest neighbours stay.
+/// ASK is granted up to the limit, and NEED up to three quarters of the links. Then ASK gives way.
 fn come_and_go(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#neighbours", &["OVL-10"]);
+    script.cites("ring.md#links", &["OVL-10", "OVL-31", "OVL-32", "RNG-7"]);
     script.take_part(ONE, &[NEIGHBOUR])?;
-    for link in 1..=5 {
+    script.set("/config/limits", json!({ "links": 8 }))?;
+    for link in 1..=7 {
         let peer = script.peer()?;
         script.greets(link, &peer)?;
         let asked = if link == 1 { vec![NEED] } else { vec![] };
@@ -103,22 +104,25 @@ fn come_and_go(script: &mut Script) -> Result<()> {
         script.word(link, what)?;
         ensure!(script.words(link) == [answer], "{link}");
     }
-    script.word(5, NEED)?;
-    ensure!(script.words(5) == [YES] && script.words(3) == [BYE]);
-    ensure!(script.words(1).is_empty() && script.words(2).is_empty());
+    for link in 4..=7 {
+        script.word(link, NEED)?;
+        ensure!(script.words(link) == [YES] && (script.words(2) == [BYE]) == (link == 7));
+    }
+    script.word(2, NEED)?;
+    ensure!(script.words(2) == [NO]);
     // An answer to nothing.
-    script.word(4, YES)?;
-    ensure!(script.words(4) == [BYE]);
-    script.word(2, BYE)?;
+    script.word(2, YES)?;
+    ensure!(script.words(2) == [BYE]);
+    script.word(3, BYE)?;
     ensure!(script.quiet());
-    script.word(4, ASK)?;
-    ensure!(script.words(4) == [YES]);
+    script.word(2, NEED)?;
+    ensure!(script.words(2) == [YES]);
     Ok(())
 }
 
 /// A peer that declines is not asked again for half a minute.
 fn says_no(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#neighbours", &["OVL-10"]);
+    script.cites("ring.md#links", &["OVL-33", "RNG-7"]);
     script.take_part(TWO, &[NEIGHBOUR])?;
     let [one, other] = script.peers(0)?;
     script.greets(1, &one)?;
@@ -130,13 +134,13 @@ fn says_no(script: &mut Script) -> Result<()> {
     script.wait(29_000)?;
     ensure!(script.quiet());
     script.wait(50_000)?;
-    ensure!(script.words(1) == [ASK]);
+    ensure!(script.words(1) == [NEED]);
     Ok(())
 }
 
 /// The peer record is signed again every half epoch, and soon after its contents change.
 fn grows_old(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#peer-records", &["OVL-4", "OVL-19"]);
+    script.cites("ring.md#the-ring", &["OVL-4", "RNG-1"]);
     script.take_part(ONE, &[FOUND])?;
     script.neighbour(1)?;
     let me = script.me.handle.clone();
@@ -166,7 +170,7 @@ fn grows_old(script: &mut Script) -> Result<()> {
 
 /// PEERS has the node's own record first, then others, but not the requester's.
 fn exchanged(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#peer-records", &["OVL-6"]);
+    script.cites("ring.md#the-ring", &["OVL-6", "RNG-1"]);
     script.take_part(ONE, &[PEERS])?;
     let peer = script.neighbour(1)?;
     let other = script.peer()?;
@@ -181,7 +185,7 @@ fn exchanged(script: &mut Script) -> Result<()> {
 
 /// FOUND has the handle's peer record and the twelve nearest serving nodes, nearest first.
 fn nearest(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#lookup", &["OVL-16", "OVL-19"]);
+    script.cites("overlay.md#peer-records", &["OVL-16", "BRG-2"]);
     script.take_part(ONE, &[FOUND])?;
     script.neighbour(1)?;
     let mut all = Vec::new();
@@ -296,41 +300,38 @@ fn to_be_met(script: &mut Script) -> Result<()> {
     Ok(())
 }
 
-/// No stranger has dialled the node for two epochs. It sends MEET twice: first as a node that
-/// serves, then as one that does not.
+/// A node serves for two epochs after a stranger's link.
 fn nobody_dials(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#neighbours", &["OVL-4", "OVL-12"]);
-    script.take_part(SERVING, &[MEET])?;
+    script.cites("ring.md#members", &["OVL-4", "OVL-12"]);
+    script.take_part(SERVING, &[FOUND])?;
     // Keeps the steps away from whole seconds.
     script.now += 400;
-    script.neighbour(1)?;
-    script.wait(100_000)?;
-    let place = json!([{ "ip": "192.0.2.7", "port": 4_711 }]);
-    script.input(json!({ "is": "candidates", "candidates": place }))?;
-    script.wait(1_099_000)?;
-    ensure!(script.frames(1, MEET).is_empty());
-    script.wait(60_000)?;
-    let serves = |body: &Vec<u8>| body.get(44).map(|service| service & 8 != 0);
-    let mut asked: Vec<_> = script.frames(1, MEET).iter().map(serves).collect();
-    asked.sort_unstable();
-    ensure!(asked == [Some(false), Some(true)], "{asked:?}");
+    let [stranger, dialled] = script.peers(0)?;
+    script.link(2, &stranger, false)?;
+    script.link_is(2, "down")?;
+    script.link(1, &dialled, true)?;
+    script.datagram(1, &open_hello())?;
+    script.word(1, YES)?;
+    for (wait, serves) in [(1_199_000, true), (60_000, false)] {
+        script.wait(wait)?;
+        script.find(1, &script.me.handle.clone())?;
+        ensure!((script.found(1)?[37] & 8 != 0) == serves);
+    }
     Ok(())
 }
 
-/// A node that has a neighbour does not dial a newly known server at once.
-fn not_at_once(script: &mut Script) -> Result<()> {
-    script.cites("overlay.md#neighbours", &["OVL-13"]);
-    script.take_part(ONE, &[])?;
+/// A node that no stranger has dialled sends MEET a second after its first link.
+fn asks_to_be_dialled(script: &mut Script) -> Result<()> {
+    script.cites("ring.md#members", &["OVL-34"]);
+    script.take_part(SERVING, &[MEET])?;
+    script.then(json!({ "is": "candidates", "candidates": addresses("192.0.2.7") }))?;
     let peer = script.peer()?;
-    // It dialled that one itself: no stranger has shown that it can be dialled.
     script.link(1, &peer, true)?;
     script.datagram(1, &open_hello())?;
-    script.word(1, ASK)?;
-    let other = script.peer()?;
-    let beat = script.beat(&other, Some("192.0.2.3"))?;
-    script.keep(1, &beat)?;
-    // Its first look-up, which may dial too, is still to come (OVL-21).
-    script.wait(4_500)?;
-    ensure!(!script.has("dial"));
+    script.word(1, YES)?;
+    script.wait(900)?;
+    script.silent()?;
+    script.wait(200)?;
+    ensure!(script.frames(1, MEET).concat().starts_with(&[0; 8]));
     Ok(())
 }

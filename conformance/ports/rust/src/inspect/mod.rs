@@ -8,12 +8,14 @@
 //! | `stream.rs` | packets on byte streams |
 //! | `open.rs` | the open network |
 //! | `gossip.rs` | its broadcasts |
+//! | `ring.rs` | its ring |
 
 mod custody;
 mod gossip;
 mod keys;
 mod oneshot;
 mod open;
+mod ring;
 mod session;
 mod stream;
 
@@ -37,6 +39,8 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
         "openDatagram" => Ok(open::datagram(&ask.bytes("bytes")?)),
         "beat" => open::beat(*ask),
         "signBeat" => open::sign(*ask),
+        "beatRoutes" => read(ring::routes),
+        "position" => ring::position(*ask),
         "broadcast" => gossip::id(*ask),
         "custodyPlace" => custody::place(*ask),
         "custodyProof" => custody::proof(*ask),

@@ -7,11 +7,11 @@ use tom_core::identity::{Keys, SoftKeys};
 use tom_core::time::Span;
 use tom_core::wire::open::{
     Beat, BeatHead, BeatWriter, Beats, Contacts, ContactsWriter, CustodyFrameType, FoundWriter,
-    GossipFrameType, OpenFrame, PeersWriter, Prekey, is_fresh,
+    GossipFrameType, OpenFrame, PeersWriter, Prekey, RingFrameType, is_fresh,
 };
 use tom_core::wire::{Candidates, FRAME_HEAD_LEN, Frames, Handle, TooShort};
 
-use super::{custody, gossip};
+use super::{custody, gossip, ring};
 use crate::Not;
 use crate::ask::{Ask, hex, unclear};
 use crate::encode::{candidate_list, candidates, frame, written};
@@ -48,10 +48,13 @@ pub(super) fn datagram(bytes: &[u8]) -> Value {
     json!({ "frames": frames })
 }
 
-/// A frame of the open network, of its broadcasts, or of custody.
+/// A frame of the open network, of its ring, of its broadcasts, or of custody.
 fn open_said(ftype: u8, body: &[u8]) -> Result<Value, DropReason> {
     if let Some(kind) = GossipFrameType::from_code(ftype) {
         return gossip::said(kind, body);
+    }
+    if let Some(kind) = RingFrameType::from_code(ftype) {
+        return ring::said(kind, body);
     }
     match CustodyFrameType::from_code(ftype) {
         Some(kind) => custody::said(kind, body),
@@ -146,6 +149,7 @@ pub(super) fn sign(ask: Ask<'_>) -> Result<Value, Not> {
     let relays = said.optional("relays", near)?;
     let name = said.optional("name", Ask::text)?;
     let prekey = said.optional("prekey", |it, name| prekey(it.object(name)?))?;
+    let routes = said.optional("routes", Ask::truth)?;
     let bytes = written(|out| {
         let mut beat = BeatWriter::start(out, keys.public(), head)?;
         if let Some(list) = &addresses {
@@ -163,6 +167,9 @@ pub(super) fn sign(ask: Ask<'_>) -> Result<Value, Not> {
             if !all {
                 return Err(TooShort);
             }
+        }
+        if routes == Some(true) {
+            beat.routes()?;
         }
         beat.sign(&keys)
     })?;
@@ -183,6 +190,10 @@ pub(super) fn encoded(fields: Ask<'_>) -> Result<Vec<u8>, Not> {
         let ftype = one.number::<u8>("ftype")?;
         if let Some(kind) = CustodyFrameType::from_code(ftype) {
             bytes.extend(custody::frame(kind, one)?);
+            continue;
+        }
+        if let Some(kind) = RingFrameType::from_code(ftype) {
+            bytes.extend(ring::frame(kind, one)?);
             continue;
         }
         bytes.extend(match ftype {

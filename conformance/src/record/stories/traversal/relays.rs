@@ -3,45 +3,13 @@
 use anyhow::ensure;
 
 use super::*;
-use crate::profile::Profile::{Full, Leaf};
-use crate::record::stories::overlay::{ONE, TWO};
+use crate::profile::Profile::Leaf;
 use crate::record::stories::{Story, first_sent};
 
 pub(in crate::record) const STORIES: &[Story] = &[
-    ("nat-only-relay", Full, only_relay),
-    ("nat-quickest-relay", Full, quickest),
     ("nat-standby-takes-over", Leaf, standby),
     ("nat-direct-links-only", Leaf, direct_only),
 ];
-
-fn only_relay(script: &mut Script) -> Result<()> {
-    script.cites("traversal.md#relays", &["NAT-25"]);
-    script.traverse(json!({}))?;
-    script.take_part(ONE, &[ENVELOPE, FIND])?;
-    script.neighbour(1)?;
-    let to = script.peer()?;
-    script.send_seal(1, &to, b"at once")?;
-    ensure!(script.frames(1, FIND).len() == 1);
-    Ok(())
-}
-
-fn quickest(script: &mut Script) -> Result<()> {
-    script.cites("traversal.md#relays", &["NAT-26"]);
-    script.traverse(json!({}))?;
-    script.take_part(TWO, &[ENVELOPE, REACH_ASK])?;
-    script.neighbour(1)?;
-    script.neighbour(2)?;
-    let (near, far) = (script.peer()?, script.peer()?);
-    script.send(&far, b"waits for the lookup")?;
-    let asked = script.asked(1)?;
-    for link in [1, 2] {
-        script.answers(link, &asked, 255)?;
-        ensure!(script.quiet());
-    }
-    script.send(&near, b"over a common neighbour")?;
-    script.answers(2, &script.asked(2)?, 1)?;
-    script.sent_seal(2, &near).map(drop)
-}
 
 /// The direct link is silent, so the second copy goes over the relay.
 fn standby(script: &mut Script) -> Result<()> {
