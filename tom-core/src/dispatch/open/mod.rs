@@ -45,7 +45,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
             return Err(Refusal::Backpressure.into());
         }
         overlay.find_record(&mut self.cx, handle, Origin::Find(handle, 0));
-        overlay.look_up_among_old_nodes(&mut self.cx, &self.routing, handle, 0);
+        overlay.look_up_among_old_nodes(&self.cx, &self.routing, handle, 0);
         Ok(None)
     }
 

@@ -43,10 +43,15 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
 
     fn learnt(&mut self, handle: Handle, record: &Beat<'_>) {
         self.remember_prekey(handle, record);
-        if !record.routes
-            && let Some(mut custody) = self.open.custody()
-        {
-            custody.on_sighted(&self.cx, |dst| dst == handle);
+    }
+
+    fn holds_mail_for(&mut self, dst: Handle) -> bool {
+        self.open.custody().is_some_and(|it| it.holds_for(dst))
+    }
+
+    fn holder_found(&mut self, place: Handle, at: LinkRef) {
+        if let Some((mut custody, cx, _, mut overlay)) = self.custody() {
+            custody.ask_also(cx, &mut overlay, place, at);
         }
     }
 

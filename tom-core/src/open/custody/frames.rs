@@ -187,7 +187,12 @@ impl Tables<'_> {
         let place = self.place(place).ok_or(DropReason::ReceiptUnknown)?;
         let from = if let Via::Reply(_, from) = via {
             // A node that was also asked directly counts once.
-            if place.asked.contains(&from) || from == cx.me {
+            if place.asked.contains(&from) || [cx.me, place.dst].contains(&from) {
+                let (name, first) = (place.place, core::mem::take(&mut place.resends) > 0);
+                // The recipient may be the nearest member itself. Spec CUS-7.
+                if first && from == place.dst && place.is_holder() {
+                    self.hand_over(cx, name, at);
+                }
                 return Ok(None);
             }
             Some(Handle::NONE)

@@ -31,6 +31,13 @@ impl Tables<'_> {
         }
     }
 
+    /// Whether other nodes' envelopes wait here for `dst`.
+    pub(crate) fn holds_for(&self, dst: Handle) -> bool {
+        self.places
+            .iter()
+            .any(|(_, it)| it.dst == dst && it.is_holder())
+    }
+
     /// Plans a turn for the recipients that seem to be back. Their homes get the first try. Spec CUS-7.
     pub(crate) fn on_sighted(&mut self, cx: &Context<'_>, which: impl Fn(Handle) -> bool) {
         let at = cx.now.plus(AGAIN.times(3));

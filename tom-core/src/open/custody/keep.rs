@@ -36,8 +36,9 @@ impl Place {
             untold: 0,
             nonce: 0,
             asked: heapless::Vec::new(),
-
             turns: 0,
+            grown: false,
+            resends: 0,
             over: None,
             round: 0,
             tries: 0,
@@ -110,6 +111,7 @@ impl Tables<'_> {
         if let Some(place) = self.places.get_mut(place) {
             place.all.append(&mut self.items, Along::Place, idx);
             place.count += 1;
+            place.grown = true;
             place.own += u32::from(new.own.is_some());
             let len = u32::try_from(new.envelope.len()).unwrap_or(0);
             *place.like(len) += len;
@@ -165,6 +167,7 @@ impl Tables<'_> {
             && self.places.get(idx).is_some_and(Place::is_over)
         {
             self.turns.clear(idx);
+            self.resends.clear(idx);
             self.places.discard(idx);
         }
     }

@@ -104,6 +104,10 @@ pub(crate) struct Place {
     pub(crate) asked: heapless::Vec<Handle, ASKED>,
     /// How often the others were asked.
     pub(crate) turns: u32,
+    /// Whether an envelope has come since they were last asked.
+    grown: bool,
+    /// How many more times the current CHECK may be sent along the ring.
+    resends: u8,
     /// The link and the round of the current hand-over.
     pub(crate) over: Option<LinkRef>,
     pub(crate) round: u32,
@@ -175,6 +179,7 @@ pub(crate) struct Store {
     ends: HeapTimers,
     places: HeapTable<Place>,
     turns: HeapTimers,
+    resends: HeapTimers,
     done: HeapTable<Done>,
     done_ends: HeapTimers,
     mine: HeapTable<Mine>,
@@ -192,6 +197,8 @@ pub(crate) struct Tables<'a> {
     pub(crate) places: Table<'a, Place>,
     /// When each place has its next turn.
     pub(crate) turns: Timers<'a>,
+    /// When each place's answers from the ring are overdue.
+    resends: Timers<'a>,
     pub(crate) done: Table<'a, Done>,
     /// When each proof expires.
     pub(crate) done_ends: Timers<'a>,
@@ -225,6 +232,7 @@ impl Store {
             ends: make.timers(capacity),
             places: make.table(capacity),
             turns: make.timers(capacity),
+            resends: make.timers(capacity),
             done: make.table(capacity),
             done_ends: make.timers(capacity),
             mine: make.table(capacity),
@@ -241,6 +249,7 @@ impl Store {
             ends: self.ends.view(),
             places: self.places.view(),
             turns: self.turns.view(),
+            resends: self.resends.view(),
             done: self.done.view(),
             done_ends: self.done_ends.view(),
             mine: self.mine.view(),
@@ -256,6 +265,7 @@ impl Store {
         self.ends.give_back();
         self.places.give_back();
         self.turns.give_back();
+        self.resends.give_back();
         self.done.give_back();
         self.done_ends.give_back();
         self.mine.give_back();
@@ -268,7 +278,12 @@ impl Store {
 impl Tables<'_> {
     /// The next deadline.
     pub(crate) fn wake(&self) -> Option<Instant> {
-        let timers = [self.ends.next(), self.done_ends.next(), self.turns.next()];
+        let timers = [
+            self.ends.next(),
+            self.done_ends.next(),
+            self.turns.next(),
+            self.resends.next(),
+        ];
         let due = timers.into_iter().flatten().map(|(at, _)| at);
         due.chain(self.state.deposit_at).min()
     }

@@ -4,7 +4,7 @@
 use super::routed::is_nearest;
 use super::{ASKED, Tables};
 use crate::context::Context;
-use crate::egress::{CustodyJob, Queue};
+use crate::egress::{CustodyJob, LinkRef, Queue};
 use crate::open::overlay;
 use crate::open::overlay::Via;
 use crate::routing;
@@ -15,6 +15,8 @@ use crate::wire::Handle;
 const TELL: Span = Span::from_secs(2);
 /// The most proofs announced at once.
 const TOLD: usize = 16;
+/// How often a round's CHECK is repeated along the ring. Spec CUS-4.
+const RESENDS: u8 = 3;
 
 impl Tables<'_> {
     /// Sends CHECK and the unannounced proofs of a place to its other holders. Spec CUS-4, CUS-9.
@@ -50,7 +52,8 @@ impl Tables<'_> {
                 let _room = asked.push(handle);
             }
         }
-        it.nonce = nonce;
+        (it.nonce, it.grown) = (nonce, false);
+        it.resends = if nearest { 0 } else { RESENDS };
         it.asked.clone_from(&asked);
         let mut next = self.first_of(place);
         while let Some(item) = self.items.get_mut(next) {
@@ -76,6 +79,29 @@ impl Tables<'_> {
             if self.place(place).is_some_and(|it| it.has_news()) {
                 self.tell_soon(cx, overlay, place);
             }
+        }
+    }
+
+    /// Adds a node that a lookup found to the place's round, and gives it the latest proofs. Spec BRG-7.
+    pub(crate) fn ask_also(
+        &mut self,
+        cx: &mut Context<'_>,
+        overlay: &mut overlay::Tables<'_>,
+        place: Handle,
+        at: LinkRef,
+    ) {
+        let latest = core::iter::successors(self.done.newest(), |idx| self.done.before(*idx));
+        let proofs = latest.filter_map(|idx| self.done.get(idx));
+        for done in proofs.filter(|it| it.place == place).take(TOLD) {
+            self.tell_proof(cx, overlay, Via::Link(at), done.reference);
+        }
+        if let Some((it, link)) = self.place(place).zip(cx.out.link(at))
+            && link.handle != it.dst
+            && !it.asked.contains(&link.handle)
+            && it.asked.push(link.handle).is_ok()
+        {
+            cx.out
+                .push(at, Queue::Bulk, CustodyJob::Check { place, from: 0 });
         }
     }
 

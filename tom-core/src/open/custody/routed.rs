@@ -6,6 +6,7 @@ use crate::context::Context;
 use crate::egress::{CustodyJob, Encoded, LinkJob, Queue};
 use crate::open::overlay;
 use crate::open::overlay::{Aim, Origin, Via, point};
+use crate::time::Span;
 use crate::wire::open::{
     CheckWriter, CustodyFrameType, MAX_CHECKED, ROUTE_HEAD_LEN, ROUTE_HOPS, RingFrame,
     RingFrameType, STORED_ENVELOPE_AT,
@@ -15,6 +16,11 @@ use crate::wire::{
     wrap_envelope,
 };
 
+/// The wait for the ring's STORED. Spec CUS-4.
+const RESEND: Span = Span::from_secs(5);
+/// The ring's bit in an item's masks. It comes first among those asked.
+const RING: u8 = 1;
+
 /// Whether no way leads nearer to a recipient's handle.
 pub(super) fn is_nearest(cx: &Context<'_>, overlay: &overlay::Tables<'_>, dst: Handle) -> bool {
     overlay.first_hop(cx, Aim::at(point(dst), 0)).is_none()
@@ -23,7 +29,7 @@ pub(super) fn is_nearest(cx: &Context<'_>, overlay: &overlay::Tables<'_>, dst: H
 impl Tables<'_> {
     /// Sends proofs, and CHECKs for a place's envelopes, to the member nearest to their recipient.
     pub(super) fn route_round(
-        &self,
+        &mut self,
         cx: &mut Context<'_>,
         overlay: &mut overlay::Tables<'_>,
         (place, dst): (Handle, Handle),
@@ -40,7 +46,9 @@ impl Tables<'_> {
                 self.ack_frame(*reference, &mut out)?,
             );
         }
-        let mut items = self.of(place).peekable();
+        self.resends
+            .set(self.places.find(&place.0)?, cx.now.plus(RESEND));
+        let mut items = self.of(place).filter(|it| it.held & RING == 0).peekable();
         while items.peek().is_some() {
             let mut frame = CheckWriter::start(&mut out, nonce).ok()?;
             while items.next_if(|item| frame.push(item.reference)).is_some() {}
@@ -48,6 +56,26 @@ impl Tables<'_> {
             overlay.request(cx, aim, Origin::Mail, out.get(..len)?);
         }
         Some(())
+    }
+
+    /// Asks again about the envelopes that the nearest member has not shown. Any link on the way may lose a frame.
+    pub(super) fn resend(
+        &mut self,
+        cx: &mut Context<'_>,
+        overlay: &mut overlay::Tables<'_>,
+        idx: Idx,
+    ) -> Option<()> {
+        self.resends.clear(idx);
+        let it = self.places.get_mut(idx)?;
+        it.resends = it.resends.checked_sub(1)?;
+        let (place, dst, nonce) = (it.place, it.dst, it.nonce);
+        self.of(place).find(|it| it.held & RING == 0)?;
+        let mut next = self.first_of(place);
+        while let Some(item) = self.items.get_mut(next) {
+            item.given &= !RING;
+            next = item.after();
+        }
+        self.route_round(cx, overlay, (place, dst), nonce, &[])
     }
 
     /// Sends an envelope to the member nearest to its recipient.

@@ -23,7 +23,7 @@ pub(super) const SPREAD: Span = Span::from_millis(500);
 pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
     let mut seals = WORK;
     for _ in 0..WORK {
-        let Some((mut custody, cx, _, _)) = host.custody() else {
+        let Some((mut custody, cx, _, mut overlay)) = host.custody() else {
             return;
         };
         let now = cx.now;
@@ -38,6 +38,8 @@ pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
             gone.into_iter().for_each(forgets(cx.config, &mut cx.out));
         } else if let Some(idx) = custody.turns.due(now) {
             turn(host, idx);
+        } else if let Some(idx) = custody.resends.due(now) {
+            custody.resend(cx, &mut overlay, idx);
         } else if seals > 0 && custody.state.deposit_at.take_if(|at| *at <= now).is_some() {
             seals = host.deposit_due(seals);
         } else {
@@ -54,7 +56,8 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     let place = custody.places.get_mut(idx)?;
     let (name, dst, holds, news) = (place.place, place.dst, place.is_holder(), place.has_news());
     place.turns = place.turns.saturating_add(1);
-    let wait = if place.is_sender() {
+    let (sends, grown) = (place.is_sender(), place.grown);
+    let wait = if sends {
         backoff(FIRST_TURN, TURN, place.turns)
     } else {
         TURN
@@ -68,14 +71,18 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
         overlay.expect_answer(cx, at);
         custody.hand_over(cx, name, at)
     });
-    // A hand-over may keep failing, so the first turn and the slow ones ask the others anyway.
+    // A hand-over may keep failing, so the others are asked anyway about new envelopes, and in slow turns.
     // Without wall time only the recipient may get the envelopes. Spec CUS-11.
-    let repeats = handing.is_some_and(|again| again < FIRST_TURN) && custody.place(name)?.turns > 1;
+    let repeats = handing.is_some_and(|again| again < FIRST_TURN) && !grown;
     if repeats && !news || cx.unix().is_none() {
         return None;
     }
     custody.ask_holders(cx, routing, &mut overlay, name);
-    if holds && (overlay.is_old_node(dst) || overlay.is_among_old_nodes()) {
+    // Spec BRG-7, BRG-8.
+    if (sends || news) && overlay.is_among_old_nodes() {
+        overlay.look_up_among_old_nodes(cx, routing, name, 0);
+    }
+    if holds && overlay.is_old_node(dst) {
         overlay::find_shortcut(host, dst, 2);
     }
     Some(())

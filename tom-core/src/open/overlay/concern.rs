@@ -1,7 +1,7 @@
 //! How the overlay plugs into the node: its frames, its timers, and what it needs from others.
 
 use super::active::on_neighbour;
-use super::bridge::on_found;
+use super::bridge::{advance_lookups, on_found};
 use super::exchange::{learn, on_meet, on_peers};
 use super::links::{may_request, tidy};
 use super::publish::{publish, sign};
@@ -41,6 +41,9 @@ pub(crate) trait Host<'a> {
     fn leaf_set_changed(&mut self);
     /// A frame that came along the ring is not the overlay's own.
     fn mail(&mut self, via: Via, frame: &[u8]) -> Step;
+    fn holds_mail_for(&mut self, dst: Handle) -> bool;
+    /// A lookup has ended at this link's peer. Its target may be a place of custody.
+    fn holder_found(&mut self, place: Handle, at: LinkRef);
     /// Sends an empty message over a link, and returns the proof that it is to bring.
     fn send_probe(&mut self, at: LinkRef, to: &PublicKey) -> Option<Proof>;
     /// It is time to ask holders for news of this node's messages.
@@ -86,7 +89,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
 
     fn tick(host: &mut H) {
         for _ in Chore::ALL {
-            let Some((mut overlay, cx, routing)) = host.overlay() else {
+            let Some((mut overlay, cx, _)) = host.overlay() else {
                 return;
             };
             if !cx.out.has_room() {
@@ -95,7 +98,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
             match overlay.due(cx.now) {
                 Some(Chore::Review) => ring::review(host),
                 Some(Chore::Watch) => ring::watch(host),
-                Some(Chore::LookUp) => overlay.advance_lookups(cx, routing),
+                Some(Chore::LookUp) => advance_lookups(host),
                 Some(Chore::Meet) => overlay.ask_to_be_dialled(cx),
                 Some(Chore::Sign) => sign(host),
                 Some(Chore::Publish) => publish(host),
@@ -147,11 +150,12 @@ pub(super) const COLLECT: Span = Span::from_secs(1);
 const COLLECT_AGAIN: Span = Span::from_secs(60);
 
 fn collect<'a>(host: &mut impl Host<'a>) {
-    let Some((mut overlay, cx, _)) = host.overlay() else {
+    let Some((mut overlay, cx, routing)) = host.overlay() else {
         return;
     };
     if !core::mem::replace(&mut overlay.state.collected, true) {
         overlay.soon(Chore::Collect, cx.now.plus(COLLECT_AGAIN));
     }
+    overlay.visit_old_holders(cx, routing);
     host.collect();
 }

@@ -30,18 +30,19 @@ pub(super) fn learn<'a, H: Host<'a>>(
         return Err(DropReason::RateLimited);
     }
     let from = link.handle;
-    let known = overlay.time_of(from);
+    let known = overlay.time_of(crate::identity::handle_of(&record.key));
     let learnt = overlay.put(record, (me, unix, skew), |record| {
         record.verify::<H::Suite>()
     })?;
     if let Some(handle) = learnt {
-        if handle == from && !record.routes && record.head.time > known {
-            overlay.place_record(cx, handle);
-        }
+        let newer = overlay.time_of(handle) > known;
         if handle == from && overlay.needs(handle) {
             overlay.soon(super::Chore::Sign, now.plus(super::publish::SETTLE));
         }
         host.learnt(handle, record);
+        if newer && !record.routes {
+            super::bridge::on_old_record(host, handle, from);
+        }
     }
     Ok(learnt)
 }

@@ -44,7 +44,9 @@ pub(super) fn publish<'a>(host: &mut impl Host<'a>) {
     overlay.soon(Chore::Publish, now.plus(wait));
     let last = overlay.state.published.replace(now);
     overlay.place_record(cx, me);
-    overlay.look_up_among_old_nodes(cx, routing, me, 0);
+    if overlay.is_among_old_nodes() {
+        overlay.look_up_among_old_nodes(cx, routing, me, 0);
+    }
     if last.is_some_and(|last| now.since(last).times(2) >= overlay.rules.epoch) {
         overlay.tell_all_neighbours(cx);
         overlay.shuffle(cx);

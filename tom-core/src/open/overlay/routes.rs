@@ -23,7 +23,9 @@ pub(crate) fn find_shortcut<'a>(host: &mut impl Host<'a>, dst: Handle, relays: u
         return false;
     }
     let asked = overlay.find_record(cx, dst, Origin::Find(dst, relays));
-    overlay.look_up_among_old_nodes(cx, routing, dst, relays);
+    if overlay.is_among_old_nodes() || overlay.peer(dst).is_none_or(|it| !it.routes) {
+        overlay.look_up_among_old_nodes(cx, routing, dst, relays);
+    }
     if !asked || overlay.is_old_node(dst) {
         dial_towards(host, dst, relays);
     }

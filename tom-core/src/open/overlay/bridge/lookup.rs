@@ -1,6 +1,6 @@
-//! Asks ever nearer nodes for a peer record, as release 0.1 expects. Spec BRG-5.
+//! Asks ever nearer nodes about a handle or a place, as release 0.1 does. Spec BRG-5.
 
-use crate::bounded::Entry;
+use crate::bounded::{Entry, Idx};
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, OverlayJob, Queue};
 use crate::error::DropReason;
@@ -16,8 +16,10 @@ use crate::wire::{Candidate, Handle};
 /// A lookup ends when it has asked the nearest so many nodes, or after `LIFE`.
 const NEAREST: usize = 6;
 const LIFE: Span = Span::from_secs(15);
-/// The wait for one node's answer, dial included.
+/// The wait for one node's answer, dial included, before the next is asked.
 const PATIENCE: Span = Span::from_secs(2);
+/// How many of the nearest nodes are asked to hold mail. Spec BRG-7.
+const HOLDERS: usize = 3;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Lookup {
@@ -26,11 +28,25 @@ pub(crate) struct Lookup {
     relays: u8,
     nonce: u32,
     end: Instant,
-    /// The node being asked, and until when.
-    asking: Handle,
-    until: Instant,
-    /// The nearest nodes known, nearest first, each with whether it was asked.
-    nodes: heapless::Vec<([u8; 32], Packed, bool), NEAREST>,
+    /// When the next node is asked.
+    due: Instant,
+    /// The nearest nodes known, nearest first.
+    nodes: heapless::Vec<Known, NEAREST>,
+}
+
+#[derive(Clone, Debug)]
+struct Known {
+    key: [u8; 32],
+    handle: Handle,
+    addresses: Packed,
+    progress: Progress,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Progress {
+    New,
+    Asked,
+    Answered(LinkRef),
 }
 
 impl Entry for Lookup {
@@ -40,20 +56,46 @@ impl Entry for Lookup {
     }
 }
 
-impl Lookup {
-    fn add(&mut self, key: [u8; 32], addresses: impl Iterator<Item = Candidate>) {
-        let away = |key: &[u8; 32]| distance(self.target, handle_of(key));
-        if let Err(at @ ..NEAREST) = self
-            .nodes
-            .binary_search_by_key(&away(&key), |(key, ..)| away(key))
-        {
-            self.nodes.truncate(NEAREST - 1);
-            let _room = self.nodes.insert(at, (key, short_list(addresses), false));
-        }
+impl Known {
+    fn owes_answer(&self, handle: Handle) -> bool {
+        self.handle == handle && self.progress == Progress::Asked
     }
 }
 
-/// A bare FOUND.
+impl Lookup {
+    fn add(&mut self, key: [u8; 32], addresses: impl Iterator<Item = Candidate>) {
+        let (handle, nodes) = (handle_of(&key), &mut self.nodes);
+        let away = |handle| distance(self.target, handle);
+        if let Err(at @ ..NEAREST) = nodes.binary_search_by_key(&away(handle), |it| away(it.handle))
+        {
+            let known = Known {
+                key,
+                handle,
+                addresses: short_list(addresses),
+                progress: Progress::New,
+            };
+            nodes.truncate(NEAREST - 1);
+            let _room = nodes.insert(at, known);
+        }
+    }
+
+    const fn question(&self) -> OverlayJob {
+        OverlayJob::Find {
+            nonce: self.nonce,
+            handle: self.target,
+        }
+    }
+
+    /// The links of the nodes that answered, nearest first.
+    fn answered(&self) -> impl Iterator<Item = LinkRef> {
+        self.nodes.iter().filter_map(|it| match it.progress {
+            Progress::Answered(at) => Some(at),
+            Progress::New | Progress::Asked => None,
+        })
+    }
+}
+
+/// A FOUND outside a REPLY.
 pub(crate) fn on_found<'a>(
     host: &mut impl Host<'a>,
     at: LinkRef,
@@ -61,19 +103,17 @@ pub(crate) fn on_found<'a>(
     records: Beats<'_>,
     contacts: Contacts<'_>,
 ) -> Step {
+    const UNASKED: DropReason = DropReason::ReachUnknown;
     let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
-    let from = cx.out.link(at).map(|link| link.handle);
-    let lookup = overlay
-        .lookups
-        .find(&nonce)
-        .and_then(|idx| overlay.lookups.get_mut(idx));
-    let lookup = lookup
-        .filter(|it| Some(it.asking) == from)
-        .ok_or(DropReason::ReachUnknown)?;
+    let from = cx.out.link(at).ok_or(DropReason::UnknownLink)?.handle;
+    let idx = overlay.lookups.find(&nonce).ok_or(UNASKED)?;
+    let lookup = overlay.lookups.get_mut(idx).ok_or(UNASKED)?;
+    let asked = lookup.nodes.iter_mut().find(|it| it.owes_answer(from));
+    asked.ok_or(UNASKED)?.progress = Progress::Answered(at);
     for contact in contacts.filter(|it| it.key != *cx.public.as_bytes()) {
         lookup.add(contact.key, contact.candidates);
     }
-    (lookup.asking, lookup.until) = (Handle::NONE, cx.now);
+    lookup.due = cx.now;
     let (target, relays) = (lookup.target, lookup.relays);
     if target == cx.me {
         cx.out.push(at, Queue::Control, OverlayJob::Keep);
@@ -81,26 +121,43 @@ pub(crate) fn on_found<'a>(
     overlay.soon(Chore::LookUp, cx.now);
     let known = overlay.time_of(target);
     let learnt = learn_all(host, at, records);
-    if host
-        .overlay()
-        .is_some_and(|(overlay, ..)| overlay.time_of(target) > known)
+    if let Some((mut overlay, ..)) = host.overlay()
+        && overlay.time_of(target) > known
     {
+        overlay.lookups.discard(idx);
         dial_towards(host, target, relays);
     }
     learnt?;
     Ok(None)
 }
 
+/// Asks the next node wherever the last one has answered or is overdue.
+pub(crate) fn advance_lookups<'a>(host: &mut impl Host<'a>) {
+    let mut next = host.overlay().and_then(|(it, ..)| it.lookups.oldest());
+    while let Some((idx, (mut overlay, cx, routing))) = next.zip(host.overlay()) {
+        next = overlay.lookups.after(idx);
+        if let Some(due) = overlay.advance(cx, routing, idx) {
+            overlay.soon(Chore::LookUp, due);
+        } else if let Some(ended) = overlay.lookups.remove(idx) {
+            for at in ended.answered().take(HOLDERS) {
+                host.holder_found(ended.target, at);
+            }
+        }
+    }
+}
+
 impl Tables<'_> {
-    /// Starts a lookup if old nodes are common. One for this node's own handle publishes its record.
+    /// Starts a lookup if any old node is known. One for this node's own handle publishes its record. Spec BRG-6.
     pub(crate) fn look_up_among_old_nodes(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &Context<'_>,
         routing: &routing::Tables<'_>,
         target: Handle,
         relays: u8,
     ) {
-        if !self.is_among_old_nodes() {
+        let same = |it: &Lookup| (it.target, it.relays) == (target, relays);
+        if self.peers.iter().all(|(_, it)| it.routes) || self.lookups.iter().any(|(_, it)| same(it))
+        {
             return;
         }
         let mut lookup = Lookup {
@@ -108,71 +165,54 @@ impl Tables<'_> {
             relays,
             nonce: self.nonce(),
             end: cx.now.plus(LIFE),
-            asking: Handle::NONE,
-            until: cx.now,
+            due: cx.now,
             nodes: heapless::Vec::new(),
         };
-        let reachable = |handle| routing.linked_to(cx, handle).is_some();
+        let linked = |handle| routing.linked_to(cx, handle).is_some();
         let near = self.nearest::<NEAREST>(target, |it| {
-            !it.routes && (it.serves && it.is_worth_a_dial(cx.now) || reachable(it.handle))
+            it.serves && it.is_worth_a_dial(cx.now) || !it.routes && linked(it.handle)
         });
         for record in near.iter().filter_map(|idx| self.peers.get(*idx)?.record()) {
             lookup.add(record.key, record.addresses.into_iter().flatten());
         }
         let _room = self.lookups.insert(lookup);
-        self.advance_lookups(cx, routing);
+        self.soon(Chore::LookUp, cx.now);
     }
 
-    /// Asks the next node wherever the last one has answered or timed out.
-    pub(crate) fn advance_lookups(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>) {
-        let mut next = self.lookups.oldest();
-        while let Some(idx) = next {
-            next = self.lookups.after(idx);
-            let Some(lookup) = self.lookups.get_mut(idx) else {
-                continue;
-            };
-            let until = lookup.until;
-            if cx.now < until {
-                self.soon(Chore::LookUp, until);
-                continue;
-            }
-            let wanted = cx.now < lookup.end && routing.linked_to(cx, lookup.target).is_none();
-            let Some((key, packed, asked)) = lookup
-                .nodes
-                .iter_mut()
-                .find(|(_, _, asked)| wanted && !asked)
-            else {
-                self.lookups.discard(idx);
-                continue;
-            };
-            (*asked, lookup.asking, lookup.until) = (true, handle_of(key), cx.now.plus(PATIENCE));
-            if let Some(at) = routing.linked_to(cx, lookup.asking) {
-                cx.out.push(
-                    at,
-                    Queue::Control,
-                    OverlayJob::Find {
-                        nonce: lookup.nonce,
-                        handle: lookup.target,
-                    },
-                );
-            } else if let (Ok(key), packed) = (PublicKey::from_bytes(*key), packed.clone()) {
-                self.dial_at(cx, routing, key, &packed, None);
-            }
-            self.soon(Chore::LookUp, cx.now.plus(PATIENCE));
+    /// Returns when the lookup is due again. `None`: it has ended.
+    fn advance(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        idx: Idx,
+    ) -> Option<Instant> {
+        let lookup = self.lookups.get_mut(idx)?;
+        if cx.now < lookup.due {
+            return Some(lookup.due);
         }
+        if cx.now >= lookup.end
+            || lookup.relays > 0 && routing.linked_to(cx, lookup.target).is_some()
+        {
+            return None;
+        }
+        let (due, mut nodes) = (cx.now.plus(PATIENCE), lookup.nodes.iter_mut());
+        let node = nodes.find(|it| it.progress == Progress::New)?;
+        (node.progress, lookup.due) = (Progress::Asked, due);
+        if let Some(at) = routing.linked_to(cx, node.handle) {
+            cx.out.push(at, Queue::Control, lookup.question());
+        } else if let Ok(key) = PublicKey::from_bytes(node.key) {
+            let addresses = node.addresses.clone();
+            self.dial_at(cx, routing, key, &addresses, None);
+        }
+        Some(due)
     }
 
     /// Asks the questions that waited for this link. Spec OVL-40.
     pub(crate) fn ask_dialled(&self, cx: &mut Context<'_>, at: LinkRef, handle: Handle) {
-        for (_, it) in self.lookups.iter().filter(|(_, it)| it.asking == handle) {
-            cx.out.push(
-                at,
-                Queue::Control,
-                OverlayJob::Find {
-                    nonce: it.nonce,
-                    handle: it.target,
-                },
-            );
+        for (_, lookup) in self.lookups.iter() {
+            if lookup.nodes.iter().any(|it| it.owes_answer(handle)) {
+                cx.out.push(at, Queue::Control, lookup.question());
+            }
         }
     }
 }

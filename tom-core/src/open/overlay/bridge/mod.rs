@@ -2,15 +2,26 @@
 
 mod lookup;
 
-pub(super) use lookup::{Lookup, on_found};
+pub(super) use lookup::{Lookup, advance_lookups, on_found};
 
 use super::ring::{Aim, Origin, point};
-use super::{Tables, short_list};
+use super::{Host, Tables, dial_towards, short_list};
+use crate::config::MAX_LIFE;
 use crate::context::Context;
 use crate::egress::{LinkRef, OverlayJob, Queue};
+use crate::routing;
 use crate::time::Instant;
-use crate::wire::open::{FoundWriter, MAX_BEAT, MAX_CONTACTS, OpenFrame};
+use crate::wire::open::{FoundWriter, MAX_BEAT, MAX_CONTACTS, OpenFrame, place_of};
 use crate::wire::{Candidates, FRAME_HEAD_LEN, Handle, TooShort};
+
+/// A newer peer record of an old node has come. Spec BRG-1, BRG-8.
+pub(super) fn on_old_record<'a>(host: &mut impl Host<'a>, owner: Handle, from: Handle) {
+    if let Some((mut overlay, cx, _)) = host.overlay().filter(|_| owner == from) {
+        overlay.place_record(cx, owner);
+    } else if host.holds_mail_for(owner) {
+        dial_towards(host, owner, 2);
+    }
+}
 
 impl Tables<'_> {
     /// Whether a node's peer record says that it knows no ring.
@@ -30,6 +41,15 @@ impl Tables<'_> {
                 .links
                 .iter()
                 .any(|(_, link)| link.open.active && !link.open.routes)
+    }
+
+    /// Looks up this node's two places. Old holders hand over as soon as they have a link to it. Spec BRG-9.
+    pub(super) fn visit_old_holders(&mut self, cx: &Context<'_>, routing: &routing::Tables<'_>) {
+        let Some(unix) = cx.unix() else { return };
+        for expiry in [unix, unix.saturating_add(MAX_LIFE.as_secs())] {
+            let place = place_of(cx.me, u32::try_from(expiry).unwrap_or(u32::MAX));
+            self.look_up_among_old_nodes(cx, routing, place, 0);
+        }
     }
 
     /// Answers a bare FIND, after asking along the ring. Spec BRG-2.

@@ -236,8 +236,14 @@ impl Tables<'_> {
                     && !homes.contains(&link.handle)
                     && which(link)
             });
-            let Some((idx, link)) = free.min_by_key(|(_, link)| (!link.dialed, !link.open.active))
-            else {
+            // An old seed has no room for all who join through it.
+            let Some((idx, link)) = free.min_by_key(|(_, link)| {
+                (
+                    !link.dialed,
+                    !(link.open.ours || link.open.routes),
+                    !link.open.active,
+                )
+            }) else {
                 return;
             };
             let _room = homes.push(link.handle);
