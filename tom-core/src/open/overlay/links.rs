@@ -73,7 +73,10 @@ pub(crate) fn on_hello<'a>(host: &mut impl Host<'a>, at: LinkRef, hello: &Hello,
     let Some((mut overlay, cx, _)) = host.overlay() else {
         return;
     };
-    overlay.soon(Chore::Review, cx.now);
+    overlay.review_soon(cx);
+    if overlay.neighbours.is_empty() {
+        overlay.soon(Chore::Review, cx.now);
+    }
     if hello.features & TAKES_PART == 0 {
         return;
     }

@@ -165,6 +165,7 @@ pub struct Listed {
 impl Listed {
     /// The neighbour's position, if it is in the ring.
     #[must_use]
+    #[inline]
     pub fn position(&self) -> Option<u64> {
         (self.delay != 0 && self.sector != 0)
             .then(|| u64::from(self.sector) << 32 | u64::from(self.head))

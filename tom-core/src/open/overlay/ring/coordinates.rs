@@ -8,11 +8,11 @@ use crate::open::overlay::Tables;
 use crate::time::Span;
 
 /// The steps of one fit.
-const STEPS: usize = 8;
+const STEPS: usize = 3;
 /// Lengths are computed in this fraction of a millisecond.
 const SCALE: i64 = 16;
 /// A smaller change, in ms, is not worth telling the neighbours.
-const NOTABLE: u16 = 8;
+const NOTABLE: u16 = 24;
 /// The most that one spring pulls, in ms. This limits a liar's effect.
 const PULL: i64 = 200;
 /// A former neighbour's coordinates are used for this long.
@@ -92,17 +92,19 @@ impl Tables<'_> {
                 }
             }
         }
-        let [x, y, height] = own.map(|it| (it / SCALE).clamp(-10_000, 10_000) as i16);
+        let [x, y, height] =
+            own.map(|it| (it + SCALE / 2).div_euclid(SCALE).clamp(-10_000, 10_000) as i16);
         let new = [x, y, height.max(1)];
-        if new
-            .iter()
-            .zip(old)
-            .any(|(new, old)| new.abs_diff(old) > NOTABLE)
+        let ring = &mut self.state.ring;
+        ring.coordinates = new;
+        if ring.position.is_some()
+            && new
+                .iter()
+                .zip(ring.told)
+                .any(|(new, old)| new.abs_diff(old) > knob(16, NOTABLE.into()) as u16)
         {
-            self.state.ring.coordinates = new;
-            if self.state.ring.position.is_some() {
-                self.owe_lists();
-            }
+            ring.told = new;
+            self.owe_lists();
         }
     }
 }

@@ -122,15 +122,13 @@ impl Default for OwnList {
 }
 
 impl OwnList {
-    fn set(&mut self, entries: &[Listed]) {
+    fn set(&mut self, mut entries: heapless::Vec<Listed, MAX_LISTED>) {
         let next = self.version.saturating_add(1);
+        entries.sort_unstable_by_key(|it| it.head);
         for slot in self.slots.iter_mut().filter(|(it, _)| it.delay != 0) {
             let old = slot.0;
-            let new = entries
-                .iter()
-                .find(|it| it.head == old.head)
-                .copied()
-                .unwrap_or_default();
+            let found = entries.binary_search_by_key(&old.head, |it| it.head);
+            let new = found.map(|at| entries.remove(at)).unwrap_or_default();
             // A round trip is told once.
             let delay = if new.delay == 0 || old.delay == SLOWEST {
                 new.delay
@@ -141,7 +139,7 @@ impl OwnList {
                 (*slot, self.version) = ((new, next), next);
             }
         }
-        for new in entries {
+        for new in &entries {
             if self
                 .slots
                 .iter()
@@ -265,7 +263,7 @@ impl Tables<'_> {
         let entries: heapless::Vec<_, MAX_LISTED> = all
             .take(if cx.config.forwards() { MAX_LISTED } else { 0 })
             .collect();
-        self.state.ring.list.set(&entries);
+        self.state.ring.list.set(entries);
     }
 
     /// Spec RNG-17.

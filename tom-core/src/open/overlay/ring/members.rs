@@ -91,12 +91,14 @@ impl Tables<'_> {
             .and_then(|idx| self.members.remove(idx))
             .filter(|it| it.key == key);
         if self.members.is_full() {
-            let stalest = self.members.iter().min_by_key(|(_, it)| {
-                (
-                    self.neighbours.iter().any(|(_, n)| n.handle == it.handle),
-                    it.heard.max(it.avoid),
-                )
-            });
+            // Neighbours stay, and so does the memory of a failure.
+            let spare = |it: &Member| {
+                self.neighbours
+                    .iter()
+                    .all(|(_, n)| n.position != Some(it.position))
+            };
+            let oldest = self.members.iter().filter(|(_, it)| spare(it)).take(4);
+            let stalest = oldest.min_by_key(|(_, it)| it.heard.max(it.avoid));
             self.members.discard(stalest?.0);
         }
         let old = old.as_ref();
@@ -185,12 +187,16 @@ impl Tables<'_> {
         })
     }
 
-    /// The positions of the neighbours and of their neighbours.
-    pub(super) fn in_sight(&self) -> impl Iterator<Item = u64> {
-        self.neighbours.iter().flat_map(|(_, it)| {
-            it.position
-                .into_iter()
-                .chain(it.list.iter().filter_map(|it| it.position()))
+    /// The positions nearest to a point among the neighbours and their neighbours.
+    pub(super) fn in_sight<const N: usize>(&self, point: u64, me: Handle) -> heapless::Vec<u64, N> {
+        let all = self.neighbours.iter().flat_map(|(_, it)| {
+            it.list
+                .iter()
+                .filter_map(|it| it.position())
+                .chain(it.position)
+        });
+        nearest(all.filter(|it| *it as u32 != super::head(me)), |it| {
+            gap(it, point)
         })
     }
 
@@ -198,7 +204,10 @@ impl Tables<'_> {
     fn estimate_size(&self, me: Handle) -> u64 {
         let own = self.state.ring.position;
         let from = own.unwrap_or(point(me));
-        let near = nearest::<SAMPLE>(self.in_sight().chain(own), |it| gap(it, from));
+        let near = nearest::<SAMPLE>(
+            self.in_sight::<SAMPLE>(from, me).into_iter().chain(own),
+            |it| gap(it, from),
+        );
         let Some(last) = near.last().filter(|_| near.is_full()) else {
             return near.len() as u64;
         };
@@ -213,18 +222,18 @@ pub(super) fn nearest<const N: usize>(
     distance: impl Fn(u64) -> u64,
 ) -> heapless::Vec<u64, N> {
     let mut best = heapless::Vec::<u64, N>::new();
-    for position in positions {
+    let mut limit = u64::MAX;
+    // A server looks at thousands of positions, and nearly all fail the first test.
+    positions.for_each(|position| {
         let away = distance(position);
         let same = |it: &u64| sector(*it) == sector(position);
-        if best.is_full() && best.last().is_some_and(|last| distance(*last) <= away)
-            || best.iter().any(|it| same(it) && distance(*it) <= away)
-        {
-            continue;
+        if away < limit && !best.iter().any(|it| same(it) && distance(*it) <= away) {
+            best.retain(|it| !same(it));
+            best.truncate(N - 1);
+            let _room = best.insert(best.partition_point(|it| distance(*it) < away), position);
+            limit = best.get(N - 1).map_or(limit, |last| distance(*last));
         }
-        best.retain(|it| !same(it));
-        best.truncate(N - 1);
-        let _room = best.insert(best.partition_point(|it| distance(*it) < away), position);
-    }
+    });
     best
 }
 

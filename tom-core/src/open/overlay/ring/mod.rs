@@ -30,8 +30,6 @@ use crate::context::Context;
 use crate::time::{Instant, Span};
 use crate::wire::Handle;
 
-/// Changes are collected for this long before the node reviews its links.
-const BATCH: Span = Span::from_millis(100);
 /// In a ring with fewer members than this, each is in the leaf set of all others. Spec RNG-6.
 const SMALL: u64 = 6;
 /// The service class of a server.
@@ -47,6 +45,8 @@ pub(crate) struct Ring {
     /// The estimated number of members.
     pub(super) size: u64,
     coordinates: [i16; 3],
+    /// The coordinates that all neighbours were last told.
+    told: [i16; 3],
     list: lists::OwnList,
     pub(super) near: near::Near,
     long: long::LongLinks,
@@ -100,23 +100,24 @@ pub(super) fn review<'a>(host: &mut impl Host<'a>) {
 }
 
 impl Tables<'_> {
+    /// Plans a review. A node with more neighbours sees more changes, and collects them for longer.
     pub(super) fn review_soon(&mut self, cx: &Context<'_>) {
-        self.soon(Chore::Review, cx.now.plus(BATCH));
+        self.review_in(cx, Span::ZERO);
     }
 
     /// Whether a moment has come. If not, a review is planned for it.
     pub(super) fn is_due(&mut self, cx: &Context<'_>, at: Instant) -> bool {
         if cx.now < at {
-            self.soon(Chore::Review, at);
+            self.review_in(cx, at.since(cx.now));
         }
         cx.now >= at
     }
 
     /// Plans a review after `wait`, and returns its moment.
     pub(super) fn review_in(&mut self, cx: &Context<'_>, wait: Span) -> Instant {
-        let at = cx.now.plus(wait);
-        self.soon(Chore::Review, at);
-        at
+        let batch = Span::from_millis((u64::from(self.neighbours.len()) * 40).clamp(20, 500));
+        self.soon(Chore::Review, cx.now.plus(wait.max(batch)));
+        cx.now.plus(wait)
     }
 
     /// Whether the ring has too few members to choose among. Spec RNG-6.

@@ -154,9 +154,8 @@ impl Tables<'_> {
     /// Spec RNG-9.
     fn candidates(&mut self, cx: &mut Context<'_>, point: u64, search: usize) -> (Four<u64>, bool) {
         let now = cx.now;
-        let avoided = self.members.iter().filter(|(_, it)| now < it.avoid);
-        let avoided: heapless::Vec<u64, 64> = avoided.map(|(_, it)| it.position).take(64).collect();
-        let other = |it: &u64| *it as u32 != super::head(cx.me) && !avoided.contains(it);
+        let mut listed = self.in_sight::<12>(point, cx.me);
+        listed.retain(|it| self.member(*it).is_none_or(|it| it.avoid <= now));
         let known = || {
             self.members
                 .iter()
@@ -164,7 +163,6 @@ impl Tables<'_> {
                 .map(|(_, it)| it.position)
         };
         let mut missing = None;
-        let listed = around(point, || self.in_sight().filter(other));
         for position in around(point, || listed.iter().copied().chain(known())) {
             match self.member_mut(position) {
                 Some(member) if listed.contains(&position) => member.heard = now,
