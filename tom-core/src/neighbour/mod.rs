@@ -65,10 +65,14 @@ pub(crate) fn encode_observed(cx: &Context<'_>, at: LinkRef, space: &mut [u8]) -
 /// Answers a PING. Spec LNK-29.
 pub(crate) fn on_ping(cx: &mut Context<'_>, at: LinkRef, ping: Ping) -> Step {
     let now = cx.now;
-    let allowed = cx
-        .out
-        .link_mut(at)
-        .is_some_and(|link| link.pings.take(now, 8));
+    let allowed = cx.out.link_mut(at).is_some_and(|link| {
+        // Spec RNG-31.
+        #[cfg(feature = "open")]
+        if link.open.routes {
+            return link.pings.take(now, 60);
+        }
+        link.pings.take(now, 8)
+    });
     if !allowed {
         return Err(DropReason::RateLimited.into());
     }

@@ -10,7 +10,6 @@ use crate::identity::{Keys, PublicKey};
 use crate::open::overlay::{Aim, dial_towards, find_shortcut};
 use crate::routing::{Asker, Guide, Wish};
 use crate::session::SealRequest;
-use crate::time::Span;
 use crate::wire::{
     Class, ContentHead, ContentKind, ENVELOPE_AT, MAX_HOPS, Proof, Reference, Trailers, set_path,
     wrap_envelope,
@@ -18,8 +17,6 @@ use crate::wire::{
 
 /// From this attempt on, a sender also looks for a shortcut. Spec OVL-22.
 const SHORTCUT_FROM: u8 = 2;
-/// An introduction gets this long to bring a direct link. Spec OVL-22.
-const INTRODUCTION: Span = Span::from_secs(3);
 /// The lifetime of a probe in seconds. Its recipient has to remember it for that long.
 const PROBE_LIFE: u64 = 60;
 
@@ -120,6 +117,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             overlay.note_retry(
                 reference,
                 Some(lost_on).filter(|_| wish.attempt <= SHORTCUT_FROM),
+                wish.from,
             );
         }
         Some(to)
@@ -167,11 +165,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return true;
         };
         let dst = settled.contact.handle;
-        let contact = self.session.contacts.get(settled.contact);
-        let fresh = contact
-            .and_then(|it| it.intro.told)
-            .is_none_or(|told| self.cx.now.since(told) < INTRODUCTION);
-        let talking = settled.session.is_some_and(|(_, n)| n > 1 || !fresh);
+        // The first two session messages leave the introduction time to work.
+        let talking = settled.session.is_some_and(|(_, n)| n > 1);
         if talking
             && settled.purpose == Purpose::Application
             && !overlay.is_last_relay(&self.cx, at, dst)

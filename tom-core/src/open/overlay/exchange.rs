@@ -12,7 +12,7 @@ use crate::wire::open::{Beat, Beats};
 const FEW: u32 = 16;
 /// The most peer records handled per neighbour and minute. Each new one costs a signature check.
 /// Spec OVL-8.
-const RECORDS_PER_MINUTE: u32 = 240;
+pub(super) const RECORDS_PER_MINUTE: u32 = 240;
 
 /// Stores a peer record that came over a link. `None`: it is known, ours or of no use. Spec OVL-6.
 pub(super) fn learn<'a, H: Host<'a>>(

@@ -110,6 +110,8 @@ pub(crate) struct State {
     pub(crate) own: heapless::Vec<u8, MAX_BEAT>,
     /// When it was last published.
     pub(crate) published: Option<Instant>,
+    /// When the neighbours last got record and list although nothing had changed.
+    refreshed: Instant,
     /// When a stranger's dial last came in.
     pub(crate) reached: Option<Instant>,
     /// When each chore is due, in the order of [`Chore::ALL`].
@@ -216,6 +218,7 @@ impl Store {
                 rng: make.rng,
                 own: heapless::Vec::new(),
                 published: None,
+                refreshed: now,
                 reached: None,
                 // Until there is a link, only tidying is scheduled.
                 due: Chore::ALL

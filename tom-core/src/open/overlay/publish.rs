@@ -42,12 +42,13 @@ pub(super) fn publish<'a>(host: &mut impl Host<'a>) {
     let (now, me) = (cx.now, cx.me);
     let wait = overlay.about(overlay.rules.epoch);
     overlay.soon(Chore::Publish, now.plus(wait));
-    let last = overlay.state.published.replace(now);
+    overlay.state.published = Some(now);
     overlay.place_record(cx, me);
     if overlay.is_among_old_nodes() {
         overlay.look_up_among_old_nodes(cx, routing, me, 0);
     }
-    if last.is_some_and(|last| now.since(last).times(2) >= overlay.rules.epoch) {
+    if now.since(overlay.state.refreshed).times(2) >= overlay.rules.epoch {
+        overlay.state.refreshed = now;
         overlay.tell_all_neighbours(cx);
         overlay.shuffle(cx);
         // The version shows a neighbour whether it has missed a change.

@@ -9,6 +9,7 @@ mod contact;
 mod custody;
 mod frame;
 mod gossip;
+mod position;
 mod ring;
 #[cfg(test)]
 mod tests;
@@ -26,8 +27,9 @@ pub use frame::{Attachment, Beats, FoundWriter, MAX_BEATS, OpenFrame, OpenFrameT
 pub use gossip::{
     GossipFrame, GossipFrameType, GossipId, HaveWriter, Haves, MAX_GOSSIP, MAX_HAVES,
 };
-pub(crate) use ring::deciding_block;
+pub(crate) use position::deciding_block;
+pub use position::{address_block, position_of};
 pub use ring::{
     LinksHead, Listed, Locator, MAX_LISTED, MAX_MEMBERS, Members, ROUTE_HEAD_LEN, ROUTE_HOPS,
-    RingFrame, RingFrameType, Slots, address_block, position_of,
+    RingFrame, RingFrameType, Slots,
 };

@@ -1,21 +1,22 @@
 //! Forwards or answers a ROUTE, and passes on or uses a REPLY. Spec: ring, "Requests".
 
 use super::lists::on_links;
-use super::members::nearest;
+use super::members::{nearest, seen_at};
 use super::{Aim, Origin, Via, gap, point};
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, OverlayJob, Queue};
 use crate::error::DropReason;
-use crate::open::overlay::exchange::{learn, learn_all};
+use crate::open::overlay::exchange::{RECORDS_PER_MINUTE, learn, learn_all};
 use crate::open::overlay::routes::dial_towards;
 use crate::open::overlay::{Host, Tables};
 use crate::wire::open::{
     FoundWriter, MAX_MEMBERS, OpenFrame, OpenFrameType, ROUTE_HEAD_LEN, RingFrame, RingFrameType,
+    address_block, deciding_block,
 };
 use crate::wire::{FRAME_HEAD_LEN, Handle, TooShort};
 
-/// The most LINKS and ROUTEs handled per link and minute. Spec RNG-26.
+/// The most ROUTEs handled per link and minute. Spec RNG-26.
 const PER_MINUTE: u32 = 600;
 
 pub(crate) fn on_frame<'a>(
@@ -27,7 +28,9 @@ pub(crate) fn on_frame<'a>(
     let (_, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     let frame = RingFrame::parse(kind, body)?;
     let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
-    if kind != RingFrameType::Reply && !link.open.stores.take(cx.now, PER_MINUTE) {
+    if kind == RingFrameType::Route && !link.open.stores.take(cx.now, PER_MINUTE)
+        || kind == RingFrameType::Links && !link.open.records.take(cx.now, RECORDS_PER_MINUTE)
+    {
         return Err(DropReason::RateLimited.into());
     }
     match frame {
@@ -136,7 +139,16 @@ fn on_reply<'a>(
             let RingFrame::Members(members) = RingFrame::parse(kind, body)? else {
                 return Err(DropReason::UnknownFrame.into());
             };
-            for (key, locator) in members {
+            // Anybody can make up a position without a public address. Spec RNG-5.
+            let public = cx
+                .out
+                .link(at)
+                .and_then(seen_at)
+                .and_then(address_block)
+                .is_some();
+            for (key, locator) in
+                members.filter(|(_, it)| !public || deciding_block(it.addresses).is_some())
+            {
                 overlay.note_member(cx, key, locator, false);
             }
             if let Origin::Long(slot) = origin {

@@ -179,14 +179,23 @@ pub(super) fn on_links<'a>(
         .then(|| overlay.note_member(cx, *link.peer.as_bytes(), head.locator, true))
         .flatten();
     let until = cx.now.plus(UNCONFIRMED);
-    overlay.change_member(link.handle, |it| {
-        if Some(it.position) != position {
-            it.avoid = it.avoid.max(until);
-        } else if it.failures == 0 && head.version != 0 {
-            it.avoid = Instant::ZERO;
-        }
-    });
-    overlay.review_soon(cx);
+    let known = overlay
+        .neighbour(at)
+        .filter(|it| it.version != 0 && it.position == position);
+    let routine =
+        known.is_some_and(|it| it.keeps == head.keep && head.since <= it.version && !head.resend);
+    if known.is_none() {
+        overlay.change_member(link.handle, |it| {
+            if Some(it.position) != position {
+                it.avoid = it.avoid.max(until);
+            } else if it.failures == 0 && head.version != 0 {
+                it.avoid = Instant::ZERO;
+            }
+        });
+    }
+    if !routine || overlay.state.ring.near.holds(link.handle) {
+        overlay.review_soon(cx);
+    }
     let trust = position.and_then(|it| overlay.member(it)).map(Trust::of);
     let Some(neighbour) = overlay.neighbour_mut(at).filter(|_| head.version != 0) else {
         return Ok(None);

@@ -14,6 +14,8 @@ const MOST: usize = 48;
 /// The first and the longest interval between searches for one long link.
 const SEARCH_FIRST: Span = Span::from_secs(8);
 const SEARCH_CALM: Span = Span::from_secs(3_600);
+/// After so many searches, a slot that is filled has the longest interval.
+const SEARCHES: u32 = 3;
 /// The least time between any two searches.
 const STAGGER: Span = Span::from_millis(250);
 
@@ -99,8 +101,15 @@ impl Tables<'_> {
             }
             if self.is_due(cx, slot.due.max(self.state.ring.long.next)) {
                 self.ask_near(cx, self.target(own, n), None, Origin::Long(n as u8));
-                slot.searches = slot.searches.saturating_add(knob(4, 3) as u32);
-                let wait = self.about(backoff(SEARCH_FIRST, SEARCH_CALM, slot.searches));
+                slot.searches = slot.searches.saturating_add(1);
+                let settled =
+                    slot.chosen.is_some() && slot.searches >= knob(4, SEARCHES.into()) as u32;
+                let wait = if settled {
+                    SEARCH_CALM
+                } else {
+                    backoff(SEARCH_FIRST, SEARCH_CALM, slot.searches.saturating_mul(2))
+                };
+                let wait = self.about(wait);
                 slot.due = self.review_in(cx, wait);
                 self.state.ring.long.next = cx.now.plus(STAGGER);
             }
@@ -117,12 +126,12 @@ impl Tables<'_> {
             return;
         }
         let wanted = if self.rules.service == SERVER {
-            u64::from(self.rules.most) * knob(5, 20) / 64
+            u64::from(self.rules.most) * knob(5, 8) / 64
         } else {
-            knob(6, self.rules.wanted.saturating_sub(2).into())
+            knob(6, self.rules.wanted.saturating_sub(3).into())
         };
         let wanted = wanted
-            .min(size / knob(7, 8))
+            .min(size / knob(7, 4))
             .min((cx.out.links.capacity() / 4).into());
         long.size = size;
         let _bounded = long.slots.resize_default(MOST.min(wanted as usize));

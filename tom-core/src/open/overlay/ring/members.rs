@@ -86,6 +86,15 @@ impl Tables<'_> {
         if !first_hand && self.neighbours.iter().any(|(_, it)| it.handle == handle) {
             return Some(position);
         }
+        // Hearsay does not replace what a link has shown.
+        if let Some(known) = self
+            .member_mut(position)
+            .filter(|it| !first_hand && it.rtt.is_some())
+            && (known.key != key || known.avoid == Instant::ZERO)
+        {
+            (known.heard, known.coordinates) = (cx.now, locator.coordinates);
+            return Some(position);
+        }
         let old = self.members.find(&position.to_be_bytes());
         let old = old
             .and_then(|idx| self.members.remove(idx))
@@ -187,14 +196,15 @@ impl Tables<'_> {
         })
     }
 
-    /// The positions nearest to a point among the neighbours and their neighbours.
+    /// The positions nearest to a point among the neighbours, and in the lists of the homes and the leaf set.
     pub(super) fn in_sight<const N: usize>(&self, point: u64, me: Handle) -> heapless::Vec<u64, N> {
-        let all = self.neighbours.iter().flat_map(|(_, it)| {
-            it.list
-                .iter()
-                .filter_map(|it| it.position())
-                .chain(it.position)
-        });
+        // Other lists have little to add, and any node can make itself a neighbour.
+        let chosen = self
+            .neighbours
+            .iter()
+            .filter(|(_, it)| self.state.ring.near.holds(it.handle));
+        let listed = chosen.flat_map(|(_, it)| it.list.iter().filter_map(|it| it.position()));
+        let all = listed.chain(self.neighbours.iter().filter_map(|(_, it)| it.position));
         nearest(all.filter(|it| *it as u32 != super::head(me)), |it| {
             gap(it, point)
         })

@@ -84,6 +84,10 @@ impl Tables<'_> {
         let ranked = usable.filter_map(|(it, link)| {
             let rtt = link.rtt.map_or(UNMEASURED, |rtt| rtt.as_millis()) + relay_cost(it.server);
             let (step, rest) = match aim.node.and_then(|node| it.names(node)) {
+                // Any node can list any other, so a retry prefers a neighbour that was tested.
+                Some(_) if aim.avoid.is_some() && it.position.is_none() && !self.is_small() => {
+                    (2, 0)
+                }
                 Some(listed) => (0, u64::from(listed.delay) * 4),
                 None if it.trust.is_suspect() && !aim.anywhere => return None,
                 None => match self.rest_of_way(it, aim, bound) {

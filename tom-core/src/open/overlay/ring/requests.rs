@@ -203,7 +203,12 @@ impl Tables<'_> {
         over: LinkRef,
     ) -> Option<Origin> {
         let trail = self.trails.get_mut(self.trails.find(&nonce)?)?;
-        (trail.to == over && trail.replies < REPLIES && now.since(trail.at) < LIFE).then(|| {
+        let most = if matches!(trail.origin, Origin::Link(_) | Origin::Mail) {
+            REPLIES
+        } else {
+            1
+        };
+        (trail.to == over && trail.replies < most && now.since(trail.at) < LIFE).then(|| {
             trail.replies += 1;
             trail.origin
         })

@@ -1,6 +1,7 @@
 //! Finds neighbours that take messages and do not forward them. Spec: ring, "Relays that drop".
 
 use super::{Member, Origin, knob, point};
+use crate::api::LinkId;
 use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::identity::PublicKey;
@@ -20,8 +21,8 @@ const FAILED: u8 = 4;
 /// A link's score counts from the first number of copies on, and is halved at the second. Spec RNG-30.
 const SCORED: (u8, u8) = (6, 32);
 
-/// The latest envelopes that were retried over another link, each with the link of the lost copy.
-pub(super) type Retried = heapless::Vec<(Reference, LinkRef), 16>;
+/// The latest envelopes that were retried over another link, each with the out-link of the lost copy and the in-link.
+pub(super) type Retried = heapless::Vec<(Reference, LinkRef, Option<LinkId>), 16>;
 
 /// What is known about whether a neighbour forwards.
 #[derive(Clone, Copy, Debug, Default)]
@@ -36,6 +37,8 @@ pub(super) struct Trust {
     /// The copies that could have been proven over this link, and those that were.
     expected: u8,
     proven: u8,
+    /// The in-link of the last lost copy that counted.
+    accuser: Option<LinkId>,
 }
 
 impl Trust {
@@ -166,14 +169,19 @@ impl Tables<'_> {
 
     /// An envelope's copy over this link brought no proof, and the next takes another. With `None`, no link is
     /// to blame for any copy.
-    pub(crate) fn note_retry(&mut self, reference: Reference, lost_on: Option<LinkRef>) {
+    pub(crate) fn note_retry(
+        &mut self,
+        reference: Reference,
+        lost_on: Option<LinkRef>,
+        from: Option<LinkId>,
+    ) {
         let retried = &mut self.state.ring.retried;
-        retried.retain(|(it, link)| *it != reference || lost_on.is_some_and(|at| at != *link));
+        retried.retain(|(it, link, _)| *it != reference || lost_on.is_some_and(|at| at != *link));
         let Some(lost_on) = lost_on else { return };
         if retried.is_full() {
             retried.remove(0);
         }
-        let _room = retried.push((reference, lost_on));
+        let _room = retried.push((reference, lost_on, from));
     }
 
     /// A valid proof came over this link. Copies lost on other links now count against them. Spec RNG-30.
@@ -184,10 +192,14 @@ impl Tables<'_> {
             .ring
             .retried
             .iter()
-            .position(|(it, _)| *it == reference)
+            .position(|(it, ..)| *it == reference)
         {
-            let (_, lost_on) = self.state.ring.retried.remove(n);
-            if lost_on != over {
+            let (_, lost_on, from) = self.state.ring.retried.remove(n);
+            // One neighbour alone could stage any number of losses.
+            if lost_on != over
+                && let Some(it) = self.neighbour_mut(lost_on)
+                && (from.is_none() || core::mem::replace(&mut it.trust.accuser, from) != from)
+            {
                 self.score(cx, lost_on, false);
             }
         }
