@@ -41,13 +41,14 @@ impl Checks {
                     .filter_map(|own| self.own_leaves(node, now, own, over))
                     .collect();
             }
-            Output::Persist(record) => {
-                if self.wire.shows(record.bytes) && !self.truth.is_end(node) {
-                    let what = "a record of a node that has no part in it holds a payload".into();
-                    self.violate(Invariant::NoPlaintext, now, node, what);
-                }
+            Output::Persist(record)
+                if self.wire.shows(record.bytes) && !self.truth.is_end(node) =>
+            {
+                let what = "a record of a node that has no part in it holds a payload".into();
+                self.violate(Invariant::NoPlaintext, now, node, what);
             }
-            Output::Dial { .. }
+            Output::Persist(_)
+            | Output::Dial { .. }
             | Output::Close(_)
             | Output::Deliver(_)
             | Output::Heard { .. }
