@@ -117,7 +117,7 @@ const NAMES: [&str; TYPES] = [
 /// Maintenance cost and uptime.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Upkeep {
-    /// All bytes except those of envelopes.
+    /// All bytes except those of envelopes. In a run without traffic those are probes, and count too.
     pub bytes: u64,
     /// The total uptime of all nodes.
     pub up: Span,

@@ -174,7 +174,7 @@ fn churn(seeds: &Seeds) -> Result<Vec<Row>, ScenarioError> {
             bar(Op::Below, 900.0),
         ),
         quic.row(
-            "the same over QUIC, whose handshakes take two thirds",
+            "the same over QUIC, whose handshakes are larger",
             "none",
             "maintenance",
             None,

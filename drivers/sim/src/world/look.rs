@@ -83,8 +83,14 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     /// The maintenance cost so far.
     fn upkeep(&self) -> Upkeep {
         let tally = &self.checks.tally;
+        // Without traffic, every envelope is a probe or its proof.
+        let probes = if self.scenario.traffic.is_empty() {
+            tally.spent.envelopes()
+        } else {
+            0
+        };
         Upkeep {
-            bytes: tally.spent.upkeep() + self.alive_now(),
+            bytes: tally.spent.upkeep() + probes + self.alive_now(),
             up: self.checks.truth.time_up(self.now),
             dials: tally.dials,
         }
