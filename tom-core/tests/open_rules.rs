@@ -1,6 +1,7 @@
 //! What a node of the open network does with a neighbour that says just what a test makes it say.
 //! Spec: overlay.
 
+mod bridge;
 mod helpers;
 
 use crate::common::node::Size;
