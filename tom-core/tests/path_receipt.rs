@@ -7,11 +7,14 @@ use tom_core::config::{NetworkSettings, Settings};
 use tom_core::time::Span;
 use tom_core::wire::MessageId;
 
-/// A row of nodes, of which only the last is in the open network.
+/// A row of nodes, of which only the two ends are in the open network.
 fn row(relays: usize) -> Village {
-    let mut village = Village::row(relays + 1, 1);
-    let last = village.add(Settings::default().open(Some(NetworkSettings::default())));
-    village.link(relays, last, Wire::default());
+    let mut village = Village::new(1);
+    village.add(Settings::default().open(Some(NetworkSettings::default())));
+    for at in 0..=relays {
+        village.add(Settings::default().open((at == relays).then(NetworkSettings::default)));
+        village.link(at, at + 1, Wire::default());
+    }
     village.run(Span::from_secs(1));
     village
 }

@@ -22,9 +22,6 @@ pub(crate) struct Own {
     /// When to check for two nodes with one key, in monotonic seconds. 0 means never.
     #[cfg(feature = "open")]
     pub(crate) twins: u32,
-    /// The latest path receipts, oldest first.
-    #[cfg(feature = "open")]
-    pub(crate) paths: heapless::Vec<(crate::wire::Reference, super::Trace), 4>,
     candidates: CandidateList,
     /// Addresses at which neighbours see us, each with its first reporter and whether a second
     /// agreed.
@@ -40,8 +37,6 @@ impl Own {
             offer_again: false,
             #[cfg(feature = "open")]
             twins: 0,
-            #[cfg(feature = "open")]
-            paths: heapless::Vec::new(),
             candidates: CandidateList::new(),
             observed: heapless::Vec::new(),
         }

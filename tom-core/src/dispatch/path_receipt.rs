@@ -50,7 +50,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Found::Live(idx) => self.delivery.outbox.get(idx)?.contact,
             Found::Past(idx) => self.delivery.proofs.get(idx)?.contact,
         };
-        let paths = &mut self.cx.own.paths;
+        let paths = &mut self.open.overlay()?.state.paths;
         if to != from || paths.iter().any(|(known, _)| *known == id) {
             return None;
         }
@@ -61,8 +61,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// The trace that came back for a message; empty if none did.
-    pub(super) fn declared_path(&self, id: MessageId) -> Trace {
-        let mut paths = self.cx.own.paths.iter();
+    pub(super) fn declared_path(&mut self, id: MessageId) -> Trace {
+        let overlay = self.open.overlay();
+        let mut paths = overlay.iter().flat_map(|it| &it.state.paths);
         let found = paths.find(|(known, _)| *known == id.reference());
         found.map(|(_, trace)| trace.clone()).unwrap_or_default()
     }

@@ -2,15 +2,21 @@
 
 use crate::bounded::Idx;
 use crate::crypto::Suite;
-use crate::delivery::Found;
+use crate::delivery::{Found, Receipt, Why};
 use crate::dispatch::World;
 use crate::dispatch::door::Door;
 use crate::identity::Keys;
 use crate::open::custody;
 use crate::open::custody::{Deposit, Due, LATER};
-use crate::time::Instant;
+use crate::open::overlay::Aim;
+use crate::time::{Instant, Span};
 use crate::wire::{MessageId, Reference, Secret};
 use crate::{crypto, delivery};
+
+/// The body of the PAD that is a return notice.
+const BACK: &[u8] = b"back";
+/// A run of messages from one sender draws one notice in this time.
+const NOTICE_AGAIN: Span = Span::from_secs(10);
 
 impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
     #[inline]
@@ -66,6 +72,35 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// Tells the sender of a message from custody that this node is back. Spec: custody, "Coming back".
+    pub(crate) fn send_return_notice(&mut self, receipt: &Receipt) -> Option<()> {
+        let (sender, now) = (receipt.contact.handle, self.cx.now);
+        let overlay = self.open.overlay()?;
+        let told = |(to, at)| to == sender && now.since(at) < NOTICE_AGAIN;
+        if !self.cx.out.link(receipt.arrival.link)?.open.routes
+            || self.routing.linked_to(&self.cx, sender).is_some()
+            || overlay.state.notice.is_some_and(told)
+        {
+            return None;
+        }
+        overlay.state.notice = Some((sender, now));
+        let aim = Aim {
+            anywhere: true,
+            ..Aim::at_node(sender, 0)
+        };
+        let at = overlay.first_hop(&self.cx, aim)?;
+        let key = self.session.contacts.get(receipt.contact)?.key;
+        self.send_pad_once(at, &key, BACK).map(drop)
+    }
+
+    /// Retries the messages for a PAD's sender, if it is a return notice.
+    pub(crate) fn note_return_notice(&mut self, receipt: &Receipt, pad: &[u8]) {
+        if pad == BACK {
+            self.delivery
+                .retry_for(&self.cx, receipt.contact.handle, Why::Route);
+        }
+    }
+
     /// Seals a message as a 0-RTT message, which needs no session, and gives that to custody.
     fn deposit(&mut self, idx: Idx) -> Deposit {
         let now = self.cx.now;

@@ -121,7 +121,7 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
     }
 
     fn send_probe(&mut self, at: LinkRef, to: &PublicKey) -> Option<Proof> {
-        self.probe_relay(at, to)
+        self.send_pad_once(at, to, &[])
     }
 
     fn collect(&mut self) {

@@ -176,8 +176,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         settled.session.is_some()
     }
 
-    /// Sends an empty 0-RTT message through a neighbour, and returns the proof to expect. Spec RNG-27.
-    pub(super) fn probe_relay(&mut self, at: LinkRef, to: &PublicKey) -> Option<Proof> {
+    /// Sends a short 0-RTT PAD through a neighbour. An empty one is a probe, and asks for the proof that is
+    /// returned. Spec RNG-27.
+    pub(super) fn send_pad_once(
+        &mut self,
+        at: LinkRef,
+        to: &PublicKey,
+        body: &[u8],
+    ) -> Option<Proof> {
         let expiry = u32::try_from(
             self.cx
                 .unix()?
@@ -186,16 +192,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         .ok()?;
         let head = ContentHead {
             kind: ContentKind::Pad,
-            asks_ack: true,
+            asks_ack: body.is_empty(),
             orig: None,
         };
         let request = SealRequest {
             contact: self.session.obtain_contact(&mut self.cx, to, false).ok()?,
-            content_len: self.put_content(head, &[]).ok()?,
+            content_len: self.put_content(head, body).ok()?,
             class: Class::Normal,
             trace: false,
             expiry,
-            wants_ack: true,
+            wants_ack: head.asks_ack,
             prekey: None,
         };
         let cx = &mut self.cx;

@@ -127,6 +127,10 @@ pub(crate) struct State {
     met: heapless::Vec<(Handle, Instant), MET>,
     /// Recently searched destinations.
     sought: heapless::Vec<Sought, SOUGHT>,
+    /// The latest path receipts, oldest first.
+    pub(crate) paths: heapless::Vec<(crate::wire::Reference, crate::context::Trace), 4>,
+    /// Who got the latest return notice, and when.
+    pub(crate) notice: Option<(Handle, Instant)>,
 }
 
 /// A destination that was looked for.
@@ -229,6 +233,8 @@ impl Store {
                 collected: false,
                 met: heapless::Vec::new(),
                 sought: heapless::Vec::new(),
+                paths: heapless::Vec::new(),
+                notice: None,
             },
             rules,
         }

@@ -231,12 +231,13 @@ impl Tables<'_> {
         parts: &[&[u8]],
     ) -> bool {
         let len: usize = parts.iter().map(|it| it.len()).sum();
-        let reserve = out.pool.capacity() as usize / 4 * BLOCK;
-        // Blocked links get only half the table.
+        let blocked = out.link(to).is_some_and(|link| link.blocked);
+        let reserve = out.pool.capacity() as usize / if blocked { 2 } else { 4 } * BLOCK;
+        // Blocked links get only half the table and half the pool, so that the application can still send.
         let crowded = self.parcels.len() >= self.parcels.capacity() / 2;
         let takes = out
             .link(to)
-            .is_some_and(|link| link.carries(len) && !(link.blocked && crowded));
+            .is_some_and(|link| link.carries(len) && !(blocked && crowded));
         self.state.serial = self.state.serial.wrapping_add(1);
         let serial = self.state.serial;
         takes
