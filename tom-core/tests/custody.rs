@@ -15,7 +15,7 @@ use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
 use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span, UnixTime};
-use tom_core::wire::open::{CustodyFrame, CustodyFrameType, place_of};
+use tom_core::wire::open::{CustodyFrame, CustodyFrameType};
 use tom_core::wire::{Class, Flags, Frame, Head, Hello, Kind, MessageId, Profile, emit_seal_head};
 
 const HOUR: Span = Span::from_secs(3_600);
@@ -191,10 +191,11 @@ fn nothing_is_kept_past_its_end() {
 #[test]
 fn who_owns_the_place_of_a_recipient_does_not_own_its_mail() {
     let mut village = crowd(20, 6);
-    let end = u32::try_from(village.unix()).unwrap() + 86_400;
-    let place = u64::from_be_bytes(place_of(village.key(AWAY).handle(), end).0);
-    let far = |key: PublicKey| u64::from_be_bytes(key.handle().0) ^ place;
-    let nearest = village.houses.iter().map(|house| far(house.key)).min();
+    // Addresses are private here, so positions follow handles.
+    let place = u64::from_be_bytes(village.key(AWAY).handle().0);
+    let far = |key: PublicKey| u64::from_be_bytes(key.handle().0).abs_diff(place);
+    let distances = village.houses.iter().map(|house| far(house.key));
+    let nearest = distances.filter(|it| *it > 0).min();
     let mut tries = 0_u64;
     for _ in 0..8 {
         let identity = loop {

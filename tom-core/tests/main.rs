@@ -37,6 +37,7 @@ mod predecessor_failures;
 mod prekeys;
 mod read_and_expiry;
 mod return_routes;
+mod ring;
 mod secrecy;
 mod sessions;
 mod stable_codes;

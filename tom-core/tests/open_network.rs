@@ -37,7 +37,7 @@ fn nodes_that_know_one_seed_find_neighbours_within_seconds() {
     for at in 0..20 {
         let vitals = village.houses[at].node.network_status();
         assert!(
-            vitals.neighbours >= 5 && vitals.peers >= 12,
+            vitals.neighbours >= 4 && vitals.homes == 2 && vitals.peers >= 12,
             "{at}: {vitals:?}"
         );
         assert!(vitals.serves, "{at}: {vitals:?}");

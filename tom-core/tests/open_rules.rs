@@ -7,7 +7,7 @@ mod helpers;
 use crate::common::node::Size;
 use crate::common::{EPOCH, Village, Wire, small};
 use helpers::*;
-use tom_core::api::{self, Input, LinkId, Outgoing};
+use tom_core::api::{self, Input, LinkId};
 use tom_core::config::{NetworkSettings, Settings};
 use tom_core::error::DropReason;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
@@ -15,9 +15,7 @@ use tom_core::time::Span;
 use tom_core::wire::open::{
     Attachment, Beat, BeatHead, BeatWriter, FoundWriter, OpenFrame, PeersWriter,
 };
-use tom_core::wire::{
-    Candidate, CandidateList, Candidates, Frame, Handle, Hello, Profile, TooShort,
-};
+use tom_core::wire::{Candidate, CandidateList, Candidates, Frame, Handle, Hello, Profile};
 
 /// OVL-1.
 #[test]
@@ -55,16 +53,19 @@ fn a_beat_is_never_much_older_than_half_an_epoch() {
     let mut times = Vec::new();
     for _ in 0..15 {
         village.run(Span::from_secs(90));
-        let frame = told(&village, link, 12)
-            .pop()
-            .expect("an exchange a minute");
+        village.inject(
+            0,
+            link,
+            &made(|out| PeersWriter::start(out, true)?.finish()),
+        );
+        let frame = told(&village, link, 12).pop().expect("an answer");
         let Ok(OpenFrame::Peers { mut beats, .. }) = OpenFrame::parse(12, &frame) else {
             panic!("PEERS");
         };
         let first = beats.next().expect("its own beat comes first");
         assert_eq!(first.key, *own.as_bytes());
         let age = village.unix() - u64::from(first.head.time);
-        assert!(age <= 300 + 90, "{age}");
+        assert!(age <= 300, "{age}");
         times.push(first.head.time);
     }
     times.dedup();
@@ -104,7 +105,8 @@ fn neighbours_hear_at_once_that_a_node_has_moved() {
         village.run(Span::from_millis(1_100));
         for link in links {
             let now = Candidates::parse(&place).expect("a list");
-            assert_eq!(tells(&village, link), now.collect::<Vec<_>>());
+            let record = told(&village, link, 16).pop().expect("KEEP");
+            assert!(Beat::parse(&record).unwrap().addresses.unwrap().eq(now));
         }
     }
 }
@@ -168,25 +170,6 @@ fn a_neighbour_that_asks_too_much_waits() {
     assert!(village.drops(0, DropReason::RateLimited) > 200 - answered);
 }
 
-/// OVL-10.
-#[test]
-fn a_node_with_enough_neighbours_takes_only_who_has_none() {
-    let mut village = host(few());
-    let near = [1, 2, 3].map(|n| {
-        village.run(Span::from_millis(100));
-        neighbour(&mut village, n)
-    });
-    let asks = guest(&mut village, 4, 1);
-    say(&mut village, asks, Attachment::Ask);
-    assert_eq!(answers(&village, asks), [Attachment::No as u8]);
-    assert_eq!(told(&village, asks, 12).len(), 1, "others are named");
-    let needs = guest(&mut village, 5, 1);
-    say(&mut village, needs, Attachment::Need);
-    assert_eq!(answers(&village, needs), [Attachment::Yes as u8]);
-    let gone = near.map(|link| answers(&village, link).contains(&(Attachment::Bye as u8)));
-    assert_eq!(gone, [false, false, true], "the two oldest stay");
-}
-
 /// OVL-12.
 #[test]
 fn who_wants_to_be_dialled_is_dialled_by_whoever_is_named() {
@@ -205,86 +188,7 @@ fn who_wants_to_be_dialled_is_dialled_by_whoever_is_named() {
     assert!(passed.starts_with(&handle(4).0), "with the next one's name");
 }
 
-/// OVL-13.
-#[test]
-fn somebody_is_dialled_now_and_then() {
-    let mut village = host(few());
-    let link = neighbour(&mut village, 1);
-    village.inject(0, link, &peers(2..10));
-    let mut before = village.houses[0].dials.len();
-    // After 1, 2, 4 and 5 minutes, each give or take a quarter.
-    for seconds in [130, 150, 300, 380] {
-        village.run(Span::from_secs(seconds));
-        let dials = village.houses[0].dials.len();
-        assert!(dials > before, "none in {seconds} s");
-        before = dials;
-    }
-}
-
-/// OVL-14.
-#[test]
-fn a_neighbour_far_away_gives_way_to_one_much_nearer() {
-    // Two of the four are the choice of the node's secret and stay whatever comes. Spec OVL-11.
-    let four = few().wanted(4).most(8);
-    let mut village = host(four);
-    village.dial = Some(Span::from_millis(10));
-    let houses = [2, 3, 4, 5, 6]
-        .map(|n| village.add_keyed(config(few()), Size::Heap(small()), [n; 32], true));
-    let (far, near) = (&houses[..4], houses[4]);
-    // It has company, and asks nobody by itself.
-    let company = village.add(config(few()));
-    village.link(near, company, Wire::default());
-    let link = guest(&mut village, 1, 1);
-    say(&mut village, link, Attachment::No);
-    village.inject(0, link, &peers(2..6));
-    let slow = Wire {
-        delay: Span::from_millis(200),
-        ..Wire::default()
-    };
-    for _ in 0..20_000 {
-        // Slow before the first PING crosses it.
-        village.run(Span::from_millis(1));
-        for at in far {
-            for way in village.links(0, *at) {
-                village.rewire(0, way, slow);
-            }
-        }
-    }
-    let ways: Vec<LinkId> = far.iter().flat_map(|at| village.links(0, *at)).collect();
-    assert_eq!(village.houses[0].node.network_status().neighbours, 4);
-    village.inject(0, link, &peers(6..7));
-    let parted = |it: &Village| {
-        let bye = |way: &&LinkId| answers(it, **way).contains(&(Attachment::Bye as u8));
-        ways.iter().filter(bye).count()
-    };
-    let waited = village.run_until(Span::from_secs(180), |it| parted(it) > 0);
-    assert!(waited.is_some());
-    let way = village.links(0, near)[0];
-    assert_eq!(answers(&village, way)[0], Attachment::Ask as u8);
-    assert_eq!(parted(&village), 1);
-}
-
-/// OVL-15.
-#[test]
-fn a_link_of_no_more_use_is_closed() {
-    let mut village = host(few());
-    village.dial = Some(Span::from_millis(10));
-    // It wants no neighbour of its own: it has one.
-    let other = village.add_keyed(config(few()), Size::Heap(small()), [2; 32], true);
-    let company = village.add(config(few()));
-    village.link(other, company, Wire::default());
-    let link = neighbour(&mut village, 1);
-    village.run(Span::from_secs(2));
-    let me = village.key(0).handle();
-    village.inject(0, link, &made(|out| OpenFrame::meet(out, me, &beat(2))));
-    village.run(Span::from_secs(10));
-    assert_eq!(village.links(0, other).len(), 1);
-    village.run(Span::from_secs(20));
-    assert!(village.links(0, other).is_empty());
-    assert_eq!(village.links(0, village.houses.len() - 1), [link]);
-}
-
-/// OVL-16, OVL-19.
+/// OVL-16, BRG-2.
 #[test]
 fn a_question_is_answered_with_the_nearest_and_a_stray_answer_is_none() {
     let mut village = host(few());
@@ -318,53 +222,4 @@ fn a_question_is_answered_with_the_nearest_and_a_stray_answer_is_none() {
     assert_eq!(told, all[..told.len()]);
     village.inject(0, link, &nobody(1));
     assert_eq!(village.drops(0, DropReason::ReachUnknown), 1);
-}
-
-/// OVL-20.
-#[test]
-fn how_many_there_are_is_told_with_its_error() {
-    let mut village = host(few());
-    let link = guest(&mut village, 1, 1);
-    for at in 0..7 {
-        village.inject(0, link, &peers(at * 8 + 2..at * 8 + 10));
-    }
-    let vitals = village.houses[0].node.network_status();
-    assert_eq!(vitals.peers, 56);
-    assert!((26..=34).contains(&vitals.size_error), "{vitals:?}");
-    let off = vitals.size.abs_diff(56) * 100;
-    assert!(off <= 3 * u64::from(vitals.size_error) * 56, "{vitals:?}");
-}
-
-/// OVL-21.
-#[test]
-fn the_own_beat_is_kept_by_whoever_answers_for_the_own_handle() {
-    let mut village = host(few());
-    let link = neighbour(&mut village, 1);
-    let me = village.key(0);
-    let asked = |it: &Village| questions(it, link, me.handle()).pop();
-    let waited = village.run_until(Span::from_secs(30), |it| asked(it).is_some());
-    assert!(waited.is_some());
-    assert!(told(&village, link, 16).is_empty());
-    let nonce = asked(&village).expect("a question");
-    village.inject(0, link, &nobody(nonce));
-    let kept = told(&village, link, 16).pop().expect("KEEP");
-    assert_eq!(Beat::parse(&kept).expect("a beat").key, *me.as_bytes());
-}
-
-/// OVL-22, OVL-24.
-#[test]
-fn a_destination_is_looked_for_at_once_and_not_again_within_ten_seconds() {
-    let mut village = host(few());
-    let link = neighbour(&mut village, 1);
-    village.run(Span::from_secs(20));
-    village.send_to(0, Outgoing::new(*keys(9).public(), b"who knows you?"));
-    assert!(
-        village.envelopes(0).is_empty(),
-        "nothing goes astray before"
-    );
-    let first = questions(&village, link, handle(9));
-    assert_eq!(first.len(), 1);
-    village.inject(0, link, &nobody(first[0]));
-    village.run(Span::from_secs(9));
-    assert_eq!(questions(&village, link, handle(9)), first);
 }

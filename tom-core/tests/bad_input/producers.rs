@@ -2,6 +2,7 @@
 
 mod answers;
 mod helpers;
+mod ring;
 
 use answers::{answers, hints};
 use helpers::*;
@@ -33,6 +34,7 @@ pub fn table() -> Vec<(DropReason, Producer)> {
         zero_rtt(),
         answers(),
         hints(),
+        ring::ring(),
     ]
     .concat()
 }

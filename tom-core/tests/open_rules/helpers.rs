@@ -1,6 +1,7 @@
 //! A node of the open network with scripted neighbours.
 
 use super::*;
+pub(super) use crate::tape::ring::made;
 
 /// A node that is content with one neighbour.
 pub(super) fn few() -> NetworkSettings {
@@ -25,13 +26,6 @@ pub(super) fn keys(n: u8) -> SoftKeys {
 
 pub(super) fn handle(n: u8) -> Handle {
     keys(n).public().handle()
-}
-
-pub(super) fn made(write: impl FnOnce(&mut [u8]) -> Result<usize, TooShort>) -> Vec<u8> {
-    let mut out = vec![0; 4_000];
-    let len = write(&mut out).expect("room");
-    out.truncate(len);
-    out
 }
 
 pub(super) fn hello(features: u32) -> Vec<u8> {
@@ -116,14 +110,4 @@ pub(super) fn peers(of: impl Iterator<Item = u8>) -> Vec<u8> {
 /// An answer that knows nobody.
 pub(super) fn nobody(nonce: u32) -> Vec<u8> {
     made(|out| FoundWriter::start(out, nonce)?.finish(|_| ()))
-}
-
-/// The numbers of the host's questions for a handle.
-pub(super) fn questions(village: &Village, link: LinkId, target: Handle) -> Vec<u32> {
-    let finds = told(village, link, 14).into_iter();
-    let finds = finds.filter_map(|body| match OpenFrame::parse(14, &body) {
-        Ok(OpenFrame::Find { nonce, handle }) if handle == target => Some(nonce),
-        _ => None,
-    });
-    finds.collect()
 }

@@ -8,6 +8,7 @@
 
 pub mod forger;
 pub mod op;
+pub mod ring;
 pub mod world;
 
 use tom_core::Node;

@@ -31,7 +31,7 @@ fn first_message(village: &mut Village) -> u64 {
     took.expect("a proof").as_millis()
 }
 
-/// NAT-25.
+/// RNG-21.
 #[test]
 fn the_only_neighbour_carries_the_first_message_at_once() {
     let mut village = behind(&[10]);
@@ -39,7 +39,7 @@ fn the_only_neighbour_carries_the_first_message_at_once() {
     assert_eq!(first_message(&mut village), 40);
 }
 
-/// NAT-26, NAT-27.
+/// RNG-19.
 #[test]
 fn the_quickest_common_neighbour_carries_the_first_message() {
     for delays in [[10, 40], [40, 10]] {
@@ -50,37 +50,6 @@ fn the_quickest_common_neighbour_carries_the_first_message() {
             assert!(took <= 20 + 40, "{delays:?} after {age} ms: {took} ms");
         }
     }
-}
-
-/// NAT-28.
-#[test]
-fn the_relay_stays_linked_for_as_long_as_the_direct_link() {
-    let mut village = Village::new(1);
-    village.dial = Some(Span::from_millis(30));
-    let few = punching().open(Some(NetworkSettings::default().wanted(1).most(1)));
-    for at in 0..8 {
-        village.add(if at <= B { few } else { open() });
-        village.houses[at].hidden = at <= B;
-    }
-    for at in 3..8 {
-        village.link(at, at - 1, Wire::default());
-    }
-    village.wait(90_000);
-    village.link(A, 2, Wire::default());
-    village.link(A, 3, Wire::default());
-    village.link(B, 7, Wire::default());
-    village.wait(100_000);
-    let neighbours = |it: &Village| -> Vec<_> { (2..8).flat_map(|at| it.links(A, at)).collect() };
-    village.keep_sent = true;
-    first_message(&mut village);
-    let (standby, _) = village.envelopes(A).pop().unwrap();
-
-    village.link(A, B, Wire::default());
-    village.wait(400_000);
-    assert!(neighbours(&village).contains(&standby));
-    village.part(A, B);
-    village.wait(20_000);
-    assert!(!neighbours(&village).contains(&standby));
 }
 
 /// NAT-29.

@@ -215,25 +215,6 @@ fn what_is_kept_comes_back_from_its_record() {
     assert_eq!(read_record(&record[..len - 1]), None);
 }
 
-#[test]
-fn the_worse_holders_fare_the_more_there_are() {
-    let mut store = store(ROOM);
-    let mut custody = store.view();
-    let mut before = 0;
-    // 90 % at first, then all, then ever fewer.
-    assert_eq!(custody.copies(), 3);
-    for _ in 0..100 {
-        custody.saw(true);
-    }
-    assert_eq!(custody.copies(), 3);
-    for _ in 0..100 {
-        custody.saw(false);
-        assert!(custody.copies() >= before);
-        before = custody.copies();
-    }
-    assert_eq!(before, ASKED);
-}
-
 #[derive(Clone, Debug)]
 enum Deed {
     Put {

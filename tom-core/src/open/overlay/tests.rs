@@ -94,8 +94,6 @@ fn a_full_table_keeps_the_near_and_some_of_everybody() {
     let half = |handle: Handle| distance(me, handle).leading_zeros() == 0;
     let far = tables.peers.iter().filter(|(_, peer)| half(peer.handle));
     assert!(far.count() >= 3, "the far half is not forgotten");
-    let (size, _) = tables.size(me);
-    assert!((100..900).contains(&size), "some 300 there are: {size}");
 }
 
 #[test]
@@ -125,46 +123,4 @@ fn one_block_of_addresses_gets_two_places_in_each_part() {
         .unwrap();
     }
     assert!(tables.peers.len() > 40, "private addresses are everybody's");
-}
-
-#[test]
-fn a_look_up_asks_nobody_twice_and_ends() {
-    let mut store = store(64);
-    let mut tables = store.view();
-    let me = keys(0).public().handle();
-    for n in 1..=20 {
-        let _ = put(&mut tables, me, &record(&keys(n), NOW, [10, 0, 0, 1])).unwrap();
-    }
-    let target = keys(99).public().handle();
-    let idx = tables.begin(target, Goal::Find, Instant::ZERO).unwrap();
-    let lookup = tables.lookups.get_mut(idx).unwrap();
-    let mut asked: Vec<Handle> = Vec::new();
-    let mut next = 100;
-    for _round in 0..100 {
-        let mut any = false;
-        for path in 0..PATHS {
-            let Some(at) = lookup.next(path) else {
-                continue;
-            };
-            any = true;
-            let handle = lookup.hops[at].handle;
-            assert!(!asked.contains(&handle), "twice");
-            asked.push(handle);
-            lookup.hops[at].state = HopState::Asked(Instant::ZERO);
-            assert_eq!(lookup.next(path), None, "one at a time");
-            lookup.hops[at].state = HopState::Answered;
-            for _ in 0..3 {
-                next += 1;
-                let key = *keys(next).public().as_bytes();
-                lookup.add(key, core::iter::empty(), path);
-            }
-        }
-        if !any {
-            break;
-        }
-    }
-    assert!(asked.len() >= 9 && asked.len() <= 60, "{}", asked.len());
-    assert!(!lookup.waits());
-    let answered = lookup.answered();
-    assert!(answered.is_sorted_by_key(|handle| distance(target, *handle)));
 }

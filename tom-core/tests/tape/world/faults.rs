@@ -1,5 +1,8 @@
 //! Damaged datagrams, false frames and damaged records.
 
+use tom_core::wire::open::RingFrame;
+
+use super::super::ring;
 use super::*;
 
 impl World {
@@ -41,6 +44,9 @@ impl World {
 
     /// A neighbour that lies in good form.
     pub(super) fn lie(&mut self, end: u8, kind: u8, pick: u8, with: u8) {
+        if self.options.open && kind >= 128 {
+            return self.lie_about_ring(end, kind, pick, with);
+        }
         let (at, link, _) = self.end(end);
         let references: Vec<Reference> =
             self.accepted.keys().map(|(_, id)| id.reference()).collect();
@@ -102,6 +108,21 @@ impl World {
         };
         let len = made.expect("room for a small frame");
         self.feed(at, OwnedInput::Datagram(link, out[..len].to_vec()));
+    }
+
+    /// A false REPLY answers the latest ROUTE on its link.
+    fn lie_about_ring(&mut self, end: u8, kind: u8, pick: u8, with: u8) {
+        let (at, link, pair) = self.end(end);
+        let seen = self.seen.values().rev().filter(|(over, _)| *over == pair);
+        let nonce =
+            seen.flat_map(|(_, bytes)| ring::frames(bytes))
+                .find_map(|it| match ring::parse(it)? {
+                    RingFrame::Route { nonce, .. } => Some(nonce),
+                    _ => None,
+                });
+        let about = public(usize::from(pick) % (2 * NODES));
+        let lie = ring::lie(kind, &about, nonce.unwrap_or(0), with);
+        self.feed(at, OwnedInput::Datagram(link, lie));
     }
 
     pub(super) fn restore(&mut self, at: usize, pick: u8, place: u16, with: u8) {
