@@ -4,12 +4,14 @@ use std::str::FromStr;
 
 use tom_core::identity::PublicKey;
 use tom_core::link::Packet;
+use tom_core::wire::open::ROUTE_HEAD_LEN;
 use tom_core::wire::{
     Body, Candidates, Content, ContentBody, Envelope, Frame, Frames, RespPayload, SealPayload,
     Trace, Trailers, describe_content, describe_datagram, describe_envelope, message_id,
 };
 
 use crate::tape::op::Op;
+use crate::tape::ring;
 use crate::tape::world::{Options, World};
 
 /// The first byte says which decoder the rest is for, so that small changes stay with one of them.
@@ -28,7 +30,7 @@ pub fn run(bytes: &[u8]) -> u64 {
                     reached += envelope(bytes);
                 }
             }
-            reached
+            reached + ring::frames(bytes).filter_map(ring::parse).count() as u64
         }
         1 => envelope(bytes),
         2 => {
@@ -121,6 +123,13 @@ pub fn seeds() -> Vec<(String, Vec<u8>)> {
         }
     }
     seeds.extend(plain_seeds());
+    for kind in 0..7 {
+        let frame = ring::lie(kind, &crate::tape::world::public(0), 1, 3);
+        seeds.push((format!("ring-{kind}"), with(0, &frame)));
+        if kind == 4 {
+            seeds.push(("ring-members".into(), with(0, &frame[ROUTE_HEAD_LEN..])));
+        }
+    }
     seeds
 }
 

@@ -37,7 +37,7 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "decode",
         run: decode::run,
-        goal: "envelopes read to their end",
+        goal: "envelopes and ring frames read to their end",
         seeds: decode::seeds,
     },
     Target {

@@ -12,6 +12,7 @@ pub fn run(bytes: &[u8]) -> u64 {
     };
     let options = Options {
         durable: mode & 1 == 1,
+        open: mode & 2 == 2,
         ..Options::starved(seed)
     };
     let mut world = World::run(options, &decode(rest));
@@ -37,5 +38,18 @@ pub fn seeds() -> Vec<(String, Vec<u8>)> {
         }
         seeds.push((format!("talk-{number:02}"), bytes));
     }
+    seeds.extend((0..8).map(ring_seed));
     seeds
+}
+
+/// A conversation in an open network, with false frames of the ring in it.
+fn ring_seed(number: u8) -> (String, Vec<u8>) {
+    let mut numbers = Numbers::new(2_000 + u64::from(number));
+    let mut bytes = vec![number, 2 + number / 4];
+    for kind in 128..144 {
+        let [from, to, end, pick, with] = [(); 5].map(|()| numbers.below(256) as u8);
+        bytes.extend([4, from, to, 20, 0, 1, 0, 0, 0]);
+        bytes.extend([18, end, kind, pick, with, 0, 250]);
+    }
+    (format!("ring-{number}"), bytes)
 }

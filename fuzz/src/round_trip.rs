@@ -13,7 +13,7 @@ pub fn run(bytes: &[u8]) -> u64 {
         return 0;
     };
     match which % 9 {
-        0 | 8 => datagram(bytes),
+        0 | 8 => datagram(bytes) + crate::tape::ring::round_trip(bytes),
         1 => envelope(bytes),
         2 => {
             let Ok(content) = Content::parse(bytes) else {
