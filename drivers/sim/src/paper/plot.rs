@@ -190,7 +190,10 @@ fn curve(out: &mut String, axes: &Axes, group: &Group, line: &[Point]) {
                 r#"<path d="M{x:.1} {low:.1}V{high:.1}" stroke="{colour}"/><circle cx="{x:.1}" cy="{y:.1}" r="3.5" fill="{colour}"/>"#
             );
         }
-        // Old values stand above their line and new ones below, so equal ones stay apart.
+        // Only the first pair of lines is far enough apart for two rows of numbers.
+        if group.released && group.colour > 0 {
+            continue;
+        }
         let y = if group.released { y - 7.0 } else { y + 15.0 };
         let label = number(value.median, usize::from(value.median < 20.0));
         let _never = writeln!(
