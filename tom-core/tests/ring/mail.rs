@@ -18,7 +18,7 @@ fn lacks(check: &[u8]) -> Vec<u8> {
 
 /// The STORED that answers a STORE with a proof.
 fn holds(store: &[u8]) -> Vec<u8> {
-    let (nonce, envelope) = store[3..].split_first_chunk().unwrap();
+    let (nonce, envelope) = store[3..].split_first_chunk().expect("a nonce");
     let mut envelope = envelope.to_vec();
     tom_core::wire::set_path(&mut envelope, 0, 0);
     let proof = proof_of(u32::from_le_bytes(*nonce), [&envelope[..]].into_iter());

@@ -16,7 +16,7 @@ fn found(stage: &mut Stage, who: Who, hop: u8) -> Vec<Who> {
         panic!("FOUND")
     };
     assert_eq!(contacts.count(), 0);
-    sorted(beats.map(|it| owner(&PublicKey::from_bytes(it.key).unwrap().handle().0)))
+    sorted(beats.map(|it| owner(&PublicKey::from_bytes(it.key).expect("a key").handle().0)))
 }
 
 /// Answers the host's latest FIND.

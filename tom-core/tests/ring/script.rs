@@ -28,7 +28,7 @@ impl Peer {
         Locator {
             service: self.service,
             coordinates: self.coordinates,
-            addresses: Candidates::parse(&self.addresses).unwrap(),
+            addresses: Candidates::parse(&self.addresses).expect("a list"),
         }
     }
 }

@@ -125,7 +125,8 @@ fn node(who: Who, settings: Settings, capacities: Capacities) -> Node<Heap> {
         Heap::with_capacities(capacities),
         Seed::new([who.cast_unsigned(); 32]),
     );
-    let mut node = Node::with_settings(storage, keys(who), settings, seed, Instant::ZERO).unwrap();
+    let mut node = Node::with_settings(storage, keys(who), settings, seed, Instant::ZERO)
+        .expect("valid settings");
     node.handle_input(Instant::ZERO, clock(EPOCH));
     node
 }
@@ -203,7 +204,7 @@ impl Stage {
             .node
             .handle_input(Instant::from_millis(self.now), input);
         let mut buf = vec![0; self.node.max_output()];
-        while let Some(output) = self.node.poll_output(&mut buf).unwrap() {
+        while let Some(output) = self.node.poll_output(&mut buf).expect("room") {
             match output {
                 Output::Transmit(it) => {
                     let to = (it.link.0 as u8).cast_signed();
@@ -235,7 +236,7 @@ impl Stage {
             }),
             (Some(Ok(Frame::Envelope { bytes, .. })), _) if wire::carries(bytes) => {
                 let mut answer = frame(TAKEN, &[&[1][..], &wire::reference(bytes).0].concat());
-                let head = Envelope::parse(bytes).unwrap().head;
+                let head = Envelope::parse(bytes).expect("an envelope").head;
                 is_probe = head.kind == Kind::Seal
                     && CAST.iter().any(|it| it.2 == head.dst)
                     && u64::from(head.expiry) <= self.unix() + 400;
@@ -279,7 +280,7 @@ impl Stage {
 
     /// Gives an envelope to a real node with its recipient's key, and returns that node's RESP and ACK.
     pub fn answers_to(&mut self, envelope: &[u8]) -> Vec<u8> {
-        let who = owner(&Envelope::parse(envelope).unwrap().head.dst.0);
+        let who = owner(&Envelope::parse(envelope).expect("an envelope").head.dst.0);
         let (now, link) = (Instant::from_millis(self.now), LinkId(1));
         let node = self.recipients.entry(who).or_insert_with(|| {
             let mut node = node(
@@ -293,7 +294,7 @@ impl Stage {
         let bytes = &mut wire::framed(envelope);
         node.handle_input(now, Input::Datagram { link, bytes });
         let (mut buf, mut answers) = (vec![0; node.max_output()], Vec::new());
-        while let Some(output) = node.poll_output(&mut buf).unwrap() {
+        while let Some(output) = node.poll_output(&mut buf).expect("room") {
             match output {
                 Output::Transmit(it) => answers.extend(wire::envelopes(it.bytes)),
                 Output::Deliver(it) => {
@@ -330,7 +331,7 @@ impl Stage {
             };
             self.now = self.now.max(next);
             if arrival == Some(next) {
-                let ((_, from), bytes) = self.air.pop_first().unwrap();
+                let ((_, from), bytes) = self.air.pop_first().expect("an arrival");
                 self.tell(from, &bytes);
             } else {
                 self.input(Input::Tick);

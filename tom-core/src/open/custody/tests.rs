@@ -3,7 +3,7 @@ use std::vec::Vec;
 
 use proptest::prelude::*;
 
-use super::{ASKED, New, Restored, Store, Tables, custody_end, read_record};
+use super::{New, Restored, Store, Tables, custody_end, read_record};
 use crate::entropy::Seed;
 use crate::testing::now;
 use crate::wire::{Commit, Handle, MessageId, Reference, Secret};
