@@ -86,7 +86,8 @@ impl core::fmt::Debug for Name {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NetworkSettings {
-    /// How many links the node chooses, 1 to 32: two homes, and in the ring the rest as long links.
+    /// How many links the node chooses, 1 to 32: up to two homes, and in the ring a long link for each
+    /// beyond three. A server has an eighth of `most` as long links instead.
     pub wanted: u8,
     /// With this many neighbours, `wanted` to 112, it accepts only nodes that need it as a home or a leaf.
     pub most: u8,

@@ -215,6 +215,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         match self.delivery.find(reference) {
             Some(Found::Live(idx)) => self.delivery.on_passed(&mut self.cx, link, idx),
             Some(Found::Past(_)) => Ok(None),
+            None if self.is_probe(link, reference) => Ok(None),
             None => self.routing.pass_passed(&mut self.cx, link, reference),
         }
     }

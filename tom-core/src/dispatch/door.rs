@@ -87,6 +87,10 @@ pub(super) trait Door {
     fn guide_copy(&mut self, arrival: &Arrival, wish: Wish) -> Guide {
         Guide::Open
     }
+    /// Whether an envelope is the probe of this link. Spec RNG-27.
+    fn is_probe(&mut self, at: LinkRef, reference: Reference) -> bool {
+        false
+    }
     /// A datagram has come over a link.
     fn link_heard(&mut self, at: LinkRef) {}
     /// A proof of an envelope that this node sent or forwarded has come over a link. Spec RNG-30.

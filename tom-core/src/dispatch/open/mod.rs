@@ -243,6 +243,12 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         }
     }
 
+    fn is_probe(&mut self, at: LinkRef, reference: Reference) -> bool {
+        self.open
+            .overlay()
+            .is_some_and(|it| it.is_probe(at, reference))
+    }
+
     fn proven_over_relay(&mut self, settled: &Settled, at: LinkRef) -> bool {
         self.shorten_route(settled, at)
     }

@@ -13,6 +13,8 @@ use crate::wire::{Candidate, CandidateList, Handle};
 /// The pauses, in seconds, after each of a node's first requests to be dialled. Spec OVL-34.
 const MEET_PAUSES: [u64; 3] = [3, 12, 45];
 const MEET_CALM: Span = Span::from_secs(3_600);
+/// Among fewer members than this, a request may fail for lack of a stranger.
+const FEW_STRANGERS: u64 = 32;
 /// A dial is forgotten if the driver reports no result within this time. Spec DRV-24.
 pub(crate) const DIAL_LIFE: Span = Span::from_secs(60);
 
@@ -161,7 +163,7 @@ impl Tables<'_> {
                 who: cx.me,
             },
         );
-        let calm = if self.is_small() {
+        let calm = if self.state.ring.size < FEW_STRANGERS {
             self.rules.epoch
         } else {
             MEET_CALM

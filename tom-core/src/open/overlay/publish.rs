@@ -7,7 +7,7 @@ use crate::egress::{OverlayJob, Queue};
 use crate::identity::Keys;
 use crate::time::Span;
 use crate::wire::open::MAX_ADDRESSES;
-use crate::wire::open::{MAX_RELAYS, Prekey, address_block};
+use crate::wire::open::{MAX_RELAYS, MAX_SERVICE, Prekey, address_block};
 use crate::wire::{Candidate, Candidates};
 
 /// How long changes to our peer record are batched.
@@ -93,7 +93,16 @@ impl Tables<'_> {
             let packed = super::short_list(public.chain(addresses));
             Some((record.key, Candidates::parse(&packed).ok()?.collect()))
         };
-        self.homes().into_iter().filter_map(relay).take(2).collect()
+        let mut homes = self.homes();
+        // A server comes first, because a conversation uses the first.
+        if let Some(server) = homes.iter().position(|it| {
+            self.peer(*it)
+                .and_then(|it| it.record())
+                .is_some_and(|it| it.head.service == MAX_SERVICE)
+        }) {
+            homes.swap(0, server);
+        }
+        homes.into_iter().filter_map(relay).take(2).collect()
     }
 }
 

@@ -2,13 +2,13 @@
 //! Spec OVL-22 to OVL-24.
 
 use super::concern::Host;
-use super::ring::{Aim, Origin};
+use super::ring::Origin;
 use super::{Packed, Tables, pack};
 use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::identity::{PublicKey, handle_of};
 use crate::wire::Handle;
-use crate::wire::open::{MAX_RELAYS, OpenFrame};
+use crate::wire::open::MAX_RELAYS;
 
 /// Looks for a shortcut over so many of the destination's relays, unless that was just tried. Returns whether
 /// it did. Spec OVL-22.
@@ -60,18 +60,6 @@ pub(crate) fn dial_towards<'a>(host: &mut impl Host<'a>, dst: Handle, most: u8) 
 }
 
 impl Tables<'_> {
-    /// Sends FIND along the ring. False: there is nobody to ask. Spec OVL-19.
-    pub(crate) fn find_record(
-        &mut self,
-        cx: &mut Context<'_>,
-        handle: Handle,
-        origin: Origin,
-    ) -> bool {
-        let mut frame = [0; 15];
-        OpenFrame::find(&mut frame, 0, handle).is_ok()
-            && self.request(cx, Aim::at_node(handle, 0), origin, &frame)
-    }
-
     /// Whether a link's peer has a link to `dst`, by its own list or by the record of `dst`.
     pub(crate) fn is_last_relay(&self, cx: &Context<'_>, at: LinkRef, dst: Handle) -> bool {
         let relay = cx.out.link(at).map(|link| link.handle);

@@ -78,7 +78,7 @@ impl Tables<'_> {
             serves: self.serves(now),
             size: self.state.ring.size,
             size_error: if self.is_small() { 100 } else { 58 },
-            look_ups: self.open_finds(now),
+            look_ups: self.open_finds(),
             position: self.state.ring.position,
             homes: self.homes().len() as u32,
             ..NetworkStatus::default()

@@ -158,6 +158,9 @@ fn on_reply<'a>(
         }
         Origin::Find(dst, relays) => {
             let learnt = learn_found(host, at, ftype, body);
+            if let Some((mut overlay, ..)) = host.overlay() {
+                overlay.find_answered(dst);
+            }
             dial_towards(host, dst, relays);
             learnt?;
         }

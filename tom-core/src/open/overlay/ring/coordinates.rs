@@ -2,7 +2,8 @@
 //!
 //! This is Vivaldi with heights (Dabek et al., 2004): each measured round trip is a spring.
 
-use super::{Member, SERVER, head, knob};
+use super::next_hop::relay_cost;
+use super::{Member, SERVER, head};
 use crate::context::Context;
 use crate::open::overlay::Tables;
 use crate::time::Span;
@@ -36,17 +37,9 @@ impl Tables<'_> {
                 scaled(self.state.ring.coordinates),
                 scaled(member.coordinates),
             );
-            if knob(0, 1) == 0 {
-                return 100;
-            }
             (length / SCALE).unsigned_abs()
         };
-        member.rtt.map_or_else(estimate, Span::as_millis)
-            + if member.service == SERVER {
-                10
-            } else {
-                knob(1, 50)
-            }
+        member.rtt.map_or_else(estimate, Span::as_millis) + relay_cost(member.service == SERVER)
     }
 
     /// Notes that the neighbours are present, and moves this node to where their round trips put it.
@@ -101,7 +94,7 @@ impl Tables<'_> {
             && new
                 .iter()
                 .zip(ring.told)
-                .any(|(new, old)| new.abs_diff(old) > knob(16, NOTABLE.into()) as u16)
+                .any(|(new, old)| new.abs_diff(old) > NOTABLE)
         {
             ring.told = new;
             self.owe_lists();

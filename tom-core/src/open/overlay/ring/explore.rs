@@ -11,6 +11,10 @@ use crate::time::{Instant, Span};
 /// The first interval between dials, and the longest for a node without neighbours.
 const FIRST: Span = Span::from_millis(500);
 const ALONE: Span = Span::from_secs(30);
+/// When 95 % of the ring fails, one node in 700 that remembers so many members loses them all.
+const ENOUGH: u64 = 128;
+/// The rounds of dials after a mass failure.
+const SHAKEN: u32 = 16;
 /// Neighbours that are lost within this time of each other may have a common cause.
 const TOGETHER: Span = Span::from_secs(30);
 
@@ -24,6 +28,8 @@ pub(super) struct Explore {
     lost_at: Instant,
     /// Whether many neighbours were lost at once, and the back-off has not run its course since.
     shaken: bool,
+    /// Whether it was nearly all of them.
+    devastated: bool,
 }
 
 impl Tables<'_> {
@@ -39,6 +45,7 @@ impl Tables<'_> {
         let (lost, left) = (it.lost, self.neighbours.len());
         if lost > left {
             (it.due, it.rounds, it.shaken) = (None, 0, true);
+            it.devastated = lost > 3 * left;
             self.state.ring.near.restart();
         }
         if lost * 4 > left {
@@ -66,7 +73,8 @@ impl Tables<'_> {
             self.state.ring.explore.rounds = 0;
             return;
         }
-        let longest = if alone { ALONE } else { self.rules.epoch };
+        let cut_off = alone || urgent && shaken && self.state.ring.explore.devastated;
+        let longest = if cut_off { ALONE } else { self.rules.epoch };
         let wait = if urgent {
             backoff(FIRST, longest, rounds + 1)
         } else {
@@ -79,20 +87,26 @@ impl Tables<'_> {
         }
         if due.is_some() && (urgent || rounds == 0) {
             // A node that stays alone has probably seen a mass failure, so it dials more nodes at once.
-            let cut_off = alone || shaken && self.is_small();
             for _ in 0..if cut_off { 2 << (rounds / 2).min(2) } else { 1 } {
-                self.dial_remembered(cx, routing, alone || lacks);
+                self.dial_remembered(cx, routing, urgent, alone || lacks);
             }
         }
         let next = self.about(wait);
         let next = self.review_in(cx, next);
         let it = &mut self.state.ring.explore;
         (it.due, it.rounds) = (Some(next), if urgent { (rounds + 1).min(32) } else { 0 });
-        it.shaken &= wait < self.rules.epoch;
+        it.shaken &= it.rounds < SHAKEN;
     }
 
-    /// Dials a random node that is not in sight. With `any`, it need not be known to serve.
-    fn dial_remembered(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>, any: bool) {
+    /// Dials a random node that is not in sight, if `urgent` an untried one.
+    /// With `any`, it need not be known to serve.
+    fn dial_remembered(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        urgent: bool,
+        any: bool,
+    ) {
         let salt = self.state.rng.next_u64();
         let free = |handle| {
             routing.linked_to(cx, handle).is_none()
@@ -107,12 +121,24 @@ impl Tables<'_> {
             .members
             .iter()
             .filter(|(_, it)| it.avoid <= cx.now && free(it.handle));
-        let members = members.map(|(_, it)| (false, it.handle, Some(it.position)));
+        let members = members.map(|(_, it)| {
+            (
+                (false, if urgent { it.avoid } else { Instant::ZERO }),
+                it.handle,
+                Some(it.position),
+            )
+        });
         let peers = self
             .peers
             .iter()
             .filter(|(_, it)| (any || it.serves) && it.is_worth_a_dial(cx.now) && free(it.handle));
-        let peers = peers.map(|(_, it)| (!it.serves, it.handle, None));
+        let peers = peers.map(|(_, it)| {
+            (
+                (!it.serves, it.failed.filter(|_| urgent).unwrap_or_default()),
+                it.handle,
+                None,
+            )
+        });
         let drawn = members
             .chain(peers)
             .min_by_key(|(doubtful, handle, _)| (*doubtful, scatter(salt ^ point(*handle))));
@@ -121,6 +147,22 @@ impl Tables<'_> {
             Some((_, handle, None)) => drop(self.visit(cx, routing, handle, None)),
             None if any => self.shuffle(cx),
             None => {}
+        }
+    }
+
+    /// Learns of members at random points, so that some of those remembered survive a mass failure.
+    pub(super) fn sample(&mut self, cx: &mut Context<'_>) {
+        if self.is_small() || u64::from(self.members.len()) >= ENOUGH.min(self.state.ring.size * 2)
+        {
+            return;
+        }
+        for _ in 0..if self.state.ring.position.is_some() {
+            3
+        } else {
+            1
+        } {
+            let target = self.state.rng.next_u64();
+            self.ask_near(cx, target, None, Origin::Near);
         }
     }
 

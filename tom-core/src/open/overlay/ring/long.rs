@@ -1,6 +1,6 @@
 //! A member's long links, spread over the logarithm of the distance. Spec RNG-11.
 
-use super::{Origin, SERVER, gap, knob};
+use super::{Origin, SERVER, SMALL, gap};
 use crate::context::Context;
 use crate::open::overlay::{Tables, scatter};
 use crate::policy::backoff;
@@ -10,7 +10,7 @@ use crate::wire::Handle;
 use crate::wire::open::Attachment;
 
 /// The most long links.
-const MOST: usize = 48;
+const MOST: usize = 32;
 /// The first and the longest interval between searches for one long link.
 const SEARCH_FIRST: Span = Span::from_secs(8);
 const SEARCH_CALM: Span = Span::from_secs(3_600);
@@ -54,7 +54,7 @@ impl Tables<'_> {
         let long = &self.state.ring.long;
         let secret = self.state.secret;
         // In 256ths of a halving, from half the ring down to a few members' distance.
-        let range = u64::from((long.size / knob(3, 8)).max(2).ilog2()) * 256;
+        let range = u64::from((long.size / 8).max(2).ilog2()) * 256;
         let within = scatter(secret.wrapping_add(slot as u64)) % range;
         let depth = (range * slot as u64 + within) / long.slots.len().max(1) as u64;
         let distance = ((512 - depth % 256) << 54) >> (depth / 256);
@@ -102,8 +102,7 @@ impl Tables<'_> {
             if self.is_due(cx, slot.due.max(self.state.ring.long.next)) {
                 self.ask_near(cx, self.target(own, n), None, Origin::Long(n as u8));
                 slot.searches = slot.searches.saturating_add(1);
-                let settled =
-                    slot.chosen.is_some() && slot.searches >= knob(4, SEARCHES.into()) as u32;
+                let settled = slot.chosen.is_some() && slot.searches >= SEARCHES;
                 let wait = if settled {
                     SEARCH_CALM
                 } else {
@@ -126,14 +125,14 @@ impl Tables<'_> {
             return;
         }
         let wanted = if self.rules.service == SERVER {
-            u64::from(self.rules.most) * knob(5, 8) / 64
+            u64::from(self.rules.most) / 8
         } else {
-            knob(6, self.rules.wanted.saturating_sub(3).into())
+            self.rules.wanted.saturating_sub(3).into()
         };
         let wanted = wanted
-            .min(size / knob(7, 4))
+            .min(if size < SMALL { 0 } else { size / 4 })
             .min((cx.out.links.capacity() / 4).into());
-        long.size = size;
+        long.size = if wanted == 0 { 0 } else { size };
         let _bounded = long.slots.resize_default(MOST.min(wanted as usize));
         for slot in &mut long.slots {
             (slot.due, slot.searches) = (cx.now.plus(Span::from_secs(2)), 0);

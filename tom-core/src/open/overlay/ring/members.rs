@@ -141,7 +141,7 @@ impl Tables<'_> {
 
     /// Keeps a member from being chosen for a while. Spec RNG-13.
     pub(crate) fn avoid(&mut self, cx: &Context<'_>, handle: Handle, wait: Span) {
-        let until = self.review_in(cx, wait);
+        let until = cx.now.plus(wait);
         self.change_member(handle, |it| it.avoid = it.avoid.max(until));
         self.review_soon(cx);
     }

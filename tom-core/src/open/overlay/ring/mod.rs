@@ -7,6 +7,7 @@
 mod answer;
 mod coordinates;
 mod explore;
+mod find;
 mod lists;
 mod long;
 mod members;
@@ -51,6 +52,7 @@ pub(crate) struct Ring {
     pub(super) near: near::Near,
     long: long::LongLinks,
     explore: explore::Explore,
+    finds: find::Finds,
     retried: trust::Retried,
 }
 
@@ -84,8 +86,9 @@ pub(super) fn review<'a>(host: &mut impl Host<'a>) {
     overlay.choose_near(cx, routing);
     overlay.review_long_links(cx, routing);
     overlay.explore(cx, routing);
+    overlay.repeat_finds(cx);
     let released = overlay.release_unneeded(cx);
-    let moved = overlay.leaf_set_changed();
+    let moved = overlay.leaf_set_changed(cx);
     if released {
         super::changed(host);
     }
@@ -134,17 +137,4 @@ impl Tables<'_> {
     pub(super) fn needs(&self, handle: Handle) -> bool {
         self.state.ring.near.holds(handle) || self.state.ring.long.holds(handle)
     }
-}
-
-extern crate std;
-pub(crate) fn knob(n: usize, default: u64) -> u64 {
-    static K: std::sync::OnceLock<[Option<u64>; 20]> = std::sync::OnceLock::new();
-    K.get_or_init(|| {
-        core::array::from_fn(|i| {
-            std::env::var(std::format!("K{i}"))
-                .ok()
-                .and_then(|v| v.parse().ok())
-        })
-    })[n]
-        .unwrap_or(default)
 }

@@ -1,7 +1,7 @@
 //! The links that a position decides: homes and the leaf set. Spec: ring, "Links".
 
 use super::members::nearest;
-use super::{Origin, knob, point};
+use super::{Member, Origin, SERVER, point};
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};
 use crate::identity::PublicKey;
@@ -19,6 +19,8 @@ pub(super) const HOMES: usize = 2;
 const ASK_AGAIN: Span = Span::from_secs(1);
 /// The first interval between a member's checks of its position. Spec RNG-10.
 const CHECK_AGAIN: Span = Span::from_secs(4);
+/// A change reaches all lists within this time. Spec RNG-17.
+const SETTLED: Span = Span::from_secs(30);
 /// The delay before a dial that could not be started is tried again.
 const DIAL_AGAIN: Span = Span::from_secs(5);
 
@@ -33,6 +35,8 @@ pub(crate) struct Near {
     outgoing: Four<Handle>,
     /// The leaves that were neighbours at the last review.
     linked: Four<Handle>,
+    /// When all lists will show the last change to them.
+    settled: Option<Instant>,
     /// The searches around the handle and around the position.
     searches: [Search; 2],
     check: Search,
@@ -101,11 +105,10 @@ impl Tables<'_> {
                 *position,
             )
         });
-        homes.truncate(if own.is_some() {
-            self.homes_wanted().min(knob(2, 2) as usize)
-        } else {
-            self.homes_wanted()
-        });
+        homes.truncate(self.homes_wanted());
+        let server = self
+            .extra_server(cx, &homes)
+            .and_then(|it| self.link_to(cx, routing, it, Attachment::Ask, homes_known));
         let mut link_all = |positions: &[u64], dial| -> Four<Handle> {
             positions
                 .iter()
@@ -116,6 +119,9 @@ impl Tables<'_> {
             link_all(&homes, homes_known),
             link_all(&leaves, leaves_known),
         );
+        if let Some(server) = server {
+            let _room = homes.insert(0, server);
+        }
         if leaves.len() < HOMES {
             self.adopt(cx, &mut homes, self.homes_wanted(), |_| true);
         }
@@ -146,6 +152,34 @@ impl Tables<'_> {
         self.check_position(cx);
     }
 
+    /// A server for the conversations of a node behind a NAT, if neither home is one. Spec RNG-7.
+    fn extra_server(&self, cx: &Context<'_>, homes: &[u64]) -> Option<u64> {
+        if self.is_small()
+            || self.serves(cx.now)
+            || homes.len() < HOMES
+            || homes
+                .iter()
+                .any(|it| self.member(*it).is_some_and(|it| it.service == SERVER))
+        {
+            return None;
+        }
+        let servers = self
+            .members
+            .iter()
+            .map(|(_, it)| it)
+            .filter(|it| it.service == SERVER && it.is_candidate(cx.now) && it.full <= cx.now);
+        let weight = |it: &Member| {
+            if self.state.ring.near.holds(it.handle) {
+                1
+            } else {
+                2
+            }
+        };
+        servers
+            .min_by_key(|it| self.cost(it) * weight(it))
+            .map(|it| it.position)
+    }
+
     pub(super) fn homes_wanted(&self) -> usize {
         HOMES.min(self.rules.wanted.into())
     }
@@ -155,7 +189,10 @@ impl Tables<'_> {
     fn candidates(&mut self, cx: &mut Context<'_>, point: u64, search: usize) -> (Four<u64>, bool) {
         let now = cx.now;
         let mut listed = self.in_sight::<12>(point, cx.me);
-        listed.retain(|it| self.member(*it).is_none_or(|it| it.avoid <= now));
+        listed.retain(|it| {
+            let avoid = self.member(*it).map_or(now, |it| it.avoid);
+            self.is_due(cx, avoid)
+        });
         let known = || {
             self.members
                 .iter()
@@ -204,11 +241,13 @@ impl Tables<'_> {
     fn check_position(&mut self, cx: &mut Context<'_>) {
         let Search { last, tries, .. } = self.state.ring.near.check;
         let wait = backoff(CHECK_AGAIN, self.rules.epoch, tries);
-        if let Some(own) = self.state.ring.position
-            && self.is_due(cx, last.plus(wait))
+        if self.is_due(cx, last.plus(wait))
             && let Some((over, _)) = self.any_neighbour(|it| it.position.is_some())
         {
-            self.ask_near(cx, own, Some(over), Origin::Near);
+            if let Some(own) = self.state.ring.position {
+                self.ask_near(cx, own, Some(over), Origin::Near);
+            }
+            self.sample(cx);
             self.state.ring.near.check = Search {
                 last: cx.now,
                 tries: tries.saturating_add(1),
@@ -308,9 +347,16 @@ impl Tables<'_> {
         handles.iter().copied().filter(linked).collect()
     }
 
-    /// Whether the leaf set has changed since the last call.
-    pub(super) fn leaf_set_changed(&mut self) -> bool {
-        let now = self.leaf_set();
-        core::mem::replace(&mut self.state.ring.near.linked, now.clone()) != now
+    /// Whether the leaf set has changed since the last call, or an earlier change has reached all lists.
+    pub(super) fn leaf_set_changed(&mut self, cx: &Context<'_>) -> bool {
+        let leaves = self.leaf_set();
+        if leaves != self.state.ring.near.linked {
+            self.state.ring.near.linked = leaves;
+            self.state.ring.near.settled = Some(self.review_in(cx, SETTLED));
+            return true;
+        }
+        let settled = self.state.ring.near.settled;
+        settled.is_some_and(|at| self.is_due(cx, at))
+            && self.state.ring.near.settled.take().is_some()
     }
 }

@@ -1,7 +1,7 @@
 //! The next hop towards a point on the ring. Spec: ring, "Next hop".
 
 use super::silence::is_silent;
-use super::{Neighbour, gap, knob, point};
+use super::{Neighbour, gap, point};
 use crate::api::LinkId;
 use crate::context::Context;
 use crate::egress::LinkRef;
@@ -10,6 +10,10 @@ use crate::wire::Handle;
 
 /// The round trip assumed for a link that has not been measured, in ms.
 const UNMEASURED: u64 = 200;
+/// What it costs to halve the distance to the target, in ms.
+const HALVING: u64 = 40;
+/// With fewer hops left than this, progress matters far more than delay.
+const FEW_HOPS: u8 = 5;
 
 /// What the choice depends on.
 #[derive(Clone, Copy, Debug)]
@@ -107,7 +111,7 @@ impl Tables<'_> {
                     step,
                     link.blocked,
                     !it.trust.has_passed(),
-                    rtt + rest,
+                    rtt + rest + it.trust.penalty(),
                 ),
                 it.at,
             ))
@@ -118,11 +122,11 @@ impl Tables<'_> {
     /// The estimated cost from a neighbour to the target, in ms. `None`: it does not get below `bound`.
     fn rest_of_way(&self, neighbour: &Neighbour, aim: Aim, bound: (u64, u64)) -> Option<u64> {
         let own = gap(neighbour.position?, aim.target);
-        let floor = self.spacing() / 2 * knob(8, 2);
-        let per_halving = if u64::from(aim.hops) < knob(9, 5) {
-            400
+        let floor = self.spacing();
+        let per_halving = if aim.hops < FEW_HOPS {
+            10 * HALVING
         } else {
-            knob(10, 40)
+            HALVING
         };
         let rest = |distance: u64| log(distance.saturating_add(floor)) * per_halving / 16;
         let listed = neighbour.list.iter().filter_map(|it| {
@@ -156,6 +160,6 @@ impl Tables<'_> {
 }
 
 /// What crossing a relay adds to the cost of a way, in ms. A server is faster, and has more links to go on by.
-fn relay_cost(server: bool) -> u64 {
-    knob(11, 10) + if server { 0 } else { knob(12, 40) }
+pub(super) const fn relay_cost(server: bool) -> u64 {
+    if server { 10 } else { 50 }
 }

@@ -117,7 +117,7 @@ impl Tables<'_> {
         to.is_some_and(|to| self.request_over(cx, to, aim.target, origin, frame))
     }
 
-    fn request_over(
+    pub(super) fn request_over(
         &mut self,
         cx: &mut Context<'_>,
         to: LinkRef,
@@ -212,14 +212,6 @@ impl Tables<'_> {
             trail.replies += 1;
             trail.origin
         })
-    }
-
-    /// How many of this node's FINDs are unanswered.
-    pub(crate) fn open_finds(&self, now: Instant) -> u32 {
-        let open = |it: &Trail| {
-            matches!(it.origin, Origin::Find(..)) && it.replies == 0 && now.since(it.at) < LIFE
-        };
-        self.trails.iter().filter(|(_, it)| open(it)).count() as u32 + self.lookups.len()
     }
 
     /// Queues a finished frame. A quarter of the pool is left for messages.

@@ -1,6 +1,6 @@
 //! Finds neighbours that take messages and do not forward them. Spec: ring, "Relays that drop".
 
-use super::{Member, Origin, knob, point};
+use super::{Member, Origin, point};
 use crate::api::LinkId;
 use crate::context::Context;
 use crate::egress::LinkRef;
@@ -20,6 +20,9 @@ const SUSPECT: u8 = 2;
 const FAILED: u8 = 4;
 /// A link's score counts from the first number of copies on, and is halved at the second. Spec RNG-30.
 const SCORED: (u8, u8) = (6, 32);
+const LEAST_PERCENT: u64 = 60;
+/// What a lost copy costs its sender, in ms.
+const RETRY: u64 = 1_200;
 
 /// The latest envelopes that were retried over another link, each with the out-link of the lost copy and the in-link.
 pub(super) type Retried = heapless::Vec<(Reference, LinkRef, Option<LinkId>), 16>;
@@ -28,7 +31,8 @@ pub(super) type Retried = heapless::Vec<(Reference, LinkRef, Option<LinkId>), 16
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Trust {
     /// The proof that the latest probe is to bring.
-    awaited: Option<Proof>,
+    proof: Option<Proof>,
+    awaited: bool,
     /// When that probe is lost, or the next one is due.
     due: Instant,
     /// The probes lost in a row.
@@ -58,20 +62,22 @@ impl Trust {
         self.lost >= SUSPECT
     }
 
+    /// What its lost copies add to the cost of a way, in ms.
+    pub(super) fn penalty(&self) -> u64 {
+        RETRY * u64::from(self.expected - self.proven) / (u64::from(self.expected) + 2)
+    }
+
     pub(super) const fn has_passed(&self) -> bool {
         self.passed
     }
 
     pub(super) const fn is_being_probed(&self) -> bool {
-        !self.passed && self.awaited.is_some()
+        !self.passed && self.awaited
     }
 }
 
 /// Sends the probes that are due. Spec RNG-27.
 pub(super) fn probe_neighbours<'a>(host: &mut impl Host<'a>) {
-    if knob(13, 1) == 0 {
-        return;
-    }
     let links = host
         .overlay()
         .map(|(overlay, ..)| overlay.neighbour_links());
@@ -84,7 +90,8 @@ pub(super) fn probe_neighbours<'a>(host: &mut impl Host<'a>) {
         {
             overlay.expect_answer(cx, at);
             if let Some(neighbour) = overlay.neighbour_mut(at) {
-                neighbour.trust.awaited = Some(proof);
+                neighbour.trust.proof = Some(proof);
+                neighbour.trust.awaited = true;
             }
         }
     }
@@ -95,12 +102,10 @@ impl Tables<'_> {
     fn next_probe(&mut self, cx: &mut Context<'_>, at: LinkRef) -> Option<PublicKey> {
         let neighbour = self.neighbour(at)?;
         let (position, mut trust) = (neighbour.position?, neighbour.trust);
-        if self.is_small() && trust.lost == 0 && trust.awaited.is_none()
-            || !self.is_due(cx, trust.due)
-        {
+        if self.is_small() && trust.lost == 0 && !trust.awaited || !self.is_due(cx, trust.due) {
             return None;
         }
-        trust.lost += u8::from(trust.awaited.take().is_some());
+        trust.lost += u8::from(core::mem::take(&mut trust.awaited));
         if trust.lost >= FAILED {
             self.fail(cx, at, FIRST_FAILURE);
             return None;
@@ -143,19 +148,32 @@ impl Tables<'_> {
         Some(())
     }
 
+    pub(crate) fn is_probe(&self, at: LinkRef, reference: Reference) -> bool {
+        self.neighbour(at)
+            .and_then(|it| it.trust.proof)
+            .is_some_and(|it| it.reference == reference)
+    }
+
     /// Returns whether a proof is that of a probe.
     pub(crate) fn on_probe_proof(&mut self, cx: &Context<'_>, proof: Proof) -> bool {
         let probed = self
             .neighbours
             .iter()
-            .find(|(_, it)| it.trust.awaited == Some(proof));
+            .find(|(_, it)| it.trust.proof == Some(proof));
         let Some((at, handle)) = probed.map(|(_, it)| (it.at, it.handle)) else {
             return false;
         };
+        // A proof may come twice, and only the first shows anything.
+        if self
+            .neighbour(at)
+            .is_some_and(|it| !it.trust.awaited && it.trust.lost == 0)
+        {
+            return true;
+        }
         let due = cx.now.plus(self.about(HOUR));
         if let Some(it) = self.neighbour_mut(at) {
             it.trust = Trust {
-                awaited: None,
+                awaited: false,
                 due,
                 lost: 0,
                 passed: true,
@@ -216,8 +234,8 @@ impl Tables<'_> {
         trust.expected += 1;
         trust.proven += u8::from(proven);
         if !small
-            && u64::from(trust.expected) >= knob(14, SCORED.0.into())
-            && u64::from(trust.proven) * 100 < u64::from(trust.expected) * knob(15, 40)
+            && trust.expected >= SCORED.0
+            && u64::from(trust.proven) * 100 < u64::from(trust.expected) * LEAST_PERCENT
         {
             self.fail(cx, at, HOUR);
         }
