@@ -13,6 +13,8 @@ pub(crate) struct OpenLink {
     pub(crate) member: bool,
     /// Whether both ends have agreed to keep the link.
     pub(crate) active: bool,
+    /// Whether either end has said BYE on it.
+    pub(crate) released: bool,
     /// When this end sent its request. `None` after an answer or a timeout.
     pub(crate) asked: Option<Instant>,
     /// How often it has sent that request.
@@ -56,6 +58,7 @@ impl OpenLink {
         Self {
             member: false,
             active: false,
+            released: false,
             asked: None,
             asks: 0,
             routes: false,

@@ -150,3 +150,13 @@ fn only_the_latest_sixteen_retries_count_against_a_link() {
         assert_eq!(stage.listed()[&50], trusted);
     }
 }
+
+/// OVL-15.
+#[test]
+fn a_released_link_makes_room_for_a_newcomer_at_once() {
+    let mut stage = Stage::ring();
+    (70..94).for_each(|who| stage.connect(who, false));
+    stage.say(40, Bye);
+    stage.connect(94, false);
+    assert_eq!(stage.closed, [40]);
+}

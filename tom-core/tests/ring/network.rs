@@ -150,6 +150,8 @@ fn mail_outlives_its_first_holders_and_its_proof_clears_the_later_ones() {
         village.stop(at);
         village.run(Span::from_secs(20));
     }
+    // A list may name the last of them for 25 s, and a round follows 5 s after a change.
+    village.run(Span::from_secs(20));
     let later = holders(&mut village);
     assert!(later.len() >= 5, "{later:?}");
     village.restart(17, false);

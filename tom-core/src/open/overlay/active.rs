@@ -151,6 +151,7 @@ impl Tables<'_> {
         if let Some(link) = cx.out.link_mut(at).filter(|link| link.open.active) {
             // What it carried for the ring is no reason to keep it. Spec OVL-15.
             (link.open.active, link.open.since) = (false, cx.now);
+            link.open.released = true;
             link.open.used.take_if(|_| link.open.routes);
         }
         self.forget_neighbour(cx, at.id);

@@ -258,7 +258,7 @@ pub(crate) fn idlest(cx: &Context<'_>) -> Option<LinkId> {
     let links = cx.out.links.iter();
     let idle = links.filter(|(_, link)| {
         let quiet = link.open.used.is_none_or(|used| now.since(used) >= IDLE);
-        quiet && !link.open.active && now.since(link.open.since) >= GREETED
+        quiet && !link.open.active && (link.open.released || now.since(link.open.since) >= GREETED)
     });
     idle.min_by_key(|(_, link)| (link.open.used.unwrap_or(link.open.since), link.id))
         .map(|(_, link)| link.id)
