@@ -26,7 +26,7 @@ from .driver import Place
 from .store import Store
 from .udp import Udp
 
-WANTED, MOST = 5, 16  # neighbours
+WANTED, MOST = 2, 16  # homes, and neighbours
 ROOM = 1_024  # messages kept for others
 EXIT = {DELIVERED: 0, READ: 0, EXPIRED: 1}  # of `send`; 2 is misuse
 NOT_PROVEN = 3

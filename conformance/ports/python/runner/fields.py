@@ -12,6 +12,9 @@ from tom.content import Content, RespPayload, SealPayload, Traits
 from tom.drops import Drop, Refused
 from tom.envelope import AckBody, Body, DataBody, Envelope, NackBody, RespBody, SealBody
 from tom.reader import Contact
+from tom.ring import wire
+
+from . import ring
 
 Fields = dict[str, Any]
 
@@ -164,7 +167,7 @@ def resp_payload_in(fields: Fields) -> bytes:
 # Datagrams
 
 
-def datagram_out(data: bytes, parse: Callable[[int, bytes], custody.AnyFrame] = link.parse) -> Fields:
+def datagram_out(data: bytes, parse: Callable[[int, bytes], wire.AnyFrame] = link.parse) -> Fields:
     frames: list[Fields] = []
     for item in link.split(data):
         try:
@@ -176,7 +179,7 @@ def datagram_out(data: bytes, parse: Callable[[int, bytes], custody.AnyFrame] = 
     return {"frames": frames}
 
 
-def _frame_out(frame: custody.AnyFrame) -> Fields:
+def _frame_out(frame: wire.AnyFrame) -> Fields:
     if isinstance(frame, link.Hello):
         return {
             "version": frame.version,
@@ -200,6 +203,8 @@ def _frame_out(frame: custody.AnyFrame) -> Fields:
         return {"candidates": _candidates_out(frame.candidates)}
     if isinstance(frame, link.Ping):
         return {"nonce": frame.nonce, "reply": frame.reply}
+    if isinstance(frame, wire.Frame):
+        return ring.frame_out(frame)
     if isinstance(frame, custody.Frame):
         return _custody_frame_out(frame)
     return _gossip_frame_out(frame) if isinstance(frame, gossip.Frame) else _open_frame_out(frame)
@@ -210,6 +215,8 @@ def datagram_in(fields: Fields) -> bytes:
 
 
 def _frame_bytes(f: Fields) -> bytes:
+    if f["ftype"] in wire.TYPES:
+        return wire.encode(ring.frame_in(f))
     if f["ftype"] >= custody.CHECK:
         return custody.encode(_custody_frame_in(f))
     if f["ftype"] >= gossip.GOSSIP:
@@ -358,6 +365,7 @@ def beat_in(fields: Fields) -> Beat:
         fields["name"],
         prekey_in(fields.get("prekey")),
         None if relays is None else _contacts_in(relays),
+        routes=fields.get("routes", False),
     )
 
 

@@ -11,8 +11,9 @@ from tom.drops import Drop, Reason, Refused
 from tom.entropy import Stream
 from tom.envelope import DataBody, Envelope, RespBody, SealBody
 from tom.identity import Identity, address_of, check_pk, handle_of, pk_of_address, x_pk_of
+from tom.ring import wire
 
-from . import fields, traversal
+from . import fields, ring, traversal
 
 Request = dict[str, Any]
 Fields = dict[str, Any]
@@ -71,7 +72,7 @@ def _datagram(request: Request) -> Fields:
 
 
 def _open_datagram(request: Request) -> Fields:
-    return fields.datagram_out(_bytes(request, "bytes"), custody.parse)
+    return fields.datagram_out(_bytes(request, "bytes"), wire.parse)
 
 
 def _beat(request: Request) -> Fields:
@@ -252,6 +253,8 @@ _WHAT: dict[str, Callable[[Request], Fields]] = {
     "broadcast": _broadcast,
     "custodyPlace": _custody_place,
     "custodyProof": _custody_proof,
+    "position": ring.position,
+    "beatRoutes": ring.beat_routes,
     "punch": traversal.punch,
     "check": traversal.check,
     "isCheck": traversal.is_check,

@@ -8,6 +8,7 @@ record unasked.
 from __future__ import annotations
 
 import random
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
@@ -50,7 +51,8 @@ class Check:
 
     def missing(self) -> int:
         """How many have not come once, or are not proven."""
-        return sum(b.got.count(text) != 1 or a.states.get(id_) != "delivered" for text, (a, id_, b) in self.sent.items())
+        got = {it: Counter(it.got) for it in (self.a, self.b)}
+        return sum(got[b][text] != 1 or a.states.get(id_) != "delivered" for text, (a, id_, b) in self.sent.items())
 
     def settle(self) -> None:
         """Nothing is in the way, until all has arrived and the last answers, too."""

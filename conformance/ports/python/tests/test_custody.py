@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import unittest
+from collections import Counter
 from dataclasses import replace
 
 from medium import Medium, Station
@@ -10,7 +11,6 @@ from network import UNIX
 from test_company import PEOPLE, Played
 
 from tom import custody, envelope, handshake, link
-from tom.beats import distance
 from tom.content import SealPayload, Traits
 from tom.custody import NOT_HERE, Check, Store, Stored
 from tom.drops import Reason
@@ -19,7 +19,6 @@ from tom.handshake import Sealed
 from tom.identity import Identity
 from tom.keeping import BYTES_PER_RECIPIENT
 from tom.memory import FULL, Config, Open
-from tom.searches import MOST_SEARCHES
 
 
 class Away(unittest.TestCase):
@@ -51,7 +50,8 @@ class Away(unittest.TestCase):
         self.medium.run(4_000)
         self.assertEqual(self.kept(), [])
         self.medium.run(20_000)
-        self.assertGreaterEqual(self.a.holders[id_], 3)
+        self.assertGreaterEqual(self.a.holders[id_], 2, "it does not hear from all")
+        self.assertGreaterEqual(len(self.kept()), 3)
         self.assertNotEqual(self.a.states[id_], "delivered")
         self.assertEqual(self.keys(), {1}, "a prekey, which its recipient finds on its disk")
         self.a.away = True
@@ -76,10 +76,13 @@ class Away(unittest.TestCase):
         self.assertEqual((self.b.got, self.kept()), (["from another day"], []))
 
     def test_many_who_are_away(self) -> None:
-        """More places than can be looked up at once."""
-        ids = [self.a.driver.send(self.medium.at, PEOPLE[n].pk, b"hello", None, 2) for n in range(MOST_SEARCHES + 1)]
+        """Each has a round of its own."""
+        ids = [self.a.driver.send(self.medium.at, PEOPLE[n].pk, b"hello", None, 2) for n in range(17)]
         self.medium.run(20_000)
-        self.assertGreaterEqual(min(self.a.holders.get(id_, 0) for id_ in ids), 3)
+        self.assertGreaterEqual(min(self.a.holders.get(id_, 0) for id_ in ids), 2, "it does not hear from all")
+        kept = Counter(ref for s in self.kept() for ref in s.driver.node.company.absent.keeping.kept)  # type: ignore[union-attr]
+        self.assertEqual(len(kept), len(ids))
+        self.assertGreaterEqual(min(kept.values()), 3)
 
     def test_the_sender_tells_the_holders_of_a_proof_that_reached_it_alone(self) -> None:
         self.b.away = True
@@ -231,20 +234,11 @@ class Holder(unittest.TestCase):
         self.assertEqual(taken.index(False), BYTES_PER_RECIPIENT // size)
         self.assertTrue(self.store(seal(PEOPLE[41], 100)))
 
-    def test_only_those_near_the_place_take_it_from_strangers(self) -> None:
-        """CUS-6: eight that serve and are nearer are enough, and a neighbour's is kept all the same."""
-
-        def nearer(place: bytes) -> list[Identity]:
-            own = distance(self.node.me.handle, place)
-            return [it for it in PEOPLE[2:40] if distance(it.handle, place) < own]
-
-        one, two = [it for n in range(40) if len(nearer(place_of(it := seal(PEOPLE[n + 15], n)))) >= 8][:2]
-        self.node.up(9, PEOPLE[1])
-        for sealed, known, kept in ((one, 7, True), (two, 8, False)):
-            self.node.know(1, nearer(place_of(sealed))[:known])
-            self.node.said.clear()
-            self.assertEqual(self.store(sealed, 9), kept)
-        self.assertTrue(self.store(two, 1))
+    def test_it_is_taken_from_a_stranger_however_many_nodes_are_nearer(self) -> None:
+        """CUS-6."""
+        self.node.know(1, PEOPLE[2:40])
+        self.node.up(9, PEOPLE[2])
+        self.assertTrue(self.store(seal(self.recipient), 9))
 
     def test_a_restart(self) -> None:
         """Record kind 5: what was kept is there, and so is the proof of what was proven."""
@@ -267,10 +261,6 @@ class Holder(unittest.TestCase):
 
 def proof_of(nonce: int, sealed: Sealed) -> bytes:
     return custody.proof_of(nonce, envelope.with_path(sealed.env.raw, 0, 0))
-
-
-def place_of(sealed: Sealed) -> bytes:
-    return custody.place_of(sealed.env.dst, sealed.env.expiry)
 
 
 if __name__ == "__main__":

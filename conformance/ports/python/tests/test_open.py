@@ -47,7 +47,7 @@ class Company(unittest.TestCase):
         self.assertLessEqual(counts[-1], counts[0])
         self.assertLessEqual(counts[-1], 9, "about one copy a node")
 
-    def test_whoever_was_never_met_is_looked_up(self) -> None:
+    def test_whoever_was_never_met_is_reached(self) -> None:
         net = Open(10)
         net.pass_time(40)
         pairs = [(a, b) for a in net.hosts for b in net.hosts if a is not b and not linked(a, b)]

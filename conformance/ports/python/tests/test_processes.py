@@ -48,8 +48,9 @@ class Networks(Processes):
         b = self.start("b", "--peer", first.place, "listen")
         b.wait("link", up=True)
         b.stop()
-        a = self.start("a", "--peer", first.place, "send", "--wait", "8", b.address, "for later")
-        a.wait("kept", holders=3)
+        a = self.start("a", "--peer", first.place, "send", b.address, "for later")
+        a.wait("kept")  # how many holders it hears from depends on the keys (CUS-4); `test_custody` counts them
+        a.stop()
         self.assertEqual(a.process.wait(PATIENCE), 3)
         again = self.start("b", "--peer", first.place, "listen")
         self.assertEqual(again.wait("message")["text"], "for later")

@@ -61,11 +61,6 @@ class Asks:
             ask.waiting.append(resume)
         return ask is not None
 
-    def probe_neighbours(self, handle: bytes, links: list[Link]) -> None:
-        """Looks for a common neighbour while a lookup runs (NAT-26)."""
-        if self._own(handle) is None and self.may_ask(handle):
-            self._put(handle, links, 1, OWN_WAIT, None)
-
     def _put(
         self, handle: bytes, links: list[Link], ttl: int, wait: int, asker: tuple[int, int] | None
     ) -> Ask | None:
@@ -147,9 +142,7 @@ class Asks:
             if not ask.positive:
                 self._end_without_answer(ask.handle, *ask.asker)
         else:
-            company = self._node.company
-            searching = self._node.punches is not None and company is not None and company.searches.under_way(ask.handle)
-            if not ask.positive and not searching and not self._node.routes.known(ask.handle):
+            if not ask.positive and not self._node.routes.known(ask.handle):
                 self._nobody[ask.handle] = self._node.now
             self._resume(ask, False)
 

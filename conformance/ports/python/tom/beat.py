@@ -5,23 +5,25 @@ from __future__ import annotations
 import unicodedata
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import Any
 
 from . import candidates
 from .candidates import Candidate
-from .conventions import le
+from .conventions import MS, le
 from .drops import Drop, Reason, Refused
 from .identity import Identity, check_pk, verify
 from .reader import Contact, Reader, read_candidates, read_contact
 
 EPOCH = 600  # seconds (OVL-4)
+EPOCH_MS = EPOCH * MS
 LABEL = b"tom-beat"
 MAX_SERVICE = 4
 MAX_FIELDS = 320
 MAX_ADDRESSES = 4
 MAX_NAME = 32
 MAX_RELAYS = 3
-ADDRESSES, NAME, PREKEY, RELAYS = range(1, 5)
+ADDRESSES, NAME, PREKEY, RELAYS, ROUTES = range(1, 6)
 SERVES = 8
 
 
@@ -50,6 +52,7 @@ class Beat:
     prekey: Prekey | None = None
     relays: tuple[Contact, ...] | None = None
     signature: bytes = b""
+    routes: bool = False
 
 
 def read_beat(reader: Reader) -> bytes:
@@ -59,6 +62,7 @@ def read_beat(reader: Reader) -> bytes:
     return reader.data[start : reader.at]
 
 
+@lru_cache(256)  # the same records come again and again
 def parse_beat(data: bytes) -> Beat:
     """The form of a beat; neither its time nor its signature."""
     reader = Reader(data)
@@ -108,11 +112,18 @@ def _name(reader: Reader) -> str:
     return name
 
 
+def _present(reader: Reader) -> bool:
+    """The value is ignored."""
+    reader.take(len(reader.data))
+    return True
+
+
 _VALUES: dict[int, tuple[str, Callable[[Reader], object]]] = {
     ADDRESSES: ("addresses", lambda value: read_candidates(value, MAX_ADDRESSES)),
     NAME: ("name", _name),
     PREKEY: ("prekey", lambda value: Prekey(value.number(1), value.number(4), value.take(32))),
     RELAYS: ("relays", lambda value: value.several(MAX_RELAYS, read_contact)),
+    ROUTES: ("routes", _present),
 }
 
 
@@ -141,6 +152,8 @@ def sign_beat(me: Identity, beat: Beat) -> bytes:
         fields += _field(PREKEY, beat.prekey.encode())
     if beat.relays is not None:
         fields += _field(RELAYS, bytes([len(beat.relays)]) + b"".join(it.encode() for it in beat.relays))
+    if beat.routes:
+        fields += _field(ROUTES, b"")
     service = beat.service | SERVES * beat.serves
     data = me.pk + le(beat.time, 4) + bytes([service]) + le(len(fields), 2) + fields
     return data + me.sign(LABEL + data)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from ipaddress import ip_address
 from typing import TYPE_CHECKING
 
 from . import overlay
@@ -13,13 +12,14 @@ from .candidates import Candidate
 from .drops import Drop, Reason
 from .identity import handle_of
 from .reader import Contact
+from .ring import points
 
 if TYPE_CHECKING:
     from .node import Node
 
 MOST = 512
 PER_BLOCK = 2
-TRY_AGAIN = 60_000  # OVL-10
+TRY_AGAIN = 60_000  # after a failed dial
 
 
 def distance(a: bytes, b: bytes) -> int:
@@ -30,13 +30,13 @@ def distance(a: bytes, b: bytes) -> int:
 def block_of(candidates: tuple[Candidate, ...] | None) -> bytes | None:
     """/24 of IPv4, /48 of IPv6, of the first public address."""
     for it in candidates or ():
-        if ip_address(it.ip).is_global:
+        if points.block(it):
             return it.ip[:3] if len(it.ip) == 4 else it.ip[:6]
     return None
 
 
 def place(candidates: tuple[Candidate, ...] | None) -> tuple[Candidate, ...]:
-    """The first address of either kind, as a contact has them (OVL-19)."""
+    """The first address of either kind, as a contact has them."""
     first: dict[int, Candidate] = {}
     for it in candidates or ():
         first.setdefault(len(it.ip), it)
@@ -54,6 +54,7 @@ class Known:
 class Beats:
     def __init__(self, node: Node) -> None:
         self._node = node
+        self._purged: int | None = None
         self.known: dict[bytes, Known] = {}  # by handle, the one heard of longest ago first
 
     def learn(self, raw: bytes) -> bytes | None:
@@ -102,7 +103,8 @@ class Beats:
 
     def purge(self) -> None:
         unix = self._node.unix
-        if unix is not None:
+        if unix is not None and unix != self._purged:
+            self._purged = unix
             self.known = {handle: it for handle, it in self.known.items() if self._fresh(it.beat, unix)}
 
     def can_be_dialled(self, it: Known) -> bool:
@@ -113,6 +115,6 @@ class Beats:
         return sorted(picked, key=lambda it: distance(it.handle, to))[:most]
 
     def contacts(self, to: bytes, asker: bytes) -> tuple[Contact, ...]:
-        """OVL-19."""
+        """BRG-2."""
         near = self.nearest(to, overlay.MAX_CONTACTS, lambda it: it.beat.serves and it.handle not in (to, asker))
         return tuple(Contact(it.beat.pk, place(it.beat.addresses)) for it in near)

@@ -1,151 +1,129 @@
-"""Who is a neighbour, who is asked to be one, and who is dialled for that (chapter "The open network": Neighbours)."""
+"""How two nodes become neighbours, and how they part (chapter "The open network": Neighbours)."""
 
 from __future__ import annotations
 
+from collections import Counter
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from .conventions import H
+from .chores import Embargo
+from .drops import Drop, Reason
 from .neighbour import FIRST, Link
 from .overlay import ASK, BYE, NEED, NO, YES, Neighbour
+from .ring.points import block
+from .ring.wire import SLOTS
 
 if TYPE_CHECKING:
-    from .company import Bond, Company
+    from .company import Company
     from .node import Node
 
-SEEK_FIRST, SEEK_LAST, SEEK_CALM = 500, 30_000, 300_000  # OVL-10
-COMPANY = 3
-DIALS, DIALS_ALONE = 2, 8
-REFUSED = 30_000
-ANSWER = 5_000
-STAY = 2  # of those that have been there longest (OVL-14)
+AGAIN, TRIES, REFUSED = 2_000, 4, 30_000  # OVL-33
+
+
+@dataclass
+class Request:
+    what: int
+    due: int = 0
+    tries: int = 0
 
 
 class Circle:
-    def __init__(self, node: Node, company: Company, secret: bytes) -> None:
+    def __init__(self, node: Node, company: Company) -> None:
         self._node = node
         self._company = company
-        self._chosen = [H(secret + bytes([n]))[:8] for n in range(2)]  # nobody else can tell (OVL-11)
-        self._refused: dict[bytes, int] = {}  # who said NO or BYE, and when
-        self._tries = 0
-        self._rest = 0  # it dials nobody for company before then
+        self.refused = Embargo(node)
 
-    def near(self) -> list[Link]:
-        bonds = self._company.bonds
-        return [k for k in self._node.links.values() if bonds[k.number].near]
+    def _say(self, k: Link, what: int) -> None:
+        self._node.put(k, FIRST, Neighbour(what))
 
-    def some_that_serve(self, most: int) -> list[Link]:
-        """Neighbours that nobody can choose beforehand (CUS-4)."""
-        known = self._company.beats.known
-        serving = [k for k in self.near() if k.handle in known and known[k.handle].beat.serves]
-        return [serving.pop(self._company.below(len(serving))) for _ in range(min(most, len(serving)))]
+    # Asking
 
-    # Words
+    def ask(self, k: Link, what: int) -> None:
+        bond = self._company.bonds[k.number]
+        if k.greeted and bond.part and not bond.near and bond.asked is None and k.pk not in self.refused:
+            bond.asked = Request(what)
+            self._repeat()
 
-    def court(self, k: Link) -> None:
-        """Too few: it asks whom it has a link to."""
-        bond, near = self._company.bonds[k.number], len(self.near())
-        under_way = sum(b.asked is not None for b in self._company.bonds.values())
-        may_be = bond.part and k.forwards and not bond.near and bond.asked is None
-        if may_be and near + under_way < self._company.rules.wanted and not self._said_no(k.handle):
-            bond.asked = self._node.now
-            self._node.put(k, FIRST, Neighbour(ASK if near else NEED))
-            self._company.chores.soon(self.seek, ANSWER)
+    def _repeat(self) -> None:
+        """OVL-33."""
+        now = self._node.now
+        for k in self._node.links.values():
+            it = self._company.bonds[k.number].asked
+            if it is None:
+                continue
+            if it.due <= now and it.tries == TRIES:
+                self.word(k, NO)
+                continue
+            if it.due <= now:
+                it.due, it.tries = now + AGAIN, it.tries + 1
+                self._say(k, it.what)
+            self._company.chores.soon(self._repeat, it.due - now)
 
-    def _said_no(self, handle: bytes) -> bool:
-        return self._node.now - self._refused.get(handle, -REFUSED) < REFUSED
+    def review(self) -> None:
+        """RNG-12."""
+        for k in self._company.near():
+            if not self._company.bonds[k.number].needs_us and not self._company.standing.needs(k.pk):
+                self._dismiss(k)
+
+    # Answering
 
     def word(self, k: Link, what: int) -> None:
         """OVL-10."""
-        bond = self._company.bonds[k.number]
+        company, bond = self._company, self._company.bonds[k.number]
         bond.part = True
         if what in (ASK, NEED):
-            full = not bond.near and len(self.near()) >= self._company.rules.most
-            if full and what == ASK:
-                self._node.put(k, FIRST, Neighbour(NO))
-                self._company.hearsay.tell(k, False)
-                return
-            if full:
-                self._let_go()
-            self._befriend(k, bond)
-            self._node.put(k, FIRST, Neighbour(YES))
+            self._answer(k, what)
         elif what == YES and bond.asked is not None:
-            self._befriend(k, bond)
-            self._company.hearsay.tell(k, True)
+            company.befriend(k)
+            company.hearsay.accepted_by(k)
         elif what == YES and not bond.near:
-            self._node.put(k, FIRST, Neighbour(BYE))
-        elif what in (NO, BYE):
-            bond.asked, self._refused[k.handle] = None, self._node.now
-            if bond.near:
-                bond.near = False
-                self._part(k.number)
-            self.seek_soon()
+            self._say(k, BYE)
+        elif what == NO and bond.asked is not None:
+            self.refused.add(k.pk, REFUSED)
+            company.standing.refused(k.pk, bond.asked.what)
+            bond.asked = None
+            company.changed()
+        elif what == BYE and bond.near:
+            self.refused.add(k.pk, AGAIN)
+            company.part(k)
 
-    def _befriend(self, k: Link, bond: Bond) -> None:
-        bond.asked = None
+    def require(self, k: Link) -> None:
+        """For frames that only neighbours send. From a node that was asked, they count as YES (GSP-1)."""
+        self.word(k, YES)
+        if not self._company.bonds[k.number].near:
+            raise Drop(Reason.WRONG_LINK)
+
+    def _answer(self, k: Link, what: int) -> None:
+        company, bond = self._company, self._company.bonds[k.number]
+        if not bond.near and not self._admits(k, what):
+            self._say(k, NO)
+            if what == NEED or not bond.routes:
+                company.hearsay.tell(k, False)
+            return
+        bond.needs_us, bond.sent_need = True, what == NEED
+        self._say(k, YES)
         if not bond.near:
-            is_first = not self.near()
-            bond.near, self._tries = True, 0
-            self._company.new_neighbour(k, is_first)
+            company.befriend(k)
 
-    def link_down(self, number: int) -> None:
-        """Of a neighbour."""
-        self._rest = self._tries = 0
-        self._part(number)
+    def _admits(self, k: Link, what: int) -> bool:
+        """OVL-31, OVL-32."""
+        company, near, needed = self._company, self._company.near(), self._company.standing.needs(k.pk)
+        room = min(SLOTS, 3 * self._node.config.room("links") // 4)
+        if what == ASK and not needed:
+            return len(near) < min(company.rules.most, room)
+        if len(near) < room:
+            return True
+        blocks = Counter(block(it.observed) for it in near if block(it.observed))
+        spare = [it for it in near if not company.standing.needs(it.pk)]
+        victims = (
+            [it for it in spare if not company.bonds[it.number].sent_need]
+            or [it for it in spare if blocks[block(it.observed)] >= blocks[block(k.observed)] + 2]
+            or (spare if needed else [])
+        )
+        if victims:
+            self._dismiss(max(victims, key=lambda it: (blocks[block(it.observed)], it.round_trip or 0, it.order)))
+        return bool(victims)
 
-    def _part(self, number: int) -> None:
-        """Somebody is no neighbour any more."""
-        self._company.tree.remove(number)
-        self._company.own.changed()
-        self.seek_soon()
-
-    def _let_go(self) -> None:
-        """The one of the longest round trip, but for the two that have been there longest."""
-        oldest = sorted(self.near(), key=lambda k: (self._company.bonds[k.number].since, k.order))
-        if len(oldest) > STAY:
-            k = max(oldest[STAY:], key=lambda k: (k.round_trip or 0, k.order))
-            self._company.bonds[k.number].near = False
-            self._node.put(k, FIRST, Neighbour(BYE))
-            self._part(k.number)
-
-    # Looking for more
-
-    def seek_soon(self) -> None:
-        self._company.chores.soon(self.seek, SEEK_FIRST)
-
-    def is_complete(self) -> bool:
-        return len(self.near()) >= self._company.rules.wanted
-
-    def seek(self) -> None:
-        now, chores = self._node.now, self._company.chores
-        for k in list(self._node.links.values()):
-            bond = self._company.bonds[k.number]
-            if bond.asked is not None and now - bond.asked >= ANSWER:
-                bond.asked = None
-            self.court(k)
-        if self.is_complete():
-            return
-        if now < self._rest:
-            chores.soon(self.seek, self._rest - now)
-            return
-        near = len(self.near())
-        longest = SEEK_CALM if near >= COMPANY else SEEK_LAST
-        wait = min(SEEK_FIRST << min(self._tries, 20), longest)
-        dials = DIALS if near else min(DIALS << min(self._tries, 20), DIALS_ALONE)
-        self._tries += 1
-        self._rest = now + wait
-        chores.soon(self.seek, wait)
-        if not sum(self._visit_somebody(near + n) for n in range(dials)):
-            self._company.hearsay.shuffle()
-
-    def _visit_somebody(self, rank: int) -> bool:
-        """Those that serve before those that do not; two by a secret of its own (OVL-11)."""
-        beats, dials = self._company.beats, self._company.dials
-        to = self._chosen[rank] if rank < len(self._chosen) else self._company.draw(8)
-        known = beats.nearest(to, len(beats.known), lambda it: True)
-        for it in sorted(known, key=lambda it: not it.beat.serves):
-            if it.beat.pk not in dials and not self._said_no(it.handle) and dials.visit(it.handle):
-                return True
-        return False
-
-    def purge(self) -> None:
-        self._refused = {handle: at for handle, at in self._refused.items() if self._node.now - at < REFUSED}
+    def _dismiss(self, k: Link) -> None:
+        self._say(k, BYE)
+        self._company.part(k)

@@ -7,26 +7,37 @@ from typing import TYPE_CHECKING, TypeVar
 
 from . import custody, gossip, link, overlay
 from .absent import Absent
+from .beat import EPOCH_MS
 from .beats import Beats
+from .bridge import Bridge
 from .chores import Chores
-from .circle import Circle
+from .circle import Circle, Request
 from .conventions import H, un_le
-from .dials import ROAM_FIRST, Dials
+from .dials import Dials
 from .drops import Drop, Reason
 from .entropy import Stream
-from .hearsay import SHUFFLE, Hearsay
+from .hearsay import Hearsay
 from .memory import Bucket, Open
-from .neighbour import FIRST, Link
-from .overlay import BYE, YES, Neighbour
-from .ownbeat import FEEL_FIRST, OwnBeat
-from .searches import Searches
+from .neighbour import Link
+from .overlay import Neighbour
+from .ownbeat import OwnBeat
+from .ring import wire
+from .ring.hops import Hops
+from .ring.lists import Lists, Told, View
+from .ring.members import GONE, UNREACHABLE, Members
+from .ring.repair import Repair
+from .ring.requests import Requests
+from .ring.standing import Standing
+from .ring.trust import Probe, Silence, Trust
+from .shortcuts import Shortcuts
 from .tree import Tree
 
 if TYPE_CHECKING:
     from .node import Node
 
-PART = 1  # the bit of HELLO's features (OVL-1)
+PART, ROUTES = 1, 8  # bits of HELLO's features (OVL-1, RNG-1)
 GREET_AGAIN = 2_000
+BURST = 250
 MINUTE = 60_000
 
 T = TypeVar("T")
@@ -39,14 +50,20 @@ class Bond:
     since: int
     greet: int | None  # when the own HELLO is repeated
     part: bool = False  # the other end takes part
-    near: bool = False
-    asked: int | None = None
+    routes: bool = False
+    near: bool = False  # it is a neighbour
+    needs_us: bool = False  # RNG-12
+    sent_need: bool = False  # OVL-32
+    asked: Request | None = None
+    view: View = field(default_factory=View)
+    told: Told = field(default_factory=Told)
+    probe: Probe = field(default_factory=Probe)
     visit: bool = False  # dialled for a purpose of this chapter
-    by_driver: bool = False  # dialled by the driver's own choice
     used: int | None = None  # when it last carried an envelope
     answered: int | None = None  # when somebody who greeted again was greeted last
     beats: Bucket = field(default_factory=lambda: Bucket(64, MINUTE // 240))  # OVL-8
     requests: Bucket = field(default_factory=lambda: Bucket(32, MINUTE // 120))
+    stores: Bucket = field(default_factory=lambda: Bucket(128, MINUTE // 600))  # CUS-10, RNG-26
 
 
 class Company:
@@ -60,94 +77,143 @@ class Company:
         self.beats = Beats(node)
         self.own = OwnBeat(node, self)
         self.hearsay = Hearsay(node, self)
-        self.circle = Circle(node, self, secret)
+        self.circle = Circle(node, self)
         self.dials = Dials(node, self)
-        self.searches = Searches(node, self)
+        self.shortcuts = Shortcuts(node, self)
+        self.members = Members(node, self)
+        self.standing = Standing(node, self, secret)
+        self.repair = Repair(node, self)
+        self.lists = Lists(node, self)
+        self.hops = Hops(node, self)
+        self.requests = Requests(node, self)
+        self.trust = Trust(node, self)
+        self.silence = Silence(node, self)
+        self.bridge = Bridge(node, self)
         self.tree = Tree(node)
-        self.absent = None if rules.custody is None else Absent(node, rules.custody)
+        self.absent = None if rules.custody is None else Absent(node, self, rules.custody)
 
     def near(self) -> list[Link]:
         """Its neighbours."""
-        return self.circle.near()
+        return [k for k in self._node.links.values() if self.bonds[k.number].near]
+
+    def view(self, k: Link) -> View:
+        return self.bonds[k.number].view
+
+    def routes(self, k: Link) -> bool:
+        return self.bonds[k.number].routes
+
+    def is_outside(self, k: Link) -> bool:
+        return k.greeted and not self.bonds[k.number].part
+
+    def changed(self, urgent: bool = True) -> None:
+        """Something that the choice of links depends on may have changed. News that comes in bursts waits a little."""
+        self.chores.soon(self.review, 0 if urgent else BURST)
+
+    def review(self) -> None:
+        """Works out this node's place and links anew from what it knows."""
+        for part in (self.members, self.standing, self.circle, self.lists, self.repair, self.trust):
+            part.review()
+        if self.absent is not None:
+            self.absent.keeping.review()
+        for embargo in (self.members.avoided, self.circle.refused, self.trust.failed):
+            for wait in embargo.remaining():
+                self.chores.soon(self.review, wait)
 
     # Links
 
     def link_up(self, k: Link) -> None:
         now, dialled = self._node.now, k.pk in self.dials
         expected = dialled or self._node.meeting.introduced(k.pk)
-        self.bonds[k.number] = Bond(
-            now, now + GREET_AGAIN, visit=k.dialed and dialled, by_driver=k.dialed and not expected
-        )
+        self.bonds[k.number] = Bond(now, now + GREET_AGAIN, visit=k.dialed and dialled)
         if not k.dialed and not expected and self.dials.is_stranger(k.handle):
-            self.own.reached()
+            self.own.reached(k)
         self.dials.meet(k.handle)
-        if dialled:
-            self.searches.arrived(k)  # before its HELLO: that saves a round trip (OVL-1)
 
     def link_down(self, k: Link) -> None:
-        bond = self.bonds.pop(k.number)
-        self.dials.meet(k.handle)
+        bond = self.bonds[k.number]
+        if (bond.near or self.standing.needs(k.pk)) and self._node.routes.direct_link(k.pk) is None:
+            self.members.avoided.add(k.pk, GONE)
         if bond.near:
-            self.circle.link_down(k.number)
+            self.part(k)
+            self.repair.neighbour_lost()
+        del self.bonds[k.number]
+        self.dials.link_down(k)
+        self.own.link_down(k)
+        self.silence.end(k)
+        self.changed()
 
     def dial_failed(self, pk: bytes) -> None:
         self.dials.failed(pk)
-        self.circle.seek_soon()
+        if self._node.routes.direct_link(pk) is None:
+            self.members.avoided.add(pk, UNREACHABLE)
+        self.changed()
 
     def greeted(self, k: Link, hello: link.Hello, first: bool) -> None:
         bond, now = self.bonds[k.number], self._node.now
         bond.greet = None
+        self.changed()
         if not hello.features & PART:
-            self.searches.silent(k.handle)
             return
-        bond.part = True
+        bond.part, bond.routes = True, bool(hello.features & ROUTES)
         if not first:  # it has no greeting of ours
             if bond.answered is None or now - bond.answered >= GREET_AGAIN:
                 bond.answered = now
                 self._node.greet(k)
             return
-        if not self.own.raw:
-            self.own.sign()
-        self.searches.arrived(k)
+        self.own.greeted(k)
         self.dials.greeted(k)
+        self.bridge.lookups.greeted(k)
+        if bond.routes:
+            k.pings = Bucket(8, MINUTE // 60)  # RNG-31
+            self.lists.greeted(k)
+            self.repair.greeted(k)
         if self.absent is not None:
             self.absent.keeping.way_to(k.handle)
-        self.circle.court(k)
-        if bond.by_driver and bond.asked is None and not bond.near:
-            self.hearsay.tell(k, True)  # it may belong to a network of its own
 
     def carried(self, number: int) -> None:
         """An envelope went over a link."""
         if number in self.bonds:
             self.bonds[number].used = self._node.now
 
-    def new_neighbour(self, k: Link, is_first: bool) -> None:
-        """What begins, or hastens, with one."""
-        if self.absent is not None:
-            if is_first:
-                self.absent.first_neighbour()
-            self.absent.neighbour()
+    def befriend(self, k: Link) -> None:
+        bond, is_first = self.bonds[k.number], not self.near()
+        self.chores.soon(self.hearsay.exchange, EPOCH_MS)
+        bond.near, bond.asked = True, None
+        if self.absent is not None and is_first:
+            self.absent.first_neighbour()
         self.tree.add(k)
         self.own.changed()
-        self.chores.soon(self.hearsay.shuffle, SHUFFLE)
-        for chore, wait in ((self.own.feel, FEEL_FIRST), (self.dials.roam, ROAM_FIRST)):
-            if chore not in self.chores:  # another neighbour hastens neither
-                self.chores.soon(chore, wait)
+
+    def part(self, k: Link) -> None:
+        """The peer is no longer a neighbour."""
+        bond = self.bonds[k.number]
+        bond.near = bond.needs_us = bond.sent_need = False
+        bond.view, bond.told, bond.probe = View(), Told(), Probe()
+        bond.since, bond.used = self._node.now, None  # OVL-15
+        self.tree.remove(k.number)
+        self.own.changed()
 
     # Frames
 
-    def parse(self, ftype: int, body: bytes) -> custody.AnyFrame:
-        return gossip.parse(ftype, body) if self.absent is None else custody.parse(ftype, body)
+    def parse(self, ftype: int, body: bytes) -> wire.AnyFrame:
+        return gossip.parse(ftype, body) if self.absent is None and ftype not in wire.TYPES else wire.parse(ftype, body)
 
-    def frame(self, k: Link, frame: overlay.Frame | gossip.Frame | custody.Frame) -> None:
-        if isinstance(frame, custody.Frame):
+    def frame(self, k: Link, frame: overlay.Frame | gossip.Frame | custody.Frame | wire.Frame) -> None:
+        bond = self.bonds[k.number]
+        budget = {wire.Links: bond.beats, wire.Route: bond.stores, custody.Store: bond.stores}.get(type(frame))
+        if budget is not None and not budget.take(self._node.now):  # RNG-26
+            raise Drop(Reason.RATE_LIMITED)
+        if isinstance(frame, wire.Frame):
+            self._of_the_ring(k, frame)
+        elif isinstance(frame, custody.Frame):
             assert self.absent is not None  # all others do not know such types
             self.absent.frame(k, frame)
         elif isinstance(frame, gossip.Frame):
-            self._of_the_tree(k, frame)
+            self.circle.require(k)
+            self.tree.frame(k, frame)
         elif isinstance(frame, overlay.Found):
-            self.searches.found(k, frame)
-        elif self.bonds[k.number].requests.take(self._node.now):
+            self.bridge.lookups.on_found(k, frame)
+        elif bond.requests.take(self._node.now):
             self._request(k, frame)
         else:
             raise Drop(Reason.RATE_LIMITED)
@@ -160,24 +226,24 @@ class Company:
         elif isinstance(frame, overlay.Meet):
             self.hearsay.on_meet(k, frame)
         elif isinstance(frame, overlay.Find):
-            self.hearsay.on_find(k, frame)
+            self.bridge.on_find(k, frame)
         else:
             self.hearsay.learn(k, frame.beat)
 
-    def _of_the_tree(self, k: Link, frame: gossip.Frame) -> None:
-        """From neighbours alone; whoever was asked to be one has said yes (GSP-1)."""
-        bond = self.bonds[k.number]
-        if not bond.near and bond.asked is not None:
-            self.circle.word(k, YES)
-        if not bond.near:
-            self._node.put(k, FIRST, Neighbour(BYE))
-            raise Drop(Reason.WRONG_LINK)
-        self.tree.frame(k, frame)
+    def _of_the_ring(self, k: Link, frame: wire.Frame) -> None:
+        if isinstance(frame, wire.Links):
+            self.lists.on_links(k, frame)
+        elif isinstance(frame, wire.Route):
+            self.requests.on_route(k, frame)
+        elif isinstance(frame, wire.Reply):
+            self.requests.on_reply(k, frame)
+        else:
+            raise Drop(Reason.WRONG_LINK)  # RNG-2
 
     # Time
 
     def deadline(self) -> int | None:
-        times = [self.chores.deadline(), self.searches.deadline(), self.tree.deadline(), self.dials.deadline()]
+        times = [self.chores.deadline(), self.silence.deadline(), self.tree.deadline(), self.dials.deadline()]
         times += [bond.greet for bond in self.bonds.values()]
         if self.absent is not None:
             times.append(self.absent.deadline())
@@ -190,13 +256,12 @@ class Company:
             if bond.greet is not None and bond.greet <= now:
                 bond.greet = now + GREET_AGAIN
                 self._node.greet(self._node.links[number])
+        self.silence.run()
+        self.dials.run()
         self.chores.run()
-        self.searches.run()
         self.tree.run()
         if self.absent is not None:
             self.absent.run()
-        self.circle.purge()
-        self.dials.run()
 
     # Chance: what it draws is its own affair, but nobody may know it beforehand
 

@@ -1,4 +1,4 @@
-"""Whom a node of the open network dials, for what, and when such a link ends (chapter "The open network": Ways, Links)."""
+"""Whom a node of the open network dials, for what, and when such a link ends (chapter "The open network": Neighbours)."""
 
 from __future__ import annotations
 
@@ -16,10 +16,8 @@ if TYPE_CHECKING:
 
 LIFE = 60_000
 MET = 300_000  # OVL-12
-ROAM_FIRST, ROAM_LAST = 60_000, 300_000  # OVL-13
 IDLE, IDLE_USED = 15_000, 300_000  # OVL-15
 YOUNG = 1_000  # no link goes before it could be used
-RELAYS = 2  # OVL-23
 
 
 @dataclass
@@ -34,17 +32,16 @@ class Dials:
         self._company = company
         self._under_way: dict[bytes, Dialled] = {}
         self._met: dict[bytes, int] = {}
-        self._roamed = 0
 
     def __contains__(self, pk: bytes) -> bool:
         return pk in self._under_way
 
-    def visit(self, handle: bytes, reach: bytes | None = None) -> bool:
+    def visit(self, handle: bytes) -> bool:
         """Dials somebody whose beat is known."""
         known = self._company.beats.known.get(handle)
         if known is None or not self._company.beats.can_be_dialled(known):
             return False
-        return self.dial(known.beat.pk, known.beat.addresses or (), reach)
+        return self.dial(known.beat.pk, known.beat.addresses or ())
 
     def dial(self, pk: bytes, candidates: tuple[Candidate, ...], reach: bytes | None = None) -> bool:
         """False where there are no addresses or there is a link already."""
@@ -62,25 +59,17 @@ class Dials:
         known = self._company.beats.known.get(handle_of(pk))
         if known is not None:
             known.failed = self._node.now
-        dial = self._under_way.pop(pk, None)
-        self._company.searches.silent(handle_of(pk))
-        for dst in dial.reach if dial else ():
-            self._company.searches.no_way(dst)
+        self._under_way.pop(pk, None)
+
+    def link_down(self, k: Link) -> None:
+        self._under_way.pop(k.pk, None)
+        self.meet(k.handle)
 
     def greeted(self, k: Link) -> None:
         """Whoever was dialled to reach others leads there."""
         dial = self._under_way.pop(k.pk, None)
         for dst in dial.reach if dial else ():
-            self._leads(dst, k)
-
-    def roam(self) -> None:
-        """It dials somebody at random who serves and whom it has no link to (OVL-13)."""
-        beats = self._company.beats
-        self._company.chores.soon(self.roam, min(ROAM_FIRST << min(self._roamed, 20), ROAM_LAST))
-        self._roamed += 1
-        for it in beats.nearest(self._company.draw(8), len(beats.known), lambda it: it.beat.serves):
-            if self.visit(it.handle):
-                return
+            self._company.shortcuts.linked(dst, k)
 
     # Strangers
 
@@ -90,45 +79,6 @@ class Dials:
     def is_stranger(self, handle: bytes) -> bool:
         """Neither dialled nor linked to of late."""
         return self._node.now - self._met.get(handle, -MET) >= MET
-
-    # Ways
-
-    def is_on_its_way(self, dst: bytes) -> bool:
-        return any(dst in it.reach for it in self._under_way.values())
-
-    def take_way(self, dst: bytes) -> bool:
-        """OVL-23: the destination itself, or two of its relays."""
-        known = self._company.beats.known.get(dst)
-        if known is None:
-            return False
-        relays = known.beat.relays or ()
-        if known.beat.serves or not relays:
-            return self.visit(dst, dst)
-        begun = 0
-        quickest = self._quickest({relay.pk for relay in relays})
-        if quickest is not None:
-            self._node.routes.answered(dst, quickest.number, 2)
-            self._node.routes.way(dst, quickest.number).rank += 1
-        for relay in relays:
-            k = next((k for k in self._node.links.values() if k.pk == relay.pk), None)
-            if k is not None:
-                self._leads(dst, k)
-            if begun < RELAYS and (k is not None or self.dial(relay.pk, relay.candidates, dst)):
-                begun += 1
-        return begun > 0
-
-    def _quickest(self, relays: set[bytes]) -> Link | None:
-        """The linked relay with the shortest known round trip (NAT-27)."""
-        if self._node.punches is None:
-            return None
-        measured = [k for k in self._node.links.values() if k.pk in relays and k.round_trip is not None]
-        return min(measured, key=lambda k: k.round_trip or 0, default=None)
-
-    def _leads(self, dst: bytes, k: Link) -> None:
-        """As if it had answered for it with distance 2."""
-        if k.handle != dst:
-            self._node.routes.answered(dst, k.number, 2)
-            self._node.outbox.new_way(dst)
 
     # The end of links
 

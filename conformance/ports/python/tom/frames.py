@@ -9,6 +9,7 @@ from .conventions import LIFE
 from .drops import Drop, Reason
 from .envelope import FULL, AckBody, DataBody, Envelope, NackBody, RespBody, SealBody
 from .neighbour import FIRST, Link
+from .ring import wire
 from .twins import TWIN
 
 if TYPE_CHECKING:
@@ -21,6 +22,8 @@ class Frames:
 
     def datagram(self, k: Link, data: bytes) -> bool:
         """Frame by frame; a bad one undoes none before it (LNK-3). Whether any was used."""
+        if self._node.company is not None:
+            self._node.company.silence.end(k)
         items = link.split(data)
         used = not items
         for item in items:
@@ -45,7 +48,7 @@ class Frames:
             raise
         if isinstance(frame, link.EnvelopeFrame):
             return self._envelope(k, frame)
-        if isinstance(frame, (overlay.Frame, gossip.Frame, custody.Frame)):
+        if isinstance(frame, (overlay.Frame, gossip.Frame, custody.Frame, wire.Frame)):
             assert self._node.company is not None  # all others do not know such types
             self._node.company.frame(k, frame)
             return True
@@ -61,7 +64,7 @@ class Frames:
         elif isinstance(frame, link.Passed):
             if node.outbox.knows(frame.ref):
                 node.outbox.on_passed(k, frame.ref)
-            else:
+            elif node.company is None or not node.company.trust.on_receipt(k, frame.ref):
                 node.relay.pass_passed(k, frame.ref)
         elif isinstance(frame, link.ReachQuestion):
             node.asks.question(k, frame)
@@ -96,6 +99,8 @@ class Frames:
         used = False
         last: Drop | None = None
         for ref in frame.refs:
+            if self._node.company is not None:
+                self._node.company.trust.on_receipt(k, ref)
             try:
                 self._node.outbox.on_taken(k, ref)
                 used = True
@@ -155,16 +160,25 @@ class Frames:
         if unix is not None and env.expiry > unix + LIFE + self._node.config.skew:
             raise Drop(Reason.EXPIRY_TOO_FAR)  # ENV-23
 
+    def routed_ack(self, k: Link, frame: link.EnvelopeFrame) -> None:
+        """An ENVELOPE inside ROUTE or REPLY (RNG-24)."""
+        env = envelope.parse(frame.envelope)
+        if not isinstance(env.body, AckBody):
+            raise Drop(Reason.UNKNOWN_FRAME)
+        self._ack(k, env, env.body)
+
     def _ack(self, k: Link, env: Envelope, body: AckBody) -> bool:
         """A list, not a unit: each pair stands for itself. The header's expiry drops none (ENV-23 to ENV-25)."""
         used = False
-        absent = None if self._node.company is None else self._node.company.absent
+        company = self._node.company
+        absent = None if company is None else company.absent
         for ref, secret in body.proofs:
             try:
+                probe = company is not None and company.trust.on_proof(ref, secret)
                 kept = absent is not None and absent.keeping.on_proof(k, ref, secret)
                 if self._node.outbox.knows(ref):
                     self._node.outbox.on_proof(k, ref, secret)  # ENV-25: its own entry alone decides
-                elif not kept or ref in self._node.relay.returns:
+                elif not (kept or probe) or ref in self._node.relay.returns:
                     self._node.relay.pass_ack(k, ref, secret, env.expiry)
                 used = True
             except Drop as drop:

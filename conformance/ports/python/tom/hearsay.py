@@ -5,17 +5,20 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from . import overlay
+from .beat import EPOCH_MS
 from .beats import distance
 from .drops import Drop, Reason
+from .identity import handle_of
 from .neighbour import FIRST, Link
 
 if TYPE_CHECKING:
     from .company import Company
     from .node import Node
 
-SHUFFLE = 60_000
-TO_KEEP, TO_KEEP_OF = 3, 12  # OVL-19
+FEW = 16  # peer records, or members
+NEAREST = 4  # OVL-19
 ROOM = 1_200  # of a datagram of beats
+AROUND = 25  # the other bytes of a FOUND in a REPLY
 
 
 class Hearsay:
@@ -36,27 +39,36 @@ class Hearsay:
                 beats.append(one)
         self._node.put(k, FIRST, overlay.Peers(answer, tuple(beats)))
 
-    def shuffle(self) -> None:
-        """Once a minute or so."""
+    def accepted_by(self, k: Link) -> None:
+        """Of two new neighbours, the one that got YES begins the exchange."""
+        if len(self._company.beats.known) < FEW:
+            self.tell(k, True)
+
+    def listed(self, k: Link, heads: set[bytes]) -> None:
+        """A neighbour's list newly names these nodes."""
+        known = self._company.beats.known
+        if max(len(known), self._company.members.size) < FEW and heads - {it[:4] for it in (*known, self._node.me.handle)}:
+            self.tell(k, True)
+
+    def exchange(self) -> None:
         near = self._company.near()
         if near:
-            self._company.chores.soon(self.shuffle, SHUFFLE)
+            self._company.chores.soon(self.exchange, EPOCH_MS)
             self.tell(self._company.any_of(near), True)
 
-    def on_find(self, k: Link, frame: overlay.Find) -> None:
-        contacts = self._company.beats.contacts(frame.handle, k.handle)
-        self._node.put(k, FIRST, overlay.Found(frame.nonce, self._beats_for(k, frame.handle), contacts))
-
-    def _beats_for(self, k: Link, handle: bytes) -> tuple[bytes, ...]:
-        """Of that handle; who looks up its own is told of others that it is to keep (OVL-19)."""
+    def record_of(self, handle: bytes) -> tuple[bytes, ...]:
         known, own = self._company.beats.known, self._company.own.raw
-        if handle == self._node.me.handle:
-            return (own,) if own else ()
-        if handle != k.handle:
-            return (known[handle].raw,) if handle in known else ()
-        others = sorted((it for it in known if it != handle), key=lambda it: distance(it, handle))[:TO_KEEP_OF]
-        picked = [others.pop(self._company.below(len(others))) for _ in range(min(TO_KEEP, len(others)))]
-        return tuple(known[it].raw for it in picked)
+        if handle == self._node.me.handle and own:
+            return (own,)
+        return (known[handle].raw,) if handle in known else ()
+
+    def found(self, find: overlay.Find) -> overlay.Found:
+        """The answer to a FIND in a ROUTE (OVL-19)."""
+        known = sorted(self._company.beats.known.values(), key=lambda it: distance(it.handle, find.handle))
+        nearest = [it.raw for it in known[:NEAREST]]
+        while sum(map(len, nearest)) + AROUND > ROOM:
+            nearest.pop()
+        return overlay.Found(find.nonce, self.record_of(find.handle) or tuple(nearest), ())
 
     # Learning
 
@@ -64,7 +76,14 @@ class Hearsay:
         """Whose it is, if it is known then."""
         if not self._company.bonds[k.number].beats.take(self._node.now):
             raise Drop(Reason.RATE_LIMITED)
-        return self._company.beats.learn(raw)
+        company = self._company
+        before = company.beats.known.get(handle_of(raw[:32]))
+        who = company.beats.learn(raw)
+        if who is not None and company.beats.known[who] is not before:
+            company.bridge.newer_record(k, company.beats.known[who])
+            if raw[:32] in company.standing.homes:
+                company.own.changed()  # OVL-41
+        return who
 
     def learn_all(self, k: Link, beats: tuple[bytes, ...]) -> Drop | None:
         """Each of them is looked at; the first fault is told."""
@@ -80,13 +99,11 @@ class Hearsay:
         fault = self.learn_all(k, frame.beats)
         if frame.answer:
             self.tell(k, False)
-        if not self._company.circle.is_complete():
-            self._company.circle.seek_soon()
         if fault is not None:
             raise fault
 
     def on_meet(self, k: Link, frame: overlay.Meet) -> None:
-        """Whoever asks to be dialled is, by somebody whom a neighbour of its picks (OVL-12)."""
+        """Whoever asks to be dialled is, by somebody whom a neighbour of its picks (OVL-35)."""
         who = self.learn(k, frame.beat)
         if who is None:
             return
@@ -95,7 +112,9 @@ class Hearsay:
         elif any(frame.by) or who != k.handle:
             raise Drop(Reason.WRONG_LINK)
         else:
-            others = [other for other in self._company.near() if other is not k]
+            views = {it: self._company.view(it) for it in self._company.near() if it is not k}
+            small = self._company.members.small
+            others = [it for it, view in views.items() if not view.names(who) and (small or view.position)]
             if others:
                 to = self._company.any_of(others)
                 self._node.put(to, FIRST, overlay.Meet(to.handle, frame.beat))

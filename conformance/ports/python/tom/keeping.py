@@ -3,28 +3,28 @@
 from __future__ import annotations
 
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from . import custody, link
-from .beats import distance
 from .conventions import LIFE, LIFE_MS, same_secret
 from .custody import NOT_HERE, Check, Store, Stored
 from .drops import Drop, Reason
-from .envelope import MAX_HOP, Envelope, SealBody, commit_of, parse, with_path
+from .envelope import MAX_HOP, AckBody, Envelope, SealBody, commit_of, encode, parse, with_path
 from .neighbour import FIRST, Link, Outgoing, queue_of
-from .rounds import Round, Rounds
+from .ring.requests import Answer
+from .rounds import Rounds
 from .routing import Query
 
 if TYPE_CHECKING:
+    from .company import Company
     from .node import Node
 
-NEARER = 8  # CUS-6
 GIVERS = 8  # of all room one may have such a part (CUS-10)
 PER_RECIPIENT, BYTES_PER_RECIPIENT = 256, 65_536
 FIRST_PAUSE, LONGEST_PAUSE = 2_000, 600_000  # CUS-7
 AGAIN = 600_000  # CUS-9, give or take a quarter
-TELL = 3_000
+SPREAD, MOVE, MOVE_EACH = 500, 5_000, 250  # CUS-9
 
 
 @dataclass
@@ -35,7 +35,7 @@ class Kept:
     due: int | None = None  # when it is handed over again
     pause: int = FIRST_PAUSE
     tries: int = 0
-    asked: bool = False  # by another one since the last look (CUS-9)
+    holders: set[bytes] = field(default_factory=set)  # the others that its rounds found
 
     def __post_init__(self) -> None:
         self.place = custody.place_of(self.env.dst, self.env.expiry)
@@ -48,55 +48,58 @@ class Proven:
     place: bytes
     secret: bytes
     expiry: int
-    tell_at: int | None = None
 
 
 class Keeping:
-    def __init__(self, node: Node, rounds: Rounds, room: int) -> None:
+    def __init__(self, node: Node, company: Company, rounds: Rounds, room: int) -> None:
         self._node = node
+        self._company = company
+        self._leaves: set[Link] = set()
         self._rounds = rounds
         self._room = room
         self.kept: dict[bytes, Kept] = {}  # by ref, the oldest first
         self.proven: dict[bytes, Proven] = {}
-        self._looks: dict[bytes, int] = {}  # when the place of something kept is looked up again
+        self._looks: dict[bytes, int] = {}  # by place: when its next round runs
 
     # What others ask
 
-    def on_check(self, k: Link, frame: Check) -> None:
-        for ref in frame.refs:
-            if ref in self.kept:
-                self.kept[ref].asked = True
-            self._answer(k, frame.nonce, ref)
+    def on_request(self, k: Link, frame: Check | Store, routed: Answer | None = None) -> None:
+        """`routed` answers a request that came in a ROUTE."""
+        refs = self._on_check(k, frame) if isinstance(frame, Check) else self._on_store(k, frame, routed is not None)
+        for ref in refs:
+            if routed is None:
+                self._node.put(k, FIRST, self._answer(frame.nonce, ref))
+            else:
+                routed(self._answer(frame.nonce, ref))
 
-    def on_store(self, k: Link, frame: Store) -> None:
+    def _on_check(self, k: Link, frame: Check) -> tuple[bytes, ...]:
+        for it in (self.kept[ref] for ref in frame.refs if ref in self.kept):
+            if k in self._leaves and not self._rounds.is_nearest(it.env.dst):
+                self._looks[it.place] = self._node.now + self._again()  # CUS-9
+        return frame.refs
+
+    def _on_store(self, k: Link, frame: Store, routed: bool) -> tuple[bytes, ...]:
         parse(frame.envelope)  # its path may be faulty like any other's
         env = parse(with_path(frame.envelope, 0, 0))
-        if env.ref not in self.kept and env.ref not in self.proven and self._wants(k, env) and self._makes_room(k.pk, env):
+        if env.ref not in self.kept and env.ref not in self.proven and self._wants(env) and self._makes_room(k.pk, env):
             self._take(env, k.pk)
-        self._answer(k, frame.nonce, env.ref)
+            if routed or not self._company.routes(k) or self._rounds.is_nearest(env.dst):
+                self._look_within(self.kept[env.ref].place, SPREAD)
+        return (env.ref,)
 
-    def _answer(self, k: Link, nonce: int, ref: bytes) -> None:
+    def _answer(self, nonce: int, ref: bytes) -> Stored | link.EnvelopeFrame:
         """The proof that it is here or that its recipient has it, or that it is not here (CUS-6, CUS-8)."""
         known, kept = self.proven.get(ref), self.kept.get(ref)
         if known is not None:
-            known.tell_at = None  # another one tells
-            self._node.acknowledge([k.number], ref, known.secret, known.expiry)
-            return
-        proof = NOT_HERE if kept is None else custody.proof_of(nonce, kept.env.raw)
-        self._node.put(k, FIRST, Stored(nonce, ref, proof))
+            return link.EnvelopeFrame(encode(Envelope(AckBody(((ref, known.secret),)), known.expiry)))
+        return Stored(nonce, ref, NOT_HERE if kept is None else custody.proof_of(nonce, kept.env.raw))
 
-    def _wants(self, k: Link, env: Envelope) -> bool:
+    def _wants(self, env: Envelope) -> bool:
         """CUS-6."""
-        node, company = self._node, self._node.company
-        assert company is not None
+        node = self._node
         if not isinstance(env.body, SealBody) or env.commit is None or env.dst == node.me.handle:
             return False
-        if node.unix is not None and not node.unix < env.expiry <= node.unix + LIFE + node.config.skew:
-            return False
-        place = custody.place_of(env.dst, env.expiry)
-        own = distance(node.me.handle, place)
-        nearer = sum(it.beat.serves and distance(it.handle, place) < own for it in company.beats.known.values())
-        return company.bonds[k.number].near or nearer < NEARER
+        return node.unix is None or node.unix < env.expiry <= node.unix + LIFE + node.config.skew
 
     def _makes_room(self, giver: bytes, env: Envelope) -> bool:
         """CUS-10: what an envelope says never counts, but for whom it is."""
@@ -120,9 +123,7 @@ class Keeping:
         self._looks.setdefault(self.kept[env.ref].place, self._node.now + self._again())
 
     def _again(self) -> int:
-        company = self._node.company
-        assert company is not None
-        return AGAIN * 3 // 4 + company.below(AGAIN // 2)
+        return AGAIN * 3 // 4 + self._company.below(AGAIN // 2)
 
     def restored(self, ref: bytes, it: Kept | Proven) -> None:
         if isinstance(it, Proven):
@@ -152,12 +153,12 @@ class Keeping:
 
     def _way(self, env: Envelope) -> Link | None:
         """A link to it that greeted or, with wall time, a neighbour that is known to lead there (CUS-11)."""
-        node, company = self._node, self._node.company
-        assert company is not None
+        node = self._node
         direct = next((k for k in node.links.values() if k.handle == env.dst), None)
         if direct is not None:
             return direct if direct.greeted and direct.carries(len(env.raw), node.config.max_frame) else None
-        if node.unix is None or not company.searches.leads(env.dst):
+        listed = any(self._company.view(k).names(env.dst) for k in self._company.near())
+        if node.unix is None or not (listed or node.routes.leads(env.dst)):
             return None
         chosen = node.routes.choose(Query(env.dst, len(env.raw), 0), may_ask=False)
         return chosen if isinstance(chosen, Link) else None
@@ -170,15 +171,12 @@ class Keeping:
         env = it.env
         if env.commit is None or not same_secret(env.commit, commit_of(env.expiry, env.dst, secret)):
             raise Drop(Reason.BAD_PROOF)
-        company = self._node.company
-        assert company is not None
         self._wipe(ref, forget=False)
-        # Who was told by another holder leaves the telling to it.
-        told = it.tries == 0
+        if it.tries or self._rounds.is_nearest(env.dst):
+            self._rounds.tell(env, secret, it.holders, is_sender=False)
         if len(self.proven) >= self._node.config.room("proofs"):
             self._forget_proof(next(iter(self.proven)))
-        at = None if told else self._node.now + company.below(TELL)
-        self.proven[ref] = Proven(it.place, secret, env.expiry, at)
+        self.proven[ref] = Proven(it.place, secret, env.expiry)
         self._node.records.save_kept(ref, self.proven[ref])
         return True
 
@@ -200,7 +198,7 @@ class Keeping:
 
     def deadline(self) -> int | None:
         node = self._node
-        times = [it.due for it in self.kept.values()] + [it.tell_at for it in self.proven.values()]
+        times = [it.due for it in self.kept.values()]
         times += self._looks.values()
         if node.unix is None:
             times += [it.at + LIFE_MS for it in self.kept.values()]
@@ -213,10 +211,6 @@ class Keeping:
         for it in list(self.kept.values()):
             if it.due is not None and it.due <= self._node.now:
                 self._hand_over(it)
-        for ref, proven in list(self.proven.items()):
-            if proven.tell_at is not None and proven.tell_at <= self._node.now:
-                proven.tell_at = None
-                self._rounds.tell(proven.place, ref, proven.secret, proven.expiry)
         for place in [place for place, at in self._looks.items() if at <= self._node.now]:
             self._look(place)
 
@@ -230,16 +224,27 @@ class Keeping:
             for ref in [ref for ref, it in self.proven.items() if unix > it.expiry + LIFE]:
                 self._forget_proof(ref)
 
+    # Rounds (CUS-9)
+
+    def review(self) -> None:
+        leaves = set(self._company.standing.linked(self._company.standing.leaves))
+        if leaves != self._leaves:
+            self._leaves = leaves
+            for n, place in enumerate(self._looks):
+                self._look_within(place, MOVE + n * MOVE_EACH)
+
+    def _look_within(self, place: bytes, wait: int) -> None:
+        self._looks[place] = min(self._looks[place], self._node.now + wait)
+
     def _look(self, place: bytes) -> None:
-        """What nobody else asked for meanwhile is looked after, and its recipient looked for (CUS-9)."""
-        company = self._node.company
-        assert company is not None
-        here = {ref: it for ref, it in self.kept.items() if it.place == place}
+        here = [it.env for it in self.kept.values() if it.place == place]
         self._looks[place] = self._node.now + self._again()
-        envelopes = {ref: it.env.raw for ref, it in here.items() if not it.asked}
-        if self._node.unix is not None and envelopes:
-            self._rounds.begin(Round(place, envelopes, lambda ref, pk: None, mine=True))
-        for it in here.values():
-            it.asked = False
-        for handle in {it.env.dst for it in here.values()}:
-            company.searches.find_way(handle, lambda handle=handle: self.way_to(handle))  # type: ignore[misc]
+        if self._node.unix is not None:
+            self._rounds.begin(here, self._found, is_sender=False)
+            if self._company.bridge.is_old(here[0].dst) and not self._node.routes.leads(here[0].dst):
+                self._company.shortcuts.seek(here[0].dst, 2)  # BRG-8
+
+    def _found(self, ref: bytes, holder: bytes) -> None:
+        it = self.kept.get(ref)
+        if it is not None:
+            it.holders = (it.holders | {holder}) & {k.handle for k in self._node.links.values()}

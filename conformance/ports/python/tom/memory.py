@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from dataclasses import dataclass, field
+from typing import TypeVar
 
 from . import content, link
 from .content import Traits
 from .conventions import SKEW_IP
+
+K = TypeVar("K")
+V = TypeVar("V")
 
 LEAF, RELAY, FULL = link.LEAF, link.RELAY, link.FULL_NODE
 
@@ -95,6 +99,14 @@ class Config:
         return Traits(self.durable, window, max((size for size in content.MAX_ENV if size <= longest), default=1_200))
 
 
+def remember(table: dict[K, V], key: K, value: V, most: int, spared: Container[K] = ()) -> None:
+    """Writes an entry. A full table evicts the one that was written longest ago."""
+    table.pop(key, None)
+    table[key] = value
+    if len(table) > most:
+        del table[next(it for it in table if it not in spared)]
+
+
 class Bucket:
     """A token bucket that refills steadily, in integers: a token is `period` milliseconds of waiting."""
 
@@ -150,7 +162,7 @@ class Entropy:
         return int.from_bytes(self._draw("nonce"), "little")
 
     def find(self) -> int:
-        """Of a look-up, or of a CHECK."""
+        """Of a ROUTE, a round of custody or a lookup among old nodes."""
         return int.from_bytes(self._draw("find"), "little")
 
     def prekey(self) -> bytes:

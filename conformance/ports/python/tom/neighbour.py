@@ -34,7 +34,7 @@ class Outgoing:
     left: Callable[[], None] | None = None
 
 
-@dataclass
+@dataclass(eq=False)
 class Link:
     number: int
     pk: bytes

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NoReturn
 
-from . import content, custody, gossip, link
+from . import content, gossip, link
 from .answers import Answers
 from .asking import Asks
 from .candidates import Candidate
-from .company import PART, Company
+from .company import PART, ROUTES, Company
 from .contacts import Contacts
 from .conventions import LAST_SECOND, LIFE, MS
 from .drops import Drop, Reason, Refused
@@ -26,6 +26,7 @@ from .outputs import Close, Output, Transmit
 from .prekeys import Prekeys
 from .records import Records
 from .relay import Relay
+from .ring import wire
 from .routing import Routes
 from .sessions import Sessions
 from .traversal.punches import Punches
@@ -59,7 +60,7 @@ class Node:
         self.company = None if config.open is None else Company(self, config.open)
         self.records = Records(self)
         self.sessions.dropped = self.records.forget_session
-        self._frames = Frames(self)
+        self.frames = Frames(self)
         self._links_seen = 0
         self._stepped_at: int | None = None  # its time, or its driver's clock
         self._ticket = 0
@@ -160,7 +161,11 @@ class Node:
         self._one_of_two(k)
         self.twins.link_up(k)
         self.outbox.schedule.link_up()
-        self.outbox.new_way(k.handle)
+        self.new_way(k.handle)
+
+    def new_way(self, handle: bytes) -> None:
+        self.outbox.new_way(handle)
+        self.relay.new_way(handle)
 
     def no_room(self, pk: bytes, dialed: bool) -> NoReturn:
         """The driver closes that link; if it was dialled, that came to nothing (DRV-24)."""
@@ -171,7 +176,7 @@ class Node:
     def greet(self, k: Link, features: int = 0) -> None:
         features |= self._wall.features()
         if self.company is not None:
-            features |= PART  # OVL-1
+            features |= PART | ROUTES  # OVL-1, RNG-1
         self.put(k, FIRST, link.Hello(self.config.profile, self.config.max_frame, self.unix, features))
 
     def dial_failed(self, pk: bytes) -> None:
@@ -221,7 +226,7 @@ class Node:
 
     def datagram(self, number: int, data: bytes) -> bool:
         """Whether anything of it was used (or nothing was there to use)."""
-        return self._frames.datagram(self._link(number), data)
+        return self.frames.datagram(self._link(number), data)
 
     def send(self, to: bytes, payload: bytes, lifetime: int | None, class_: int) -> bytes:
         """The id of the message accepted."""
@@ -316,9 +321,9 @@ class Node:
     def drop(self, reason: Reason) -> None:
         self.drops.append(reason)
 
-    def put(self, k: Link, queue: int, frame: custody.AnyFrame) -> None:
+    def put(self, k: Link, queue: int, frame: wire.AnyFrame) -> None:
         """A frame of the link's own, a receipt or an answer; none longer than the link takes (LNK-6)."""
-        raw = custody.encode(frame)
+        raw = wire.encode(frame)
         if len(raw) <= k.limit(self.config.max_frame) and len(k.queues[queue]) < WAITING_ANSWERS:
             k.put(queue, Outgoing(raw))
 
@@ -382,6 +387,8 @@ class Node:
         self.emit(Transmit(k.number, item.frame, self._ticket))
         if self.company is not None and item.frame[0] == link.ENVELOPE:
             self.company.carried(k.number)
+            if item.owner is not None:  # a SEAL or DATA, so TAKEN is due
+                self.company.silence.expect(k)
         if item.left is not None:
             item.left()
         if isinstance(item.owner, Message) and item.owner.now is not None:

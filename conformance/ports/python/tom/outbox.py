@@ -192,7 +192,12 @@ class Outbox:
         self._end(m, "proof")
         if sealed.session is not None:
             self.session_stands(sealed.session)  # its window is open again
-        if over_relay:
+        company = self._node.company
+        if over_relay and company is not None:
+            company.trust.copy_proven(k, ref)
+            if m.visible and sealed.session is not None:
+                company.shortcuts.proven(m.handle, k, sealed.n)
+        if over_relay and (company is None or company.members.small or sealed.session is not None):  # RNG-23
             self._node.meeting.proven_over_relay(m.to)
 
     def _late(self, s: Settled, ref: bytes, secret: bytes) -> None:

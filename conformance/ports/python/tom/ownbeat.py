@@ -6,10 +6,11 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from . import overlay
-from .beat import EPOCH, MAX_ADDRESSES, MAX_RELAYS, Beat, parse_beat, sign_beat
+from .beat import EPOCH, EPOCH_MS, MAX_ADDRESSES, MAX_RELAYS, Beat, parse_beat, sign_beat
 from .beats import place
+from .candidates import Candidate
 from .conventions import MS
-from .neighbour import FIRST
+from .neighbour import FIRST, Link
 from .reader import Contact
 
 if TYPE_CHECKING:
@@ -18,10 +19,9 @@ if TYPE_CHECKING:
 
 SETTLE = 1_000  # OVL-4
 HALF = EPOCH // 2
-SERVES = 2 * EPOCH * MS  # OVL-12
-FEEL_FIRST, FEEL_LAST = 1_000, 600_000
-PUBLISH_FIRST, PUBLISH_AGAIN = 5_000, 30_000  # OVL-21
-RELAYS_STAY = EPOCH * MS * 3 // 4
+SERVES = 2 * EPOCH_MS  # OVL-12
+MEET_WAITS, HOUR = (1_000, 3_000, 12_000, 45_000), 3_600_000  # OVL-34
+PUBLISH_FIRST, PUBLISH_AGAIN = 5_000, 30_000  # OVL-39
 
 
 class OwnBeat:
@@ -30,12 +30,19 @@ class OwnBeat:
         self._company = company
         self.raw = b""  # none before somebody greeted
         self._said: Beat | None = None
-        self._named: tuple[Contact, ...] = ()  # its relays
-        self._named_at = 0
-        self._reached: int | None = None
-        self._published: int | None = None
-        self._felt = 0
+        self._strangers: set[Link] = set()  # links that strangers dialled at the present addresses
+        self._reached: int | None = None  # when the last of them went down
+        self._quiet_until = 0  # OVL-39
+        self._signed = self._meets = 0
         self._stepped = False  # its time did, since the last beat
+
+    def greeted(self, k: Link) -> None:
+        if not self.raw:
+            self.sign()
+        if self.raw and self._company.routes(k):
+            self._node.put(k, FIRST, overlay.Keep(self.raw))  # OVL-21
+        if self._meet not in self._company.chores:
+            self._company.chores.soon(self._meet, MEET_WAITS[0])
 
     def time_stepped(self) -> None:
         self._stepped = True
@@ -44,6 +51,7 @@ class OwnBeat:
     def changed(self) -> None:
         """What it says may have."""
         self._company.chores.soon(self.sign, SETTLE)
+        self._company.changed()
 
     def sign(self) -> None:
         """OVL-4; the same again only when it grows old."""
@@ -52,78 +60,102 @@ class OwnBeat:
             chores.soon(self.sign, HALF * MS)
             return
         self._node.prekeys.renew(unix)
+        if lasts := self._evidence_lasts(SERVES):
+            chores.soon(self.changed, lasts)
         beat = self._now_said()
         old = None if not self.raw else parse_beat(self.raw).time
         news = beat != self._said
         if old is not None and not self._stepped and (old >= unix or (not news and unix < old + HALF)):
-            chores.soon(self.sign, MS * max(1, (old + HALF - unix) if not news else 1))
+            chores.soon(self.sign, MS if news else max(MS, self._signed + HALF * MS - self._node.now))
             return
         moved = self._said is not None and self._said.addresses != beat.addresses
-        self._stepped = False
+        self._stepped, self._signed = False, self._node.now
         self.raw, self._said = sign_beat(self._node.me, replace(beat, time=unix)), beat
         chores.soon(self.sign, HALF * MS)
-        for k in self._company.near() if moved else ():
-            self._company.hearsay.tell(k, True)
+        if moved:
+            self._moved()
+        if old is None:
+            self._quiet_until = self._node.now + PUBLISH_FIRST
         if news:
-            least = PUBLISH_FIRST if self._published is None else self._published + PUBLISH_AGAIN - self._node.now
-            chores.soon(self.publish, max(least, SETTLE))
+            self._publish()
+            self._company.changed()
 
-    def _now_said(self) -> Beat:
-        """All but its time."""
-        node, service = self._node, self._company.rules.service
-        serves = service > 0 and self._is_reached()
+    def addresses(self) -> tuple[Candidate, ...]:
+        node = self._node
         addresses = node.meeting.own_candidates()
         named, observed = addresses[: len(node.meeting.named)], addresses[len(node.meeting.named) :]
         if node.punches is not None and observed:
             named = named[: MAX_ADDRESSES - 1]  # NAT-30
-        addresses = (named + observed)[:MAX_ADDRESSES]
+        return (named + observed)[:MAX_ADDRESSES]
+
+    def _now_said(self) -> Beat:
+        """All but its time."""
+        node, service, serves = self._node, self._company.rules.service, self.serves()
         relays = None if serves else self._relays() or None
-        return Beat(node.me.pk, 0, service, serves, addresses, prekey=node.prekeys.told(), relays=relays)
+        return Beat(node.me.pk, 0, service, serves, self.addresses(), None, node.prekeys.told(), relays, routes=True)
 
     def _relays(self) -> tuple[Contact, ...]:
-        """Neighbours that hand on to this node and can be dialled, the nearest first; two that are left stay (OVL-21)."""
-        now, near = self._node.now, [k for k in self._company.near() if k.forwards]
-        left = tuple(it for it in self._named if any(k.pk == it.pk for k in near))
-        if len(left) >= 2 and now - self._named_at < RELAYS_STAY:
-            return left
-        near.sort(key=lambda k: (k.round_trip is None, k.round_trip, k.order))
-        beats = self._company.beats.known
-        serving = [beats[k.handle].beat for k in near if k.handle in beats and beats[k.handle].beat.serves]
-        self._named = tuple(Contact(beat.pk, place(beat.addresses)) for beat in serving[: MAX_RELAYS])
-        self._named_at = now
-        return self._named
+        """OVL-41."""
+        company, relays = self._company, []
+        for k in company.standing.linked(company.standing.homes):
+            known = company.beats.known.get(k.handle)
+            if company.view(k).position and company.view(k).locator.candidates:
+                relays.append(Contact(k.pk, place(company.view(k).locator.candidates)))
+            elif known is not None and known.beat.serves:
+                relays.append(Contact(k.pk, place(known.beat.addresses)))
+        return tuple(relays[:MAX_RELAYS])
 
-    def publish(self) -> None:
+    def _publish(self) -> None:
         """OVL-21."""
-        self._company.chores.soon(self.publish, EPOCH * MS)
-        if self.raw:
-            self._published = self._node.now
-            self._company.searches.publish()
+        for k in self._company.near():
+            self._node.put(k, FIRST, overlay.Keep(self.raw))
+        self._company.chores.soon(self._publish, EPOCH_MS)
+        self._company.chores.soon(self._send_along, max(0, self._quiet_until - self._node.now))
+
+    def _send_along(self) -> None:
+        self._quiet_until = self._node.now + PUBLISH_AGAIN
+        self._company.requests.send(self._node.me.handle, overlay.Keep(self.raw))
+        self._company.bridge.publish()
 
     # Serving
 
-    def reached(self) -> None:
+    def reached(self, k: Link) -> None:
         """A stranger dialled it."""
-        self._reached = self._node.now
+        self._strangers.add(k)
         self.changed()
 
-    def _is_reached(self) -> bool:
-        """Of late (OVL-12)."""
-        return self._reached is not None and self._node.now < self._reached + SERVES
+    def link_down(self, k: Link) -> None:
+        if k in self._strangers:
+            self._strangers.remove(k)
+            self._reached = self._node.now
 
-    def feel(self) -> None:
-        """Until a stranger dials it, it asks for that: six times within a minute, then ever more seldom (OVL-12)."""
-        near, chores = self._company.near(), self._company.chores
-        if self._company.rules.service == 0 or not near:
+    def _moved(self) -> None:
+        for k in list(self._strangers):
+            self.link_down(k)
+        self._meets = 0
+        self._company.chores.soon(self._meet, MEET_WAITS[0])
+
+    def _evidence_lasts(self, life: int) -> int:
+        """How much longer the evidence of OVL-12 is younger than `life`."""
+        if self._strangers:
+            return life
+        return 0 if self._reached is None else max(0, self._reached + life - self._node.now)
+
+    def serves(self) -> bool:
+        return self._company.rules.service > 0 and self._evidence_lasts(SERVES) > 0
+
+    def _meet(self) -> None:
+        """OVL-34."""
+        company = self._company
+        links = company.near() or [k for k in self._node.links.values() if company.bonds[k.number].part]
+        if company.rules.service == 0 or not links:
             return
-        if self._reached is not None and self._is_reached():
-            self._felt = 0
-            chores.soon(self.feel, self._reached + SERVES - self._node.now)
-            return
-        if self._reached is not None:  # it serves no longer, and says so
-            self._reached = None
-            self.changed()
-        chores.soon(self.feel, min(FEEL_FIRST << min(self._felt, 20), FEEL_LAST))
-        if self.raw:
-            self._felt += 1
-            self._node.put(self._company.any_of(near), FIRST, overlay.Meet(bytes(8), self.raw))
+        if wait := self._evidence_lasts(EPOCH_MS):
+            self._meets = 0
+        else:
+            self._meets += 1
+            later = EPOCH_MS if company.members.small else HOUR
+            wait = MEET_WAITS[self._meets] if self._meets < len(MEET_WAITS) else later
+            if self.raw:
+                self._node.put(company.any_of(links), FIRST, overlay.Meet(bytes(8), self.raw))
+        company.chores.soon(self._meet, wait)

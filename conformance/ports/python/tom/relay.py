@@ -53,6 +53,7 @@ class Held:
     in_link: Link
     since: int
     queued: Link | None = None
+    at_end: bool = False  # of its way along the ring (RNG-21)
 
 
 class Relay:
@@ -81,12 +82,14 @@ class Relay:
             if env.attempt > max(entry.attempts, default=0):
                 node.routes.lost(entry.dst, entry.out_newest, taken=True)  # its sender had no proof (RTE-22)
         q = self._query(k, env)
+        if node.company is not None:
+            node.company.shortcuts.relaying(k, q)
         chosen = node.routes.choose(q)
         held = Held(env, frame, k, node.now)
         self._enter(held)
-        company = node.company
-        if company is not None and not k.forwards and company.searches.find_way(env.dst, lambda: self._answered(held)):
-            self.held.append(held)  # OVL-22
+        if chosen is Verdict.HOLD:
+            held.at_end = True
+            self.held.append(held)
             node.receipt(k, ref)
             return
         if chosen is Verdict.ASK:
@@ -111,12 +114,18 @@ class Relay:
         """What the next hop has to have room for (LNK-15)."""
         return len(env.raw) + (link.FULL_TRACE if env.trace else 0)
 
+    def new_way(self, handle: bytes) -> None:
+        for held in [h for h in self.held if h.at_end and h.env.dst == handle]:
+            self._answered(held)
+
     def _answered(self, held: Held) -> None:
         if held not in self.held or held.queued is not None:
             return
         # What neighbours answered is newer than what the attempt before came to (RTE-1).
         q = Query(held.env.dst, self._size(held.env), held.env.attempt, None, None, held.in_link)
         chosen = self._node.routes.choose(q, may_ask=False)
+        if chosen is Verdict.HOLD:
+            return
         if not isinstance(chosen, Link):
             self._give_up(held, Reason.NO_ROUTE)
             return
@@ -187,6 +196,8 @@ class Relay:
         entry = self.returns.get(held.env.ref)
         if entry is not None:
             entry.at = self._node.now
+        if self._node.company is not None:
+            self._node.company.trust.copy_left(out, held.env.ref, held.env.attempt)
         if held.env.commit is not None and out.handle == held.env.dst:
             self._node.put_to(held.in_link.number, link.Passed(held.env.ref))  # LNK-19
 
@@ -253,6 +264,8 @@ class Relay:
         self._node.pass_proof(entry.back(), ref, secret, expiry)
         if entry.commit is not None and entry.out_newest == k.number:  # what was not passed on teaches nothing
             self._node.routes.proven(entry.dst, k.number)
+            if self._node.company is not None:
+                self._node.company.trust.copy_proven(k, ref, entry.in_first)
             if alone and entry.acks == 1:  # no doubt which copy it answers
                 self._node.routes.measured(entry.dst, k.number, self._node.now - entry.at)
 

@@ -1,144 +1,142 @@
-"""Asking those near a place who has an envelope, and giving it to who has not (chapter "Custody": Having it kept)."""
+"""Asking holders for envelopes, and giving them those that they lack (chapter "Custody": Having it kept)."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import partial
 from typing import TYPE_CHECKING
 
-from . import custody
+from . import custody, envelope, link
 from .conventions import same_secret
 from .custody import MAX_REFS, NOT_HERE, Check, Store, Stored
 from .drops import Drop, Reason
+from .envelope import AckBody, Envelope
+from .memory import remember
 from .neighbour import FIRST, Link
-from .searches import Hop, State
+from .ring.wire import AnyFrame
+from .routing import Query
 
 if TYPE_CHECKING:
+    from .company import Company
     from .node import Node
 
-FEWEST, MOST = 3, 8  # CUS-4
-LOST = 500  # of so many messages one at most
-WHOLE = 1_024
-PATIENCE = 2_500  # as long as a look-up waits for an answer
-MOST_OPEN = 256
+LIFE = 30_000
+AGAIN, REPEATS = 5_000, 3  # CUS-4
+TELL = 1_000  # after a proof (CUS-9)
+MOST = 256
 
 
 @dataclass
 class Round:
-    """Envelopes of one place, by ref. `found` hears who has one; `holders` had one before."""
+    """Envelopes for one recipient, by ref."""
 
-    place: bytes
-    envelopes: Mapping[bytes, bytes]
-    found: Callable[[bytes, bytes], None]
-    holders: frozenset[bytes] = frozenset()
-    mine: bool = False  # this node keeps them too, and counts itself
-    beside: list[Link] = field(default_factory=list)  # neighbours that are asked besides
-    next: list[Hop] = field(default_factory=list)  # who is asked when somebody fails, the nearest first
-
-
-@dataclass
-class Question:
-    """A CHECK under way, and the STOREs that follow it under its nonce."""
-
-    number: int
-    round: Round
-    refs: set[bytes]
+    nonce: int
+    dst: bytes
+    envelopes: dict[bytes, bytes]
+    found: Callable[[bytes, bytes], None]  # gets the ref and the holder's handle
     at: int
-    given: set[bytes] = field(default_factory=set)
+    direct: list[Link]
+    unshown: set[bytes]  # by the member at the end of the way
+    given: set[tuple[bytes, Link | None]] = field(default_factory=set)  # None: along the ring
 
 
 class Rounds:
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: Node, company: Company) -> None:
         self._node = node
-        self._open: dict[int, Question] = {}
-        self._alive = WHOLE * 3 // 4  # the share of holders that were found alive, until it is known better
+        self._company = company
+        self._open: dict[int, Round] = {}  # by nonce
 
-    def begin(self, it: Round) -> bool:
-        """False where nobody can be asked yet."""
-        company = self._node.company
-        assert company is not None
-        return company.searches.look_at(it.place, lambda hops: self._looked(it, hops))
+    def is_nearest(self, dst: bytes) -> bool:
+        return self._company.members.position is not None and self._company.hops.next(Query(dst, 0, 0), False) is None
 
-    def how_many(self) -> int:
-        """As few as it takes for one of 500 messages at most to lose them all at once (CUS-4)."""
-        gone = WHOLE - self._alive
-        return next((n for n in range(FEWEST, MOST) if LOST * gone**n <= WHOLE**n), MOST)
+    def _direct(self, dst: bytes, is_sender: bool) -> list[Link]:
+        """The holders that are not asked along the ring (CUS-4)."""
+        standing = self._company.standing
+        leaves = standing.leaves if self.is_nearest(dst) else []
+        homes = standing.homes if is_sender or self._company.members.small else []
+        return [k for k in standing.linked(list(dict.fromkeys(leaves + homes))) if k.handle != dst]
 
-    def _looked(self, it: Round, hops: list[Hop]) -> None:
-        for hop in hops:
-            if hop.pk in it.holders and hop.state in (State.ANSWERED, State.SILENT):
-                self._alive = (7 * self._alive + WHOLE * (hop.state is State.ANSWERED)) // 8
-        it.next = [hop for hop in hops if hop.state is State.ANSWERED]
-        for k in it.beside:
-            it.next = [hop for hop in it.next if hop.pk != k.pk]
-            self._check(it, k, set(it.envelopes))
-        for _ in range(self.how_many() - it.mine):
-            self._next(it, set(it.envelopes))
+    def begin(self, envelopes: list[Envelope], found: Callable[[bytes, bytes], None], is_sender: bool) -> None:
+        """All envelopes have the same place."""
+        dst, by_ref = envelopes[0].dst, {env.ref: env.raw for env in envelopes}
+        it = Round(self._node.entropy.find(), dst, by_ref, found, self._node.now, [], set(by_ref))
+        remember(self._open, it.nonce, it, MOST)
+        self._ask_ring(it, REPEATS)
+        self._ask(it, self._direct(dst, is_sender))
+        if is_sender:
+            self._company.bridge.find_holders(custody.place_of(dst, envelopes[0].expiry), partial(self._ask, it))
 
-    def _next(self, it: Round, refs: set[bytes]) -> None:
-        """The nearest that was not asked yet and is still there."""
-        while it.next:
-            hop = it.next.pop(0)
-            k = next((k for k in self._node.links.values() if k.pk == hop.pk), None)
-            if k is not None:
-                self._check(it, k, refs)
-                return
+    def _ask(self, it: Round, links: list[Link]) -> None:
+        for k in links:
+            if k not in it.direct and k.handle != it.dst:
+                it.direct.append(k)
+                self._check(it, k, tuple(it.envelopes))
 
-    def _check(self, it: Round, k: Link, refs: set[bytes]) -> None:
-        listed = sorted(refs)
-        for at in range(0, len(listed), MAX_REFS):
-            if len(self._open) >= MOST_OPEN:
-                del self._open[next(iter(self._open))]
-            part, nonce = listed[at : at + MAX_REFS], self._node.entropy.find()
-            self._open[nonce] = Question(k.number, it, set(part), self._node.now)
-            self._node.put(k, FIRST, Check(nonce, tuple(part)))
+    def _ask_ring(self, it: Round, repeats: int) -> None:
+        refs = tuple(ref for ref in it.envelopes if ref in it.unshown)
+        it.given -= {(ref, None) for ref in refs}
+        self._check(it, None, refs)
+        if refs and repeats and not self.is_nearest(it.dst):
+            self._company.chores.soon(partial(self._ask_ring, it, repeats - 1), AGAIN)
 
-    def on_stored(self, k: Link, frame: Stored) -> None:
-        """CUS-5. Who has it not gets it, and who does not take it is replaced by the next."""
-        question = self._open.get(frame.nonce)
-        if question is None or question.number != k.number or frame.ref not in question.refs:
-            raise Drop(Reason.RECEIPT_UNKNOWN)
-        envelope = question.round.envelopes[frame.ref]
-        here = same_secret(frame.proof, custody.proof_of(frame.nonce, envelope))
-        if not here and frame.proof != NOT_HERE:
-            raise Drop(Reason.BAD_PROOF)
-        if not here and frame.ref not in question.given:
-            question.given.add(frame.ref)
-            question.at = self._node.now
-            self._node.put(k, FIRST, Store(frame.nonce, envelope))
-            return
-        question.refs.remove(frame.ref)
-        if not question.refs:
-            del self._open[frame.nonce]
-        if here:
-            question.round.found(frame.ref, k.pk)
+    def _check(self, it: Round, via: Link | None, refs: tuple[bytes, ...]) -> None:
+        for at in range(0, len(refs), MAX_REFS):
+            self._send(it, via, Check(it.nonce, refs[at : at + MAX_REFS]))
+
+    def _send(self, it: Round, via: Link | None, frame: Check | Store) -> None:
+        if via is None:
+            self._company.requests.send(it.dst, frame, partial(self._on_reply, it))
         else:
-            self._next(question.round, {frame.ref})
+            self._node.put(via, FIRST, frame)
+
+    def _on_reply(self, it: Round, k: Link, source: bytes, frame: AnyFrame) -> None:
+        if isinstance(frame, link.EnvelopeFrame):
+            self._node.frames.routed_ack(k, frame)
+        elif not isinstance(frame, Stored):
+            raise Drop(Reason.UNKNOWN_FRAME)
+        elif source == it.dst:  # CUS-7
+            it.unshown.clear()
+            self._node.routes.answered(it.dst, k.number, 3)
+            self._node.new_way(it.dst)
+        elif any(other.handle == source for other in it.direct):
+            it.unshown.clear()
+        elif source != self._node.me.handle:  # stale lists can lead a request back to its origin
+            self.on_stored(None, source, frame)
+
+    def on_stored(self, via: Link | None, holder: bytes, frame: Stored) -> None:
+        """CUS-5."""
+        it = self._open.get(frame.nonce)
+        if it is None or self._node.now - it.at >= LIFE or via not in (None, *it.direct) or frame.ref not in it.envelopes:
+            raise Drop(Reason.RECEIPT_UNKNOWN)
+        raw = it.envelopes[frame.ref]
+        if same_secret(frame.proof, custody.proof_of(frame.nonce, raw)):
+            if via is None:
+                it.unshown.discard(frame.ref)
+            it.found(frame.ref, holder)
+        elif frame.proof != NOT_HERE:
+            raise Drop(Reason.BAD_PROOF)
+        elif (frame.ref, via) not in it.given:
+            it.given.add((frame.ref, via))
+            self._send(it, via, Store(frame.nonce, raw))
 
     def forget(self, ref: bytes) -> None:
-        """It is proven, or over: nobody else is asked for it."""
-        for nonce, question in list(self._open.items()):
-            question.refs.discard(ref)
-            if not question.refs:
-                del self._open[nonce]
+        """The envelope is proven or has expired."""
+        for it in self._open.values():
+            it.envelopes.pop(ref, None)
 
-    def tell(self, place: bytes, ref: bytes, secret: bytes, expiry: int) -> None:
-        """Those near the place hear of a proof (CUS-9)."""
-        company = self._node.company
-        assert company is not None
+    def tell(self, env: Envelope, secret: bytes, holders: set[bytes], is_sender: bool) -> None:
+        """Gives the ACK to those that a round asks, and to the holders that earlier rounds found (CUS-9)."""
+        dst, ack = env.dst, link.EnvelopeFrame(envelope.encode(Envelope(AckBody(((env.ref, secret),)), env.expiry)))
 
-        def looked(hops: list[Hop]) -> None:
-            near = [hop.pk for hop in hops if hop.state is State.ANSWERED][: self.how_many()]
-            numbers = [k.number for k in self._node.links.values() if k.pk in near]
-            self._node.acknowledge(numbers, ref, secret, expiry)
+        def give(links: list[Link]) -> None:
+            for k in links:
+                self._node.put(k, FIRST, ack)
 
-        company.searches.look_at(place, looked)
+        def send() -> None:
+            self._company.requests.send(dst, ack)
+            direct = self._direct(dst, is_sender)
+            give([k for k in self._node.links.values() if k in direct or k.handle in holders])
+            self._company.bridge.find_holders(custody.place_of(dst, env.expiry), give)
 
-    def deadline(self) -> int | None:
-        return min((question.at + PATIENCE for question in self._open.values()), default=None)
-
-    def run(self) -> None:
-        for nonce, question in list(self._open.items()):
-            if question.at + PATIENCE <= self._node.now:
-                self._open.pop(nonce, None)
-                self._next(question.round, question.refs)
+        self._company.chores.soon(send, TELL)

@@ -49,11 +49,13 @@ class Query:
     pk: bytes | None = None  # known at the sender; a relay knows the handle only (IDN-6)
     last: int | None = None  # the link that the attempt before left over
     in_link: Link | None = None
+    taken: bool = False  # the sender got TAKEN for the attempt before
 
 
 class Verdict(Enum):
     ASK = 1
     NOBODY = 2
+    HOLD = 3  # the way along the ring ends at this relay (RNG-21)
 
 
 class Routes:
@@ -103,6 +105,11 @@ class Routes:
         direct = any(k.handle == handle for k in self._node.links.values())
         return direct or any(dst == handle for dst, _ in self.ways)
 
+    def leads(self, handle: bytes) -> bool:
+        """Whether there is a direct link, or a route that has not failed."""
+        direct = any(k.handle == handle for k in self._node.links.values())
+        return direct or any(dst == handle and not way.failed for (dst, _), way in self.ways.items())
+
     def last_proven(self, handle: bytes) -> tuple[int, Way] | None:
         """The most recently proven route, with its link's number (NAT-6, NAT-28)."""
         proven = [(number, way) for (dst, number), way in self.ways.items() if dst == handle and way.proven]
@@ -134,9 +141,12 @@ class Routes:
         direct, candidates = self.direct(q), self.candidates(q)
         if direct and q.attempt <= 1:
             return direct[0]  # its second try included
-        for k in direct + self._best(q, candidates):
-            if k.number != q.last:
-                return k
+        best = next((k for k in direct + self._best(q, candidates) if k.number != q.last), None)
+        if best is not None and (best in direct or not self.ways[q.handle, best.number].failed):
+            return best
+        ring = None if self._node.company is None else self._node.company.hops.for_envelope(q)
+        if chosen := ring or best:
+            return chosen
         others = [k for k in candidates if k.number != q.last]
         if len(candidates) > 1 and others:
             if may_ask and self._node.asks.may_ask(q.handle):

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 
 FIRST_WAIT = 300
 PROOF_WAIT = 700
+RING_TRIP = 400  # RNG-22
 LOOK_AGAIN = 300  # DLV-29
 LONGEST_WAIT = 3_600_000
 HASTENED_AFTER = 1_000  # DLV-13
@@ -42,13 +43,16 @@ class Schedule:
             self._direct_only(m, now)
             return
         company = self._node.company
-        if may_ask and self._waits_for_lookup(m):
-            m.waits = Waits.ANSWER
-            return
         last = m.tried if m.attempt else None
-        q = Query(m.handle, len(now.env.raw), 2 if self._standby_takes_over(m, now) else m.attempt, m.to, last)
+        taken = last in now.copies and now.copies[last].taken
+        attempt = 2 if self._standby_takes_over(m, now) else m.attempt
+        q = Query(m.handle, len(now.env.raw), attempt, m.to, last, taken=taken)
+        if company is not None and may_ask:
+            m.waits = Waits.NOTHING
+            company.shortcuts.unproven(m.handle, m.attempt)
+            company.hops.probe_outside(q)
         chosen = self._node.routes.choose(q, may_ask)
-        if chosen is Verdict.ASK and company is not None and not company.searches.may_ask(m.handle):
+        if chosen is Verdict.ASK and company is not None and not company.shortcuts.may_probe(m.handle):
             chosen = self._node.routes.choose(q, may_ask=False)
         if chosen is Verdict.ASK:
             m.waits = Waits.ANSWER
@@ -70,18 +74,6 @@ class Schedule:
         has_route = any(dst == m.handle and not way.failed for (dst, _), way in routes.ways.items())
         return copy is not None and not copy.taken and has_route
 
-    def _waits_for_lookup(self, m: Message) -> bool:
-        """OVL-22, NAT-25, NAT-26."""
-        node = self._node
-        if node.company is None or not node.company.searches.find_way(m.handle, lambda: self._looked(m)):
-            return False
-        if node.punches is None:
-            return True
-        forwarding = [k for k in node.links.values() if k.forwards]
-        if len(forwarding) > 1:
-            node.asks.probe_neighbours(m.handle, forwarding)
-        return len(forwarding) != 1
-
     def _direct_only(self, m: Message, now: Sealed) -> None:
         """NAT-29."""
         node = self._node
@@ -95,11 +87,6 @@ class Schedule:
         elif node.punches is not None:
             node.punches.offer(m.to)
         m.due = node.now + PUNCH_AGAIN
-
-    def _looked(self, m: Message) -> None:
-        """The look-up is over, or took too long (OVL-22)."""
-        if m.waits is Waits.ANSWER:
-            self.dispatch(m)
 
     def _answered(self, m: Message, knows: bool) -> None:
         """Hearing of a way is what brings a copy on; hearing nothing changes nothing of why it leaves (DLV-9)."""
@@ -125,6 +112,8 @@ class Schedule:
         m.sends += 1
         now.copies[k.number] = Copy(m.attempt, self._node.now)
         m.hastened = m.early = m.renewed = False
+        if self._node.company is not None:
+            self._node.company.trust.copy_left(k, now.ref, m.attempt)
 
     @staticmethod
     def _undoubled(m: Message) -> bool:
@@ -164,7 +153,9 @@ class Schedule:
         k.round_trip = smoothed(k.round_trip, self._node.now - copy.left_at)
         if m.last_link == k.number and m.due is not None and not m.hastened:
             way = self._node.routes.ways.get((m.handle, k.number))
-            base = max(PROOF_WAIT, 3 * ((way.round_trip if way else None) or 0))
+            company = self._node.company
+            assumed = RING_TRIP if company is not None and company.routes(k) and k.pk != m.to else 0
+            base = max(PROOF_WAIT, 3 * (assumed if way is None or way.round_trip is None else way.round_trip))
             m.due = self._node.now + self._wait(m.doublings, base)
 
     def hasten(self, m: Message, knows: bool = False) -> None:

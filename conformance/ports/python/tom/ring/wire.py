@@ -1,0 +1,154 @@
+"""The ring's frames (chapter "The ring": Frames)."""
+
+from __future__ import annotations
+
+import struct
+from dataclasses import dataclass
+
+from .. import candidates, custody
+from ..beat import MAX_ADDRESSES, MAX_SERVICE
+from ..candidates import Candidate
+from ..conventions import le
+from ..drops import Drop, Reason
+from ..reader import Reader, read_candidates
+
+LINKS, ROUTE, REPLY, NEAR, MEMBERS = TYPES = range(24, 29)
+
+SLOTS = 112
+MAX_HOP = 16
+MAX_MEMBERS = 8
+
+
+@dataclass(frozen=True)
+class Locator:
+    service: int
+    x: int = 0
+    y: int = 0
+    height: int = 0
+    candidates: tuple[Candidate, ...] = ()
+
+    def encode(self) -> bytes:
+        return struct.pack("<Bhhh", self.service, self.x, self.y, self.height) + candidates.encode(self.candidates)
+
+
+@dataclass(frozen=True)
+class Listed:
+    slot: int
+    server: bool = False
+    delay: int = 0  # 0: the slot is empty
+    sector: bytes = bytes(4)
+    head: bytes = bytes(4)
+
+    def encode(self) -> bytes:
+        return bytes([self.slot, self.server << 7 | self.delay]) + self.sector + self.head
+
+
+@dataclass(frozen=True)
+class Links:
+    resend: bool
+    keep: bool
+    member: bool
+    since: int
+    version: int
+    locator: Locator
+    slots: tuple[Listed, ...] = ()
+
+
+@dataclass(frozen=True)
+class Route:
+    nonce: int
+    hop: int
+    target: bytes
+    frame: bytes
+
+
+@dataclass(frozen=True)
+class Reply:
+    nonce: int
+    hop: int
+    source: bytes
+    frame: bytes
+
+
+@dataclass(frozen=True)
+class Near:
+    pass
+
+
+@dataclass(frozen=True)
+class Members:
+    members: tuple[tuple[bytes, Locator], ...]  # each with its key
+
+
+Frame = Links | Route | Reply | Near | Members
+AnyFrame = Frame | custody.AnyFrame
+
+
+def encode(frame: AnyFrame) -> bytes:
+    """Encodes a frame of any chapter."""
+    if not isinstance(frame, Frame):
+        return custody.encode(frame)
+    ftype, body = _encode_body(frame)
+    return bytes([ftype]) + le(len(body), 2) + body
+
+
+def _encode_body(frame: Frame) -> tuple[int, bytes]:
+    if isinstance(frame, Links):
+        flags = frame.resend << 2 | frame.keep << 1 | frame.member
+        head = struct.pack("<BII", flags, frame.since, frame.version) + frame.locator.encode()
+        return LINKS, head + bytes([len(frame.slots)]) + b"".join(it.encode() for it in frame.slots)
+    if isinstance(frame, Route):
+        return ROUTE, le(frame.nonce, 4) + bytes([frame.hop]) + frame.target + frame.frame
+    if isinstance(frame, Reply):
+        return REPLY, le(frame.nonce, 4) + bytes([frame.hop]) + frame.source + frame.frame
+    if isinstance(frame, Members):
+        return MEMBERS, bytes([len(frame.members)]) + b"".join(pk + it.encode() for pk, it in frame.members)
+    return NEAR, b""
+
+
+def parse(ftype: int, body: bytes) -> AnyFrame:
+    """Parses a frame of any chapter (RNG-2)."""
+    if ftype not in TYPES:
+        return custody.parse(ftype, body)
+    reader = Reader(body)
+    frame = _read(ftype, reader)
+    reader.done()
+    return frame
+
+
+def _read(ftype: int, reader: Reader) -> Frame:
+    if ftype == LINKS:
+        flags = _byte(reader, 7, Reason.BAD_FLAGS)
+        since, version, locator = reader.number(4), reader.number(4), _locator(reader)
+        slots = reader.several(SLOTS, _listed)
+        return Links(bool(flags & 4), bool(flags & 2), bool(flags & 1), since, version, locator, slots)
+    if ftype == MEMBERS:
+        return Members(reader.several(MAX_MEMBERS, lambda it: (it.take(32), _locator(it))))
+    if ftype == NEAR:
+        return Near()
+    fields = reader.number(4), _byte(reader, MAX_HOP, Reason.BAD_COUNT), reader.take(8), _inner(reader)
+    return Route(*fields) if ftype == ROUTE else Reply(*fields)
+
+
+def _byte(reader: Reader, limit: int, fault: Reason) -> int:
+    value = reader.number(1)
+    if value > limit:
+        raise Drop(fault)
+    return value
+
+
+def _locator(reader: Reader) -> Locator:
+    service = _byte(reader, MAX_SERVICE, Reason.BAD_FLAGS)
+    x, y, height = struct.unpack("<hhh", reader.take(6))
+    return Locator(service, x, y, height, read_candidates(reader, MAX_ADDRESSES))
+
+
+def _listed(reader: Reader) -> Listed:
+    slot, bits = _byte(reader, SLOTS - 1, Reason.BAD_COUNT), reader.number(1)
+    return Listed(slot, bool(bits & 0x80), bits & 0x7F, reader.take(4), reader.take(4))
+
+
+def _inner(reader: Reader) -> bytes:
+    """Only its length is checked."""
+    header = reader.take(3)
+    return header + reader.announced(int.from_bytes(header[1:], "little"))
