@@ -10,7 +10,9 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 PATIENCE = 30  # seconds, for anything to happen
 HERE = ["--listen", "127.0.0.1:0"]
@@ -125,10 +127,11 @@ class Tom:
     """Rust on tokio, over QUIC and Noise: a node, and commands that talk with it."""
 
     name = "tom"
+    alone = ["--closed"]  # its options without a relay
 
     def __init__(self, relay: str | None = None, _to: str | None = None, *options: str) -> None:
         self._dir = tempfile.TemporaryDirectory(prefix="tom-")
-        peer = ["--closed"] if relay is None else ["--peer", relay]
+        peer = self.alone if relay is None else ["--peer", relay]
         node = ["node", "--with-parent", "--link", "quic,noise", *options]
         self._node = Process(*self._tom(), "--json", *node, *HERE, *peer)
         self.place = json.loads(self._node.wait("ready"))["ready"]["noise"]
@@ -147,13 +150,17 @@ class Tom:
         return self._ears.wait(f"^tom1.*: {text}$").split(":")[0]
 
     def meet(self, peer: str) -> None:
+        self.until(f"link to {peer}", lambda status: any(link["peer"] == peer for link in status["links"]))
+
+    def until(self, what: str, shows: Callable[[Any], bool]) -> None:
+        """Waits for its status to show something."""
         until = time.monotonic() + PATIENCE
         while time.monotonic() < until:
             status = subprocess.run([*self._tom(), "--json", "status"], capture_output=True, check=True)
-            if any(link["peer"] == peer for link in json.loads(status.stdout)["links"]):
+            if shows(json.loads(status.stdout)):
                 return
             time.sleep(0.05)
-        raise Missing(f"no link to {peer}")
+        raise Missing(f"no {what}")
 
     def end(self) -> None:
         self._node.end()
