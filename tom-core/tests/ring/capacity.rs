@@ -160,3 +160,14 @@ fn a_released_link_makes_room_for_a_newcomer_at_once() {
     stage.connect(94, false);
     assert_eq!(stage.closed, [40]);
 }
+
+/// OVL-42.
+#[test]
+fn sixteen_finds_are_repeated_four_times_and_another_is_sent_once() {
+    let mut stage = Stage::ring();
+    for who in 70..87 {
+        stage.input(Input::Command(Command::LookUp(handle(who))));
+    }
+    stage.run(20_000);
+    assert_eq!(stage.requests(FIND).len(), 16 * 5 + 1);
+}

@@ -340,3 +340,29 @@ fn meet_is_passed_to_a_member_that_does_not_list_the_asker() {
     }
     assert_eq!(stage.told(MEET), [-2]);
 }
+
+/// RNG-7.
+#[test]
+fn a_node_that_does_not_serve_also_asks_a_server() {
+    let mut stage = Stage::new(client()).in_ring();
+    stage.peer(90).service = 4;
+    stage.visit(90, true);
+    stage.run(1_000);
+    assert_eq!(stage.heard(Ask), [90]);
+}
+
+/// RNG-15.
+#[test]
+fn after_a_mass_failure_members_from_all_over_the_ring_are_dialled() {
+    let mut stage = Stage::new(computer());
+    stage.named = (-120..=120).collect();
+    let mut stage = stage.in_ring();
+    stage.run(60_000);
+    stage.named.clear();
+    for who in LEAVES.into_iter().chain([40, 50, -60]) {
+        stage.cut(who);
+    }
+    stage.run(30_000);
+    let far = stage.dialled().iter().filter(|it| it.abs() > 20).count();
+    assert!(far >= 8, "{:?}", stage.dialled());
+}

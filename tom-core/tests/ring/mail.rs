@@ -37,6 +37,13 @@ fn accept(stage: &mut Stage) {
     }
 }
 
+/// A ring in which the rounds after joining are over.
+fn at_rest() -> Stage {
+    let mut stage = Stage::ring();
+    stage.run(60_000);
+    stage
+}
+
 /// The host, as the nearest member, has given a letter for 1 to its leaves.
 fn holder() -> Stage {
     let mut stage = nearest_to_one();
@@ -87,8 +94,11 @@ fn mail_follows_the_leaf_set() {
     stage.run(60_000);
     stage.clear();
     stage.join(15, &[10, 20]);
-    stage.run(6_000);
-    assert_eq!(stage.told(CHECK), [-20, -10, 10, 15]);
+    for wait in [6_000, 31_000] {
+        stage.run(wait);
+        assert_eq!(stage.told(CHECK), [-20, -10, 10, 15]);
+        stage.clear();
+    }
 }
 
 /// CUS-7, CUS-8, CUS-9.
@@ -129,7 +139,7 @@ fn a_holder_that_hands_mail_over_tells_the_nearest_member() {
 #[test]
 fn only_a_check_from_a_leaf_postpones_a_round() {
     for (from, postpones) in [(1, true), (CLIENT, false)] {
-        let mut stage = Stage::ring();
+        let mut stage = at_rest();
         let letter = letter(70, 1);
         stage.tell(from, &store(&letter));
         let check = frame(
@@ -162,7 +172,7 @@ fn a_sender_that_finds_a_neighbour_asks_for_news() {
 /// CUS-4.
 #[test]
 fn an_unanswered_check_along_the_ring_is_repeated_three_times() {
-    let mut stage = Stage::ring();
+    let mut stage = at_rest();
     stage.send(70);
     stage.run(45_000);
     let waits = gaps(stage.requests(CHECK).iter().map(|it| it.at));

@@ -151,10 +151,30 @@ fn the_relay_stays_linked_for_as_long_as_the_direct_link() {
 fn an_absent_destination_is_sought_ever_less_often() {
     let mut stage = Stage::ring();
     stage.send(70);
-    stage.run_until(900_000, |it| it.requests(FIND).len() == 4);
+    for n in 1..=4 {
+        stage.run_until(600_000, |it| it.requests(FIND).len() == n);
+        answer_find(&mut stage, 71, &[]);
+    }
     let waits = gaps(stage.requests(FIND).iter().map(|it| it.at));
     assert!(
         matches!(waits[..], [(10_000..), (30_000..), (90_000..)]),
         "{waits:?}"
+    );
+}
+
+/// OVL-42.
+#[test]
+fn find_is_repeated_over_other_links_until_the_record_comes() {
+    let mut stage = Stage::ring();
+    stage.input(Input::Command(Command::LookUp(handle(70))));
+    stage.run(2_500);
+    answer_find(&mut stage, 71, &[]);
+    stage.run(2_500);
+    answer_find(&mut stage, 70, &[]);
+    stage.run(10_000);
+    let hops: Vec<_> = stage.requests(FIND).iter().map(|it| it.to).collect();
+    assert!(
+        matches!(hops[..], [50, other, 50] if other != 50),
+        "{hops:?}"
     );
 }

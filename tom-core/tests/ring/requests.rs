@@ -17,8 +17,7 @@ fn a_request_starts_with_a_fresh_nonce_and_sixteen_hops() {
     assert_eq!((first.to, first.hop, first.target), (50, 16, point(70)));
     assert_ne!(first.nonce, second.nonce);
     assert_eq!(stage.node.network_status().look_ups, 2);
-    stage.run(5_000);
-    stage.input(Input::Tick);
+    stage.run(11_000);
     assert_eq!(stage.node.network_status().look_ups, 0);
 }
 
