@@ -14,7 +14,7 @@ from pathlib import Path
 
 from . import report, sandbox, trials
 from .lab import Lab
-from .network import RESOLVERS, Internet
+from .network import RESOLVERS, SEED_NETWORKS, Internet
 from .nodes import Programs
 from .rows import ROWS
 from .trials import Result
@@ -52,9 +52,10 @@ def parse() -> argparse.Namespace:
     add("--jobs", type=int, default=32, help="most runs at a time (32)")
     add("--delay", type=float, default=0, help="ms between any two sites, one way (0)")
     add("--loss", type=float, default=0, help="percent of packets lost between any two sites (0)")
-    add("--seeds", type=int, choices=[1, 2], default=1, help="public nodes (1)")
+    add("--seeds", type=int, choices=range(1, len(SEED_NETWORKS) + 1), metavar="N", default=1, help="public nodes (1)")
     add("--settle", type=float, default=1, help="seconds between joining and the first message (1)")
     add("--wait", type=float, default=10, help="seconds to wait for a direct link (10)")
+    add("--pause", type=float, default=1, help="seconds of silence before each change of network (1)")
     add("--rest", type=float, default=600, help="idle: seconds at rest (600)")
     add("--pings", type=int, default=2752, help="soak: how many (2752)")
     add("--change-every", type=float, default=300, help="soak: seconds between address changes (300)")
@@ -108,7 +109,7 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
         elif args.command == "soak":
             trials.soak(lab, result, args.pings, args.change_every)
         else:
-            trials.talk(lab, result)
+            trials.talk(lab, result, args.pause)
         (logs / "result.json").write_text(json.dumps(asdict(result)))
         lab.inspect()
     except (sandbox.Failure, OSError) as error:

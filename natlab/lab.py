@@ -29,7 +29,7 @@ class Lab:
         self.join_time = time.monotonic() - started
 
     def contacts(self, flag: str = "--seed", port: int = 4433) -> str:
-        return " ".join(f"{flag} {seed.address}@{seed.host.address}:{port}" for seed in self.seeds)
+        return " ".join(f"{flag} {seed.address}@{seed.host.address}:{port}" for seed in self.seeds[:2])
 
     def start_seed(self, host: Host) -> Node:
         if self.iroh:

@@ -11,7 +11,7 @@ from .sandbox import FILES, has_interface, run, wait_until
 RESOLVERS = ("2001:db8:53::1", "10.53.0.1")
 # Not the well-known prefix, so a node has to discover it.
 NAT64_PREFIX = "2001:db8:64::"
-SEED_NETWORKS = ("198.51.100", "192.0.2")
+SEED_NETWORKS = ("198.51.100", "192.0.2", *(f"198.18.{block}" for block in range(14)))
 HOME_NETWORK = "203.0.113"
 SYSCTLS = {"ipv4.ip_forward": 1, "ipv6.conf.all.forwarding": 1, "ipv6.conf.default.accept_dad": 0}
 

@@ -41,11 +41,11 @@ def meet(lab: Lab, result: Result, limit: float) -> None:
         result.direct = max(-result.first, a.direct_at.get(b.address, time.monotonic()) - proven)
 
 
-def talk(lab: Lab, result: Result) -> None:
+def talk(lab: Lab, result: Result, pause: float) -> None:
     """Goes through the row's changes, then sends messages both ways. A direct link must do without the seeds."""
     a, b = lab.a, lab.b
     for name, change in lab.row.changes:
-        time.sleep(1)
+        time.sleep(pause)
         lab.apply(name, change)
         changed = time.monotonic()
         result.next_message.append(a.ping(b, PATIENCE))
@@ -68,16 +68,21 @@ def pings_directly(lab: Lab, result: Result) -> bool:
 
 
 def idle(lab: Lab, result: Result, seconds: float) -> None:
-    """Counts the IP bytes of node a at rest, then tries the direct link without the seeds."""
+    """Counts the IP bytes of node a at rest, then sends a message. A direct link must do without the seeds."""
     time.sleep(15)
     host = lab.a.host
     host.count("sent", output="oifname wan")
     host.count("received", input="iifname wan")
     time.sleep(seconds)
     sent, received = (host.counted_bytes(name) / seconds for name in ("sent", "received"))
-    lab.unplug_seeds()
+    if isinstance(lab.a, Tom):
+        result.notes.append(f"a has {len(lab.a.status()['links'])} links")
+    way = "reachable"
+    if result.direct is not None:
+        way = "direct"
+        lab.unplug_seeds()
     result.pings.append(lab.a.ping(lab.b, 10))
-    state = "no longer direct" if result.pings[-1] is None else "still direct"
+    state = f"no longer {way}" if result.pings[-1] is None else f"still {way}"
     result.notes.append(f"{state} after {seconds:g} s, in which a sent {sent:.1f} B/s and received {received:.1f} B/s")
 
 
