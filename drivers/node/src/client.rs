@@ -255,7 +255,8 @@ impl Client {
         self.ask(|reply| Command::Peers { reply }).await
     }
 
-    /// Starts a lookup of the nodes near a handle. They appear in [`Client::known_peers`] within seconds.
+    /// Asks along the ring for the peer record of a handle, or else for those of a few nodes near it. They appear in
+    /// [`Client::known_peers`] within seconds. Messages need no lookup.
     ///
     /// # Errors
     /// The node is not in the open network, knows nobody to ask, or was shut down.

@@ -56,6 +56,9 @@ pub(crate) fn to_json(status: &Report) -> Value {
             "neighbours": status.vitals.neighbours,
             "peers": status.vitals.peers,
             "serves": status.vitals.serves,
+            "in_ring": status.vitals.position.is_some(),
+            "position": status.vitals.position.map(|at| format!("{at:016x}")),
+            "homes": status.vitals.homes,
             "size": status.vitals.size,
             "size_error_percent": status.vitals.size_error,
             "look_ups": status.vitals.look_ups,
@@ -100,7 +103,7 @@ fn links_to_json(status: &Report) -> Vec<Value> {
     links.collect()
 }
 
-/// The size of the network as text, estimated from the nearest handles.
+/// The size of the network as text, estimated from the nearest positions in the ring.
 pub(crate) fn size(status: &Value) -> String {
     let at = |path| status.pointer(path).and_then(Value::as_u64).unwrap_or(0);
     let size = at("/network/size");
@@ -151,6 +154,7 @@ fn lines(status: &Value, names: &Names) -> Vec<String> {
             at("/network/peers"),
             size(status),
         ));
+        lines.extend(ring(&status["network"]));
     }
     if at("/network/kept") != "0" {
         lines.push(format!(
@@ -169,6 +173,18 @@ fn lines(status: &Value, names: &Names) -> Vec<String> {
         ));
     }
     lines
+}
+
+/// The node's place in the ring. A node of release 0.1 reports none.
+fn ring(network: &Value) -> Option<String> {
+    let homes = match network["homes"].as_u64()? {
+        1 => "1 home".to_owned(),
+        count => format!("{count} homes"),
+    };
+    Some(match network["position"].as_str() {
+        Some(position) => format!("ring       in it, at position {position}; {homes}"),
+        None => format!("ring       not in it; {homes}"),
+    })
 }
 
 fn text(value: Option<&Value>) -> String {
