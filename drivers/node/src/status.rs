@@ -156,3 +156,8 @@ pub(crate) fn drops(stats: &Stats) -> impl Iterator<Item = (DropReason, u64)> + 
         .map(|reason| (*reason, stats.drops(*reason)));
     all.filter(|(_, count)| *count > 0)
 }
+
+/// Whether the node sees a ring that is not small (RNG-6). Only then is its size known to within a factor.
+pub(crate) fn ring_is_large(network: &NetworkStatus) -> bool {
+    (1..100).contains(&network.size_error)
+}

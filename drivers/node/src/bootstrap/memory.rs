@@ -11,6 +11,7 @@ use super::circle::Circle;
 use super::seek::Ended;
 use crate::peer::Peer;
 use crate::pump::Command;
+use crate::status::{Report, ring_is_large};
 
 /// Neighbours first, then friends and nodes that claim to serve.
 ///
@@ -20,15 +21,15 @@ pub(super) async fn met(
     commands: &mpsc::WeakSender<Command>,
     circle: &Circle,
 ) -> Result<Vec<Peer>, Ended> {
-    let links = ask(commands, |reply| Command::Status { reply })
-        .await?
-        .links;
+    let Report { links, vitals, .. } = ask(commands, |reply| Command::Status { reply }).await?;
+    // A friend that does not serve is probably behind a NAT. A large ring reaches it, and dials would be wasted.
+    let worth_a_try = |who| !ring_is_large(&vitals) && circle.is_friend(who);
     let known = ask(commands, |reply| Command::Peers { reply }).await?;
     let here = links.iter().all(|link| link.remote.ip().is_loopback());
     let linked: BTreeSet<PublicKey> = links.iter().map(|link| link.peer).collect();
     let others = known
         .iter()
-        .filter(|peer| !linked.contains(&peer.key) && (peer.serves || circle.is_friend(&peer.key)));
+        .filter(|peer| !linked.contains(&peer.key) && (peer.serves || worth_a_try(&peer.key)));
     let all = linked.iter().chain(others.map(|peer| &peer.key));
     let found = all.map(|who| {
         let at = |dialed: bool| {

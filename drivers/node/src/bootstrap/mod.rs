@@ -3,7 +3,7 @@
 //!
 //! A node needs one first contact, and then learns of others from its neighbours. Every source is optional and may
 //! disappear once there is a link. Friends are the exception. They are the people this node has written to or was
-//! invited by, and it dials them for as long as it runs.
+//! invited by, and it dials them for as long as it runs. In a large ring, a single relayed message makes no friend.
 //!
 //! Groups with different seeds merge as soon as one node knows both. A node of the open network visits each of its
 //! seeds once, even if it has neighbours, and later an occasional known peer.

@@ -115,8 +115,7 @@ impl Pump {
         let verdict = self.insist(|| Input::Command(api::Command::Send(send)));
         match verdict {
             Verdict::Accepted(Some(id)) => {
-                self.links.written_to(post.to);
-                self.rest.message(post.to, self.now);
+                self.written_to(post.to);
                 let (progress, watching) = watch::channel(Progress {
                     state: MessageState::Pending,
                     holders: 0,
@@ -198,7 +197,7 @@ impl Pump {
                     self.dialling.insert(peer, ended);
                 }
             }
-            Command::Leave { peer } => self.leave(&peer),
+            Command::Leave { peer } => self.rest.leave(peer, self.now),
             Command::Shutdown { reply } => *end = Some(reply),
         }
     }

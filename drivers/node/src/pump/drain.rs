@@ -51,7 +51,9 @@ impl Pump {
         if self.send_early(link, transmit.bytes) {
             return;
         }
-        self.rest.sent(link, transmit.bytes, self.now);
+        if let Some(live) = self.links.get(link) {
+            self.rest.sent(&live.peer, transmit.bytes, self.now);
+        }
         let outcome = match &self.adversary {
             None => self.media.send(self.now, link, transmit.bytes),
             Some(adversary) => {

@@ -1,5 +1,7 @@
 //! Turns transport events into the engine's inputs.
 
+use std::net::SocketAddr;
+
 use tom_core::api::{self, Input, LinkEvent, LinkId, Verdict};
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
@@ -132,7 +134,14 @@ impl Pump {
         if self.strays.is_unsettled(self.now) || (routed && alone) {
             self.strays.lost(live.peer, live.remote, self.now);
         } else if routed && live.dialed {
-            let _once = self.media.dial(self.now, &live.peer, vec![live.remote]);
+            self.redial(live.peer, live.remote);
+        }
+    }
+
+    /// Dials a former neighbour once. The engine did not ask for this link, so it would never close it.
+    fn redial(&mut self, peer: PublicKey, at: SocketAddr) {
+        if self.media.dial(self.now, &peer, vec![at]) {
+            self.rest.leave(peer, self.now);
         }
     }
 
@@ -144,7 +153,7 @@ impl Pump {
     pub(super) fn call_strays(&mut self) {
         for (peer, at) in self.strays.due(self.now) {
             tracing::debug!(%peer, %at, "calling a neighbour that was cut off");
-            let _again_later = self.media.dial(self.now, &peer, vec![at]);
+            self.redial(peer, at);
         }
     }
 

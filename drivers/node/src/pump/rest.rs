@@ -12,6 +12,7 @@ use tom_quinn::LinkId;
 use super::Pump;
 use super::links::{Links, Live};
 use crate::TransportKind;
+use crate::status::ring_is_large;
 
 /// How many contacts are remembered. The one that has been silent longest is forgotten first.
 const MAX_CONTACTS: usize = 256;
@@ -31,24 +32,32 @@ pub(crate) struct Rest {
     contacts: BTreeMap<PublicKey, Instant>,
     /// Whether there was a second message with any contact.
     converses: bool,
-    /// The live links that were dialled only to find the network, and when each may end.
-    spare: BTreeMap<LinkId, Instant>,
+    /// The peers that were dialled only to find the network, and when their links may end. An entry outlives its
+    /// link by a minute at most.
+    spare: BTreeMap<PublicKey, Instant>,
 }
 
 impl Rest {
-    /// Notes a message to or from a contact.
-    pub(super) fn message(&mut self, contact: PublicKey, now: Instant) {
-        self.converses |= self.contacts.insert(contact, now).is_some();
+    /// Notes a message to or from a contact. Returns whether there was one before.
+    pub(super) fn message(&mut self, contact: PublicKey, now: Instant) -> bool {
+        let again = self.contacts.insert(contact, now).is_some();
+        self.converses |= again;
         if self.contacts.len() > MAX_CONTACTS
             && let Some((&oldest, _)) = self.contacts.iter().min_by_key(|(_, at)| **at)
         {
             self.contacts.remove(&oldest);
         }
+        again
+    }
+
+    /// Marks the link to a peer as spare, and any link that replaces it.
+    pub(super) fn leave(&mut self, peer: PublicKey, now: Instant) {
+        self.spare.insert(peer, now.plus(STAY));
     }
 
     /// Notes an outgoing datagram. Incoming messages show by their ACKs.
-    pub(super) fn sent(&mut self, link: LinkId, bytes: &[u8], now: Instant) {
-        if let Some(end) = self.spare.get_mut(&link)
+    pub(super) fn sent(&mut self, to: &PublicKey, bytes: &[u8], now: Instant) {
+        if let Some(end) = self.spare.get_mut(to)
             && Frames::new(bytes).any(|frame| matches!(frame, Ok(Frame::Envelope { .. })))
         {
             *end = now.plus(IN_USE);
@@ -56,34 +65,41 @@ impl Rest {
     }
 
     /// The spare links to look at now.
-    fn due(&mut self, links: &Links, now: Instant) -> Vec<(LinkId, PublicKey)> {
-        self.spare.retain(|link, _| links.get(*link).is_some());
+    fn due(&mut self, links: &Links, now: Instant) -> Vec<PublicKey> {
+        self.spare.retain(|peer, end| *end > now || links.has(peer));
         let due = self.spare.iter_mut().filter(|(_, end)| **end <= now);
-        due.filter_map(|(link, end)| {
+        due.map(|(peer, end)| {
             *end = now.plus(AGAIN);
-            Some((*link, links.get(*link)?.peer))
+            *peer
         })
         .collect()
     }
 }
 
 impl Pump {
-    /// Marks the links that this node dialled to a peer as spare.
-    pub(super) fn leave(&mut self, peer: &PublicKey) {
-        for (link, live) in self.links.iter() {
-            if live.dialed && live.peer == *peer {
-                self.rest.spare.insert(*link, self.now.plus(STAY));
-            }
+    /// Notes an accepted message. Friends are dialled for ever, so in a large ring a single message makes none.
+    pub(super) fn written_to(&mut self, peer: PublicKey) {
+        if self.rest.message(peer, self.now)
+            || self.links.has(&peer)
+            || !ring_is_large(&self.node.network_status())
+        {
+            self.links.written_to(peer);
         }
     }
 
     pub(super) fn close_spare_links(&mut self) {
-        for (link, peer) in self.rest.due(&self.links, self.now) {
+        for peer in self.rest.due(&self.links, self.now) {
             let needed = self.is_chosen(&peer)
                 || self.node.network_status().neighbours == 0
                 || self.is_neighbour(&peer);
-            if !needed {
-                self.media.close(self.now, link);
+            if needed {
+                continue;
+            }
+            self.rest.spare.remove(&peer);
+            for (link, live) in self.links.iter() {
+                if live.dialed && live.peer == peer {
+                    self.media.close(self.now, *link);
+                }
             }
         }
     }
@@ -139,7 +155,7 @@ mod tests {
     #[test]
     fn a_second_message_makes_a_conversation_unless_the_contact_was_forgotten() {
         let mut rest = Rest::default();
-        (0..=MAX_CONTACTS).for_each(|it| rest.message(key(it), at(it)));
+        (0..=MAX_CONTACTS).for_each(|it| assert!(!rest.message(key(it), at(it))));
         rest.message(key(0), at(1_000));
         assert_eq!((rest.contacts.len(), rest.converses), (MAX_CONTACTS, false));
         rest.message(key(2), at(1_001));
@@ -147,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn only_envelopes_prolong_a_spare_link() {
+    fn only_envelopes_prolong_a_spare_link_and_its_replacement_is_spare_too() {
         let (mut rest, mut links, link) =
             (Rest::default(), Links::new(Advertise::Found), LinkId(1));
         let live = Live {
@@ -158,16 +174,19 @@ mod tests {
             stuck: None,
         };
         links.insert(link, live);
-        rest.spare.insert(link, at(30));
+        rest.leave(key(1), at(0));
         let (ping, envelope) = ([8, 2, 0, 1, 0], [2, 3, 0, 1, 0, 0x14]);
-        rest.sent(link, &ping, at(29));
+        rest.sent(&key(1), &ping, at(29));
         assert_eq!(rest.due(&links, at(29)), []);
-        assert_eq!(rest.due(&links, at(30)), [(link, key(1))]);
-        rest.sent(link, &envelope, at(31));
+        assert_eq!(rest.due(&links, at(30)), [key(1)]);
+        rest.sent(&key(1), &envelope, at(31));
         assert_eq!(rest.due(&links, at(90)), []);
-        assert_eq!(rest.due(&links, at(91)), [(link, key(1))]);
-        links.remove(link);
-        assert_eq!(rest.due(&links, at(92)), []);
+        assert_eq!(rest.due(&links, at(91)), [key(1)]);
+        let replacement = links.remove(link).unwrap();
+        links.insert(LinkId(2), replacement);
+        assert_eq!(rest.due(&links, at(101)), [key(1)]);
+        links.remove(LinkId(2));
+        assert_eq!(rest.due(&links, at(111)), []);
         assert!(rest.spare.is_empty());
     }
 }
