@@ -55,7 +55,7 @@ fn main() {
     }
     for dir in &dirs {
         wait_for("everybody has neighbours", || {
-            status(dir)["network"]["neighbours"].as_u64() >= Some(3)
+            status(dir)["network"]["homes"] == 2
         });
     }
     let ears: Vec<Ears> = dirs.iter().map(Ears::open).collect();

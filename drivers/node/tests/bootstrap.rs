@@ -6,7 +6,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use crate::common::{
-    Dir, Ears, LOCAL, Node, fixed_address, rebind, run, soon, status, tom, wait_for,
+    Dir, Ears, LOCAL, Node, fixed_address, look_up, rebind, run, soon, status, tom, wait_for,
 };
 use serde_json::Value;
 use tom::{Builder, Client, Identity, Peer};
@@ -154,7 +154,9 @@ fn group(name: &str) -> Vec<(Dir, Node)> {
 fn two_groups_become_one_network_when_somebody_knows_both() {
     let (one, other) = (group("boot-one"), group("boot-other"));
     let (from, to) = (&one[1].0, other[2].1.address());
+    let handle = &status(&other[2].0)["handle"];
     let knows = || {
+        look_up(from, handle);
         let (_, peers, _) = run(&["--json", "--data", from.text(), "peers"]);
         peers.contains(to)
     };

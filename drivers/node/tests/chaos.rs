@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crate::common::clock::clock_shim;
-use crate::common::{Dir, Node, status, tom, wait_for};
+use crate::common::{Dir, Node, has_joined, tom, wait_for};
 use serde_json::Value;
 
 const TALKERS: usize = 5;
@@ -165,10 +165,7 @@ fn start_all(dirs: &[Dir], shim: Option<&Path>) -> Vec<Node> {
     let mut nodes = vec![first];
     nodes.extend((1..ALL).map(|at| start(&dirs[at], shim, anywhere, &[&seed], 0)));
     for dir in dirs {
-        wait_for("everybody has neighbours", || {
-            let near = status(dir)["network"]["neighbours"].clone();
-            near.as_u64().unwrap() >= 3
-        });
+        wait_for("everybody has neighbours", || has_joined(dir));
     }
     nodes
 }

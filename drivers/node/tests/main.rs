@@ -26,6 +26,7 @@ mod people;
 mod punch;
 mod readers;
 mod restart;
+mod ring;
 mod store;
 mod tape;
 mod tcp;

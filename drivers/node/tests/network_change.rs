@@ -7,7 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 use crate::common::lab::{Lab, address};
-use crate::common::{Dir, Ears, Node, run, status, wait_for};
+use crate::common::{Dir, Ears, Node, has_joined, look_up, run, status, wait_for};
 
 /// The first is everybody's seed.
 const MACHINES: u8 = 4;
@@ -31,16 +31,23 @@ fn talk(dir: &str, to: &str, from: usize, stop: &AtomicBool) -> usize {
     })
 }
 
-/// Waits until all others know where a machine is now.
+/// Waits until all others know where a machine is now. Its neighbours are told, and the rest have to ask.
 fn found_at(dirs: &[Dir], nodes: &[Node], who: u8, net: u8) {
     let (address, at) = (nodes[usize::from(who)].address(), address(who, net, 2));
+    let handle = &status(&dirs[usize::from(who)])["handle"];
     for (_, dir) in (0..).zip(dirs).filter(|(other, _)| *other != who) {
         wait_for(
             &format!("{} knows that {who} is at {at}", dir.text()),
             || {
                 let (_, peers, _) = run(&["--json", "--data", dir.text(), "peers"]);
-                let mut peers = peers.lines();
-                peers.any(|peer| peer.contains(address) && peer.contains(&at))
+                let record = peers
+                    .lines()
+                    .find(|peer| peer.contains(address))
+                    .unwrap_or_default();
+                if !record.contains(r#""near":true"#) {
+                    look_up(dir, handle);
+                }
+                record.contains(&at)
             },
         );
     }
@@ -64,9 +71,7 @@ fn nothing_is_lost_or_comes_twice_when_addresses_change_and_a_cable_is_pulled() 
         nodes.push(Node::start_on(Some(&lab.machine(at)), dir, &join));
     }
     for dir in &dirs {
-        wait_for("everybody is everybody's neighbour", || {
-            status(dir)["network"]["neighbours"] == u64::from(MACHINES - 1)
-        });
+        wait_for("everybody has two homes", || has_joined(dir));
     }
     let ears: Vec<Ears> = dirs.iter().map(Ears::open).collect();
     let stop = AtomicBool::new(false);

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::common::{Dir, Ears, Node, run, status, wait_for};
+use crate::common::{Dir, Ears, Node, has_joined, run, wait_for, wait_long_for};
 
 /// Who talk. Nobody can dial them, so that relays carry what they say.
 const TALKERS: usize = 4;
@@ -21,12 +21,9 @@ fn play(name: &str, rounds: usize, every: Duration) {
     let start = |at: usize| Node::start(&dirs[at], if at < TALKERS { &hidden } else { &join });
     let mut nodes: Vec<Node> = (0..dirs.len()).map(start).collect();
     for (at, dir) in dirs.iter().enumerate() {
-        wait_for("everybody has neighbours", || {
-            let near = status(dir)["network"]["neighbours"].clone();
-            near.as_u64().unwrap() >= 3
-        });
-        // Who is killed comes back by what it remembers, which takes a second to be written.
-        wait_for("relays remember others than the seed", || {
+        wait_for("everybody has neighbours", || has_joined(dir));
+        // Who is killed comes back by what it remembers, which takes up to a minute to be written.
+        wait_long_for("relays remember others than the seed", || {
             let peers = std::fs::read_to_string(dir.path().join("peers"));
             at < TALKERS || peers.is_ok_and(|peers| peers.lines().count() >= 4)
         });
@@ -75,8 +72,7 @@ fn play(name: &str, rounds: usize, every: Duration) {
     }
     let back = &dirs[TALKERS];
     wait_for("who was killed has found the others again", || {
-        let near = status(back)["network"]["neighbours"].clone();
-        near.as_u64().unwrap() >= 3
+        has_joined(back)
     });
 }
 

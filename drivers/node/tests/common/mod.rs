@@ -155,12 +155,26 @@ pub(crate) fn status(dir: &Dir) -> Value {
     serde_json::from_str(&out).unwrap()
 }
 
+/// Whether a node has its two homes. It has more neighbours only once a stranger has dialled it.
+pub(crate) fn has_joined(dir: &Dir) -> bool {
+    status(dir)["network"]["homes"] == 2
+}
+
 /// Looks ten times a second, for a minute.
 pub(crate) fn wait_for(what: &str, mut done: impl FnMut() -> bool) {
     let end = Instant::now() + Duration::from_secs(60);
     while !done() {
         assert!(Instant::now() < end, "{what}");
         std::thread::sleep(Duration::from_millis(100));
+    }
+}
+
+/// Looks once a second, for ten minutes: for what takes several of the network's slow timers.
+pub(crate) fn wait_long_for(what: &str, mut done: impl FnMut() -> bool) {
+    let end = Instant::now() + Duration::from_secs(600);
+    while !done() {
+        assert!(Instant::now() < end, "{what}");
+        std::thread::sleep(Duration::from_secs(1));
     }
 }
 
@@ -248,4 +262,14 @@ pub(crate) fn wait_for_listener(dir: &Dir) {
         let first: Value = serde_json::from_str(answers.lines().next().unwrap()).unwrap();
         first["others"].as_u64().unwrap() > 0
     });
+}
+
+/// Makes a node ask the ring for the peer record of a handle, and gives it half a second.
+#[cfg(unix)]
+pub(crate) fn look_up(dir: &Dir, handle: &Value) {
+    use std::io::Write;
+
+    let mut node = std::os::unix::net::UnixStream::connect(dir.path().join("control")).unwrap();
+    writeln!(node, r#"{{"do":"look_up","handle":{handle}}}"#).unwrap();
+    std::thread::sleep(Duration::from_millis(500));
 }
