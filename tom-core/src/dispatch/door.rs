@@ -4,7 +4,7 @@
 
 use crate::api::{Check, LinkId, Record, RecordKey};
 use crate::bounded::Idx;
-use crate::context::{Arrival, BAD, Fault, Step};
+use crate::context::{Arrival, BAD, Fault, Step, Trace};
 use crate::delivery::{Message, Receipt, Settled};
 use crate::egress::{Link, LinkRef, Prepared};
 use crate::error::{DropReason, Misuse, Refusal};
@@ -104,6 +104,9 @@ pub(super) trait Door {
         true
     }
 
+    /// The inbox has a new message.
+    fn message_received(&mut self, receipt: &Receipt, body: &[u8], trace: &Trace) {}
+    fn on_pad(&mut self, receipt: &Receipt, pad: &[u8]) {}
     /// The outbox has a new message.
     fn message_accepted(&mut self) {}
     fn message_settled(&mut self, id: MessageId) {}

@@ -11,8 +11,6 @@ mod launch;
 mod link;
 #[cfg(feature = "open")]
 mod open;
-#[cfg(feature = "open")]
-mod path_receipt;
 mod poll;
 mod receive;
 mod records;

@@ -239,21 +239,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     body,
                     trace,
                 );
-                #[cfg(feature = "open")]
-                if body.is_empty() && step.is_ok() {
-                    self.send_path_receipt(receipt, trace);
-                }
-                #[cfg(feature = "open")]
-                if parsed.orig.is_some() && !receipt.in_session && step.is_ok() {
-                    self.send_return_notice(receipt);
+                if step.is_ok() {
+                    self.message_received(receipt, body, trace);
                 }
                 step
             }
-            ContentBody::Pad(_pad) => {
-                #[cfg(feature = "open")]
-                self.note_path_receipt(receipt.contact, _pad);
-                #[cfg(feature = "open")]
-                self.note_return_notice(receipt, _pad);
+            ContentBody::Pad(pad) => {
+                self.on_pad(receipt, pad);
                 self.delivery
                     .protocol_done(&mut self.cx, &self.routing, receipt);
                 Ok(None)

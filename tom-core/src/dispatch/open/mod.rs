@@ -3,6 +3,7 @@
 mod clock;
 mod custody;
 mod overlay;
+mod path_receipt;
 mod prekeys;
 mod ring;
 mod traversal;
@@ -12,9 +13,9 @@ use crate::open::overlay as net;
 use crate::api::{Event, MessageState, Record, RecordKey};
 use crate::bounded::Idx;
 use crate::concern::Inputs;
-use crate::context::{Arrival, BAD, Context, Step};
+use crate::context::{Arrival, BAD, Context, Step, Trace};
 use crate::crypto::Suite;
-use crate::delivery::{Found, Settled};
+use crate::delivery::{Found, Receipt, Settled};
 use crate::dispatch::World;
 use crate::dispatch::door::{Door, NOT_OPEN};
 use crate::egress::{Link, LinkRef, Prepared};
@@ -257,6 +258,21 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         self.open.overlay().is_none_or(|mut it| {
             self.routing.reaches(&self.cx, dst) || it.may_probe(dst, self.cx.now)
         })
+    }
+
+    #[inline]
+    fn message_received(&mut self, receipt: &Receipt, body: &[u8], trace: &Trace) {
+        if body.is_empty() {
+            self.send_path_receipt(receipt, trace);
+        }
+        if !receipt.in_session && receipt.id != receipt.arrival.reference {
+            self.send_return_notice(receipt);
+        }
+    }
+
+    fn on_pad(&mut self, receipt: &Receipt, pad: &[u8]) {
+        self.note_path_receipt(receipt.contact, pad);
+        self.note_return_notice(receipt, pad);
     }
 
     fn message_accepted(&mut self) {

@@ -1,10 +1,10 @@
 //! Tells the sender of an empty, traced message which relays it passed. Spec: content, "Path receipt".
 
-use super::World;
-use super::send::Post;
 use crate::context::Trace;
 use crate::crypto::Suite;
 use crate::delivery::{Found, Purpose, Receipt};
+use crate::dispatch::World;
+use crate::dispatch::send::Post;
 use crate::identity::Keys;
 use crate::session::ContactRef;
 use crate::time::Span;
@@ -61,7 +61,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// The trace that came back for a message; empty if none did.
-    pub(super) fn declared_path(&mut self, id: MessageId) -> Trace {
+    pub(crate) fn declared_path(&mut self, id: MessageId) -> Trace {
         let overlay = self.open.overlay();
         let mut paths = overlay.iter().flat_map(|it| &it.state.paths);
         let found = paths.find(|(known, _)| *known == id.reference());
