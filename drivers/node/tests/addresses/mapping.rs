@@ -117,7 +117,7 @@ impl Home {
         self.on_router("ip addr flush dev port1; ip addr add 11.0.0.3/24 dev port1");
         self.restart_router();
         self.assert_mapped(&host, "11.0.0.3", protocol);
-        assert!(self.forwards_to(&host));
+        wait_for("the router lists the mapping", || self.forwards_to(&host));
         drop(host.node.process.stdin.take());
         assert!(host.node.process.wait().unwrap().success());
         wait_for("the mapping is removed", || !self.forwards_to(&host));
