@@ -141,6 +141,17 @@ class Rhythm(unittest.TestCase):
         meets = [at - 1_000 for at, _, frame in node.said if isinstance(frame, Meet)]
         self.assertEqual(meets[:6], [1_000, 4_000, 16_000, 61_000, 661_000, 1_261_000])
 
+    def test_an_unanswered_find_is_repeated_four_times(self) -> None:
+        node = Played(service=0)
+        node.up(1, PEOPLE[0], greets=False)
+        node.hear(1, link.Hello(3, 65_538, None, 9))
+        node.step("send", to=PEOPLE[9].pk.hex(), payload="00", lifetime=None, **{"class": 2})
+        for _ in range(12):
+            node.hear(1, Neighbour(YES))  # so the link is not silent
+            node.run(1)
+        finds = [at for at, _, it in node.said if isinstance(it, wire.Route) and it.frame[0] == overlay.FIND]
+        self.assertEqual([at - finds[0] for at in finds], [0, 2_000, 4_000, 6_000, 8_000])
+
     def test_a_request_is_sent_four_times_and_then_counts_as_refused(self) -> None:
         node = Played()
         node.up(1, PEOPLE[0])

@@ -53,8 +53,10 @@ class Bridge:
             record = () if find.handle == k.handle else company.hearsay.record_of(find.handle)
             self._node.put(k, FIRST, overlay.Found(find.nonce, record, company.beats.contacts(find.handle, k.handle)))
 
-        if find.handle in (self._node.me.handle, k.handle) or not company.requests.find(find.handle, answer):
+        if find.handle in (self._node.me.handle, k.handle):
             answer()
+        else:
+            company.requests.find(find.handle, answer, repeats=0)
 
     def dial(self, dst: bytes) -> None:
         """Dials what the record names, if it is an old node's (BRG-3)."""

@@ -27,6 +27,9 @@ class Chores:
         at = self._node.now + wait
         self._due[chore] = min(self._due.get(chore, at), at)
 
+    def postpone(self, chore: Chore, wait: int) -> None:
+        self._due[chore] = self._node.now + wait
+
     def __contains__(self, chore: Chore) -> bool:
         return chore in self._due
 

@@ -24,7 +24,7 @@ GIVERS = 8  # of all room one may have such a part (CUS-10)
 PER_RECIPIENT, BYTES_PER_RECIPIENT = 256, 65_536
 FIRST_PAUSE, LONGEST_PAUSE = 2_000, 600_000  # CUS-7
 AGAIN = 600_000  # CUS-9, give or take a quarter
-SPREAD, MOVE, MOVE_EACH = 500, 5_000, 250  # CUS-9
+SPREAD, MOVE, MOVE_EACH, MOVE_AGAIN = 500, 5_000, 250, 30_000  # CUS-9
 
 
 @dataclass
@@ -230,8 +230,12 @@ class Keeping:
         leaves = set(self._company.standing.linked(self._company.standing.leaves))
         if leaves != self._leaves:
             self._leaves = leaves
-            for n, place in enumerate(self._looks):
-                self._look_within(place, MOVE + n * MOVE_EACH)
+            self._move()
+            self._company.chores.postpone(self._move, MOVE_AGAIN)
+
+    def _move(self) -> None:
+        for n, place in enumerate(self._looks):
+            self._look_within(place, MOVE + n * MOVE_EACH)
 
     def _look_within(self, place: bytes, wait: int) -> None:
         self._looks[place] = min(self._looks[place], self._node.now + wait)

@@ -6,12 +6,13 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from . import overlay
-from .beat import EPOCH, EPOCH_MS, MAX_ADDRESSES, MAX_RELAYS, Beat, parse_beat, sign_beat
+from .beat import EPOCH, EPOCH_MS, MAX_ADDRESSES, Beat, parse_beat, sign_beat
 from .beats import place
 from .candidates import Candidate
 from .conventions import MS
 from .neighbour import FIRST, Link
 from .reader import Contact
+from .ring.members import SERVER
 
 if TYPE_CHECKING:
     from .company import Company
@@ -21,6 +22,8 @@ SETTLE = 1_000  # OVL-4
 HALF = EPOCH // 2
 SERVES = 2 * EPOCH_MS  # OVL-12
 MEET_WAITS, HOUR = (1_000, 3_000, 12_000, 45_000), 3_600_000  # OVL-34
+FEW = 32  # members (OVL-34)
+RELAYS = 2  # OVL-41
 PUBLISH_FIRST, PUBLISH_AGAIN = 5_000, 30_000  # OVL-39
 
 
@@ -48,10 +51,10 @@ class OwnBeat:
         self._stepped = True
         self.changed()
 
-    def changed(self) -> None:
+    def changed(self, urgent: bool = True) -> None:
         """What it says may have."""
         self._company.chores.soon(self.sign, SETTLE)
-        self._company.changed()
+        self._company.changed(urgent)
 
     def sign(self) -> None:
         """OVL-4; the same again only when it grows old."""
@@ -96,14 +99,10 @@ class OwnBeat:
 
     def _relays(self) -> tuple[Contact, ...]:
         """OVL-41."""
-        company, relays = self._company, []
-        for k in company.standing.linked(company.standing.homes):
-            known = company.beats.known.get(k.handle)
-            if company.view(k).position and company.view(k).locator.candidates:
-                relays.append(Contact(k.pk, place(company.view(k).locator.candidates)))
-            elif known is not None and known.beat.serves:
-                relays.append(Contact(k.pk, place(known.beat.addresses)))
-        return tuple(relays[:MAX_RELAYS])
+        standing, known = self._company.standing, self._company.beats.known
+        homes = [known[k.handle].beat for k in standing.linked(standing.homes) if k.handle in known]
+        homes.sort(key=lambda it: it.service != SERVER)
+        return tuple(Contact(it.pk, place(it.addresses)) for it in homes if it.serves and it.addresses)[:RELAYS]
 
     def _publish(self) -> None:
         """OVL-21."""
@@ -154,7 +153,7 @@ class OwnBeat:
             self._meets = 0
         else:
             self._meets += 1
-            later = EPOCH_MS if company.members.small else HOUR
+            later = EPOCH_MS if company.members.size < FEW else HOUR
             wait = MEET_WAITS[self._meets] if self._meets < len(MEET_WAITS) else later
             if self.raw:
                 self._node.put(company.any_of(links), FIRST, overlay.Meet(bytes(8), self.raw))

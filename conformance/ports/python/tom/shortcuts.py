@@ -65,8 +65,7 @@ class Shortcuts:
             if signed <= last.signed:
                 wait = min(3 * last.wait, LONGEST_WAIT)
         remember(self._sought, dst, Sought(now, wait, signed), MOST)
-        if not self._company.requests.find(dst, lambda: self.dial(dst, relays)):
-            self.dial(dst, relays)
+        self._company.requests.find(dst, lambda: self.dial(dst, relays))
         self._company.bridge.seek(dst, relays)
 
     def may_probe(self, dst: bytes) -> bool:

@@ -59,7 +59,7 @@ class Members:
         node, own = self._node, self._company.own
         standing, view = self._company.standing, self._company.view
         seen = {it for k in self._company.near() if (it := view(k).position)}
-        seen.update(*(view(k).positions for k in standing.linked(standing.homes + standing.leaves)))
+        seen.update(*(view(k).positions for k in standing.linked(standing.homes + standing.leaves + standing.replaced)))
         self.in_sight = {it for it in seen if it % (1 << 32) != points.point(node.me.handle[:4])}
         sectors = points.nearest(self.centre, self.in_sight | ({self.position} if self.position else set()))
         self.small, self.size = len(sectors) < SMALL, len(sectors)

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from ..node import Node
 
 QUICK = 30_000  # losses within this time are in quick succession
-MOST_DIALS = 8
+MOST_DIALS, ROUNDS = 8, 16
 
 
 class Repair:
@@ -26,7 +26,9 @@ class Repair:
         self._routine = Backoff(node, company, EPOCH_MS, EPOCH_MS, waits=True)  # RNG-15, like the next two
         self._lacking = Backoff(node, company, 500, EPOCH_MS, waits=True)
         self._alone = Backoff(node, company, 500, 30_000, waits=True)
-        self._losses = self._lost_at = self._shaken_until = 0
+        self._losses = self._lost_at = 0
+        self._rounds = 0  # of dials that are left after a loss
+        self._severe = False
 
     def greeted(self, k: Link) -> None:
         """RNG-10: the peer may belong to another ring."""
@@ -36,8 +38,9 @@ class Repair:
     def neighbour_lost(self) -> None:
         now = self._node.now
         self._losses, self._lost_at = 1 + self._losses * (now - self._lost_at < QUICK), now
-        if self._losses > len(self._company.near()):
-            self._shaken_until = now + EPOCH_MS
+        left = len(self._company.near())
+        if self._losses > left and self._company.members.position:
+            self._rounds, self._severe = ROUNDS, self._losses > 3 * left
 
     def review(self) -> None:
         company, position, near = self._company, self._company.members.position, self._company.near()
@@ -47,11 +50,11 @@ class Repair:
         members = [k for k in near if company.view(k).position and company.routes(k)]
         if self._place.is_due(bool(position and members)):
             company.requests.near(company.members.centre, company.any_of(members))
-        lacks_home = company.standing.lacks_home()
-        shaken = position is not None and self._node.now < self._shaken_until
-        if self._routine.is_due(position is not None) | self._lacking.is_due(bool(near) and (lacks_home or shaken)):
+        alone = not near or (self._rounds > 0 and self._severe)
+        lacking = not alone and (self._rounds > 0 or company.standing.lacks_home())
+        if self._routine.is_due(position is not None) | self._lacking.is_due(lacking):
             self._dial(1)
-        if self._alone.is_due(not near):
+        if self._alone.is_due(alone):
             self._dial(min(1 << self._alone.tries, MOST_DIALS))
 
     def _gap(self) -> tuple[int, ...]:
@@ -68,6 +71,7 @@ class Repair:
     def _dial(self, count: int) -> None:
         """Dials random remembered nodes: those that serve before the others (RNG-15)."""
         company = self._company
+        self._rounds = max(0, self._rounds - 1)
         records = [it.beat for it in company.beats.known.values() if company.beats.can_be_dialled(it)]
         known = {it.pk: (it.serves, it.addresses or ()) for it in records}
         known |= {pk: (True, it.locator.candidates) for pk, it in company.members.known.items()}

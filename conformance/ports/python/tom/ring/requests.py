@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from .. import custody, link, overlay
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
     from ..node import Node
 
 LIFE, REPLIES = 5_000, 16  # RNG-25
+FIND_AGAIN, FIND_REPEATS = 2_000, 4  # OVL-42
 MOST = 512
 ANSWERED = (wire.NEAR, overlay.FIND, custody.CHECK, custody.STORE)
 OVERHEAD = 11  # of ROUTE, beyond the 5 bytes that a Query adds for ENVELOPE
@@ -43,17 +45,19 @@ class Requests:
 
     # Own requests
 
-    def send(self, target: bytes, frame: AnyFrame, then: Listener = lambda *_: None, via: Link | None = None) -> bool:
-        """RNG-24. False if the way ends here."""
+    def send(
+        self, target: bytes, frame: AnyFrame, then: Listener = lambda *_: None, via: Link | None = None, last: int | None = None
+    ) -> Link | None:
+        """RNG-24. Returns the out-link, or None if the way ends here. `last` is that of the previous try."""
         company, raw = self._company, wire.encode(frame)
-        q = Query(target, len(raw) + OVERHEAD, 0)
+        q = Query(target, len(raw) + OVERHEAD, 0, last=last)
         k = via or self._next(q, raw[0])
         if k is None and (company.members.position is None or isinstance(frame, Near)):
             k = next(filter(company.routes, self._node.routes.candidates(q)), None)
         if k is not None:
             nonce = company.below(1 << 32) if isinstance(frame, Near) else self._node.entropy.find()
             self._forward(k, Route(nonce, MAX_HOP, target, raw), then)
-        return k is not None
+        return k
 
     def near(self, aim: int, via: Link | None = None, then: Callable[[], None] = lambda: None) -> None:
         """Learns the members near a point."""
@@ -68,18 +72,28 @@ class Requests:
 
         self.send(aim.to_bytes(8, "big"), Near(), answered, via)
 
-    def find(self, handle: bytes, then: Callable[[], None]) -> bool:
-        """Learns a peer record. False if the way ends here."""
+    def find(self, handle: bytes, then: Callable[[], None], repeats: int = FIND_REPEATS) -> None:
+        """Learns a peer record (OVL-42). `then` runs after FOUND, or if the way ends here."""
+        found = False
+
+        def ask(left: int, last: int | None) -> None:
+            k = None if found else self.send(handle, overlay.Find(0, handle), answered, last=last)
+            if k is not None and left:
+                self._company.chores.soon(partial(ask, left - 1, k.number), FIND_AGAIN)
+            elif k is None and not found:
+                then()
 
         def answered(k: Link, _source: bytes, frame: AnyFrame) -> None:
+            nonlocal found
             if not isinstance(frame, overlay.Found):
                 raise Drop(Reason.UNKNOWN_FRAME)
+            found = True
             fault = self._company.hearsay.learn_all(k, frame.beats)
             then()
             if fault is not None:
                 raise fault
 
-        return self.send(handle, overlay.Find(0, handle), answered)
+        ask(repeats, None)
 
     # On the way
 

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from ..node import Node
 
 HOMES = 2
-LONG, LONG_OF_SERVER, MEMBERS_PER_LONG = 3, 35, 8
+LONG, LONG_OF_SERVER, MEMBERS_PER_LONG = 2, 14, 4
 CHOICE = 4  # a long link goes to one of this many members nearest to its point
 HOUR = 3_600_000
 
@@ -31,13 +31,13 @@ class Standing:
         self.homes: list[bytes] = []  # keys, the best first
         self.leaves: list[bytes] = []
         self.long: dict[int, bytes] = {}  # by the number of its point
-        self._replaced: list[bytes] = []
+        self.replaced: list[bytes] = []
         self._no_long = Embargo(node)
         self._long_count = 0
         self._long_search = Backoff(node, company, 4_000, HOUR)
 
     def needs(self, pk: bytes) -> bool:
-        return pk in (*self.homes, *self.leaves, *self._replaced, *self.long.values())
+        return pk in (*self.homes, *self.leaves, *self.replaced, *self.long.values())
 
     def linked(self, keys: list[bytes]) -> list[Link]:
         """Those that are neighbours already."""
@@ -55,7 +55,7 @@ class Standing:
 
     def review(self) -> None:
         company, position = self._company, self._company.members.position
-        eligible, before = company.members.eligible(), self.homes + self.leaves + self._replaced
+        eligible, before = company.members.eligible(), self.homes + self.leaves + self.replaced
         self.leaves = [eligible[it].pk for it in points.around(position, eligible)] if position else []  # RNG-8
         self._choose_homes(eligible)
         close = list(dict.fromkeys(self.homes + self.leaves))
@@ -63,7 +63,7 @@ class Standing:
             company.changed(urgent=False)  # its list now counts (RNG-6)
         settled = sum(map(company.trust.has_passed, self.linked(close))) == len(close)
         left = [] if settled else [k.pk for k in company.near() if k.pk in before and k.pk not in close]
-        self._replaced = [pk for pk in left if pk not in company.trust.failed]
+        self.replaced = [pk for pk in left if pk not in company.trust.failed]
         self._review_long({it.pk for it in eligible.values()})
         for pk in close:
             self._link(pk, NEED)
@@ -83,7 +83,7 @@ class Standing:
         homes = list(dict.fromkeys(homes[: self._wanted] + company.bridge.homes(willing)))
         if homes != self.homes:
             self.homes = homes
-            company.own.changed()
+            company.own.changed(urgent=False)  # a review never asks for another at once
 
     def _link(self, pk: bytes, what: int) -> None:
         k, members = self._node.routes.direct_link(pk), self._company.members
