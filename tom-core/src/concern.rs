@@ -8,7 +8,7 @@
 //! | `session` | contacts and end-to-end keys | |
 //! | `routing` | next hops, relaying, return routes | |
 //! | `delivery` | outbox, inbox, retries, proofs | `session`, `routing` |
-//! | `open::overlay` | peer records, active neighbours, lookups | `routing` |
+//! | `open::overlay` | peer records, active neighbours, the ring | `routing` |
 //! | `open::gossip` | broadcasts | `overlay` |
 //! | `open::custody` | envelopes held for offline recipients | `routing`, `overlay`; reads a message of `delivery` |
 //! | `open::prekeys` | short-lived keys for 0-RTT messages | |

@@ -128,7 +128,7 @@
 //! | `records` (default) | durable nodes |
 //! | `relay` (default) | forwarding for other nodes |
 //! | `heap` | tables on the heap, sized at run time |
-//! | `open` | the open network: lookups, broadcasts, custody and prekeys; implies `heap` |
+//! | `open` | the open network: the ring, broadcasts, custody and prekeys; implies `heap` |
 //! | `alloc` | both `heap` and `open` |
 //! | `tables` | precomputed curve tables, which are faster but take more flash |
 //! | `driver-check` | the test kit for drivers |

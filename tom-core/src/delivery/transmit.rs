@@ -19,7 +19,7 @@ pub(crate) fn attempts_spent(attempt: u8) -> bool {
 }
 
 impl Tables<'_> {
-    /// Notes whether a message waits for a lookup or a reachability probe.
+    /// Notes whether a message waits for a reachability probe.
     pub(crate) fn set_awaits_route(&mut self, idx: Idx, awaits: bool) {
         if let Some(message) = self.outbox.get_mut(idx) {
             message.awaits_route = awaits;

@@ -99,15 +99,17 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let to = known
             .or(preferred.filter(|at| Some(*at) != direct))
             .or_else(along_ring)
-            .or(direct.filter(|at| {
-                overlay.is_enclosed()
-                    && Some(at.id) != wish.from
-                    && self
-                        .cx
-                        .out
-                        .link(*at)
-                        .is_some_and(|it| it.carries(wish.frame))
-            }))?;
+            .or_else(|| {
+                direct.filter(|at| {
+                    overlay.is_enclosed()
+                        && Some(at.id) != wish.from
+                        && self
+                            .cx
+                            .out
+                            .link(*at)
+                            .is_some_and(|it| it.carries(wish.frame))
+                })
+            })?;
         overlay.expect_answer(&mut self.cx, to);
         // After more attempts, the recipient was probably away.
         if let Some(lost_on) = last
@@ -135,14 +137,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let old = overlay
             .peer(wish.dst)
             .map_or_else(|| overlay.is_among_old_nodes(), |peer| !peer.routes);
-        if self
-            .cx
-            .out
-            .links
-            .iter()
-            .any(|(_, link)| link.greeted && link.relays && !link.open.member)
+        if wish.attempt == 1
             && !overlay.is_small()
-            && wish.attempt == 1
+            && self
+                .cx
+                .out
+                .links
+                .iter()
+                .any(|(_, link)| link.greeted && link.relays && !link.open.member)
         {
             // The destination may be behind a relay that is outside the open network.
             let (now, wait) = (self.cx.now, self.cx.config.ask_wait);

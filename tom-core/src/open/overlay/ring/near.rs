@@ -184,6 +184,14 @@ impl Tables<'_> {
         HOMES.min(self.rules.wanted.into())
     }
 
+    /// The positions of the members that may be chosen.
+    fn eligible(&self, now: Instant) -> impl Iterator<Item = u64> {
+        self.members
+            .iter()
+            .filter(move |(_, it)| it.is_candidate(now))
+            .map(|(_, it)| it.position)
+    }
+
     /// The known members around a point. False: nearer ones are about to be named, so a dial can wait.
     /// Spec RNG-9.
     fn candidates(&mut self, cx: &mut Context<'_>, point: u64, search: usize) -> (Four<u64>, bool) {
@@ -193,26 +201,15 @@ impl Tables<'_> {
             let avoid = self.member(*it).map_or(now, |it| it.avoid);
             self.is_due(cx, avoid)
         });
-        let known = || {
-            self.members
-                .iter()
-                .filter(|(_, it)| it.is_candidate(now))
-                .map(|(_, it)| it.position)
-        };
         let mut missing = None;
-        for position in around(point, || listed.iter().copied().chain(known())) {
+        for position in around(point, || listed.iter().copied().chain(self.eligible(now))) {
             match self.member_mut(position) {
                 Some(member) if listed.contains(&position) => member.heard = now,
                 Some(_) => {}
                 None => missing = missing.or(Some(position)),
             }
         }
-        let found = around(point, || {
-            self.members
-                .iter()
-                .filter(|(_, it)| it.is_candidate(now))
-                .map(|(_, it)| it.position)
-        });
+        let found = around(point, || self.eligible(now));
         let Some(mut pace) = self.state.ring.near.searches.get(search).copied() else {
             return (found, true);
         };
