@@ -1,5 +1,7 @@
 //! The proofs that remain of delivered envelopes. Spec CUS-8.
 
+use core::iter::successors;
+
 use super::Tables;
 use crate::bounded::{Entry, Idx};
 use crate::time::Instant;
@@ -14,6 +16,8 @@ pub(crate) struct Done {
     pub(crate) secret: Secret,
     /// Whether the other holders know about it.
     told: bool,
+    /// The previous proof of its place. That slot may have been reused since.
+    earlier: Idx,
 }
 
 impl Entry for Done {
@@ -35,9 +39,11 @@ impl Tables<'_> {
         let idx = self.items.find(&reference.0)?;
         let item = self.items.get(idx)?;
         let (place, expiry) = (item.place, item.expiry);
-        if let Some(place) = self.place(place) {
+        let at = self.places.find(&place.0).unwrap_or(Idx::NONE);
+        let earlier = self.places.get_mut(at).map_or(Idx::NONE, |place| {
             place.untold += 1;
-        }
+            place.last_done
+        });
         self.forget(idx);
         if self.done.is_full()
             && let Some(oldest) = self.done.oldest()
@@ -50,8 +56,12 @@ impl Tables<'_> {
             expiry,
             secret,
             told: false,
+            earlier,
         };
         self.add_done(done, until);
+        if let Some((place, newest)) = self.places.get_mut(at).zip(self.done.newest()) {
+            place.last_done = newest;
+        }
         Some(place)
     }
 
@@ -68,6 +78,7 @@ impl Tables<'_> {
             expiry,
             secret,
             told: true,
+            earlier: Idx::NONE,
         };
         self.add_done(done, until)
     }
@@ -108,17 +119,25 @@ impl Tables<'_> {
 
     /// Up to `N` proofs of a place that the other holders do not know yet.
     pub(crate) fn to_tell<const N: usize>(&self, place: Handle) -> heapless::Vec<Reference, N> {
-        let untold = self.place_at(place).map_or(0, |place| place.untold);
+        let (untold, last) = self
+            .place_at(place)
+            .map_or((0, None), |it| (it.untold, Some(it.last_done)));
+        let of_place = |idx| self.done.get(idx).filter(|it| it.place == place);
+        let chained =
+            successors(last, |idx| Some(of_place(*idx)?.earlier)).take(self.done.len() as usize);
+        // The whole table is searched only if an expired proof has broken the chain.
+        let all = successors(self.done.newest(), |idx| self.done.before(*idx));
+        let mut found = chained
+            .chain(all)
+            .filter_map(of_place)
+            .filter(|it| !it.told);
         let mut due = heapless::Vec::new();
-        // They are told within seconds, so they are among the newest.
-        let mut next = self.done.newest();
-        while let Some(idx) = next.filter(|_| due.len() < N.min(untold as usize)) {
-            next = self.done.before(idx);
-            let done = self
-                .done
-                .get(idx)
-                .filter(|it| it.place == place && !it.told);
-            let _room = done.map(|done| due.push(done.reference));
+        while due.len() < N.min(untold as usize)
+            && let Some(done) = found.next()
+        {
+            if !due.contains(&done.reference) {
+                let _room = due.push(done.reference);
+            }
         }
         due
     }

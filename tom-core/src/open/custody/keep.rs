@@ -34,6 +34,7 @@ impl Place {
             long: 0,
             own: 0,
             untold: 0,
+            last_done: Idx::NONE,
             nonce: 0,
             asked: heapless::Vec::new(),
             turns: 0,

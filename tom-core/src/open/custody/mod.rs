@@ -99,6 +99,8 @@ pub(crate) struct Place {
     own: u32,
     /// How many proofs the other holders do not know yet.
     untold: u32,
+    /// Its newest proof.
+    last_done: Idx,
     /// The nonce of the current CHECK, and the nodes it went to. `Handle::NONE` stands for the ring.
     pub(crate) nonce: u32,
     pub(crate) asked: heapless::Vec<Handle, ASKED>,
