@@ -10,7 +10,7 @@ pub(crate) const REFUSED: Span = Span::from_secs(30);
 #[derive(Clone, Debug)]
 pub(crate) struct OpenLink {
     /// The peer takes part in the open network.
-    pub(crate) member: bool,
+    pub(crate) takes_part: bool,
     /// Whether both ends have agreed to keep the link.
     pub(crate) active: bool,
     /// Whether either end has said BYE on it.
@@ -56,7 +56,7 @@ impl OpenLink {
 
     pub(crate) const fn new() -> Self {
         Self {
-            member: false,
+            takes_part: false,
             active: false,
             released: false,
             asked: None,

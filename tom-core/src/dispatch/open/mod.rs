@@ -42,7 +42,13 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         let Some(mut overlay) = self.open.overlay() else {
             return NOT_OPEN;
         };
-        if !self.cx.out.links.iter().any(|(_, link)| link.open.member) {
+        if !self
+            .cx
+            .out
+            .links
+            .iter()
+            .any(|(_, link)| link.open.takes_part)
+        {
             return Err(Refusal::Backpressure.into());
         }
         overlay.find_record(&mut self.cx, handle, Origin::Find(handle, 0));

@@ -45,7 +45,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .cx
             .out
             .link(arrival.link)
-            .is_some_and(|link| link.greeted && !link.open.member);
+            .is_some_and(|link| link.greeted && !link.open.takes_part);
         let sought = outsider && self.seek_beside_ring(wish);
         if let Some(to) = self.next_hop(arrival.reference, wish, arrival.head.hop - 1, None) {
             return Guide::Over(to);
@@ -144,7 +144,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .out
                 .links
                 .iter()
-                .any(|(_, link)| link.greeted && link.relays && !link.open.member)
+                .any(|(_, link)| link.greeted && link.relays && !link.open.takes_part)
         {
             // The destination may be behind a relay that is outside the open network.
             let (now, wait) = (self.cx.now, self.cx.config.ask_wait);

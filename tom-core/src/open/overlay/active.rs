@@ -22,7 +22,7 @@ pub(super) fn on_neighbour<'a>(host: &mut impl Host<'a>, at: LinkRef, what: Atta
     let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     may_request(cx, at)?;
     let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
-    link.open.member = true;
+    link.open.takes_part = true;
     let (active, asked, routes) = (
         link.open.active,
         link.open.asked.is_some(),
@@ -101,7 +101,7 @@ impl Tables<'_> {
         {
             return;
         }
-        if link.open.asks >= ASKS || !link.open.member {
+        if link.open.asks >= ASKS || !link.open.takes_part {
             return self.refused(cx, at);
         }
         if let Some(link) = cx.out.link_mut(at) {

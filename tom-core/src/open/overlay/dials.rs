@@ -144,7 +144,7 @@ impl Tables<'_> {
             return self.soon(Chore::Meet, check);
         }
         let salt = self.state.rng.next_u64();
-        let links = cx.out.links.iter().filter(|(_, link)| link.open.member);
+        let links = cx.out.links.iter().filter(|(_, link)| link.open.takes_part);
         let drawn = links.min_by_key(|(_, link)| {
             (
                 !link.open.active,
@@ -163,7 +163,9 @@ impl Tables<'_> {
                 who: cx.me,
             },
         );
-        let calm = if self.state.ring.size < FEW_STRANGERS {
+        // Only a small ring needs phones.
+        let needed = self.rules.service != super::ring::PHONE || self.is_small();
+        let calm = if needed && self.state.ring.size < FEW_STRANGERS {
             self.rules.epoch
         } else {
             MEET_CALM

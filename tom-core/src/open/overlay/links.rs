@@ -161,7 +161,7 @@ impl Tables<'_> {
         let Some(link) = cx.out.link_mut(at) else {
             return;
         };
-        link.open.member = true;
+        link.open.takes_part = true;
         link.open.routes = hello.features & ROUTES != 0;
         if !first {
             // It repeats its HELLO because it has not received ours.

@@ -5,7 +5,7 @@ use crate::bounded::{Entry, Idx};
 use crate::error::DropReason;
 use crate::identity::PublicKey;
 use crate::time::{Instant, Span};
-use crate::wire::open::{Beat, MAX_BEAT, is_fresh};
+use crate::wire::open::{Beat, MAX_BEAT, address_block, is_fresh};
 use crate::wire::{Candidate, Handle};
 
 /// The most peer records per address block in one part of the table. Spec OVL-9.
@@ -55,27 +55,18 @@ pub(crate) const fn distance(a: Handle, b: Handle) -> u64 {
 /// The address block that one operator is likely to control: a /24 of IPv4 or a /48 of IPv6.
 /// Private addresses are ignored. Spec OVL-9.
 fn block(candidates: impl Iterator<Item = Candidate>) -> u64 {
-    for candidate in candidates {
-        match candidate {
-            Candidate::V4 { address, .. } => {
-                let [a, b, c, _] = address;
-                let private = matches!((a, b), (0 | 10 | 127, _) | (169, 254) | (192, 168))
-                    || (a == 172 && b & 0xf0 == 16)
-                    || (a == 100 && b & 0xc0 == 64);
-                if !private {
-                    return u64::from_be_bytes([4, 0, 0, 0, 0, a, b, c]);
-                }
-            }
-            Candidate::V6 { address, .. } => {
-                let [a, b, c, d, e, f, ..] = address;
-                // Global unicast is 2000::/3.
-                if a & 0xe0 == 0x20 {
-                    return u64::from_be_bytes([6, 0, a, b, c, d, e, f]);
-                }
-            }
-        }
-    }
-    0
+    let mut public = candidates.filter(|it| address_block(*it).is_some());
+    u64::from_be_bytes(match public.next() {
+        Some(Candidate::V4 {
+            address: [a, b, c, _],
+            ..
+        }) => [4, 0, 0, 0, 0, a, b, c],
+        Some(Candidate::V6 {
+            address: [a, b, c, d, e, f, ..],
+            ..
+        }) => [6, 0, a, b, c, d, e, f],
+        None => [0; 8],
+    })
 }
 
 impl Tables<'_> {

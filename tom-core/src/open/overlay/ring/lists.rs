@@ -267,7 +267,7 @@ impl Tables<'_> {
             .out
             .links
             .iter()
-            .filter(|(_, link)| link.greeted && !link.open.member);
+            .filter(|(_, link)| link.greeted && !link.open.takes_part);
         let all = neighbours.chain(outsiders.map(|(_, link)| listed(link)));
         let entries: heapless::Vec<_, MAX_LISTED> = all
             .take(if cx.config.forwards() { MAX_LISTED } else { 0 })

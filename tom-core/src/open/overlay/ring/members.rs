@@ -1,6 +1,6 @@
 //! The members that this node knows of, and whether it is one itself. Spec: ring, "Members".
 
-use super::{SERVER, SMALL, gap, point, sector};
+use super::{PHONE, SERVER, SMALL, gap, point, sector};
 use crate::bounded::Entry;
 use crate::context::Context;
 use crate::egress::Link;
@@ -15,8 +15,6 @@ use crate::wire::{Candidate, Candidates, Handle};
 const FRESH: Span = Span::from_secs(20);
 /// The size of the ring is estimated from this many members. Spec OVL-20.
 const SAMPLE: usize = 6;
-/// The service class of a phone.
-const PHONE: u8 = 2;
 /// A node with room for fewer links is too small to be a member of a large ring.
 const LEAST_LINKS: u32 = 16;
 

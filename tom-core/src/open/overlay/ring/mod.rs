@@ -33,7 +33,8 @@ use crate::wire::Handle;
 
 /// In a ring with fewer members than this, each is in the leaf set of all others. Spec RNG-6.
 const SMALL: u64 = 6;
-/// The service class of a server.
+/// The service classes of a phone and a server.
+pub(super) const PHONE: u8 = 2;
 const SERVER: u8 = 4;
 
 /// This node's place in the ring.

@@ -264,7 +264,7 @@ impl Tables<'_> {
     ) {
         while homes.len() < wanted.min(4) {
             let free = cx.out.links.iter().filter(|(_, link)| {
-                link.open.member
+                link.open.takes_part
                     && link.relays
                     && link.open.may_ask(cx.now)
                     && !homes.contains(&link.handle)

@@ -94,7 +94,9 @@ impl Tables<'_> {
                 .iter()
                 .filter(|(_, link)| anywhere && link.open.routes && link.relays);
             links
-                .min_by_key(|(_, link)| (link.open.silence, !link.dialed))
+                .min_by_key(|(_, link)| {
+                    (Some(link.id) == aim.avoid, link.open.silence, !link.dialed)
+                })
                 .map(|(idx, link)| LinkRef { idx, id: link.id })
         })
     }
