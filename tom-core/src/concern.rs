@@ -10,7 +10,9 @@
 //! | `delivery` | outbox, inbox, retries, proofs | `session`, `routing` |
 //! | `open::overlay` | peer records, active neighbours, the ring | `routing` |
 //! | `open::gossip` | broadcasts | `overlay` |
-//! | `open::custody` | envelopes held for offline recipients | `routing`, `overlay`; reads a message of `delivery` |
+//! | `open::accounts` | who took and gave, fair queueing, role, vital signs | `routing`, `overlay` |
+//! | `open::presence` | claims, presence entries, anchors | `routing`, `overlay` |
+//! | `open::custody` | envelopes held for offline recipients | `routing`, `overlay`, `accounts`; reads a message of `delivery` |
 //! | `open::prekeys` | short-lived keys for 0-RTT messages | |
 //! | `open::traversal` | hole punching | |
 //!

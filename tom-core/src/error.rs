@@ -222,6 +222,14 @@ numbered! {
         Custody = 17,
         /// Hole punches under way or in back-off.
         Punches = 18,
+        /// Accounts of neighbours.
+        Accounts = 19,
+        /// Accounts of address blocks.
+        AddressBlocks = 20,
+        /// Identities that this node observes.
+        Presence = 21,
+        /// Readings of anchors.
+        Readings = 22,
     }
 }
 

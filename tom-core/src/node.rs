@@ -107,7 +107,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         })
     }
 
-    fn world(&mut self) -> World<'_, K, C> {
+    pub(crate) fn world(&mut self) -> World<'_, K, C> {
         let parts = self.storage.parts();
         World {
             cx: Context {

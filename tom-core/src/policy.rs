@@ -85,3 +85,10 @@ pub(crate) fn backoff(first: Span, max: Span, sends: u32) -> Span {
     let wait = first.times(factor);
     if wait > max { max } else { wait }
 }
+
+/// The median of the first `N` values. Of two middle values it is the lower.
+pub(crate) fn median<T: Ord + Copy, const N: usize>(values: impl Iterator<Item = T>) -> Option<T> {
+    let mut all: heapless::Vec<T, N> = values.take(N).collect();
+    all.sort_unstable();
+    all.get(all.len().checked_sub(1)? / 2).copied()
+}

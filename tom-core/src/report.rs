@@ -6,7 +6,11 @@ pub use crate::legacy::open::{PeerView, Vitals};
 #[allow(deprecated, reason = "the path of release 0.1")]
 pub use crate::legacy::report::{Attempt, Attempts, PathReport, Unsettled};
 #[cfg(feature = "open")]
+pub use crate::open::accounts::{Score, VitalSigns};
+#[cfg(feature = "open")]
 pub use crate::open::overlay::{NetworkStatus, PeerInfo};
+#[cfg(feature = "open")]
+pub use crate::open::presence::AnchorReport;
 #[cfg(feature = "open")]
 pub use crate::open::traversal::{NatKind, NatStatus};
 

@@ -76,6 +76,10 @@ pub enum OwnedInput {
     Gossip(Vec<u8>),
     /// [`Command::Recall`].
     Recall(MessageId),
+    /// [`Command::SetAnchor`].
+    SetAnchor([u8; 32]),
+    /// [`Command::ReadAnchor`].
+    ReadAnchor(PublicKey),
     /// [`Input::Sent`].
     Sent(Ticket, SendResult),
     /// [`Input::Clock`]: seconds of Unix time. The error is not kept.
@@ -114,6 +118,8 @@ impl OwnedInput {
             Input::Command(Command::LookUp(handle)) => Self::LookUp(*handle),
             Input::Command(Command::Gossip(payload)) => Self::Gossip(payload.to_vec()),
             Input::Command(Command::Recall(id)) => Self::Recall(*id),
+            Input::Command(Command::SetAnchor(state)) => Self::SetAnchor(*state),
+            Input::Command(Command::ReadAnchor(of)) => Self::ReadAnchor(*of),
             Input::Sent { ticket, result } => Self::Sent(*ticket, *result),
             Input::Clock { unix, .. } => Self::Clock(unix.as_secs()),
             Input::Taken(id) => Self::Taken(*id),
@@ -213,6 +219,8 @@ impl OwnedInput {
             Self::LookUp(handle) => Input::Command(Command::LookUp(handle)),
             Self::Gossip(ref payload) => Input::Command(Command::Gossip(payload)),
             Self::Recall(id) => Input::Command(Command::Recall(id)),
+            Self::SetAnchor(state) => Input::Command(Command::SetAnchor(state)),
+            Self::ReadAnchor(of) => Input::Command(Command::ReadAnchor(of)),
             Self::Sent(ticket, result) => Input::Sent { ticket, result },
             Self::Clock(unix) => Input::Clock {
                 unix: UnixTime::from_secs(unix),

@@ -58,6 +58,10 @@ pub(crate) enum Timer {
     Overlay,
     /// A broadcast is announced or asked for.
     Gossip,
+    /// Accounts decay, or a role ends.
+    Accounts,
+    /// A claim or an entry is sent, or a reading moves on.
+    Presence,
     /// Two links of one peer are checked for two nodes with one key.
     Twins,
     /// A held envelope is deposited, handed over, checked or expires.
@@ -73,7 +77,7 @@ impl Timer {
             Self::Probe => WakeReason::Ask,
             Self::Forward => WakeReason::Forward,
             Self::Housekeeping | Self::Twins => WakeReason::Housekeeping,
-            Self::Overlay | Self::Gossip => WakeReason::Overlay,
+            Self::Overlay | Self::Gossip | Self::Accounts | Self::Presence => WakeReason::Overlay,
             Self::Custody => WakeReason::Custody,
             Self::Punch => WakeReason::Punch,
         }

@@ -124,7 +124,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     }
 }
 
-fn accepted(verdict: Verdict) -> Result<(), Refusal> {
+pub(super) fn accepted(verdict: Verdict) -> Result<(), Refusal> {
     match verdict {
         Verdict::Accepted(_) | Verdict::Dropped(_) => Ok(()),
         Verdict::Refused(refusal) => Err(refusal),

@@ -25,6 +25,22 @@ numbered! {
     }
 }
 
+numbered! {
+    /// The work that the open network has given a node within the past epoch. No node can choose it. Spec ACC-15.
+    pub enum Role {
+        /// It sends and receives.
+        Client = 0 => "client",
+        /// It is in the ring, and remembers the identities next to it.
+        Observer = 1 => "observer",
+        /// It has forwarded or held a message for others.
+        Relay = 2 => "relay",
+        /// It has helped a newcomer to join.
+        Guardian = 3 => "guardian",
+        /// It was drawn to audit a relay.
+        Validator = 4 => "validator",
+    }
+}
+
 /// A notification for the application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -82,10 +98,25 @@ pub enum Event {
     },
     /// An internal invariant was violated and the input was dropped. Please report this.
     Bug(crate::invariant::Bug),
+    /// This node has its first role, or a new one.
+    Role {
+        /// The role.
+        role: Role,
+    },
+    /// This node's new anchor is on its way to its observers. Spec PRS-6.
+    AnchorSet {
+        /// Its version.
+        version: u32,
+    },
+    /// The reading of an anchor has ended. `Node::anchor` has the result. Spec PRS-14.
+    AnchorRead {
+        /// The anchor's owner.
+        peer: PublicKey,
+    },
 }
 
 variant_codes! {
     Event:
     Message = 1, Kept = 2, Session = 3, NoPrekey = 4, Neighbour = 5, NeighbourGone = 6,
-    Incompatible = 7, Twin = 8, Bug = 9,
+    Incompatible = 7, Twin = 8, Bug = 9, Role = 10, AnchorSet = 11, AnchorRead = 12,
 }

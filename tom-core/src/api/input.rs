@@ -150,11 +150,16 @@ pub enum Command<'a> {
     Gossip(&'a [u8]),
     /// Expire one of this node's messages now, here and at its holders. Spec CUS-13.
     Recall(MessageId),
+    /// Publish this state as the next version of this node's anchor. Spec PRS-6.
+    SetAnchor([u8; 32]),
+    /// Ask an identity's observers for its anchor and presence. Spec PRS-13.
+    ReadAnchor(PublicKey),
 }
 
 variant_codes! {
     Command<'_>:
-    Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6,
+    Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
+    ReadAnchor = 8,
 }
 
 /// One message to send.

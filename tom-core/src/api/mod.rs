@@ -11,12 +11,14 @@ mod event;
 mod input;
 mod output;
 mod record;
+#[cfg(feature = "open")]
+mod roles;
 mod socket;
 #[cfg(test)]
 mod tests;
 
 pub use crate::timer::{Deadline, WakeReason};
-pub use event::{Event, MessageState};
+pub use event::{Event, MessageState, Role};
 pub use input::{Command, Input, LinkEvent, LinkId, Outgoing, SendResult};
 pub use output::{DeliveryId, Incoming, Output, ShortBuffer, Ticket, Transmit, Verdict};
 pub use record::{Record, RecordKey, RecordKind};

@@ -15,6 +15,12 @@ numbered! {
         Custody = 5,
         /// The secret of a prekey.
         Prekey = 6,
+        /// The accounts of neighbours.
+        Accounts = 7,
+        /// What this node observes of an identity that has an anchor.
+        Presence = 8,
+        /// This node's own anchor.
+        Anchor = 9,
     }
 }
 

@@ -251,6 +251,25 @@ impl<'a, T: Entry> Table<'a, T> {
         }
     }
 
+    /// Keeps the entries for which `keep` returns true. It must not change their keys.
+    pub(crate) fn retain(&mut self, mut keep: impl FnMut(&mut T) -> bool) {
+        let mut next = self.oldest();
+        while let Some(idx) = next {
+            next = self.after(idx);
+            if !self.get_mut(idx).is_some_and(&mut keep) {
+                self.discard(idx);
+            }
+        }
+    }
+
+    /// Changes each entry, but not its key.
+    pub(crate) fn for_each_mut(&mut self, mut change: impl FnMut(&mut T)) {
+        self.retain(|it| {
+            change(it);
+            true
+        });
+    }
+
     /// Makes an entry the newest one; `false` when the slot has none.
     pub fn touch(&mut self, idx: Idx) -> bool {
         if self.get(idx).is_none() {

@@ -22,6 +22,9 @@ pub(crate) struct Own {
     /// When to check for two nodes with one key, in monotonic seconds. 0 means never.
     #[cfg(feature = "open")]
     pub(crate) twins: u32,
+    /// The round trip assumed for a way along the ring, in ms. Spec ACC-19.
+    #[cfg(feature = "open")]
+    pub(crate) ring_rtt: u16,
     candidates: CandidateList,
     /// Addresses at which neighbours see us, each with its first reporter and whether a second
     /// agreed.
@@ -37,6 +40,8 @@ impl Own {
             offer_again: false,
             #[cfg(feature = "open")]
             twins: 0,
+            #[cfg(feature = "open")]
+            ring_rtt: crate::open::overlay::RING_RTT,
             candidates: CandidateList::new(),
             observed: heapless::Vec::new(),
         }

@@ -150,6 +150,7 @@ pub(crate) struct Settled {
     /// The out-link of the last attempt.
     pub(crate) link: Option<LinkRef>,
     pub(crate) round_trip: Option<Span>,
+    pub(crate) accepted: Instant,
     pub(crate) envelope: Option<Chain>,
     /// The recipient had said that it was read.
     pub(crate) read: bool,
@@ -218,6 +219,7 @@ impl Tables<'_> {
         self.timers.clear(idx);
         let message = self.outbox.get_mut(idx)?;
         let ended = Ended {
+            accepted: message.accepted,
             id: message.id,
             contact: message.contact,
             purpose: message.purpose,
@@ -327,6 +329,7 @@ impl Tables<'_> {
             session: None,
             link: None,
             round_trip: None,
+            accepted: proof.accepted,
             envelope: None,
             read: false,
             current: false,
@@ -353,6 +356,7 @@ impl Tables<'_> {
                 .sent
                 .filter(|_| ended.sends == 1)
                 .map(|sent| now.since(sent)),
+            accepted: ended.accepted,
             envelope: Some(ended.envelope),
             read: ended.read,
             current: true,
@@ -364,6 +368,7 @@ impl Tables<'_> {
 /// What the caller needs to clean up after a message has ended.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Ended {
+    accepted: Instant,
     pub(crate) id: MessageId,
     pub(crate) contact: ContactRef,
     pub(crate) purpose: Purpose,

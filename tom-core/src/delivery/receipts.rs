@@ -11,10 +11,6 @@ use crate::routing;
 use crate::session::ContactRef;
 use crate::wire::{Reference, References};
 
-/// The round trip assumed for a way along the ring. Spec RNG-22.
-#[cfg(feature = "open")]
-const RING_RTT: crate::time::Span = crate::time::Span::from_millis(400);
-
 impl Tables<'_> {
     /// Handles TAKEN. Spec LNK-21.
     pub(crate) fn on_taken(
@@ -64,7 +60,7 @@ impl Tables<'_> {
                 cx.out
                     .link(at)
                     .filter(|link| link.open.routes && link.handle != dst)
-                    .map(|_| RING_RTT)
+                    .map(|_| crate::time::Span::from_millis(cx.own.ring_rtt.into()))
             });
             let rtt = rtt.unwrap_or_default();
             let first = cx.config.retry_first.max(rtt.times(3));

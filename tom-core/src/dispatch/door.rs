@@ -6,7 +6,7 @@ use crate::api::{Check, LinkId, Record, RecordKey};
 use crate::bounded::Idx;
 use crate::context::{Arrival, BAD, Fault, Step, Trace};
 use crate::delivery::{Message, Receipt, Settled};
-use crate::egress::{Link, LinkRef, Prepared};
+use crate::egress::{Encoded, Link, LinkRef, Prepared, Queue, RoutingJob};
 use crate::error::{DropReason, Misuse, Refusal};
 use crate::identity::PublicKey;
 use crate::routing::{Guide, Wish};
@@ -32,6 +32,12 @@ pub(super) trait Door {
     }
     /// The application takes a message back. Spec CUS-13.
     fn recall(&mut self, id: MessageId) -> Step {
+        NOT_OPEN
+    }
+    fn set_anchor(&mut self, state: [u8; 32]) -> Step {
+        NOT_OPEN
+    }
+    fn read_anchor(&mut self, of: PublicKey) -> Step {
         NOT_OPEN
     }
 
@@ -83,8 +89,20 @@ pub(super) trait Door {
     fn guide_own(&mut self, idx: Idx, wish: Wish) -> Guide {
         Guide::Open
     }
+    /// A copy of this length has come for another node. Spec ACC-3.
+    fn copy_arrived(&mut self, from: LinkRef, dst: Handle, len: usize) {}
+    /// Encodes a job of routing. `None`: the accounts have no say in it. Spec ACC-12.
+    fn encode_copy(
+        &mut self,
+        at: LinkRef,
+        queue: Queue,
+        job: RoutingJob,
+        space: &mut [u8],
+    ) -> Option<Encoded> {
+        None
+    }
     /// The next hop of a copy for another node.
-    fn guide_copy(&mut self, arrival: &Arrival, wish: Wish) -> Guide {
+    fn guide_copy(&mut self, arrival: &Arrival, wish: Wish, len: usize) -> Guide {
         Guide::Open
     }
     /// Whether an envelope is the probe of this link. Spec RNG-27.

@@ -167,10 +167,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !self.cx.config.forwards() {
             return Err(DropReason::NoRoute.into());
         }
+        self.copy_arrived(link, head.dst, bytes.len());
         let copy = self
             .routing
             .admit(&mut self.cx, link, bytes, head, commit)?;
-        let guide = self.guide_copy(&copy.0, copy.1);
+        let guide = self.guide_copy(&copy.0, copy.1, bytes.len());
         self.routing
             .relay(&mut self.cx, copy, bytes, commit.is_some(), trace, guide)
     }

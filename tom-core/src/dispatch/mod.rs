@@ -118,6 +118,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Command::LookUp(handle) => self.look_up(handle),
             Command::Gossip(payload) => self.broadcast(payload),
             Command::Recall(id) => self.recall(id),
+            Command::SetAnchor(state) => self.set_anchor(state),
+            Command::ReadAnchor(of) => self.read_anchor(of),
         }
     }
 

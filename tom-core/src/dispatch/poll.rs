@@ -142,7 +142,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             } => self.cx.encode_nack(reference, code, arg, expiry, space),
             LinkJob::Session(job) => self.session.encode(&mut self.cx, at, job, space),
             LinkJob::Delivery(job) => self.delivery.encode(&mut self.cx, at, job, space),
-            LinkJob::Routing(job) => self.routing.encode(&mut self.cx, at, job, space),
+            LinkJob::Routing(job) => self
+                .encode_copy(at, queue, job, space)
+                .unwrap_or_else(|| self.routing.encode(&mut self.cx, at, job, space)),
             LinkJob::Open(job) => self.open.encode(&mut self.cx, at, job, space),
         }
     }

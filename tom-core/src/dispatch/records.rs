@@ -84,7 +84,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             // Losing one costs a repeated delivery after a restart, never an acknowledgement.
             RecordKind::Opened => {}
-            RecordKind::Custody | RecordKind::Prekey => {
+            RecordKind::Custody
+            | RecordKind::Prekey
+            | RecordKind::Accounts
+            | RecordKind::Presence
+            | RecordKind::Anchor => {
                 if ok {
                     self.open_persisted(key);
                 }
@@ -118,7 +122,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 record.version,
             ),
             RecordKind::Opened => self.delivery.restore_decrypted(&self.cx, record.bytes),
-            RecordKind::Custody | RecordKind::Prekey => self.open_restored(record),
+            RecordKind::Custody
+            | RecordKind::Prekey
+            | RecordKind::Accounts
+            | RecordKind::Presence
+            | RecordKind::Anchor => self.open_restored(record),
         }
     }
 }

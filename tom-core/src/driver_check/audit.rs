@@ -184,7 +184,9 @@ impl History {
                 | Command::Read { .. }
                 | Command::LookUp(_)
                 | Command::Gossip(_)
-                | Command::Recall(_),
+                | Command::Recall(_)
+                | Command::SetAnchor(_)
+                | Command::ReadAnchor(_),
             )
             | Input::Tick
             | Input::Check(_)
@@ -298,7 +300,12 @@ fn offer(input: &Input<'_>) -> Offer {
             | LinkEvent::DialFailed { .. },
         )
         | Input::Command(
-            Command::Candidates(_) | Command::LookUp(_) | Command::Gossip(_) | Command::Recall(_),
+            Command::Candidates(_)
+            | Command::LookUp(_)
+            | Command::Gossip(_)
+            | Command::Recall(_)
+            | Command::SetAnchor(_)
+            | Command::ReadAnchor(_),
         )
         | Input::Sent { .. }
         | Input::Clock { .. }

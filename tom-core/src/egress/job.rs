@@ -123,6 +123,10 @@ pub(crate) enum CustodyJob {
     HandOver(Handle),
 }
 
+/// VITALS.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct AccountsJob;
+
 /// Lets a concern queue its own type of job.
 macro_rules! jobs {
     ($($name:ident($job:ty)),*; open: $($open:ident($open_job:ty)),*) => {
@@ -146,7 +150,7 @@ macro_rules! jobs {
 }
 jobs! {
     Session(SessionJob), Delivery(DeliveryJob), Routing(RoutingJob);
-    open: Overlay(OverlayJob), Gossip(GossipJob), Custody(CustodyJob)
+    open: Overlay(OverlayJob), Gossip(GossipJob), Custody(CustodyJob), Accounts(AccountsJob)
 }
 
 /// An output that waits for the driver or the application.
@@ -195,4 +199,11 @@ pub(crate) enum Job {
     Ready(LinkRef),
     Link(LinkJob),
     Local(LocalJob),
+}
+
+impl Job {
+    /// Whether it forwards the copy with this serial number.
+    pub(super) fn is_copy(&self, wanted: u32) -> bool {
+        matches!(self, Self::Link(LinkJob::Routing(RoutingJob::Forward { serial, .. })) if *serial == wanted)
+    }
 }

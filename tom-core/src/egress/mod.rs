@@ -175,15 +175,48 @@ impl Egress<'_> {
 
     /// Removes one of our messages from a link's queues.
     pub(crate) fn withdraw(&mut self, at: LinkRef, reference: Reference) {
+        self.withdraw_if(
+            at,
+            |job| matches!(job, Job::Link(LinkJob::Delivery(own)) if own.reference == reference),
+        );
+    }
+
+    /// Removes a copy from a link's queues.
+    pub(crate) fn withdraw_copy(&mut self, at: LinkRef, serial: u32) {
+        self.withdraw_if(at, |job| job.is_copy(serial));
+    }
+
+    /// Moves a copy to the front of its queue. False: it is not in that queue.
+    pub(crate) fn promote(&mut self, at: LinkRef, queue: Queue, serial: u32) -> bool {
+        let Some(list) = self
+            .links
+            .get_mut(at.idx)
+            .and_then(|link| link.queues.get_mut(queue as usize))
+        else {
+            return false;
+        };
+        let mut carried = self
+            .jobs
+            .iter(list)
+            .find(|job| job.is_copy(serial))
+            .copied();
+        let found = carried.is_some();
+        self.jobs.retain(list, |job| {
+            carried = carried
+                .map(|it| core::mem::replace(job, it))
+                .filter(|it| !it.is_copy(serial));
+            true
+        });
+        found
+    }
+
+    fn withdraw_if(&mut self, at: LinkRef, which: impl Fn(&Job) -> bool) {
         let Some(link) = self.links.get_mut(at.idx).filter(|link| link.id == at.id) else {
             return;
         };
         let before = self.jobs.free();
         for list in &mut link.queues {
-            self.jobs.retain(
-                list,
-                |job| !matches!(job, Job::Link(LinkJob::Delivery(own)) if own.reference == reference),
-            );
+            self.jobs.retain(list, |job| !which(job));
         }
         let gone = self.jobs.free().saturating_sub(before);
         link.queued = link.queued.saturating_sub(gone);

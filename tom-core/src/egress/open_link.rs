@@ -21,6 +21,13 @@ pub(crate) struct OpenLink {
     pub(crate) asks: u8,
     /// The peer routes over the ring.
     pub(crate) routes: bool,
+    /// The peer knows accounts, presence and audits.
+    pub(crate) has_roles: bool,
+    /// Whether the accounts know that it is active.
+    pub(crate) has_account: bool,
+    /// Who paid for its latest envelope.
+    #[cfg(feature = "open")]
+    pub(crate) payer: crate::open::accounts::Payer,
     /// For how long an answer has been outstanding, in half seconds begun.
     pub(crate) silence: u8,
     /// Whether a stranger dialled it at this node's present addresses.
@@ -62,6 +69,10 @@ impl OpenLink {
             asked: None,
             asks: 0,
             routes: false,
+            has_roles: false,
+            has_account: false,
+            #[cfg(feature = "open")]
+            payer: crate::open::accounts::Payer::Nobody,
             silence: 0,
             stranger: false,
             ours: false,

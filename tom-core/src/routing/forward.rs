@@ -28,6 +28,9 @@ pub(crate) struct Forward {
     pub(crate) direct: bool,
     /// Whether to send PASSED, which is done for envelopes that can be acknowledged.
     pub(crate) tell: bool,
+    /// The virtual time for which its payer has waited on this link. Spec ACC-12.
+    #[cfg(feature = "open")]
+    pub(crate) waited: u32,
 }
 
 impl Entry for Forward {

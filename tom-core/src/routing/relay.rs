@@ -27,12 +27,7 @@ impl Tables<'_> {
         }
         let arrival = Arrival::new(link, *head, bytes)?;
         let reference = arrival.reference;
-        // No neighbour may fill the queue for all others.
-        let share = (self.forwards.capacity() / 4 * 3).max(1);
-        let room = cx.out.pool.room_for(bytes.len() + MAX_TRACE_LEN)
-            && !self.forwards.is_full()
-            && cx.out.link(link).is_some_and(|link| link.holding < share);
-        if !room {
+        if !self.has_room(cx, link, bytes.len()) {
             cx.nack(arrival, NackCode::Full, 0);
             return Err(DropReason::ForwardFull);
         }
@@ -198,6 +193,8 @@ impl Tables<'_> {
             to,
             direct: false,
             tell,
+            #[cfg(feature = "open")]
+            waited: 0,
         };
         match self.forwards.insert(forward) {
             Ok(idx) => {
@@ -255,9 +252,24 @@ impl Tables<'_> {
         Ok(None)
     }
 
+    /// Whether a copy of this length from this link can wait here.
+    #[inline(always)]
+    pub(crate) fn has_room(&self, cx: &Context<'_>, from: LinkRef, len: usize) -> bool {
+        cx.out.pool.room_for(len + MAX_TRACE_LEN)
+            && !self.forwards.is_full()
+            && self.is_within_share(cx, from)
+    }
+
+    /// No neighbour may fill the table for all others.
+    #[inline(always)]
+    pub(crate) fn is_within_share(&self, cx: &Context<'_>, from: LinkRef) -> bool {
+        let share = (self.forwards.capacity() / 4 * 3).max(1);
+        cx.out.link(from).is_some_and(|link| link.holding < share)
+    }
+
     /// Whether a blocked link has reached its share, a quarter of the table.
     #[inline]
-    pub(super) fn is_jammed(&self, cx: &Context<'_>, to: LinkRef) -> bool {
+    pub(crate) fn is_jammed(&self, cx: &Context<'_>, to: LinkRef) -> bool {
         let share = (self.forwards.capacity() / 4).max(1);
         cx.out.link(to).is_some_and(|link| link.blocked) && self.forwards_to(to.id, share) >= share
     }

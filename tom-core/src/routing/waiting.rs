@@ -116,6 +116,7 @@ impl Tables<'_> {
         let (reference, attempt, from) = (forward.reference, forward.attempt, forward.from);
         let (expiry, queued) = (forward.expiry, forward.to.is_some());
         let answer = forward.dst.is_none();
+        self.unqueue(cx, idx);
         self.release(cx, idx);
         if answer {
             return;
@@ -126,6 +127,31 @@ impl Tables<'_> {
             NackCode::NoRoute
         };
         self.not_forwarded(cx, reference, attempt, from, expiry, code);
+    }
+
+    /// Drops a copy to make room for another. Spec ACC-11.
+    pub(crate) fn evict(&mut self, cx: &mut Context<'_>, idx: Idx) {
+        if let Some(it) = self.forwards.get(idx).cloned() {
+            self.unqueue(cx, idx);
+            self.release(cx, idx);
+            self.not_forwarded(
+                cx,
+                it.reference,
+                it.attempt,
+                it.from,
+                it.expiry,
+                NackCode::Full,
+            );
+        }
+    }
+
+    /// Takes a copy's job off its link, where it would keep other copies out.
+    fn unqueue(&self, cx: &mut Context<'_>, idx: Idx) {
+        if let Some(it) = self.forwards.get(idx)
+            && let Some(to) = it.to
+        {
+            cx.out.withdraw_copy(to, it.serial);
+        }
     }
 
     /// Sends a NACK for an attempt that could not be forwarded, and allows it to be sent again.

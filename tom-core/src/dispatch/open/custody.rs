@@ -1,16 +1,21 @@
 //! Messages of the outbox go into custody: `session` seals them once more. Spec CUS-3.
 
+use crate::api::MessageState;
 use crate::bounded::Idx;
+use crate::context::Step;
 use crate::crypto::Suite;
-use crate::delivery::{Found, Receipt, Why};
+use crate::delivery::{Found, Receipt, Settled, Why};
 use crate::dispatch::World;
 use crate::dispatch::door::Door;
+use crate::egress::LinkRef;
+use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::open::custody;
-use crate::open::custody::{Deposit, Due, LATER};
-use crate::open::overlay::Aim;
+use crate::open::custody::{Deposit, Due, Host as _, LATER, Proven};
+use crate::open::overlay::{Aim, Via};
 use crate::time::{Instant, Span};
-use crate::wire::{MessageId, Reference, Secret};
+use crate::wire::open::{CustodyFrame, CustodyFrameType};
+use crate::wire::{MessageId, Proof, Reference, Secret};
 use crate::{crypto, delivery};
 
 /// The body of the PAD that is a return notice.
@@ -29,6 +34,26 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
             &mut self.routing,
             overlay.view(),
         ))
+    }
+
+    fn custody_frame(&mut self, via: Via, kind: CustodyFrameType, body: &[u8]) -> Option<Step> {
+        let stores = self.open.0.as_mut()?;
+        let (mut custody, mut overlay, mut accounts) = (
+            stores.custody.as_mut()?.view(),
+            stores.overlay.as_mut()?.view(),
+            stores.accounts.as_mut()?.view(),
+        );
+        let frame = CustodyFrame::parse(kind, body).map_err(Into::into);
+        Some(frame.and_then(|frame| {
+            custody.on_frame(
+                &mut self.cx,
+                &self.routing,
+                &mut overlay,
+                &mut accounts,
+                via,
+                frame,
+            )
+        }))
     }
 
     fn deposit_due(&mut self, seals: u32) -> u32 {
@@ -72,6 +97,30 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// Returns whether a proof is for an envelope in custody. Spec CUS-8.
+    pub(super) fn prove_held(&mut self, link: LinkRef, proof: Proof) -> Result<bool, DropReason> {
+        let Some(mut custody) = self.open.custody() else {
+            return Ok(false);
+        };
+        let (place, dst, own) = match custody.check_proof::<C>(proof)? {
+            Proven::Nothing => return Ok(false),
+            Proven::Before => return Ok(true),
+            Proven::Held { place, dst, own } => (place, dst, own),
+        };
+        // This may be our own message, whose proof entry was evicted.
+        if let Some(Found::Live(live)) = own.and_then(|id| self.delivery.find_id(id))
+            && let Some(settled) = self
+                .delivery
+                .settle(live, MessageState::Delivered, self.cx.now)
+        {
+            let current = false;
+            self.on_settled(Settled { current, ..settled }, Some(link));
+        } else if let Some((mut custody, cx, _, mut overlay)) = self.custody() {
+            custody.accept_proof(cx, &mut overlay, link, proof, (place, dst));
+        }
+        Ok(true)
+    }
+
     /// Tells the sender of a message from custody that this node is back. Spec: custody, "Coming back".
     pub(crate) fn send_return_notice(&mut self, receipt: &Receipt) -> Option<()> {
         let (sender, now) = (receipt.contact.handle, self.cx.now);

@@ -1,16 +1,18 @@
 //! Behind the door: where the open network meets the rest of the node.
 
+mod accounts;
 mod clock;
 mod custody;
 mod overlay;
 mod path_receipt;
 mod prekeys;
+mod presence;
 mod ring;
 mod traversal;
 
 use crate::open::overlay as net;
 
-use crate::api::{Event, MessageState, Record, RecordKey};
+use crate::api::{Event, Record, RecordKey};
 use crate::bounded::Idx;
 use crate::concern::Inputs;
 use crate::context::{Arrival, BAD, Context, Step, Trace};
@@ -18,12 +20,12 @@ use crate::crypto::Suite;
 use crate::delivery::{Found, Receipt, Settled};
 use crate::dispatch::World;
 use crate::dispatch::door::{Door, NOT_OPEN};
-use crate::egress::{Link, LinkRef, Prepared};
+use crate::egress::{Encoded, Link, LinkRef, Prepared, Queue, RoutingJob};
 use crate::error::{DropReason, Misuse, Refusal};
 use crate::identity::{Keys, PublicKey};
 use crate::neighbour::{clocks, twins};
 use crate::open::Stores;
-use crate::open::custody::{Host as _, Proven};
+use crate::open::custody::Host as _;
 use crate::open::overlay::{DIAL_LIFE, FEATURES, Origin};
 use crate::routing::{Guide, Wish};
 use crate::session::{Contact, ContactRef, Decrypted, Recover, SealRequest, Sealed};
@@ -77,6 +79,18 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         self.message_settled(id);
         self.delivery.expire(&mut self.cx, &mut self.session, idx);
         Ok(None)
+    }
+
+    fn set_anchor(&mut self, state: [u8; 32]) -> Step {
+        self.open
+            .presence()
+            .map_or(NOT_OPEN, |mut it| it.set_anchor(&self.cx, state))
+    }
+
+    fn read_anchor(&mut self, of: PublicKey) -> Step {
+        self.open
+            .presence()
+            .map_or(NOT_OPEN, |mut it| it.read_anchor(&self.cx, of))
     }
 
     #[inline(never)]
@@ -227,11 +241,36 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     #[inline]
-    fn guide_copy(&mut self, arrival: &Arrival, wish: Wish) -> Guide {
+    fn guide_copy(&mut self, arrival: &Arrival, wish: Wish, len: usize) -> Guide {
         if self.cx.config.open.is_none() {
             return Guide::Open;
         }
-        self.route_copy(arrival, wish)
+        let guide = self.route_copy(arrival, wish);
+        if let Guide::Over(to) = guide {
+            self.clear_way(to, (arrival.link, wish.dst, len));
+        }
+        guide
+    }
+
+    #[inline]
+    fn copy_arrived(&mut self, from: LinkRef, dst: Handle, len: usize) {
+        if self.cx.config.open.is_some() {
+            self.charge_copy(from, dst, len);
+        }
+    }
+
+    #[inline]
+    fn encode_copy(
+        &mut self,
+        at: LinkRef,
+        queue: Queue,
+        job: RoutingJob,
+        space: &mut [u8],
+    ) -> Option<Encoded> {
+        let (RoutingJob::Forward { idx, serial }, Some(_)) = (job, &self.open.0) else {
+            return None;
+        };
+        self.encode_in_turn(at, queue, (idx, serial), space)
     }
 
     #[inline]
@@ -257,6 +296,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn proven_over_relay(&mut self, settled: &Settled, at: LinkRef) -> bool {
+        self.credit_proof(settled, at);
         self.shorten_route(settled, at)
     }
 
@@ -268,6 +308,10 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
 
     #[inline]
     fn message_received(&mut self, receipt: &Receipt, body: &[u8], trace: &Trace) {
+        if self.cx.config.open.is_none() {
+            return;
+        }
+        self.credit_message(receipt, body.len());
         if body.is_empty() {
             self.send_path_receipt(receipt, trace);
         }
@@ -301,26 +345,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         {
             return Ok(true);
         }
-        let Some(mut custody) = self.open.custody() else {
-            return Ok(false);
-        };
-        let (place, dst, own) = match custody.check_proof::<C>(proof)? {
-            Proven::Nothing => return Ok(false),
-            Proven::Before => return Ok(true),
-            Proven::Held { place, dst, own } => (place, dst, own),
-        };
-        // This may be our own message, whose proof entry was evicted.
-        if let Some(Found::Live(live)) = own.and_then(|id| self.delivery.find_id(id))
-            && let Some(settled) = self
-                .delivery
-                .settle(live, MessageState::Delivered, self.cx.now)
-        {
-            let current = false;
-            self.on_settled(Settled { current, ..settled }, Some(link));
-        } else if let Some((mut custody, cx, _, mut overlay)) = self.custody() {
-            custody.accept_proof(cx, &mut overlay, link, proof, (place, dst));
-        }
-        Ok(true)
+        self.prove_held(link, proof)
     }
 
     fn custody_nack(&mut self, link: LinkRef, reference: Reference, code: NackCode) -> bool {

@@ -1,6 +1,6 @@
 //! Tells the other concerns what the overlay has found.
 
-use crate::api::LinkId;
+use crate::api::{LinkId, Role};
 use crate::concern::Concern;
 use crate::context::{Context, Step};
 use crate::crypto::Suite;
@@ -12,6 +12,7 @@ use crate::identity::{Keys, PublicKey};
 use crate::open::custody::Host as _;
 use crate::open::overlay;
 use crate::open::overlay::{NetworkStatus, PeerInfo, Via};
+use crate::open::presence::Host as _;
 use crate::routing;
 use crate::wire::open::{Beat, CustodyFrameType, Prekey};
 use crate::wire::{Body, Envelope, FRAME_HEAD_LEN, Frame, Frames, Handle, Proof};
@@ -25,20 +26,48 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
         Some((self.open.overlay()?, &mut self.cx, &self.routing))
     }
 
-    fn signer(&mut self) -> (&'a K, Option<Prekey>) {
-        let prekey = self
-            .open
+    fn keys(&self) -> &'a K {
+        self.me.keys
+    }
+
+    fn prekey(&mut self) -> Option<Prekey> {
+        self.open
             .prekeys()
             .zip(self.cx.unix())
             .and_then(|(mut prekeys, unix)| {
                 prekeys.rotate::<C>(&mut self.cx, unix);
                 prekeys.newest(unix)
-            });
-        (self.me.keys, prekey)
+            })
     }
 
     fn neighbours_changed(&mut self) {
         each_concern!(self.on_neighbours(&mut self.cx));
+    }
+
+    fn acted_as(&mut self, role: Role) {
+        if let Some(mut accounts) = self.open.accounts() {
+            accounts.acted_as(&mut self.cx, role);
+        }
+    }
+
+    fn set_member(&mut self, member: bool) {
+        if let Some(mut accounts) = self.open.accounts() {
+            accounts.set_member(&mut self.cx, member);
+        }
+    }
+
+    fn member_lost(&mut self) {
+        if let Some(mut accounts) = self.open.accounts() {
+            accounts.note_lost_member();
+        }
+    }
+
+    fn epoch_ended(&mut self) {
+        if let Some(stores) = self.open.0.as_mut()
+            && let Some((accounts, overlay)) = stores.accounts.as_mut().zip(stores.overlay.as_mut())
+        {
+            accounts.view().end_epoch(&mut self.cx, &mut overlay.view());
+        }
     }
 
     fn learnt(&mut self, handle: Handle, record: &Beat<'_>) {
@@ -98,6 +127,9 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
     }
 
     fn leaf_set_changed(&mut self) {
+        if let Some((mut presence, cx, _, overlay)) = self.presence() {
+            presence.on_leaf_set(cx, &overlay);
+        }
         if let Some(mut custody) = self.open.custody() {
             custody.turn_all(self.cx.now);
         }
@@ -114,10 +146,9 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
             return self.on_acks(via.link(), head.expiry, acks);
         }
         let kind = frame.first().copied().and_then(CustodyFrameType::from_code);
-        let (kind, (mut custody, cx, routing, mut overlay)) =
-            kind.zip(self.custody()).ok_or(DropReason::UnknownFrame)?;
         let body = frame.get(FRAME_HEAD_LEN..).unwrap_or_default();
-        custody.on_frame(cx, routing, &mut overlay, via, kind, body)
+        kind.and_then(|kind| self.custody_frame(via, kind, body))
+            .ok_or(DropReason::UnknownFrame)?
     }
 
     fn send_probe(&mut self, at: LinkRef, to: &PublicKey) -> Option<Proof> {

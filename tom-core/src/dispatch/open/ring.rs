@@ -7,7 +7,7 @@ use crate::delivery::{Purpose, Settled};
 use crate::dispatch::World;
 use crate::egress::LinkRef;
 use crate::identity::{Keys, PublicKey};
-use crate::open::overlay::{Aim, dial_towards, find_shortcut};
+use crate::open::overlay::{Aim, dial_relays, dial_towards, find_shortcut};
 use crate::routing::{Asker, Guide, Wish};
 use crate::session::SealRequest;
 use crate::wire::{
@@ -17,6 +17,8 @@ use crate::wire::{
 
 /// From this attempt on, a sender also looks for a shortcut. Spec OVL-22.
 const SHORTCUT_FROM: u8 = 2;
+/// From this session counter on, a conversation is worth a lasting link. Spec ACC-20.
+const SUBNET_FROM: u32 = 8;
 /// The lifetime of a probe in seconds. Its recipient has to remember it for that long.
 const PROBE_LIFE: u64 = 60;
 
@@ -163,17 +165,22 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Returns whether two nodes have talked enough for an introduction. If that has brought no link, they meet
     /// at the recipient's home. Spec RNG-23, OVL-22.
     pub(super) fn shorten_route(&mut self, settled: &Settled, at: LinkRef) -> bool {
-        let Some(overlay) = self.open.overlay().filter(|it| !it.is_small()) else {
+        let Some(mut overlay) = self.open.overlay().filter(|it| !it.is_small()) else {
             return true;
         };
         let dst = settled.contact.handle;
         // The first two session messages leave the introduction time to work.
-        let talking = settled.session.is_some_and(|(_, n)| n > 1);
-        if talking
-            && settled.purpose == Purpose::Application
-            && !overlay.is_last_relay(&self.cx, at, dst)
-        {
+        let counter = settled
+            .session
+            .filter(|_| settled.purpose == Purpose::Application)
+            .map_or(0, |(_, n)| n);
+        if counter > 1 && !overlay.is_last_relay(&self.cx, at, dst) {
             find_shortcut(self, dst, 1);
+        } else if counter >= SUBNET_FROM
+            && let Some(other) = overlay.join_subnet(&self.cx, at, dst)
+        {
+            self.routing.keep_routes(dst, |over| over != at);
+            dial_relays(self, dst, |_, relay| relay == other);
         }
         settled.session.is_some()
     }

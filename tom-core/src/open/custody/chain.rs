@@ -21,7 +21,7 @@ pub(super) struct Knot {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Ends {
     pub(super) first: Idx,
-    last: Idx,
+    pub(super) last: Idx,
 }
 
 impl Item {

@@ -26,6 +26,13 @@ pub(crate) type Borrowed<'t, 'a> = (
 pub(crate) trait Host<'a>: overlay::Host<'a> + Lend<'a, Store> {
     /// `None`: the node holds no envelopes.
     fn custody(&mut self) -> Option<Borrowed<'_, 'a>>;
+    /// Gives custody a frame, and lends it the accounts for that.
+    fn custody_frame(
+        &mut self,
+        via: overlay::Via,
+        kind: CustodyFrameType,
+        body: &[u8],
+    ) -> Option<Step>;
     /// Deposits the messages of the outbox that are due, at most `seals`. Returns what is left of `seals`.
     fn deposit_due(&mut self, seals: u32) -> u32;
     /// A deposited envelope was read back, and can prove its message. False: the message is settled.
@@ -73,15 +80,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     /// Spec CUS-2.
     fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Option<Step> {
         let kind = CustodyFrameType::from_code(ftype)?;
-        let (mut custody, cx, routing, mut overlay) = host.custody()?;
-        Some(custody.on_frame(
-            cx,
-            routing,
-            &mut overlay,
-            overlay::Via::Link(at),
-            kind,
-            body,
-        ))
+        host.custody_frame(overlay::Via::Link(at), kind, body)
     }
 
     fn tick(host: &mut H) {

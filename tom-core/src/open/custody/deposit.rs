@@ -4,6 +4,7 @@ use super::persist::{forgets, persist};
 use super::{New, Tables};
 use crate::context::Context;
 use crate::delivery::{Message, Purpose, SEAL_OVERHEAD};
+use crate::open::accounts::FULL_WEIGHT;
 use crate::open::overlay;
 use crate::session::Sealed;
 use crate::time::{Instant, Span};
@@ -58,7 +59,7 @@ impl Tables<'_> {
             Due::At(due)
         } else if !message.durable {
             Due::At(cx.now.plus(AFTER))
-        } else if cx.unix().is_none() || !self.has_room(cx.me, len, true) {
+        } else if cx.unix().is_none() || !self.has_room(cx.me, len) {
             Due::At(cx.now.plus(LATER))
         } else {
             Due::Now
@@ -91,6 +92,7 @@ impl Tables<'_> {
             commit,
             envelope,
             source: cx.me,
+            weight: FULL_WEIGHT,
             own: Some((id, sealed.secret)),
             end,
         };

@@ -10,11 +10,9 @@ use crate::context::{Context, Step};
 use crate::crypto::Suite;
 use crate::egress::{CustodyJob, LinkRef, Queue};
 use crate::error::DropReason;
-use crate::open::overlay;
 use crate::open::overlay::{Via, may_request};
-use crate::wire::open::{
-    Checked, CustodyFrame, CustodyFrameType, STORED_ENVELOPE_AT, place_of, proof_of,
-};
+use crate::open::{accounts, overlay};
+use crate::wire::open::{Checked, CustodyFrame, STORED_ENVELOPE_AT, place_of, proof_of};
 use crate::wire::{Envelope, Handle, Kind, MessageId, NackCode, Proof, Reference, message_id};
 use crate::{crypto, routing};
 
@@ -43,16 +41,16 @@ impl Tables<'_> {
         cx: &mut Context<'_>,
         routing: &routing::Tables<'_>,
         overlay: &mut overlay::Tables<'_>,
+        accounts: &mut accounts::Tables<'_>,
         via: Via,
-        kind: CustodyFrameType,
-        body: &[u8],
+        frame: CustodyFrame<'_>,
     ) -> Step {
-        match (CustodyFrame::parse(kind, body)?, via) {
+        match (frame, via) {
             (CustodyFrame::Check { nonce, references }, Via::Link(_) | Via::Route(..)) => {
                 self.on_check(cx, overlay, via, nonce, references)
             }
             (CustodyFrame::Store { nonce, envelope }, Via::Link(_) | Via::Route(..)) => {
-                self.on_store(cx, routing, overlay, via, nonce, envelope)
+                self.on_store(cx, routing, overlay, accounts, via, (nonce, envelope))
             }
             (
                 CustodyFrame::Stored {
@@ -61,7 +59,7 @@ impl Tables<'_> {
                     proof,
                 },
                 Via::Link(_) | Via::Reply(..),
-            ) => self.on_stored(cx, overlay, via, nonce, reference, proof),
+            ) => self.on_stored(cx, overlay, accounts, via, (nonce, reference, proof)),
             _ => Err(DropReason::UnknownFrame.into()),
         }
     }
@@ -114,9 +112,9 @@ impl Tables<'_> {
         cx: &mut Context<'_>,
         routing: &routing::Tables<'_>,
         overlay: &mut overlay::Tables<'_>,
+        accounts: &mut accounts::Tables<'_>,
         via: Via,
-        nonce: u32,
-        bytes: &[u8],
+        (nonce, bytes): (u32, &[u8]),
     ) -> Step {
         let now = cx.now;
         let link = cx.out.link_mut(via.link()).ok_or(DropReason::UnknownLink)?;
@@ -125,7 +123,8 @@ impl Tables<'_> {
         if !routed && !link.open.stores.take(now, STORES_PER_MINUTE) {
             return Err(DropReason::RateLimited.into());
         }
-        let (source, routes) = (link.handle, link.open.routes);
+        let routes = link.open.routes;
+        let payer = accounts.charge(cx, via.link(), bytes.len());
         let envelope = Envelope::parse(bytes)?;
         let head = envelope.head;
         cx.check_life(&head, false)?;
@@ -150,12 +149,14 @@ impl Tables<'_> {
                 expiry: head.expiry,
                 commit,
                 envelope: bytes,
-                source,
+                source: accounts.alias(payer),
+                weight: accounts.weight(payer),
                 own: None,
                 end,
             };
             if self.put(&new, forgets(cx.config, &mut cx.out)) {
                 persist(cx, reference);
+                accounts.carried(cx, bytes.len());
                 let passes_on = routed || !routes || is_nearest(cx, overlay, head.dst);
                 let wait = overlay.about(if passes_on { SPREAD } else { TURN });
                 self.plan_turn(cx, place, wait);
@@ -173,12 +174,10 @@ impl Tables<'_> {
         &mut self,
         cx: &mut Context<'_>,
         overlay: &mut overlay::Tables<'_>,
+        accounts: &mut accounts::Tables<'_>,
         via: Via,
-        nonce: u32,
-        reference: Reference,
-        proof: [u8; 8],
+        (nonce, reference, proof): (u32, Reference, [u8; 8]),
     ) -> Step {
-        let now = cx.now;
         let at = via.link();
         let idx = self.items.find(&reference.0);
         let idx = idx.ok_or(DropReason::ReceiptUnknown)?;
@@ -223,13 +222,16 @@ impl Tables<'_> {
         }
         // Each costs a hash over the envelope.
         let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
-        if !link.open.proofs.take(now, PROOFS_PER_MINUTE) {
+        if !link.open.proofs.take(cx.now, PROOFS_PER_MINUTE) {
             return Err(DropReason::RateLimited.into());
         }
         if proof_of(nonce, self.pool.parts(envelope)) != proof {
             return Err(DropReason::BadProof.into());
         }
         item.held |= bit;
+        if let Some(holder) = item.own.and(from) {
+            accounts.credit(holder, envelope.len() as usize);
+        }
         let holders = u8::try_from(item.held.count_ones()).unwrap_or(0);
         if let Some(id) = item.own.filter(|_| holders > item.told) {
             item.told = holders;

@@ -16,7 +16,9 @@ pub(crate) struct New<'a> {
     pub(crate) commit: Commit,
     /// Its bytes. `path` will be stored as 0.
     pub(crate) envelope: &'a [u8],
+    /// Its payer's alias and weight.
     pub(crate) source: Handle,
+    pub(crate) weight: u32,
     /// The message of this node that it carries, and the secret that proves it.
     pub(crate) own: Option<(MessageId, Secret)>,
     /// When it expires, on the monotonic clock.

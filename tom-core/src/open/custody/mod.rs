@@ -61,7 +61,7 @@ pub(crate) struct Item {
     pub(crate) commit: Commit,
     /// Its bytes, with `path` 0.
     pub(crate) envelope: Chain,
-    /// The node that gave it to us, or this node for its own messages.
+    /// Its payer's alias, or this node for its own messages.
     source: Handle,
     /// The message of this node that it carries.
     pub(crate) own: Option<MessageId>,
@@ -206,7 +206,7 @@ pub(crate) struct Tables<'a> {
     pub(crate) done_ends: Timers<'a>,
     mine: Table<'a, Mine>,
     sources: Table<'a, Source>,
-    /// Sources, largest first. This reuses the timer heap with weights as keys.
+    /// Sources, largest first. This reuses the timer heap with loads as keys.
     heaviest: Timers<'a>,
     pub(crate) pool: Pool<'a>,
     pub(crate) state: &'a mut State,

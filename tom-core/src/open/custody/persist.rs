@@ -8,6 +8,7 @@ use crate::config::{MAX_LIFE, Settings};
 use crate::context::{BAD, Context, Step};
 use crate::delivery::keep_until;
 use crate::egress::{Egress, LocalJob};
+use crate::open::accounts::{BLOCK_WEIGHT, FULL_WEIGHT};
 use crate::open::overlay;
 use crate::time::Instant;
 use crate::wire::open::place_of;
@@ -72,6 +73,7 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
                 commit: commit.ok_or(BAD)?,
                 envelope,
                 source,
+                weight: own.map_or(BLOCK_WEIGHT, |_| FULL_WEIGHT),
                 own,
                 end: end.unwrap_or(cx.now.plus(MAX_LIFE)),
             };

@@ -36,6 +36,8 @@ impl Tables<'_> {
         let nearest = is_nearest(cx, overlay, dst);
         let ring = (!nearest).then_some(Handle::NONE);
         let leaves = overlay.leaf_set().into_iter().filter(|_| nearest);
+        let more = overlay.more_holders(dst).filter(|_| nearest);
+        let debtor = overlay.state.ring.advice.debtor.filter(|_| it.is_sender());
         let homes = overlay
             .homes()
             .into_iter()
@@ -47,7 +49,14 @@ impl Tables<'_> {
             .copied()
             .filter(|it| !proven.is_empty() && !it.is_none());
         let mut asked = heapless::Vec::<Handle, ASKED>::new();
-        for handle in ring.into_iter().chain(leaves).chain(homes).chain(before) {
+        for handle in ring
+            .into_iter()
+            .chain(debtor)
+            .chain(leaves)
+            .chain(homes)
+            .chain(more)
+            .chain(before)
+        {
             if handle != dst && !asked.contains(&handle) {
                 let _room = asked.push(handle);
             }

@@ -4,6 +4,7 @@ use super::chain::{Along, Ends};
 use super::{BLOCKS_EACH, Item, New, Place, Tables};
 use crate::bounded::{Entry, Idx};
 use crate::config::CARRIED_BY_ALL;
+use crate::open::accounts::FULL_WEIGHT;
 use crate::time::Instant;
 use crate::wire::{Handle, Reference};
 
@@ -11,16 +12,15 @@ use crate::wire::{Handle, Reference};
 const PER_RECIPIENT: u32 = 256;
 const SHORT_PER_RECIPIENT: u32 = 65_536;
 const LONG_PER_RECIPIENT: u32 = 131_072;
-/// One source may use one part in this many.
-const SHARES: u32 = 8;
 
-/// The envelopes that one node gave us.
+/// The envelopes that one payer gave us.
 #[derive(Clone, Debug)]
 pub(crate) struct Source {
     handle: Handle,
     all: Ends,
     count: u32,
     blocks: u32,
+    weight: u32,
 }
 
 impl Entry for Source {
@@ -67,10 +67,19 @@ impl Source {
         share(self.count, self.blocks)
     }
 
-    /// The key in the heap. A larger share sorts first.
-    const fn weight(&self) -> Instant {
-        Instant::from_millis((u32::MAX - self.share()) as u64)
+    fn load(&self) -> u64 {
+        load(self.share(), self.weight)
     }
+
+    /// The key in the heap. A greater load sorts first.
+    fn rank(&self) -> Instant {
+        Instant::from_millis((1 << 40) - self.load())
+    }
+}
+
+/// A share divided by a weight, as a fixed-point number. Spec CUS-17.
+fn load(share: u32, weight: u32) -> u64 {
+    u64::from(share) * u64::from(FULL_WEIGHT) * 256 / u64::from(weight.max(1))
 }
 
 impl Tables<'_> {
@@ -83,6 +92,7 @@ impl Tables<'_> {
                 all: Ends::NONE,
                 count: 0,
                 blocks: 0,
+                weight: new.weight,
             }) {
                 Ok(source) => source,
                 // Unreachable: there is room for as many sources as items.
@@ -92,10 +102,11 @@ impl Tables<'_> {
         if let Some(it) = self.sources.get_mut(source) {
             it.all.append(&mut self.items, Along::Source, idx);
             it.count += 1;
+            it.weight = new.weight;
             it.blocks += blocks(new.envelope.len() as u32);
             // This node's own envelopes are never evicted.
             if new.own.is_none() {
-                self.heaviest.set(source, it.weight());
+                self.heaviest.set(source, it.rank());
             }
         }
     }
@@ -115,15 +126,16 @@ impl Tables<'_> {
             self.heaviest.clear(source);
             self.sources.discard(source);
         } else if item.own.is_none() {
-            self.heaviest.set(source, it.weight());
+            self.heaviest.set(source, it.rank());
         }
     }
 
-    /// Whether an envelope of this length from `source`, which may be this node, would be accepted
-    /// now.
-    pub(crate) fn has_room(&self, source: Handle, len: u32, own: bool) -> bool {
-        let share = self.share_with(source, len, own);
-        share.is_some_and(|share| !self.lacks(len) || self.of_heaviest(share).is_some())
+    /// Whether this node's own envelope of this length would be accepted now.
+    pub(crate) fn has_room(&self, me: Handle, len: u32) -> bool {
+        let share = self.share_with(me, len, true);
+        share.is_some_and(|share| {
+            !self.lacks(len) || self.of_heaviest(me, load(share, FULL_WEIGHT)).is_some()
+        })
     }
 
     /// Evicts envelopes to make room, if the quotas allow the new one.
@@ -137,7 +149,7 @@ impl Tables<'_> {
         }
         while self.lacks(len) {
             // This terminates: each round frees an item or returns.
-            let Some(idx) = self.of_heaviest(share) else {
+            let Some(idx) = self.of_heaviest(new.source, load(share, new.weight)) else {
                 return false;
             };
             self.forget(idx).into_iter().for_each(&mut gone);
@@ -152,7 +164,7 @@ impl Tables<'_> {
         let (count, used) = source.map_or((0, 0), |it| (it.count, it.blocks));
         let need = blocks(len);
         // This node's own envelopes may use half the room.
-        let shares = if own { 2 } else { SHARES };
+        let shares = if own { 2 } else { 1 };
         let fits = count < (self.items.capacity() / shares).max(1)
             && used + need <= (self.pool.capacity() / shares).max(need);
         fits.then(|| share(count + 1, used + need))
@@ -163,10 +175,10 @@ impl Tables<'_> {
         self.items.is_full() || self.pool.free_blocks() < blocks(len)
     }
 
-    /// The oldest envelope of the node that takes most room, if that is more than `share`.
-    fn of_heaviest(&self, share: u32) -> Option<Idx> {
+    /// The newest envelope of the payer with the greatest load, if that is another payer with more than `load`.
+    fn of_heaviest(&self, payer: Handle, load: u64) -> Option<Idx> {
         let (_, source) = self.heaviest.next()?;
         let most = self.sources.get(source)?;
-        (most.share() > share).then_some(most.all.first)
+        (most.handle != payer && most.load() > load).then_some(most.all.last)
     }
 }

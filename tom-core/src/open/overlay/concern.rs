@@ -6,7 +6,7 @@ use super::exchange::{learn, on_meet, on_peers};
 use super::links::{may_request, tidy};
 use super::publish::{publish, sign};
 use super::{Chore, Store, Tables, Via, ring};
-use crate::api::LinkId;
+use crate::api::{LinkId, Role};
 use crate::concern::{Concern, Inputs};
 use crate::context::{Context, Step};
 use crate::crypto::Suite;
@@ -17,7 +17,7 @@ use crate::identity::{Keys, PublicKey};
 use crate::routing;
 use crate::time::Span;
 use crate::timer::{Deadlines, Timer};
-use crate::wire::open::{Beat, OpenFrame, Prekey, RingFrameType};
+use crate::wire::open::{Beat, OpenFrame, Prekey, RingFrameType, RoleFrame};
 use crate::wire::{Handle, Proof};
 
 /// The node around the overlay. These calls may come back into the overlay, so its tables are borrowed
@@ -28,8 +28,17 @@ pub(crate) trait Host<'a> {
 
     /// `None`: the node takes no part in the open network.
     fn overlay(&mut self) -> Option<(Tables<'_>, &mut Context<'a>, &routing::Tables<'a>)>;
-    /// The keys that sign this node's peer record, and the prekey to name in it.
-    fn signer(&mut self) -> (&'a Self::Keys, Option<Prekey>);
+    fn keys(&self) -> &'a Self::Keys;
+    /// The prekey to name in this node's peer record.
+    fn prekey(&mut self) -> Option<Prekey>;
+    /// This node has done the work of a role.
+    fn acted_as(&mut self, role: Role);
+    /// Whether this node is in the ring.
+    fn set_member(&mut self, member: bool);
+    /// The link to a neighbouring member has gone down.
+    fn member_lost(&mut self);
+    /// The neighbours are about to get their news of the epoch.
+    fn epoch_ended(&mut self);
     /// The active neighbours may have changed.
     fn neighbours_changed(&mut self);
     /// A peer record has arrived.
@@ -79,6 +88,13 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Option<Step> {
         if let Some(kind) = RingFrameType::from_code(ftype) {
             return Some(ring::on_frame(host, at, kind, body));
+        }
+        if let Some(kind) = ring::audit_type(ftype).filter(|_| host.overlay().is_some()) {
+            // Spec AUD-1.
+            return Some(Err(RoleFrame::parse(kind, body)
+                .err()
+                .unwrap_or(DropReason::WrongLink)
+                .into()));
         }
         match OpenFrame::parse(ftype, body) {
             Ok(frame) => Some(on_frame(host, at, frame)),

@@ -181,11 +181,7 @@ impl Tables<'_> {
         if self.state.own.is_empty() {
             return;
         }
-        let mut next = cx.out.links.oldest();
-        while let Some((idx, link)) = next.and_then(|idx| Some((idx, cx.out.links.get_mut(idx)?))) {
-            link.open.stranger = false;
-            next = cx.out.links.after(idx);
-        }
+        cx.out.links.for_each_mut(|link| link.open.stranger = false);
         self.state.meets = 0;
         self.soon(Chore::Sign, cx.now.plus(SETTLE));
         self.soon(Chore::Meet, cx.now.plus(SETTLE.times(2)));

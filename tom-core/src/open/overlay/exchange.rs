@@ -1,18 +1,19 @@
 //! Neighbours exchange peer records. Spec OVL-6, OVL-8, OVL-12.
 
 use super::concern::Host;
-use super::{Neighbour, Tables, head};
+use super::{Neighbour, Tables, head, may_send_record};
+use crate::api::Role;
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, OverlayJob, Queue};
 use crate::error::DropReason;
+use crate::time::Span;
 use crate::wire::Handle;
 use crate::wire::open::{Beat, Beats};
 
 /// A node with fewer peer records than this asks for more whenever it can.
 const FEW: u32 = 16;
-/// The most peer records handled per neighbour and minute. Each new one costs a signature check.
-/// Spec OVL-8.
-pub(super) const RECORDS_PER_MINUTE: u32 = 240;
+/// A neighbour is a newcomer for this long. Spec ACC-15.
+const NEWCOMER: Span = Span::from_secs(60);
 
 /// Stores a peer record that came over a link. `None`: it is known, ours or of no use. Spec OVL-6.
 pub(super) fn learn<'a, H: Host<'a>>(
@@ -25,11 +26,8 @@ pub(super) fn learn<'a, H: Host<'a>>(
     let Some(unix) = cx.unix() else {
         return Ok(None);
     };
-    let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
-    if !link.open.records.take(now, RECORDS_PER_MINUTE) {
-        return Err(DropReason::RateLimited);
-    }
-    let from = link.handle;
+    may_send_record(cx, at)?;
+    let from = cx.out.link(at).ok_or(DropReason::UnknownLink)?.handle;
     let known = overlay.time_of(crate::identity::handle_of(&record.key));
     let learnt = overlay.put(record, (me, unix, skew), |record| {
         record.verify::<H::Suite>()
@@ -105,6 +103,14 @@ pub(super) fn on_meet<'a>(
     }) {
         cx.out
             .push(to, Queue::Control, OverlayJob::Meet { by, who });
+    }
+    if overlay.neighbour(at).is_some_and(|it| it.urgent)
+        && cx
+            .out
+            .link(at)
+            .is_some_and(|it| cx.now.since(it.open.since) < NEWCOMER)
+    {
+        host.acted_as(Role::Guardian);
     }
     Ok(None)
 }

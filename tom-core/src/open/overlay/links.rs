@@ -11,10 +11,12 @@ use crate::error::DropReason;
 use crate::time::Span;
 use crate::wire::{Handle, Hello, Ping};
 
-/// The bits of HELLO's features that say: this node takes part, and routes over the ring. Spec OVL-1, RNG-1.
+/// The bits of HELLO's features that say: this node takes part, routes over the ring, and has roles.
+/// Spec OVL-1, RNG-1, ACC-1.
 const TAKES_PART: u32 = 1;
 const ROUTES: u32 = 8;
-pub(crate) const FEATURES: u32 = TAKES_PART | ROUTES;
+const ROLES: u32 = 16;
+pub(crate) const FEATURES: u32 = TAKES_PART | ROUTES | ROLES;
 /// A member whose link went down is not chosen for this long. Spec RNG-13.
 const LOST: Span = Span::from_secs(30);
 /// The idle timeout of a temporary link. It is longer if the link has carried an envelope. Spec
@@ -27,6 +29,8 @@ const GREET_AGAIN: Span = Span::from_secs(2);
 const GREETED: Span = Span::from_secs(1);
 /// The most requests answered per neighbour and minute. Spec OVL-8.
 const REQUESTS_PER_MINUTE: u32 = 120;
+/// The most peer records handled per neighbour and minute. Each new one costs a signature check.
+const RECORDS_PER_MINUTE: u32 = 240;
 
 /// A link has come up. With `introduced`, both ends dialled at once, which shows nothing about NATs.
 pub(crate) fn link_up<'a>(host: &mut impl Host<'a>, at: LinkRef, handle: Handle, introduced: bool) {
@@ -57,9 +61,12 @@ pub(crate) fn link_down<'a>(host: &mut impl Host<'a>, gone: &Link, successor: Op
                 (new.keeps, new.urgent) = (true, old.urgent);
             }
         }
-        (Some(_), None) => {
+        (Some(old), None) => {
             overlay.avoid(cx, gone.handle, LOST);
             overlay.note_loss(cx);
+            if old.position.is_some() {
+                host.member_lost();
+            }
             return changed(host);
         }
         (None, None) if overlay.needs(gone.handle) => overlay.avoid(cx, gone.handle, LOST),
@@ -163,6 +170,7 @@ impl Tables<'_> {
         };
         link.open.takes_part = true;
         link.open.routes = hello.features & ROUTES != 0;
+        link.open.has_roles = hello.features & ROLES != 0;
         if !first {
             // It repeats its HELLO because it has not received ours.
             let again = link.open.greeted_again;
@@ -226,14 +234,7 @@ impl Tables<'_> {
         if let Some(unix) = unix {
             self.purge(unix, skew);
         }
-        let mut next = self.dials.oldest();
-        while let Some(idx) = next {
-            next = self.dials.after(idx);
-            let over = |dial: &super::Dial| now.since(dial.at) >= DIAL_LIFE;
-            if self.dials.get(idx).is_some_and(over) {
-                self.dials.discard(idx);
-            }
-        }
+        self.dials.retain(|dial| now.since(dial.at) < DIAL_LIFE);
     }
 }
 
@@ -273,4 +274,14 @@ pub(crate) fn may_request(cx: &mut Context<'_>, at: LinkRef) -> Result<(), DropR
     } else {
         Err(DropReason::RateLimited)
     }
+}
+
+/// Charges one peer record to a neighbour's budget. Spec OVL-8.
+pub(crate) fn may_send_record(cx: &mut Context<'_>, at: LinkRef) -> Result<(), DropReason> {
+    let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
+    link.open
+        .records
+        .take(cx.now, RECORDS_PER_MINUTE)
+        .then_some(())
+        .ok_or(DropReason::RateLimited)
 }

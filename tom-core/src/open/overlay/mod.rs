@@ -23,12 +23,14 @@ mod view;
 pub(crate) use active::require_active;
 pub(crate) use concern::Host;
 pub(crate) use dials::DIAL_LIFE;
-pub(crate) use links::{FEATURES, idlest, link_down, link_up, may_request, on_hello};
+pub(crate) use links::{
+    FEATURES, idlest, link_down, link_up, may_request, may_send_record, on_hello,
+};
 pub(crate) use own::Relay;
 pub(crate) use peers::{Peer, distance, scatter};
 pub(crate) use publish::changed;
-pub(crate) use ring::{Aim, Origin, Via, head, point};
-pub(crate) use routes::{dial_towards, find_shortcut};
+pub(crate) use ring::{Advice, Aim, Origin, RING_RTT, Stretch, Via, block_of, head, point};
+pub(crate) use routes::{dial_relays, dial_towards, find_shortcut};
 pub use view::{NetworkStatus, PeerInfo};
 
 use bridge::Lookup;

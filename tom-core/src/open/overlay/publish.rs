@@ -27,7 +27,7 @@ pub(crate) fn changed<'a>(host: &mut impl Host<'a>) {
 }
 
 pub(super) fn sign<'a>(host: &mut impl Host<'a>) {
-    let (keys, prekey) = host.signer();
+    let (keys, prekey) = (host.keys(), host.prekey());
     let Some((mut overlay, cx, _)) = host.overlay() else {
         return;
     };
@@ -54,6 +54,7 @@ pub(super) fn publish<'a>(host: &mut impl Host<'a>) {
         // The version shows a neighbour whether it has missed a change.
         overlay.owe_lists();
         overlay.soon(Chore::Review, now);
+        host.epoch_ended();
     }
 }
 

@@ -34,7 +34,18 @@ pub(crate) fn find_shortcut<'a>(host: &mut impl Host<'a>, dst: Handle, relays: u
 
 /// Dials a destination, or `most` of the relays in its peer record. With 0 it does nothing. Spec OVL-23.
 pub(crate) fn dial_towards<'a>(host: &mut impl Host<'a>, dst: Handle, most: u8) {
-    let Some((mut overlay, cx, routing)) = host.overlay().filter(|_| most > 0) else {
+    if most > 0 {
+        dial_relays(host, dst, |n, _| n < most.into());
+    }
+}
+
+/// Dials a destination, or the relays in its peer record that `which` selects by number and handle.
+pub(crate) fn dial_relays<'a>(
+    host: &mut impl Host<'a>,
+    dst: Handle,
+    which: impl Fn(usize, Handle) -> bool,
+) {
+    let Some((mut overlay, cx, routing)) = host.overlay() else {
         return;
     };
     let Some(record) = overlay.peer(dst).and_then(|peer| peer.record()) else {
@@ -46,7 +57,11 @@ pub(crate) fn dial_towards<'a>(host: &mut impl Host<'a>, dst: Handle, most: u8) 
     if record.head.serves || relays.is_empty() {
         overlay.visit(cx, routing, dst, Some(dst));
     }
-    for (key, packed) in relays.into_iter().take(most.into()) {
+    for (_, (key, packed)) in relays
+        .into_iter()
+        .enumerate()
+        .filter(|(n, (key, _))| which(*n, handle_of(key)))
+    {
         let (Ok(key), Some((mut overlay, cx, routing))) =
             (PublicKey::from_bytes(key), host.overlay())
         else {

@@ -50,6 +50,8 @@ pub struct NetworkStatus {
     pub position: Option<u64>,
     /// The neighbours through which strangers reach it.
     pub homes: u32,
+    /// The subnets that it has joined: homes of others, which carry its conversations with them.
+    pub subnets: u32,
 }
 
 impl Tables<'_> {
@@ -81,6 +83,7 @@ impl Tables<'_> {
             look_ups: self.open_finds(),
             position: self.state.ring.position,
             homes: self.homes().len() as u32,
+            subnets: self.subnets(),
             ..NetworkStatus::default()
         }
     }

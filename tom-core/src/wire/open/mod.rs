@@ -1,7 +1,8 @@
 //! The frames and peer records of the open network. Spec: overlay.
 //!
 //! Their frame types start at 11. Those of the broadcast tree start at 17, those of custody
-//! at 21, and those of the ring at 24. A node outside the open network skips them like any unknown frame, so [`super::Frame`]
+//! at 21, those of the ring at 24, and those of accounts, presence and audits at 29.
+//! A node outside the open network skips them like any unknown frame, so [`super::Frame`]
 //! does not include them.
 
 mod beat;
@@ -11,6 +12,7 @@ mod frame;
 mod gossip;
 mod position;
 mod ring;
+mod roles;
 #[cfg(test)]
 mod tests;
 
@@ -32,4 +34,7 @@ pub use position::{address_block, position_of};
 pub use ring::{
     LinksHead, Listed, Locator, MAX_LISTED, MAX_MEMBERS, Members, ROUTE_HEAD_LEN, ROUTE_HOPS,
     RingFrame, RingFrameType, Slots,
+};
+pub use roles::{
+    Claim, MAX_CLAIMS, MAX_ROLE_FRAME, Order, Presence, RoleFrame, RoleFrameType, Vitals,
 };

@@ -78,7 +78,7 @@ pub struct Locator<'a> {
 }
 
 impl<'a> Locator<'a> {
-    fn read(reader: &mut Reader<'a>) -> Result<Self, DropReason> {
+    pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, DropReason> {
         let service = reader.u8()?;
         if service > MAX_SERVICE {
             return Err(DropReason::BadFlags);
@@ -99,7 +99,7 @@ impl<'a> Locator<'a> {
         })
     }
 
-    fn write(&self, w: &mut Writer<'_>) -> Result<(), TooShort> {
+    pub(super) fn write(&self, w: &mut Writer<'_>) -> Result<(), TooShort> {
         w.u8(self.service)?;
         for value in self.coordinates {
             w.u16(value.cast_unsigned())?;

@@ -1,18 +1,18 @@
 //! Forwards or answers a ROUTE, and passes on or uses a REPLY. Spec: ring, "Requests".
 
 use super::lists::on_links;
-use super::members::{nearest, seen_at};
-use super::{Aim, Origin, Via, gap, point};
+use super::members::nearest;
+use super::{Aim, Origin, Via, audit, audit_type, gap, point};
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, OverlayJob, Queue};
 use crate::error::DropReason;
-use crate::open::overlay::exchange::{RECORDS_PER_MINUTE, learn, learn_all};
+use crate::open::overlay::exchange::{learn, learn_all};
 use crate::open::overlay::routes::dial_towards;
-use crate::open::overlay::{Host, Tables};
+use crate::open::overlay::{Host, Tables, may_send_record};
 use crate::wire::open::{
     FoundWriter, MAX_MEMBERS, OpenFrame, OpenFrameType, ROUTE_HEAD_LEN, RingFrame, RingFrameType,
-    address_block, deciding_block,
+    RoleFrame,
 };
 use crate::wire::{FRAME_HEAD_LEN, Handle, TooShort};
 
@@ -28,10 +28,11 @@ pub(crate) fn on_frame<'a>(
     let (_, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     let frame = RingFrame::parse(kind, body)?;
     let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
-    if kind == RingFrameType::Route && !link.open.stores.take(cx.now, PER_MINUTE)
-        || kind == RingFrameType::Links && !link.open.records.take(cx.now, RECORDS_PER_MINUTE)
-    {
+    if kind == RingFrameType::Route && !link.open.stores.take(cx.now, PER_MINUTE) {
         return Err(DropReason::RateLimited.into());
+    }
+    if kind == RingFrameType::Links {
+        may_send_record(cx, at)?;
     }
     match frame {
         RingFrame::Links(head, slots) => on_links(host, at, &head, slots),
@@ -85,7 +86,7 @@ fn on_route<'a>(
         direct.filter(|it| *it != at && cx.out.link(*it).is_some_and(|link| link.open.routes));
     if goes_on && let Some(to) = direct.or_else(|| overlay.next_hop(cx, aim)) {
         overlay.lay_trail(cx.now, nonce, Origin::Link(at), to);
-        if ftype != OpenFrameType::Keep.code() {
+        if ftype != OpenFrameType::Keep.code() && audit_type(ftype).is_none() {
             overlay.expect_answer(cx, to);
         }
         let sent = overlay.wrap(
@@ -96,6 +97,9 @@ fn on_route<'a>(
             frame,
         );
         return sent.then_some(None).ok_or(DropReason::ForwardFull.into());
+    }
+    if let Some(kind) = audit_type(ftype) {
+        return audit::on_frame(host, at, target, RoleFrame::parse(kind, body)?);
     }
     let via = Via::Route(at, nonce, hop);
     let mut out = [0; CARRIED_BY_ALL as usize - ROUTE_HEAD_LEN];
@@ -139,17 +143,8 @@ fn on_reply<'a>(
             let RingFrame::Members(members) = RingFrame::parse(kind, body)? else {
                 return Err(DropReason::UnknownFrame.into());
             };
-            // Anybody can make up a position without a public address. Spec RNG-5.
-            let public = cx
-                .out
-                .link(at)
-                .and_then(seen_at)
-                .and_then(address_block)
-                .is_some();
-            for (key, locator) in
-                members.filter(|(_, it)| !public || deciding_block(it.addresses).is_some())
-            {
-                overlay.note_member(cx, key, locator, false);
+            for (key, locator) in members {
+                overlay.note_hint(cx, at, key, locator);
             }
             if let Origin::Long(slot) = origin {
                 overlay.choose_long_link(cx, slot.into());

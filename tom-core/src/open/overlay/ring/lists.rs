@@ -235,11 +235,7 @@ impl Tables<'_> {
 
     /// Has every neighbour sent a LINKS at its next turn.
     pub(crate) fn owe_lists(&mut self) {
-        for at in self.neighbour_links() {
-            if let Some(neighbour) = self.neighbour_mut(at) {
-                neighbour.owed = true;
-            }
-        }
+        self.neighbours.for_each_mut(|it| it.owed = true);
     }
 
     /// Spec RNG-16.

@@ -24,6 +24,8 @@ pub(super) struct LongLinks {
     slots: heapless::Vec<Slot, MOST>,
     /// The size of the ring for which the targets were laid out.
     size: u64,
+    /// Whether there are two more of them, because the network is strained. Spec ACC-19.
+    strained: bool,
     /// No search starts before this moment.
     next: Instant,
 }
@@ -121,7 +123,9 @@ impl Tables<'_> {
     /// Sets the number of slots. They are laid out again only if the ring's size has changed greatly.
     fn lay_out(&mut self, cx: &Context<'_>) {
         let (size, long) = (self.state.ring.size, &mut self.state.ring.long);
-        if size < long.size * 4 && long.size < size * 8 {
+        let strained = self.state.ring.advice.strained;
+        let same_size = size < long.size * 4 && long.size < size * 8;
+        if core::mem::replace(&mut long.strained, strained) == strained && same_size {
             return;
         }
         let wanted = if self.rules.service == SERVER {
@@ -129,12 +133,16 @@ impl Tables<'_> {
         } else {
             self.rules.wanted.saturating_sub(3).into()
         };
-        let wanted = wanted
+        let wanted = (wanted + 2 * u64::from(strained))
             .min(if size < SMALL { 0 } else { size / 4 })
             .min((cx.out.links.capacity() / 4).into());
         long.size = if wanted == 0 { 0 } else { size };
         let _bounded = long.slots.resize_default(MOST.min(wanted as usize));
-        for slot in &mut long.slots {
+        for slot in long
+            .slots
+            .iter_mut()
+            .filter(|it| !same_size || it.searches == 0)
+        {
             (slot.due, slot.searches) = (cx.now.plus(Span::from_secs(2)), 0);
         }
     }

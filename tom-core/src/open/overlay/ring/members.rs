@@ -3,7 +3,7 @@
 use super::{PHONE, SERVER, SMALL, gap, point, sector};
 use crate::bounded::Entry;
 use crate::context::Context;
-use crate::egress::Link;
+use crate::egress::{Link, LinkRef};
 use crate::identity::handle_of;
 use crate::open::overlay::publish::published;
 use crate::open::overlay::{Packed, Tables, pack};
@@ -125,16 +125,34 @@ impl Tables<'_> {
         self.members.insert(member).ok().map(|_| position)
     }
 
+    /// Notes a member that was named over a link. Anybody can make up a position without a public address.
+    /// Spec RNG-5.
+    pub(super) fn note_hint(
+        &mut self,
+        cx: &Context<'_>,
+        over: LinkRef,
+        key: [u8; 32],
+        locator: Locator<'_>,
+    ) -> Option<u64> {
+        if cx
+            .out
+            .link(over)
+            .and_then(seen_at)
+            .and_then(address_block)
+            .is_some()
+        {
+            deciding_block(locator.addresses)?;
+        }
+        self.note_member(cx, key, locator, false)
+    }
+
     /// Changes the entries of a node. It has several if its address has changed.
     pub(super) fn change_member(&mut self, handle: Handle, change: impl Fn(&mut Member)) {
-        let mut next = self.members.oldest();
-        while let Some(idx) = next {
-            next = self.members.after(idx);
-            self.members
-                .get_mut(idx)
-                .filter(|it| it.handle == handle)
-                .map(&change);
-        }
+        self.members.for_each_mut(|it| {
+            if it.handle == handle {
+                change(it);
+            }
+        });
     }
 
     /// Keeps a member from being chosen for a while. Spec RNG-13.
@@ -248,6 +266,13 @@ pub(super) fn nearest<const N: usize>(
 /// The address at which a link's peer is seen.
 pub(crate) fn seen_at(link: &Link) -> Option<Candidate> {
     Candidates::parse(&link.observed).ok()?.next()
+}
+
+/// The name of the block at which a link's peer is seen. Without a public address, it is the peer's handle.
+pub(crate) fn block_of(link: &Link) -> [u8; 8] {
+    seen_at(link)
+        .and_then(address_block)
+        .map_or(link.handle.0, |[a, b, c, d, e, f]| [a, b, c, d, e, f, 0, 0])
 }
 
 /// Whether a link bears out the address that gives its peer a position. Spec RNG-5.

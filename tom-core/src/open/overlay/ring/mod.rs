@@ -4,7 +4,9 @@
 //! keeps links to two *homes*, which are members next to its handle. Members also keep a *leaf set* and some
 //! *long links*. Neighbours tell each other their lists of neighbours, so each hop looks two ahead.
 
+mod advice;
 mod answer;
+mod audit;
 mod coordinates;
 mod explore;
 mod find;
@@ -13,14 +15,20 @@ mod long;
 mod members;
 mod near;
 mod next_hop;
+mod observers;
 mod requests;
 mod silence;
+mod subnets;
 mod trust;
 
+pub(crate) use advice::{Advice, RING_RTT};
 pub(super) use answer::on_frame;
+pub(super) use audit::audit_type;
 pub(super) use lists::Neighbour;
+pub(crate) use members::block_of;
 pub(super) use members::{Member, seen_at};
 pub(crate) use next_hop::Aim;
+pub(crate) use observers::Stretch;
 pub(crate) use requests::{Origin, Via};
 pub(super) use requests::{Parcel, Trail};
 pub(super) use silence::watch;
@@ -55,6 +63,10 @@ pub(crate) struct Ring {
     explore: explore::Explore,
     finds: find::Finds,
     retried: trust::Retried,
+    audits: audit::Histories,
+    validator: audit::Validator,
+    subnets: subnets::Subnets,
+    pub(crate) advice: Advice,
 }
 
 /// The point of a handle on the ring.
@@ -79,6 +91,7 @@ const fn sector(position: u64) -> u32 {
 
 /// Brings the node's links in line with what it knows of the ring.
 pub(super) fn review<'a>(host: &mut impl Host<'a>) {
+    let keys = host.keys();
     let Some((mut overlay, cx, routing)) = host.overlay() else {
         return;
     };
@@ -88,8 +101,13 @@ pub(super) fn review<'a>(host: &mut impl Host<'a>) {
     overlay.review_long_links(cx, routing);
     overlay.explore(cx, routing);
     overlay.repeat_finds(cx);
+    overlay.review_subnets(cx);
+    overlay.order_audits(cx, keys);
+    overlay.validate(cx, routing);
     let released = overlay.release_unneeded(cx);
     let moved = overlay.leaf_set_changed(cx);
+    let member = overlay.state.ring.position.is_some();
+    host.set_member(member);
     if released {
         super::changed(host);
     }
@@ -136,6 +154,10 @@ impl Tables<'_> {
 
     /// Whether this node needs a link to that one. Spec RNG-12.
     pub(super) fn needs(&self, handle: Handle) -> bool {
-        self.state.ring.near.holds(handle) || self.state.ring.long.holds(handle)
+        let ring = &self.state.ring;
+        ring.near.holds(handle)
+            || ring.long.holds(handle)
+            || ring.validator.holds(handle)
+            || ring.subnets.iter().any(|it| it.home == handle)
     }
 }

@@ -38,6 +38,8 @@ pub(super) struct Trust {
     /// The probes lost in a row.
     lost: u8,
     passed: bool,
+    /// Whether it has failed the audits that this node ordered. Spec AUD-5.
+    pub(super) failed_audits: bool,
     /// The copies that could have been proven over this link, and those that were.
     expected: u8,
     proven: u8,
@@ -59,7 +61,14 @@ impl Trust {
     }
 
     pub(super) const fn is_suspect(&self) -> bool {
-        self.lost >= SUSPECT
+        self.lost >= SUSPECT || self.failed_audits
+    }
+
+    /// Brings the next routine probe forward.
+    pub(super) fn probe_again(&mut self, now: Instant) {
+        if self.passed && !self.awaited && self.lost == 0 {
+            self.due = now;
+        }
     }
 
     /// What its lost copies add to the cost of a way, in ms.

@@ -1,0 +1,263 @@
+//! The accounts themselves: charges, credits, decay and probation. Spec: accounts, "Accounts".
+
+use super::Tables;
+use super::queue::Tally;
+use crate::api::Role;
+use crate::bounded::{Entry, Idx};
+use crate::context::Context;
+use crate::egress::{Link, LinkRef};
+use crate::open::overlay::block_of;
+use crate::wire::Handle;
+use crate::wire::open::{MAX_LISTED, Vitals};
+
+/// The greatest weight of a node and of a block. Spec ACC-7.
+pub(crate) const FULL_WEIGHT: u32 = 4_096;
+pub(crate) const BLOCK_WEIGHT: u32 = 256;
+/// The units that halve the weight of a node that gives nothing, and of a block.
+const ALLOWANCE: u64 = 65_536;
+const BLOCK_ALLOWANCE: u64 = 4_096;
+/// The hours of probation. Spec ACC-6.
+pub(super) const PROBATION: u8 = 24;
+/// The hours for which an account outlives its link, during probation and after it. Spec ACC-8.
+const REMEMBERED: (u16, u16) = (48, 60 * 24);
+/// Any amount is gone after so many hours.
+const FORGIVEN: u64 = 14 * 24;
+
+pub(super) const fn units(len: usize) -> u32 {
+    len.div_ceil(64) as u32
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Amounts {
+    pub(super) took: u32,
+    pub(super) gave: u32,
+}
+
+impl Amounts {
+    /// Spec ACC-5.
+    pub(super) fn decay(&mut self, hours: u64) {
+        for _ in 0..hours.min(FORGIVEN) {
+            self.took -= self.took.div_ceil(16);
+            self.gave -= self.gave.div_ceil(16);
+        }
+    }
+
+    /// The weight of a node with these amounts.
+    pub(super) fn weight(self) -> u32 {
+        let full = u64::from(FULL_WEIGHT);
+        (full * (u64::from(self.gave) + ALLOWANCE) / (u64::from(self.took) + ALLOWANCE))
+            .clamp(1, full) as u32
+    }
+
+    /// Spec ACC-14.
+    pub(super) fn balance(self) -> i8 {
+        let (gave, took) = (i64::from(self.gave), i64::from(self.took));
+        (100 * (gave - took) / (gave + took + ALLOWANCE as i64)) as i8
+    }
+}
+
+/// The account of a node or of an address block.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Account {
+    /// The handle or the block.
+    pub(super) name: [u8; 8],
+    /// A random name for custody, whose records must not tell who handed an envelope over. Spec ACC-9.
+    pub(super) alias: Handle,
+    pub(super) amounts: Amounts,
+    /// The hours of probation served.
+    pub(super) hours: u8,
+    /// The hours since it was last a neighbour.
+    pub(super) absent: u16,
+    /// Whether it has had a link since it was last a neighbour.
+    pub(super) linked: bool,
+    /// Its latest VITALS.
+    pub(super) said: Option<Vitals>,
+    pub(super) tally: Tally,
+}
+
+impl Entry for Account {
+    type Key = [u8; 8];
+    fn key(&self) -> [u8; 8] {
+        self.name
+    }
+}
+
+impl Account {
+    /// Lets hours pass, and returns whether the account is still worth keeping.
+    pub(super) fn age(&mut self, hours: u64) -> bool {
+        self.amounts.decay(hours);
+        self.absent = self
+            .absent
+            .saturating_add(hours.try_into().unwrap_or(u16::MAX));
+        self.absent
+            < if self.hours < PROBATION {
+                REMEMBERED.0
+            } else {
+                REMEMBERED.1
+            }
+    }
+}
+
+/// The account that an envelope is charged to. Spec ACC-7.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Payer {
+    #[default]
+    Nobody,
+    Node(Idx),
+    Block(Idx),
+}
+
+impl Tables<'_> {
+    pub(super) fn node(&self, handle: Handle) -> Option<&Account> {
+        self.nodes.get(self.nodes.find(&handle.0)?)
+    }
+
+    pub(super) fn node_mut(&mut self, handle: Handle) -> Option<&mut Account> {
+        self.nodes.get_mut(self.nodes.find(&handle.0)?)
+    }
+
+    pub(super) fn account(&mut self, payer: Payer) -> &mut Account {
+        match payer {
+            Payer::Node(idx) => self.nodes.get_mut(idx),
+            Payer::Block(idx) => self.blocks.get_mut(idx),
+            Payer::Nobody => None,
+        }
+        .unwrap_or(&mut self.state.nobody)
+    }
+
+    pub(crate) fn weight(&mut self, payer: Payer) -> u32 {
+        let amounts = self.account(payer).amounts;
+        match payer {
+            Payer::Node(_) => amounts.weight(),
+            Payer::Block(_) => block_weight(amounts.took),
+            Payer::Nobody => 1,
+        }
+    }
+
+    pub(crate) fn alias(&mut self, payer: Payer) -> Handle {
+        self.account(payer).alias
+    }
+
+    /// A neighbour's standing in percent, and whether it is on probation. Spec ACC-17.
+    pub(super) fn standing(&self, link: &Link) -> (u8, bool) {
+        if let Some(node) = self.node(link.handle).filter(|it| it.hours >= PROBATION) {
+            return (
+                (node.amounts.weight() * 100).div_ceil(FULL_WEIGHT) as u8,
+                false,
+            );
+        }
+        let block = self
+            .blocks
+            .find(&block_of(link))
+            .and_then(|idx| self.blocks.get(idx));
+        let weight = block_weight(block.map_or(0, |it| it.amounts.took));
+        ((weight * 100).div_ceil(BLOCK_WEIGHT) as u8, true)
+    }
+
+    pub(super) fn blank(&mut self, name: [u8; 8]) -> Account {
+        Account {
+            name,
+            alias: Handle(self.state.rng.next_u64().to_le_bytes()),
+            ..Account::default()
+        }
+    }
+
+    /// Makes sure that a new neighbour has an account. Spec ACC-8.
+    pub(super) fn open_account(&mut self, handle: Handle) {
+        if self.node(handle).is_none() {
+            if self.nodes.is_full()
+                && let Some((idx, _)) = self
+                    .nodes
+                    .iter()
+                    .min_by_key(|(_, it)| (it.linked, it.hours, u16::MAX - it.absent))
+            {
+                self.nodes.discard(idx);
+            }
+            let account = self.blank(handle.0);
+            let _room = self.nodes.insert(account);
+        }
+        if let Some(account) = self.node_mut(handle) {
+            (account.linked, account.absent) = (true, 0);
+        }
+    }
+
+    /// Charges an envelope to the node on its in-link, and returns its payer. Spec ACC-3.
+    pub(crate) fn charge(&mut self, cx: &mut Context<'_>, at: LinkRef, len: usize) -> Payer {
+        let Some(link) = cx.out.link_mut(at) else {
+            return Payer::Nobody;
+        };
+        let name = block_of(link);
+        let block = self.blocks.find(&name).or_else(|| {
+            if self.blocks.is_full() {
+                self.blocks.discard(self.blocks.oldest()?);
+            }
+            let account = self.blank(name);
+            self.blocks.insert(account).ok()
+        });
+        let block = block
+            .filter(|idx| self.blocks.touch(*idx))
+            .map(Payer::Block);
+        let node = self.nodes.find(&link.handle.0).map(Payer::Node);
+        for payer in block.into_iter().chain(node) {
+            let took = &mut self.account(payer).amounts.took;
+            *took = took.saturating_add(units(len));
+        }
+        link.open.payer = node
+            .filter(|it| self.account(*it).hours >= PROBATION)
+            .or(block)
+            .unwrap_or_default();
+        link.open.payer
+    }
+
+    /// Another node has carried an envelope for this one. Spec ACC-4.
+    pub(crate) fn credit(&mut self, by: Handle, len: usize) {
+        self.state.own.took = self.state.own.took.saturating_add(units(len));
+        if let Some(it) = self.node_mut(by) {
+            it.amounts.gave = it.amounts.gave.saturating_add(units(len));
+        }
+    }
+
+    /// This node has carried an envelope for another. Spec ACC-14.
+    pub(crate) fn carried(&mut self, cx: &mut Context<'_>, len: usize) {
+        self.state.own.gave = self.state.own.gave.saturating_add(units(len));
+        self.acted_as(cx, Role::Relay);
+    }
+
+    /// The hourly step. More than one hour has passed if the device slept. Spec ACC-5, ACC-6.
+    pub(super) fn pass_hours(&mut self, cx: &Context<'_>, hours: u64) {
+        self.state.own.decay(hours);
+        self.blocks.retain(|it| {
+            it.amounts.decay(hours);
+            it.amounts.took > 0
+        });
+        self.nodes.retain(|it| it.age(hours) || it.linked);
+        let mut newcomers = heapless::Vec::<(_, _, _, Handle), MAX_LISTED>::new();
+        for (n, (_, link)) in cx
+            .out
+            .links
+            .iter()
+            .filter(|(_, it)| it.open.active)
+            .enumerate()
+        {
+            self.open_account(link.handle);
+            if let Some(it) = self.node(link.handle).filter(|it| it.hours < PROBATION)
+                && newcomers.iter().all(|(.., handle)| *handle != link.handle)
+            {
+                let _room = newcomers.push((block_of(link), PROBATION - it.hours, n, link.handle));
+            }
+        }
+        newcomers.sort_unstable();
+        for block in newcomers.chunk_by(|a, b| a.0 == b.0) {
+            if let Some(it) = block
+                .first()
+                .and_then(|(.., handle)| self.node_mut(*handle))
+            {
+                it.hours += 1;
+            }
+        }
+    }
+}
+
+fn block_weight(took: u32) -> u32 {
+    (u64::from(BLOCK_WEIGHT) * BLOCK_ALLOWANCE / (u64::from(took) + BLOCK_ALLOWANCE)).max(1) as u32
+}

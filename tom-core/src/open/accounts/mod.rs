@@ -1,0 +1,104 @@
+//! Accounts: who took and who gave, and who gives way when room is short. Spec: accounts.
+//!
+//! The node's own score, its role and the network's vital signs come from the same events, so they are here too.
+
+mod concern;
+mod ledger;
+mod queue;
+mod record;
+mod role;
+mod vitals;
+
+pub(crate) use ledger::{BLOCK_WEIGHT, FULL_WEIGHT, Payer};
+pub use vitals::{Score, VitalSigns};
+
+use super::maker::Maker;
+use crate::bounded::{HeapTable, Table};
+use crate::config::Settings;
+use crate::entropy::Drbg;
+use crate::error::TableName;
+use crate::report::TableUsage;
+use crate::time::{Instant, Span};
+use ledger::{Account, Amounts};
+
+/// The most accounts of nodes and of address blocks. Spec ACC-8.
+const NODES: u32 = 256;
+const BLOCKS: u32 = 1_024;
+const HOUR: Span = Span::from_secs(3_600);
+
+/// The concern's small state.
+#[derive(Debug)]
+#[cfg_attr(feature = "sim-suites", derive(Clone))]
+struct State {
+    rng: Drbg,
+    epoch: Span,
+    /// When the next hourly step is due.
+    step: Instant,
+    /// What this node took from all others, and gave to them.
+    own: Amounts,
+    /// The payer of copies whose in-link is gone.
+    nobody: Account,
+    roles: role::Roles,
+    signs: vitals::Signs,
+    /// The version of the stored record, and the Unix hour of its amounts.
+    stored: (u32, u32),
+}
+
+/// The memory of this concern.
+#[derive(Debug)]
+#[cfg_attr(feature = "sim-suites", derive(Clone))]
+pub(crate) struct Store {
+    nodes: HeapTable<Account>,
+    blocks: HeapTable<Account>,
+    state: State,
+}
+
+/// The concern's tables, lent by the storage for one input.
+pub(crate) struct Tables<'a> {
+    nodes: Table<'a, Account>,
+    blocks: Table<'a, Account>,
+    state: &'a mut State,
+}
+
+impl Store {
+    /// Empty tables, unless the settings switch this concern off.
+    pub(crate) fn join(settings: &Settings, mut make: Maker, now: Instant) -> Option<Self> {
+        let epoch = settings.open?.epoch;
+        Some(Self {
+            nodes: make.table(NODES),
+            blocks: make.table(BLOCKS),
+            state: State {
+                rng: make.rng,
+                epoch,
+                step: now.plus(HOUR),
+                own: Amounts::default(),
+                nobody: Account::default(),
+                roles: role::Roles::default(),
+                signs: vitals::Signs::default(),
+                stored: (0, 0),
+            },
+        })
+    }
+
+    pub(crate) fn usage(&self) -> [TableUsage; 2] {
+        [
+            (TableName::Accounts, &self.nodes),
+            (TableName::AddressBlocks, &self.blocks),
+        ]
+        .map(|(name, it)| TableUsage::of(name, it.meta(), it.capacity()))
+    }
+
+    #[inline]
+    pub(crate) fn view(&mut self) -> Tables<'_> {
+        Tables {
+            nodes: self.nodes.view(),
+            blocks: self.blocks.view(),
+            state: &mut self.state,
+        }
+    }
+
+    pub(crate) fn give_back(&mut self) {
+        self.nodes.give_back();
+        self.blocks.give_back();
+    }
+}

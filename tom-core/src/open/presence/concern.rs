@@ -1,0 +1,157 @@
+//! How presence plugs into the node.
+
+use super::entry::{Claims, Entry};
+use super::{HOUR, Store, Tables, day_of, owner, send};
+use crate::api::{Record, RecordKey, RecordKind};
+use crate::concern::{Concern, Inputs, Lend};
+use crate::context::{BAD, Context, Step};
+use crate::crypto::Suite;
+use crate::egress::{Encoded, LinkRef};
+use crate::entropy::Drbg;
+use crate::error::{DropReason, Refusal};
+use crate::identity::PublicKey;
+use crate::open::overlay::{self, may_request, may_send_record};
+use crate::routing;
+use crate::timer::{Deadlines, Timer};
+use crate::wire::open::{Presence, RoleFrame, RoleFrameType};
+
+/// The tables of presence, and those that it borrows.
+pub(crate) type Borrowed<'t, 'a> = (
+    Tables<'t>,
+    &'t mut Context<'a>,
+    &'t routing::Tables<'a>,
+    overlay::Tables<'t>,
+);
+
+/// The node around presence.
+pub(crate) trait Host<'a>: overlay::Host<'a> + Lend<'a, Store> {
+    fn presence(&mut self) -> Option<Borrowed<'_, 'a>>;
+}
+
+impl Concern for Tables<'_> {
+    type Job = core::convert::Infallible;
+
+    fn encode(&mut self, _: &mut Context<'_>, _: LinkRef, job: Self::Job, _: &mut [u8]) -> Encoded {
+        match job {}
+    }
+
+    #[inline]
+    fn deadlines(&mut self, next: &mut Deadlines) {
+        next.add(Timer::Presence, Some(self.state.wake));
+    }
+
+    fn streams(&mut self, _: &mut impl FnMut(&mut Drbg)) {}
+
+    fn write_record(&mut self, key: RecordKey, buf: &mut [u8]) -> Option<(u32, usize)> {
+        if key == owner::KEY {
+            return self.state.owner.write(buf);
+        }
+        (key.kind == RecordKind::Presence).then(|| self.write_entry(key, buf))?
+    }
+
+    fn record_end(kind: RecordKind, bytes: &[u8]) -> Option<u64> {
+        (kind == RecordKind::Presence).then(|| super::observer::entry_end(bytes))?
+    }
+}
+
+impl<'a, H: Host<'a>> Inputs<H> for Store {
+    fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Option<Step> {
+        let kind = RoleFrameType::from_code(ftype)
+            .filter(|it| matches!(it, RoleFrameType::PresenceAsk | RoleFrameType::Presence))?;
+        let (mut presence, cx, _, mut overlay) = host.presence()?;
+        Some(presence.on_frame::<H::Suite>(cx, &mut overlay, at, kind, body))
+    }
+
+    fn tick(host: &mut H) {
+        let (store, cx) = host.lend();
+        if store.is_none_or(|it| cx.now < it.state.wake) || !cx.out.has_room() {
+            return;
+        }
+        let keys = host.keys();
+        let Some((mut presence, cx, routing, mut overlay)) = host.presence() else {
+            return;
+        };
+        let Some(today) = cx.unix().map(day_of) else {
+            presence.state.wake = cx.now.plus(overlay.rules.epoch);
+            return;
+        };
+        presence.state.wake = cx.now.plus(HOUR);
+        presence.advance_readings(cx, routing, &mut overlay, today);
+        presence.advance_change(cx);
+        presence.claim(cx, routing, &mut overlay, keys, today);
+        presence.purge(cx, &overlay, today);
+        presence.spread(cx, &mut overlay);
+    }
+
+    fn restored(host: &mut H, record: Record<'_>) -> Option<Step> {
+        matches!(record.key.kind, RecordKind::Presence | RecordKind::Anchor).then(|| {
+            let (Some(store), cx) = host.lend() else {
+                return Ok(None);
+            };
+            if record.key.kind == RecordKind::Anchor {
+                store.state.owner.restore(record).ok_or(BAD)?;
+            } else {
+                let today = day_of(cx.unix().ok_or(Refusal::NoClock)?);
+                store.view().restore_entry(cx, record, today).ok_or(BAD)?;
+            }
+            Ok(None)
+        })
+    }
+
+    fn persisted(host: &mut H, key: RecordKey) {
+        if let (Some(store), cx) = host.lend()
+            && key == owner::KEY
+        {
+            store.view().on_stored(cx);
+        }
+    }
+}
+
+impl Tables<'_> {
+    /// This node's entry for a key, or an empty one.
+    pub(super) fn held(&self, key: &[u8; 32]) -> Presence {
+        self.entry(key)
+            .map_or_else(|| Claims::default().frame(*key), Entry::frame)
+    }
+
+    /// Spec PRS-2, PRS-3.
+    fn on_frame<C: Suite>(
+        &mut self,
+        cx: &mut Context<'_>,
+        overlay: &mut overlay::Tables<'_>,
+        at: LinkRef,
+        kind: RoleFrameType,
+        body: &[u8],
+    ) -> Step {
+        let frame = RoleFrame::parse(kind, body)?;
+        if let RoleFrame::PresenceAsk(key) = frame {
+            may_request(cx, at)?;
+            send(cx, overlay, at, RoleFrame::Presence(self.held(&key)));
+        }
+        let (RoleFrame::Presence(told), Some(unix)) = (frame, cx.unix()) else {
+            return Ok(None);
+        };
+        may_send_record(cx, at)?;
+        let known = self.held(&told.key).claims;
+        for claim in told
+            .claims
+            .iter()
+            .filter(|it| !known.contains(it))
+            .flatten()
+        {
+            if claim.day > day_of(unix.saturating_add(cx.config.skew.as_secs())) {
+                return Err(DropReason::StaleBeat.into());
+            }
+            if !PublicKey::from_bytes(told.key).is_ok_and(|key| claim.is_signed::<C>(&key)) {
+                return Err(DropReason::BadBeat.into());
+            }
+        }
+        if told.key == *cx.public.as_bytes() {
+            self.state.owner.on_shown(&told, cx.now);
+            self.state.wake_by(self.state.owner.due());
+        }
+        self.on_answer(cx, at, &told, day_of(unix));
+        self.observe(cx, overlay, Some(at), &told, day_of(unix));
+        Ok(None)
+    }
+}

@@ -1,0 +1,275 @@
+//! A member keeps the entries of the handles near it, in step with its leaf set. Spec: presence, "Observers".
+
+use super::entry::{Entry, KEPT_DAYS, is_recent};
+use super::{DAY_SECS, HOUR, Tables, send};
+use crate::api::{Record, RecordKey, RecordKind};
+use crate::context::Context;
+use crate::egress::{LinkRef, LocalJob};
+use crate::identity::handle_of;
+use crate::open::overlay::{self, Stretch, block_of};
+use crate::record::{RecordReader, RecordWriter};
+use crate::time::{Instant, Span};
+use crate::wire::open::{Presence, RoleFrame, RoleFrameType};
+use crate::wire::{FRAME_HEAD_LEN, Handle};
+
+/// A leaf gets so many entries at a time, with this pause. Spec PRS-11.
+const BATCH: usize = 4;
+const PAUSE: Span = Span::from_secs(2);
+/// The hours between two full copies to a leaf, and until an entry that is not observed goes. Spec PRS-11, PRS-12.
+const HOURS: u8 = 6;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Observer {
+    /// The link to each leaf, and when it gets all entries. Its place here is its bit in `Entry::unsent`.
+    leaves: [Option<(LinkRef, Instant)>; 4],
+    /// Nothing is sent before this moment.
+    pause: Instant,
+    /// When entries are next checked for their age.
+    purge: Instant,
+}
+
+fn record_key(handle: Handle) -> RecordKey {
+    RecordKey {
+        kind: RecordKind::Presence,
+        id: u128::from(u64::from_le_bytes(handle.0)).to_le_bytes(),
+    }
+}
+
+/// Has an entry stored if it has an anchor. Spec PRS-12.
+fn persist(cx: &mut Context<'_>, entry: &mut Entry) {
+    if cx.config.keeps_records() && entry.claims.current.is_some_and(|it| it.version > 0) {
+        entry.stored = entry.stored.saturating_add(1);
+        cx.out
+            .push_local(LocalJob::Persist(record_key(entry.handle)));
+    }
+}
+
+fn forget(cx: &mut Context<'_>, entry: &Entry) {
+    if entry.stored > 0 {
+        cx.out
+            .push_local(LocalJob::Forget(record_key(entry.handle)));
+    }
+}
+
+/// Parses a record: the last day counted, then the body of PRESENCE!.
+fn read(bytes: &[u8]) -> Option<(u16, Presence)> {
+    let mut r = RecordReader::new(bytes)?;
+    let counted = u16::from_le_bytes(r.array()?);
+    let RoleFrame::Presence(told) = RoleFrame::parse(RoleFrameType::Presence, r.rest()).ok()?
+    else {
+        return None;
+    };
+    Some((counted, told))
+}
+
+/// When a record expires, in Unix seconds.
+pub(super) fn entry_end(bytes: &[u8]) -> Option<u64> {
+    let [current, ..] = read(bytes)?.1.claims;
+    Some((u64::from(current?.day) + u64::from(KEPT_DAYS) + 1) * DAY_SECS)
+}
+
+impl Tables<'_> {
+    pub(super) fn entry(&self, key: &[u8; 32]) -> Option<&Entry> {
+        self.entries
+            .get(self.entries.find(&handle_of(key).0)?)
+            .filter(|it| it.key == *key)
+    }
+
+    /// The number of entries, and of those with evidence.
+    pub(crate) fn counts(&self) -> (u32, u32) {
+        (
+            self.entries.len(),
+            self.entries
+                .iter()
+                .filter(|(_, it)| it.claims.evidence.is_some())
+                .count() as u32,
+        )
+    }
+
+    /// Takes in a checked frame from a link, or else this node's own claim. Spec PRS-8.
+    pub(super) fn observe(
+        &mut self,
+        cx: &mut Context<'_>,
+        overlay: &overlay::Tables<'_>,
+        from: Option<LinkRef>,
+        told: &Presence,
+        today: u16,
+    ) -> Option<()> {
+        let handle = handle_of(&told.key);
+        let leaf = overlay
+            .leaves()
+            .find(|(at, _)| Some(*at) == from)
+            .map(|(_, sector)| sector);
+        let idx = self.entries.find(&handle.0).or_else(|| {
+            let link = from.and_then(|at| cx.out.link(at));
+            let source = link.map_or(cx.me.0, block_of);
+            let entitled = leaf.is_some() || link.is_none_or(|it| it.handle == handle);
+            let day = told
+                .claims
+                .iter()
+                .flatten()
+                .find(|it| entitled && is_recent(it, today))?
+                .day;
+            let stretch = overlay.observed().filter(|it| it.contains(handle))?;
+            self.make_room(cx, stretch, source, day)?;
+            self.entries
+                .insert(Entry::new(told.key, source, cx.now, today))
+                .ok()
+        })?;
+        let entry = self.entries.get_mut(idx).filter(|it| it.key == told.key)?;
+        if entry.update(told, leaf, cx.now, today) {
+            entry.unsent = 0b1111;
+            persist(cx, entry);
+            self.state.wake_by(self.state.observer.pause.max(cx.now));
+        }
+        Some(())
+    }
+
+    /// Spec PRS-12.
+    fn make_room(
+        &mut self,
+        cx: &mut Context<'_>,
+        stretch: Stretch,
+        source: [u8; 8],
+        day: u16,
+    ) -> Option<()> {
+        let young = self.entries.iter().filter(|(_, it)| it.days <= 1);
+        let capacity = self.entries.capacity();
+        if self.entries.len() >= capacity / 2
+            && young.clone().filter(|(_, it)| it.source == source).count() as u32
+                >= capacity.div_ceil(16)
+        {
+            return None;
+        }
+        if self.entries.is_full() {
+            let astray = self
+                .entries
+                .iter()
+                .filter(|(_, it)| !stretch.contains(it.handle));
+            let older = young.filter(|(_, it)| it.claims.current.is_none_or(|it| it.day < day));
+            let (idx, _) = astray.chain(older).next()?;
+            forget(cx, &self.entries.remove(idx)?);
+        }
+        Some(())
+    }
+
+    /// Gives each new leaf a place.
+    pub(crate) fn on_leaf_set(&mut self, cx: &Context<'_>, overlay: &overlay::Tables<'_>) {
+        let due = cx
+            .now
+            .plus(Span::from_millis(overlay.rules.epoch.as_millis() / 2));
+        let places = &mut self.state.observer.leaves;
+        for place in places.iter_mut() {
+            place.take_if(|(old, _)| overlay.leaves().all(|(at, _)| at != *old));
+        }
+        for (at, _) in overlay.leaves() {
+            if places.iter().flatten().all(|(old, _)| *old != at)
+                && let Some(free) = places.iter_mut().find(|it| it.is_none())
+            {
+                *free = Some((at, due));
+                self.state.wake = self.state.wake.min(due);
+            }
+        }
+    }
+
+    /// Sends the leaves what they are due. Spec PRS-11.
+    pub(super) fn spread(&mut self, cx: &mut Context<'_>, overlay: &mut overlay::Tables<'_>) {
+        if cx.now < self.state.observer.pause {
+            return self.state.wake_by(self.state.observer.pause);
+        }
+        self.on_leaf_set(cx, overlay);
+        let Some(stretch) = overlay.observed() else {
+            return;
+        };
+        for (n, place) in self.state.observer.leaves.iter_mut().enumerate() {
+            let Some((at, due)) = place else { continue };
+            let (all, bit, mut left) = (*due <= cx.now, 1 << n, BATCH);
+            if all {
+                *due = cx.now.plus(HOUR.times(HOURS.into()));
+            }
+            self.entries.for_each_mut(|it| {
+                if !(all || it.unsent & bit != 0) || !stretch.contains(it.handle) {
+                } else if left == 0 {
+                    it.unsent |= bit;
+                } else {
+                    (it.unsent, left) = (it.unsent & !bit, left - 1);
+                    send(cx, overlay, *at, RoleFrame::Presence(it.frame()));
+                }
+            });
+            if left < BATCH {
+                self.state.observer.pause = cx.now.plus(PAUSE);
+            }
+            self.state.wake =
+                self.state
+                    .wake
+                    .min(if left == 0 { cx.now.plus(PAUSE) } else { *due });
+        }
+    }
+
+    /// Forgets old entries and old evidence, once an hour. Spec PRS-12.
+    pub(super) fn purge(
+        &mut self,
+        cx: &mut Context<'_>,
+        overlay: &overlay::Tables<'_>,
+        today: u16,
+    ) {
+        if self.state.observer.purge <= cx.now {
+            self.state.observer.purge = cx.now.plus(HOUR);
+            let stretch = overlay.observed();
+            self.entries.retain(|it| {
+                if !cx.out.has_room() {
+                    return true;
+                }
+                let astray = stretch.is_some_and(|stretch| !stretch.contains(it.handle));
+                it.astray = if astray { it.astray + 1 } else { 0 };
+                let stays =
+                    it.astray <= HOURS && it.claims.current.is_some_and(|it| is_recent(&it, today));
+                if !stays {
+                    forget(cx, it);
+                } else if it
+                    .claims
+                    .evidence
+                    .take_if(|pair| !pair.iter().all(|it| is_recent(it, today)))
+                    .is_some()
+                {
+                    persist(cx, it);
+                }
+                stays
+            });
+        }
+        self.state.wake_by(self.state.observer.purge);
+    }
+
+    pub(super) fn write_entry(&self, key: RecordKey, out: &mut [u8]) -> Option<(u32, usize)> {
+        let entry = self
+            .entries
+            .get(self.entries.find(key.id.first_chunk()?)?)?;
+        let frame = RoleFrame::Presence(entry.frame()).to_bytes();
+        let mut w = RecordWriter::new(out).ok()?;
+        w.put(&entry.counted.to_le_bytes())
+            .ok()?
+            .put(frame.get(FRAME_HEAD_LEN..)?)
+            .ok()?;
+        Some((entry.stored, w.finish()))
+    }
+
+    /// `None`: the record is malformed.
+    pub(super) fn restore_entry(
+        &mut self,
+        cx: &mut Context<'_>,
+        record: Record<'_>,
+        today: u16,
+    ) -> Option<()> {
+        let (counted, told) = read(record.bytes)?;
+        let mut entry = Some(Entry::new(told.key, cx.me.0, cx.now, told.first))
+            .filter(|it| record_key(it.handle) == record.key)?;
+        (entry.counted, entry.days, entry.stored) = (counted, told.days, record.version.max(1));
+        entry.claims.merge(&told, today);
+        if self.entry(&told.key).is_none()
+            && (entry.claims.current.is_none() || self.entries.insert(entry).is_err())
+        {
+            cx.out.push_local(LocalJob::Forget(record.key));
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,324 @@
+//! Asks the observers of an identity, each over a link of its own. Spec: presence, "Reading".
+
+use super::entry::{Claims, same_anchor};
+use super::{DAY_SECS, READINGS, Tables, send};
+use crate::api::Event;
+use crate::bounded::Entry;
+use crate::context::{Context, Step, full};
+use crate::egress::LinkRef;
+use crate::error::{Refusal, TableName};
+use crate::identity::PublicKey;
+use crate::open::overlay::{self, point};
+use crate::policy::median;
+use crate::routing;
+use crate::time::{Instant, Span, UnixTime};
+use crate::wire::Handle;
+use crate::wire::open::{Claim, Presence, RoleFrame};
+
+const STEP: Span = Span::from_millis(250);
+/// The time for which NEAR runs before the first observer is dialled, and the shortest reading. A small ring
+/// needs neither.
+const HEAD_START: Span = Span::from_millis(1_500);
+const SHORTEST: Span = Span::from_secs(3);
+/// The interval between questions to one member.
+const AGAIN: Span = Span::from_millis(1_500);
+/// The limits for one member and for the reading. Spec PRS-13.
+const PATIENCE: Span = Span::from_secs(5);
+const LONGEST: Span = Span::from_secs(30);
+const MOST: usize = 32;
+/// The random members through which the observers are also sought.
+const SCOUTS: usize = 2;
+
+/// What the observers of an identity have said.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct AnchorReport {
+    /// The highest version that the owner is known to have signed, or 0 if no anchor was found.
+    pub version: u32,
+    /// The state of that version.
+    pub state: [u8; 32],
+    /// The start of the day on which the owner was first seen. This and `days` are the observers' word.
+    pub known_since: Option<UnixTime>,
+    /// The number of days on which it was seen.
+    pub days: u16,
+    /// The start of the day of its current claim.
+    pub last_seen: Option<UnixTime>,
+    /// How many observers answered. With 0, the report says nothing.
+    pub answered: u8,
+    /// How many of them hold this version and state.
+    pub agree: u8,
+    /// Two claims of one version with different states. Anybody can check them with [`Claim::is_signed`].
+    pub evidence: Option<[Claim; 2]>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Answer {
+    first: u16,
+    days: u16,
+    /// The version that it holds, if the state is the one that the reader saw first.
+    holds: Option<u32>,
+    has_evidence: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Asked {
+    position: u64,
+    handle: Handle,
+    since: Instant,
+    sent: Option<Instant>,
+    scout: bool,
+    answer: Option<Answer>,
+}
+
+impl Asked {
+    fn is_silent(&self, now: Instant) -> bool {
+        self.answer.is_none() && now.since(self.since) >= PATIENCE
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Reading {
+    key: PublicKey,
+    /// `None` until its first step.
+    started: Option<Instant>,
+    asked: heapless::Vec<Asked, MOST>,
+    claims: Claims,
+    /// `None` until it has ended.
+    report: Option<AnchorReport>,
+}
+
+impl Entry for Reading {
+    type Key = [u8; 32];
+    fn key(&self) -> [u8; 32] {
+        *self.key.as_bytes()
+    }
+}
+
+impl Reading {
+    fn merge(&mut self, told: &Presence, today: u16) -> Answer {
+        self.claims.merge(told, today);
+        let [current, _, last] = told.claims;
+        let same = current
+            .zip(self.claims.current)
+            .filter(|(a, b)| same_anchor(a, b));
+        Answer {
+            first: told.first,
+            days: told.days,
+            holds: same.map(|(it, _)| it.version),
+            has_evidence: last.is_some(),
+        }
+    }
+
+    fn add(&mut self, (position, handle): (u64, Handle), since: Instant, scout: bool) {
+        if self.asked.iter().all(|it| it.position != position) {
+            let _room = self.asked.push(Asked {
+                position,
+                handle,
+                since,
+                sent: None,
+                scout,
+                answer: None,
+            });
+        }
+    }
+
+    /// Asks whoever is due. When the reading is over, returns the positions of the observers. Spec PRS-13.
+    fn step(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        overlay: &mut overlay::Tables<'_>,
+    ) -> Option<heapless::Vec<u64, 8>> {
+        let (now, target, small) = (cx.now, point(self.key.handle()), overlay.is_small());
+        if self.started.is_none() && !small {
+            overlay.survey(cx, target, None);
+            for scout in (0..SCOUTS).filter_map(|_| overlay.any_member(cx)) {
+                self.add(scout, now, true);
+            }
+        }
+        let age = now.since(*self.started.get_or_insert(now));
+        let wanted = overlay.observers_of(target, |position| {
+            let asked = self.asked.iter().find(|it| it.position == position);
+            asked.map_or(!self.asked.is_full(), |it| !it.is_silent(now))
+        });
+        for member in wanted.iter().filter(|_| small || age >= HEAD_START) {
+            self.add(*member, now, false);
+        }
+        for it in self
+            .asked
+            .iter_mut()
+            .filter(|it| it.answer.is_none() && !it.is_silent(now))
+        {
+            if it.sent.is_none_or(|at| now.since(at) >= AGAIN)
+                && let Some(at) = overlay.reach_member(cx, routing, it.position)
+            {
+                if it.sent.replace(now).is_none() && it.scout {
+                    overlay.survey(cx, target, Some(at));
+                }
+                overlay.ask_who_is_near(cx, at, target);
+                send(
+                    cx,
+                    overlay,
+                    at,
+                    RoleFrame::PresenceAsk(*self.key.as_bytes()),
+                );
+            }
+        }
+        let answered = |position| {
+            self.asked
+                .iter()
+                .any(|it| it.position == position && it.answer.is_some())
+        };
+        let complete = wanted.iter().all(|(it, _)| answered(*it))
+            && (small && !wanted.is_empty() || age >= SHORTEST);
+        (complete || age >= LONGEST).then(|| wanted.iter().map(|(it, _)| *it).collect())
+    }
+
+    /// Spec PRS-14.
+    fn conclude(&self, own: Option<Answer>) -> AnchorReport {
+        let answers = self.asked.iter().filter_map(|it| it.answer).chain(own);
+        let entries = answers.clone().filter(|it| it.days > 0);
+        let current = self.claims.current;
+        let start = |day: u16| UnixTime::from_secs(u64::from(day) * DAY_SECS);
+        let (version, state) = current
+            .filter(|it| it.version > 0)
+            .map(|it| (it.version, it.state))
+            .unwrap_or_default();
+        AnchorReport {
+            version,
+            state,
+            known_since: current
+                .and(median::<_, MOST>(entries.clone().map(|it| it.first)))
+                .map(start),
+            days: current
+                .and(median::<_, MOST>(entries.map(|it| it.days)))
+                .unwrap_or(0),
+            last_seen: current.map(|it| start(it.day)),
+            answered: answers.clone().count() as u8,
+            agree: answers.filter(|it| it.holds == Some(version)).count() as u8,
+            evidence: self.claims.evidence,
+        }
+    }
+}
+
+impl Tables<'_> {
+    fn reading(&self, key: &PublicKey) -> Option<&Reading> {
+        self.readings.get(self.readings.find(key.as_bytes())?)
+    }
+
+    pub(crate) fn report(&self, key: &PublicKey) -> Option<AnchorReport> {
+        self.reading(key)?.report
+    }
+
+    /// The members that answered in the latest reading of a key.
+    pub(super) fn answered(&self, key: &PublicKey) -> impl Iterator<Item = Handle> + use<'_> {
+        self.reading(key)
+            .into_iter()
+            .flat_map(|it| &it.asked)
+            .filter(|it| it.answer.is_some())
+            .map(|it| it.handle)
+    }
+
+    /// Starts a reading, unless one of this key is under way. The oldest report makes room.
+    pub(crate) fn read_anchor(&mut self, cx: &Context<'_>, key: PublicKey) -> Step {
+        cx.unix().ok_or(Refusal::NoClock)?;
+        if self.reading(&key).is_some_and(|it| it.report.is_none()) {
+            return Ok(None);
+        }
+        let ended = self
+            .readings
+            .iter()
+            .find(|(_, it)| it.report.is_some() && self.readings.is_full());
+        if let Some(idx) = self
+            .readings
+            .find(key.as_bytes())
+            .or(ended.map(|(idx, _)| idx))
+        {
+            self.readings.discard(idx);
+        }
+        let reading = Reading {
+            key,
+            started: None,
+            asked: heapless::Vec::new(),
+            claims: Claims::default(),
+            report: None,
+        };
+        self.readings
+            .insert(reading)
+            .map_err(|_| full(TableName::Readings, READINGS))?;
+        self.state.wake_by(cx.now);
+        Ok(None)
+    }
+
+    /// A checked frame may be the answer to a reading.
+    pub(super) fn on_answer(
+        &mut self,
+        cx: &Context<'_>,
+        at: LinkRef,
+        told: &Presence,
+        today: u16,
+    ) -> Option<()> {
+        let reading = self
+            .readings
+            .get_mut(self.readings.find(&told.key)?)
+            .filter(|it| it.report.is_none())?;
+        let (from, answer) = (cx.out.link(at)?.handle, reading.merge(told, today));
+        reading
+            .asked
+            .iter_mut()
+            .find(|it| it.handle == from && it.sent.is_some())?
+            .answer = Some(answer);
+        Some(())
+    }
+
+    pub(super) fn advance_readings(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        overlay: &mut overlay::Tables<'_>,
+        today: u16,
+    ) {
+        let under_way = self.readings.iter().filter(|(_, it)| it.report.is_none());
+        for (idx, peer) in under_way
+            .map(|(idx, it)| (idx, it.key))
+            .collect::<heapless::Vec<_, { READINGS as usize }>>()
+        {
+            let held = self.held(peer.as_bytes());
+            let Some(reading) = self.readings.get_mut(idx) else {
+                continue;
+            };
+            let Some(observers) = reading
+                .step(cx, routing, overlay)
+                .filter(|_| cx.out.has_room())
+            else {
+                self.state.wake_by(cx.now.plus(STEP));
+                continue;
+            };
+            reading.asked.retain(|it| observers.contains(&it.position));
+            // A member that reaches none of the others has not learnt anything.
+            let cut_off = observers.is_empty() && overlay.knows_members();
+            let observes = !cut_off
+                && overlay
+                    .observed()
+                    .is_some_and(|it| it.contains(peer.handle()));
+            let own = Some(reading.merge(&held, today)).filter(|_| observes);
+            let report = *reading.report.insert(reading.conclude(own));
+            cx.out.notify(Event::AnchorRead { peer });
+            for it in reading.asked.iter().filter(|it| {
+                report.evidence.is_some() && it.answer.is_some_and(|it| !it.has_evidence)
+            }) {
+                if let Some(at) = routing.linked_to(cx, it.handle) {
+                    send(
+                        cx,
+                        overlay,
+                        at,
+                        RoleFrame::Presence(reading.claims.frame(*peer.as_bytes())),
+                    );
+                }
+            }
+            if peer == *cx.public && report.answered > 0 {
+                self.on_own_read(cx, report.version);
+            }
+        }
+    }
+}
