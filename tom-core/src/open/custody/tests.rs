@@ -27,6 +27,7 @@ const fn handle(number: u32) -> Handle {
 /// The `number`th envelope, that `source` gave for `dst`.
 fn new(number: u32, source: u32, dst: u32, envelope: &[u8]) -> New<'_> {
     New {
+        weight: crate::open::accounts::BLOCK_WEIGHT,
         reference: Reference(handle(number).0),
         place: handle(dst),
         dst: handle(dst),

@@ -58,7 +58,7 @@ impl Store {
     /// Empty tables, unless the settings switch this concern off.
     pub(crate) fn join(settings: &Settings, mut make: Maker, now: Instant) -> Option<Self> {
         let rules = settings.open?;
-        let jitter = Span::from_millis(make.rng.below(rules.epoch.as_millis() / 4));
+        let jitter = Span::from_millis(make.rng.below(rules.epoch.as_millis()));
         let wake = now.plus(rules.epoch).plus(jitter);
         Some(Self {
             entries: make.table(rules.peers / 2),

@@ -122,6 +122,12 @@ impl Tables<'_> {
             persist(cx, entry);
             self.state.wake_by(self.state.observer.pause.max(cx.now));
         }
+        let mut places = self.state.observer.leaves.iter();
+        if entry.frame() == *told
+            && let Some(n) = places.position(|it| it.is_some_and(|(at, _)| Some(at) == from))
+        {
+            entry.unsent &= !(1 << n);
+        }
         Some(())
     }
 

@@ -26,6 +26,8 @@ fn back(reference: u8, from: u32) -> Return {
 
 fn forward(serial: u32, to: Option<u32>) -> Forward {
     Forward {
+        #[cfg(feature = "open")]
+        waited: 0,
         serial,
         reference: REF,
         dst: DST,
