@@ -203,6 +203,34 @@ local STRUCTS = {
     { name = "count", type = "u8", size = 1, least = 0, most = 8 },
     { name = "members", type = "struct", size = "rest", of = "member", times = "count" },
   },
+  vitals = {
+    { name = "account", type = "bits", size = 1, bits = "vitals_account" },
+    { name = "balance", type = "i8", size = 1, least = -100, most = 100 },
+    { name = "prompt", type = "u8", size = 1 },
+    { name = "delay", type = "u8", size = 1 },
+    { name = "lost", type = "u8", size = 1 },
+  },
+  presence_ask = {
+    { name = "pk", type = "bytes", size = 32 },
+  },
+  presence = {
+    { name = "pk", type = "bytes", size = 32 },
+    { name = "first", type = "u16", size = 2 },
+    { name = "days", type = "u16", size = 2 },
+    { name = "count", type = "u8", size = 1, least = 0, most = 3 },
+    { name = "claims", type = "struct", size = "rest", of = "claim", times = "count" },
+  },
+  audit = {
+    { name = "signature", type = "bytes", size = 64 },
+    { name = "observer", type = "bytes", size = 32 },
+    { name = "time", type = "u32", size = 4 },
+    { name = "back", type = "bytes", size = 8 },
+    { name = "member", type = "struct", size = "rest", of = "member", ends_itself = true },
+  },
+  audited = {
+    { name = "point", type = "bytes", size = 8 },
+    { name = "passed", type = "bool", size = 1 },
+  },
   proof = {
     { name = "ref", type = "bytes", size = 8 },
     { name = "secret", type = "bytes", size = 16 },
@@ -254,6 +282,12 @@ local STRUCTS = {
   member = {
     { name = "pk", type = "bytes", size = 32 },
     { name = "locator", type = "struct", size = "rest", of = "locator", ends_itself = true },
+  },
+  claim = {
+    { name = "day", type = "u16", size = 2 },
+    { name = "version", type = "u32", size = 4 },
+    { name = "state", type = "bytes", size = 32 },
+    { name = "signature", type = "bytes", size = 64 },
   },
   trace = {
     { name = "trace", type = "struct", size = "rest", of = "trace_entry", times = "rest" },
@@ -322,6 +356,10 @@ local BITS = {
     { name = "keep", low = 1, width = 1, mask = 2 },
     { name = "member", low = 0, width = 1, mask = 1 },
   },
+  vitals_account = {
+    { name = "probation", low = 7, width = 1, mask = 128 },
+    { name = "standing", low = 0, width = 7, mask = 127, least = 0, most = 100 },
+  },
   service = {
     { name = "reserved4", low = 4, width = 4, mask = 240, value = 0 },
     { name = "serves", low = 3, width = 1, mask = 8 },
@@ -334,7 +372,7 @@ local BITS = {
 }
 local ENUMS = {
   packet = { told = true, names = { [161] = "INIT", [162] = "RESP", [163] = "DATA", [164] = "COOKIE", [165] = "INIT2" }, of = { [161] = "init", [162] = "link_resp", [163] = "link_data", [164] = "cookie", [165] = "init2" } },
-  ftype = { told = true, names = { [1] = "HELLO", [2] = "ENVELOPE", [3] = "TAKEN", [4] = "PASSED", [5] = "REACH?", [6] = "REACH!", [7] = "CANDIDATES", [8] = "PING", [9] = "FRAG", [10] = "BUNDLE", [11] = "NEIGHBOUR", [12] = "PEERS", [13] = "MEET", [14] = "FIND", [15] = "FOUND", [16] = "KEEP", [17] = "GOSSIP", [18] = "IHAVE", [19] = "GRAFT", [20] = "PRUNE", [21] = "CHECK", [22] = "STORE", [23] = "STORED", [24] = "LINKS", [25] = "ROUTE", [26] = "REPLY", [27] = "NEAR", [28] = "MEMBERS" }, of = { [1] = "hello", [2] = "carried", [3] = "taken", [4] = "passed", [5] = "reach_ask", [6] = "reach_answer", [7] = "candidates", [8] = "ping", [11] = "neighbour", [12] = "peers", [13] = "meet", [14] = "find", [15] = "found", [16] = "keep", [17] = "gossip", [18] = "ihave", [19] = "graft", [20] = "prune", [21] = "check", [22] = "store", [23] = "stored", [24] = "links", [25] = "route", [26] = "reply", [27] = "near", [28] = "members" } },
+  ftype = { told = true, names = { [1] = "HELLO", [2] = "ENVELOPE", [3] = "TAKEN", [4] = "PASSED", [5] = "REACH?", [6] = "REACH!", [7] = "CANDIDATES", [8] = "PING", [9] = "FRAG", [10] = "BUNDLE", [11] = "NEIGHBOUR", [12] = "PEERS", [13] = "MEET", [14] = "FIND", [15] = "FOUND", [16] = "KEEP", [17] = "GOSSIP", [18] = "IHAVE", [19] = "GRAFT", [20] = "PRUNE", [21] = "CHECK", [22] = "STORE", [23] = "STORED", [24] = "LINKS", [25] = "ROUTE", [26] = "REPLY", [27] = "NEAR", [28] = "MEMBERS", [29] = "VITALS", [30] = "PRESENCE?", [31] = "PRESENCE!", [32] = "AUDIT", [33] = "AUDITED" }, of = { [1] = "hello", [2] = "carried", [3] = "taken", [4] = "passed", [5] = "reach_ask", [6] = "reach_answer", [7] = "candidates", [8] = "ping", [11] = "neighbour", [12] = "peers", [13] = "meet", [14] = "find", [15] = "found", [16] = "keep", [17] = "gossip", [18] = "ihave", [19] = "graft", [20] = "prune", [21] = "check", [22] = "store", [23] = "stored", [24] = "links", [25] = "route", [26] = "reply", [27] = "near", [28] = "members", [29] = "vitals", [30] = "presence_ask", [31] = "presence", [32] = "audit", [33] = "audited" } },
   nack = { told = false, names = { [1] = "NO_KEY", [2] = "TOO_BIG", [3] = "FULL", [4] = "NO_ROUTE" }, of = {  } },
   profile = { told = false, names = { [1] = "leaf", [2] = "relay", [3] = "full" }, of = {  } },
   neighbour = { told = false, names = { [1] = "ASK", [2] = "NEED", [3] = "YES", [4] = "NO", [5] = "BYE" }, of = {  } },
@@ -355,7 +393,7 @@ tom.experts = { unfit }
 
 -- One ProtoField per field of wire.toml, named tom.STRUCTURE.FIELD, and per bit, tom.STRUCTURE.FIELD.BIT.
 local FIELDS = {}
-local MAKE = { u8 = "uint8", u16 = "uint16", i16 = "int16", u32 = "uint32", option = "uint32", u56 = "uint64", bool = "bool", bytes = "bytes",
+local MAKE = { u8 = "uint8", i8 = "int8", u16 = "uint16", i16 = "int16", u32 = "uint32", option = "uint32", u56 = "uint64", bool = "bool", bytes = "bytes",
   sealed = "bytes", ipv4 = "ipv4", ipv6 = "ipv6", struct = "bytes" }
 do
   local all = {}

@@ -18,7 +18,7 @@ tom.experts = { unfit }
 
 -- One ProtoField per field of wire.toml, named tom.STRUCTURE.FIELD, and per bit, tom.STRUCTURE.FIELD.BIT.
 local FIELDS = {}
-local MAKE = { u8 = "uint8", u16 = "uint16", i16 = "int16", u32 = "uint32", option = "uint32", u56 = "uint64", bool = "bool", bytes = "bytes",
+local MAKE = { u8 = "uint8", i8 = "int8", u16 = "uint16", i16 = "int16", u32 = "uint32", option = "uint32", u56 = "uint64", bool = "bool", bytes = "bytes",
   sealed = "bytes", ipv4 = "ipv4", ipv6 = "ipv6", struct = "bytes" }
 do
   local all = {}

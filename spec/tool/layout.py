@@ -5,7 +5,7 @@ from pathlib import Path
 
 SPEC = Path(__file__).resolve().parent.parent
 ROOT = SPEC.parent
-NUMBERS = {"u8": 1, "u16": 2, "i16": 2, "u32": 4, "u56": 7}
+NUMBERS = {"u8": 1, "i8": 1, "u16": 2, "i16": 2, "u32": 4, "u56": 7}
 TYPES = {*NUMBERS, "bool", "bits", "bytes", "text", "ipv4", "ipv6", "option", "sealed", "struct"}
 TAG = 16
 

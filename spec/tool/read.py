@@ -65,7 +65,7 @@ class Reader:
 
     def value(self, field, raw, place, where):
         if field.type in NUMBERS:
-            return int.from_bytes(raw, "little", signed=field.type == "i16")
+            return int.from_bytes(raw, "little", signed=field.type in ("i8", "i16"))
         if field.type == "text" and raw != field.value.encode():
             raise Unfit(f"{where}: {raw}, not {field.value}")
         if field.type == "bool":
