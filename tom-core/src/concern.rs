@@ -92,7 +92,7 @@ pub(crate) trait Inputs<H> {
     }
 
     /// Storage has written a record, of any concern.
-    fn persisted(_host: &mut H, _key: RecordKey) {}
+    fn persisted(_host: &mut H, _key: RecordKey, _version: u32) {}
 }
 
 /// The host that every concern of the open network has.

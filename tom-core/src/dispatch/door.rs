@@ -49,7 +49,7 @@ pub(super) trait Door {
     fn open_restored(&mut self, record: Record<'_>) -> Step {
         Err(BAD.into())
     }
-    fn open_persisted(&mut self, key: RecordKey) {}
+    fn open_persisted(&mut self, key: RecordKey, version: u32) {}
     fn prepare_visit(&mut self, handle: Handle, buf: &mut [u8]) -> Option<Prepared> {
         None
     }

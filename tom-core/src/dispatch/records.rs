@@ -90,7 +90,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             | RecordKind::Presence
             | RecordKind::Anchor => {
                 if ok {
-                    self.open_persisted(key);
+                    self.open_persisted(key, version);
                 }
             }
         }

@@ -122,8 +122,8 @@ macro_rules! network {
                 None$(.or_else(|| super::$name::Store::restored(host, record)))*
             }
 
-            fn persisted(host: &mut H, key: RecordKey) {
-                $(super::$name::Store::persisted(host, key);)*
+            fn persisted(host: &mut H, key: RecordKey, version: u32) {
+                $(super::$name::Store::persisted(host, key, version);)*
             }
         }
     };

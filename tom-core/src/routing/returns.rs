@@ -145,7 +145,13 @@ impl Tables<'_> {
         };
         let mut step = Err(DropReason::NoRoute.into());
         for back in [Some(from), Some(first).filter(|first| *first != from)] {
-            let Some(back) = back.filter(|back| !self.is_jammed(cx, *back)) else {
+            // Nobody pays for an answer, so answers must not fill the table. Spec ACC-11.
+            let crowded = self.forwards.len() > self.forwards.capacity() / 2;
+            let stuck = |back| {
+                self.is_jammed(cx, back)
+                    || crowded && cx.out.link(back).is_some_and(|it| it.blocked)
+            };
+            let Some(back) = back.filter(|back| !stuck(*back)) else {
                 continue;
             };
             let Ok(idx) = self.hold(cx, arrival, bytes, false, &Trace::new(), Some(back)) else {

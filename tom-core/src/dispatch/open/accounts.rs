@@ -72,7 +72,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if let Encoded::Part(_) = encoded {
             accounts.carried(cx, len as usize);
             if contested {
-                accounts::Tables::end_turn(cx, routing, from, to);
+                accounts::Tables::end_turn(cx, routing, from, to, queue);
             }
         }
         Some(encoded)

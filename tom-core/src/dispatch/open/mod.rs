@@ -112,8 +112,8 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         Stores::restored(self, record).ok_or(BAD)?
     }
 
-    fn open_persisted(&mut self, key: RecordKey) {
-        Stores::persisted(self, key);
+    fn open_persisted(&mut self, key: RecordKey, version: u32) {
+        Stores::persisted(self, key, version);
     }
 
     fn prepare_visit(&mut self, handle: Handle, buf: &mut [u8]) -> Option<Prepared> {

@@ -125,13 +125,23 @@ impl Tables<'_> {
         .unwrap_or(&mut self.state.nobody)
     }
 
-    pub(crate) fn weight(&mut self, payer: Payer) -> u32 {
+    pub(super) fn weight(&mut self, payer: Payer) -> u32 {
         let amounts = self.account(payer).amounts;
         match payer {
             Payer::Node(_) => amounts.weight(),
             Payer::Block(_) => block_weight(amounts.took),
             Payer::Nobody => 1,
         }
+    }
+
+    /// The weight in custody. Transit must not put a leaf's mail behind a stranger's. Spec CUS-17.
+    pub(crate) fn mail_weight(&mut self, payer: Payer) -> u32 {
+        let least = if let Payer::Node(_) = payer {
+            BLOCK_WEIGHT
+        } else {
+            1
+        };
+        self.weight(payer).max(least)
     }
 
     pub(crate) fn alias(&mut self, payer: Payer) -> Handle {

@@ -20,21 +20,23 @@ pub(super) struct Tally {
     waited: u32,
 }
 
-/// How many copies a payer has for each of its first 16 destinations.
+/// How many copies a payer has for each of its first 16 destinations, and for all others together.
 #[derive(Default)]
-struct Destinations(heapless::LinearMap<Handle, u32, 16>);
+struct Destinations(heapless::LinearMap<Handle, u32, 16>, u32);
 
 impl Destinations {
     fn of(all: impl Iterator<Item = Handle>) -> Self {
         let mut counts = Self::default();
         for dst in all {
-            let _others_count_as_none = counts.0.insert(dst, counts.count(dst) + 1);
+            if counts.0.insert(dst, counts.count(dst) + 1).is_err() {
+                counts.1 += 1;
+            }
         }
         counts
     }
 
     fn count(&self, dst: Handle) -> u32 {
-        self.0.get(&dst).copied().unwrap_or(0)
+        self.0.get(&dst).copied().unwrap_or(self.1)
     }
 }
 
@@ -157,10 +159,14 @@ impl Tables<'_> {
         routing: &mut routing::Tables<'_>,
         from: LinkRef,
         to: LinkRef,
+        lane: Queue,
     ) {
         let payer = payer_on(cx, from);
         routing.forwards.for_each_mut(|it| {
-            if it.to == Some(to) && payer_on(cx, it.from) == payer {
+            if it.to == Some(to)
+                && queue(it.flags.class()) == lane
+                && payer_on(cx, it.from) == payer
+            {
                 it.waited = 0;
             }
         });

@@ -1,7 +1,7 @@
 //! What this node measures, what its neighbours say, and what follows. Spec: accounts, "Score" and "Vital signs".
 
 use super::Tables;
-use super::ledger::FULL_WEIGHT;
+use super::ledger::{FULL_WEIGHT, PROBATION};
 use crate::context::Context;
 use crate::egress::{AccountsJob, Link, Queue};
 use crate::open::overlay::{self, Advice, block_of};
@@ -175,6 +175,7 @@ impl Tables<'_> {
             };
             let weight = self
                 .node(link.handle)
+                .filter(|it| it.hours >= PROBATION)
                 .map_or(FULL_WEIGHT, |it| it.amounts.weight());
             if weight < least && overlay.can_hold_mail(link.handle) {
                 (least, debtor) = (weight, Some(link.handle));

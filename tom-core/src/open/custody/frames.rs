@@ -150,7 +150,7 @@ impl Tables<'_> {
                 commit,
                 envelope: bytes,
                 source: accounts.alias(payer),
-                weight: accounts.weight(payer),
+                weight: accounts.mail_weight(payer),
                 own: None,
                 end,
             };

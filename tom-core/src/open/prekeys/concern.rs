@@ -56,7 +56,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
 
     /// A prekey is published once its record is written. A refused record is offered again with the next
     /// peer record. Spec PRE-2.
-    fn persisted(host: &mut H, key: RecordKey) {
+    fn persisted(host: &mut H, key: RecordKey, _: u32) {
         if let Some(kid) = kid_of(key)
             && host.lend().0.is_some_and(|it| it.view().written(kid))
         {

@@ -89,7 +89,8 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
                 return Ok(None);
             };
             if record.key.kind == RecordKind::Anchor {
-                store.state.owner.restore(record).ok_or(BAD)?;
+                store.state.owner.restore(record, cx.now).ok_or(BAD)?;
+                store.state.wake_by(store.state.owner.due());
             } else {
                 let today = day_of(cx.unix().ok_or(Refusal::NoClock)?);
                 store.view().restore_entry(cx, record, today).ok_or(BAD)?;
@@ -98,11 +99,11 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         })
     }
 
-    fn persisted(host: &mut H, key: RecordKey) {
+    fn persisted(host: &mut H, key: RecordKey, version: u32) {
         if let (Some(store), cx) = host.lend()
             && key == owner::KEY
         {
-            store.view().on_stored(cx);
+            store.view().on_stored(cx, version);
         }
     }
 }
@@ -147,7 +148,7 @@ impl Tables<'_> {
             }
         }
         if told.key == *cx.public.as_bytes() {
-            self.state.owner.on_shown(&told, cx.now);
+            self.state.owner.on_shown(cx, &told);
             self.state.wake_by(self.state.owner.due());
         }
         self.on_answer(cx, at, &told, day_of(unix));

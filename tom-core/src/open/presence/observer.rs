@@ -111,13 +111,14 @@ impl Tables<'_> {
                 .find(|it| entitled && is_recent(it, today))?
                 .day;
             let stretch = overlay.observed().filter(|it| it.contains(handle))?;
-            self.make_room(cx, stretch, source, day)?;
+            self.make_room(cx, stretch, (source, leaf.is_some()), day)?;
             self.entries
                 .insert(Entry::new(told.key, source, cx.now, today))
                 .ok()
         })?;
         let entry = self.entries.get_mut(idx).filter(|it| it.key == told.key)?;
-        if entry.update(told, leaf, cx.now, today) {
+        let changed = entry.update(told, leaf, cx.now, today);
+        if changed {
             entry.unsent = 0b1111;
             persist(cx, entry);
             self.state.wake_by(self.state.observer.pause.max(cx.now));
@@ -128,6 +129,10 @@ impl Tables<'_> {
         {
             entry.unsent &= !(1 << n);
         }
+        if changed {
+            // The oldest entries are sent first, so a busy one must not keep its place.
+            self.entries.touch(idx);
+        }
         Some(())
     }
 
@@ -136,13 +141,17 @@ impl Tables<'_> {
         &mut self,
         cx: &mut Context<'_>,
         stretch: Stretch,
-        source: [u8; 8],
+        (source, leaf): ([u8; 8], bool),
         day: u16,
     ) -> Option<()> {
         let young = self.entries.iter().filter(|(_, it)| it.days <= 1);
         let capacity = self.entries.capacity();
         if self.entries.len() >= capacity / 2
-            && young.clone().filter(|(_, it)| it.source == source).count() as u32
+            && self
+                .entries
+                .iter()
+                .filter(|(_, it)| it.source == source && (it.days <= 1 || !leaf))
+                .count() as u32
                 >= capacity.div_ceil(16)
         {
             return None;
@@ -188,18 +197,24 @@ impl Tables<'_> {
             return;
         };
         for (n, place) in self.state.observer.leaves.iter_mut().enumerate() {
-            let Some((at, due)) = place else { continue };
+            let Some((at, due)) = place
+                .as_mut()
+                .filter(|(at, _)| cx.out.link(*at).is_some_and(|it| it.open.has_roles))
+            else {
+                continue;
+            };
             let (all, bit, mut left) = (*due <= cx.now, 1 << n, BATCH);
             if all {
                 *due = cx.now.plus(HOUR.times(HOURS.into()));
             }
             self.entries.for_each_mut(|it| {
-                if !(all || it.unsent & bit != 0) || !stretch.contains(it.handle) {
-                } else if left == 0 {
-                    it.unsent |= bit;
-                } else {
-                    (it.unsent, left) = (it.unsent & !bit, left - 1);
-                    send(cx, overlay, *at, RoleFrame::Presence(it.frame()));
+                if (all || it.unsent & bit != 0) && stretch.contains(it.handle) {
+                    let sent = left > 0 && send(cx, overlay, *at, RoleFrame::Presence(it.frame()));
+                    (it.unsent, left) = if sent {
+                        (it.unsent & !bit, left - 1)
+                    } else {
+                        (it.unsent | bit, 0)
+                    };
                 }
             });
             if left < BATCH {

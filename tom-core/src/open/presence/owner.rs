@@ -38,6 +38,8 @@ enum Change {
 #[derive(Clone, Debug)]
 pub(super) struct Owner {
     anchor: Anchor,
+    /// The version of its record.
+    stored: u32,
     /// The change under way, and when its current step is tried again.
     change: Option<(Change, Instant)>,
     /// When to send the claim.
@@ -50,6 +52,7 @@ impl Owner {
     pub(super) const fn new(due: Instant) -> Self {
         Self {
             anchor: (0, [0; 32]),
+            stored: 0,
             change: None,
             due,
             tries: None,
@@ -57,10 +60,17 @@ impl Owner {
     }
 
     /// Another node shows what it holds of this one. Spec PRS-4, PRS-5.
-    pub(super) fn on_shown(&mut self, told: &Presence, now: Instant) {
+    pub(super) fn on_shown(&mut self, cx: &mut Context<'_>, told: &Presence) {
+        let now = cx.now;
         for claim in told.claims.iter().flatten() {
             if claim.version > self.anchor.0 {
                 (self.anchor, self.due, self.tries) = ((claim.version, claim.state), now, None);
+                if let Some((Change::Storing((version, state)), _)) = self.change
+                    && version <= claim.version
+                {
+                    self.change = Some((Change::Reading(state), now));
+                }
+                self.persist(cx);
             } else if claim.version == self.anchor.0 && self.tries.take_if(|it| *it > 0).is_some() {
                 self.due = now.plus(HOUR);
             }
@@ -71,27 +81,43 @@ impl Owner {
         self.due
     }
 
-    /// The record is the state, under the anchor's version.
+    fn persist(&mut self, cx: &mut Context<'_>) {
+        self.stored = self.stored.saturating_add(1);
+        if cx.config.keeps_records() {
+            cx.out.push_local(LocalJob::Persist(KEY));
+        }
+    }
+
+    /// The record is `version 4 | state 32`.
     pub(super) fn write(&self, out: &mut [u8]) -> Option<(u32, usize)> {
-        let (Change::Storing((version, state)), _) = self.change? else {
-            return None;
+        let (version, state) = if let Some((Change::Storing(next), _)) = self.change {
+            next
+        } else {
+            self.anchor
         };
         let mut w = RecordWriter::new(out).ok()?;
         w.put(&version.to_le_bytes()).ok()?.put(&state).ok()?;
-        Some((version, w.finish()))
+        Some((self.stored, w.finish()))
     }
 
-    pub(super) fn restore(&mut self, record: Record<'_>) -> Option<()> {
+    pub(super) fn restore(&mut self, record: Record<'_>, now: Instant) -> Option<()> {
         let mut r = RecordReader::new(record.bytes)?;
         let anchor = (r.u32()?, r.array()?);
-        r.rest().is_empty().then(|| self.anchor = anchor)
+        r.rest().is_empty().then(|| {
+            *self = Self {
+                anchor,
+                stored: record.version,
+                tries: Some(1),
+                ..Self::new(now.plus(REPEAT))
+            }
+        })
     }
 }
 
 impl Tables<'_> {
-    /// Starts to change the anchor. Spec PRS-6.
+    /// Starts to change the anchor. A state that has no version yet is replaced. Spec PRS-6.
     pub(crate) fn set_anchor(&mut self, cx: &Context<'_>, state: [u8; 32]) -> Step {
-        if self.state.owner.change.is_some() {
+        if let Some((Change::Storing(_), _)) = self.state.owner.change {
             return Err(Refusal::Backpressure.into());
         }
         self.read_anchor(cx, *cx.public)?;
@@ -105,31 +131,29 @@ impl Tables<'_> {
         if let Some((Change::Reading(state), _)) = owner.change {
             // After the last version there is no change.
             let next = version.max(owner.anchor.0).checked_add(1);
-            owner.change = next.map(|next| (Change::Storing((next, state)), cx.now));
+            owner.change = next.map(|next| (Change::Storing((next, state)), cx.now.plus(AGAIN)));
+            owner.persist(cx);
             if !cx.config.keeps_records() {
-                self.on_stored(cx);
+                self.on_stored(cx, self.state.owner.stored);
             }
         }
     }
 
-    pub(super) fn on_stored(&mut self, cx: &mut Context<'_>) {
+    /// This version of the record has been written.
+    pub(super) fn on_stored(&mut self, cx: &mut Context<'_>, stored: u32) {
         let owner = &mut self.state.owner;
-        let Some((Change::Storing((version, state)), _)) = owner.change else {
-            return;
-        };
-        if version <= owner.anchor.0 {
-            // A late answer has shown that this version is taken.
-            owner.change = Some((Change::Reading(state), cx.now));
-        } else {
+        if let Some((Change::Storing(anchor), _)) = owner.change.filter(|_| stored == owner.stored)
+        {
             *owner = Owner {
-                anchor: (version, state),
+                anchor,
+                stored,
                 change: None,
                 due: cx.now,
                 tries: Some(0),
             };
-            cx.out.notify(Event::AnchorSet { version });
+            cx.out.notify(Event::AnchorSet { version: anchor.0 });
+            self.state.wake_by(cx.now);
         }
-        self.state.wake_by(cx.now);
     }
 
     pub(super) fn advance_change(&mut self, cx: &mut Context<'_>) {

@@ -294,9 +294,15 @@ impl Tables<'_> {
                 self.state.wake_by(cx.now.plus(STEP));
                 continue;
             };
+            let silent = reading
+                .asked
+                .iter()
+                .filter(|it| it.answer.is_none())
+                .count();
             reading.asked.retain(|it| observers.contains(&it.position));
             // A member that reaches none of the others has not learnt anything.
-            let cut_off = observers.is_empty() && overlay.knows_members();
+            let cut_off =
+                reading.asked.iter().all(|it| it.answer.is_none()) && overlay.knows_members();
             let observes = !cut_off
                 && overlay
                     .observed()
@@ -316,7 +322,9 @@ impl Tables<'_> {
                     );
                 }
             }
-            if peer == *cx.public && report.answered > 0 {
+            // Those that stand in for silent observers know nothing. Spec PRS-6.
+            let credible = report.agree > 0 || silent <= report.answered.into();
+            if peer == *cx.public && report.answered > 0 && credible {
                 self.on_own_read(cx, report.version);
             }
         }

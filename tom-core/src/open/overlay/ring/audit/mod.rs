@@ -6,7 +6,7 @@ mod validator;
 pub(super) use observer::Histories;
 pub(super) use validator::Validator;
 
-use super::{Aim, Origin};
+use super::Origin;
 use crate::api::{LinkId, Role};
 use crate::context::{Context, Step};
 use crate::egress::LinkRef;
@@ -29,7 +29,7 @@ pub(super) fn on_frame<'a, H: Host<'a>>(
 ) -> Step {
     let (mut overlay, cx, routing) = host.overlay().ok_or(DropReason::UnknownFrame)?;
     if let RoleFrame::Audited { point, passed } = frame {
-        overlay.on_verdict(cx, point, passed)?;
+        overlay.on_verdict(cx, at, point, passed)?;
     } else if let RoleFrame::Audit(order) = frame
         && overlay.on_order::<H::Suite>(cx, routing, at, target, &order)?
     {
@@ -47,11 +47,11 @@ impl Tables<'_> {
         target: u64,
         frame: RoleFrame<'_>,
     ) {
-        let aim = Aim {
-            avoid: audited,
-            anywhere: true,
-            ..Aim::at(target, 0)
-        };
-        self.request(cx, aim, Origin::Notice, &frame.to_bytes());
+        // By its list, one neighbour could attract all orders and forge their verdicts.
+        if let Some((to, _)) =
+            self.any_neighbour(|it| Some(it.at.id) != audited && it.trusted_position().is_some())
+        {
+            self.request_over(cx, to, target, Origin::Notice, &frame.to_bytes());
+        }
     }
 }

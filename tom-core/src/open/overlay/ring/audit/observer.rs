@@ -105,11 +105,15 @@ impl Tables<'_> {
     pub(super) fn on_verdict(
         &mut self,
         cx: &Context<'_>,
+        over: LinkRef,
         point: u64,
         passed: bool,
     ) -> Result<(), DropReason> {
+        let bearer = self.neighbour(over).and_then(|it| it.position).map(sector);
         let audits = &mut self.state.ring.audits;
-        let n = audits.iter().position(|it| it.awaited == Some(point));
+        let n = audits
+            .iter()
+            .position(|it| it.awaited == Some(point) && !(passed && bearer == Some(it.sector)));
         let mut it = audits.remove(n.ok_or(DropReason::ReachUnknown)?);
         (it.orders, it.failures) = if passed {
             (0, 0)
