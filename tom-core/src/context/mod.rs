@@ -94,6 +94,20 @@ impl Context<'_> {
         }
     }
 
+    /// Whether the copies from a link get no receipts. Spec ACC-23.
+    #[cfg_attr(
+        not(feature = "open"),
+        expect(unused_variables, reason = "only accounts mute a link")
+    )]
+    #[inline]
+    pub(crate) fn is_muted(&self, at: LinkRef) -> bool {
+        #[cfg(feature = "open")]
+        if self.config.open.is_some() {
+            return self.out.link(at).is_some_and(|link| link.open.muted);
+        }
+        false
+    }
+
     pub(crate) fn bug(&mut self, bug: crate::invariant::Bug) {
         self.stats.bugs += 1;
         self.out.notify(Event::Bug(crate::invariant::broken(bug)));

@@ -25,6 +25,8 @@ pub(crate) struct OpenLink {
     pub(crate) has_roles: bool,
     /// Whether the accounts know that it is active.
     pub(crate) has_account: bool,
+    /// Whether its copies get no receipts, because they are part of a flood.
+    pub(crate) muted: bool,
     /// Who paid for its latest envelope.
     #[cfg(feature = "open")]
     pub(crate) payer: crate::open::accounts::Payer,
@@ -71,6 +73,7 @@ impl OpenLink {
             routes: false,
             has_roles: false,
             has_account: false,
+            muted: false,
             #[cfg(feature = "open")]
             payer: crate::open::accounts::Payer::Nobody,
             silence: 0,

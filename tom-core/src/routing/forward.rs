@@ -31,6 +31,9 @@ pub(crate) struct Forward {
     /// The virtual time for which its payer has waited on this link. Spec ACC-12.
     #[cfg(feature = "open")]
     pub(crate) waited: u32,
+    /// The same for all blocks together.
+    #[cfg(feature = "open")]
+    pub(crate) blocks_waited: u32,
 }
 
 impl Entry for Forward {

@@ -11,6 +11,14 @@ use crate::wire::{
     set_path, wrap_envelope,
 };
 
+/// Answers a copy that finds no room.
+fn refuse(cx: &mut Context<'_>, arrival: Arrival) -> DropReason {
+    if !cx.is_muted(arrival.link) {
+        cx.nack(arrival, NackCode::Full, 0);
+    }
+    DropReason::ForwardFull
+}
+
 impl Tables<'_> {
     /// Accepts an envelope for another node, once per attempt, and notes its return route. Spec RTE-5.
     #[inline]
@@ -28,8 +36,7 @@ impl Tables<'_> {
         let arrival = Arrival::new(link, *head, bytes)?;
         let reference = arrival.reference;
         if !self.has_room(cx, link, bytes.len()) {
-            cx.nack(arrival, NackCode::Full, 0);
-            return Err(DropReason::ForwardFull);
+            return Err(refuse(cx, arrival));
         }
         let entry = Return {
             reference,
@@ -49,7 +56,9 @@ impl Tables<'_> {
         let last = match self.note_copy(entry, head.attempt) {
             Copy::Fresh(last) => last,
             Copy::Seen => {
-                cx.send_taken(link, reference);
+                if !cx.is_muted(link) {
+                    cx.send_taken(link, reference);
+                }
                 return Err(DropReason::Duplicate);
             }
         };
@@ -93,7 +102,7 @@ impl Tables<'_> {
         };
         if step.is_err() {
             self.unnote_copy(reference, head.attempt);
-        } else {
+        } else if !cx.is_muted(link) {
             cx.send_taken(link, reference);
         }
         step
@@ -132,10 +141,7 @@ impl Tables<'_> {
             );
         }
         match choice {
-            Choice::Over(to) if self.is_jammed(cx, to) => {
-                cx.nack(arrival, NackCode::Full, 0);
-                Err(DropReason::ForwardFull.into())
-            }
+            Choice::Over(to) if self.is_jammed(cx, to) => Err(refuse(cx, arrival).into()),
             Choice::Over(to) => {
                 let idx = self.hold(cx, arrival, bytes, tell, trace, Some(to))?;
                 self.send_on(cx, idx, to, arrival.head.flags)
@@ -195,6 +201,8 @@ impl Tables<'_> {
             tell,
             #[cfg(feature = "open")]
             waited: 0,
+            #[cfg(feature = "open")]
+            blocks_waited: 0,
         };
         match self.forwards.insert(forward) {
             Ok(idx) => {

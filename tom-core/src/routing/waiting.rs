@@ -171,6 +171,9 @@ impl Tables<'_> {
         };
         cx.stats.count(reason);
         self.unnote_copy(reference, attempt);
+        if cx.is_muted(from) {
+            return;
+        }
         let code = code.code();
         let arg = 0;
         let job = LinkJob::Nack {

@@ -18,7 +18,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let Some(mut accounts) = self.open.accounts() else {
             return;
         };
-        accounts.charge(&mut self.cx, from, len);
+        let payer = accounts.charge(&mut self.cx, from, len);
+        accounts.ration(&mut self.cx, from, payer);
         while !self.routing.has_room(&self.cx, from, len) && self.cx.out.has_room() {
             let any = self.routing.is_within_share(&self.cx, from);
             if !accounts.give_way(&mut self.cx, &mut self.routing, (from, dst, len), |it| {

@@ -7,6 +7,7 @@ use crate::bounded::{Entry, Idx};
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};
 use crate::open::overlay::block_of;
+use crate::time::Instant;
 use crate::wire::Handle;
 use crate::wire::open::{MAX_LISTED, Vitals};
 
@@ -72,6 +73,9 @@ pub(super) struct Account {
     pub(super) linked: bool,
     /// Its latest VITALS.
     pub(super) said: Option<Vitals>,
+    /// When its latest copy came, and whether that one goes first.
+    pub(super) latest: Option<Instant>,
+    pub(super) sparse: bool,
     pub(super) tally: Tally,
 }
 
@@ -105,6 +109,12 @@ pub(crate) enum Payer {
     Nobody,
     Node(Idx),
     Block(Idx),
+}
+
+impl Payer {
+    pub(super) const fn is_block(self) -> bool {
+        matches!(self, Self::Block(_))
+    }
 }
 
 impl Tables<'_> {

@@ -38,6 +38,7 @@ struct State {
     own: Amounts,
     /// The payer of copies whose in-link is gone.
     nobody: Account,
+    overload: queue::Overload,
     roles: role::Roles,
     signs: vitals::Signs,
     /// The version of the stored record, and the Unix hour of its amounts.
@@ -73,6 +74,7 @@ impl Store {
                 step: now.plus(HOUR),
                 own: Amounts::default(),
                 nobody: Account::default(),
+                overload: queue::Overload::NONE,
                 roles: role::Roles::default(),
                 signs: vitals::Signs::default(),
                 stored: (0, 0),

@@ -7,8 +7,36 @@ use super::ledger::{FULL_WEIGHT, Payer, units};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{LinkRef, Queue, queue};
+use crate::error::DropReason;
+use crate::policy::FixedBucket;
 use crate::routing::{self, Forward};
+use crate::time::{Instant, Span};
 use crate::wire::Handle;
+
+/// The most that all blocks weigh together. Spec ACC-24.
+const ALL_BLOCKS: u32 = 1_024;
+/// A relay that loses more copies than this is overloaded. Spec ACC-23.
+const LOSSES_PER_MINUTE: u32 = 600;
+const LATELY: Span = Span::from_secs(2);
+/// A block that has paused for so long goes first among the blocks. Spec ACC-25.
+const SPARSE: Span = Span::from_secs(10);
+
+/// How fast this node loses copies for lack of room.
+#[derive(Clone, Debug)]
+pub(super) struct Overload {
+    /// The losses that have been counted.
+    lost: u64,
+    budget: FixedBucket<256>,
+    until: Instant,
+}
+
+impl Overload {
+    pub(super) const NONE: Self = Self {
+        lost: 0,
+        budget: FixedBucket::FULL,
+        until: Instant::ZERO,
+    };
+}
 
 /// A payer's waiting copies, during one choice.
 #[derive(Clone, Copy, Debug, Default)]
@@ -57,27 +85,44 @@ fn waiting<'t>(
     copies.map(|(idx, it)| (idx, it, payer_on(cx, it.from)))
 }
 
+/// Units divided by a weight, as a fixed-point number.
+fn load(units: u32, weight: u32) -> u64 {
+    u64::from(units) * u64::from(FULL_WEIGHT) * 256 / u64::from(weight.max(1))
+}
+
+/// The virtual time until a turn for a copy of so many units.
+fn wait(units: u32, weight: u32, waited: u32) -> u32 {
+    load(units, weight).saturating_sub(waited.into()) as u32
+}
+
 impl Tables<'_> {
     /// Fills the tallies. The caller takes them out again.
     fn tally<'t>(&mut self, copies: impl Iterator<Item = (Idx, &'t Forward, Payer)>) {
         for (_, copy, payer) in copies {
+            let sparse = self.account(payer).sparse;
             let (it, units) = (
                 &mut self.account(payer).tally,
                 units(copy.envelope_len as usize),
             );
             it.units = it.units.saturating_add(units);
             it.longest = it.longest.max(units);
-            it.waited = it.waited.max(copy.waited);
+            it.waited = if sparse {
+                u32::MAX
+            } else {
+                it.waited.max(copy.waited)
+            };
         }
     }
 
-    fn take_tally(&mut self, payer: Payer) -> Tally {
-        core::mem::take(&mut self.account(payer).tally)
-    }
-
-    /// Units divided by a payer's weight, as a fixed-point number.
-    fn load(&mut self, payer: Payer, units: u32) -> u64 {
-        u64::from(units) * u64::from(FULL_WEIGHT) * 256 / u64::from(self.weight(payer))
+    /// Takes out the tallies of these payers, each once and with its weight.
+    fn tallies(
+        &mut self,
+        payers: impl Iterator<Item = Payer>,
+    ) -> impl Iterator<Item = (Payer, Tally, u32)> {
+        payers.filter_map(|payer| {
+            let tally = core::mem::take(&mut self.account(payer).tally);
+            (tally.units > 0).then(|| (payer, tally, self.weight(payer)))
+        })
     }
 
     /// Drops one of the copies that `which` selects, in favour of a new one with this in-link, destination and
@@ -90,15 +135,29 @@ impl Tables<'_> {
         which: impl Fn(&Forward) -> bool + Copy,
     ) -> bool {
         let (copies, own) = (waiting(cx, routing, which), payer_on(cx, from));
+        self.account(own).tally.units = units(len);
         self.tally(copies.clone());
-        let held = self.take_tally(own).units;
-        let (mut most, mut loser) = (self.load(own, held.saturating_add(units(len))), own);
-        for (.., payer) in copies.clone() {
-            let held = self.take_tally(payer).units;
-            if held > 0 && self.load(payer, held) > most {
-                (most, loser) = (self.load(payer, held), payer);
+        // The heaviest node and the heaviest block, and the units of all blocks.
+        let (mut node, mut block, mut held) = ((0, own), (0, own), 0u32);
+        for (payer, tally, weight) in
+            self.tallies(core::iter::once(own).chain(copies.clone().map(|(.., payer)| payer)))
+        {
+            let heaviest = if payer.is_block() {
+                held = held.saturating_add(tally.units);
+                &mut block
+            } else {
+                &mut node
+            };
+            if load(tally.units, weight) > heaviest.0 {
+                *heaviest = (load(tally.units, weight), payer);
             }
         }
+        let blocks = block.0.max(load(held, ALL_BLOCKS));
+        let loser = if (blocks, block.1 == own) > (node.0, node.1 == own) {
+            block.1
+        } else {
+            node.1
+        };
         let its = copies
             .filter(|(.., payer)| *payer == loser)
             .map(|(idx, it, _)| (Some(idx), it.dst));
@@ -113,7 +172,8 @@ impl Tables<'_> {
     /// The copy that leaves a link's queue next. Spec ACC-12.
     ///
     /// A payer's turn comes when it has waited for the load of one copy, in virtual time. That time jumps from
-    /// one turn to the next. Asking again gives the same payer, until [`Self::end_turn`].
+    /// one turn to the next. The blocks have a time of their own, and wait among the nodes as one.
+    /// Asking again gives the same payer, until [`Self::end_turn`].
     pub(crate) fn next_copy(
         &mut self,
         cx: &Context<'_>,
@@ -124,32 +184,52 @@ impl Tables<'_> {
         let which = move |it: &Forward| it.to == Some(to) && queue(it.flags.class()) == lane;
         let copies = waiting(cx, routing, which);
         self.tally(copies.clone());
-        let turns = copies.clone().filter_map(|(.., payer)| {
-            let tally = Some(self.take_tally(payer)).filter(|it| it.units > 0)?;
-            Some((
-                self.load(payer, tally.longest)
-                    .saturating_sub(tally.waited.into()) as u32,
+        let (mut node, mut block, mut weights) = (None, None, 0);
+        for (payer, tally, weight) in self.tallies(copies.clone().map(|(.., payer)| payer)) {
+            let first = if payer.is_block() {
+                weights += weight;
+                &mut block
+            } else {
+                &mut node
+            };
+            let turn = (
+                wait(tally.longest, weight, tally.waited),
                 payer,
-            ))
+                tally.longest,
+            );
+            *first = first
+                .iter()
+                .copied()
+                .chain([turn])
+                .min_by_key(|(wait, ..)| *wait);
+        }
+        let together = copies.clone().map(|(_, it, _)| it.blocks_waited).max()?;
+        let blocks = block.map(|(_, payer, units)| {
+            (wait(units, weights.min(ALL_BLOCKS), together), payer, units)
         });
-        let (wait, winner) = turns.min_by_key(|(wait, _)| *wait)?;
+        let (passed, winner, _) = node
+            .into_iter()
+            .chain(blocks)
+            .min_by_key(|(wait, ..)| *wait)?;
         let its = copies.filter(|(.., payer)| *payer == winner);
         let counts = Destinations::of(its.clone().map(|(_, it, _)| it.dst));
         let (next, ..) = its.min_by_key(|(_, it, _)| counts.count(it.dst))?;
         // All copies of a payer get its time, so that it keeps its place when the oldest are given up.
         self.tally(waiting(cx, routing, which));
         routing.forwards.for_each_mut(|it| {
-            if which(it) {
-                it.waited = self
-                    .account(payer_on(cx, it.from))
-                    .tally
-                    .waited
-                    .saturating_add(wait);
-            }
+            let Some(payer) = which(it).then(|| payer_on(cx, it.from)) else {
+                return;
+            };
+            let more = block
+                .filter(|_| payer.is_block())
+                .map_or(passed, |(wait, ..)| {
+                    it.blocks_waited = together.saturating_add(passed);
+                    wait
+                });
+            it.waited = self.account(payer).tally.waited.saturating_add(more);
         });
-        for (.., payer) in waiting(cx, routing, which) {
-            self.take_tally(payer);
-        }
+        self.tallies(waiting(cx, routing, which).map(|(.., payer)| payer))
+            .for_each(drop);
         Some(next)
     }
 
@@ -163,12 +243,37 @@ impl Tables<'_> {
     ) {
         let payer = payer_on(cx, from);
         routing.forwards.for_each_mut(|it| {
-            if it.to == Some(to)
-                && queue(it.flags.class()) == lane
-                && payer_on(cx, it.from) == payer
-            {
+            let here = it.to == Some(to) && queue(it.flags.class()) == lane;
+            if here && payer_on(cx, it.from) == payer {
                 it.waited = 0;
             }
+            if here && payer.is_block() {
+                it.blocks_waited = 0;
+            }
         });
+    }
+
+    /// Decides whether the copy that has just come gets receipts, or goes first. Spec ACC-23, ACC-25.
+    pub(crate) fn ration(&mut self, cx: &mut Context<'_>, from: LinkRef, payer: Payer) {
+        let (now, lost, it) = (
+            cx.now,
+            cx.stats.drops(DropReason::ForwardFull),
+            &mut self.state.overload,
+        );
+        if !(core::mem::replace(&mut it.lost, lost)..lost)
+            .all(|_| it.budget.take(now, LOSSES_PER_MINUTE))
+        {
+            it.until = now.plus(LATELY);
+        }
+        let rationed = now < it.until && payer.is_block();
+        let account = self.account(payer);
+        let pause = account
+            .latest
+            .replace(now)
+            .map_or(SPARSE, |latest| now.since(latest));
+        account.sparse = rationed && pause >= SPARSE;
+        if let Some(link) = cx.out.link_mut(from) {
+            link.open.muted = rationed && pause < LATELY;
+        }
     }
 }

@@ -28,6 +28,8 @@ fn forward(serial: u32, to: Option<u32>) -> Forward {
     Forward {
         #[cfg(feature = "open")]
         waited: 0,
+        #[cfg(feature = "open")]
+        blocks_waited: 0,
         serial,
         reference: REF,
         dst: DST,
