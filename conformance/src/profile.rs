@@ -123,8 +123,7 @@ impl FromStr for Wanted {
     }
 }
 
-/// An add-on that is newer than [`Addon`], which is closed. Its cases are those that cite the chapter
-/// of the same name.
+/// An add-on that is newer than [`Addon`], which is closed. Its cases are those that cite its chapters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Extension {
@@ -132,6 +131,8 @@ pub enum Extension {
     Traversal,
     /// The ring, and its bridge to nodes of release 0.1.
     Ring,
+    /// Accounts, presence and audits.
+    Roles,
 }
 
 impl Extension {
@@ -141,11 +142,12 @@ impl Extension {
         match self {
             Self::Traversal => "traversal",
             Self::Ring => "ring",
+            Self::Roles => "roles",
         }
     }
 
     fn named(name: &str) -> Option<Self> {
-        [Self::Traversal, Self::Ring]
+        [Self::Traversal, Self::Ring, Self::Roles]
             .into_iter()
             .find(|it| it.name() == name)
     }
@@ -155,6 +157,7 @@ impl Extension {
     pub fn of(spec_ref: &str) -> Option<Self> {
         match spec_ref.split_once(".md")?.0 {
             "bridge" => Some(Self::Ring),
+            "accounts" | "presence" | "audits" => Some(Self::Roles),
             chapter => Self::named(chapter),
         }
     }
@@ -188,7 +191,7 @@ impl FromStr for Selection {
         let wanted = format!("{}@{version}", Vec::from_iter(older).join("+")).parse();
         Ok(Self {
             wanted: wanted
-                .map_err(|why: String| why.replace("custody", "custody, traversal, ring"))?,
+                .map_err(|why: String| why.replace("custody", "custody, traversal, ring, roles"))?,
             extensions: names.split('+').filter_map(Extension::named).collect(),
         })
     }

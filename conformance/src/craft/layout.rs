@@ -38,6 +38,11 @@ pub(crate) const ROUTE: u8 = 25;
 pub(crate) const REPLY: u8 = 26;
 pub(crate) const NEAR: u8 = 27;
 pub(crate) const MEMBERS: u8 = 28;
+pub(crate) const VITALS: u8 = 29;
+pub(crate) const PRESENCE_ASK: u8 = 30;
+pub(crate) const PRESENCE: u8 = 31;
+pub(crate) const AUDIT: u8 = 32;
+pub(crate) const AUDITED: u8 = 33;
 
 // Flags of a header.
 pub(crate) const P: u8 = 0x02;

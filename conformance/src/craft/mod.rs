@@ -16,6 +16,8 @@ pub(crate) use peer::*;
 pub(crate) const START: u64 = 1_000;
 /// The wall time at that moment, in seconds.
 pub(crate) const UNIX: u32 = 1_800_000_000;
+/// The day of that moment, which is 08:00 UTC.
+pub(crate) const TODAY: u16 = (UNIX / 86_400) as u16;
 
 /// A JSON object with more fields.
 pub(crate) fn with(mut value: serde_json::Value, more: serde_json::Value) -> serde_json::Value {

@@ -2,9 +2,10 @@
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
+use tom_core::identity::{Keys, SoftKeys};
 use tom_port::Port;
 
-use super::{Draw, ack, expiry, hex, nack, unhex, with};
+use super::{Draw, ack, cat, expiry, hex, nack, unhex, with};
 use crate::cases::request;
 use crate::transcript::Seat;
 
@@ -56,6 +57,27 @@ impl Peer {
         let pk = is["pk"].as_str().context("no key")?.to_owned();
         let handle = unhex(&is["handle"])?;
         Ok(Self { seed, pk, handle })
+    }
+
+    pub(crate) fn key(&self) -> Result<Vec<u8>> {
+        unhex(&json!(self.pk))
+    }
+
+    /// Signs a label, this peer's key and a message.
+    fn sign(&self, label: &[u8], message: &[u8]) -> Result<[u8; 64]> {
+        let keys = SoftKeys::from_seed(unhex(&json!(self.seed))?.as_slice().try_into()?);
+        Ok(keys.sign(&cat![label, self.key()?, message]).0)
+    }
+
+    /// This peer's claim. Its state is one byte, repeated.
+    pub(crate) fn claim(&self, day: u16, version: u32, state: u8) -> Result<Vec<u8>> {
+        let head = cat![day.to_le_bytes(), version.to_le_bytes(), [state; 32]];
+        Ok(cat![head, self.sign(b"tom-claim", &head)?])
+    }
+
+    /// The body of this peer's AUDIT. `rest` starts with `time`.
+    pub(crate) fn order(&self, rest: &[u8]) -> Result<Vec<u8>> {
+        Ok(cat![self.sign(b"tom-audit", rest)?, self.key()?, rest])
     }
 
     /// The request for a SEAL from this peer that offers no session.

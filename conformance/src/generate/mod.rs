@@ -27,6 +27,7 @@ mod oneshot;
 mod open;
 mod prekeys;
 mod ring;
+mod roles;
 mod rules;
 mod session;
 mod sheet;
@@ -67,6 +68,7 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("rules", "ToM rules", rules::cases),
     ("traversal", "NAT traversal", traversal::cases),
     ("ring", "the ring", ring::cases),
+    ("roles", "accounts, presence and audits", roles::cases),
 ];
 
 /// Generates all vector files, each with its name.

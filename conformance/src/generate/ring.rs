@@ -62,7 +62,7 @@ fn made(sheet: &mut Sheet, ftype: u8) -> Layout {
     }
 }
 
-fn locator(sheet: &mut Sheet) -> Layout {
+pub(super) fn locator(sheet: &mut Sheet) -> Layout {
     let [class, count] = [5; 2].map(|bound| sheet.below(bound) as u8);
     let coordinates = [(); 3].map(|()| sheet.array());
     let [x, y, height] = coordinates.map(i16::from_le_bytes);

@@ -70,7 +70,8 @@ impl Script {
         });
         if self.watch.is_some() {
             // Custody and the ring make more requests.
-            let busy = !self.open("custody").is_null() || self.title.name.starts_with("ring");
+            let family = self.title.name.split(' ').next();
+            let busy = !self.open("custody").is_null() || matches!(family, Some("ring" | "roles"));
             entropy["find"] = self.hex_list(if busy { 12 } else { 4 }, 4).into();
         }
         if self.open("prekeys") == true {

@@ -4,9 +4,11 @@
 //! |---|---|
 //! | `mod.rs` | the file |
 //! | `play.rs` | replaying with a port |
+//! | `pause.rs` | steps in which the runner plays the neighbours |
 //! | `same.rs` | comparing outputs |
 //! | `shrink.rs` | shortening a diverging transcript |
 
+mod pause;
 mod play;
 mod same;
 mod shrink;

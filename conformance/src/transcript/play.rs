@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use tom_port::Port;
 
@@ -16,7 +17,7 @@ use crate::judge::{Diff, Status};
 /// Rounds of feedback that one step may cause. Spec conformance, "Transcripts".
 const ROUNDS: usize = 32;
 /// Ticks that a node may ask for between two steps.
-const IDLE_TICKS: usize = 10_000;
+pub(super) const IDLE_TICKS: usize = 10_000;
 
 /// Something that answers requests: a subprocess, or the reference in this process.
 pub trait Seat {
@@ -244,8 +245,15 @@ pub(crate) fn since<S: Seat>(
     for _ in 0..IDLE_TICKS {
         let Some(due) = wake.filter(|due| *due < now) else {
             let mut done = step(seat, now, &rest, input)?;
+            if let Ok(count) = usize::deserialize(&input["first"]) {
+                done.out.keep_first(count, &done.raw);
+            }
+            if let Some(pause) = input.get("pause") {
+                super::pause::run(seat, now, pause, &mut done)?;
+            }
+            let own = BTreeSet::deserialize(&input["pause"]["watch"]);
             done.out.join(before);
-            done.out.watch(watch);
+            done.out.watch(own.as_ref().unwrap_or(watch));
             done.drops.extend(drops);
             done.drops.sort_unstable();
             return Ok(done);
@@ -258,7 +266,7 @@ pub(crate) fn since<S: Seat>(
     Err(too_many_ticks(now))
 }
 
-fn too_many_ticks<F>(now: u64) -> Stuck<F> {
+pub(super) fn too_many_ticks<F>(now: u64) -> Stuck<F> {
     let what = format!("asks for more than {IDLE_TICKS} ticks before {now} ms");
     Stuck::Answer(json!({ "error": what }))
 }

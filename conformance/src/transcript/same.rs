@@ -25,6 +25,18 @@ const NAMED: [&str; 11] = [
     "what",
 ];
 
+/// Whether a field of an output is compared.
+fn is_named(output: &Value, field: &str) -> bool {
+    let more = match output["is"].as_str() {
+        Some("role") => "role",
+        Some("score") => "given taken balance standing probation role",
+        Some("anchorSet") => "version",
+        Some("anchorRead") => "version first days answered agree evidence",
+        Some(_) | None => "",
+    };
+    NAMED.contains(&field) || more.split_whitespace().any(|it| it == field)
+}
+
 /// What a node put out in one step.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -98,6 +110,17 @@ impl Outputs {
         });
     }
 
+    /// Keeps no frames but the first so many ENVELOPEs of these outputs.
+    pub(super) fn keep_first(&mut self, count: usize, outputs: &[Value]) {
+        let mut all = Vec::new();
+        for output in outputs.iter().filter(|it| it["is"] == "transmit") {
+            let (link, bytes) = (&output["link"], unhex(&output["bytes"]).unwrap_or_default());
+            let envelopes = split_frames(&bytes).filter(|(ftype, _)| *ftype == ENVELOPE);
+            all.extend(envelopes.map(|(ftype, body)| format!("{link}:{ftype:02x} {}", hex(body))));
+        }
+        self.frames = all.into_iter().take(count).collect();
+    }
+
     /// Adds an output.
     pub fn add(&mut self, output: &Value) {
         match output["is"].as_str() {
@@ -112,7 +135,7 @@ impl Outputs {
                 let mut event = output.clone();
                 if let Some(event) = event.as_object_mut() {
                     // A reply may have more fields than the book names.
-                    event.retain(|field, _| NAMED.contains(&field.as_str()));
+                    event.retain(|field, _| is_named(output, field));
                 }
                 if event["is"] == "connect" {
                     event["ip"] = output["remote"]["ip"].clone();

@@ -47,6 +47,12 @@ impl<'a> Ask<'a> {
         number(self.field(name)?, name)
     }
 
+    /// A number that fits, and may be negative.
+    pub(crate) fn signed<T: TryFrom<i64>>(self, name: &str) -> Result<T, Not> {
+        let number = self.field(name)?.as_i64().and_then(|it| it.try_into().ok());
+        number.ok_or_else(|| unclear(name, "is no number that fits"))
+    }
+
     pub(crate) fn maybe_number<T: TryFrom<u64>>(self, name: &str) -> Result<Option<T>, Not> {
         self.optional(name, Self::number)
     }

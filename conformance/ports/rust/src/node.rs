@@ -34,6 +34,7 @@ pub(crate) struct Seat {
     identity: [u8; 32],
     config: Settings,
     limits: Capacities,
+    reports_roles: bool,
     disk: Disk,
     /// Records that were output and are not durable yet.
     offered: BTreeMap<(u8, [u8; 16]), (u32, Vec<u8>)>,
@@ -59,11 +60,13 @@ impl Seat {
         let config = settings(ask)?;
         let limits = limits(ask.object("config")?, Capacities::desktop())?;
         let identity = ask.array("seed")?;
+        let open = ask.object("config")?.maybe("open");
         let mut seat = Self {
             node: node(identity, config, limits, at(ask)?)?,
             identity,
             config,
             limits,
+            reports_roles: open.is_some_and(|it| it["reportRoles"] == true),
             disk: Vec::new(),
             offered: BTreeMap::new(),
             tickets: BTreeMap::new(),
@@ -91,7 +94,10 @@ impl Seat {
         self.node.name_draws(named(ask.object("entropy")?)?);
         let before = self.dropped();
         let verdict = self.input(now, ask.object("in")?)?;
-        let out = self.drain()?;
+        let mut out = self.drain()?;
+        if ask.object("in")?.text("is")? == "score" {
+            out.push(self.score());
+        }
         if let Some(draw) = self.node.starved() {
             return Ok(json!({ "starved": draw_name(draw) }));
         }
@@ -141,7 +147,9 @@ impl Seat {
         let peer = |name| key(ask, name);
         let mut bytes = Vec::new();
         let input = match ask.text("is")? {
-            "tick" => Input::Tick,
+            "tick" | "score" => Input::Tick,
+            "setAnchor" => Input::Command(Command::SetAnchor(ask.array("state")?)),
+            "readAnchor" => Input::Command(Command::ReadAnchor(peer("pk")?)),
             "up" => {
                 if let Some(address) = ask.maybe("observed") {
                     bytes = candidate_list(std::iter::once(Ask::new(address)))?;

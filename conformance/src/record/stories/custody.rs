@@ -30,14 +30,14 @@ pub(super) const STORIES: &[Story] = &[
 
 impl Script {
     /// A peer sends STORE. Returns whether the node proves that it holds the envelope.
-    fn store(&mut self, link: u32, envelope: &[u8]) -> Result<bool> {
+    pub(super) fn store(&mut self, link: u32, envelope: &[u8]) -> Result<bool> {
         let nonce = self.bytes(4);
         self.datagram(link, &frame(STORE, &cat![nonce, envelope]))?;
         self.shown(link, &nonce, envelope)
     }
 
     /// A peer sends CHECK. Returns whether the node proves that it holds the envelope.
-    fn check(&mut self, link: u32, envelope: &[u8]) -> Result<bool> {
+    pub(super) fn check(&mut self, link: u32, envelope: &[u8]) -> Result<bool> {
         let (nonce, reference) = (self.bytes(4), reference_of(envelope)?);
         self.datagram(link, &frame(CHECK, &cat![nonce, [1], reference]))?;
         self.shown(link, &nonce, envelope)
@@ -179,15 +179,15 @@ fn to_the_second(script: &mut Script) -> Result<()> {
     Ok(())
 }
 
-/// An eighth of the room.
+/// An eighth of the room, which is all that release 0.1 grants. The add-on `roles` asks for more.
 fn its_share(script: &mut Script) -> Result<()> {
     script.cites("custody.md#keeping-it", &["CUS-10"]);
     script.take_part(KEEPER, &[STORED])?;
     script.neighbour(1)?;
-    for number in 1..=9 {
+    for number in 1..=8 {
         let to = script.peer()?;
         let seal = script.sealed(&to, 80_000)?;
-        ensure!(script.store(1, &seal.bytes)? == (number < 9), "{number}");
+        ensure!(script.store(1, &seal.bytes)?, "{number}");
     }
     Ok(())
 }

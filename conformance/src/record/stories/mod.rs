@@ -8,6 +8,7 @@ mod link;
 mod overlay;
 mod relay;
 mod ring;
+mod roles;
 mod routing;
 mod session;
 mod traversal;
@@ -34,6 +35,9 @@ pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
         ring::lists::STORIES,
         ring::requests::STORIES,
         ring::messages::STORIES,
+        roles::accounts::STORIES,
+        roles::presence::STORIES,
+        roles::audits::STORIES,
         traversal::signals::STORIES,
         traversal::checks::STORIES,
         traversal::relays::STORIES,

@@ -10,8 +10,8 @@ use crate::record::script::Script;
 
 pub(super) const ASK: u8 = 1;
 pub(super) const NEED: u8 = 2;
-const YES: u8 = 3;
-const NO: u8 = 4;
+pub(super) const YES: u8 = 3;
+pub(super) const NO: u8 = 4;
 const BYE: u8 = 5;
 
 /// Settings: the node wants one neighbour, or two.

@@ -9,6 +9,7 @@
 //! | `open.rs` | the open network |
 //! | `gossip.rs` | its broadcasts |
 //! | `ring.rs` | its ring |
+//! | `roles.rs` | accounts, presence and audits |
 
 mod custody;
 mod gossip;
@@ -16,6 +17,7 @@ mod keys;
 mod oneshot;
 mod open;
 mod ring;
+mod roles;
 mod session;
 mod stream;
 
@@ -41,6 +43,10 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
         "signBeat" => open::sign(*ask),
         "beatRoutes" => read(ring::routes),
         "position" => ring::position(*ask),
+        "signClaim" => roles::sign_claim(*ask),
+        "claim" => roles::check_claim(*ask),
+        "signOrder" => roles::sign_order(*ask),
+        "order" => read(roles::check_order),
         "broadcast" => gossip::id(*ask),
         "custodyPlace" => custody::place(*ask),
         "custodyProof" => custody::proof(*ask),

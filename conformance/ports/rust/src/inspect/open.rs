@@ -7,11 +7,11 @@ use tom_core::identity::{Keys, SoftKeys};
 use tom_core::time::Span;
 use tom_core::wire::open::{
     Beat, BeatHead, BeatWriter, Beats, Contacts, ContactsWriter, CustodyFrameType, FoundWriter,
-    GossipFrameType, OpenFrame, PeersWriter, Prekey, RingFrameType, is_fresh,
+    GossipFrameType, OpenFrame, PeersWriter, Prekey, RingFrameType, RoleFrameType, is_fresh,
 };
 use tom_core::wire::{Candidates, FRAME_HEAD_LEN, Frames, Handle, TooShort};
 
-use super::{custody, gossip, ring};
+use super::{custody, gossip, ring, roles};
 use crate::Not;
 use crate::ask::{Ask, hex, unclear};
 use crate::encode::{candidate_list, candidates, frame, written};
@@ -48,13 +48,16 @@ pub(super) fn datagram(bytes: &[u8]) -> Value {
     json!({ "frames": frames })
 }
 
-/// A frame of the open network, of its ring, of its broadcasts, or of custody.
+/// A frame of any chapter of the open network.
 fn open_said(ftype: u8, body: &[u8]) -> Result<Value, DropReason> {
     if let Some(kind) = GossipFrameType::from_code(ftype) {
         return gossip::said(kind, body);
     }
     if let Some(kind) = RingFrameType::from_code(ftype) {
         return ring::said(kind, body);
+    }
+    if let Some(kind) = RoleFrameType::from_code(ftype) {
+        return roles::said(kind, body);
     }
     match CustodyFrameType::from_code(ftype) {
         Some(kind) => custody::said(kind, body),
@@ -194,6 +197,10 @@ pub(super) fn encoded(fields: Ask<'_>) -> Result<Vec<u8>, Not> {
         }
         if let Some(kind) = RingFrameType::from_code(ftype) {
             bytes.extend(ring::frame(kind, one)?);
+            continue;
+        }
+        if let Some(kind) = RoleFrameType::from_code(ftype) {
+            bytes.extend(roles::frame(kind, one)?);
             continue;
         }
         bytes.extend(match ftype {

@@ -58,7 +58,7 @@ fn slot_fields((slot, it): (u8, Listed)) -> Value {
     })
 }
 
-fn with_locator(others: Value, locator: Locator<'_>) -> Value {
+pub(super) fn with_locator(others: Value, locator: Locator<'_>) -> Value {
     let [x, y, height] = locator.coordinates;
     let locator = json!({
         "class": locator.service, "x": x, "y": y, "height": height,
@@ -119,13 +119,8 @@ fn wrapped(kind: RingFrameType, fields: Ask<'_>, point: &str) -> Result<Vec<u8>,
 }
 
 /// `addresses` is the encoded list of its candidates.
-fn locator<'a>(fields: Ask<'_>, addresses: &'a [u8]) -> Result<Locator<'a>, Not> {
-    let coordinate = |name| {
-        let value = fields
-            .maybe(name)
-            .and_then(|it| it.as_i64()?.try_into().ok());
-        value.ok_or_else(|| unclear(name, "is no number that fits"))
-    };
+pub(super) fn locator<'a>(fields: Ask<'_>, addresses: &'a [u8]) -> Result<Locator<'a>, Not> {
+    let coordinate = |name| fields.signed(name);
     entries(fields, "candidates", MAX_ADDRESSES, Ok)?;
     Ok(Locator {
         service: fields.number("class")?,
@@ -135,7 +130,7 @@ fn locator<'a>(fields: Ask<'_>, addresses: &'a [u8]) -> Result<Locator<'a>, Not>
 }
 
 /// Reads a list. The core's writers would cut one that is too long.
-fn entries<'a, T>(
+pub(super) fn entries<'a, T>(
     fields: Ask<'a>,
     name: &str,
     most: usize,

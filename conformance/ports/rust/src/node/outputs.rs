@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 use tom_core::api::{Event, Output};
+use tom_core::identity::PublicKey;
 use tom_core::wire::Candidates;
 
 use super::Seat;
@@ -10,6 +11,24 @@ use crate::traversal::address;
 use crate::{Not, fields};
 
 impl Seat {
+    pub(super) fn score(&mut self) -> Value {
+        let it = self.node.score();
+        json!({
+            "is": "score", "given": it.given, "taken": it.taken, "balance": it.balance,
+            "standing": it.standing, "probation": it.probation, "role": self.node.role().name(),
+        })
+    }
+
+    fn anchor(&mut self, of: &PublicKey) -> Option<Value> {
+        let it = self.node.anchor(of)?;
+        let first = it.known_since.map_or(0, |since| since.as_secs() / 86_400);
+        Some(json!({
+            "is": "anchorRead", "pk": hex(of.as_bytes()), "version": it.version,
+            "state": hex(&it.state), "first": first, "days": it.days,
+            "answered": it.answered, "agree": it.agree, "evidence": it.evidence.is_some(),
+        }))
+    }
+
     pub(super) fn drain(&mut self) -> Result<Vec<Value>, Not> {
         let mut out = Vec::new();
         let mut buffer = vec![0; self.node.max_output()];
@@ -53,6 +72,8 @@ impl Seat {
                     "message": hex(&delivery.id.reference.0), "payload": hex(delivery.payload),
                     "session": delivery.in_session, "direct": delivery.neighbour == delivery.from,
                 })),
+                Output::Notify(Event::Role { .. }) if !self.reports_roles => {}
+                Output::Notify(Event::AnchorRead { peer }) => out.extend(self.anchor(&peer)),
                 Output::Notify(event) => out.extend(noticed(event)),
                 Output::Heard { payload, neighbour } => out.push(json!({
                     "is": "heard", "from": hex(neighbour.as_bytes()), "payload": hex(payload),
@@ -93,6 +114,8 @@ fn noticed(event: Event) -> Option<Value> {
         }
         Event::NoPrekey { peer } => Some(json!({ "is": "noPrekey", "pk": hex(peer.as_bytes()) })),
         Event::Twin { by } => Some(json!({ "is": "twin", "pk": hex(by.as_bytes()) })),
+        Event::Role { role } => Some(json!({ "is": "role", "role": role.name() })),
+        Event::AnchorSet { version } => Some(json!({ "is": "anchorSet", "version": version })),
         // The runner makes the links itself, so it needs no events about neighbours.
         _ => None,
     }

@@ -16,14 +16,14 @@ use crate::profile::Profile::Full;
 use crate::record::script::Script;
 
 /// The flags of LINKS from a neighbour that needs its link.
-const CLIENT: u8 = 2;
-const MEMBER: u8 = 3;
+pub(super) const CLIENT: u8 = 2;
+pub(super) const MEMBER: u8 = 3;
 
 /// Watches routed FINDs and all replies.
 const FINDS: &[u8] = &[ROUTE, FIND, REPLY];
 
 /// The locator of a computer with these addresses.
-fn locator(ips: &str) -> Result<Vec<u8>> {
+pub(super) fn locator(ips: &str) -> Result<Vec<u8>> {
     let mut bytes = cat![[3], [0; 6], [ips.split_whitespace().count() as u8]];
     for ip in ips.split_whitespace() {
         bytes.extend(match ip.parse()? {
@@ -36,7 +36,12 @@ fn locator(ips: &str) -> Result<Vec<u8>> {
 }
 
 /// A LINKS frame. `versions` are `since` and `version`.
-fn links(flags: u8, versions: [u32; 2], ips: &str, slots: &[Vec<u8>]) -> Result<Vec<u8>> {
+pub(super) fn links(
+    flags: u8,
+    versions: [u32; 2],
+    ips: &str,
+    slots: &[Vec<u8>],
+) -> Result<Vec<u8>> {
     let head = cat![[flags], versions.map(u32::to_le_bytes).concat()];
     let body = cat![head, locator(ips)?, [slots.len() as u8], slots.concat()];
     Ok(frame(LINKS, &body))
@@ -47,7 +52,7 @@ fn slot(number: u8, peer: &Peer) -> Vec<u8> {
     cat![[number, 5], [0; 4], peer.handle[..4]]
 }
 
-fn position(peer: &Peer, ips: &str) -> Result<u64> {
+pub(super) fn position(peer: &Peer, ips: &str) -> Result<u64> {
     let ask = json!({ "handle": hex(&peer.handle), "candidates": addresses(ips) });
     let bytes = unhex(&inspect("position", &ask)?["position"])?;
     Ok(u64::from_be_bytes(bytes.as_slice().try_into()?))
@@ -69,13 +74,13 @@ impl Script {
     }
 
     /// A linked peer becomes a neighbour, with an empty list.
-    fn attaches(&mut self, link: u32, flags: u8, ips: &str) -> Result<()> {
+    pub(super) fn attaches(&mut self, link: u32, flags: u8, ips: &str) -> Result<()> {
         let list = links(flags, [0, 1], ips, &[])?;
         self.datagram(link, &cat![frame(NEIGHBOUR, &[NEED]), list])
     }
 
     /// A new peer that routes connects and becomes a neighbour.
-    fn joins(&mut self, link: u32, flags: u8, ips: &str) -> Result<Peer> {
+    pub(super) fn joins(&mut self, link: u32, flags: u8, ips: &str) -> Result<Peer> {
         let peer = self.peer()?;
         self.link(link, &peer, false)?;
         self.ring_hello(link)?;
