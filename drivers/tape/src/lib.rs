@@ -5,7 +5,7 @@
 //!
 //! [`Recorder`] turns a node's inputs and outputs into [`Entry`]s, [`Ring`] keeps the latest of them
 //! in a bounded file, [`read`] gives a tape back. A [`Line`] is an entry that can also tell of NAT
-//! traversal.
+//! traversal and anchors.
 
 mod entry;
 mod legacy;
@@ -18,4 +18,4 @@ mod traversal;
 pub use entry::{Config, Entry, Frame, Header, Limits, What};
 pub use recorder::Recorder;
 pub use ring::{Ring, Tape, read, read_lines};
-pub use traversal::{FirstLine, Line, Traversal, TraversalConfig};
+pub use traversal::{AnchorCommand, FirstLine, Line, Traversal, TraversalConfig};

@@ -10,7 +10,7 @@ use tom_core::time::{Instant, UnixTime};
 use tom_core::wire::{Candidates, FrameType, Head, MessageId};
 
 use crate::entry::{self, Entry, Frame, Header, Limits, What};
-use crate::traversal::{Line, Traversal};
+use crate::traversal::{AnchorCommand, Line, Traversal};
 
 /// How many aliases are remembered. An evicted one gets a new number if it appears again.
 const NAMES: usize = 65_536;
@@ -181,7 +181,7 @@ impl Recorder {
         self.at(now, what)
     }
 
-    /// Like [`Self::input_entry`], but also describes the inputs of NAT traversal.
+    /// Like [`Self::input_entry`], but also describes the inputs of NAT traversal and anchors.
     pub fn input_line(&mut self, now: Instant, input: &Input<'_>) -> Line {
         let mut line = Line::from(self.input_entry(now, input));
         if let Input::Check(check) = input {
@@ -189,6 +189,10 @@ impl Recorder {
             line.traversal = Some(Traversal::Check { socket });
         } else if let Input::Moved { link, .. } = input {
             line.traversal = Some(Traversal::Moved { link: link.0 });
+        } else if let Input::Command(Command::SetAnchor(_)) = input {
+            line.anchor = Some(AnchorCommand::Set);
+        } else if let Input::Command(Command::ReadAnchor(_)) = input {
+            line.anchor = Some(AnchorCommand::Read);
         }
         line
     }
@@ -203,6 +207,7 @@ impl Recorder {
         Some(Line {
             entry: self.at(now, What::Tick),
             traversal: Some(Traversal::Connect { peer, socket }),
+            anchor: None,
         })
     }
 

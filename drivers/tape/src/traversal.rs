@@ -1,4 +1,4 @@
-//! NAT traversal on a tape. It uses the extra key `traversal`, which readers of release 0.1 ignore.
+//! NAT traversal and anchors on a tape. They use extra keys, which readers of release 0.1 ignore.
 
 use serde::{Deserialize, Serialize};
 use tom_core::config::TraversalSettings;
@@ -44,18 +44,24 @@ pub struct TraversalConfig {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Line {
-    /// What happened, and when. It is a tick if `traversal` is set.
+    /// What happened, and when. It is a tick if `traversal` or `anchor` is set.
     #[serde(flatten)]
     pub entry: Entry,
     /// An input or output of NAT traversal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub traversal: Option<Traversal>,
+    /// A command about an anchor.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub anchor: Option<AnchorCommand>,
 }
 
 impl From<Entry> for Line {
     fn from(entry: Entry) -> Self {
-        let traversal = None;
-        Self { entry, traversal }
+        Self {
+            entry,
+            traversal: None,
+            anchor: None,
+        }
     }
 }
 
@@ -71,6 +77,20 @@ pub enum Traversal {
     Moved { link: u32 },
     /// Output: a check got through, and the node dials.
     Connect { peer: u32, socket: u16 },
+    /// A kind that a later version wrote.
+    #[serde(other)]
+    Unknown,
+}
+
+/// A command about an anchor, without its owner and state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "is", rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum AnchorCommand {
+    /// The node's own anchor is to be set.
+    Set,
+    /// Somebody's anchor is to be read.
+    Read,
     /// A kind that a later version wrote.
     #[serde(other)]
     Unknown,

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use tom_core::api::{Check, Input, LinkEvent, LinkId, Output, SocketId};
+use tom_core::api::{Check, Command, Input, LinkEvent, LinkId, Output, SocketId};
 use tom_core::config::{Settings, TraversalSettings};
 use tom_core::identity::{Keys, SoftKeys};
 use tom_core::storage::Capacities;
@@ -157,5 +157,20 @@ fn traversal_is_recorded_without_addresses_and_old_readers_see_ticks() {
             serde_json::from_str::<Entry>(line).unwrap().what,
             What::Tick
         );
+    }
+}
+
+#[test]
+fn anchor_commands_are_ticks_without_owner_or_state() {
+    let owner = *SoftKeys::from_seed([1; 32]).public();
+    let mut recorder = Recorder::new(Instant::ZERO);
+    for (command, is) in [
+        (Command::SetAnchor([7; 32]), "set"),
+        (Command::ReadAnchor(owner), "read"),
+    ] {
+        let line = recorder.input_line(Instant::ZERO, &Input::Command(command));
+        let json = serde_json::json!({ "ms": 0, "is": "tick", "anchor": { "is": is } });
+        assert_eq!(serde_json::to_value(&line).unwrap(), json);
+        assert_eq!(line, serde_json::from_value(json).unwrap());
     }
 }
