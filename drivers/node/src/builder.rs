@@ -117,6 +117,9 @@ impl Builder {
     /// Stores the outbox, the inbox and their keys in this file, so that they survive a crash. The file is created if
     /// missing. It is refused if other users can read it, or if it is not this identity's store. Avoid restoring an
     /// old copy: keys would be used twice, and messages stored since are lost. Default: no store.
+    ///
+    /// In the open network it also holds envelopes in custody, this node's anchor, the anchors that it observes, and
+    /// rounded totals for up to 64 neighbours. None of these records says who wrote to whom.
     #[must_use]
     pub fn store(mut self, path: impl Into<PathBuf>) -> Self {
         self.store = Some(path.into());

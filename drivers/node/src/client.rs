@@ -1,5 +1,7 @@
 //! The application's interface to a running node.
 
+mod roles;
+
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;

@@ -57,6 +57,16 @@ pub enum Error {
         /// The system's reason.
         source: io::Error,
     },
+    /// The anchor is not set yet, because no observer has told its current version.
+    #[error(
+        "no observer answered, so the anchor is not set yet; the node goes on trying while it runs"
+    )]
+    NoObserver,
+    /// The anchor has the highest version there is, and cannot change.
+    #[error(
+        "the anchor has no version left, so somebody else may have this key; make a new identity"
+    )]
+    LastAnchor,
 }
 
 fn tcp_remedy(why: &io::Error) -> &'static str {

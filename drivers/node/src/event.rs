@@ -69,6 +69,16 @@ pub enum Event {
     Bug(&'static str),
     /// This stream was read too slowly and skipped this many events.
     Missed(u64),
+    /// This node has its first [role](crate::Client::role), or a new one.
+    Role {
+        /// The role.
+        role: crate::Role,
+    },
+    /// This node has signed a [new anchor](crate::Client::set_anchor), and is sending it to its observers.
+    AnchorSet {
+        /// Its version.
+        version: u32,
+    },
 }
 
 impl Event {
@@ -85,6 +95,8 @@ impl Event {
             Core::Neighbour { peer, .. } => Self::NeighbourUp { peer },
             Core::NeighbourGone { peer } => Self::NeighbourDown { peer },
             Core::Incompatible { peer, version } => Self::Incompatible { peer, version },
+            Core::Role { role } => Self::Role { role },
+            Core::AnchorSet { version } => Self::AnchorSet { version },
             Core::Twin { by } => {
                 tracing::warn!(
                     neighbour = %by,

@@ -31,6 +31,25 @@
 //! (`tom-quinn`), time, randomness and the identity file. The outbox and the inbox are lost when the process ends,
 //! unless the node has a [`Builder::store`].
 //!
+//! # Roles and anchors
+//!
+//! A node in the open network also works for others. [`Client::role`] names that work, [`Client::score`] weighs it
+//! against what the node takes, and [`Client::vital_signs`] shows the network's health.
+//!
+//! An identity can publish an anchor: 32 bytes with a version. Its observers hold it while the owner is offline.
+//!
+//! ```no_run
+//! # async fn example(node: tom::Client, friend: tom::Address, hash: [u8; 32]) -> Result<(), tom::Error> {
+//! println!("mine has version {}", node.set_anchor(hash).await?);
+//! let theirs = node.anchor(friend).await?;
+//! if theirs.answered > 0 && theirs.evidence.is_none() {
+//!     println!("theirs has version {}: {:02x?}", theirs.version, theirs.state);
+//! }
+//! # Ok(()) }
+//! ```
+//!
+//! # Source files
+//!
 //! | file | subject |
 //! |---|---|
 //! | `client`, `builder` | the running node, and its settings |
@@ -96,11 +115,14 @@ pub use sending::{Delivery, Sending};
 pub use status::{LinkStatus, Report, StoreHealth, Waiting};
 
 pub use tom_core::Settings;
-pub use tom_core::api::{DeliveryId, MessageState};
+pub use tom_core::api::{DeliveryId, MessageState, Role};
 pub use tom_core::error::{DropReason, Refusal};
 pub use tom_core::identity::{AddressError, Handle, PublicKey as Address};
-pub use tom_core::report::{MessagePath, NatKind, NatStatus, NetworkStatus, PeerInfo};
+pub use tom_core::report::{
+    AnchorReport, MessagePath, NatKind, NatStatus, NetworkStatus, PeerInfo, Score, VitalSigns,
+};
 pub use tom_core::storage::Capacities;
+pub use tom_core::wire::open::Claim;
 pub use tom_core::wire::{Class, MessageId, Reference};
 pub use tom_host::{
     AddressKind, Error as IdentityError, Identity, Nat64Prefix, data_dir, private_dir,

@@ -50,6 +50,12 @@ pub struct Report {
     pub clock_ahead: i64,
     /// Figures of the open network; all zero for a node outside it.
     pub vitals: NetworkStatus,
+    /// The work that the open network has lately given it.
+    pub role: crate::Role,
+    /// What it has given and taken, and how its neighbours rate it.
+    pub score: crate::Score,
+    /// The health of the open network.
+    pub vital_signs: crate::VitalSigns,
     /// What the engine has counted.
     pub stats: Stats,
     /// How full the engine's tables are.

@@ -21,6 +21,8 @@
 //! tom-smol --peer ADDRESS@192.0.2.7:4433 chat ADDRESS                 # each line is a message
 //! ```
 //!
+//! Its client has no calls for roles or anchors. The crate `tom` has them.
+//!
 //! # The link
 //!
 //! The [Noise link](https://github.com/tom-protocol/tom/blob/main/spec/src/link-noise.md) adds 25 bytes to a

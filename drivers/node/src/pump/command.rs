@@ -10,7 +10,7 @@ use tom_core::report::{MessagePath, PeerInfo};
 use tom_core::time::Span;
 use tom_core::wire::{Class, Handle, MessageId};
 
-use super::Pump;
+use super::{Pump, anchors};
 use crate::sending::Progress;
 use crate::status::{LinkStatus, Report, Waiting};
 use crate::store::Store;
@@ -70,6 +70,14 @@ pub(crate) enum Command {
     LookUp {
         handle: Handle,
         reply: oneshot::Sender<Result<(), Refusal>>,
+    },
+    ReadAnchor {
+        of: PublicKey,
+        reply: anchors::Reader,
+    },
+    SetAnchor {
+        state: [u8; 32],
+        reply: anchors::Setter,
     },
     Keep {
         peer: PublicKey,
@@ -142,7 +150,7 @@ impl Pump {
     }
 
     /// Gives the engine a command, or returns why it was refused.
-    fn order(&mut self, command: api::Command<'_>) -> Result<(), Refusal> {
+    pub(super) fn order(&mut self, command: api::Command<'_>) -> Result<(), Refusal> {
         match self.insist(|| Input::Command(command)) {
             Verdict::Refused(refusal) => Err(refusal),
             Verdict::Accepted(_) | Verdict::Dropped(_) => Ok(()),
@@ -176,6 +184,8 @@ impl Pump {
             Command::LookUp { handle, reply } => {
                 let _ = reply.send(self.order(api::Command::LookUp(handle)));
             }
+            Command::ReadAnchor { of, reply } => self.read_anchor(of, reply),
+            Command::SetAnchor { state, reply } => self.set_anchor(state, reply),
             Command::Keep { peer, addrs, reply } => {
                 let kept = if self.pinned.get(&peer) == Some(&addrs) {
                     true
@@ -230,6 +240,9 @@ impl Pump {
             twin: self.twin,
             clock_ahead: self.node.clock_ahead(),
             vitals,
+            role: self.node.role(),
+            score: self.node.score(),
+            vital_signs: self.node.vital_signs(),
             stats: self.node.stats().clone(),
             tables: self.node.table_usage().collect(),
         }

@@ -149,6 +149,12 @@ impl Pump {
         {
             watched.send_modify(|progress| progress.holders = holders);
         }
+        if let Fact::AnchorRead { peer } = fact {
+            self.answer_readers(peer);
+        }
+        if let Fact::AnchorSet { version } = fact {
+            self.answer_setter(Ok(version));
+        }
         if let Fact::Twin { by } = fact {
             self.twin = Some(by);
         }

@@ -9,6 +9,7 @@
 //! | `mod.rs` | the loop |
 //! | `feed.rs` | transport events become inputs |
 //! | `command.rs` | the application's requests become inputs |
+//! | `anchors.rs` | callers that wait for an anchor to be read or set |
 //! | `time.rs` | wall time |
 //! | `drain.rs` | outputs become sends, dials and deliveries |
 //! | `punch.rs` | connectivity checks become inputs |
@@ -19,6 +20,7 @@
 //! | `network.rs`, `strays.rs` | a change of this machine's network, and who was cut off by it |
 
 mod addresses;
+mod anchors;
 mod command;
 mod drain;
 mod early;
@@ -110,6 +112,7 @@ pub(crate) struct Pump {
     pub(crate) pinned: BTreeMap<PublicKey, Vec<SocketAddr>>,
     /// Dials that somebody asked for; the transport bounds them.
     pub(crate) dialling: BTreeMap<PublicKey, oneshot::Sender<Linked>>,
+    anchors: anchors::Anchors,
 }
 
 /// A callback.
@@ -160,6 +163,7 @@ impl Pump {
             watched: BTreeMap::new(),
             pinned: BTreeMap::new(),
             dialling: BTreeMap::new(),
+            anchors: anchors::Anchors::default(),
         }
     }
 

@@ -42,6 +42,19 @@ fn answers(store: &Store, woken: &mpsc::Receiver<()>, count: usize) -> Vec<Answe
 }
 
 #[test]
+fn accounts_and_the_own_anchor_outlast_a_year() {
+    let place = Place::new("year");
+    let (mut store, ..) = open(&place);
+    let keys = [RecordKind::Accounts, RecordKind::Anchor].map(|kind| key(kind, 0));
+    for key in keys {
+        put(&mut store, key, 1);
+    }
+    store.set_time(UnixTime::from_secs(store.time().as_secs() + 366 * 86_400));
+    drop(store);
+    assert!(open(&place).1.iter().map(|(key, _)| *key).eq(keys));
+}
+
+#[test]
 fn records_come_back_by_kind_and_in_the_order_they_were_put() {
     let place = Place::new("order");
     let (mut store, left, woken) = open(&place);
