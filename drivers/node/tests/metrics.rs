@@ -35,11 +35,19 @@ fn metrics_are_served_in_prometheus_text_format() {
     assert!(head.contains(&format!("Content-Length: {}", body.len())));
     for line in [
         "tom_links 0",
+        "tom_role{role=\"client\"} 1",
+        "tom_role{role=\"relay\"} 0",
+        "tom_balance 0",
+        "tom_observed 0",
         "tom_sent_total 0",
         "tom_drops_total{reason=\"Truncated\"} 0",
     ] {
         assert!(body.lines().any(|other| other == line), "{line}:\n{body}");
     }
+    assert!(
+        !body.contains("\ntom_prompt_percent"),
+        "it is not measured yet"
+    );
     // Every sample belongs to the family announced last, and is a name, labels and a number.
     let mut family = "";
     for line in body.lines() {

@@ -61,6 +61,10 @@ pub(crate) enum Request {
     Path { id: String },
     /// Recall a message.
     Recall { id: String },
+    /// Read an identity's anchor, by default this node's.
+    Anchor { of: Option<String> },
+    /// Set this node's anchor, and read it back.
+    SetAnchor { hex: String },
     /// Stay connected with a peer from now on.
     Keep { peer: String },
     /// Dial a peer; the answer says whether there is a link. With `retry` the node goes on trying afterwards.

@@ -3,14 +3,14 @@
 //! The figures come from the node's status, so there are no histograms and no registry. Writing the text format
 //! directly takes less code than using a library, which would not include a server either.
 
-use std::fmt::Write;
+use std::fmt::{Display, Write};
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::Context;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use tom::{Client, Report};
+use tom::{Client, Report, Role, VitalSigns};
 
 /// The time and size limits of a request.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -93,6 +93,8 @@ async fn answer(mut stream: TcpStream, client: &Client) -> std::io::Result<bool>
 fn text(status: &Report) -> String {
     let mut out = String::new();
     counters(&mut out, status);
+    score(&mut out, status);
+    vital_signs(&mut out, &status.vital_signs);
     let gauges = [
         ("links", "Live links", status.links.len() as u64),
         (
@@ -139,7 +141,7 @@ fn text(status: &Report) -> String {
     );
     let tables = || status.tables.iter();
     let label = |name| format!("{{table=\"{name}\"}}");
-    let entries = tables().map(|table| (label(table.table.name()), table.len.into()));
+    let entries = tables().map(|table| (label(table.table.name()), table.len));
     family(
         &mut out,
         "table_entries",
@@ -147,7 +149,7 @@ fn text(status: &Report) -> String {
         "Entries of a table",
         entries,
     );
-    let room = tables().map(|table| (label(table.table.name()), table.capacity.into()));
+    let room = tables().map(|table| (label(table.table.name()), table.capacity));
     family(&mut out, "table_capacity", "gauge", "Room of a table", room);
     out
 }
@@ -198,12 +200,47 @@ fn counters(out: &mut String, status: &Report) {
     }
 }
 
+fn score(out: &mut String, status: &Report) {
+    let label = |role: &Role| format!("{{role=\"{}\"}}", role.name());
+    let roles = Role::ALL
+        .iter()
+        .map(|it| (label(it), u8::from(*it == status.role)));
+    family(out, "role", "gauge", "1 for this node's role", roles);
+    let help = "From -100, if this node only takes, to 100, if it only gives";
+    gauge(out, "balance", help, Some(status.score.balance));
+    let help = "This node's share when its neighbours are short of room";
+    gauge(out, "standing_percent", help, status.score.standing);
+    let help = "Subnets that this node has joined";
+    gauge(out, "subnets", help, Some(status.vitals.subnets));
+}
+
+fn vital_signs(out: &mut String, signs: &VitalSigns) {
+    let help = "Relayed messages proven within 5 s, of those proven within a minute";
+    gauge(out, "prompt_percent", help, signs.prompt);
+    let help = "Median time until a first message is proven";
+    let delay = signs.delay.map(|it| Duration::from_millis(it.as_millis()));
+    gauge(out, "delay_seconds", help, delay.map(|it| it.as_secs_f64()));
+    let help = "Neighbouring members that are lost per epoch";
+    gauge(out, "lost_percent", help, signs.lost);
+    let help = "Median balance of the neighbours";
+    gauge(out, "neighbours_balance", help, signs.balance);
+    let help = "Identities that this node observes";
+    gauge(out, "observed", help, Some(signs.observed));
+    let help = "Observed identities that signed two states of one version";
+    gauge(out, "evidence", help, Some(signs.evidence));
+}
+
+/// A value that is not known yet has no sample.
+fn gauge(out: &mut String, name: &str, help: &str, value: Option<impl Display>) {
+    family(out, name, "gauge", help, value.map(|it| ("", it)));
+}
+
 fn family(
     out: &mut String,
     name: &str,
     kind: &str,
     help: &str,
-    samples: impl IntoIterator<Item = (impl std::fmt::Display, u64)>,
+    samples: impl IntoIterator<Item = (impl Display, impl Display)>,
 ) {
     let _ = writeln!(out, "# HELP tom_{name} {help}.\n# TYPE tom_{name} {kind}");
     for (labels, value) in samples {

@@ -1,8 +1,9 @@
 //! The command line: options and subcommands.
 //!
 //! Exit codes: 0 done; 1 could not be done; 2 wrong input; 3 a message that is not proven delivered
-//! (yet).
+//! yet, or a new anchor that no observer has shown yet.
 
+mod anchor;
 mod chat;
 mod control;
 mod decode;
@@ -261,6 +262,8 @@ enum What {
     },
     /// List who is present in the open network
     Peers(peers::PeersArgs),
+    /// Read the 32 bytes of state that somebody has published, or publish your own
+    Anchor(anchor::AnchorArgs),
     /// Send an empty message and show its route
     Trace(trace::TraceArgs),
     /// Decode a frame or an envelope field by field
@@ -376,6 +379,7 @@ fn run(cli: Cli) -> anyhow::Result<u8> {
         What::Outbox => block_on(outbox::run(&common)),
         What::Recall { id } => block_on(outbox::recall(&common, id)),
         What::Peers(args) => block_on(peers::run(&common, &args)),
+        What::Anchor(args) => block_on(anchor::run(&common, args)),
         What::Demo(args) => block_on(demo::run(&common, args)),
         What::DemoCable => block_on(demo::cable::run()),
     }

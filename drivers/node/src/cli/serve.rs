@@ -194,10 +194,10 @@ async fn answer(
         Request::Status => super::status::to_json(&client.report().await?),
         Request::Outbox => super::outbox::to_json(&client.outbox().await?),
         Request::Peers => super::peers::to_json(&client.known_peers().await?),
+        Request::Anchor { of } => super::anchor::read(client, of).await?,
+        Request::SetAnchor { hex } => super::anchor::set(client, &hex).await?,
         Request::LookUp { handle } => {
-            let handle = say::unhex(&handle).ok().and_then(|it| it.try_into().ok());
-            let handle = handle.ok_or(WrongInput("not a handle of 16 digits".into()))?;
-            client.look_up(tom::Handle(handle)).await?;
+            client.look_up(parse_handle(&handle)?).await?;
             json!({ "ok": true })
         }
         Request::Send { to, hex, wait_ms } => {
@@ -263,6 +263,13 @@ pub(crate) fn address(text: &str) -> anyhow::Result<Address> {
         ))
         .into()
     })
+}
+
+fn parse_handle(text: &str) -> Result<tom::Handle, WrongInput> {
+    let bytes = say::unhex(text).ok().and_then(|it| it.try_into().ok());
+    bytes
+        .map(tom::Handle)
+        .ok_or(WrongInput("not a handle of 16 digits".into()))
 }
 
 fn parse_peer(text: &str) -> Result<tom::Peer, WrongInput> {

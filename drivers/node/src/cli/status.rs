@@ -1,6 +1,7 @@
 //! `tom status`
 
 mod reachability;
+mod roles;
 
 use serde_json::{Value, json};
 use tom::Report;
@@ -52,6 +53,9 @@ pub(crate) fn to_json(status: &Report) -> Value {
         "copied": status.copied,
         "twin": status.twin.map(|by| by.to_string()),
         "clock_ahead_s": status.clock_ahead,
+        "role": status.role.name(),
+        "score": roles::score(&status.score),
+        "vital_signs": roles::vital_signs(&status.vital_signs),
         "network": {
             "neighbours": status.vitals.neighbours,
             "peers": status.vitals.peers,
@@ -59,6 +63,7 @@ pub(crate) fn to_json(status: &Report) -> Value {
             "in_ring": status.vitals.position.is_some(),
             "position": status.vitals.position.map(|at| format!("{at:016x}")),
             "homes": status.vitals.homes,
+            "subnets": status.vitals.subnets,
             "size": status.vitals.size,
             "size_error_percent": status.vitals.size_error,
             "look_ups": status.vitals.look_ups,
@@ -156,6 +161,7 @@ fn lines(status: &Value, names: &Names) -> Vec<String> {
         ));
         lines.extend(ring(&status["network"]));
     }
+    lines.extend(roles::lines(status));
     if at("/network/kept") != "0" {
         lines.push(format!(
             "custody    {} messages, {} bytes, for others who are away",

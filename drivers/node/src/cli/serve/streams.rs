@@ -122,6 +122,8 @@ fn event_json(event: &Event) -> Value {
             json!({ "event": "incompatible", "peer": peer.to_string(), "version": version })
         }
         Event::Twin { by } => json!({ "event": "twin", "by": by.to_string() }),
+        Event::Role { role } => json!({ "event": "role", "role": role.name() }),
+        Event::AnchorSet { version } => json!({ "event": "anchor_set", "version": version }),
         Event::StoreFails => json!({ "event": "store_fails" }),
         Event::StoreWorks => json!({ "event": "store_works" }),
         Event::Missed(count) => json!({ "event": "missed", "count": count }),

@@ -1,0 +1,98 @@
+//! Role, score and vital signs in `tom status`.
+
+use serde_json::{Value, json};
+use tom::{Role, Score, VitalSigns};
+
+/// The bytes in a unit of an account.
+const UNIT: u64 = 64;
+
+pub(super) fn score(score: &Score) -> Value {
+    json!({
+        "given_bytes": u64::from(score.given) * UNIT,
+        "taken_bytes": u64::from(score.taken) * UNIT,
+        "balance": score.balance,
+        "standing_percent": score.standing,
+        "probation": score.probation,
+    })
+}
+
+pub(super) fn vital_signs(signs: &VitalSigns) -> Value {
+    json!({
+        "prompt_percent": signs.prompt,
+        "delay_ms": signs.delay.map(|it| it.as_millis()),
+        "lost_percent": signs.lost,
+        "neighbours_balance": signs.balance,
+        "observed": signs.observed,
+        "evidence": signs.evidence,
+    })
+}
+
+/// A node of release 0.1 reports none of this.
+pub(super) fn lines(status: &Value) -> Vec<String> {
+    let (Some(role), score) = (status["role"].as_str(), &status["score"]) else {
+        return Vec::new();
+    };
+    let mut lines = vec![
+        format!("role       {role}: {}", work(role)),
+        format!("balance    {}", balance(score)),
+        format!("standing   {}", standing(score)),
+    ];
+    if let Some(count @ 1..) = status["network"]["subnets"].as_u64() {
+        lines.push(format!(
+            "subnets    {count} joined, for shorter routes to contacts"
+        ));
+    }
+    lines
+}
+
+fn work(role: &str) -> &'static str {
+    match Role::from_name(role) {
+        Some(Role::Client) => "the open network has given it no work lately",
+        Some(Role::Observer) => "it remembers who is present near its place in the ring",
+        Some(Role::Relay) => "it has lately forwarded or held messages for others",
+        Some(Role::Guardian) => "it has lately helped a newcomer to join",
+        Some(Role::Validator) => "it was lately drawn to test a relay",
+        _ => "given by the open network",
+    }
+}
+
+fn balance(score: &Value) -> String {
+    let balance = score["balance"].as_i64().unwrap_or(0);
+    let meaning = match balance {
+        ..-9 => "it takes more than it gives",
+        -9..10 => "about even",
+        10.. => "it gives more than it takes",
+    };
+    format!("{balance} (from -100 to 100): {meaning}")
+}
+
+fn standing(score: &Value) -> String {
+    let Some(percent) = score["standing_percent"].as_u64() else {
+        return "no neighbour has rated it yet".into();
+    };
+    let share = if score["probation"] == true {
+        "a newcomer's"
+    } else {
+        "a full"
+    };
+    format!("it gets {percent} % of {share} share when its neighbours are short of room")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_of_the_first_release_has_no_role() {
+        assert_eq!(lines(&json!({ "store": "works" })), [""; 0]);
+    }
+
+    #[test]
+    fn a_node_that_mostly_takes_is_told_so() {
+        let mut taker = Score::default();
+        (taker.balance, taker.standing) = (-60, Some(40));
+        let lines = lines(&json!({ "role": "client", "score": score(&taker) }));
+        assert!(lines[1].ends_with("-60 (from -100 to 100): it takes more than it gives"));
+        assert!(lines[2].contains("40 % of a full share"));
+    }
+}
