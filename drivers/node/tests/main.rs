@@ -27,6 +27,7 @@ mod punch;
 mod readers;
 mod restart;
 mod ring;
+mod roles;
 mod store;
 mod tape;
 mod tcp;
