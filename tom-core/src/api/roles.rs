@@ -30,11 +30,11 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     }
 
     /// Publishes `state` as the next version of this node's anchor. The node first asks its observers for the
-    /// current version, and then reports [`Event::AnchorSet`](super::Event::AnchorSet). Until they have
-    /// answered, another call replaces the state.
+    /// current version, and then reports [`Event::AnchorSet`](super::Event::AnchorSet). Until then,
+    /// another call replaces the state.
     ///
     /// # Errors
-    /// As for [`Self::read_anchor`], or `Backpressure` while an earlier state is being stored. Nothing changed.
+    /// As for [`Self::read_anchor`]. Nothing changed.
     pub fn set_anchor(&mut self, now: Instant, state: [u8; 32]) -> Result<(), Refusal> {
         accepted(self.handle_input(now, Input::Command(Command::SetAnchor(state))))
     }

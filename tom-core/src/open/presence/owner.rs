@@ -5,7 +5,6 @@ use super::{HOUR, Tables, send};
 use crate::api::{Event, Record, RecordKey, RecordKind};
 use crate::context::{Context, Step};
 use crate::egress::LocalJob;
-use crate::error::Refusal;
 use crate::identity::Keys;
 use crate::open::overlay;
 use crate::policy::backoff;
@@ -115,11 +114,8 @@ impl Owner {
 }
 
 impl Tables<'_> {
-    /// Starts to change the anchor. A state that has no version yet is replaced. Spec PRS-6.
+    /// Starts to change the anchor. A state that is not signed yet is replaced. Spec PRS-6.
     pub(crate) fn set_anchor(&mut self, cx: &Context<'_>, state: [u8; 32]) -> Step {
-        if let Some((Change::Storing(_), _)) = self.state.owner.change {
-            return Err(Refusal::Backpressure.into());
-        }
         self.read_anchor(cx, *cx.public)?;
         self.state.owner.change = Some((Change::Reading(state), cx.now.plus(AGAIN)));
         Ok(None)
