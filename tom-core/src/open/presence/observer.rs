@@ -179,8 +179,9 @@ impl Tables<'_> {
         }
         for (at, _) in overlay.leaves() {
             if places.iter().flatten().all(|(old, _)| *old != at)
-                && let Some(free) = places.iter_mut().find(|it| it.is_none())
+                && let Some((n, free)) = places.iter_mut().enumerate().find(|(_, it)| it.is_none())
             {
+                self.entries.for_each_mut(|it| it.unsent &= !(1 << n));
                 *free = Some((at, due));
                 self.state.wake = self.state.wake.min(due);
             }
