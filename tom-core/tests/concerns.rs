@@ -110,3 +110,55 @@ fn no_concern_imports_upwards_and_no_two_import_each_other() {
         }
     }
 }
+
+/// The lines of the core's code under a path that hold some text, in any case. Comments do not count.
+fn lines_with(path: &str, text: &str) -> Vec<String> {
+    let whole = Path::new(env!("CARGO_MANIFEST_DIR")).join("src").join(path);
+    let Ok(code) = fs::read_to_string(&whole) else {
+        let entries = fs::read_dir(whole).expect("a folder").flatten();
+        return entries
+            .flat_map(|it| lines_with(&format!("{path}/{}", it.file_name().display()), text))
+            .collect();
+    };
+    let lines = code.lines().filter_map(|it| it.split("//").next());
+    lines
+        .filter(|it| it.to_lowercase().contains(text))
+        .map(|it| format!("{path}: {it}"))
+        .collect()
+}
+
+/// PRS-1.
+#[test]
+fn no_other_concern_names_presence() {
+    let folders = [
+        "open",
+        "session",
+        "routing",
+        "delivery",
+        "neighbour",
+        "egress",
+        "context",
+    ];
+    let lines = folders.map(|it| lines_with(it, "presence")).concat();
+    assert!(!lines.is_empty());
+    for line in lines {
+        assert!(
+            line.starts_with("open/presence/") || line.starts_with("open/mod.rs"),
+            "{line}"
+        );
+    }
+}
+
+/// ACC-16.
+#[test]
+fn nothing_sets_a_role_and_only_the_application_reads_it() {
+    for file in ["config.rs", "api/input.rs"] {
+        assert_eq!(lines_with(file, "role"), [""; 0]);
+    }
+    let readers = lines_with(".", ".role()");
+    assert_eq!(
+        readers.len(),
+        2,
+        "`Node::role` and its one step through dispatch: {readers:?}"
+    );
+}

@@ -1,6 +1,8 @@
 //! Numbers and names that other programs rely on. These lists may grow, but never change.
 
-use tom_core::api::{Command, Event, Input, LinkId, MessageState, Output, RecordKind, WakeReason};
+use tom_core::api::{
+    Command, Event, Input, LinkId, MessageState, Output, RecordKind, Role, WakeReason,
+};
 use tom_core::error::{DropReason, Misuse, Refusal, TableName};
 use tom_core::identity::{Keys, SoftKeys};
 
@@ -26,8 +28,9 @@ fn plain_enums_keep_their_numbers_and_names() {
     );
     pinned!(
         RecordKind,
-        "1=Session 2=Outbox 3=Inbox 4=Opened 5=Custody 6=Prekey"
+        "1=Session 2=Outbox 3=Inbox 4=Opened 5=Custody 6=Prekey 7=Accounts 8=Presence 9=Anchor"
     );
+    pinned!(Role, "0=client 1=observer 2=relay 3=guardian 4=validator");
     pinned!(
         WakeReason,
         "0=Delivery 1=Ask 2=Forward 3=Housekeeping 4=Overlay 5=Custody 6=Punch"
@@ -36,7 +39,7 @@ fn plain_enums_keep_their_numbers_and_names() {
         TableName,
         "0=Links 1=Contacts 2=Sessions 3=Pending 4=Outbox 5=Proofs 6=Inbox 7=Opened 8=Delivered
          9=Forwards 10=Returns 11=Routes 12=Asks 13=Jobs 14=Blocks 15=Peers 16=Heard 17=Custody
-         18=Punches"
+         18=Punches 19=Accounts 20=AddressBlocks 21=Presence 22=Readings"
     );
     pinned!(
         DropReason,
@@ -64,6 +67,11 @@ fn variants_with_data_have_numbers_and_names() {
     is!(Command::Gossip(b""), 5, "Gossip");
     is!(Output::Close(LinkId(1)), 3, "Close");
     is!(Event::Twin { by }, 8, "Twin");
+    is!(Command::SetAnchor([0; 32]), 7, "SetAnchor");
+    is!(Command::ReadAnchor(by), 8, "ReadAnchor");
+    is!(Event::Role { role: Role::Relay }, 10, "Role");
+    is!(Event::AnchorSet { version: 1 }, 11, "AnchorSet");
+    is!(Event::AnchorRead { peer: by }, 12, "AnchorRead");
     is!(Refusal::NoClock, 4, "NoClock");
     is!(Misuse::NotOpen, 8, "NotOpen");
 }

@@ -4,8 +4,8 @@ use tom_core::Node;
 use tom_core::api::{Deadline, Input, Output, ShortBuffer, Verdict};
 use tom_core::config::Settings;
 use tom_core::entropy::Seed;
-use tom_core::identity::SoftKeys;
-use tom_core::report::{MessagePath, NatStatus, NetworkStatus, PeerInfo};
+use tom_core::identity::{PublicKey, SoftKeys};
+use tom_core::report::{AnchorReport, MessagePath, NatStatus, NetworkStatus, PeerInfo};
 use tom_core::stats::Stats;
 use tom_core::storage::{Capacities, Heap, Leaf, RelayMcu, Storage, TableUsage};
 use tom_core::time::Instant;
@@ -28,6 +28,9 @@ pub trait Inhabitant {
     }
     fn nat(&mut self) -> NatStatus {
         NatStatus::default()
+    }
+    fn anchor(&mut self, _: &PublicKey) -> Option<AnchorReport> {
+        None
     }
     /// Where its storage lies in memory, and how many bytes it has.
     fn place(&self) -> (usize, usize);
@@ -72,6 +75,10 @@ impl<S: Storage> Inhabitant for Node<S> {
 
     fn nat(&mut self) -> NatStatus {
         Self::nat(self)
+    }
+
+    fn anchor(&mut self, of: &PublicKey) -> Option<AnchorReport> {
+        Self::anchor(self, of)
     }
 
     fn place(&self) -> (usize, usize) {

@@ -7,7 +7,7 @@ use super::*;
 
 const LEAF_SET: [Who; 4] = [-20, -10, 10, 20];
 
-fn store(envelope: &[u8]) -> Vec<u8> {
+pub fn store(envelope: &[u8]) -> Vec<u8> {
     frame(STORE, &[&[0; 4], envelope].concat())
 }
 
@@ -29,7 +29,7 @@ fn holds(store: &[u8]) -> Vec<u8> {
 }
 
 /// Every peer that was sent CHECK takes the envelope.
-fn accept(stage: &mut Stage) {
+pub fn accept(stage: &mut Stage) {
     for check in stage.all(CHECK).cloned().collect::<Vec<_>>() {
         stage.tell(check.to, &lacks(&check.frame));
         let stored = holds(&stage.all(STORE).last().expect("STORE").frame);
@@ -45,7 +45,7 @@ fn at_rest() -> Stage {
 }
 
 /// The host, as the nearest member, has given a letter for 1 to its leaves.
-fn holder() -> Stage {
+pub fn holder() -> Stage {
     let mut stage = nearest_to_one();
     let store = store(&letter(1, 1));
     stage.tell(CLIENT, &route(1, 9, point(1), &store));

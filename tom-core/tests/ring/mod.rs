@@ -17,6 +17,7 @@ mod messages;
 mod network;
 mod records;
 mod requests;
+mod roles;
 mod script;
 mod stage;
 mod trust;
@@ -54,6 +55,11 @@ const LINKS: u8 = 24;
 const ROUTE: u8 = 25;
 const REPLY: u8 = 26;
 const NEAR: u8 = 27;
+const VITALS: u8 = 29;
+const PRESENCE_ASK: u8 = 30;
+const PRESENCE: u8 = 31;
+const AUDIT: u8 = 32;
+const AUDITED: u8 = 33;
 
 const USED: Verdict = Verdict::Accepted(None);
 

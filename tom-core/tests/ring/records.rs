@@ -20,7 +20,7 @@ fn found(stage: &mut Stage, who: Who, hop: u8) -> Vec<Who> {
 }
 
 /// Answers the host's latest FIND.
-fn answer_find(stage: &mut Stage, who: Who, relays: &[Who]) {
+pub fn answer_find(stage: &mut Stage, who: Who, relays: &[Who]) {
     let request = stage.requests(FIND).pop().expect("FIND");
     let found = made(|out| {
         let mut frame = FoundWriter::start(out, 0)?;

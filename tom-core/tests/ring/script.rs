@@ -150,7 +150,7 @@ impl Stage {
     pub fn record(&self, who: Who, relays: &[Who]) -> Vec<u8> {
         let head = BeatHead {
             time: self.unix() as u32,
-            service: 3,
+            service: self.peers[usize::from(who.cast_unsigned())].service,
             serves: relays.is_empty(),
         };
         let addresses = || [address("10.0.0.2")].into_iter();

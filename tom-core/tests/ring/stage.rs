@@ -1,12 +1,15 @@
 //! One real node among scripted peers. Times are in milliseconds.
 
+mod disk;
+
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use tom_core::Node;
-use tom_core::api::Output;
+use tom_core::api::{Output, RecordKey};
 use tom_core::entropy::Seed;
 use tom_core::storage::{Capacities, Heap};
+use tom_core::wire::open::{Presence, RoleFrame};
 use tom_core::wire::{CandidateList, Frame, Frames, Hello, Ping};
 
 use super::*;
@@ -84,6 +87,9 @@ pub struct Peer {
     pub version: u32,
     pub rtt: u64,
     pub conduct: Conduct,
+    /// Whether it answers PRESENCE?, and the one entry that it has.
+    pub observes: bool,
+    pub entry: Option<Presence>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -115,19 +121,27 @@ pub struct Stage {
     pub events: Vec<Event>,
     /// The members from which peers answer NEAR.
     pub named: Vec<Who>,
-    peers: Vec<Peer>,
+    pub disk: BTreeMap<RecordKey, (u32, Vec<u8>)>,
+    pub disk_works: bool,
+    /// Every record that the host has put out.
+    pub written: Vec<(RecordKey, Vec<u8>)>,
+    /// A counter that makes forged frames differ.
+    pub serial: u32,
+    setup: (Settings, Capacities),
+    pub peers: Vec<Peer>,
     recipients: BTreeMap<Who, Node<Heap>>,
     air: BTreeMap<(u64, Who), Vec<u8>>,
 }
 
-fn node(who: Who, settings: Settings, capacities: Capacities) -> Node<Heap> {
+fn node(who: Who, settings: Settings, capacities: Capacities, at: u64) -> Node<Heap> {
+    let now = Instant::from_millis(at);
     let (storage, seed) = (
         Heap::with_capacities(capacities),
-        Seed::new([who.cast_unsigned(); 32]),
+        Seed::new([who.cast_unsigned() ^ (at % 251) as u8; 32]),
     );
-    let mut node = Node::with_settings(storage, keys(who), settings, seed, Instant::ZERO)
-        .expect("valid settings");
-    node.handle_input(Instant::ZERO, clock(EPOCH));
+    let mut node =
+        Node::with_settings(storage, keys(who), settings, seed, now).expect("valid settings");
+    node.handle_input(now, clock(EPOCH + at / 1_000));
     node
 }
 
@@ -149,9 +163,12 @@ impl Stage {
             version: 0,
             rtt: 10,
             conduct: Conduct::Honest,
+            observes: true,
+            entry: None,
         };
+        let settings = settings.max_envelope(1_200);
         let mut stage = Self {
-            node: node(0, settings.max_envelope(1_200), capacities),
+            node: node(0, settings, capacities, 0),
             now: 0,
             sent: Vec::new(),
             probes: Vec::new(),
@@ -159,6 +176,11 @@ impl Stage {
             closed: Vec::new(),
             events: Vec::new(),
             named: Vec::new(),
+            disk: BTreeMap::new(),
+            disk_works: true,
+            written: Vec::new(),
+            serial: 0,
+            setup: (settings, capacities),
             peers: vec![peer; 256],
             recipients: BTreeMap::new(),
             air: BTreeMap::new(),
@@ -215,6 +237,8 @@ impl Stage {
                         .push((self.now, owner(&peer.handle().0), candidates.to_vec()));
                 }
                 Output::Close(link) => self.closed.push((link.0 as u8).cast_signed()),
+                Output::Persist(it) => self.write(it.key, it.version, it.bytes),
+                Output::Forget(key) => drop(self.disk.remove(&key)),
                 Output::Notify(event) => self.events.push(event),
                 _ => {}
             }
@@ -260,6 +284,10 @@ impl Stage {
                 named.truncate(8);
                 reply(nonce, hop, point(to), &self.members(&named))
             }
+            _ if bytes[0] == PRESENCE_ASK && self.peer(to).observes => match self.peer(to).entry {
+                Some(it) if it.key == bytes[3..] => made(|out| RoleFrame::Presence(it).emit(out)),
+                _ => frame(PRESENCE, &[&bytes[3..], &[0; 5]].concat()),
+            },
             _ => Vec::new(),
         };
         let log = if is_probe {
@@ -286,11 +314,13 @@ impl Stage {
             let mut node = node(
                 who,
                 Settings::default().max_envelope(1_200),
-                Capacities::minimum(),
+                Capacities::minimum().opened(64).delivered(64),
+                0,
             );
             node.handle_input(now, up(link, key(Who::MIN), Wire::default(), true));
             node
         });
+        node.handle_input(now, Input::Tick);
         let bytes = &mut wire::framed(envelope);
         node.handle_input(now, Input::Datagram { link, bytes });
         let (mut buf, mut answers) = (vec![0; node.max_output()], Vec::new());

@@ -9,6 +9,7 @@
 pub mod forger;
 pub mod op;
 pub mod ring;
+pub mod roles;
 pub mod world;
 
 use tom_core::Node;

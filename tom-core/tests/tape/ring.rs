@@ -85,6 +85,9 @@ pub fn lie(kind: u8, about: &PublicKey, nonce: u32, with: u8) -> Vec<u8> {
 
 /// Decodes a whole frame and encodes it again.
 pub fn rewritten(frame: &[u8]) -> Option<Vec<u8>> {
+    if let Some(frame) = super::roles::parse(frame) {
+        return Some(super::roles::bytes(frame));
+    }
     Some(match parse(frame)? {
         RingFrame::Links(head, slots) => made(|out| RingFrame::links(out, &head, slots)),
         RingFrame::Route {
@@ -105,7 +108,7 @@ pub fn rewritten(frame: &[u8]) -> Option<Vec<u8>> {
     })
 }
 
-/// Checks that each valid frame of the ring in a datagram is written back, and returns their number.
+/// Checks that each valid frame of type 24 to 33 in a datagram is written back, and returns their number.
 pub fn round_trip(datagram: &[u8]) -> u64 {
     let mut valid = 0;
     for frame in frames(datagram) {

@@ -7,6 +7,8 @@ mod ledger;
 mod queue;
 mod record;
 mod role;
+#[cfg(test)]
+mod tests;
 mod vitals;
 
 pub(crate) use ledger::{BLOCK_WEIGHT, FULL_WEIGHT, Payer};

@@ -51,19 +51,53 @@ fn of_source(custody: &Tables<'_>, source: u32) -> usize {
         .count()
 }
 
+/// CUS-10, CUS-17.
 #[test]
-fn one_node_fills_an_eighth_and_no_more() {
+fn one_payer_may_fill_the_room_until_another_takes_its_share_by_weight() {
     let mut store = store(ROOM);
     let mut custody = store.view();
-    for number in 0..ROOM {
+    for number in 0..=ROOM {
         assert_eq!(
             put(&mut custody, new(number, 1, number, &[1; 20])),
-            number < ROOM / 8
+            number < ROOM
         );
     }
-    assert_eq!(custody.for_others(), (ROOM / 8, 20 * u64::from(ROOM / 8)));
+    assert_eq!(custody.for_others(), (ROOM, 20 * u64::from(ROOM)));
+    for number in 100..200 {
+        let mut envelope = new(number, 2, number, &[1; 20]);
+        envelope.weight *= 3;
+        put(&mut custody, envelope);
+    }
+    assert_eq!([1, 2].map(|it| of_source(&custody, it)), [16, 48]);
 }
 
+/// CUS-8.
+#[test]
+fn the_proofs_of_a_place_are_found_when_one_in_their_chain_is_gone() {
+    let named = |number| Reference(handle(number).0);
+    let prove = |custody: &mut Tables<'_>, number, place| {
+        assert!(put(custody, new(number, 1, place, &[1; 20])));
+        custody.finish((named(number), Secret([1; 16])), now(9), |_| {});
+    };
+    // The free slot stays empty, goes to another place, or goes to the same place and closes a loop.
+    for (heir, expected) in [
+        (None, &[2, 0][..]),
+        (Some(8), &[2, 0]),
+        (Some(7), &[3, 2, 0]),
+    ] {
+        let mut store = store(ROOM);
+        let mut custody = store.view();
+        (0..3).for_each(|number| prove(&mut custody, number, 7));
+        custody.drop_done(custody.done.find(&named(1).0).unwrap());
+        if let Some(place) = heir {
+            prove(&mut custody, 3, place);
+        }
+        let expected: Vec<_> = expected.iter().copied().map(named).collect();
+        assert_eq!(custody.to_tell::<16>(handle(7))[..], expected);
+    }
+}
+
+/// CUS-17.
 #[test]
 fn who_gave_most_makes_room_for_who_gave_less() {
     let mut store = store(ROOM);
@@ -72,7 +106,7 @@ fn who_gave_most_makes_room_for_who_gave_less() {
     for number in 0..ROOM {
         assert!(put(&mut custody, new(number, number % 8, number, &[1; 20])));
     }
-    // The ninth gets its part, one from each of the others, the oldest first.
+    // The ninth gets its part, one from each of the others, which lose their newest.
     let mut gone = Vec::new();
     for number in 100..107 {
         assert!(custody.put(&new(number, 9, number, &[1; 20]), |it| gone.push(it)));
@@ -83,8 +117,8 @@ fn who_gave_most_makes_room_for_who_gave_less() {
     );
     assert_eq!(of_source(&custody, 9), 7);
     gone.sort_unstable();
-    let first: Vec<_> = (0..7).map(|number| Reference(handle(number).0)).collect();
-    assert_eq!(gone, first);
+    assert_eq!(gone.len(), 7);
+    assert!(gone[0] >= Reference(handle(ROOM - 8).0), "{gone:?}");
 }
 
 #[test]
@@ -94,7 +128,12 @@ fn long_envelopes_count_by_what_they_take() {
     let took = (0..ROOM)
         .filter(|it| put(&mut custody, new(*it, 1, *it, &[1; 1_000])))
         .count();
-    assert!(took < ROOM as usize / 8, "{took}");
+    assert_eq!(took, ROOM as usize / 2);
+    // Each takes the room of two short ones.
+    for number in 100..200 {
+        put(&mut custody, new(number, 2, number, &[1; 300]));
+    }
+    assert_eq!([1, 2].map(|it| of_source(&custody, it)), [16, 32]);
 }
 
 #[test]
@@ -227,6 +266,7 @@ enum Deed {
     Forget(u8),
     Finish(u8),
     Told(u8),
+    Expire(u8),
 }
 
 fn deed() -> impl Strategy<Value = Deed> {
@@ -236,6 +276,7 @@ fn deed() -> impl Strategy<Value = Deed> {
         1 => (0..96_u8).prop_map(Deed::Forget),
         1 => (0..96_u8).prop_map(Deed::Finish),
         1 => (0..96_u8).prop_map(Deed::Told),
+        1 => (0..96_u8).prop_map(Deed::Expire),
     ]
 }
 
@@ -262,6 +303,11 @@ proptest! {
                     custody.finish((named(number), Secret([0; 16])), now(9), |_| {});
                 }
                 Deed::Told(number) => custody.known_elsewhere(named(number)),
+                Deed::Expire(number) => {
+                    if let Some(idx) = custody.done.find(&named(number).0) {
+                        custody.drop_done(idx);
+                    }
+                }
             }
             let mut places: BTreeMap<Handle, Vec<Reference>> = BTreeMap::new();
             let mut sources: BTreeMap<Handle, (u32, u32)> = BTreeMap::new();
