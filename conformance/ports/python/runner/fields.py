@@ -211,17 +211,17 @@ def _frame_out(frame: wire.AnyFrame) -> Fields:
 
 
 def datagram_in(fields: Fields) -> bytes:
-    return b"".join(_frame_bytes(frame) for frame in fields["frames"])
+    return b"".join(link.encode(_any_frame_in(frame)) for frame in fields["frames"])
 
 
-def _frame_bytes(f: Fields) -> bytes:
+def _any_frame_in(f: Fields) -> link.Encodable:
     if f["ftype"] in wire.TYPES:
-        return wire.encode(ring.frame_in(f))
+        return ring.frame_in(f)
     if f["ftype"] >= custody.CHECK:
-        return custody.encode(_custody_frame_in(f))
+        return _custody_frame_in(f)
     if f["ftype"] >= gossip.GOSSIP:
-        return gossip.encode(_gossip_frame_in(f))
-    return gossip.encode(_open_frame_in(f) if f["ftype"] >= overlay.NEIGHBOUR else _frame_in(f))
+        return _gossip_frame_in(f)
+    return _open_frame_in(f) if f["ftype"] >= overlay.NEIGHBOUR else _frame_in(f)
 
 
 def _frame_in(f: Fields) -> link.Frame:

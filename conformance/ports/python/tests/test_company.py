@@ -59,7 +59,7 @@ class Played:
             self.step("datagram", link=number, bytes=HELLO)
 
     def hear(self, number: int, frame: wire.AnyFrame) -> None:
-        self.step("datagram", link=number, bytes=wire.encode(frame).hex())
+        self.step("datagram", link=number, bytes=link.encode(frame).hex())
 
     def neighbour(self, number: int, who: Identity) -> None:
         self.up(number, who)

@@ -7,7 +7,7 @@ import unittest
 
 from crowd import Crowd
 
-from tom import overlay
+from tom import link, overlay
 from tom.chores import MOST_BARRED
 from tom.conventions import H
 from tom.drops import Reason
@@ -35,7 +35,7 @@ class Neighbours(unittest.TestCase):
         view = self.a.company.view(self.k)
         before = view.version, dict(view.slots)
         gap = Links(False, True, True, view.version + 1, view.version + 2, view.locator, (Listed(111, delay=1),))
-        self.hear(wire.encode(gap))
+        self.hear(link.encode(gap))
         self.assertEqual(view.version, 0)
         self.crowd.run(1_100)
         self.assertEqual((view.version, view.slots), before)
@@ -66,11 +66,11 @@ class Neighbours(unittest.TestCase):
         rng, locator = random.Random(1), self.b.company.members.locator
         inner: list[wire.AnyFrame] = [Near(), Members(((self.b.me.pk, locator),)), overlay.Find(0, bytes(8))]
         frames = inner + [Links(True, True, True, 0, 99, locator, tuple(Listed(n, False, 1, bytes([n]) * 4) for n in range(9)))]
-        for it in map(wire.encode, inner):
+        for it in map(link.encode, inner):
             frames += [Route(1, 16, self.a.me.handle, it), Reply(1, 16, bytes(8), it)]
         drops: set[Reason] = set()
         for _ in range(400):
-            data = bytearray(wire.encode(rng.choice(frames)))
+            data = bytearray(link.encode(rng.choice(frames)))
             data[rng.randrange(len(data))] = rng.choice([0, 255, rng.randrange(30)])
             drops.update(self.hear(bytes(data)))
             self.crowd.run(50)

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from . import gossip, link, overlay
 from .conventions import LIFE, H, le
 from .drops import Drop, Reason
+from .link import encode as encode
 from .reader import Reader
 
 CHECK, STORE, STORED = range(21, 24)
@@ -20,11 +21,17 @@ class Check:
     nonce: int
     refs: tuple[bytes, ...]
 
+    def parts(self) -> tuple[int, bytes]:
+        return CHECK, le(self.nonce, 4) + bytes([len(self.refs)]) + b"".join(self.refs)
+
 
 @dataclass(frozen=True)
 class Store:
     nonce: int
     envelope: bytes
+
+    def parts(self) -> tuple[int, bytes]:
+        return STORE, le(self.nonce, 4) + self.envelope
 
 
 @dataclass(frozen=True)
@@ -32,6 +39,9 @@ class Stored:
     nonce: int
     ref: bytes
     proof: bytes
+
+    def parts(self) -> tuple[int, bytes]:
+        return STORED, le(self.nonce, 4) + self.ref + self.proof
 
 
 Frame = Check | Store | Stored
@@ -46,22 +56,6 @@ def place_of(handle: bytes, expiry: int) -> bytes:
 def proof_of(nonce: int, envelope: bytes) -> bytes:
     """That an envelope was there when this was asked (CUS-5). It has `path` 0."""
     return H(b"tom-held" + le(nonce, 4) + envelope)[:8]
-
-
-def encode(frame: AnyFrame) -> bytes:
-    """Any frame there is."""
-    if not isinstance(frame, Frame):
-        return gossip.encode(frame)
-    ftype, body = _encode_body(frame)
-    return bytes([ftype]) + le(len(body), 2) + body
-
-
-def _encode_body(frame: Frame) -> tuple[int, bytes]:
-    if isinstance(frame, Check):
-        return CHECK, le(frame.nonce, 4) + bytes([len(frame.refs)]) + b"".join(frame.refs)
-    if isinstance(frame, Store):
-        return STORE, le(frame.nonce, 4) + frame.envelope
-    return STORED, le(frame.nonce, 4) + frame.ref + frame.proof
 
 
 def parse(ftype: int, body: bytes) -> AnyFrame:

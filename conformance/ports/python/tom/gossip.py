@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from . import link, overlay
 from .conventions import H, le
 from .drops import Drop, Reason
+from .link import encode as encode
 from .reader import Reader
 
 GOSSIP, IHAVE, GRAFT, PRUNE = range(17, 21)
@@ -26,20 +27,30 @@ class Gossip:
     def id(self) -> bytes:
         return id_of(self.expiry, self.payload)
 
+    def parts(self) -> tuple[int, bytes]:
+        return GOSSIP, bytes([self.round]) + le(self.expiry, 4) + self.payload
+
 
 @dataclass(frozen=True)
 class Ihave:
     had: tuple[tuple[bytes, int], ...]  # ids and rounds
+
+    def parts(self) -> tuple[int, bytes]:
+        return IHAVE, bytes([len(self.had)]) + b"".join(id_ + bytes([round_]) for id_, round_ in self.had)
 
 
 @dataclass(frozen=True)
 class Graft:
     id: bytes
 
+    def parts(self) -> tuple[int, bytes]:
+        return GRAFT, self.id
+
 
 @dataclass(frozen=True)
 class Prune:
-    pass
+    def parts(self) -> tuple[int, bytes]:
+        return PRUNE, b""
 
 
 Frame = Gossip | Ihave | Graft | Prune
@@ -48,26 +59,6 @@ Frame = Gossip | Ihave | Graft | Prune
 def id_of(expiry: int, payload: bytes) -> bytes:
     """Over nothing that changes on the way."""
     return H(b"tom-gsp" + le(expiry, 4) + payload)[:8]
-
-
-def encode(frame: Frame | overlay.Frame | link.Frame) -> bytes:
-    """Any frame there is."""
-    if isinstance(frame, overlay.Frame):
-        return overlay.encode(frame)
-    if isinstance(frame, link.Frame):
-        return link.encode(frame)
-    ftype, body = _encode_body(frame)
-    return bytes([ftype]) + le(len(body), 2) + body
-
-
-def _encode_body(frame: Frame) -> tuple[int, bytes]:
-    if isinstance(frame, Gossip):
-        return GOSSIP, bytes([frame.round]) + le(frame.expiry, 4) + frame.payload
-    if isinstance(frame, Ihave):
-        return IHAVE, bytes([len(frame.had)]) + b"".join(id_ + bytes([round_]) for id_, round_ in frame.had)
-    if isinstance(frame, Graft):
-        return GRAFT, frame.id
-    return PRUNE, b""
 
 
 def parse(ftype: int, body: bytes) -> Frame | overlay.Frame | link.Frame:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Protocol
 
 from . import candidates, postcard
 from .candidates import Candidate
@@ -29,6 +30,10 @@ class Hello:
     features: int = 0
     version: int = 1
 
+    def parts(self) -> tuple[int, bytes]:
+        head = bytes([self.version, self.profile]) + postcard.u32(self.max_frame)
+        return HELLO, head + postcard.option_u32(self.unix) + postcard.u32(self.features)
+
 
 @dataclass(frozen=True)
 class EnvelopeFrame:
@@ -36,15 +41,24 @@ class EnvelopeFrame:
     trace: tuple[tuple[bytes, int], ...] | None = None
     stamp: bytes | None = None
 
+    def parts(self) -> tuple[int, bytes]:
+        return ENVELOPE, le(len(self.envelope), 2) + self.envelope + _encode_trailers(self)
+
 
 @dataclass(frozen=True)
 class Taken:
     refs: tuple[bytes, ...]
 
+    def parts(self) -> tuple[int, bytes]:
+        return TAKEN, bytes([len(self.refs)]) + b"".join(self.refs)
+
 
 @dataclass(frozen=True)
 class Passed:
     ref: bytes
+
+    def parts(self) -> tuple[int, bytes]:
+        return PASSED, self.ref
 
 
 @dataclass(frozen=True)
@@ -53,6 +67,9 @@ class ReachQuestion:
     nonce: int
     ttl: int
 
+    def parts(self) -> tuple[int, bytes]:
+        return REACH_Q, self.handle + postcard.u32(self.nonce) + bytes([self.ttl])
+
 
 @dataclass(frozen=True)
 class ReachAnswer:
@@ -60,10 +77,16 @@ class ReachAnswer:
     nonce: int
     distance: int
 
+    def parts(self) -> tuple[int, bytes]:
+        return REACH_A, self.handle + postcard.u32(self.nonce) + bytes([self.distance])
+
 
 @dataclass(frozen=True)
 class Candidates:
     candidates: tuple[Candidate, ...]
+
+    def parts(self) -> tuple[int, bytes]:
+        return CANDIDATES, candidates.encode(self.candidates)
 
 
 @dataclass(frozen=True)
@@ -71,32 +94,22 @@ class Ping:
     nonce: int
     reply: bool
 
+    def parts(self) -> tuple[int, bytes]:
+        return PING, postcard.u32(self.nonce) + bytes([self.reply])
+
 
 Frame = Hello | EnvelopeFrame | Taken | Passed | ReachQuestion | ReachAnswer | Candidates | Ping
 
 
-def encode(frame: Frame) -> bytes:
-    ftype, body = _encode_body(frame)
+class Encodable(Protocol):
+    def parts(self) -> tuple[int, bytes]:
+        """The frame's type and body."""
+
+
+def encode(frame: Encodable) -> bytes:
+    """Encodes a frame of any chapter."""
+    ftype, body = frame.parts()
     return bytes([ftype]) + le(len(body), 2) + body
-
-
-def _encode_body(frame: Frame) -> tuple[int, bytes]:
-    if isinstance(frame, Hello):
-        head = bytes([frame.version, frame.profile]) + postcard.u32(frame.max_frame)
-        return HELLO, head + postcard.option_u32(frame.unix) + postcard.u32(frame.features)
-    if isinstance(frame, EnvelopeFrame):
-        return ENVELOPE, le(len(frame.envelope), 2) + frame.envelope + _encode_trailers(frame)
-    if isinstance(frame, Taken):
-        return TAKEN, bytes([len(frame.refs)]) + b"".join(frame.refs)
-    if isinstance(frame, Passed):
-        return PASSED, frame.ref
-    if isinstance(frame, ReachQuestion):
-        return REACH_Q, frame.handle + postcard.u32(frame.nonce) + bytes([frame.ttl])
-    if isinstance(frame, ReachAnswer):
-        return REACH_A, frame.handle + postcard.u32(frame.nonce) + bytes([frame.distance])
-    if isinstance(frame, Candidates):
-        return CANDIDATES, candidates.encode(frame.candidates)
-    return PING, postcard.u32(frame.nonce) + bytes([frame.reply])
 
 
 def _encode_trailers(frame: EnvelopeFrame) -> bytes:

@@ -26,7 +26,6 @@ from .outputs import Close, Output, Transmit
 from .prekeys import Prekeys
 from .records import Records
 from .relay import Relay
-from .ring import wire
 from .routing import Routes
 from .sessions import Sessions
 from .traversal.punches import Punches
@@ -321,9 +320,9 @@ class Node:
     def drop(self, reason: Reason) -> None:
         self.drops.append(reason)
 
-    def put(self, k: Link, queue: int, frame: wire.AnyFrame) -> None:
+    def put(self, k: Link, queue: int, frame: link.Encodable) -> None:
         """A frame of the link's own, a receipt or an answer; none longer than the link takes (LNK-6)."""
-        raw = wire.encode(frame)
+        raw = link.encode(frame)
         if len(raw) <= k.limit(self.config.max_frame) and len(k.queues[queue]) < WAITING_ANSWERS:
             k.put(queue, Outgoing(raw))
 

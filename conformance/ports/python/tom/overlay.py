@@ -9,6 +9,7 @@ from . import link
 from .beat import read_beat
 from .conventions import le
 from .drops import Drop, Reason
+from .link import encode as encode
 from .reader import Contact, Reader, read_contact
 
 NEIGHBOUR, PEERS, MEET, FIND, FOUND, KEEP = range(11, 17)
@@ -22,11 +23,17 @@ MAX_CONTACTS = 12
 class Neighbour:
     what: int
 
+    def parts(self) -> tuple[int, bytes]:
+        return NEIGHBOUR, bytes([self.what])
+
 
 @dataclass(frozen=True)
 class Peers:
     answer: bool
     beats: tuple[bytes, ...]
+
+    def parts(self) -> tuple[int, bytes]:
+        return PEERS, bytes([self.answer, len(self.beats)]) + b"".join(self.beats)
 
 
 @dataclass(frozen=True)
@@ -34,11 +41,17 @@ class Meet:
     by: bytes
     beat: bytes
 
+    def parts(self) -> tuple[int, bytes]:
+        return MEET, self.by + self.beat
+
 
 @dataclass(frozen=True)
 class Find:
     nonce: int
     handle: bytes
+
+    def parts(self) -> tuple[int, bytes]:
+        return FIND, le(self.nonce, 4) + self.handle
 
 
 @dataclass(frozen=True)
@@ -47,34 +60,21 @@ class Found:
     beats: tuple[bytes, ...]
     contacts: tuple[Contact, ...]
 
+    def parts(self) -> tuple[int, bytes]:
+        beats = bytes([len(self.beats)]) + b"".join(self.beats)
+        contacts = bytes([len(self.contacts)]) + b"".join(it.encode() for it in self.contacts)
+        return FOUND, le(self.nonce, 4) + beats + contacts
+
 
 @dataclass(frozen=True)
 class Keep:
     beat: bytes
 
+    def parts(self) -> tuple[int, bytes]:
+        return KEEP, self.beat
+
 
 Frame = Neighbour | Peers | Meet | Find | Found | Keep
-
-
-def encode(frame: Frame) -> bytes:
-    ftype, body = _encode_body(frame)
-    return bytes([ftype]) + le(len(body), 2) + body
-
-
-def _encode_body(frame: Frame) -> tuple[int, bytes]:
-    if isinstance(frame, Neighbour):
-        return NEIGHBOUR, bytes([frame.what])
-    if isinstance(frame, Peers):
-        return PEERS, bytes([frame.answer, len(frame.beats)]) + b"".join(frame.beats)
-    if isinstance(frame, Meet):
-        return MEET, frame.by + frame.beat
-    if isinstance(frame, Find):
-        return FIND, le(frame.nonce, 4) + frame.handle
-    if isinstance(frame, Found):
-        beats = bytes([len(frame.beats)]) + b"".join(frame.beats)
-        contacts = bytes([len(frame.contacts)]) + b"".join(it.encode() for it in frame.contacts)
-        return FOUND, le(frame.nonce, 4) + beats + contacts
-    return KEEP, frame.beat
 
 
 def parse(ftype: int, body: bytes) -> Frame | link.Frame:

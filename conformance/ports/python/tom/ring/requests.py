@@ -49,7 +49,7 @@ class Requests:
         self, target: bytes, frame: AnyFrame, then: Listener = lambda *_: None, via: Link | None = None, last: int | None = None
     ) -> Link | None:
         """RNG-24. Returns the out-link, or None if the way ends here. `last` is that of the previous try."""
-        company, raw = self._company, wire.encode(frame)
+        company, raw = self._company, link.encode(frame)
         q = Query(target, len(raw) + OVERHEAD, 0, last=last)
         k = via or self._next(q, raw[0])
         if k is None and (company.members.position is None or isinstance(frame, Near)):
@@ -144,7 +144,7 @@ class Requests:
         node, company = self._node, self._company
 
         def answer(frame: AnyFrame) -> None:
-            node.put(k, FIRST, Reply(route.nonce, route.hop, node.me.handle, wire.encode(frame)))
+            node.put(k, FIRST, Reply(route.nonce, route.hop, node.me.handle, link.encode(frame)))
 
         frame = company.parse(route.frame[0], route.frame[3:])
         if isinstance(frame, Near):

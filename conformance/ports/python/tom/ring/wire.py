@@ -53,6 +53,11 @@ class Links:
     locator: Locator
     slots: tuple[Listed, ...] = ()
 
+    def parts(self) -> tuple[int, bytes]:
+        flags = self.resend << 2 | self.keep << 1 | self.member
+        head = struct.pack("<BII", flags, self.since, self.version) + self.locator.encode()
+        return LINKS, head + bytes([len(self.slots)]) + b"".join(it.encode() for it in self.slots)
+
 
 @dataclass(frozen=True)
 class Route:
@@ -60,6 +65,9 @@ class Route:
     hop: int
     target: bytes
     frame: bytes
+
+    def parts(self) -> tuple[int, bytes]:
+        return ROUTE, le(self.nonce, 4) + bytes([self.hop]) + self.target + self.frame
 
 
 @dataclass(frozen=True)
@@ -69,41 +77,26 @@ class Reply:
     source: bytes
     frame: bytes
 
+    def parts(self) -> tuple[int, bytes]:
+        return REPLY, le(self.nonce, 4) + bytes([self.hop]) + self.source + self.frame
+
 
 @dataclass(frozen=True)
 class Near:
-    pass
+    def parts(self) -> tuple[int, bytes]:
+        return NEAR, b""
 
 
 @dataclass(frozen=True)
 class Members:
     members: tuple[tuple[bytes, Locator], ...]  # each with its key
 
+    def parts(self) -> tuple[int, bytes]:
+        return MEMBERS, bytes([len(self.members)]) + b"".join(pk + it.encode() for pk, it in self.members)
+
 
 Frame = Links | Route | Reply | Near | Members
 AnyFrame = Frame | custody.AnyFrame
-
-
-def encode(frame: AnyFrame) -> bytes:
-    """Encodes a frame of any chapter."""
-    if not isinstance(frame, Frame):
-        return custody.encode(frame)
-    ftype, body = _encode_body(frame)
-    return bytes([ftype]) + le(len(body), 2) + body
-
-
-def _encode_body(frame: Frame) -> tuple[int, bytes]:
-    if isinstance(frame, Links):
-        flags = frame.resend << 2 | frame.keep << 1 | frame.member
-        head = struct.pack("<BII", flags, frame.since, frame.version) + frame.locator.encode()
-        return LINKS, head + bytes([len(frame.slots)]) + b"".join(it.encode() for it in frame.slots)
-    if isinstance(frame, Route):
-        return ROUTE, le(frame.nonce, 4) + bytes([frame.hop]) + frame.target + frame.frame
-    if isinstance(frame, Reply):
-        return REPLY, le(frame.nonce, 4) + bytes([frame.hop]) + frame.source + frame.frame
-    if isinstance(frame, Members):
-        return MEMBERS, bytes([len(frame.members)]) + b"".join(pk + it.encode() for pk, it in frame.members)
-    return NEAR, b""
 
 
 def parse(ftype: int, body: bytes) -> AnyFrame:
