@@ -17,6 +17,8 @@ from tom.node import Node
 from tom.noiselink import events
 from tom.noiselink.end import End
 from tom.outputs import (
+    AnchorRead,
+    AnchorSet,
     Close,
     Deliver,
     Dial,
@@ -26,6 +28,7 @@ from tom.outputs import (
     NoPrekey,
     Output,
     Persist,
+    RoleIs,
     SessionIs,
     StateIs,
     Transmit,
@@ -230,7 +233,7 @@ class Driver:
         elif isinstance(output, (Persist, Forget)):
             self._unwritten.append(output)
         else:
-            assert isinstance(output, (Heard, SessionIs))  # nobody asked for these
+            assert isinstance(output, (Heard, SessionIs, RoleIs, AnchorSet, AnchorRead))  # nobody asked for these
 
     def _write(self, now: int) -> None:
         """All at once, so that no record is there without what it rests on (DRV-18, DRV-28). The node offers again what

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from tom import candidates, content, custody, envelope, gossip, link, overlay, stream
+from tom import candidates, codec, content, custody, envelope, gossip, link, overlay, stream
 from tom.beat import Beat, Prekey
 from tom.candidates import Candidate
 from tom.content import Content, RespPayload, SealPayload, Traits
@@ -14,7 +14,7 @@ from tom.envelope import AckBody, Body, DataBody, Envelope, NackBody, RespBody, 
 from tom.reader import Contact
 from tom.ring import wire
 
-from . import ring
+from . import ring, roles
 
 Fields = dict[str, Any]
 
@@ -167,7 +167,7 @@ def resp_payload_in(fields: Fields) -> bytes:
 # Datagrams
 
 
-def datagram_out(data: bytes, parse: Callable[[int, bytes], wire.AnyFrame] = link.parse) -> Fields:
+def datagram_out(data: bytes, parse: Callable[[int, bytes], codec.AnyFrame] = link.parse) -> Fields:
     frames: list[Fields] = []
     for item in link.split(data):
         try:
@@ -179,7 +179,7 @@ def datagram_out(data: bytes, parse: Callable[[int, bytes], wire.AnyFrame] = lin
     return {"frames": frames}
 
 
-def _frame_out(frame: wire.AnyFrame) -> Fields:
+def _frame_out(frame: codec.AnyFrame) -> Fields:
     if isinstance(frame, link.Hello):
         return {
             "version": frame.version,
@@ -205,6 +205,8 @@ def _frame_out(frame: wire.AnyFrame) -> Fields:
         return {"nonce": frame.nonce, "reply": frame.reply}
     if isinstance(frame, wire.Frame):
         return ring.frame_out(frame)
+    if isinstance(frame, roles.Frame):
+        return roles.frame_out(frame)
     if isinstance(frame, custody.Frame):
         return _custody_frame_out(frame)
     return _gossip_frame_out(frame) if isinstance(frame, gossip.Frame) else _open_frame_out(frame)
@@ -217,6 +219,8 @@ def datagram_in(fields: Fields) -> bytes:
 def _any_frame_in(f: Fields) -> link.Encodable:
     if f["ftype"] in wire.TYPES:
         return ring.frame_in(f)
+    if f["ftype"] in roles.TYPES:
+        return roles.frame_in(f)
     if f["ftype"] >= custody.CHECK:
         return _custody_frame_in(f)
     if f["ftype"] >= gossip.GOSSIP:

@@ -5,15 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from tom import content, custody, envelope, gossip, handshake, stream, transport
+from tom import codec, content, custody, envelope, gossip, handshake, stream, transport
 from tom.beat import check_beat, sign_beat
 from tom.drops import Drop, Reason, Refused
 from tom.entropy import Stream
 from tom.envelope import DataBody, Envelope, RespBody, SealBody
 from tom.identity import Identity, address_of, check_pk, handle_of, pk_of_address, x_pk_of
-from tom.ring import wire
 
-from . import fields, ring, traversal
+from . import fields, ring, roles, traversal
 
 Request = dict[str, Any]
 Fields = dict[str, Any]
@@ -72,7 +71,7 @@ def _datagram(request: Request) -> Fields:
 
 
 def _open_datagram(request: Request) -> Fields:
-    return fields.datagram_out(_bytes(request, "bytes"), wire.parse)
+    return fields.datagram_out(_bytes(request, "bytes"), codec.parse)
 
 
 def _beat(request: Request) -> Fields:
@@ -255,6 +254,10 @@ _WHAT: dict[str, Callable[[Request], Fields]] = {
     "custodyProof": _custody_proof,
     "position": ring.position,
     "beatRoutes": ring.beat_routes,
+    "signClaim": roles.sign_claim,
+    "claim": roles.claim,
+    "signOrder": roles.sign_order,
+    "order": roles.order,
     "punch": traversal.punch,
     "check": traversal.check,
     "isCheck": traversal.is_check,

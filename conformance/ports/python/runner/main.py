@@ -8,7 +8,7 @@ from typing import Any, BinaryIO
 from .inspect import Unsupported, inspect
 from .nodeport import NodePort
 
-PROFILES = ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring"]  # the add-ons among them
+PROFILES = ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles"]  # the add-ons among them
 
 Request = dict[str, Any]
 Reply = dict[str, Any]

@@ -15,6 +15,7 @@ from tom.link import MAX_FRAME
 from tom.memory import CAPACITIES, FULL, LEAF, RELAY, Config, Entropy, Open, Starved, Traversal
 from tom.node import Node
 
+from . import roles
 from .inspect import Unsupported
 from .traversal import address
 
@@ -54,6 +55,7 @@ class NodePort:
     def __init__(self) -> None:
         self._node: Node | None = None
         self._reset: tuple[Identity, Config] | None = None
+        self._reports_roles = False
 
     @property
     def _it(self) -> Node:
@@ -64,6 +66,7 @@ class NodePort:
     def reset(self, request: Request) -> Reply:
         me, config = Identity(bytes.fromhex(request["seed"])), _config(request)
         self._reset = (me, config)
+        self._reports_roles = config.open is not None and request["config"]["open"].get("reportRoles") is True
         self._node = Node(me, config, request["now"], request.get("unix"))
         return {"pk": me.pk.hex()}
 
@@ -74,7 +77,9 @@ class NodePort:
             entropy = _entropy(request.get("entropy"))
             node.begin(request["now"], entropy)
             reply = self._feed(node, given)
-            out = [_output(output) for output in node.finish()]
+            out = [_output(it) for it in node.finish() if self._reports_roles or not isinstance(it, outputs.RoleIs)]
+            if given["is"] == "score" and node.company is not None:
+                out.append(roles.score(node.company))
         except Starved as starved:
             return {"starved": starved.which}
         drops = sorted(int(reason) for reason in node.drops)
@@ -169,6 +174,9 @@ _INPUTS: dict[str, Any] = {
     "datagram": lambda node, g: node.datagram(g["link"], _hex(g, "bytes")),
     "send": lambda node, g: node.send(_hex(g, "to"), _hex(g, "payload"), g.get("lifetime"), g.get("class", NORMAL)),
     "say": lambda node, g: node.say(_hex(g, "payload")),
+    "setAnchor": lambda node, g: node.open().owner.set_anchor(_hex(g, "state")),
+    "readAnchor": lambda node, g: node.open().readings.begin(_hex(g, "pk")),
+    "score": lambda node, g: node.open(),
     "read": lambda node, g: node.read(_hex(g, "from"), _hex(g, "message")),
     "taken": lambda node, g: node.taken(_hex(g, "from"), _hex(g, "message")),
     "sent": lambda node, g: node.sent(g["link"], g["ticket"], g["ok"]),
@@ -210,6 +218,8 @@ def _output(out: outputs.Output) -> Reply:
         return {"is": "twin", "pk": out.neighbour.hex()}
     if isinstance(out, outputs.SessionIs):
         return {"is": "session", "pk": out.pk.hex()}
+    if isinstance(out, roles.Event):
+        return roles.event_out(out)
     if isinstance(out, outputs.Persist):
         return {"is": "persist", "kind": out.kind, "key": out.key.hex(), "version": out.version}
     return {"is": "forget", "kind": out.kind, "key": out.key.hex()}

@@ -23,13 +23,13 @@ def frame_out(frame: wire.Frame) -> Fields:
     if isinstance(frame, wire.Links):
         head = {name: getattr(frame, name) for name in ("resend", "keep", "member", "since", "version")}
         slots = [vars(it) | {"sector": it.sector.hex(), "head": it.head.hex()} for it in frame.slots]
-        return head | _locator_out(frame.locator) | {"slots": slots}
+        return head | locator_out(frame.locator) | {"slots": slots}
     if isinstance(frame, wire.Route):
         return {"nonce": frame.nonce, "hop": frame.hop, "target": frame.target.hex(), "frame": frame.frame.hex()}
     if isinstance(frame, wire.Reply):
         return {"nonce": frame.nonce, "hop": frame.hop, "from": frame.source.hex(), "frame": frame.frame.hex()}
     if isinstance(frame, wire.Members):
-        return {"members": [{"pk": pk.hex()} | _locator_out(it) for pk, it in frame.members]}
+        return {"members": [{"pk": pk.hex()} | locator_out(it) for pk, it in frame.members]}
     return {}
 
 
@@ -37,22 +37,22 @@ def frame_in(f: Fields) -> wire.Frame:
     ftype, raw = f["ftype"], bytes.fromhex
     if ftype == wire.LINKS:
         slots = (wire.Listed(it["slot"], it["server"], it["delay"], raw(it["sector"]), raw(it["head"])) for it in f["slots"])
-        return wire.Links(f["resend"], f["keep"], f["member"], f["since"], f["version"], _locator_in(f), tuple(slots))
+        return wire.Links(f["resend"], f["keep"], f["member"], f["since"], f["version"], locator_in(f), tuple(slots))
     if ftype == wire.ROUTE:
         return wire.Route(f["nonce"], f["hop"], raw(f["target"]), raw(f["frame"]))
     if ftype == wire.REPLY:
         return wire.Reply(f["nonce"], f["hop"], raw(f["from"]), raw(f["frame"]))
     if ftype == wire.MEMBERS:
-        return wire.Members(tuple((raw(it["pk"]), _locator_in(it)) for it in f["members"]))
+        return wire.Members(tuple((raw(it["pk"]), locator_in(it)) for it in f["members"]))
     return wire.Near()
 
 
-def _locator_out(it: wire.Locator) -> Fields:
+def locator_out(it: wire.Locator) -> Fields:
     addresses = [{"ip": address.text(), "port": address.port} for address in it.candidates]
     return {"class": it.service, "x": it.x, "y": it.y, "height": it.height, "candidates": addresses}
 
 
-def _locator_in(f: Fields) -> wire.Locator:
+def locator_in(f: Fields) -> wire.Locator:
     return wire.Locator(f["class"], f["x"], f["y"], f["height"], _candidates(f))
 
 

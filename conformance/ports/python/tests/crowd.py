@@ -15,7 +15,7 @@ from tom.conventions import H
 from tom.identity import Identity
 from tom.memory import FULL, Config, Open
 from tom.node import Node
-from tom.outputs import Close, Deliver, Dial, Output, StateIs, Transmit
+from tom.outputs import AnchorRead, Close, Deliver, Dial, Output, StateIs, Transmit
 
 DELAY = 20
 
@@ -32,6 +32,7 @@ class Peer:
         self.links: dict[int, Peer] = {}
         self.got: list[bytes] = []
         self.states: dict[bytes, str] = {}
+        self.readings: list[AnchorRead] = []
         self.away = False
         self.swallows = False  # it takes others' envelopes and passes none on
         self._entropy = Drawn(self.me.pk)
@@ -62,6 +63,8 @@ class Peer:
             crowd.later(0, lambda: self.step(lambda: self.node.taken(out.sender, out.message)))
         elif isinstance(out, StateIs):
             self.states[out.message] = out.state
+        elif isinstance(out, AnchorRead):
+            self.readings.append(out)
 
     def _transmit(self, number: int, data: bytes) -> None:
         to = self.links[number]

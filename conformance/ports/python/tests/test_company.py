@@ -8,7 +8,7 @@ from typing import Any
 import helpers  # noqa: F401  puts the packages on the path
 from network import UNIX, Host, Net
 
-from tom import link, overlay
+from tom import codec, link, overlay
 from tom.beat import Beat, parse_beat, sign_beat
 from tom.beats import distance
 from tom.candidates import Candidate
@@ -39,7 +39,7 @@ class Played:
         self.me = Identity(bytes.fromhex(self.host.seed))
         self.name_address(1)
         self.dials: list[tuple[int, bytes]] = []
-        self.said: list[tuple[int, int, wire.AnyFrame]] = []
+        self.said: list[tuple[int, int, codec.AnyFrame]] = []
 
     def name_address(self, n: int) -> None:
         self.step("candidates", candidates=[{"ip": f"198.51.{n}.1", "port": 4_711}])
@@ -51,14 +51,14 @@ class Played:
             elif out["is"] == "transmit":
                 frames = [it for it in link.split(bytes.fromhex(out["bytes"])) if not isinstance(it, Drop)]
                 looked_at = [it for it in frames if it[0] == link.ENVELOPE or it[0] >= overlay.NEIGHBOUR]
-                self.said += [(self.net.now, out["link"], wire.parse(*it)) for it in looked_at]
+                self.said += [(self.net.now, out["link"], codec.parse(*it)) for it in looked_at]
 
     def up(self, number: int, who: Identity, dialed: bool = False, greets: bool = True) -> None:
         self.step("up", link=number, pk=who.pk.hex(), dialed=dialed, mtu=1_400, maxFrame=65_538)
         if greets:
             self.step("datagram", link=number, bytes=HELLO)
 
-    def hear(self, number: int, frame: wire.AnyFrame) -> None:
+    def hear(self, number: int, frame: codec.AnyFrame) -> None:
         self.step("datagram", link=number, bytes=link.encode(frame).hex())
 
     def neighbour(self, number: int, who: Identity) -> None:

@@ -211,17 +211,13 @@ class Holder(unittest.TestCase):
         self.node.run(1)
         self.assertEqual(len(absent.keeping.kept), 0)
 
-    def test_nobody_takes_more_than_its_share(self) -> None:
-        """CUS-10: an eighth for one giver; when all is full, who gave most loses its oldest to one that gave less."""
-        first = [seal(PEOPLE[41 + n], n) for n in range(3)]
-        self.assertEqual([self.store(it) for it in first], [True, True, False])
-        for n in range(2, 9):
-            self.node.up(n + 10, PEOPLE[n])
-            for i in range(2):
-                self.assertTrue(self.store(seal(PEOPLE[41 + i], 10 * n + i), n + 10))
-        self.assertTrue(self.store(seal(PEOPLE[50], 500), 2))
-        self.node.hear(2, Check(1, (first[0].env.ref, first[1].env.ref)))
-        self.assertEqual([it.proof == NOT_HERE for _, it in self.node.take(Stored)].count(True), 1)
+    def test_a_payer_uses_all_free_room_and_then_loses_its_newest(self) -> None:
+        """CUS-10, CUS-17."""
+        first = [seal(PEOPLE[41], n) for n in range(17)]
+        self.assertEqual([self.store(it) for it in first], 16 * [True] + [False])
+        self.assertEqual([self.store(seal(PEOPLE[50], 100 + n), 2) for n in range(9)], 8 * [True] + [False])
+        self.node.hear(2, Check(1, tuple(it.env.ref for it in first[:16])))
+        self.assertEqual([it.proof != NOT_HERE for _, it in self.node.take(Stored)], 8 * [True] + 8 * [False])
 
     def test_nobody_is_kept_more_for_than_its_share(self) -> None:
         node = Played(wanted=1, room=8 * 100)

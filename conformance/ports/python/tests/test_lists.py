@@ -7,12 +7,12 @@ import unittest
 
 from crowd import Crowd
 
-from tom import link, overlay
+from tom import codec, link, overlay
 from tom.chores import MOST_BARRED
 from tom.conventions import H
 from tom.drops import Reason
 from tom.identity import Identity
-from tom.ring import members, requests, wire
+from tom.ring import members, requests
 from tom.ring.wire import Links, Listed, Locator, Members, Near, Reply, Route
 
 
@@ -64,7 +64,7 @@ class Neighbours(unittest.TestCase):
 
     def test_damaged_frames_are_used_or_dropped(self) -> None:
         rng, locator = random.Random(1), self.b.company.members.locator
-        inner: list[wire.AnyFrame] = [Near(), Members(((self.b.me.pk, locator),)), overlay.Find(0, bytes(8))]
+        inner: list[codec.AnyFrame] = [Near(), Members(((self.b.me.pk, locator),)), overlay.Find(0, bytes(8))]
         frames = inner + [Links(True, True, True, 0, 99, locator, tuple(Listed(n, False, 1, bytes([n]) * 4) for n in range(9)))]
         for it in map(link.encode, inner):
             frames += [Route(1, 16, self.a.me.handle, it), Reply(1, 16, bytes(8), it)]

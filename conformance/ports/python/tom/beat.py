@@ -12,7 +12,7 @@ from . import candidates
 from .candidates import Candidate
 from .conventions import MS, le
 from .drops import Drop, Reason, Refused
-from .identity import Identity, check_pk, verify
+from .identity import Identity, check_signed
 from .reader import Contact, Reader, read_candidates, read_contact
 
 EPOCH = 600  # seconds (OVL-4)
@@ -132,12 +132,7 @@ def check_beat(data: bytes, unix: int, skew: int) -> Beat:
     beat = parse_beat(data)
     if not unix - 2 * EPOCH - skew <= beat.time <= unix + skew:
         raise Drop(Reason.STALE_BEAT)
-    try:
-        check_pk(beat.pk)
-    except Refused:
-        raise Drop(Reason.BAD_BEAT) from None
-    if not verify(beat.pk, LABEL + data[:-64], beat.signature):
-        raise Drop(Reason.BAD_BEAT)
+    check_signed(beat.pk, LABEL + data[:-64], beat.signature)
     return beat
 
 

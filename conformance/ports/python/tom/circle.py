@@ -80,6 +80,7 @@ class Circle:
             self._say(k, BYE)
         elif what == NO and bond.asked is not None:
             self.refused.add(k.pk, REFUSED)
+            company.subnets.refused(k.pk)
             company.standing.refused(k.pk, bond.asked.what)
             bond.asked = None
             company.changed()

@@ -5,8 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, TypeVar
 
-from . import custody, gossip, link, overlay
+from . import codec, custody, gossip, link, overlay
 from .absent import Absent
+from .accounts.ledger import Ledger
+from .accounts.roles import Roles
+from .accounts.subnets import Subnets
+from .accounts.vitals import Signs
+from .accounts.wire import Vitals
+from .audits.orders import Orders
+from .audits.validator import Validator
 from .beat import EPOCH_MS
 from .beats import Beats
 from .bridge import Bridge
@@ -21,6 +28,10 @@ from .memory import Bucket, Open
 from .neighbour import Link
 from .overlay import Neighbour
 from .ownbeat import OwnBeat
+from .presence.observer import Observer
+from .presence.owner import Owner
+from .presence.reading import Readings
+from .presence.wire import Presence, Question
 from .ring import wire
 from .ring.hops import Hops
 from .ring.lists import Lists, Told, View
@@ -35,7 +46,7 @@ from .tree import Tree
 if TYPE_CHECKING:
     from .node import Node
 
-PART, ROUTES = 1, 8  # bits of HELLO's features (OVL-1, RNG-1)
+PART, ROUTES, ACCOUNTS = 1, 8, 16  # bits of HELLO's features (OVL-1, RNG-1, ACC-1)
 GREET_AGAIN = 2_000
 BURST = 250
 MINUTE = 60_000
@@ -51,6 +62,7 @@ class Bond:
     greet: int | None  # when the own HELLO is repeated
     part: bool = False  # the other end takes part
     routes: bool = False
+    accounts: bool = False
     near: bool = False  # it is a neighbour
     needs_us: bool = False  # RNG-12
     sent_need: bool = False  # OVL-32
@@ -58,12 +70,21 @@ class Bond:
     view: View = field(default_factory=View)
     told: Told = field(default_factory=Told)
     probe: Probe = field(default_factory=Probe)
+    vitals: Vitals | None = None  # the latest that it sent
     visit: bool = False  # dialled for a purpose of this chapter
     used: int | None = None  # when it last carried an envelope
     answered: int | None = None  # when somebody who greeted again was greeted last
     beats: Bucket = field(default_factory=lambda: Bucket(64, MINUTE // 240))  # OVL-8
     requests: Bucket = field(default_factory=lambda: Bucket(32, MINUTE // 120))
     stores: Bucket = field(default_factory=lambda: Bucket(128, MINUTE // 600))  # CUS-10, RNG-26
+
+    def budget(self, frame: codec.AnyFrame) -> Bucket | None:
+        """OVL-8, RNG-26, PRS-2."""
+        if isinstance(frame, (wire.Links, Presence)):
+            return self.beats
+        if isinstance(frame, (wire.Route, custody.Store)):
+            return self.stores
+        return self.requests if isinstance(frame, (overlay.Frame, Question)) and not isinstance(frame, overlay.Found) else None
 
 
 class Company:
@@ -90,6 +111,15 @@ class Company:
         self.silence = Silence(node, self)
         self.bridge = Bridge(node, self)
         self.tree = Tree(node)
+        self.ledger = Ledger(node, self)
+        self.roles = Roles(node, self)
+        self.signs = Signs(node, self)
+        self.subnets = Subnets(node, self)
+        self.observer = Observer(node, self, secret)
+        self.owner = Owner(node, self)
+        self.readings = Readings(node, self)
+        self.orders = Orders(node, self)
+        self.validator = Validator(node, self)
         self.absent = None if rules.custody is None else Absent(node, self, rules.custody)
 
     def near(self) -> list[Link]:
@@ -111,8 +141,10 @@ class Company:
 
     def review(self) -> None:
         """Works out this node's place and links anew from what it knows."""
-        for part in (self.members, self.standing, self.circle, self.lists, self.repair, self.trust):
+        for part in (self.members, self.standing, self.subnets, self.orders, self.circle, self.lists, self.repair, self.trust):
             part.review()
+        for duty in (self.observer, self.readings, self.validator, self.roles):
+            duty.review()
         if self.absent is not None:
             self.absent.keeping.review()
         for embargo in (self.members.avoided, self.circle.refused, self.trust.failed):
@@ -133,7 +165,10 @@ class Company:
         bond = self.bonds[k.number]
         if (bond.near or self.standing.needs(k.pk)) and self._node.routes.direct_link(k.pk) is None:
             self.members.avoided.add(k.pk, GONE)
+        self.subnets.leave(k.pk)
         if bond.near:
+            if bond.view.position:
+                self.signs.member_lost()
             self.part(k)
             self.repair.neighbour_lost()
         del self.bonds[k.number]
@@ -155,6 +190,7 @@ class Company:
         if not hello.features & PART:
             return
         bond.part, bond.routes = True, bool(hello.features & ROUTES)
+        bond.accounts = bool(hello.features & ACCOUNTS)
         if not first:  # it has no greeting of ours
             if bond.answered is None or now - bond.answered >= GREET_AGAIN:
                 bond.answered = now
@@ -182,26 +218,30 @@ class Company:
         if self.absent is not None and is_first:
             self.absent.first_neighbour()
         self.tree.add(k)
+        self.ledger.open(k)
+        self.signs.tell(k)
         self.own.changed()
 
     def part(self, k: Link) -> None:
         """The peer is no longer a neighbour."""
         bond = self.bonds[k.number]
         bond.near = bond.needs_us = bond.sent_need = False
-        bond.view, bond.told, bond.probe = View(), Told(), Probe()
+        bond.view, bond.told, bond.probe, bond.vitals = View(), Told(), Probe(), None
         bond.since, bond.used = self._node.now, None  # OVL-15
         self.tree.remove(k.number)
         self.own.changed()
 
     # Frames
 
-    def parse(self, ftype: int, body: bytes) -> wire.AnyFrame:
-        return gossip.parse(ftype, body) if self.absent is None and ftype not in wire.TYPES else wire.parse(ftype, body)
+    def parse(self, ftype: int, body: bytes) -> codec.AnyFrame:
+        if self.absent is None and custody.CHECK <= ftype <= custody.STORED:
+            raise Drop(Reason.UNKNOWN_FRAME)
+        return codec.parse(ftype, body)
 
-    def frame(self, k: Link, frame: overlay.Frame | gossip.Frame | custody.Frame | wire.Frame) -> None:
+    def frame(self, k: Link, frame: codec.AnyFrame) -> None:
         bond = self.bonds[k.number]
-        budget = {wire.Links: bond.beats, wire.Route: bond.stores, custody.Store: bond.stores}.get(type(frame))
-        if budget is not None and not budget.take(self._node.now):  # RNG-26
+        budget = bond.budget(frame)
+        if budget is not None and not budget.take(self._node.now):
             raise Drop(Reason.RATE_LIMITED)
         if isinstance(frame, wire.Frame):
             self._of_the_ring(k, frame)
@@ -213,10 +253,14 @@ class Company:
             self.tree.frame(k, frame)
         elif isinstance(frame, overlay.Found):
             self.bridge.lookups.on_found(k, frame)
-        elif bond.requests.take(self._node.now):
+        elif isinstance(frame, overlay.Frame):
             self._request(k, frame)
+        elif isinstance(frame, Vitals):
+            self.signs.on_vitals(k, frame)
+        elif isinstance(frame, (Question, Presence)):
+            self.observer.on_frame(k, frame)
         else:
-            raise Drop(Reason.RATE_LIMITED)
+            raise Drop(Reason.WRONG_LINK)  # AUD-1
 
     def _request(self, k: Link, frame: Neighbour | overlay.Peers | overlay.Meet | overlay.Find | overlay.Keep) -> None:
         if isinstance(frame, Neighbour):

@@ -13,12 +13,17 @@ class Contacts:
         self._node = node
         self._used: dict[bytes, int] = {}
         self._sent_to: set[bytes] = set()  # by the application: no strangers
+        self.restored: set[bytes] = set()  # those with a session from before a restart
 
     def __contains__(self, pk: bytes) -> bool:
         return pk in self._used
 
     def sends_to(self, pk: bytes) -> None:
         self._sent_to.add(pk)
+
+    def is_chosen(self, pk: bytes) -> bool:
+        """Whether a relay earns by its messages (ACC-4)."""
+        return pk in self._sent_to or pk in self.restored
 
     def know(self, pk: bytes, own: bool = False) -> bool:
         """False where there is no room. A stranger unused for longest goes; for a message of this node's own anybody

@@ -10,6 +10,7 @@ from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
 
 LIFE = 86_400  # seconds
 MS = 1_000  # the monotonic clock counts milliseconds, wall time whole seconds
+HOUR = 3_600 * MS
 LIFE_MS = LIFE * MS
 LAST_SECOND = 2**32 - 1  # of wall time, which is a u32 wherever it is written
 SKEW_IP = 300

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from . import custody, envelope, gossip, link, overlay
+from . import envelope, link
 from .conventions import LIFE
 from .drops import Drop, Reason
 from .envelope import FULL, AckBody, DataBody, Envelope, NackBody, RespBody, SealBody
 from .neighbour import FIRST, Link
-from .ring import wire
 from .twins import TWIN
 
 if TYPE_CHECKING:
@@ -48,7 +47,7 @@ class Frames:
             raise
         if isinstance(frame, link.EnvelopeFrame):
             return self._envelope(k, frame)
-        if isinstance(frame, (overlay.Frame, gossip.Frame, custody.Frame, wire.Frame)):
+        if not isinstance(frame, link.Frame):
             assert self._node.company is not None  # all others do not know such types
             self._node.company.frame(k, frame)
             return True

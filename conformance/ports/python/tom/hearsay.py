@@ -112,6 +112,7 @@ class Hearsay:
         elif any(frame.by) or who != k.handle:
             raise Drop(Reason.WRONG_LINK)
         else:
+            self._company.roles.on_meet(k)
             views = {it: self._company.view(it) for it in self._company.near() if it is not k}
             small = self._company.members.small
             others = [it for it, view in views.items() if not view.names(who) and (small or view.position)]

@@ -63,6 +63,16 @@ def verify(pk: bytes, message: bytes, signature: bytes) -> bool:
     return True
 
 
+def check_signed(pk: bytes, message: bytes, signature: bytes) -> None:
+    """Drops a peer record, a claim or an order whose key or signature is invalid."""
+    try:
+        check_pk(pk)
+    except Refused:
+        raise Drop(Reason.BAD_BEAT) from None
+    if not verify(pk, message, signature):
+        raise Drop(Reason.BAD_BEAT)
+
+
 def x_pk_of(pk: bytes) -> bytes:
     """u = (1 + y) / (1 - y) (IDN-2)."""
     y = un_le(pk) & ((1 << 255) - 1)

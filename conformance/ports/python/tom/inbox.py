@@ -241,6 +241,8 @@ class Inbox:
         if due.sid is not None:
             entry.spent.append((due.sid, due.n))
         self.waiting[key] = entry
+        if self.node.company is not None and not entry.direct and self.node.contacts.is_chosen(sender):
+            self.node.company.ledger.credit(k, len(c.body))
         if not c.asks_ack:
             self._refuse(due, sender)
         if self.node.config.durable:

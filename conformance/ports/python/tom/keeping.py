@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from . import custody, link
+from .accounts.ledger import BLOCK_WEIGHT, Payer
 from .conventions import LIFE, LIFE_MS, same_secret
 from .custody import NOT_HERE, Check, Store, Stored
 from .drops import Drop, Reason
@@ -20,7 +22,6 @@ if TYPE_CHECKING:
     from .company import Company
     from .node import Node
 
-GIVERS = 8  # of all room one may have such a part (CUS-10)
 PER_RECIPIENT, BYTES_PER_RECIPIENT = 256, 65_536
 FIRST_PAUSE, LONGEST_PAUSE = 2_000, 600_000  # CUS-7
 AGAIN = 600_000  # CUS-9, give or take a quarter
@@ -30,11 +31,12 @@ SPREAD, MOVE, MOVE_EACH, MOVE_AGAIN = 500, 5_000, 250, 30_000  # CUS-9
 @dataclass
 class Kept:
     env: Envelope
-    giver: bytes
+    giver: bytes  # a random alias of its payer (ACC-9)
     at: int
     due: int | None = None  # when it is handed over again
     pause: int = FIRST_PAUSE
     tries: int = 0
+    payer: Payer | None = None  # as it was when it last gave one; unknown after a restart
     holders: set[bytes] = field(default_factory=set)  # the others that its rounds found
 
     def __post_init__(self) -> None:
@@ -81,8 +83,12 @@ class Keeping:
     def _on_store(self, k: Link, frame: Store, routed: bool) -> tuple[bytes, ...]:
         parse(frame.envelope)  # its path may be faulty like any other's
         env = parse(with_path(frame.envelope, 0, 0))
-        if env.ref not in self.kept and env.ref not in self.proven and self._wants(env) and self._makes_room(k.pk, env):
-            self._take(env, k.pk)
+        self._company.ledger.charge(k, len(env.raw))
+        payer = self._company.ledger.payer(k)
+        if not payer.probation:
+            payer = replace(payer, weight=max(payer.weight, BLOCK_WEIGHT))  # CUS-17
+        if env.ref not in self.kept and env.ref not in self.proven and self._wants(env) and self._makes_room(payer, env):
+            self._take(env, payer)
             if routed or not self._company.routes(k) or self._rounds.is_nearest(env.dst):
                 self._look_within(self.kept[env.ref].place, SPREAD)
         return (env.ref,)
@@ -101,24 +107,38 @@ class Keeping:
             return False
         return node.unix is None or node.unix < env.expiry <= node.unix + LIFE + node.config.skew
 
-    def _makes_room(self, giver: bytes, env: Envelope) -> bool:
+    def _makes_room(self, payer: Payer, env: Envelope) -> bool:
         """CUS-10: what an envelope says never counts, but for whom it is."""
-        shares = Counter(it.giver for it in self.kept.values())
         same = [len(it.env.raw) for it in self.kept.values() if it.env.dst == env.dst]
-        if shares[giver] >= max(1, self._room // GIVERS) or len(same) >= PER_RECIPIENT:
+        if len(same) >= PER_RECIPIENT:
             return False
         if sum(same) + len(env.raw) > BYTES_PER_RECIPIENT:
             return False
-        if len(self.kept) < self._room:
-            return True
-        for greedy, share in shares.most_common(1):
-            if share > shares[giver]:
-                self._wipe(next(ref for ref, it in self.kept.items() if it.giver == greedy))
-                return True
-        return False
+        return len(self.kept) < self._room or self._evict_for(payer)
 
-    def _take(self, env: Envelope, giver: bytes) -> None:
-        self.kept[env.ref] = Kept(env, giver, self._node.now, due=self._node.now)
+    def _given_by(self, payer: Payer) -> list[Kept]:
+        return [it for it in self.kept.values() if it.payer and it.payer.name == payer.name]
+
+    def _evict_for(self, payer: Payer) -> bool:
+        """CUS-17. The room of this port is a number of entries, with no limit on bytes."""
+        shares, own = Counter(it.giver for it in self.kept.values()), self._given_by(payer)
+
+        def load(it: Kept) -> Fraction:
+            return Fraction(shares[it.giver], it.payer.weight if it.payer else BLOCK_WEIGHT)
+
+        lost = max(reversed(self.kept.values()), key=load, default=None)
+        if lost is None or lost in own or load(lost) <= Fraction(len(own) + 1, payer.weight):
+            return False
+        self._wipe(lost.env.ref)
+        return True
+
+    def _take(self, env: Envelope, payer: Payer) -> None:
+        earlier = self._given_by(payer)
+        for it in earlier:
+            it.payer = payer
+        alias = earlier[0].giver if earlier else self._company.draw(8)
+        self.kept[env.ref] = Kept(env, alias, self._node.now, due=self._node.now, payer=payer)
+        self._company.ledger.carried(len(env.raw))
         self._node.records.save_kept(env.ref, self.kept[env.ref])
         self._looks.setdefault(self.kept[env.ref].place, self._node.now + self._again())
 

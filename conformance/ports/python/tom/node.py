@@ -9,7 +9,7 @@ from . import content, gossip, link
 from .answers import Answers
 from .asking import Asks
 from .candidates import Candidate
-from .company import PART, ROUTES, Company
+from .company import ACCOUNTS, PART, ROUTES, Company
 from .contacts import Contacts
 from .conventions import LAST_SECOND, LIFE, MS
 from .drops import Drop, Reason, Refused
@@ -175,7 +175,7 @@ class Node:
     def greet(self, k: Link, features: int = 0) -> None:
         features |= self._wall.features()
         if self.company is not None:
-            features |= PART | ROUTES  # OVL-1, RNG-1
+            features |= PART | ROUTES | ACCOUNTS
         self.put(k, FIRST, link.Hello(self.config.profile, self.config.max_frame, self.unix, features))
 
     def dial_failed(self, pk: bytes) -> None:
@@ -183,10 +183,13 @@ class Node:
         if self.company is not None:
             self.company.dial_failed(pk)
 
-    def say(self, payload: bytes) -> None:
+    def open(self) -> Company:
         if self.company is None:
             raise Refused("it takes no part in the open network")
-        self.company.tree.say(payload)
+        return self.company
+
+    def say(self, payload: bytes) -> None:
+        self.open().tree.say(payload)
 
     def _one_of_two(self, new: Link) -> None:
         """Of two links between the same nodes the lower key's stays, of one dialler's the newer (RTE-29)."""
@@ -222,6 +225,7 @@ class Node:
     def blocked(self, number: int, is_blocked: bool) -> None:
         if number in self.links:
             self.links[number].blocked = is_blocked
+            self.relay.share(self.links[number])
 
     def datagram(self, number: int, data: bytes) -> bool:
         """Whether anything of it was used (or nothing was there to use)."""

@@ -195,8 +195,13 @@ class Outbox:
         company = self._node.company
         if over_relay and company is not None:
             company.trust.copy_proven(k, ref)
+            if k.number in sealed.copies:
+                company.ledger.credit(k, len(sealed.env.raw))
+            if m.visible:
+                company.signs.proven(self._node.now - m.since, sealed.session is not None)
             if m.visible and sealed.session is not None:
                 company.shortcuts.proven(m.handle, k, sealed.n)
+                company.subnets.proven(m.handle, k, sealed.n)
         if over_relay and (company is None or company.members.small or sealed.session is not None):  # RNG-23
             self._node.meeting.proven_over_relay(m.to)
 

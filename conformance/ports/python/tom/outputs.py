@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from .candidates import Candidate
+from .presence.wire import Claim
 
 
 @dataclass(frozen=True)
@@ -94,6 +95,30 @@ class SessionIs:
 
 
 @dataclass(frozen=True)
+class RoleIs:
+    role: str
+
+
+@dataclass(frozen=True)
+class AnchorSet:
+    version: int
+
+
+@dataclass(frozen=True)
+class AnchorRead:
+    """PRS-14."""
+
+    pk: bytes
+    version: int
+    state: bytes
+    evidence: tuple[Claim, ...]
+    answered: int
+    agree: int
+    first: int
+    days: int
+
+
+@dataclass(frozen=True)
 class Persist:
     kind: int
     key: bytes
@@ -106,4 +131,5 @@ class Forget:
     key: bytes
 
 
-Output = Transmit | Dial | Check | Connect | Close | Deliver | Heard | StateIs | KeptBy | NoPrekey | TwinOf | SessionIs | Persist | Forget
+Event = Deliver | Heard | StateIs | KeptBy | NoPrekey | TwinOf | SessionIs | RoleIs | AnchorSet | AnchorRead
+Output = Transmit | Dial | Check | Connect | Close | Event | Persist | Forget

@@ -9,10 +9,10 @@ from . import overlay
 from .beat import EPOCH, EPOCH_MS, MAX_ADDRESSES, Beat, parse_beat, sign_beat
 from .beats import place
 from .candidates import Candidate
-from .conventions import MS
+from .conventions import HOUR, MS
 from .neighbour import FIRST, Link
 from .reader import Contact
-from .ring.members import SERVER
+from .ring.members import PHONE, SERVER
 
 if TYPE_CHECKING:
     from .company import Company
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 SETTLE = 1_000  # OVL-4
 HALF = EPOCH // 2
 SERVES = 2 * EPOCH_MS  # OVL-12
-MEET_WAITS, HOUR = (1_000, 3_000, 12_000, 45_000), 3_600_000  # OVL-34
+MEET_WAITS = 1_000, 3_000, 12_000, 45_000  # OVL-34
 FEW = 32  # members (OVL-34)
 RELAYS = 2  # OVL-41
 PUBLISH_FIRST, PUBLISH_AGAIN = 5_000, 30_000  # OVL-39
@@ -153,7 +153,8 @@ class OwnBeat:
             self._meets = 0
         else:
             self._meets += 1
-            later = EPOCH_MS if company.members.size < FEW else HOUR
+            is_needed = company.members.size < FEW and (company.rules.service != PHONE or company.members.small)
+            later = EPOCH_MS if is_needed else HOUR
             wait = MEET_WAITS[self._meets] if self._meets < len(MEET_WAITS) else later
             if self.raw:
                 self._node.put(company.any_of(links), FIRST, overlay.Meet(bytes(8), self.raw))

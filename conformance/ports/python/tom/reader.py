@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from dataclasses import dataclass
 from typing import TypeVar
 
@@ -36,6 +36,12 @@ class Reader:
 
     def number(self, size: int) -> int:
         return un_le(self.take(size))
+
+    def one_of(self, allowed: Container[int], fault: Reason = Reason.BAD_COUNT) -> int:
+        value = self.number(1)
+        if value not in allowed:
+            raise Drop(fault)
+        return value
 
     def several(self, most: int, one: Callable[[Reader], T]) -> tuple[T, ...]:
         count = self.number(1)

@@ -16,12 +16,13 @@ from .keeping import Kept, Proven
 from .message import Message
 from .outputs import Forget, Persist
 from .prekeys import Own
+from .presence.entry import Entry
 from .sessions import BLOCK, GONE_MS, Session
 
 if TYPE_CHECKING:
     from .node import Node
 
-SESSION, OUTBOX, INBOX, OPENED, CUSTODY, PREKEY = 1, 2, 3, 4, 5, 6
+SESSION, OUTBOX, INBOX, OPENED, CUSTODY, PREKEY, ACCOUNTS, PRESENCE, ANCHOR = range(1, 10)
 KEY = 16  # bytes that name a record
 GONE = 1 << 62  # in place of a version: nothing waits for what is gone
 OFFERED_AGAIN = 10_000  # not at once, but within a minute (DRV-15)
@@ -82,7 +83,7 @@ class Records:
         else:
             self._after.append((version, action))
 
-    # The six kinds
+    # The kinds
 
     def save_session(self, s: Session) -> None:
         if self._on and self._node.unix is not None:
@@ -159,6 +160,21 @@ class Records:
     def forget_session(self, s: Session) -> None:
         self._forget(SESSION, _key(s.sid_in))
 
+    def save_accounts(self, value: stored.Fields) -> None:
+        if self._on:
+            self._save(ACCOUNTS, _key(b""), value)
+
+    def save_presence(self, it: Entry) -> None:
+        if self._on and it.claim.version:  # PRS-12
+            self._save(PRESENCE, it.pk[:KEY], stored.presence_out(it))
+
+    def forget_presence(self, pk: bytes) -> None:
+        self._forget(PRESENCE, pk[:KEY])
+
+    def save_anchor(self, version: int, state: bytes, then: Callable[[], None]) -> None:
+        """It is signed only once it is durable (PRS-6)."""
+        self._when(self._save(ANCHOR, _key(b""), [version, state.hex()]) if self._on else None, then)
+
     # Feedback
 
     def persisted(self, kind: int, key: bytes, version: int, ok: bool) -> None:
@@ -232,6 +248,7 @@ class Records:
                 raise ValueError("gone")
             session = stored.session_in(value, node.now - age, node.now, node.config.parked_epochs)
             node.sessions.restored(session)
+            node.contacts.restored.add(session.peer)
             for id_ in value.get("known", []):
                 was = Was.SILENT if id_ in value.get("silent", []) else Was.MESSAGE
                 node.inbox.delivered.add((handle_of(session.peer), bytes.fromhex(id_)), was)
@@ -251,3 +268,10 @@ class Records:
             node.company.absent.keeping.restored(key[:8], stored.kept_in(value, node.now))
         elif kind == PREKEY:
             node.prekeys.restored(stored.prekey_in(key[0], value, node.now))
+        elif kind == ACCOUNTS and node.company is not None:
+            node.company.ledger.restore(value)
+        elif kind == PRESENCE and node.company is not None:
+            entry = stored.presence_in(value, node.now)
+            node.company.observer.entries[entry.pk] = entry
+        elif kind == ANCHOR and node.company is not None:
+            node.company.owner.restore(int(value[0]), bytes.fromhex(value[1]))

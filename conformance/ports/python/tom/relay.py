@@ -6,6 +6,8 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from . import link
+from .accounts import sharing
+from .accounts.ledger import Ledger
 from .conventions import LIFE, MS, same_secret
 from .drops import Drop, Reason
 from .envelope import FULL, NACK_NO_ROUTE, NACK_TOO_BIG, SMALL_ENVELOPE, Envelope, NackBody, RespBody, commit_of, with_path
@@ -44,7 +46,7 @@ class Return:
         return list(dict.fromkeys([self.in_newest, self.in_first]))
 
 
-@dataclass
+@dataclass(eq=False)
 class Held:
     """A copy that waits for an answer or in a queue, 2 s at most."""
 
@@ -54,6 +56,9 @@ class Held:
     since: int
     queued: Link | None = None
     at_end: bool = False  # of its way along the ring (RNG-21)
+
+    def charged(self, ledger: Ledger) -> sharing.Waiting:
+        return sharing.Waiting(ledger.payer(self.in_link), self.env.dst, len(self.env.raw))
 
 
 class Relay:
@@ -68,15 +73,17 @@ class Relay:
         node, ref = self._node, env.ref
         if not node.config.forwards:
             raise Drop(Reason.NO_ROUTE)  # a leaf forwards nothing, and no NACK comes of it (RTE-34)
+        if node.company is not None:
+            node.company.ledger.charge(k, len(env.raw))
         entry = self.returns.get(ref)
         if entry is not None and env.attempt in entry.attempts:
             node.receipt(k, ref)
             raise Drop(Reason.DUPLICATE)  # RTE-4
         if env.hop == 0:
             raise Drop(Reason.NO_HOPS)  # RTE-5
-        room = node.config.room("forwards")
-        mine = sum(h.in_link is k for h in self.held)
-        if len(self.held) >= room or (mine and mine >= max(1, 3 * (room // 4))):
+        held, room = Held(env, frame, k, node.now), node.config.room("forwards")
+        mine = [h for h in self.held if h.in_link is k]
+        if not (self._make_room(held, mine, max(1, 3 * (room // 4))) and self._make_room(held, self.held, room)):
             raise Drop(Reason.FORWARD_FULL)
         if entry is not None and entry.out_newest is not None and entry.acks < entry.copies:
             if env.attempt > max(entry.attempts, default=0):
@@ -85,7 +92,6 @@ class Relay:
         if node.company is not None:
             node.company.shortcuts.relaying(k, q)
         chosen = node.routes.choose(q)
-        held = Held(env, frame, k, node.now)
         self._enter(held)
         if chosen is Verdict.HOLD:
             held.at_end = True
@@ -103,6 +109,29 @@ class Relay:
         else:
             self._put(held, chosen)
             node.receipt(k, ref)
+
+    def _make_room(self, new: Held, rivals: list[Held], room: int) -> bool:
+        """ACC-10, ACC-11. False if the new copy is the one that is lost."""
+        company = self._node.company
+        if len(rivals) < room or company is None:
+            return len(rivals) < room
+        copies = [*rivals, new]
+        lost = copies[sharing.loser([it.charged(company.ledger) for it in copies])]
+        if lost is not new:
+            self._give_up(lost, Reason.FORWARD_FULL)
+        return lost is not new
+
+    def share(self, k: Link) -> None:
+        """Puts the copies of a link that is no longer blocked in fair order. Other frames keep their places (ACC-12)."""
+        company = self._node.company
+        if company is None or k.blocked:
+            return
+        for queue in k.queues:
+            items = list(queue)
+            copies = {at: it.owner.charged(company.ledger) for at, it in enumerate(items) if isinstance(it.owner, Held)}
+            places = list(copies)
+            for at, n in zip(places, sharing.fair_order(list(copies.values())), strict=True):
+                queue[at] = items[places[n]]
 
     def _query(self, k: Link, env: Envelope) -> Query:
         entry = self.returns.get(env.ref)
@@ -150,7 +179,7 @@ class Relay:
     def _put(self, held: Held, out: Link) -> None:
         """Into the out-link's queue; the return entry stands before the copy leaves (RTE-9)."""
         env, room = held.env, self._node.config.room("forwards")
-        if out.blocked and sum(h.queued is out for h in self.held) >= max(1, room // 4):
+        if out.blocked and not self._make_room(held, [h for h in self.held if h.queued is out], max(1, room // 4)):
             self._unremember(held)
             raise Drop(Reason.FORWARD_FULL)  # MEM-3: a quarter for one that takes nothing
         self._remember(held, out)
@@ -198,6 +227,7 @@ class Relay:
             entry.at = self._node.now
         if self._node.company is not None:
             self._node.company.trust.copy_left(out, held.env.ref, held.env.attempt)
+            self._node.company.ledger.carried(len(held.env.raw))
         if held.env.commit is not None and out.handle == held.env.dst:
             self._node.put_to(held.in_link.number, link.Passed(held.env.ref))  # LNK-19
 
@@ -296,7 +326,8 @@ class Relay:
             raise Drop(Reason.ACK_REPEAT)
         self._has_way(entry)
         entry.resps += 1
-        self._back(entry, with_path(env.raw, env.attempt, env.hop - 1))
+        is_short = self._node.company is not None and 2 * len(self.held) > self._node.config.room("forwards")  # ACC-11
+        self._back(entry, with_path(env.raw, env.attempt, env.hop - 1), may_wait=not is_short)
 
     def pass_nack(self, k: Link, env: Envelope, body: NackBody) -> None:
         entry = self._entry(body.ref, Reason.NACK_UNKNOWN)
@@ -324,10 +355,12 @@ class Relay:
         if not any(number in self._node.links for number in entry.back()):
             raise Drop(Reason.NO_ROUTE)
 
-    def _back(self, entry: Return, raw: bytes) -> None:
+    def _back(self, entry: Return, raw: bytes, may_wait: bool = True) -> None:
         for number in entry.back():
             k = self._node.links.get(number)
-            if k is not None:
+            if k is not None and k.blocked and not may_wait:
+                self._node.drop(Reason.FORWARD_FULL)
+            elif k is not None:
                 self._node.send_answer(k, raw)
 
     def purge(self) -> None:

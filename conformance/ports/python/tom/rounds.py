@@ -8,13 +8,14 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from . import custody, envelope, link
+from .codec import AnyFrame
 from .conventions import same_secret
 from .custody import MAX_REFS, NOT_HERE, Check, Store, Stored
 from .drops import Drop, Reason
 from .envelope import AckBody, Envelope
 from .memory import remember
 from .neighbour import FIRST, Link
-from .ring.wire import AnyFrame
+from .ring.points import distance, point
 from .routing import Query
 
 if TYPE_CHECKING:
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
     from .node import Node
 
 LIFE = 30_000
-AGAIN, REPEATS = 5_000, 3  # CUS-4
+AGAIN, REPEATS, MOST_ASKED = 5_000, 3, 8  # CUS-4
 TELL = 1_000  # after a proof (CUS-9)
 MOST = 256
 
@@ -39,6 +40,7 @@ class Round:
     direct: list[Link]
     unshown: set[bytes]  # by the member at the end of the way
     given: set[tuple[bytes, Link | None]] = field(default_factory=set)  # None: along the ring
+    credited: set[tuple[bytes, Link]] = field(default_factory=set)  # a repeated proof earns nothing (ACC-4)
 
 
 class Rounds:
@@ -55,7 +57,15 @@ class Rounds:
         standing = self._company.standing
         leaves = standing.leaves if self.is_nearest(dst) else []
         homes = standing.homes if is_sender or self._company.members.small else []
-        return [k for k in standing.linked(list(dict.fromkeys(leaves + homes))) if k.handle != dst]
+        keys = leaves + homes + (self._company.ledger.debtors if is_sender else [])
+        asked = [k for k in standing.linked(list(dict.fromkeys(keys))) if k.handle != dst]
+        return (asked + (self._more(dst, asked) if leaves else []))[:MOST_ASKED]
+
+    def _more(self, dst: bytes, asked: list[Link]) -> list[Link]:
+        """ACC-19."""
+        company = self._company
+        others = {k: at for k in company.near() if (at := company.view(k).position) and k not in asked and k.handle != dst}
+        return sorted(others, key=lambda k: distance(others[k], point(dst)))[: company.signs.more_holders]
 
     def begin(self, envelopes: list[Envelope], found: Callable[[bytes, bytes], None], is_sender: bool) -> None:
         """All envelopes have the same place."""
@@ -113,6 +123,9 @@ class Rounds:
         if same_secret(frame.proof, custody.proof_of(frame.nonce, raw)):
             if via is None:
                 it.unshown.discard(frame.ref)
+            elif self._node.outbox.knows(frame.ref) and (frame.ref, via) not in it.credited:
+                it.credited.add((frame.ref, via))
+                self._company.ledger.credit(via, len(raw))
             it.found(frame.ref, holder)
         elif frame.proof != NOT_HERE:
             raise Drop(Reason.BAD_PROOF)

@@ -15,7 +15,6 @@ if TYPE_CHECKING:
 
 FIRST_WAIT = 300
 PROOF_WAIT = 700
-RING_TRIP = 400  # RNG-22
 LOOK_AGAIN = 300  # DLV-29
 LONGEST_WAIT = 3_600_000
 HASTENED_AFTER = 1_000  # DLV-13
@@ -154,7 +153,7 @@ class Schedule:
         if m.last_link == k.number and m.due is not None and not m.hastened:
             way = self._node.routes.ways.get((m.handle, k.number))
             company = self._node.company
-            assumed = RING_TRIP if company is not None and company.routes(k) and k.pk != m.to else 0
+            assumed = company.signs.round_trip if company is not None and company.routes(k) and k.pk != m.to else 0
             base = max(PROOF_WAIT, 3 * (assumed if way is None or way.round_trip is None else way.round_trip))
             m.due = self._node.now + self._wait(m.doublings, base)
 

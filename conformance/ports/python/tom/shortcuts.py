@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from .memory import remember
 from .neighbour import Link
+from .reader import Contact
 from .routing import Query
 
 if TYPE_CHECKING:
@@ -47,11 +48,11 @@ class Shortcuts:
 
     def proven(self, dst: bytes, k: Link, counter: int) -> None:
         """OVL-22, second case."""
-        if counter >= CONVERSATION and not self._company.members.small and not self._is_next_to(k, dst):
+        if counter >= CONVERSATION and not self._company.members.small and not self.is_next_to(k, dst):
             if all(it.handle != dst for it in self._node.links.values()):
                 self.seek(dst, 1)
 
-    def _is_next_to(self, k: Link, dst: bytes) -> bool:
+    def is_next_to(self, k: Link, dst: bytes) -> bool:
         way = self._node.routes.ways.get((dst, k.number))
         return self._company.view(k).names(dst) or (way is not None and way.distance in (1, 2))
 
@@ -85,16 +86,19 @@ class Shortcuts:
             dials.visit(dst)
             return
         for relay in known.beat.relays[:relays]:
-            k = self._node.routes.direct_link(relay.pk)
-            if k is None:
-                dials.dial(relay.pk, relay.candidates, dst)
-            else:
-                self.linked(dst, k)
+            self.take(dst, relay)
+
+    def take(self, dst: bytes, relay: Contact) -> None:
+        k = self._node.routes.direct_link(relay.pk)
+        if k is None:
+            self._company.dials.dial(relay.pk, relay.candidates, dst)
+        else:
+            self.linked(dst, k)
 
     def linked(self, dst: bytes, relay: Link) -> None:
         routes = self._node.routes
         routes.answered(dst, relay.number, 2)
         for k in self._node.links.values():
-            if not self._is_next_to(k, dst):
+            if not self.is_next_to(k, dst):
                 routes.ways.pop((dst, k.number), None)
         self._node.new_way(dst)

@@ -12,6 +12,8 @@ from .inbox import OneShot, Waiting
 from .keeping import Kept, Proven
 from .message import Message, Sealed, Waits
 from .prekeys import Own
+from .presence.entry import Entry
+from .presence.wire import Claim
 from .sessions import Session
 from .window import ReceiveWindow
 
@@ -163,6 +165,16 @@ def kept_in(f: Fields, now: int) -> Kept | Proven:
     if "secret" in f:
         return Proven(bytes.fromhex(f["place"]), bytes.fromhex(f["secret"]), f["expiry"])
     return Kept(parse(bytes.fromhex(f["envelope"])), bytes.fromhex(f["giver"]), now)
+
+
+def presence_out(it: Entry) -> Fields:
+    claims = [[c.day, c.version, c.state.hex(), c.signature.hex()] for c in (it.claim, *it.evidence)]
+    return {"pk": it.pk.hex(), "first": it.first, "days": it.days, "counted": it.counted, "claims": claims}
+
+
+def presence_in(f: Fields, now: int) -> Entry:
+    claim, *evidence = (Claim(int(c[0]), int(c[1]), bytes.fromhex(c[2]), bytes.fromhex(c[3])) for c in f["claims"])
+    return Entry(bytes.fromhex(f["pk"]), claim, int(f["first"]), now, int(f["days"]), int(f["counted"]), tuple(evidence))
 
 
 def prekey_out(it: Own) -> Fields:

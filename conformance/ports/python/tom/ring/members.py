@@ -81,32 +81,32 @@ class Members:
         if not is_member or not k.forwards:
             return None
         member = self._add(k.pk, locator)
-        if not self._confirms(k, points.anchor(locator.candidates)):
+        if not self.confirms(k, points.anchor(locator.candidates)):
             self.avoided.add(k.pk, UNREACHABLE)
             return None
         if self._company.bonds[k.number].near:
             self.avoided.lift(k.pk)
         return member.position
 
-    def _confirms(self, k: Link, claimed: Candidate | None) -> bool:
+    def confirms(self, k: Link, claimed: Candidate | None) -> bool:
         if k.observed is None:
             return k.dialed or not points.public(self._company.own.addresses())
         seen = points.block(k.observed)
         other_family = claimed is not None and len(claimed.ip) != len(k.observed.ip)
         return seen is None or seen == points.block(claimed) or (other_family and k.dialed)
 
-    def hinted(self, via: Link, pk: bytes, locator: Locator) -> None:
+    def hinted(self, via: Link, pk: bytes, locator: Locator) -> Member | None:
         """An entry of MEMBERS never replaces what a neighbour says of itself."""
         if pk == self._node.me.pk or any(k.pk == pk for k in self._company.near()):
-            return
+            return None
         if points.block(via.observed) and not points.public(locator.candidates):
-            return  # RNG-5
+            return None  # RNG-5
         try:
             if pk not in self.known:
                 check_pk(pk)
         except Refused:
-            return
-        self._add(pk, locator)
+            return None
+        return self._add(pk, locator)
 
     def _add(self, pk: bytes, locator: Locator) -> Member:
         member = Member(pk, locator, points.position(handle_of(pk), locator.candidates), self._node.now)

@@ -67,8 +67,8 @@ def nearest(centre: int, positions: Iterable[int]) -> list[int]:
     return one_per_sector(sorted(positions, key=lambda it: distance(it, centre)))
 
 
-def around(centre: int, positions: Iterable[int]) -> list[int]:
-    """The two nearest on each side, the nearest first."""
+def around(centre: int, positions: Iterable[int], count: int = 2) -> list[int]:
+    """The `count` nearest on each side, the nearest first."""
     upwards = sorted(positions, key=lambda it: (it - centre) % RING)
-    both = one_per_sector(upwards)[:2] + one_per_sector(reversed(upwards))[:2]
+    both = one_per_sector(upwards)[:count] + one_per_sector(reversed(upwards))[:count]
     return sorted(dict.fromkeys(both), key=lambda it: distance(it, centre))

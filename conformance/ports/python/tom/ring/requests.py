@@ -8,12 +8,14 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from .. import custody, link, overlay
+from ..audits.wire import Audit, Audited
+from ..codec import AnyFrame
 from ..drops import Drop, Reason
 from ..memory import remember
 from ..neighbour import FIRST, Link
 from ..routing import Query
 from . import points, wire
-from .wire import MAX_HOP, MAX_MEMBERS, AnyFrame, Members, Near, Reply, Route
+from .wire import MAX_HOP, MAX_MEMBERS, Members, Near, Reply, Route
 
 if TYPE_CHECKING:
     from ..company import Company
@@ -46,7 +48,13 @@ class Requests:
     # Own requests
 
     def send(
-        self, target: bytes, frame: AnyFrame, then: Listener = lambda *_: None, via: Link | None = None, last: int | None = None
+        self,
+        target: bytes,
+        frame: AnyFrame,
+        then: Listener = lambda *_: None,
+        via: Link | None = None,
+        last: int | None = None,
+        hop: int = MAX_HOP,
     ) -> Link | None:
         """RNG-24. Returns the out-link, or None if the way ends here. `last` is that of the previous try."""
         company, raw = self._company, link.encode(frame)
@@ -55,11 +63,18 @@ class Requests:
         if k is None and (company.members.position is None or isinstance(frame, Near)):
             k = next(filter(company.routes, self._node.routes.candidates(q)), None)
         if k is not None:
-            nonce = company.below(1 << 32) if isinstance(frame, Near) else self._node.entropy.find()
-            self._forward(k, Route(nonce, MAX_HOP, target, raw), then)
+            nonce = company.below(1 << 32) if isinstance(frame, (Near, Audit, Audited)) else self._node.entropy.find()
+            self._forward(k, Route(nonce, hop, target, raw), then)
         return k
 
-    def near(self, aim: int, via: Link | None = None, then: Callable[[], None] = lambda: None) -> None:
+    def send_around(self, avoided: Link, target: bytes, frame: Audit | Audited) -> None:
+        """AUD-1."""
+        company = self._company
+        members = [k for k in company.near() if company.view(k).position and company.routes(k) and k.pk != avoided.pk]
+        if trusted := [k for k in members if not company.trust.is_suspect(k)]:
+            self.send(target, frame, via=company.any_of(trusted))
+
+    def near(self, aim: int, via: Link | None = None, then: Callable[[], None] = lambda: None, hop: int = MAX_HOP) -> None:
         """Learns the members near a point."""
 
         def answered(k: Link, _source: bytes, frame: AnyFrame) -> None:
@@ -70,7 +85,7 @@ class Requests:
             then()
             self._company.changed(urgent=False)
 
-        self.send(aim.to_bytes(8, "big"), Near(), answered, via)
+        self.send(aim.to_bytes(8, "big"), Near(), answered, via, hop=hop)
 
     def find(self, handle: bytes, then: Callable[[], None], repeats: int = FIND_REPEATS) -> None:
         """Learns a peer record (OVL-42). `then` runs after FOUND, or if the way ends here."""
@@ -157,6 +172,10 @@ class Requests:
             company.absent.keeping.on_request(k, frame, answer)
         elif isinstance(frame, link.EnvelopeFrame):
             node.frames.routed_ack(k, frame)
+        elif isinstance(frame, Audit):
+            company.validator.on_order(k, route.target, frame)
+        elif isinstance(frame, Audited):
+            company.orders.on_verdict(k, frame)
         else:
             raise Drop(Reason.UNKNOWN_FRAME)
 

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from ..beat import EPOCH_MS
 from ..chores import Backoff, Embargo
+from ..conventions import HOUR
 from ..neighbour import Link
 from ..overlay import ASK, NEED
 from . import points
@@ -19,7 +20,6 @@ if TYPE_CHECKING:
 HOMES = 2
 LONG, LONG_OF_SERVER, MEMBERS_PER_LONG = 2, 14, 4
 CHOICE = 4  # a long link goes to one of this many members nearest to its point
-HOUR = 3_600_000
 
 
 class Standing:
@@ -37,6 +37,8 @@ class Standing:
         self._long_search = Backoff(node, company, 4_000, HOUR)
 
     def needs(self, pk: bytes) -> bool:
+        if pk in self._company.subnets.joined or self._company.validator.needs(pk):
+            return True
         return pk in (*self.homes, *self.leaves, *self.replaced, *self.long.values())
 
     def linked(self, keys: list[bytes]) -> list[Link]:
@@ -98,6 +100,7 @@ class Standing:
     def _review_long(self, eligible: set[bytes]) -> None:
         members = self._company.members
         most = LONG_OF_SERVER if members.locator.service == SERVER else LONG
+        most += 2 * self._company.signs.is_slow  # ACC-19
         count = min(most, members.size // MEMBERS_PER_LONG) if members.position else 0
         kept = {n: pk for n, pk in self.long.items() if n < count and pk in eligible and pk not in self._no_long}
         if kept != self.long or count > self._long_count:

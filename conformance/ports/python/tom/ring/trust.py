@@ -7,17 +7,16 @@ from typing import TYPE_CHECKING
 
 from .. import content, handshake, link
 from ..chores import Embargo
-from ..conventions import same_secret
+from ..conventions import HOUR, same_secret
 from ..drops import Drop, Reason
 from ..envelope import NORMAL
 from ..memory import remember
-from ..neighbour import ENVELOPES, FIRST, Link, smoothed
+from ..neighbour import ENVELOPES, FIRST, MINUTE, Link, smoothed
 
 if TYPE_CHECKING:
     from ..company import Company
     from ..node import Node
 
-MINUTE, HOUR = 60_000, 3_600_000
 PROOF_WAIT = 2_000  # RNG-27
 SUSPECT, FAILED = 2, 4  # lost probes in a row (RNG-28, RNG-29)
 COUNTED, PERCENT = 6, 60  # RNG-30
@@ -57,7 +56,7 @@ class Trust:
         self._copies: dict[bytes, dict[int, bytes]] = {}  # by ref and attempt: the next hop's key
 
     def is_suspect(self, k: Link) -> bool:
-        return k.pk in self._records and self._records[k.pk].suspect
+        return (k.pk in self._records and self._records[k.pk].suspect) or self._company.orders.is_suspect(k)
 
     def has_passed(self, k: Link) -> bool:
         return self._company.members.small or (k.pk in self._records and self._records[k.pk].passed)
@@ -86,11 +85,17 @@ class Trust:
                     self._probe(k, probe, position)
                 company.chores.soon(self.review, probe.due - now)
 
+    def probe_all(self) -> None:
+        """Brings the hourly probes forward, spread over the next minute (ACC-19)."""
+        for bond in self._company.bonds.values():
+            bond.probe.due = min(bond.probe.due, self._node.now + PROOF_WAIT + self._company.below(MINUTE))
+
     def _lost(self, k: Link) -> None:
         record = self._record(k.pk)
         record.lost += 1
         if record.lost >= FAILED:
             self._fail(k.pk, HOUR if record.has_failed else MINUTE)
+            self._company.validator.probed(k, passed=False)
         elif record.lost >= SUSPECT:
             record.passed, record.suspect = False, True
             self._company.changed()
@@ -130,6 +135,7 @@ class Trust:
                 bond.probe = Probe(self._node.now + HOUR)
                 record = self._record(self._node.links[number].pk)
                 record.lost, record.passed, record.suspect, record.has_failed = 0, True, False, False
+                self._company.validator.probed(self._node.links[number], passed=True)
                 self._company.changed(urgent=False)
                 return True
         return False

@@ -5,11 +5,11 @@ from __future__ import annotations
 import struct
 from dataclasses import dataclass
 
-from .. import candidates, custody
+from .. import candidates
 from ..beat import MAX_ADDRESSES, MAX_SERVICE
 from ..candidates import Candidate
 from ..conventions import le
-from ..drops import Drop, Reason
+from ..drops import Reason
 from ..reader import Reader, read_candidates
 
 LINKS, ROUTE, REPLY, NEAR, MEMBERS = TYPES = range(24, 29)
@@ -96,48 +96,30 @@ class Members:
 
 
 Frame = Links | Route | Reply | Near | Members
-AnyFrame = Frame | custody.AnyFrame
 
 
-def parse(ftype: int, body: bytes) -> AnyFrame:
-    """Parses a frame of any chapter (RNG-2)."""
-    if ftype not in TYPES:
-        return custody.parse(ftype, body)
-    reader = Reader(body)
-    frame = _read(ftype, reader)
-    reader.done()
-    return frame
-
-
-def _read(ftype: int, reader: Reader) -> Frame:
+def read(ftype: int, reader: Reader) -> Frame:
     if ftype == LINKS:
-        flags = _byte(reader, 7, Reason.BAD_FLAGS)
-        since, version, locator = reader.number(4), reader.number(4), _locator(reader)
+        flags = reader.one_of(range(8), Reason.BAD_FLAGS)
+        since, version, locator = reader.number(4), reader.number(4), read_locator(reader)
         slots = reader.several(SLOTS, _listed)
         return Links(bool(flags & 4), bool(flags & 2), bool(flags & 1), since, version, locator, slots)
     if ftype == MEMBERS:
-        return Members(reader.several(MAX_MEMBERS, lambda it: (it.take(32), _locator(it))))
+        return Members(reader.several(MAX_MEMBERS, lambda it: (it.take(32), read_locator(it))))
     if ftype == NEAR:
         return Near()
-    fields = reader.number(4), _byte(reader, MAX_HOP, Reason.BAD_COUNT), reader.take(8), _inner(reader)
+    fields = reader.number(4), reader.one_of(range(MAX_HOP + 1)), reader.take(8), _inner(reader)
     return Route(*fields) if ftype == ROUTE else Reply(*fields)
 
 
-def _byte(reader: Reader, limit: int, fault: Reason) -> int:
-    value = reader.number(1)
-    if value > limit:
-        raise Drop(fault)
-    return value
-
-
-def _locator(reader: Reader) -> Locator:
-    service = _byte(reader, MAX_SERVICE, Reason.BAD_FLAGS)
+def read_locator(reader: Reader) -> Locator:
+    service = reader.one_of(range(MAX_SERVICE + 1), Reason.BAD_FLAGS)
     x, y, height = struct.unpack("<hhh", reader.take(6))
     return Locator(service, x, y, height, read_candidates(reader, MAX_ADDRESSES))
 
 
 def _listed(reader: Reader) -> Listed:
-    slot, bits = _byte(reader, SLOTS - 1, Reason.BAD_COUNT), reader.number(1)
+    slot, bits = reader.one_of(range(SLOTS)), reader.number(1)
     return Listed(slot, bool(bits & 0x80), bits & 0x7F, reader.take(4), reader.take(4))
 
 

@@ -1,0 +1,1 @@
+"""The chapter "Presence and the anchor"."""
