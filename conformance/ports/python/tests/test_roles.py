@@ -12,6 +12,7 @@ from test_ring import grow
 from tom import link
 from tom.accounts import ledger
 from tom.accounts.ledger import Payer
+from tom.accounts.overload import Overload
 from tom.accounts.sharing import Waiting, fair_order, loser
 from tom.accounts.wire import Vitals
 from tom.audits import orders
@@ -52,6 +53,19 @@ class Arithmetic(unittest.TestCase):
     def test_payers_get_bytes_in_proportion_to_their_weights(self) -> None:
         copies = [Waiting(Payer(b"a", 1), dst, 64) for dst in (ONE, ONE, OTHER)] + 4 * [Waiting(Payer(b"b", 3), ONE, 64)]
         self.assertEqual(fair_order(copies), [3, 4, 2, 5, 6, 0, 1])
+
+    def test_many_blocks_do_not_outweigh_a_node(self) -> None:
+        copies = [Waiting(Payer(b"%d" % n, 256), ONE, 64, sparse=n == 50) for n in range(100)]
+        copies += 20 * [Waiting(Payer(ONE, 4_096, probation=False), ONE, 64)]
+        self.assertEqual((loser(copies), fair_order(copies)[:9]), (99, [100, 101, 102, 50, 103, 104, 105, 106, 0]))
+
+    def test_an_overloaded_relay_tells_sparse_blocks_from_those_that_flood(self) -> None:
+        overload, k = Overload(), stranger(0)
+        for n in range(ledger.BLOCKS + 1):
+            overload.on_copy(k, Payer(b"%d" % n, 256), 0)
+            overload.lost(0)
+        seen = [(overload.on_copy(k, Payer(ONE, 256), now), k.floods) for now in (0, 1_999, 2_000)]
+        self.assertEqual((seen, len(overload.last_copy)), ([(True, False), (False, True), (False, False)], ledger.BLOCKS))
 
     def test_evidence_of_an_older_version_lasts_40_days(self) -> None:
         claims = Claim(9, 2, ONE), Claim(1, 1, ONE), Claim(2, 1, OTHER)

@@ -94,6 +94,7 @@ class Company:
         self.bonds: dict[int, Bond] = {}  # by link
         secret = H(node.me.sign(b"whom this port prefers"))
         self._stream = Stream(secret, "open")
+        self._timers = Stream(secret, "timers")
         self.chores = Chores(node)
         self.beats = Beats(node)
         self.own = OwnBeat(node, self)
@@ -311,12 +312,17 @@ class Company:
 
     def reseed(self, seed: bytes) -> None:
         self._stream.reseed(seed)
+        self._timers.reseed(seed)
 
     def draw(self, size: int) -> bytes:
         return self._stream.draw(size)
 
     def below(self, bound: int) -> int:
         return un_le(self._stream.draw(8)) % bound
+
+    def jitter(self, bound: int) -> int:
+        """From a stream of its own, so that setting a timer changes no choice of links."""
+        return un_le(self._timers.draw(8)) % bound
 
     def any_of(self, of: list[T]) -> T:
         return of[self.below(len(of))]

@@ -150,7 +150,9 @@ class Frames:
                 else:
                     node.inbox.on_data(k, env, body)
         except Drop as drop:
-            if drop.reason in (Reason.FORWARD_FULL, Reason.OPENED_FULL, Reason.INBOX_FULL):
+            if drop.reason is Reason.FORWARD_FULL:
+                node.relay.no_room(k, env)
+            elif drop.reason in (Reason.OPENED_FULL, Reason.INBOX_FULL):
                 node.nack(k, env.ref, env.expiry, FULL)
             raise
 

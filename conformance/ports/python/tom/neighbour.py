@@ -47,6 +47,7 @@ class Link:
     profile: int = link.RELAY  # until its HELLO it is one that forwards (LNK-9)
     their_max: int = link.MIN_FRAME
     blocked: bool = False
+    floods: bool = False  # so its copies get no TAKEN or NACK FULL (ACC-23)
     told_of_twin: bool = False
     round_trip: int | None = None
     ahead: int | None = None  # of the monotonic clock in milliseconds: its wall time, as said here last (CON-14)

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from . import link
 from .accounts import sharing
 from .accounts.ledger import Ledger
+from .accounts.overload import Overload
 from .conventions import LIFE, MS, same_secret
 from .drops import Drop, Reason
 from .envelope import FULL, NACK_NO_ROUTE, NACK_TOO_BIG, SMALL_ENVELOPE, Envelope, NackBody, RespBody, commit_of, with_path
@@ -56,9 +57,10 @@ class Held:
     since: int
     queued: Link | None = None
     at_end: bool = False  # of its way along the ring (RNG-21)
+    sparse: bool = False  # ACC-25
 
     def charged(self, ledger: Ledger) -> sharing.Waiting:
-        return sharing.Waiting(ledger.payer(self.in_link), self.env.dst, len(self.env.raw))
+        return sharing.Waiting(ledger.payer(self.in_link), self.env.dst, len(self.env.raw), self.sparse)
 
 
 class Relay:
@@ -66,6 +68,7 @@ class Relay:
         self._node = node
         self.returns: dict[bytes, Return] = {}
         self.held: list[Held] = []
+        self.overload = Overload()
 
     # Forwarding
 
@@ -73,15 +76,17 @@ class Relay:
         node, ref = self._node, env.ref
         if not node.config.forwards:
             raise Drop(Reason.NO_ROUTE)  # a leaf forwards nothing, and no NACK comes of it (RTE-34)
+        held = Held(env, frame, k, node.now)
         if node.company is not None:
             node.company.ledger.charge(k, len(env.raw))
+            held.sparse = self.overload.on_copy(k, node.company.ledger.payer(k), node.now)
         entry = self.returns.get(ref)
         if entry is not None and env.attempt in entry.attempts:
-            node.receipt(k, ref)
+            self._receipt(k, ref)
             raise Drop(Reason.DUPLICATE)  # RTE-4
         if env.hop == 0:
             raise Drop(Reason.NO_HOPS)  # RTE-5
-        held, room = Held(env, frame, k, node.now), node.config.room("forwards")
+        room = node.config.room("forwards")
         mine = [h for h in self.held if h.in_link is k]
         if not (self._make_room(held, mine, max(1, 3 * (room // 4))) and self._make_room(held, self.held, room)):
             raise Drop(Reason.FORWARD_FULL)
@@ -96,19 +101,29 @@ class Relay:
         if chosen is Verdict.HOLD:
             held.at_end = True
             self.held.append(held)
-            node.receipt(k, ref)
+            self._receipt(k, ref)
             return
         if chosen is Verdict.ASK:
             if node.asks.wait(q, lambda _knows: self._answered(held)):
                 self.held.append(held)
-                node.receipt(k, ref)
+                self._receipt(k, ref)
                 return
             chosen = node.routes.choose(q, may_ask=False)
         if not isinstance(chosen, Link):
             self._no_way(held)
         else:
             self._put(held, chosen)
-            node.receipt(k, ref)
+            self._receipt(k, ref)
+
+    def _receipt(self, k: Link, ref: bytes) -> None:
+        if not k.floods:
+            self._node.receipt(k, ref)
+
+    def no_room(self, k: Link, env: Envelope) -> None:
+        """RTE-41, ACC-23."""
+        self.overload.lost(self._node.now)
+        if not k.floods:
+            self._node.nack(k, env.ref, env.expiry, FULL)
 
     def _make_room(self, new: Held, rivals: list[Held], room: int) -> bool:
         """ACC-10, ACC-11. False if the new copy is the one that is lost."""
@@ -164,7 +179,7 @@ class Relay:
         except Drop as drop:
             self._node.drop(drop.reason)
             if drop.reason is Reason.FORWARD_FULL:
-                self._node.nack(held.in_link, held.env.ref, held.env.expiry, FULL)  # TAKEN was said before
+                self.no_room(held.in_link, held.env)  # TAKEN was said before
 
     def _no_way(self, held: Held) -> None:
         """No candidate: NACK at once. What not every relay carries is too big, and hears what passes everywhere."""
@@ -252,8 +267,10 @@ class Relay:
         self._let_go(held)
         self._unremember(held)
         self._node.drop(reason)
-        code = FULL if reason is Reason.FORWARD_FULL else NACK_NO_ROUTE
-        self._node.nack(held.in_link, held.env.ref, held.env.expiry, code)
+        if reason is Reason.FORWARD_FULL:
+            self.no_room(held.in_link, held.env)
+        else:
+            self._node.nack(held.in_link, held.env.ref, held.env.expiry, NACK_NO_ROUTE)
 
     def _unremember(self, held: Held) -> None:
         """Another copy of this attempt may be forwarded (RTE-6)."""

@@ -49,7 +49,7 @@ class Orders:
         leaves = company.standing.linked(company.standing.leaves)
         self._leaves = {position >> 32: k for k in leaves if (position := company.view(k).position)}
         for sector in self._leaves:
-            it = self.results.get(sector) or Results(now + 2 * EPOCH_MS + company.below(4 * EPOCH_MS), now)
+            it = self.results.get(sector) or Results(now + 2 * EPOCH_MS + company.jitter(4 * EPOCH_MS), now)
             remember(self.results, sector, it, MOST, spared=self._leaves)
             if not company.members.small:
                 company.chores.soon(self._order_due, max(0, it.due - now))
@@ -87,4 +87,4 @@ class Orders:
         it.due = self._in_about(min(EPOCH_MS << max(0, it.unpassed - 2), longest))
 
     def _in_about(self, time: int) -> int:
-        return self._node.now + 3 * time // 4 + self._company.below(time // 2)
+        return self._node.now + 3 * time // 4 + self._company.jitter(time // 2)

@@ -28,7 +28,7 @@ class Owner:
         self._taken = 0  # the highest version that was put out to be stored
         self._wanted: bytes | None = None  # the state that waits for a reading
         self._pause: int | None = None  # until an answer holds the version
-        company.chores.soon(self._announce, EPOCH_MS + company.below(EPOCH_MS))
+        company.chores.soon(self._announce, EPOCH_MS + company.jitter(EPOCH_MS))
 
     def set_anchor(self, state: bytes) -> None:
         """PRS-6. It replaces a state that still waits."""

@@ -88,7 +88,7 @@ class Trust:
     def probe_all(self) -> None:
         """Brings the hourly probes forward, spread over the next minute (ACC-19)."""
         for bond in self._company.bonds.values():
-            bond.probe.due = min(bond.probe.due, self._node.now + PROOF_WAIT + self._company.below(MINUTE))
+            bond.probe.due = min(bond.probe.due, self._node.now + PROOF_WAIT + self._company.jitter(MINUTE))
 
     def _lost(self, k: Link) -> None:
         record = self._record(k.pk)

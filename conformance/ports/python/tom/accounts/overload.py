@@ -1,0 +1,30 @@
+"""A relay under a flood (chapter "Accounts and roles": When room is short)."""
+
+from __future__ import annotations
+
+from ..memory import Bucket, remember
+from ..neighbour import MINUTE, Link
+from .ledger import BLOCKS, Payer
+
+OVERLOAD, DENSE = 2_000, 2_000  # ACC-23
+SPARSE = 10_000  # ACC-25
+
+
+class Overload:
+    def __init__(self) -> None:
+        self._losses = Bucket(256, MINUTE // 600)
+        self._until = 0
+        self.last_copy: dict[bytes, int] = {}  # by block
+
+    def lost(self, now: int) -> None:
+        if not self._losses.take(now):
+            self._until = now + OVERLOAD
+
+    def on_copy(self, k: Link, payer: Payer, now: int) -> bool:
+        """Decides whether the link floods (ACC-23). Returns whether the copy goes first among the blocks (ACC-25)."""
+        pause = now - self.last_copy.get(payer.name, -SPARSE)
+        if payer.probation:
+            remember(self.last_copy, payer.name, now, BLOCKS)
+        applies = payer.probation and now < self._until
+        k.floods = applies and pause < DENSE
+        return applies and pause >= SPARSE
