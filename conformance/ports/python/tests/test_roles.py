@@ -162,12 +162,14 @@ class Ring(unittest.TestCase):
         self.assertIn(k.pk, b.company.standing.homes)
         self.assertGreater(a.company.ledger.accounts[k.pk].gave, 0)
 
-    def test_a_leaf_that_fails_three_audits_is_suspect_until_it_passes_one(self) -> None:
+    def test_one_pass_clears_a_suspect_leaf_and_three_failures_make_it_suspect(self) -> None:
         member = self.peers[1]
         company = member.company
         k = min(company.standing.linked(company.standing.leaves), key=lambda k: len(member.crowd.peers[k.pk].company.near()))
         results = company.orders.results[(company.view(k).position or 0) >> 32]
-        for swallows in (True, False):
+        results.failed = 3  # the pass comes first, because validators shun a member that has failed (RNG-29)
+        self.assertTrue(company.trust.is_suspect(k))
+        for swallows in (False, True):
             member.crowd.peers[k.pk].swallows = swallows  # its neighbours have probed it already
             for _ in range(40):
                 if company.trust.is_suspect(k) != swallows:

@@ -80,6 +80,8 @@ class Readings:
         asked = self._open[frame.pk].asked.get(k.pk) if frame.pk in self._open else None
         if asked and asked.link is k and self._company.members.confirms(k, points.anchor(asked.member.locator.candidates)):
             asked.answer = frame
+            order = self._open[frame.pk].asked
+            order[k.pk] = order.pop(k.pk)  # answers are merged in the order of their arrival
             self._company.chores.soon(self.review, 0)
 
     def review(self) -> None:
