@@ -171,11 +171,14 @@ class Ring(unittest.TestCase):
         self.assertTrue(company.trust.is_suspect(k))
         for swallows in (False, True):
             member.crowd.peers[k.pk].swallows = swallows  # its neighbours have probed it already
-            for _ in range(40):
+            for _ in range(200):  # in so small a ring, most orders reach a node that has a link to the leaf
                 if company.trust.is_suspect(k) != swallows:
                     results.due = 0
                     member.step(company.changed)
-                    member.crowd.run(12_000)
+                    member.crowd.run(1_000)
+                    while any(it.company.validator.needs(k.pk) for it in self.peers):
+                        member.crowd.run(1_000)
+                    member.crowd.run(1_000)
             self.assertEqual((company.trust.is_suspect(k), results.failed), (swallows, 3 * swallows))
 
 

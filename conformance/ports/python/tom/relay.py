@@ -376,7 +376,7 @@ class Relay:
         for number in entry.back():
             k = self._node.links.get(number)
             if k is not None and k.blocked and not may_wait:
-                self._node.drop(Reason.FORWARD_FULL)
+                self._node.drop(Reason.NO_ROUTE)
             elif k is not None:
                 self._node.send_answer(k, raw)
 

@@ -96,7 +96,7 @@ class Ledger:
     def payer(self, k: Link) -> Payer:
         """ACC-7."""
         if self._node.links.get(k.number) is not k:
-            return Payer(b"", 1)
+            return Payer(b"", 1, probation=False)
         account, block = self.accounts.get(k.pk), block_of(k)
         if account and account.hours >= PROBATION:
             return Payer(k.pk, account.weight, probation=False)
