@@ -14,6 +14,10 @@ use crate::wire::Handle;
 /// The minimum interval between a message's event-triggered retries.
 const EVENT_RETRY: Span = Span::from_secs(1);
 
+/// After so many copies, another way along the ring will end where they did. Spec RTE-57.
+#[cfg(feature = "open")]
+const RING_TRIES: u32 = 5;
+
 /// What triggers a retry.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Why {
@@ -86,6 +90,11 @@ impl Tables<'_> {
     pub(crate) fn hasten_elsewhere(&mut self, cx: &Context<'_>, idx: Idx, not: LinkId) {
         let links = cx.out.links.iter();
         let others = links.filter(|(_, link)| link.relays && link.id != not);
+        #[cfg(feature = "open")]
+        let others = {
+            let early = self.outbox.get(idx).is_some_and(|it| it.sends < RING_TRIES);
+            others.filter(move |(_, link)| early || !link.open.routes)
+        };
         let tried = self.outbox.get(idx).map_or(0, |it| it.hurried);
         if usize::from(tried) < others.count() {
             self.hasten(cx, idx, Why::Refused);
