@@ -6,10 +6,10 @@ import random
 import unittest
 
 from crowd import Crowd, Peer
-from network import UNIX
+from network import UNIX, Net
 from test_ring import grow
 
-from tom import link
+from tom import codec, link
 from tom.accounts import ledger
 from tom.accounts.ledger import Payer
 from tom.accounts.overload import Overload
@@ -130,6 +130,33 @@ class Member(unittest.TestCase):
             data[rng.randrange(len(data))] = rng.randrange(256)
             drops.update(self.hear(bytes(data)))
         self.assertLessEqual({Reason.BAD_COUNT, Reason.BAD_BEAT, Reason.WRONG_LINK}, drops)
+
+
+class Durable(unittest.TestCase):
+    def test_only_the_latest_stored_state_is_signed_and_it_outlasts_a_restart(self) -> None:
+        net = Net()
+        owner, home = (net.host(name, "full", durable=True, open={"wanted": 2, "most": 8}) for name in "ab")
+        net.join(owner, home)
+
+        def sent(by: str) -> set[tuple[int, bytes]]:
+            net.sent.clear()
+            net.run(15_000)
+            frames = [codec.parse(data[0], data[3:]) for name, _, data in net.sent if name == by]
+            return {claim.anchor for it in frames if isinstance(it, Presence) for claim in it.claims}
+
+        owner.writes = False
+        for state in (OTHER, ONE):
+            owner.step("setAnchor", state=state.hex())
+            self.assertEqual(sent("a"), set())
+        owner.writes = True
+        self.assertEqual(sent("a"), {(1, ONE)})
+        home.restart()
+        net.join(owner, home)
+        net.later(0, lambda: home.step("datagram", link=min(home.links), bytes="1e2000" + owner.pk))
+        self.assertEqual(sent("b"), {(1, ONE)})
+        owner.restart()
+        net.join(owner, home)
+        self.assertEqual(sent("a"), {(1, ONE)})
 
 
 class Ring(unittest.TestCase):

@@ -11,7 +11,7 @@ from typing import Any
 from . import candidates
 from .candidates import Candidate
 from .conventions import MS, le
-from .drops import Drop, Reason, Refused
+from .drops import Drop, Reason
 from .identity import Identity, check_signed
 from .reader import Contact, Reader, read_candidates, read_contact
 

@@ -204,10 +204,9 @@ class Node:
 
     def down(self, number: int) -> None:
         """Of a link that is not up it changes nothing, and so do `blocked` and `writable`."""
-        k = self.links.get(number)
+        k = self.links.pop(number, None)
         if k is None:
             return
-        del self.links[number]
         if self.company is not None:
             self.company.link_down(k)
         self.routes.link_down(number)  # ways over others stay, so the loss costs one retry (RTE-33)

@@ -25,8 +25,9 @@ class Owner:
         self._node = node
         self._company = company
         self.version, self.state = 0, bytes(32)  # what it may sign
-        self._taken = 0  # the highest version that was put out to be stored
-        self._wanted: bytes | None = None  # the state that waits for a reading
+        self._wanted: bytes | None = None  # the state that is not signed yet
+        self._read_from: list[Link] | None = None  # the observers, while that state is being stored
+        self._writes = 0
         self._pause: int | None = None  # until an answer holds the version
         company.chores.soon(self._announce, EPOCH_MS + company.jitter(EPOCH_MS))
 
@@ -34,32 +35,36 @@ class Owner:
         """PRS-6. It replaces a state that still waits."""
         if len(state) != 32:
             raise Refused("a state has 32 bytes")
-        if max(self.version, self._taken) == LAST_VERSION:
+        if self.version == LAST_VERSION:
             raise Refused("no version is left")
         self._wanted = state
-        self._read()
+        if self._read_from is None:
+            self._read()
+        else:
+            self._store(self.version + 1, state)
 
     def _read(self) -> None:
-        if self._wanted is not None:
+        if self._wanted is not None and self._read_from is None:
             self._company.readings.begin(self._node.me.pk)
 
     def has_read(self, is_enough: bool, observers: list[Link]) -> None:
         """A reading of its own anchor has ended."""
-        version = max(self.version, self._taken) + 1
         if not is_enough:
             self._company.chores.soon(self._read, MINUTE)
-        elif self._wanted is not None and version <= LAST_VERSION:
-            state, self._wanted, self._taken = self._wanted, None, version
-            self._node.records.save_anchor(version, state, partial(self._stored, version, state, observers))
+        elif self._wanted is not None and self._read_from is None and self.version < LAST_VERSION:
+            self._read_from = observers
+            self._store(self.version + 1, self._wanted)
 
-    def _stored(self, version: int, state: bytes, observers: list[Link]) -> None:
-        if version <= self.version:  # it was shown that version in the meantime
-            self._wanted = self._wanted or state
-            self._read()
-            return
-        self.version, self.state, self._pause = version, state, REPEAT
-        self._node.emit(AnchorSet(version))
-        self._announce(*observers)
+    def _store(self, version: int, state: bytes) -> None:
+        self._writes += 1
+        self._node.records.save_anchor(version, state, partial(self._stored, self._writes, version, state))
+
+    def _stored(self, write: int, version: int, state: bytes) -> None:
+        if write == self._writes and self._read_from is not None:
+            self.version, self.state, self._pause = version, state, REPEAT
+            self._node.emit(AnchorSet(version))
+            self._announce(*self._read_from)
+            self._wanted = self._read_from = None
 
     def restore(self, version: int, state: bytes) -> None:
         self.version, self.state, self._pause = version, state, REPEAT
@@ -70,8 +75,10 @@ class Owner:
         for claim in frame.claims if frame.pk == self._node.me.pk else ():
             if claim.version > self.version:
                 self.version, self.state = claim.anchor
-                if claim.version >= self._taken:
-                    self._node.records.save_anchor(*claim.anchor, lambda: None)
+                if self._read_from is not None:  # the version that is being stored is taken
+                    self._read_from = None
+                    self._read()
+                self._store(*claim.anchor)
             if claim.version == self.version and self._pause is not None:
                 self._pause = None
                 self._company.chores.postpone(self._announce, HOUR)
