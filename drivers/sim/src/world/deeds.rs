@@ -41,7 +41,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    fn act(&mut self, deed: &Deed) {
+    pub(crate) fn act(&mut self, deed: &Deed) {
         match deed {
             Deed::Send { .. } => self.send_message(deed),
             Deed::Crash { node } => self.crash(*node),
@@ -156,6 +156,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let Some(core) = member.core.take() else {
             return;
         };
+        member.forwarded += core.stats().forwarded;
         member.wake_at = Time::NEVER;
         member.still_until = Time::ZERO;
         member.hands.clear();

@@ -172,11 +172,11 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 figures.adverse.push(node);
             }
             let Some(core) = member.core() else {
-                figures.load.push(0);
+                figures.load.push(member.forwarded);
                 continue;
             };
             tally.add(core.stats());
-            figures.load.push(core.stats().forwarded);
+            figures.load.push(member.forwarded + core.stats().forwarded);
             for table in core
                 .table_usage()
                 .filter(|table| holds_messages(table.table))

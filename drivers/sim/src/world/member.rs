@@ -66,6 +66,8 @@ pub struct Member<C: SimSuite> {
     pub(crate) bytes_received: u64,
     /// Of the bytes sent, those of handshakes and keep-alives.
     pub(crate) link_bytes: u64,
+    /// Envelopes that it forwarded before its latest crash.
+    pub(crate) forwarded: u64,
 }
 
 /// One end of a link.
@@ -141,6 +143,7 @@ impl<C: SimSuite> Member<C> {
             bytes_sent: 0,
             bytes_received: 0,
             link_bytes: 0,
+            forwarded: 0,
         }
     }
 
