@@ -4,13 +4,13 @@ use tom_core::wire::{FRAME_HEAD_LEN, FrameType};
 
 use crate::time::Span;
 
-/// The number of frame types counted separately. The last slot is for unknown types.
-const TYPES: usize = 30;
+/// The number of frame types counted separately. The last slot is for unknown types. Audits count as ROUTE.
+const TYPES: usize = 33;
 /// The frame that carries a whole broadcast. Spec: gossip, "Frames".
 const GOSSIP: usize = 17;
 
 /// Bytes by purpose, including headers.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Spent {
     /// Handshakes of links, and their ends.
     pub dials: u64,
@@ -20,6 +20,17 @@ pub struct Spent {
     pub broadcasts: u64,
     /// Frames by their type. A datagram's overhead counts for its first envelope, else for its first frame.
     frames: [u64; TYPES],
+}
+
+impl Default for Spent {
+    fn default() -> Self {
+        Self {
+            dials: 0,
+            keep_alive: 0,
+            broadcasts: 0,
+            frames: [0; TYPES],
+        }
+    }
 }
 
 impl Spent {
@@ -111,6 +122,9 @@ const NAMES: [&str; TYPES] = [
     "REPLY",
     "NEAR",
     "MEMBERS",
+    "VITALS",
+    "PRESENCE?",
+    "PRESENCE!",
     "others",
 ];
 
