@@ -30,6 +30,7 @@ pub use spent::{Spent, Upkeep};
 pub use tally::Tally;
 pub use truth::{Fate, Told};
 pub use wire::Own;
+pub(crate) use wire::carried;
 
 /// The shortest payload: a marker, the message's number and a check value.
 pub const PAYLOAD_LEAST: usize = 16;

@@ -170,7 +170,7 @@ impl Wire {
 }
 
 /// The messages in a datagram, by reference, each with its header.
-pub(super) fn carried(bytes: &[u8]) -> impl Iterator<Item = (Reference, Head)> + '_ {
+pub(crate) fn carried(bytes: &[u8]) -> impl Iterator<Item = (Reference, Head)> + '_ {
     Frames::new(bytes).flatten().filter_map(|frame| {
         let Frame::Envelope { bytes, .. } = frame else {
             return None;

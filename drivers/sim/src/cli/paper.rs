@@ -7,13 +7,13 @@ use anyhow::{Context, bail};
 use super::say;
 use super::sweep::seeds;
 use crate::oracle::data_dir;
-use crate::paper::{Claim, Extent, Growth, Part, Seeds, Table, rows};
+use crate::paper::{Claim, Extent, Growth, Part, Seeds, Table, roles, rows};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
     /// Measure only these claims
-    #[arg(value_parser = claim, value_name = "look-up|crash|churn|size|broadcast|crowd|load|attack|cities|away|month")]
-    claims: Vec<Claim>,
+    #[arg(value_parser = claim, value_name = "look-up|crash|churn|size|broadcast|crowd|load|attack|cities|away|month|roles")]
+    claims: Vec<Topic>,
     /// The seeds of each row, both ends included
     #[arg(long, value_parser = seeds, default_value = "1..5", value_name = "A..B")]
     seeds: Seeds,
@@ -32,12 +32,37 @@ pub(super) struct Args {
     /// Plot the size claim into this SVG file
     #[arg(long, value_name = "FILE")]
     plot: Option<PathBuf>,
+    /// Run only these experiments of the roles claim
+    #[arg(long, value_delimiter = ',', value_name = "NAME,..")]
+    only: Vec<roles::Experiment>,
 }
 
-fn claim(name: &str) -> Result<Claim, String> {
-    let known = Claim::ALL.into_iter().find(|claim| claim.name() == name);
+/// A claim, or a group of rows that [`Claim`] does not list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Topic {
+    Claim(Claim),
+    Roles,
+}
+
+impl Topic {
+    const SIZE: Self = Self::Claim(Claim::Size);
+
+    fn all() -> impl Iterator<Item = Self> {
+        Claim::ALL.into_iter().map(Self::Claim).chain([Self::Roles])
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::Claim(claim) => claim.name(),
+            Self::Roles => "roles",
+        }
+    }
+}
+
+fn claim(name: &str) -> Result<Topic, String> {
+    let known = Topic::all().find(|claim| claim.name() == name);
     known.ok_or_else(|| {
-        "one of look-up, crash, churn, size, broadcast, crowd, load, attack, cities, away, month"
+        "one of look-up, crash, churn, size, broadcast, crowd, load, attack, cities, away, month, roles"
             .to_owned()
     })
 }
@@ -45,25 +70,32 @@ fn claim(name: &str) -> Result<Claim, String> {
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let data = args.data.clone().or_else(data_dir);
     let claims = match args.claims.as_slice() {
-        [] => &Claim::ALL,
-        some => some,
+        [] => Topic::all().collect(),
+        some => some.to_vec(),
     };
     let extent = if args.full {
         Extent::Full
     } else {
         Extent::Usual
     };
-    if args.plot.is_some() && !claims.contains(&Claim::Size) {
+    if args.plot.is_some() && !claims.contains(&Topic::SIZE) {
         bail!("only `size` is drawn: name it too, or leave --plot out");
     }
-    if args.parts.len() + args.sizes.len() > 0 && !claims.contains(&Claim::Size) {
+    if args.parts.len() + args.sizes.len() > 0 && !claims.contains(&Topic::SIZE) {
         bail!("--parts and --sizes apply to `size` only: name it too, or leave them out");
+    }
+    if !args.only.is_empty() && !claims.contains(&Topic::Roles) {
+        bail!("--only applies to `roles` only: name it too, or leave --only out");
     }
     let mut table = Vec::new();
     for claim in claims {
         say::error(&format!("{} ...", claim.name()));
-        if *claim != Claim::Size {
-            table.extend(rows(*claim, extent, &args.seeds, data.as_deref())?);
+        let Topic::Claim(claim) = claim else {
+            table.extend(roles::rows(&args.only, &args.seeds)?);
+            continue;
+        };
+        if claim != Claim::Size {
+            table.extend(rows(claim, extent, &args.seeds, data.as_deref())?);
             continue;
         }
         let growth = Growth::select(&args.parts, &args.sizes, extent, &args.seeds)?;

@@ -7,6 +7,7 @@ mod claims;
 mod hall;
 mod play;
 mod plot;
+pub(crate) mod roles;
 mod size;
 
 use std::fmt;

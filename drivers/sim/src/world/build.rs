@@ -143,6 +143,7 @@ impl Setup {
             follow: Vec::new(),
             outside: 0,
             restores: super::restore::Plan::default(),
+            script: super::script::Script::default(),
             #[cfg(test)]
             sabotage: self.sabotage,
         };

@@ -178,6 +178,10 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
         if !self.send_as(node, link.0, transmit.bytes) {
             self.checks.tally.saw(Situation::LinkBlocked, self.now);
+            if self.script.bottleneck.is_some() {
+                // The queue has to form in the core, so it must not send another datagram.
+                return self.follow_up(node, Follow::Blocked(link));
+            }
             self.follow.push(Follow::Blocked(link));
         }
     }
@@ -260,6 +264,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     fn notice(&mut self, node: u32, event: Event) {
         self.checks.event(node, self.now, event);
+        if let (Event::Role { .. }, Some(roles)) = (event, &mut self.script.first_roles) {
+            roles.entry(node).or_insert(self.now);
+        }
         if let Event::Message { id, state } = event
             && let Some(number) = self.checks.number(node, id)
         {

@@ -36,7 +36,10 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     pub(crate) fn send(&mut self, node: u32, link: u32, bytes: &[u8]) -> bool {
         let now = self.now;
         let len = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
-        let room_at = self.room_at(node, len.saturating_add(self.overhead()));
+        let wire = len.saturating_add(self.overhead());
+        let room_at = self
+            .book_turn(node, link, wire)
+            .unwrap_or_else(|| self.room_at(node, wire));
         if room_at > now {
             let payload = self.payloads.put(bytes);
             let end = self
@@ -292,6 +295,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             flight
                 .damage
                 .apply(self.payloads.change(&mut flight.payload));
+        }
+        if !self.intercept(from, node, &mut flight.payload) {
+            return self.payloads.free(flight.payload);
         }
         let adverse = self
             .members

@@ -27,6 +27,7 @@ mod rest;
 mod restore;
 #[cfg(test)]
 pub(crate) mod sabotage;
+pub(crate) mod script;
 mod silence;
 pub mod size;
 mod traversal;
@@ -126,6 +127,7 @@ pub struct World<C: SimSuite, Q> {
     follow: Vec<drive::Follow>,
     outside: u32,
     restores: restore::Plan,
+    pub(crate) script: script::Script,
     #[cfg(test)]
     sabotage: Option<sabotage::Sabotage>,
 }

@@ -106,7 +106,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     pub(super) fn address_list(&self, at: Endpoint, out: &mut [u8; 24]) -> usize {
         let mut list = CandidateList::new();
         let public = self.traversal.is_some() || self.scenario.open().is_some();
-        let _room = list.push(if public {
+        let _room = list.push(if let Some(moved) = self.script.address(at) {
+            moved
+        } else if public {
             Candidate::V4 {
                 address: ipv4(at).ip().octets(),
                 port: at.port,
@@ -166,7 +168,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let target = self.phone_book.by_key(&peer).filter(reached);
         let mut goals: Vec<Endpoint> = Vec::new();
         let list = Candidates::parse(candidates).ok().into_iter().flatten();
-        for goal in list.filter_map(endpoint) {
+        for goal in list.filter_map(|it| self.script.endpoint(it).or_else(|| endpoint(it))) {
             // The node at that address must prove the key, which a wrong node cannot.
             if Some(goal.ip & !INSIDE) == target && !goals.contains(&goal) {
                 goals.push(goal);
