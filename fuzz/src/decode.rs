@@ -11,8 +11,8 @@ use tom_core::wire::{
 };
 
 use crate::tape::op::Op;
-use crate::tape::ring;
-use crate::tape::world::{Options, World};
+use crate::tape::world::{Options, World, keys, public};
+use crate::tape::{ring, roles};
 
 /// The first byte says which decoder the rest is for, so that small changes stay with one of them.
 pub fn run(bytes: &[u8]) -> u64 {
@@ -30,7 +30,8 @@ pub fn run(bytes: &[u8]) -> u64 {
                     reached += envelope(bytes);
                 }
             }
-            reached + ring::frames(bytes).filter_map(ring::parse).count() as u64
+            let known = |it: &&[u8]| ring::parse(it).is_some() || roles::parse(it).is_some();
+            reached + ring::frames(bytes).filter(known).count() as u64
         }
         1 => envelope(bytes),
         2 => {
@@ -123,8 +124,12 @@ pub fn seeds() -> Vec<(String, Vec<u8>)> {
         }
     }
     seeds.extend(plain_seeds());
+    for kind in 0..5 {
+        let frame = roles::bytes(roles::any(kind, &keys(0), &public(1), 67));
+        seeds.push((format!("roles-{kind}"), with(0, &frame)));
+    }
     for kind in 0..7 {
-        let frame = ring::lie(kind, &crate::tape::world::public(0), 1, 3);
+        let frame = ring::lie(kind, &public(0), 1, 3);
         seeds.push((format!("ring-{kind}"), with(0, &frame)));
         if kind == 4 {
             seeds.push(("ring-members".into(), with(0, &frame[ROUTE_HEAD_LEN..])));

@@ -39,6 +39,7 @@ pub fn seeds() -> Vec<(String, Vec<u8>)> {
         seeds.push((format!("talk-{number:02}"), bytes));
     }
     seeds.extend((0..8).map(ring_seed));
+    seeds.extend((0..4).map(roles_seed));
     seeds
 }
 
@@ -52,4 +53,16 @@ fn ring_seed(number: u8) -> (String, Vec<u8>) {
         bytes.extend([18, end, kind, pick, with, 0, 250]);
     }
     (format!("ring-{number}"), bytes)
+}
+
+/// Anchors are set and read, among false claims, orders and verdicts.
+fn roles_seed(number: u8) -> (String, Vec<u8>) {
+    let mut numbers = Numbers::new(3_000 + u64::from(number));
+    let mut bytes = vec![number, 2 + number / 2];
+    for kind in 192..207 {
+        let [from, to, end, pick, with] = [(); 5].map(|()| numbers.below(256) as u8);
+        bytes.extend([4, from, to, 20, 0, 1, 0, 0, 0]);
+        bytes.extend([137, from, to, 18, end, kind, pick, with, 0, 250]);
+    }
+    (format!("roles-{number}"), bytes)
 }

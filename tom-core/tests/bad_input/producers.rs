@@ -35,6 +35,7 @@ pub fn table() -> Vec<(DropReason, Producer)> {
         answers(),
         hints(),
         ring::ring(),
+        ring::roles(),
     ]
     .concat()
 }

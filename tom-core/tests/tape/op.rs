@@ -63,6 +63,8 @@ pub enum Op {
     },
     /// The driver stops draining a node, or goes on.
     Lazy(u8, bool),
+    /// An application reads the anchor of a node, or sets it if that is its own.
+    Anchor(u8, u8),
 }
 
 /// Reads operations from bytes: total, and every operation can be reached.
@@ -102,7 +104,8 @@ impl Reader<'_> {
     }
 
     fn op(&mut self) -> Op {
-        match self.u8() % 26 {
+        let code = self.u8();
+        match code % 26 {
             0..=2 => Op::Wait(u32::from(self.u8())),
             3 => Op::Wait(u32::from(self.u16())),
             4..=6 => Op::Send {
@@ -113,6 +116,7 @@ impl Reader<'_> {
                 trace: self.bit(),
                 secs: self.u16(),
             },
+            7 if code > 127 => Op::Anchor(self.u8(), self.u8()),
             7 => Op::Read(self.u8()),
             8 => Op::Takes(self.u8(), self.bit()),
             9 => Op::Link(self.u8(), self.bit()),

@@ -14,6 +14,7 @@ pub fn honest() -> BoxedStrategy<Op> {
         2 => (0..3_000u32).prop_map(Op::Wait),
         8 => send(),
         1 => any::<u8>().prop_map(Op::Read),
+        1 => any::<(u8, u8)>().prop_map(|(at, of)| Op::Anchor(at, of)),
         1 => any::<(u8, bool)>().prop_map(|(at, takes)| Op::Takes(at, takes)),
         1 => any::<(u8, bool)>().prop_map(|(pair, up)| Op::Link(pair, up)),
         2 => any::<(u8, bool)>().prop_map(|(end, blocked)| Op::Blocked(end, blocked)),

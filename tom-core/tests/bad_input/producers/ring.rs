@@ -1,4 +1,4 @@
-//! The faults in frames of the ring. Spec RNG-2.
+//! The faults in frames of the ring and of roles. Spec RNG-2, ACC-2.
 
 use tom_core::wire::open::RingFrame;
 
@@ -39,6 +39,27 @@ pub(super) fn ring() -> Vec<(DropReason, Producer)> {
         (DropReason::BadCount, || open(&frame(28, &[9]))),
         (DropReason::WrongLink, || open(&frame(28, &[0]))),
         (DropReason::WrongLink, || open(&RingFrame::NEAR)),
+    ]
+}
+
+pub(super) fn roles() -> Vec<(DropReason, Producer)> {
+    vec![
+        (DropReason::Truncated, || open(&frame(29, &[0; 4]))),
+        (DropReason::BadCount, || open(&frame(29, &[101]))),
+        (DropReason::BadLength, || open(&frame(30, &[0; 33]))),
+        (DropReason::BadCount, || open(&frame(31, &[4; 37]))),
+        (DropReason::Truncated, || open(&frame(31, &[1; 138]))),
+        (DropReason::BadBeat, || open(&frame(31, &[1; 139]))),
+        (DropReason::Truncated, || {
+            open(&route(1, 0, 1, &frame(32, &[0; 139])))
+        }),
+        (DropReason::BadCount, || {
+            open(&route(1, 0, 1, &frame(33, &[2; 9])))
+        }),
+        (DropReason::WrongLink, || open(&frame(33, &[1; 9]))),
+        (DropReason::UnknownFrame, || {
+            open(&route(1, 0, 1, &frame(30, &[0; 32])))
+        }),
     ]
 }
 

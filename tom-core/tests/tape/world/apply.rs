@@ -71,6 +71,18 @@ impl World {
                 with,
             } => self.restore(node(at), pick, place, with),
             Op::Lazy(at, lazy) => self.set_lazy(at, lazy),
+            Op::Anchor(at, of) => self.anchor(node(at), of),
+        }
+    }
+
+    fn anchor(&mut self, at: usize, of: u8) {
+        if self.options.open {
+            let input = if node(of) == at {
+                OwnedInput::SetAnchor([of; 32])
+            } else {
+                OwnedInput::ReadAnchor(public(node(of)))
+            };
+            self.feed(at, input);
         }
     }
 

@@ -2,7 +2,7 @@
 
 use tom_core::wire::open::RingFrame;
 
-use super::super::ring;
+use super::super::{ring, roles};
 use super::*;
 
 impl World {
@@ -121,7 +121,11 @@ impl World {
                     _ => None,
                 });
         let about = public(usize::from(pick) % (2 * NODES));
-        let lie = ring::lie(kind, &about, nonce.unwrap_or(0), with);
+        let lie = if kind < 192 {
+            ring::lie(kind, &about, nonce.unwrap_or(0), with)
+        } else {
+            roles::lie(kind, &keys(node(pick / 8)), &about, with)
+        };
         self.feed(at, OwnedInput::Datagram(link, lie));
     }
 
