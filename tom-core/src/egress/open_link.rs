@@ -46,9 +46,9 @@ pub(crate) struct OpenLink {
     /// When it last carried an envelope; `None`: never.
     pub(crate) used: Option<Instant>,
     /// The PING under way, and when it left.
-    pub(crate) pinged: Option<(u32, Instant)>,
-    /// When we last repeated our HELLO.
-    pub(crate) greeted_again: Option<Instant>,
+    pub(crate) pinged: (Option<u32>, Instant),
+    /// When our HELLO may be repeated.
+    pub(crate) greet_again: Instant,
     pub(crate) records: FixedBucket<64>,
     pub(crate) requests: FixedBucket<32>,
     pub(crate) stores: FixedBucket<128>,
@@ -83,8 +83,8 @@ impl OpenLink {
             refused: None,
             since: Instant::ZERO,
             used: None,
-            pinged: None,
-            greeted_again: None,
+            pinged: (None, Instant::ZERO),
+            greet_again: Instant::ZERO,
             records: FixedBucket::FULL,
             requests: FixedBucket::FULL,
             stores: FixedBucket::FULL,

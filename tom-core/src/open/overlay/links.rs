@@ -173,15 +173,14 @@ impl Tables<'_> {
         link.open.has_roles = hello.features & ROLES != 0;
         if !first {
             // It repeats its HELLO because it has not received ours.
-            let again = link.open.greeted_again;
-            if again.is_none_or(|last| now.since(last) >= GREET_AGAIN) {
-                link.open.greeted_again = Some(now);
+            if link.open.greet_again <= now {
+                link.open.greet_again = now.plus(GREET_AGAIN);
                 cx.out.push(at, Queue::Control, LinkJob::Hello);
             }
             return;
         }
         let nonce = self.state.rng.next_u64() as u32;
-        link.open.pinged = Some((nonce, now));
+        link.open.pinged = (Some(nonce), now);
         cx.out.push(
             at,
             Queue::Control,
@@ -220,9 +219,14 @@ impl Tables<'_> {
     /// Measures a link's round trip. Spec LNK-30.
     pub(crate) fn on_pong(&mut self, cx: &mut Context<'_>, at: LinkRef, ping: Ping) {
         if let Some(link) = cx.out.link_mut(at)
-            && let Some((_, sent)) = link.open.pinged.take_if(|(nonce, _)| *nonce == ping.nonce)
+            && link
+                .open
+                .pinged
+                .0
+                .take_if(|nonce| *nonce == ping.nonce)
+                .is_some()
         {
-            link.saw_rtt(cx.now.since(sent));
+            link.saw_rtt(cx.now.since(link.open.pinged.1));
             self.review_soon(cx);
         }
     }
