@@ -111,7 +111,8 @@ impl Event {
                 );
                 Self::Bug("a rule inside the engine did not hold")
             }
-            _ => return None,
+            // The result of a reading goes to its callers.
+            Core::AnchorRead { .. } | _ => return None,
         })
     }
 }
