@@ -1,4 +1,4 @@
-//! The frames of accounts, presence and audits. Spec: those chapters.
+//! The frames of accounts, presence and audits. Spec ACC-2.
 
 use sha2::{Digest, Sha256};
 
