@@ -528,7 +528,7 @@ function walk(name, tvb, at, to, tree, outer, told)
         local item = number and tree:add_le(field, tvb(at, size)) or f.type == "u56" and tree:add(field, tvb(at, size), tvb(at, size):le_uint64())
           or tree:add(field, tvb(at, size))
         if number then
-          scope[f.name] = tvb(at, size):le_uint()
+          scope[f.name] = f.type:sub(1, 1) == "i" and tvb(at, size):le_int() or tvb(at, size):le_uint()
           check(item, f, scope[f.name])
         elseif f.type == "bool" and tvb(at, 1):uint() > 1 then
           refuse(item, f.name .. " is no bool")

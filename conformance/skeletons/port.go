@@ -34,11 +34,12 @@ var fields = map[string]string{
 	"envelope": "kind class trace attempt hop expiry dst msgId", "sealPayload": "maxEnvelope window persists sign sid content",
 	"respPayload": "maxEnvelope window persists sid", "proof": "ref secret", "content": "asksAck type orig", "frame": "ftype", "trace entry": "handle ms",
 	"candidate": "ip port", "contact": "pk candidates", "slot": "slot server delay sector head", "member": "pk class x y height candidates",
-	"SEAL": "kid commit noise", "RESP": "ref sid noise", "DATA": "sid n16 commit sealed", "ACK": "proofs", "NACK": "ref code arg", "content 0": "bytes",
-	"content 1": "bytes", "content 2": "refs", "content 3": "candidates", "frame 1": "version profile maxFrame unix features", "frame 2": "envelope trace stamp",
-	"frame 3": "refs", "frame 4": "ref", "frame 5": "handle nonce ttl", "frame 6": "handle nonce distance", "frame 7": "candidates", "frame 8": "nonce reply",
-	"frame 11": "what", "frame 12": "answer beats", "frame 13": "by beat", "frame 14": "nonce handle", "frame 15": "nonce beats contacts", "frame 16": "beat",
-	"frame 17": "round expiry payload", "frame 18": "had", "frame 19": "id", "frame 21": "nonce refs", "frame 22": "nonce envelope", "frame 23": "nonce ref proof",
+	"claim": "day version state signature", "SEAL": "kid commit noise", "RESP": "ref sid noise", "DATA": "sid n16 commit sealed", "ACK": "proofs",
+	"NACK": "ref code arg", "content 0": "bytes", "content 1": "bytes", "content 2": "refs", "content 3": "candidates",
+	"frame 1": "version profile maxFrame unix features", "frame 2": "envelope trace stamp", "frame 3": "refs", "frame 4": "ref", "frame 5": "handle nonce ttl",
+	"frame 6": "handle nonce distance", "frame 7": "candidates", "frame 8": "nonce reply", "frame 11": "what", "frame 12": "answer beats", "frame 13": "by beat",
+	"frame 14": "nonce handle", "frame 15": "nonce beats contacts", "frame 16": "beat", "frame 17": "round expiry payload", "frame 18": "had", "frame 19": "id",
+	"frame 21": "nonce refs", "frame 22": "nonce envelope", "frame 23": "nonce ref proof",
 	"frame 24": "resend keep member since version class x y height candidates slots", "frame 25": "nonce hop target frame", "frame 26": "nonce hop from frame",
 	"frame 28": "members", "frame 29": "probation standing balance prompt delay lost", "frame 30": "pk", "frame 31": "pk first days claims",
 	"frame 32": "signature observer time back pk class x y height candidates", "frame 33": "point passed",
@@ -63,11 +64,10 @@ func complete(what string, told object) error {
 }
 
 func field(ask object, name string) ([]byte, error) {
-	text, ok := ask[name].(string)
-	if !ok {
-		return nil, fmt.Errorf("%s is missing", name)
+	if text, ok := ask[name].(string); ok {
+		return hex.DecodeString(text)
 	}
-	return hex.DecodeString(text)
+	return nil, fmt.Errorf("%s is missing", name)
 }
 
 // envelope: bytes -> fields["envelope"], and those of its kind
@@ -111,8 +111,7 @@ func answer(ask object) object {
 		return object{"name": "my port", "version": "0.1", "language": "Go", "spec": "0.1", "profiles": []string{}}
 	case "inspect":
 		if function, ok := inspect[fmt.Sprint(ask["what"])]; ok {
-			is, err = function(ask)
-			if err == nil {
+			if is, err = function(ask); err == nil {
 				err = complete(fmt.Sprint(ask["what"]), is)
 			}
 		}

@@ -9,7 +9,7 @@ def fields(layout):
     """What is asked for, a kind, or a type of content or frame: its fields, in order."""
     names = Reader(layout).names
     for struct in layout.structs.values():
-        if struct.suite in ("envelope", "content", "sealPayload", "respPayload", "proof", "frame", "trace entry", "candidate", "contact", "slot", "member"):
+        if struct.suite in ("envelope", "content", "sealPayload", "respPayload", "proof", "frame", "trace entry", "candidate", "contact", "slot", "member", "claim"):
             yield struct.suite, names(struct) + struct.computed
     for value in layout.enums["kind"].values:
         if value.get("of"):
