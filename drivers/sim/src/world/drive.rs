@@ -18,8 +18,6 @@ use crate::trace::Fact;
 /// An input that an output asks for: fed as soon as the outputs before it are drained.
 #[derive(Clone, Debug)]
 pub(super) enum Follow {
-    /// The access link is full.
-    Blocked(LinkId),
     /// A transmission found no link.
     Failed(Ticket),
     /// Nobody is at the addresses to dial.
@@ -88,7 +86,6 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     fn follow_up(&mut self, node: u32, follow: Follow) {
         let input = match follow {
-            Follow::Blocked(link) => Input::Link(LinkEvent::Blocked { link }),
             Follow::Failed(ticket) => Input::Sent {
                 ticket,
                 result: SendResult::Failed,
@@ -178,11 +175,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
         if !self.send_as(node, link.0, transmit.bytes) {
             self.checks.tally.saw(Situation::LinkBlocked, self.now);
-            if self.script.bottleneck.is_some() {
-                // The queue has to form in the core, so it must not send another datagram.
-                return self.follow_up(node, Follow::Blocked(link));
-            }
-            self.follow.push(Follow::Blocked(link));
+            // At once, since another datagram would replace the one that waits.
+            self.handle(node, Input::Link(LinkEvent::Blocked { link }));
         }
     }
 
