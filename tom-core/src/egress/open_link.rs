@@ -45,10 +45,11 @@ pub(crate) struct OpenLink {
     pub(crate) since: Instant,
     /// When it last carried an envelope; `None`: never.
     pub(crate) used: Option<Instant>,
-    /// The PING under way, and when it left.
-    pub(crate) pinged: (Option<u32>, Instant),
-    /// When our HELLO may be repeated.
-    pub(crate) greet_again: Instant,
+    /// When the PING under way left, and its nonce.
+    pub(crate) pinged: Option<Instant>,
+    pub(crate) ping: u32,
+    /// When we last repeated our HELLO, in wrapping milliseconds.
+    pub(crate) greeted_again: u32,
     pub(crate) records: FixedBucket<64>,
     pub(crate) requests: FixedBucket<32>,
     pub(crate) stores: FixedBucket<128>,
@@ -83,8 +84,9 @@ impl OpenLink {
             refused: None,
             since: Instant::ZERO,
             used: None,
-            pinged: (None, Instant::ZERO),
-            greet_again: Instant::ZERO,
+            pinged: None,
+            ping: 0,
+            greeted_again: 1 << 31,
             records: FixedBucket::FULL,
             requests: FixedBucket::FULL,
             stores: FixedBucket::FULL,

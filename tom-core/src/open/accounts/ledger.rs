@@ -107,9 +107,14 @@ impl Account {
 pub(crate) enum Payer {
     #[default]
     Nobody,
-    Node(Idx),
-    Block(Idx),
+    Node(Slot),
+    Block(Slot),
 }
+
+/// An index without alignment. Each link has a payer, so the three bytes count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(Rust, packed)]
+pub(crate) struct Slot(Idx);
 
 impl Payer {
     pub(super) const fn is_block(self) -> bool {
@@ -128,8 +133,8 @@ impl Tables<'_> {
 
     pub(super) fn account(&mut self, payer: Payer) -> &mut Account {
         match payer {
-            Payer::Node(idx) => self.nodes.get_mut(idx),
-            Payer::Block(idx) => self.blocks.get_mut(idx),
+            Payer::Node(Slot(idx)) => self.nodes.get_mut(idx),
+            Payer::Block(Slot(idx)) => self.blocks.get_mut(idx),
             Payer::Nobody => None,
         }
         .unwrap_or(&mut self.state.nobody)
@@ -216,8 +221,9 @@ impl Tables<'_> {
         });
         let block = block
             .filter(|idx| self.blocks.touch(*idx))
+            .map(Slot)
             .map(Payer::Block);
-        let node = self.nodes.find(&link.handle.0).map(Payer::Node);
+        let node = self.nodes.find(&link.handle.0).map(Slot).map(Payer::Node);
         for payer in block.into_iter().chain(node) {
             let took = &mut self.account(payer).amounts.took;
             *took = took.saturating_add(units(len));

@@ -173,14 +173,15 @@ impl Tables<'_> {
         link.open.has_roles = hello.features & ROLES != 0;
         if !first {
             // It repeats its HELLO because it has not received ours.
-            if link.open.greet_again <= now {
-                link.open.greet_again = now.plus(GREET_AGAIN);
+            let pause = (now.as_millis() as u32).wrapping_sub(link.open.greeted_again);
+            if u64::from(pause) >= GREET_AGAIN.as_millis() {
+                link.open.greeted_again = now.as_millis() as u32;
                 cx.out.push(at, Queue::Control, LinkJob::Hello);
             }
             return;
         }
         let nonce = self.state.rng.next_u64() as u32;
-        link.open.pinged = (Some(nonce), now);
+        (link.open.pinged, link.open.ping) = (Some(now), nonce);
         cx.out.push(
             at,
             Queue::Control,
@@ -219,14 +220,9 @@ impl Tables<'_> {
     /// Measures a link's round trip. Spec LNK-30.
     pub(crate) fn on_pong(&mut self, cx: &mut Context<'_>, at: LinkRef, ping: Ping) {
         if let Some(link) = cx.out.link_mut(at)
-            && link
-                .open
-                .pinged
-                .0
-                .take_if(|nonce| *nonce == ping.nonce)
-                .is_some()
+            && let Some(sent) = link.open.pinged.take_if(|_| link.open.ping == ping.nonce)
         {
-            link.saw_rtt(cx.now.since(link.open.pinged.1));
+            link.saw_rtt(cx.now.since(sent));
             self.review_soon(cx);
         }
     }
