@@ -1,0 +1,61 @@
+//! Why a call was refused.
+
+use tom_core::error::{Misuse, Refusal};
+use tom_smol::endpoint::DialError;
+
+/// Why a call was refused. The engine remains usable.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    /// Too many outputs are waiting.
+    #[error("outputs are waiting; poll them, then call again")]
+    Busy,
+    /// A table is full.
+    #[error("a table is full; try again later")]
+    Full,
+    /// The engine has no wall time.
+    #[error("the node has no wall time; set its clock first")]
+    NoClock,
+    /// The payload is longer than [`MAX_PAYLOAD`](crate::MAX_PAYLOAD).
+    #[error("the payload is longer than {} bytes", crate::MAX_PAYLOAD)]
+    TooLong,
+    /// The recipient or peer is this node.
+    #[error("this is the node's own address")]
+    OwnAddress,
+    /// No unconfirmed message has this id.
+    #[error("no unconfirmed message has this id")]
+    UnknownId,
+    /// The record is damaged or has expired.
+    #[error("the record is damaged or has expired")]
+    BadRecord,
+    /// The node is not durable, or a record was restored too late.
+    #[error("records need a durable node, and are restored first, sorted by key")]
+    Order,
+    /// A time, a lifetime or the number of addresses is out of range.
+    #[error("a time, a lifetime or the number of addresses is out of range")]
+    Range,
+}
+
+impl From<Refusal> for Error {
+    fn from(refusal: Refusal) -> Self {
+        match refusal {
+            Refusal::Backpressure => Self::Busy,
+            Refusal::Full(_) => Self::Full,
+            Refusal::NoClock => Self::NoClock,
+            Refusal::Misuse(Misuse::TooLong { .. }) => Self::TooLong,
+            Refusal::Misuse(Misuse::ToSelf) => Self::OwnAddress,
+            Refusal::Misuse(Misuse::UnknownId) => Self::UnknownId,
+            Refusal::Misuse(Misuse::BadRecord) => Self::BadRecord,
+            Refusal::Misuse(_) | _ => Self::Range,
+        }
+    }
+}
+
+impl From<DialError> for Error {
+    fn from(error: DialError) -> Self {
+        match error {
+            DialError::Full => Self::Full,
+            DialError::Own => Self::OwnAddress,
+            DialError::Nowhere | DialError::Linked => Self::Range,
+        }
+    }
+}

@@ -1,0 +1,6 @@
+//! Engines in a network in memory, with simulated time.
+#![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
+
+mod driver_check;
+mod messages;
+mod net;

@@ -1,0 +1,184 @@
+//! The network. It opens no socket.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+
+use tom_core::api::{Event, MessageState, Outgoing, Record, RecordKey};
+use tom_core::entropy::Seed;
+use tom_core::identity::PublicKey;
+use tom_core::time::{Instant, Span};
+use tom_core::wire::MessageId;
+use tom_embed::{Engine, Error, Identity, Options, Output};
+
+#[derive(Default)]
+pub(crate) struct Host {
+    pub(crate) engine: Option<Engine>,
+    pub(crate) disk: BTreeMap<RecordKey, (u32, Vec<u8>)>,
+    pub(crate) disk_full: bool,
+    /// Admits only packets from addresses that it has sent to.
+    pub(crate) firewall: bool,
+    pub(crate) sent_to: BTreeSet<SocketAddr>,
+    pub(crate) received: Vec<Vec<u8>>,
+    pub(crate) events: Vec<Event>,
+}
+
+pub(crate) struct Net {
+    pub(crate) hosts: [Host; 3],
+    pub(crate) now: Instant,
+    starts: u8,
+}
+
+pub(crate) fn place(host: usize) -> SocketAddr {
+    ([198, 51, 100 + host as u8, 1], 4433).into()
+}
+
+pub(crate) fn address(host: usize) -> PublicKey {
+    Identity::from_seed([host as u8; 32]).address()
+}
+
+pub(crate) fn options(change: impl Fn(&mut Options)) -> Options {
+    let mut options = Options::default();
+    options.small = true;
+    change(&mut options);
+    options
+}
+
+impl Net {
+    pub(crate) fn empty() -> Self {
+        Self {
+            hosts: Default::default(),
+            now: Instant::ZERO,
+            starts: 0,
+        }
+    }
+
+    /// Hosts 0 and 2 are linked with host 1.
+    pub(crate) fn line(options: Options) -> Self {
+        let mut net = Self::empty();
+        (0..3).for_each(|host| net.start(host, [host as u8; 32], options));
+        for host in [0, 2] {
+            net.call(host, |it, now| it.peer(now, &address(1), &[place(1)]));
+        }
+        net.run(1);
+        net
+    }
+
+    pub(crate) fn start(&mut self, host: usize, secret: [u8; 32], options: Options) {
+        self.starts += 1;
+        let (now, seed) = (self.now, Seed::new([self.starts; 32]));
+        let mut engine = Engine::new(Identity::from_seed(secret), options, &seed, now).unwrap();
+        engine
+            .clock(now, 1_800_000_000_000 + now.as_millis())
+            .unwrap();
+        self.hosts[host].engine = Some(engine);
+        for (key, (version, ref bytes)) in self.hosts[host].disk.clone() {
+            self.call(host, |it, now| {
+                it.restore(
+                    now,
+                    Record {
+                        key,
+                        version,
+                        bytes,
+                    },
+                )
+            });
+        }
+    }
+
+    pub(crate) fn engine(&mut self, host: usize) -> &mut Engine {
+        self.hosts[host].engine.as_mut().unwrap()
+    }
+
+    pub(crate) fn call<T>(
+        &mut self,
+        host: usize,
+        mut call: impl FnMut(&mut Engine, Instant) -> Result<T, Error>,
+    ) -> T {
+        let now = self.now;
+        loop {
+            match call(self.engine(host), now) {
+                Err(Error::Busy) => _ = self.drain(host),
+                result => return result.unwrap(),
+            }
+        }
+    }
+
+    pub(crate) fn send(&mut self, host: usize, to: PublicKey, payload: &[u8]) -> MessageId {
+        self.call(host, |it, now| it.send(now, Outgoing::new(to, payload)))
+    }
+
+    pub(crate) fn is_proven(&self, host: usize, id: MessageId) -> bool {
+        let state = MessageState::Delivered;
+        self.hosts[host]
+            .events
+            .contains(&Event::Message { id, state })
+    }
+
+    pub(crate) fn run(&mut self, seconds: u64) {
+        self.run_for(Span::from_secs(seconds));
+    }
+
+    pub(crate) fn run_for(&mut self, span: Span) {
+        let end = self.now.plus(span);
+        loop {
+            while (0..3).any(|host| self.drain(host)) {}
+            if self.now >= end {
+                return;
+            }
+            let deadlines = self
+                .hosts
+                .iter()
+                .filter_map(|it| it.engine.as_ref()?.deadline());
+            self.now = deadlines.fold(end, Instant::min).max(self.now);
+            for engine in self.hosts.iter_mut().flat_map(|it| &mut it.engine) {
+                engine.tick(self.now).unwrap();
+            }
+        }
+    }
+
+    /// Returns whether the host sent a packet.
+    fn drain(&mut self, from: usize) -> bool {
+        let mut packets = self.hosts[from].drain(self.now);
+        for (to, bytes) in &mut packets {
+            let admits = |it: &Host| {
+                it.engine.is_some() && (!it.firewall || it.sent_to.contains(&place(from)))
+            };
+            if let Some(host) =
+                (0..3).find(|host| place(*host) == *to && admits(&self.hosts[*host]))
+            {
+                self.call(host, |it, now| it.packet(now, place(from), bytes));
+            }
+        }
+        !packets.is_empty()
+    }
+}
+
+impl Host {
+    fn drain(&mut self, now: Instant) -> Vec<(SocketAddr, Vec<u8>)> {
+        let mut packets = Vec::new();
+        while let Some(engine) = &mut self.engine
+            && let Some((output, bytes)) = engine.poll()
+        {
+            match output {
+                Output::Packet { to } => {
+                    self.sent_to.insert(to);
+                    packets.push((to, bytes.to_vec()));
+                }
+                Output::Message { id, .. } => {
+                    self.received.push(bytes.to_vec());
+                    engine.done(now, id).unwrap();
+                    assert_eq!(engine.done(now, id), Err(Error::UnknownId));
+                }
+                Output::Event(event) => self.events.push(event),
+                Output::Store { key, version, .. } => {
+                    if !self.disk_full {
+                        self.disk.insert(key, (version, bytes.to_vec()));
+                    }
+                    engine.stored(now, key, version, !self.disk_full).unwrap();
+                }
+                Output::Forget { key } => _ = self.disk.remove(&key),
+            }
+        }
+        packets
+    }
+}
