@@ -153,9 +153,11 @@ impl Engine {
         addresses: &[SocketAddr],
     ) -> Result<(), Error> {
         in_range((1..=ADDRESSES).contains(&addresses.len()))?;
-        self.run(now)?;
+        self.advance(now)?;
         let addresses: Vec<_> = addresses.iter().copied().map(canonical).collect();
-        Ok(self.links.keep(self.now, peer, &addresses)?)
+        self.links.keep(self.now, peer, &addresses)?;
+        self.restoring = None;
+        Ok(())
     }
 
     /// Takes a UDP packet and decrypts it in place. Its contents never cause an error.
@@ -212,8 +214,10 @@ impl Engine {
 
     /// Queues a message. On a durable node it is safe, and leaves, only once its record is stored.
     pub fn send(&mut self, now: Instant, message: Outgoing<'_>) -> Result<MessageId, Error> {
-        self.run(now)?;
-        Ok(self.node.send_message(self.now, message)?)
+        self.advance(now)?;
+        let id = self.node.send_message(self.now, message)?;
+        self.restoring = None;
+        Ok(id)
     }
 
     /// Confirms that the application has a message safely. A volatile node then acknowledges it. A durable
