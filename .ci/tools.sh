@@ -27,6 +27,22 @@ need_prebuilt() {
   need_crate "$@"
 }
 
+# Puts `cargo cinstall` on the PATH. The program is not named after its crate, and conda-forge's comes with others.
+need_cargo_c() {
+  local version=0.10.19
+  local root=$TOOLS/cargo-c-$version
+  if ! [ -x "$root/bin/cargo-cinstall" ] && command -v micromamba >/dev/null; then
+    timeout 600 micromamba create --quiet --yes --prefix "$root" --channel conda-forge "cargo-c=$version" >&2 || true
+  fi
+  if ! [ -x "$root/bin/cargo-cinstall" ]; then
+    need_packages make make
+    need_crate cargo-c "$version" --bin cargo-cinstall --features vendored-openssl
+  fi
+  mkdir -p "$root/alone"
+  ln -sf ../bin/cargo-cinstall "$root/alone"
+  PATH=$root/alone:$PATH
+}
+
 # need_pypi NAME VERSION: puts a program from PyPI on the PATH.
 need_pypi() {
   local root=$TOOLS/$1-$2

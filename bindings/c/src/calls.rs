@@ -1,0 +1,286 @@
+//! The exported functions. Their comments become the header's.
+
+use std::ffi::{c_char, c_int, c_void};
+use std::ptr;
+
+use tom_core::api::{Outgoing, Record};
+use tom_core::time::Span;
+
+use crate::addresses::{socket_addresses, split_peer};
+use crate::border::{
+    array, buffer, instant, key_and_version, millis, place, socket_address, text, with,
+};
+use crate::errors::*;
+use crate::node::guarded;
+use crate::{TOM_BUFFER_SIZE, TOM_ID_SIZE, tom_node, tom_output, tom_record, tom_score_report};
+
+/// Makes a node and writes it to `*node`, or NULL on failure. Call tom_clock next.
+///
+/// `secret` is the identity: TOM_SECRET_SIZE random bytes that you keep. With NULL the node gets a new identity,
+/// and cannot be durable.
+/// Pass NULL as `seed` to use the system's entropy. Otherwise it is TOM_SECRET_SIZE random bytes, which must be
+/// fresh at every start: a repeated seed repeats keys.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_new(
+    node: *mut *mut tom_node,
+    now: i64,
+    flags: u32,
+    secret: *const u8,
+    seed: *const u8,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    let (node, secret, seed) = unsafe { (place(node), array(secret), array(seed)) };
+    let made = guarded(|| {
+        let node = node?.write(ptr::null_mut());
+        *node = Box::into_raw(Box::new(tom_node::new(instant(now)?, flags, secret, seed)?));
+        Ok(())
+    });
+    made.err().unwrap_or(TOM_OK)
+}
+
+/// Frees a node. No other call on it may be running or follow. NULL is ignored.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_free(node: *mut tom_node) {
+    if !node.is_null() {
+        // SAFETY: it came from `tom_new`, and nobody uses it any more.
+        let node = unsafe { Box::from_raw(node) };
+        let _nobody_to_tell = guarded(|| {
+            drop(node);
+            Ok(())
+        });
+    }
+}
+
+/// The node's address "tom1...", valid until tom_free. Returns NULL for NULL.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_address(node: *const tom_node) -> *const c_char {
+    // SAFETY: the crate's contract.
+    unsafe { node.as_ref() }.map_or(ptr::null(), |node| node.address.as_ptr())
+}
+
+/// Sets wall time, in milliseconds since 1970. Call it first, and then about once a minute.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_clock(node: *mut tom_node, now: i64, unix_ms: i64) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            status(node.engine.clock(instant(now)?, millis(unix_ms)?))
+        })
+    }
+}
+
+/// Stays linked with a peer: "tom1...@IP:PORT", with up to eight `IP:PORT` or `[IPv6]:PORT` between commas.
+/// Call it again to change them. Host names are not resolved.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_peer(node: *mut tom_node, now: i64, peer: *const c_char) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let (address, places) = split_peer(text(peer)?);
+            let (peer, places) = (node.addresses.key(address)?, socket_addresses(places)?);
+            status(node.engine.peer(instant(now)?, &peer, &places))
+        })
+    }
+}
+
+/// Sets where contacts may dial this node: up to eight `IP:PORT` between commas, or "" for none.
+/// Only a node that advertises a loopback address dials those of its contacts.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_advertise(
+    node: *mut tom_node,
+    now: i64,
+    places: *const c_char,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let places = match text(places)? {
+                [] => Vec::new(),
+                list => socket_addresses(list)?,
+            };
+            status(node.engine.advertise(instant(now)?, &places))
+        })
+    }
+}
+
+/// Takes a UDP packet, and the `struct sockaddr` that recvfrom gave for it. The packet is overwritten.
+/// Its contents never cause an error.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_packet(
+    node: *mut tom_node,
+    now: i64,
+    data: *mut c_void,
+    len: usize,
+    from: *const c_void,
+    from_len: usize,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let (bytes, from) = (buffer(data, len)?.as_mut(), socket_address(from, from_len)?);
+            status(node.engine.packet(instant(now)?, from, bytes))
+        })
+    }
+}
+
+/// Runs due timers. Extra calls are harmless.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_tick(node: *mut tom_node, now: i64) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe { with(node, |node| status(node.engine.tick(instant(now)?))) }
+}
+
+/// The `now` at which tom_tick is due, or INT64_MAX if no timer runs. It may have passed. Ask after polling.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_deadline(node: *mut tom_node) -> i64 {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let due = node
+                .engine
+                .deadline()
+                .and_then(|at| at.as_millis().try_into().ok());
+            Ok(due.unwrap_or(i64::MAX))
+        })
+    }
+}
+
+/// Writes the next output to `out`, and its bytes to `data`, whose `size` is at least TOM_BUFFER_SIZE.
+/// Returns its kind, or 0 if none is left. Poll until then before you sleep.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_poll(
+    node: *mut tom_node,
+    out: *mut tom_output,
+    data: *mut c_void,
+    size: usize,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let out = place(out)?.write(tom_output::default());
+            let data = buffer(data, size)?.cast::<u8>().as_ptr();
+            if size < TOM_BUFFER_SIZE {
+                return Err(TOM_ERR_SHORT_BUFFER);
+            }
+            let bytes = node.poll(out);
+            data.copy_from(bytes.as_ptr(), bytes.len().min(size));
+            Ok(out.kind)
+        })
+    }
+}
+
+/// Queues a message for the address `to`, of which "@..." is ignored. TOM_EVENT_STATE reports its progress.
+///
+/// `lifetime` is in seconds, up to 86,100; 0 selects that. Unless `id` is NULL, it receives TOM_ID_SIZE bytes.
+/// On a durable node the message is safe, and leaves, only once you have stored its record.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_send(
+    node: *mut tom_node,
+    now: i64,
+    to: *const c_char,
+    data: *const c_void,
+    len: usize,
+    lifetime: u32,
+    id: *mut u8,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let (to, payload) = (node.addresses.key(text(to)?)?, buffer(data, len)?.as_ref());
+            let lifetime = (lifetime > 0).then(|| Span::from_secs(lifetime.into()));
+            let message = Outgoing::new(to, payload).lifetime(lifetime);
+            let sent = node.engine.send(instant(now)?, message).map_err(code)?;
+            if let Ok(id) = place(id.cast::<[u8; TOM_ID_SIZE]>()) {
+                id.write(sent.0);
+            }
+            Ok(TOM_OK)
+        })
+    }
+}
+
+/// Confirms that you have the received message `id` safely. The sender then gets its proof.
+/// A durable node instead sends the proof once the record is stored, and repeats unconfirmed messages at a restart.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_done(node: *mut tom_node, now: i64, id: *const u8) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let id = array(id).ok_or(TOM_ERR_NULL)?;
+            status(node.engine.done(instant(now)?, *id))
+        })
+    }
+}
+
+/// Answers TOM_OUT_STORE. `ok` says that the record would survive a power cut. If not, it is offered again.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_stored(
+    node: *mut tom_node,
+    now: i64,
+    record: *const tom_record,
+    ok: bool,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let (key, version) = key_and_version(record)?;
+            status(node.engine.stored(instant(now)?, key, version, ok))
+        })
+    }
+}
+
+/// Reads a record back. Restore all records right after tom_clock, sorted by key as memcmp does.
+/// After TOM_ERR_BAD_RECORD, go on with the next.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_restore(
+    node: *mut tom_node,
+    now: i64,
+    record: *const tom_record,
+    data: *const c_void,
+    len: usize,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let (key, version) = key_and_version(record)?;
+            let bytes = buffer(data, len)?.as_ref();
+            let record = Record {
+                key,
+                version,
+                bytes,
+            };
+            status(node.engine.restore(instant(now)?, record))
+        })
+    }
+}
+
+/// The TOM_ROLE_ that the open network has lately given this node.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_role(node: *mut tom_node) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe { with(node, |node| Ok(node.engine.role().code().into())) }
+}
+
+/// Writes the node's score to `out`. Only a node with TOM_OPEN earns one.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_score(node: *mut tom_node, out: *mut tom_score_report) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let score = node.engine.score();
+            place(out)?.write(tom_score_report {
+                given: score.given,
+                taken: score.taken,
+                balance: score.balance.into(),
+                standing: score.standing.map_or(-1, c_int::from),
+                probation: score.probation,
+            });
+            Ok(TOM_OK)
+        })
+    }
+}
+
+/// Describes a result. The text is static and never NULL.
+#[unsafe(no_mangle)]
+pub extern "C" fn tom_strerror(result: c_int) -> *const c_char {
+    describe(result).as_ptr()
+}

@@ -1,0 +1,83 @@
+//! The stable numbers of errors.
+
+use std::ffi::{CStr, c_int};
+
+use tom_embed::Error;
+
+/// Success.
+pub const TOM_OK: c_int = 0;
+/// A required pointer is NULL.
+pub const TOM_ERR_NULL: c_int = -1;
+/// A time, length, flag or count is out of range.
+pub const TOM_ERR_RANGE: c_int = -2;
+/// This is not a valid tom1... address.
+pub const TOM_ERR_ADDRESS: c_int = -3;
+/// This is not an IPv4 or IPv6 address with a port.
+pub const TOM_ERR_SOCKET_ADDRESS: c_int = -4;
+/// This is the node's own address.
+pub const TOM_ERR_OWN_ADDRESS: c_int = -5;
+/// The payload is longer than TOM_MAX_PAYLOAD.
+pub const TOM_ERR_TOO_LONG: c_int = -6;
+/// The buffer is shorter than TOM_BUFFER_SIZE.
+pub const TOM_ERR_SHORT_BUFFER: c_int = -7;
+/// The node has no wall time; call tom_clock first.
+pub const TOM_ERR_NO_CLOCK: c_int = -8;
+/// Outputs are waiting; poll them, then call again.
+pub const TOM_ERR_BUSY: c_int = -9;
+/// A table is full; try again later.
+pub const TOM_ERR_FULL: c_int = -10;
+/// No unconfirmed message has this id.
+pub const TOM_ERR_UNKNOWN_ID: c_int = -11;
+/// The record is damaged or has expired.
+pub const TOM_ERR_BAD_RECORD: c_int = -12;
+/// Records need TOM_DURABLE, and are restored first, sorted by key.
+pub const TOM_ERR_ORDER: c_int = -13;
+/// Another thread is using this node.
+pub const TOM_ERR_IN_USE: c_int = -14;
+/// The system gives no random bytes.
+pub const TOM_ERR_ENTROPY: c_int = -15;
+/// A bug in libtom has stopped this node; free it.
+pub const TOM_ERR_PANIC: c_int = -16;
+
+pub(crate) type Result<T = c_int> = std::result::Result<T, c_int>;
+
+pub(crate) const fn code(error: Error) -> c_int {
+    match error {
+        Error::Busy => TOM_ERR_BUSY,
+        Error::Full => TOM_ERR_FULL,
+        Error::NoClock => TOM_ERR_NO_CLOCK,
+        Error::TooLong => TOM_ERR_TOO_LONG,
+        Error::OwnAddress => TOM_ERR_OWN_ADDRESS,
+        Error::UnknownId => TOM_ERR_UNKNOWN_ID,
+        Error::BadRecord => TOM_ERR_BAD_RECORD,
+        Error::Order => TOM_ERR_ORDER,
+        Error::Range => TOM_ERR_RANGE,
+    }
+}
+
+pub(crate) fn status(result: std::result::Result<(), Error>) -> Result {
+    result.map(|()| TOM_OK).map_err(code)
+}
+
+pub(crate) const fn describe(code: c_int) -> &'static CStr {
+    match code {
+        TOM_OK.. => c"success",
+        TOM_ERR_NULL => c"a required pointer is NULL",
+        TOM_ERR_RANGE => c"a time, length, flag or count is out of range",
+        TOM_ERR_ADDRESS => c"this is not a valid tom1... address",
+        TOM_ERR_SOCKET_ADDRESS => c"this is not an IPv4 or IPv6 address with a port",
+        TOM_ERR_OWN_ADDRESS => c"this is the node's own address",
+        TOM_ERR_TOO_LONG => c"the payload is longer than TOM_MAX_PAYLOAD",
+        TOM_ERR_SHORT_BUFFER => c"the buffer is shorter than TOM_BUFFER_SIZE",
+        TOM_ERR_NO_CLOCK => c"the node has no wall time; call tom_clock first",
+        TOM_ERR_BUSY => c"outputs are waiting; poll them, then call again",
+        TOM_ERR_FULL => c"a table is full; try again later",
+        TOM_ERR_UNKNOWN_ID => c"no unconfirmed message has this id",
+        TOM_ERR_BAD_RECORD => c"the record is damaged or has expired",
+        TOM_ERR_ORDER => c"records need TOM_DURABLE, and are restored first, sorted by key",
+        TOM_ERR_IN_USE => c"another thread is using this node",
+        TOM_ERR_ENTROPY => c"the system gives no random bytes",
+        TOM_ERR_PANIC => c"a bug in libtom has stopped this node; free it",
+        _ => c"unknown error",
+    }
+}

@@ -1,0 +1,87 @@
+//! Sizes, flags, and the stable numbers of outputs, events, states and roles.
+
+use std::ffi::c_int;
+
+/// The size of an address "tom1...", with its NUL.
+pub const TOM_ADDRESS_SIZE: usize = 64;
+/// The size of an identity's secret, and of a seed.
+pub const TOM_SECRET_SIZE: usize = 32;
+/// The size of a message's id.
+pub const TOM_ID_SIZE: usize = 16;
+/// The size of a record's key.
+pub const TOM_KEY_SIZE: usize = 17;
+/// The longest payload of a message.
+pub const TOM_MAX_PAYLOAD: usize = 1066;
+/// A buffer of this size holds any packet, payload or record.
+pub const TOM_BUFFER_SIZE: usize = 4096;
+
+/// Flag: keep records, so that messages and sessions survive a restart.
+pub const TOM_DURABLE: u32 = 1;
+/// Flag: join the open network through the peers.
+pub const TOM_OPEN: u32 = 2;
+/// Flag: never forward for others.
+pub const TOM_LEAF: u32 = 4;
+/// Flag: punch holes through NATs. This reveals the outside address to contacts.
+pub const TOM_PUNCH: u32 = 8;
+/// Flag: allow 16 links and 128 unsettled messages instead of 256 and 1,024.
+pub const TOM_SMALL: u32 = 16;
+/// Flag: the socket is AF_INET6, so IPv4 destinations come as mapped addresses.
+pub const TOM_DUAL_STACK: u32 = 32;
+
+/// Send the buffer to `to` as one UDP packet. A failure counts as packet loss.
+pub const TOM_OUT_PACKET: c_int = 1;
+/// The buffer holds message `id` from `peer`. Call tom_done. `value` is 1 in a session, 0 for a 0-RTT message.
+pub const TOM_OUT_MESSAGE: c_int = 2;
+/// Something happened: see `event`.
+pub const TOM_OUT_EVENT: c_int = 3;
+/// Store `record` and the buffer durably, replacing any record with that key. Then call tom_stored.
+pub const TOM_OUT_STORE: c_int = 4;
+/// Remove the record with the key in `record`, if it exists.
+pub const TOM_OUT_FORGET: c_int = 5;
+
+/// Your message `id` has reached the TOM_STATE_ in `value`.
+pub const TOM_EVENT_STATE: c_int = 1;
+/// `value` holders store your message `id`. This is no proof of delivery.
+pub const TOM_EVENT_KEPT: c_int = 2;
+/// A session with `peer` is ready.
+pub const TOM_EVENT_SESSION: c_int = 3;
+/// A message was sealed to the identity key of `peer`, although it has published prekeys before.
+pub const TOM_EVENT_NO_PREKEY: c_int = 4;
+/// There is a link with `peer`.
+pub const TOM_EVENT_NEIGHBOUR: c_int = 5;
+/// The link with `peer` is gone.
+pub const TOM_EVENT_NEIGHBOUR_GONE: c_int = 6;
+/// `peer` speaks protocol version `value`, so its link is closed.
+pub const TOM_EVENT_INCOMPATIBLE: c_int = 7;
+/// `peer` reports that another node uses this node's secret.
+pub const TOM_EVENT_TWIN: c_int = 8;
+/// An internal check failed, and an input was dropped. Please report this.
+pub const TOM_EVENT_BUG: c_int = 9;
+/// This node now has the TOM_ROLE_ in `value`.
+pub const TOM_EVENT_ROLE: c_int = 10;
+
+/// No link has taken the message yet.
+pub const TOM_STATE_PENDING: c_int = 0;
+/// A link has taken it.
+pub const TOM_STATE_SENT: c_int = 1;
+/// A relay has accepted it.
+pub const TOM_STATE_RELAYED: c_int = 2;
+/// A relay claims to have passed it to the recipient.
+pub const TOM_STATE_PASSED: c_int = 3;
+/// The recipient's proof has come back.
+pub const TOM_STATE_DELIVERED: c_int = 4;
+/// The recipient says that it was read.
+pub const TOM_STATE_READ: c_int = 5;
+/// No proof came within the lifetime plus five minutes. A late proof still makes it delivered.
+pub const TOM_STATE_EXPIRED: c_int = 6;
+
+/// The node sends and receives.
+pub const TOM_ROLE_CLIENT: c_int = 0;
+/// It is in the ring, and remembers the identities next to it.
+pub const TOM_ROLE_OBSERVER: c_int = 1;
+/// It has forwarded or held a message for others.
+pub const TOM_ROLE_RELAY: c_int = 2;
+/// It has helped a newcomer to join.
+pub const TOM_ROLE_GUARDIAN: c_int = 3;
+/// It was drawn to audit a relay.
+pub const TOM_ROLE_VALIDATOR: c_int = 4;

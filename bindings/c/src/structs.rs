@@ -1,0 +1,75 @@
+//! The structs that C sees. Their layouts never change.
+
+use std::ffi::{c_char, c_int};
+
+use socket2::SockAddrStorage;
+
+use crate::{TOM_ADDRESS_SIZE, TOM_ID_SIZE, TOM_KEY_SIZE};
+
+/// Describes a record. Its bytes come separately, and contain secrets.
+#[repr(C)]
+#[derive(Clone, Copy, Debug, Default)]
+pub struct tom_record {
+    /// From this time on, in seconds since 1970, you may remove the record unasked. 0 means never.
+    pub expires: i64,
+    /// Grows with each change.
+    pub version: u32,
+    /// Identifies the record.
+    pub key: [u8; TOM_KEY_SIZE],
+}
+
+/// One thing for you to do. Fields that its kind does not use are zero.
+#[repr(C)]
+#[derive(Debug)]
+pub struct tom_output {
+    /// A TOM_OUT_ number.
+    pub kind: c_int,
+    /// A TOM_EVENT_ number.
+    pub event: c_int,
+    /// Depends on the kind and the event.
+    pub value: c_int,
+    /// The length of `to`.
+    pub to_len: u32,
+    /// A packet's destination.
+    pub to: SockAddrStorage,
+    /// The record to store or forget.
+    pub record: tom_record,
+    /// A message's id.
+    pub id: [u8; TOM_ID_SIZE],
+    /// The other node's address.
+    pub peer: [c_char; TOM_ADDRESS_SIZE],
+    /// The number of bytes written to the buffer.
+    pub len: usize,
+}
+
+impl Default for tom_output {
+    fn default() -> Self {
+        Self {
+            kind: 0,
+            event: 0,
+            value: 0,
+            to_len: 0,
+            to: SockAddrStorage::zeroed(),
+            record: tom_record::default(),
+            id: [0; TOM_ID_SIZE],
+            peer: [0; TOM_ADDRESS_SIZE],
+            len: 0,
+        }
+    }
+}
+
+/// What a node has done for others, and they for it. Amounts are in units of 64 bytes, and halve in 11 hours.
+#[repr(C)]
+#[derive(Clone, Copy, Debug, Default)]
+pub struct tom_score_report {
+    /// What it forwarded or held for others.
+    pub given: u32,
+    /// What others forwarded or held for it.
+    pub taken: u32,
+    /// From -100, if it only takes, to 100, if it only gives.
+    pub balance: c_int,
+    /// The share, in percent, that its neighbours give it when they are short of room. -1 until one has said so.
+    pub standing: c_int,
+    /// Whether most neighbours still charge it together with its address block.
+    pub probation: bool,
+}
