@@ -1,4 +1,4 @@
-"""Nodes of three drivers on loopback, each a process, that are talked with in one way."""
+"""Nodes of several drivers on loopback, each a process, that are talked with in one way."""
 
 from __future__ import annotations
 
@@ -83,10 +83,11 @@ class Chat:
     """A node whose command `chat` is all there is to it."""
 
     command: list[str | Path]
+    subcommand = ["chat"]
 
     def __init__(self, relay: str | None = None, to: str | None = None) -> None:
         peer = [] if relay is None else ["--peer", relay]
-        self._node = Process(*self.command, *HERE, *peer, "chat", *([] if to is None else [to]))
+        self._node = Process(*self.command, *HERE, *peer, *self.subcommand, *([] if to is None else [to]))
         self.place = self._node.wait("^tom1.*@")
         self.address = self.place.split("@")[0]
         self._said = 0
@@ -117,6 +118,18 @@ class Python(Chat):
 
     name = "python"
     command = [sys.executable, PORT, "--closed"]
+
+    def meet(self, peer: str) -> None:
+        """Until there is a link."""
+        self._node.wait(f"^linked to {peer}$")
+
+
+class C(Chat):
+    """The example `chat` of the C library, over Noise."""
+
+    name = "c"
+    command = [BUILT / "tom-c-chat"]
+    subcommand = []
 
     def meet(self, peer: str) -> None:
         """Until there is a link."""
@@ -163,8 +176,8 @@ class Tom:
         raise Missing(f"no {what}")
 
     def end(self) -> None:
-        self._node.end()
         self._ears.end()
+        self._node.end()
         self._dir.cleanup()
 
 
