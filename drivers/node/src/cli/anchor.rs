@@ -40,9 +40,8 @@ fn state(hex: &str) -> Result<[u8; 32], String> {
 }
 
 pub(crate) async fn run(common: &Common, args: AnchorArgs) -> anyhow::Result<u8> {
-    let dir = common.dir()?;
     let of = match &args.address {
-        Some(text) => Some(who::find(&dir, text).await?.address.to_string()),
+        Some(text) => Some(who::find(common, text).await?.address.to_string()),
         None => None,
     };
     let request = match args.set {
@@ -51,7 +50,7 @@ pub(crate) async fn run(common: &Common, args: AnchorArgs) -> anyhow::Result<u8>
         },
         None => Request::Anchor { of },
     };
-    let answer = Conversation::running(&dir).await?.ask(&request).await?;
+    let answer = Conversation::running(common).await?.ask(&request).await?;
     if common.json {
         say::line(&answer);
     } else {

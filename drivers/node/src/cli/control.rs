@@ -1,23 +1,40 @@
-//! Talking to the running node over the socket in its data directory: one JSON object per line,
-//! a request, then answers. Only the owner of the directory can reach it.
+//! The client's side of the local API: one JSON value per line, a request, then answers. The manual and the schema
+//! are in the folder `api`.
+
+mod access;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, anyhow, bail, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
-use tokio::net::UnixStream;
-use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::net::{TcpStream, UnixStream};
+use tokio_util::either::Either;
 
+use super::Common;
+use access::Token;
+pub(crate) use access::{Access, loopback};
+
+/// The version of the API. A release that adds a request, a field or a value raises it.
+pub(crate) const VERSION: u32 = 1;
+/// The time to connect over TCP and authenticate.
+const ADMITTED: Duration = Duration::from_secs(60);
 /// The time for confirmations to become durable, unless the disk is failing.
 const SETTLED: Duration = Duration::from_secs(5);
+
+/// The Unix socket, or TCP.
+pub(crate) type Stream = Either<UnixStream, TcpStream>;
 
 /// A request to the node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "snake_case")]
 pub(crate) enum Request {
+    /// Authenticate. It is the first line over TCP, and an error anywhere else.
+    Auth { token: Token },
+    /// Get the versions of the API and of the program.
+    Version,
     /// Get the status.
     Status,
     /// List the outbox.
@@ -85,27 +102,59 @@ pub(crate) fn socket(dir: &Path) -> PathBuf {
 /// A connection to a running node.
 #[derive(Debug)]
 pub(crate) struct Conversation {
-    lines: Lines<BufReader<OwnedReadHalf>>,
-    write: OwnedWriteHalf,
+    lines: Lines<BufReader<Stream>>,
     /// Messages have to be confirmed: a node of an earlier release does not wait for that.
     confirms: bool,
 }
 
 impl Conversation {
+    fn new(stream: Stream) -> Self {
+        Self {
+            lines: BufReader::new(stream).lines(),
+            confirms: false,
+        }
+    }
+
     /// Reaches the node that runs with the files in `dir`; `None` when none does.
     pub(crate) async fn open(dir: &Path) -> Option<Self> {
         let stream = UnixStream::connect(socket(dir)).await.ok()?;
-        let (read, write) = stream.into_split();
-        Some(Self {
-            lines: BufReader::new(read).lines(),
-            write,
-            confirms: false,
-        })
+        Some(Self::new(Stream::Left(stream)))
     }
 
-    /// Reaches the node that runs with the files in `dir`, and says how to start one when none does.
-    pub(crate) async fn running(dir: &Path) -> anyhow::Result<Self> {
-        Self::open(dir).await.ok_or_else(|| {
+    async fn over_tcp(file: &Path) -> anyhow::Result<Self> {
+        let access = Access::load(file)?;
+        let stream = TcpStream::connect(access.address).await?;
+        stream.set_nodelay(true)?;
+        let mut node = Self::new(Stream::Right(stream));
+        let answer = node
+            .ask(&Request::Auth {
+                token: access.token,
+            })
+            .await?;
+        let token = Token::deserialize(&answer["node_token"]).ok();
+        ensure!(
+            token == Some(access.node_token),
+            "another program has taken its port"
+        );
+        Ok(node)
+    }
+
+    /// Reaches the node that the options name; `None` when none runs in the data directory. With `--api-file` a
+    /// missing node is an error, so that no command starts its own under another identity.
+    pub(crate) async fn find(common: &Common) -> anyhow::Result<Option<Self>> {
+        let Some(file) = &common.api_file else {
+            return Ok(Self::open(&common.dir()?).await);
+        };
+        let node = tokio::time::timeout(ADMITTED, Self::over_tcp(file)).await;
+        node.unwrap_or_else(|_| Err(anyhow!("it does not answer")))
+            .map(Some)
+            .with_context(|| format!("cannot reach the node of {}", file.display()))
+    }
+
+    /// Reaches the node that the options name, and says how to start one when none runs.
+    pub(crate) async fn running(common: &Common) -> anyhow::Result<Self> {
+        let dir = common.dir()?;
+        Self::find(common).await?.ok_or_else(|| {
             anyhow!(
                 "no node runs with the files in {}; start one with `tom node --peer \
                  ADDRESS@HOST:PORT`, or name its directory with --data",
@@ -118,7 +167,8 @@ impl Conversation {
     pub(crate) async fn put(&mut self, request: &Request) -> anyhow::Result<()> {
         let mut line = serde_json::to_vec(request).context("cannot write the request")?;
         line.push(b'\n');
-        self.write
+        self.lines
+            .get_mut()
             .write_all(&line)
             .await
             .context("the running node does not take the request")
@@ -150,6 +200,7 @@ impl Conversation {
             .await?
             .ok_or_else(|| anyhow!("the running node hung up without an answer"))
     }
+
     /// Subscribes to messages from one sender, or from all senders without their own listener. Returns true if they
     /// already have a listener. Each message then goes to one of the two.
     pub(crate) async fn listen(&mut self, from: Option<String>) -> anyhow::Result<bool> {

@@ -1,7 +1,5 @@
 //! The node that a long-running command uses: the running one, or its own.
 
-use std::path::PathBuf;
-
 use anyhow::anyhow;
 use tom::Client;
 
@@ -13,7 +11,7 @@ use super::{Common, Join, invited, say};
 /// A node with a control socket.
 #[derive(Debug)]
 pub(crate) struct Host {
-    dir: PathBuf,
+    common: Common,
     own: Option<(Control, Client)>,
     /// Undelivered messages stay on disk when this command ends.
     keeps: bool,
@@ -34,13 +32,13 @@ impl Host {
 
     async fn with(common: &Common, join: &Join, who: Option<&Who>) -> anyhow::Result<Self> {
         let dir = common.dir()?;
-        if let Some(mut node) = Conversation::open(&dir).await {
+        if let Some(mut node) = Conversation::find(common).await? {
             join.nothing_beside(&dir)?;
             if let Some(who) = who {
                 who.introduce(common.json, &mut node).await?;
             }
             return Ok(Self {
-                dir,
+                common: common.clone(),
                 own: None,
                 keeps: true,
             });
@@ -57,7 +55,7 @@ impl Host {
         }
         let own = Some((control, client));
         Ok(Self {
-            dir,
+            common: common.clone(),
             own,
             keeps: !join.no_store,
         })
@@ -70,8 +68,8 @@ impl Host {
 
     /// Opens a control connection.
     pub(crate) async fn talk(&self) -> anyhow::Result<Conversation> {
-        Conversation::open(&self.dir)
-            .await
+        Conversation::find(&self.common)
+            .await?
             .ok_or_else(|| anyhow!("the node has ended; start it again with `tom node`"))
     }
 

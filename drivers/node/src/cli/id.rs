@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::control::{Conversation, Request};
 use super::{Common, DONE, say};
 
 pub(crate) fn run(common: &Common) -> anyhow::Result<u8> {
@@ -15,6 +16,20 @@ pub(crate) fn run(common: &Common) -> anyhow::Result<u8> {
         }));
     } else {
         say::line(address);
+    }
+    Ok(DONE)
+}
+
+/// With `--api-file`, the identity is not in this data directory.
+pub(crate) async fn ask(common: &Common) -> anyhow::Result<u8> {
+    let mut node = Conversation::running(common).await?;
+    let status = node.ask(&Request::Status).await?;
+    if common.json {
+        say::line(
+            json!({ "address": status["address"], "handle": status["handle"], "file": null }),
+        );
+    } else {
+        say::line(status["address"].as_str().unwrap_or_default());
     }
     Ok(DONE)
 }

@@ -34,7 +34,7 @@ pub(crate) struct InviteArgs {
 }
 
 pub(crate) async fn run(common: &Common, args: InviteArgs) -> anyhow::Result<u8> {
-    let status = Conversation::running(&common.dir()?)
+    let status = Conversation::running(common)
         .await?
         .ask(&Request::Status)
         .await?;

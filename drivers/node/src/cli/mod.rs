@@ -3,6 +3,7 @@
 //! Exit codes: 0 done; 1 could not be done; 2 wrong input; 3 a message that is not proven delivered
 //! yet, or a new anchor that no observer has shown yet.
 
+mod addresses;
 mod anchor;
 mod chat;
 mod control;
@@ -29,7 +30,7 @@ mod tcp;
 mod trace;
 mod who;
 
-use std::net::{AddrParseError, SocketAddr, ToSocketAddrs};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -37,6 +38,8 @@ use anyhow::Context;
 use clap::{Args, CommandFactory, Parser, Subcommand};
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::prelude::*;
+
+use addresses::{Advertised, local};
 
 /// The process's exit code.
 pub(crate) const DONE: u8 = 0;
@@ -69,6 +72,9 @@ pub(crate) struct Common {
     /// The data directory: identity, names, peers, messages and control socket
     #[arg(long, global = true, value_name = "DIR", env = "TOM_DATA")]
     data: Option<PathBuf>,
+    /// Reach the node over TCP, with the api.json that `tom node --api` wrote to its data directory
+    #[arg(long, global = true, value_name = "FILE", env = "TOM_API_FILE")]
+    api_file: Option<PathBuf>,
 }
 
 impl Common {
@@ -132,41 +138,6 @@ pub(crate) async fn start(builder: tom::Builder) -> Result<tom::Client, tom::Err
         }
     }
     builder.start().await
-}
-
-/// An address of this machine. Only the system knows the numbers of interfaces, as in `[fe80::1%eth0]:4433`.
-fn local(text: &str) -> Result<SocketAddr, String> {
-    let parsed = text
-        .parse()
-        .map_err(|error: AddrParseError| error.to_string());
-    let with_card = text
-        .rsplit_once("]:")
-        .filter(|(ip, _)| ip.starts_with('[') && ip.contains('%'));
-    let (Err(_), Some((ip, port))) = (&parsed, with_card) else {
-        return parsed;
-    };
-    let port = port.parse::<u16>().map_err(|error| error.to_string())?;
-    let found = (&ip[1..], port).to_socket_addrs().ok();
-    let found = found.and_then(|mut found| found.next());
-    found.ok_or_else(|| "no network card here has this name, or the address needs none".into())
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Advertised {
-    None,
-    At(SocketAddr),
-}
-
-impl std::str::FromStr for Advertised {
-    type Err = AddrParseError;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        if text == "none" {
-            Ok(Self::None)
-        } else {
-            text.parse().map(Self::At)
-        }
-    }
 }
 
 impl Join {
@@ -358,6 +329,7 @@ fn is_input(error: &anyhow::Error) -> bool {
 fn run(cli: Cli) -> anyhow::Result<u8> {
     let common = cli.common;
     match cli.what {
+        What::Id if common.api_file.is_some() => block_on(id::ask(&common)),
         What::Id => id::run(&common),
         What::Decode(args) => decode::run(&common, &args),
         What::Completions { shell } => {

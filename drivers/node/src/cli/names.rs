@@ -27,7 +27,7 @@ pub(crate) async fn name(common: &Common, args: &NameArgs) -> anyhow::Result<u8>
         tell(common, &args.name, &address, "was");
         return Ok(DONE);
     };
-    let address = who::find(&dir, address).await?.address;
+    let address = who::find(common, address).await?.address;
     let before = names.set(&args.name, address)?;
     if let Some(before) = before.filter(|before| *before != address) {
         eprintln!("tom: `{}` meant {before} until now", args.name);

@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 use tom::adversary::Adversary;
 
-use super::{Common, DONE, Join, WrongInput, invited, metrics, say, serve, tcp};
+use super::{Common, DONE, Join, WrongInput, control, invited, metrics, say, serve, tcp};
 
 /// A transport for links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -49,6 +49,9 @@ pub(crate) struct NodeArgs {
     /// Serve counters for Prometheus at http://127.0.0.1:PORT/metrics
     #[arg(long, value_name = "127.0.0.1:PORT", value_parser = metrics::loopback)]
     metrics: Option<SocketAddr>,
+    /// Serve the local API on loopback TCP too. Clients find the port and the token in the data directory's api.json
+    #[arg(long, value_name = "127.0.0.1:PORT", value_parser = control::loopback)]
+    api: Option<SocketAddr>,
     /// Record the engine's inputs for a bug report. FILE holds no key, address or message
     #[arg(long, value_name = "FILE")]
     tape: Option<std::path::PathBuf>,
@@ -97,8 +100,12 @@ pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
         Some(addr) => Some(metrics::serve(addr, client.clone()).await?),
         None => None,
     };
-    let control = serve::serve(listener, &dir, client.clone(), adversary);
-    print_ready(common, &client, metrics).await?;
+    let mut control = serve::serve(listener, &dir, client.clone(), adversary);
+    let api = match args.api {
+        Some(addr) => Some(control.open_tcp(addr).await?),
+        None => None,
+    };
+    print_ready(common, &client, metrics, api).await?;
     tokio::spawn(invited::watch(
         common.json,
         client.clone(),
@@ -115,6 +122,7 @@ async fn print_ready(
     common: &Common,
     client: &tom::Client,
     metrics: Option<SocketAddr>,
+    api: Option<SocketAddr>,
 ) -> anyhow::Result<()> {
     let (address, local) = (client.address(), client.local_addr());
     let report = client.report().await?;
@@ -128,6 +136,7 @@ async fn print_ready(
             "tcp": report.tcp,
             "pid": std::process::id(),
             "metrics": metrics.map(|addr| addr.to_string()),
+            "api": api,
         });
         say::line(json!({ "ready": ready }));
     } else {
@@ -142,6 +151,13 @@ async fn print_ready(
         say::line("and by others with what `tom invite` prints");
         for at in report.tcp {
             say::line(format_args!("listening on {at} (tcp, ws, wss)"));
+        }
+        if let Some(addr) = api {
+            let file = control::Access::file(&common.dir()?);
+            say::line(format_args!(
+                "local API at {addr}, with the token in {}",
+                file.display()
+            ));
         }
         if let Some(addr) = metrics {
             say::line(format_args!("metrics at http://{addr}/metrics"));

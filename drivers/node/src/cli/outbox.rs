@@ -8,7 +8,7 @@ use super::{Common, DONE, WrongInput, say, who};
 
 pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let dir = common.dir()?;
-    let mut node = Conversation::open(&dir).await;
+    let mut node = Conversation::find(common).await?;
     let messages = match &mut node {
         Some(node) => node.ask(&Request::Outbox).await?,
         None => {
@@ -56,8 +56,7 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
 
 /// `tom recall`.
 pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
-    let dir = common.dir()?;
-    let Some(mut node) = Conversation::open(&dir).await else {
+    let Some(mut node) = Conversation::find(common).await? else {
         let what = "no node runs here that could tell others; start `tom node`";
         return Err(WrongInput(what.into()).into());
     };

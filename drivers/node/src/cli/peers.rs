@@ -29,7 +29,7 @@ pub(crate) struct PeersArgs {
 
 pub(crate) async fn run(common: &Common, args: &PeersArgs) -> anyhow::Result<u8> {
     let dir = common.dir()?;
-    let Some(mut node) = Conversation::open(&dir).await else {
+    let Some(mut node) = Conversation::find(common).await? else {
         return Err(anyhow!(
             "no node runs with the files in {}; start one with `tom node --join tom://...`",
             dir.display()

@@ -48,7 +48,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     let bytes = message(args.text)?;
     let wait = Duration::from_secs(if args.no_wait { 0 } else { args.wait });
     let told = |delivery: &Value, otherwise| report(common, delivery, args.no_wait, otherwise);
-    if let Some(mut node) = Conversation::open(&dir).await {
+    if let Some(mut node) = Conversation::find(common).await? {
         args.join.nothing_beside(&dir)?;
         who.introduce(common.json, &mut node).await?;
         let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);

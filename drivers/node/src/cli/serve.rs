@@ -1,29 +1,30 @@
-//! The running node's side of the control socket.
+//! The running node's side of the local API.
 
+mod connection;
 mod streams;
+mod tcp;
 
 use std::fs::Permissions;
 use std::io;
+use std::net::SocketAddr;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, anyhow};
+use anyhow::{Context, anyhow, bail};
 use serde_json::{Value, json};
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::net::unix::OwnedWriteHalf;
-use tokio::net::{UnixListener, UnixSocket, UnixStream};
+use tokio::net::{UnixListener, UnixSocket};
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 use tom::adversary::{Adversary, Mischief};
 use tom::{Address, Client, DeliveryId, MessageId, MessagePath, Outgoing};
 
-use super::control::{Request, socket};
+use super::control::{Access, Request, Stream, VERSION, socket};
 use super::{WrongInput, say};
-use streams::{events, follow, listen};
+use connection::{Connection, MAX_REQUEST};
+use streams::{events, follow, listen, send};
 
-/// A request longer than this is refused.
-const MAX_REQUEST: usize = 256 << 10;
 /// Connections that wait to be accepted.
 const BACKLOG: u32 = 128;
 /// The pause after a failed accept.
@@ -31,30 +32,44 @@ const ACCEPT_AGAIN: Duration = Duration::from_secs(1);
 /// How long shutdown waits for a reader to confirm its message.
 const READS: Duration = Duration::from_secs(2);
 
-/// The socket file, removed when the node ends.
+/// The listeners and their files, removed when the node ends.
 #[derive(Debug)]
 pub(crate) struct Control {
-    path: PathBuf,
-    task: tokio::task::AbortHandle,
-    ends: Ends,
+    dir: PathBuf,
+    listeners: JoinSet<()>,
+    server: Server,
 }
 
-/// True closes the connections that stream messages. Only those subscribe.
-type Ends = Arc<watch::Sender<bool>>;
+/// What all connections share.
+#[derive(Clone, Debug)]
+struct Server {
+    client: Client,
+    adversary: Option<Adversary>,
+    /// True closes the connections that stream messages. Only those subscribe.
+    ends: Arc<watch::Sender<bool>>,
+}
 
 impl Control {
+    /// Serves a loopback address too, and returns it with its port.
+    pub(crate) async fn open_tcp(&mut self, address: SocketAddr) -> anyhow::Result<SocketAddr> {
+        let port = tcp::Port::open(address, &Access::file(&self.dir)).await?;
+        let address = port.access.address;
+        self.listeners.spawn(port.run(self.server.clone()));
+        Ok(address)
+    }
+
     /// Stops streaming and waits for pending confirmations, so that no message is delivered again.
     pub(crate) async fn end(self) {
-        self.ends.send_replace(true);
-        let _who_hangs_gets_it_again = tokio::time::timeout(READS, self.ends.closed()).await;
+        self.server.ends.send_replace(true);
+        let _who_hangs_gets_it_again = tokio::time::timeout(READS, self.server.ends.closed()).await;
     }
 }
 
 impl Drop for Control {
     fn drop(&mut self) {
-        self.ends.send_replace(true);
-        self.task.abort();
-        let _ = std::fs::remove_file(&self.path);
+        self.server.ends.send_replace(true);
+        let _ = std::fs::remove_file(Access::file(&self.dir));
+        let _ = std::fs::remove_file(socket(&self.dir));
     }
 }
 
@@ -110,124 +125,92 @@ pub(crate) fn serve(
     client: Client,
     adversary: Option<Adversary>,
 ) -> Control {
-    let ends = Ends::new(watch::Sender::new(false));
-    let running = ends.clone();
-    let task = tokio::spawn(async move {
+    // A node that was killed leaves its file behind.
+    let _ = std::fs::remove_file(Access::file(dir));
+    let server = Server {
+        client,
+        adversary,
+        ends: Arc::new(watch::Sender::new(false)),
+    };
+    let mut control = Control {
+        dir: dir.to_owned(),
+        listeners: JoinSet::new(),
+        server: server.clone(),
+    };
+    control.listeners.spawn(async move {
         loop {
             let (stream, _) = accepted(|| listener.accept()).await;
-            let (client, adversary) = (client.clone(), adversary.clone());
-            let running = running.clone();
-            tokio::spawn(async move {
-                if let Err(error) = converse(stream, &client, adversary.as_ref(), &running).await {
-                    tracing::debug!("control: {error:#}");
-                }
-            });
+            let connection = Connection::new(Stream::Left(stream), MAX_REQUEST);
+            spawn(server.clone().converse(connection));
         }
     });
-    Control {
-        path: socket(dir),
-        task: task.abort_handle(),
-        ends,
-    }
+    control
 }
 
-async fn converse(
-    stream: UnixStream,
-    client: &Client,
-    adversary: Option<&Adversary>,
-    running: &Ends,
-) -> anyhow::Result<()> {
-    let (read, mut write) = stream.into_split();
-    let mut lines = BufReader::new(read).lines();
-    while let Some(line) = lines.next_line().await? {
-        if line.len() > MAX_REQUEST {
-            return Ok(());
+fn spawn(connection: impl Future<Output = anyhow::Result<()>> + Send + 'static) {
+    tokio::spawn(async move {
+        if let Err(error) = connection.await {
+            tracing::debug!("control: {error:#}");
         }
-        let result = match serde_json::from_str(&line) {
-            Ok(Request::Listen { from, confirm }) => {
-                listen(
-                    client,
-                    from,
-                    confirm,
-                    running.subscribe(),
-                    &mut lines,
-                    &mut write,
-                )
-                .await
+    });
+}
+
+impl Server {
+    async fn converse(self, mut connection: Connection) -> anyhow::Result<()> {
+        while let Some(line) = connection.next_line().await? {
+            let result = match serde_json::from_str(&line) {
+                Ok(request) => answer(&self, request, &mut connection).await,
+                Err(error) => Err(WrongInput(format!("not a request: {error}")).into()),
+            };
+            if let Err(error) = result {
+                connection.put_error(error).await?;
             }
-            Ok(Request::Follow {
-                to,
-                hex,
-                life_s,
-                trace,
-            }) => match outgoing(&to, &hex, life_s, trace) {
-                Ok(message) => follow(client, message, &mut lines, &mut write).await,
-                Err(error) => Err(error),
-            },
-            Ok(Request::Events) => events(client, &mut write).await,
-            Ok(request) => answer(client, adversary, request, &mut write).await,
-            Err(error) => Err(WrongInput(format!("not a request: {error}")).into()),
-        };
-        if let Err(error) = result {
-            let input = super::is_input(&error);
-            put(
-                &mut write,
-                &json!({ "error": format!("{error:#}"), "input": input }),
-            )
-            .await?;
         }
+        Ok(())
     }
-    Ok(())
 }
 
-async fn put(write: &mut OwnedWriteHalf, value: &Value) -> io::Result<()> {
-    write.write_all(format!("{value}\n").as_bytes()).await
-}
-
-async fn answer(
-    client: &Client,
-    adversary: Option<&Adversary>,
-    request: Request,
-    write: &mut OwnedWriteHalf,
-) -> anyhow::Result<()> {
+async fn answer(server: &Server, request: Request, out: &mut Connection) -> anyhow::Result<()> {
+    let client = &server.client;
+    let ok = |()| json!({ "ok": true });
     let value = match request {
+        Request::Auth { .. } => bail!(WrongInput("this connection needs no token".into())),
+        Request::Version => json!({ "api": VERSION, "release": env!("CARGO_PKG_VERSION") }),
         Request::Status => super::status::to_json(&client.report().await?),
         Request::Outbox => super::outbox::to_json(&client.outbox().await?),
         Request::Peers => super::peers::to_json(&client.known_peers().await?),
         Request::Anchor { of } => super::anchor::read(client, of).await?,
         Request::SetAnchor { hex } => super::anchor::set(client, &hex).await?,
-        Request::LookUp { handle } => {
-            client.look_up(parse_handle(&handle)?).await?;
-            json!({ "ok": true })
-        }
+        Request::LookUp { handle } => client.look_up(parse_handle(&handle)?).await.map(ok)?,
         Request::Send { to, hex, wait_ms } => {
-            let to = address(&to)?;
-            let bytes = say::unhex(&hex).map_err(WrongInput)?;
-            let mut sending = client.submit(Outgoing::new(to, bytes)).await?;
-            put(write, &say::delivery(&sending.now())).await?;
-            say::delivery(&sending.wait(Duration::from_millis(wait_ms)).await)
+            let wait = Duration::from_millis(wait_ms);
+            return send(client, outgoing(&to, &hex, None, false)?, wait, out).await;
         }
+        Request::Follow {
+            to,
+            hex,
+            life_s,
+            trace,
+        } => return follow(client, outgoing(&to, &hex, life_s, trace)?, out).await,
+        Request::Listen { from, confirm } => {
+            return listen(client, from, confirm, server.ends.subscribe(), out).await;
+        }
+        Request::Taken | Request::Stop => return Ok(()),
+        Request::Events => return events(client, out).await,
         Request::Read { from, id } => {
             let from = address(&from)?;
             let id = DeliveryId {
                 sender: from.handle(),
                 reference: say::reference(&id)?,
             };
-            client.read(from, id).await?;
-            json!({ "ok": true })
+            client.read(from, id).await.map(ok)?
         }
-        Request::Recall { id } => {
-            client.recall(sent(&id)?).await?;
-            json!({ "ok": true })
-        }
+        Request::Recall { id } => client.recall(sent(&id)?).await.map(ok)?,
         Request::Path { id } => client
             .message_path(sent(&id)?)
             .await?
             .map_or(Value::Null, |report| path(&report)),
-        Request::Keep { peer } => {
-            client.keep(&parse_peer(&peer)?).await?;
-            json!({ "ok": true })
-        }
+        Request::Keep { peer } => client.keep(&parse_peer(&peer)?).await.map(ok)?,
         Request::Dial { peer, retry: true } => {
             let invite = tom::Invite::new(parse_peer(&peer)?, None);
             client.join(invite.clone()).await?;
@@ -238,21 +221,15 @@ async fn answer(
         }
         Request::Misbehave { how } => {
             let mischief = mischief(&how)?;
-            adversary
+            server
+                .adversary
+                .as_ref()
                 .ok_or_else(|| anyhow!("this node is honest"))?
                 .set(mischief);
             json!({ "ok": true })
         }
-        Request::Taken
-        | Request::Stop
-        | Request::Listen { .. }
-        | Request::Follow { .. }
-        | Request::Events => {
-            return Ok(());
-        }
     };
-    put(write, &value).await?;
-    Ok(())
+    Ok(out.put(&value).await?)
 }
 
 /// Parses an address from a request.
@@ -284,8 +261,6 @@ fn mischief(how: &str) -> Result<Mischief, WrongInput> {
         _ => Err(WrongInput(format!("`{how}` is no way to misbehave"))),
     }
 }
-
-type Lines = tokio::io::Lines<BufReader<tokio::net::unix::OwnedReadHalf>>;
 
 fn outgoing(to: &str, hex: &str, life_s: Option<u64>, trace: bool) -> anyhow::Result<Outgoing> {
     let bytes = say::unhex(hex).map_err(WrongInput)?;

@@ -12,7 +12,7 @@ use super::{Common, DONE, say, who};
 
 pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let dir = common.dir()?;
-    let mut node = Conversation::running(&dir).await?;
+    let mut node = Conversation::running(common).await?;
     let status = node.ask(&Request::Status).await?;
     if common.json {
         say::line(status);

@@ -51,8 +51,8 @@ pub(crate) fn names(dir: &Path) -> anyhow::Result<Names> {
 pub(crate) type Other = (Address, String);
 
 /// Resolves a person.
-pub(crate) async fn find(dir: &Path, text: &str) -> anyhow::Result<Who> {
-    find_among(dir, text, Bare::Refused).await
+pub(crate) async fn find(common: &Common, text: &str) -> anyhow::Result<Who> {
+    find_among(common, text, Bare::Refused).await
 }
 
 /// Resolves the recipient, and stores the names in all invites given.
@@ -64,7 +64,7 @@ pub(crate) async fn recipient(
 ) -> anyhow::Result<Who> {
     let dir = common.dir()?;
     invited::store_names(common.json, &dir, &join.invites);
-    let who = find_among(&dir, text, bare).await?;
+    let who = find_among(common, text, bare).await?;
     invited::store_names(common.json, &dir, who.invite.as_slice());
     Ok(who)
 }
@@ -77,12 +77,13 @@ pub(crate) enum Bare {
     Told,
 }
 
-async fn find_among(dir: &Path, text: &str, bare: Bare) -> anyhow::Result<Who> {
+async fn find_among(common: &Common, text: &str, bare: Bare) -> anyhow::Result<Who> {
+    let dir = &common.dir()?;
     let names = names(dir)?;
     if let Some(who) = known(dir, &names, text)? {
         return Ok(who);
     }
-    let present = match Conversation::open(dir).await {
+    let present = match Conversation::find(common).await? {
         Some(mut node) => present(&node.ask(&Request::Peers).await?),
         None => Vec::new(),
     };

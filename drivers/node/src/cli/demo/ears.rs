@@ -53,6 +53,11 @@ impl<T: Clone + Send + 'static> Noted<T> {
                         .push((now, item));
                     into.more.notify_waiters();
                 }
+                if value.get("message").is_some()
+                    && conversation.put(&Request::Taken).await.is_err()
+                {
+                    break;
+                }
             }
         });
         Ok(Self {
@@ -114,7 +119,7 @@ impl Ears {
         };
         let listen = Request::Listen {
             from: None,
-            confirm: false,
+            confirm: true,
         };
         Ok(Self(Noted::open(conversation, &listen, read).await?))
     }

@@ -1,29 +1,44 @@
 //! Requests that are answered with a stream: a message's progress, incoming messages, events.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
-use tokio::io::AsyncWriteExt;
-use tokio::net::unix::OwnedWriteHalf;
 use tokio::sync::watch;
 use tom::{Client, Event, Outgoing};
 
-use super::{Lines, Request, address, put, say};
+use super::{Connection, Request, address, say};
+
+/// Sends a message. Reports its state at once, and again when it settles or the wait is over.
+pub(super) async fn send(
+    client: &Client,
+    message: Outgoing,
+    wait: Duration,
+    connection: &mut Connection,
+) -> anyhow::Result<()> {
+    let mut sending = client.submit(message).await?;
+    connection.put(&say::delivery(&sending.now())).await?;
+    tokio::select! {
+        _ = sending.wait(wait) => {}
+        () = connection.abandoned() => {}
+    }
+    Ok(connection.put(&say::delivery(&sending.now())).await?)
+}
 
 /// Sends a message and reports each state it reaches, until it settles or the other side hangs up.
 pub(super) async fn follow(
     client: &Client,
     message: Outgoing,
-    lines: &mut Lines,
-    write: &mut OwnedWriteHalf,
+    connection: &mut Connection,
 ) -> anyhow::Result<()> {
     let mut sending = client.submit(message).await?;
-    put(write, &say::delivery(&sending.now())).await?;
+    connection.put(&say::delivery(&sending.now())).await?;
     loop {
         tokio::select! {
             further = sending.further() => match further {
-                Some(delivery) => put(write, &say::delivery(&delivery)).await?,
+                Some(delivery) => connection.put(&say::delivery(&delivery)).await?,
                 None => return Ok(()),
             },
-            line = lines.next_line() => {
+            line = connection.next_line() => {
                 line?;
                 return Ok(());
             }
@@ -38,26 +53,23 @@ pub(super) async fn listen(
     from: Option<String>,
     confirm: bool,
     mut ends: watch::Receiver<bool>,
-    lines: &mut Lines,
-    write: &mut OwnedWriteHalf,
+    connection: &mut Connection,
 ) -> anyhow::Result<()> {
     let mut messages = match from {
         Some(from) => client.messages_from(address(&from)?),
         None => client.messages(),
     };
     let others = messages.others();
-    put(
-        write,
-        &json!({ "listening": true, "confirm": confirm, "others": others }),
-    )
-    .await?;
+    connection
+        .put(&json!({ "listening": true, "confirm": confirm, "others": others }))
+        .await?;
     let mut last = None;
     loop {
         let held = tokio::select! {
             biased;
             // A message confirmed during shutdown would be delivered again.
             _ = ends.wait_for(|ends| *ends) => None,
-            line = lines.next_line() => {
+            line = connection.next_line() => {
                 line?;
                 break;
             }
@@ -67,18 +79,23 @@ pub(super) async fn listen(
             if let Some(last) = last {
                 let _it_comes_again_if_not = last.await;
             }
-            return Ok(write.shutdown().await?);
+            return Ok(connection.shutdown().await?);
         };
         if held.is_old_probe() {
             let _unseen = held.take();
             continue;
         }
-        put(write, &say::message(&held)).await?;
+        let mut answer = say::message(&held);
+        if !confirm {
+            // A client of release 0.1 expects 16 digits here.
+            answer["message"]["id"] = held.id.reference.to_string().into();
+        }
+        connection.put(&answer).await?;
         if !confirm {
             let _taken = held.take();
             continue;
         }
-        let line = lines.next_line().await?.unwrap_or_default();
+        let line = connection.next_line().await?.unwrap_or_default();
         let Ok(Request::Taken) = serde_json::from_str(&line) else {
             break;
         };
@@ -90,18 +107,22 @@ pub(super) async fn listen(
         if let Some(last) = last {
             last.await??;
         }
-        put(write, &json!({ "listening": false })).await?;
+        connection.put(&json!({ "listening": false })).await?;
     }
     Ok(())
 }
 
-pub(super) async fn events(client: &Client, write: &mut OwnedWriteHalf) -> anyhow::Result<()> {
+pub(super) async fn events(client: &Client, connection: &mut Connection) -> anyhow::Result<()> {
     let mut events = client.events();
-    put(write, &json!({ "listening": true })).await?;
-    while let Some(event) = events.next().await {
-        put(write, &event_json(&event)).await?;
+    connection.put(&json!({ "listening": true })).await?;
+    loop {
+        let event = tokio::select! {
+            event = events.next() => event,
+            () = connection.abandoned() => None,
+        };
+        let Some(event) = event else { return Ok(()) };
+        connection.put(&event_json(&event)).await?;
     }
-    Ok(())
 }
 
 fn event_json(event: &Event) -> Value {

@@ -1,0 +1,38 @@
+//! The values of `--listen` and `--advertise`.
+
+use std::net::{AddrParseError, SocketAddr, ToSocketAddrs};
+
+/// An address of this machine. Only the system knows the numbers of interfaces, as in `[fe80::1%eth0]:4433`.
+pub(super) fn local(text: &str) -> Result<SocketAddr, String> {
+    let parsed = text
+        .parse()
+        .map_err(|error: AddrParseError| error.to_string());
+    let with_card = text
+        .rsplit_once("]:")
+        .filter(|(ip, _)| ip.starts_with('[') && ip.contains('%'));
+    let (Err(_), Some((ip, port))) = (&parsed, with_card) else {
+        return parsed;
+    };
+    let port = port.parse::<u16>().map_err(|error| error.to_string())?;
+    let found = (&ip[1..], port).to_socket_addrs().ok();
+    let found = found.and_then(|mut found| found.next());
+    found.ok_or_else(|| "no network card here has this name, or the address needs none".into())
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Advertised {
+    None,
+    At(SocketAddr),
+}
+
+impl std::str::FromStr for Advertised {
+    type Err = AddrParseError;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        if text == "none" {
+            Ok(Self::None)
+        } else {
+            text.parse().map(Self::At)
+        }
+    }
+}
