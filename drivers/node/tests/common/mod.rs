@@ -26,7 +26,8 @@ pub(crate) const LOCAL: [&str; 2] = ["--listen", "127.0.0.1:0"];
 /// The command, without the environment's own settings.
 pub(crate) fn tom() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_tom"));
-    command.env_remove("TOM_DATA").stdin(Stdio::null());
+    command.env_remove("TOM_DATA").env_remove("TOM_API_FILE");
+    command.stdin(Stdio::null());
     command
 }
 

@@ -1,0 +1,57 @@
+//! A message stays with the node until a client confirms it.
+
+use serde_json::json;
+
+use super::{Api, send, start};
+use crate::common::{Dir, status, wait_for};
+
+#[test]
+fn a_client_that_dies_before_confirming_loses_no_message() {
+    for flags in [&[][..], &["--no-store"]] {
+        let [dir, from] = ["dying", "sender"].map(Dir::new);
+        let node = start(&dir, flags);
+        let _sender = start(&from, &["--peer", &node.peer]);
+        let sent = Api::unix(&from).ask(send(node.address(), "01", 0));
+        for connect in [Api::unix, Api::tcp] {
+            for last_words in [
+                &b""[..],
+                br#"{"do":"tak"#,
+                b"\xff\n",
+                b"{\"do\":\"stop\"}\n",
+            ] {
+                let mut client = connect(&dir);
+                assert_eq!(client.receive()["id"], sent["id"]);
+                client.write(last_words);
+            }
+            // This one reads nothing.
+            connect(&dir).put(json!({ "do": "listen", "confirm": true }));
+        }
+        let mut client = Api::tcp(&dir);
+        assert_eq!(client.receive()["id"], sent["id"]);
+        client.put(json!({ "do": "taken" }));
+        drop(client);
+        wait_for("an empty inbox", || status(&dir)["waiting"] == 0);
+    }
+}
+
+#[test]
+fn after_a_crash_of_the_node_only_the_unconfirmed_message_comes_again() {
+    let [dir, from] = ["crashing", "sender"].map(Dir::new);
+    let node = start(&dir, &[]);
+    let sender = start(&from, &["--peer", &node.peer]);
+    for hex in ["01", "02"] {
+        Api::unix(&from).deliver(&node, hex);
+    }
+    drop(sender);
+    let mut client = Api::tcp(&dir);
+    assert_eq!(client.receive()["hex"], "01");
+    client.put(json!({ "do": "taken" }));
+    client.put(json!({ "do": "stop" }));
+    client.until("listening", false);
+    let unconfirmed = client.receive();
+    assert_eq!(unconfirmed["hex"], "02");
+    drop(node);
+    let _node = start(&dir, &["--closed"]);
+    assert_eq!(Api::tcp(&dir).receive()["id"], unconfirmed["id"]);
+    assert_eq!(status(&dir)["waiting"], 1);
+}

@@ -1,0 +1,148 @@
+//! The schema describes every request, and what a real node answers.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+
+use super::{Api, access, send, start};
+use crate::common::{Dir, Node, SOMEBODY, wait_for};
+
+const SCHEMA: &str = include_str!("../../api/schema.json");
+const MANUAL: &str = include_str!("../../api/README.md");
+
+/// The schema leaves room for later versions. This version may only say what the schema lists.
+fn close(schema: &mut Value) {
+    if let Some(fields) = schema.as_object_mut() {
+        fields.values_mut().for_each(close);
+        if fields.contains_key("properties") {
+            fields.insert("additionalProperties".into(), false.into());
+        }
+        if let Some(values) = fields.remove("examples") {
+            fields.insert("enum".into(), values);
+        }
+    } else if let Some(items) = schema.as_array_mut() {
+        items.iter_mut().for_each(close);
+    }
+}
+
+fn validate(definition: &str, value: &Value) -> Result<(), String> {
+    let mut schema: Value = serde_json::from_str(SCHEMA).unwrap();
+    close(&mut schema);
+    schema.as_object_mut().unwrap().remove("anyOf");
+    schema["$ref"] = format!("#/$defs/{definition}").into();
+    jsonschema::validate(&schema, value)
+        .map_err(|error| format!("{definition}: {error} in {value}"))
+}
+
+fn ask_about_the_network(api: &mut Api, home: &Node) {
+    wait_for("a home", || {
+        api.ask(json!({ "do": "status" }))["network"]["homes"] != 0
+    });
+    wait_for("a peer", || {
+        api.ask(json!({ "do": "peers" }))[0].is_object()
+    });
+    for request in [
+        json!({ "do": "version" }),
+        json!({ "do": "keep", "peer": home.peer }),
+        json!({ "do": "dial", "peer": home.peer }),
+        json!({ "do": "dial", "peer": home.peer, "retry": true }),
+        json!({ "do": "look_up", "handle": "0123456789abcdef" }),
+        json!({ "do": "anchor", "of": SOMEBODY }),
+        json!({ "do": "set_anchor", "hex": "ab".repeat(32) }),
+        json!({ "do": "misbehave", "how": "not" }),
+    ] {
+        wait_for(&request.to_string(), || {
+            api.ask(request.clone())["error"].is_null()
+        });
+    }
+}
+
+#[test]
+fn every_request_and_its_answers_match_the_schema() {
+    let [dir, home_dir] = ["schema", "home"].map(Dir::new);
+    let home = start(&home_dir, &[]);
+    let mut home_events = Api::tcp(&home_dir);
+    home_events.ask(json!({ "do": "events" }));
+    let node = start(
+        &dir,
+        &["--adversary", "--advertise", "none", "--seed", &home.peer],
+    );
+    validate("access_file", &access(&dir)).unwrap();
+    let [mut api, mut events, mut follower, mut reader] =
+        [&dir, &dir, &dir, &home_dir].map(Api::tcp);
+    events.ask(json!({ "do": "events" }));
+    ask_about_the_network(&mut api, &home);
+
+    let id = api.deliver(&home, "6869")["id"].take();
+    api.ask(json!({ "do": "path", "id": id }));
+    follower.put(
+        json!({ "do": "follow", "to": home.address(), "hex": "ff", "life_s": 600, "trace": true }),
+    );
+    follower.until("delivered", true);
+    reader.receive();
+    reader.ask(json!({ "do": "taken" }));
+    reader.ask(json!({ "do": "stop" }));
+    reader.ask(json!({ "do": "read", "from": node.address(), "id": id }));
+    reader.ask(json!({ "do": "status" }));
+    events.until("state", "read");
+    home_events.until("event", "neighbour_up");
+
+    let id = api.ask(send(SOMEBODY, "00", 0))["id"].take();
+    api.next();
+    assert!(api.ask(json!({ "do": "outbox" }))[0].is_object());
+    assert!(api.ask(json!({ "do": "path", "id": id })).is_object());
+    assert!(
+        api.ask(json!({ "do": "path", "id": "0".repeat(32) }))
+            .is_null()
+    );
+    api.ask(json!({ "do": "recall", "id": id }));
+
+    let mut answered = BTreeSet::new();
+    let published = jsonschema::validator_for(&serde_json::from_str(SCHEMA).unwrap()).unwrap();
+    let clients = [api, events, home_events, follower, reader];
+    for (request, answers) in clients.iter().flat_map(|it| &it.log) {
+        let name = request["do"].as_str().unwrap();
+        validate("request", request).unwrap();
+        assert!(MANUAL.contains(&format!("| `{name}` |")), "{name}");
+        assert!(
+            answers.iter().all(|it| published.is_valid(it)),
+            "{answers:?}"
+        );
+        for answer in answers.iter().filter(|it| it["error"].is_null()) {
+            validate(&format!("{name}_answer"), answer).unwrap();
+            answered.insert(name);
+        }
+    }
+    // This error lists the requests that the node knows, so a new one cannot be forgotten here.
+    let unknown = Api::unix(&dir).ask(json!({ "do": "?" }));
+    validate("error", &unknown).unwrap();
+    let known = unknown["error"]
+        .as_str()
+        .unwrap()
+        .split('`')
+        .skip(3)
+        .step_by(2);
+    assert_eq!(answered, known.collect());
+}
+
+#[test]
+fn missing_mistyped_and_unlisted_fields_do_not_match() {
+    for wrong in [
+        json!({ "api": 1 }),
+        json!({ "api": "1", "release": "" }),
+        json!({ "api": 1, "release": "", "more": 1 }),
+    ] {
+        assert!(validate("version_answer", &wrong).is_err(), "{wrong}");
+    }
+    assert!(validate("event", &json!({ "event": "unlisted" })).is_err());
+    assert!(validate("request", &send(SOMEBODY, "0", 0)).is_err());
+}
+
+#[test]
+fn the_lines_in_the_manual_match_the_schema() {
+    for (prompt, definition) in [("> ", "request"), ("< ", "answer")] {
+        for line in MANUAL.lines().filter_map(|it| it.strip_prefix(prompt)) {
+            validate(definition, &serde_json::from_str(line).unwrap()).unwrap();
+        }
+    }
+}
