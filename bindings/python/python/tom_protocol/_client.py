@@ -1,0 +1,254 @@
+"""The client that does everything: sockets, time, storage and finding others."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+from contextlib import asynccontextmanager, suppress
+
+from ._bridge import Bridge, T, deadline_after
+from ._errors import ClosedError, UnprovenError
+from ._native import Node, Progress, Worker
+from ._types import Event, Message, Priority, Role, Score, State, Status, Unsettled
+
+_PROVEN = ("delivered", "read")
+
+
+def _as_list(texts: str | Iterable[str]) -> list[str]:
+    return [texts] if isinstance(texts, str) else list(texts)
+
+
+class Client:
+    """A node. It runs inside `async with`, or from `start` to `close`.
+
+    Args:
+        data: The folder for identity, known peers, outbox and inbox. Without one, nothing is written to disk.
+        secret: The identity's 32 secret bytes. Default: those in `data`, or else new ones.
+        join: Invites (`tom://...`) of friends to dial.
+        seeds: First contacts in the open network, as `ADDRESS@HOST:PORT`.
+        peers: Nodes to stay linked with, in the same form.
+        open: Whether to join the open network. Default: yes, unless only `peers` are given.
+        lan: Whether to find nodes by multicast DNS. The local network then sees this node's address.
+        name: The name that it claims in the open network and in invites.
+        listen: The `IP:PORT` for QUIC. Default: all addresses.
+        noise: An `IP:PORT` for Noise links, which plain engines need. Default: none.
+        advertise: Each `IP:PORT` that others may dial. Default: those that the node detects.
+        strict: Turns off port mapping, port search, QUIC 0-RTT data and links through 6to4 and Teredo.
+    """
+
+    def __init__(
+        self,
+        data: str | os.PathLike[str] | None = None,
+        *,
+        secret: bytes | None = None,
+        join: str | Iterable[str] = (),
+        seeds: str | Iterable[str] = (),
+        peers: str | Iterable[str] = (),
+        open: bool | None = None,
+        lan: bool = False,
+        name: str | None = None,
+        listen: str | None = None,
+        noise: str | None = None,
+        advertise: str | Iterable[str] | None = None,
+        strict: bool = False,
+    ) -> None:
+        self._options: dict[str, object] = {
+            "data": None if data is None else os.path.abspath(os.path.expanduser(data)),
+            "secret": os.urandom(32) if secret is None and data is None else secret,
+            "join": _as_list(join),
+            "seeds": _as_list(seeds),
+            "peers": _as_list(peers),
+            "open": open,
+            "lan": lan,
+            "name": name,
+            "listen": listen,
+            "noise": noise,
+            "advertise": None if advertise is None else _as_list(advertise),
+            "strict": strict,
+        }
+        self._bridge: Bridge | None = None
+        self._node: Node | None = None
+
+    async def start(self) -> Client:
+        """Starts the node. Raises `ValueError` for a wrong setting, and `StartError` for a folder or socket."""
+        if self._bridge is not None:
+            raise RuntimeError("a Client starts only once; make a new one")
+        worker = Worker(self._options)
+        self._bridge = Bridge(worker)
+        try:
+            self._node = await self._bridge.run(worker.started)
+        except BaseException:
+            await self.close()
+            raise
+        return self
+
+    async def close(self) -> None:
+        """Stops the node. Unsettled messages wait in the data folder; without one they are lost."""
+        if self._bridge is not None:
+            await self._bridge.close()
+
+    async def __aenter__(self) -> Client:
+        return await self.start()
+
+    async def __aexit__(self, *exception: object) -> None:
+        await self.close()
+
+    def _started(self) -> tuple[Bridge, Node]:
+        if self._bridge is None or self._node is None:
+            raise ClosedError("this node has not started; use `async with Client(...) as node`")
+        return self._bridge, self._node
+
+    @property
+    def address(self) -> str:
+        """The address that others send to."""
+        return self._started()[1].address
+
+    async def send(
+        self,
+        to: str,
+        data: bytes | bytearray,
+        *,
+        timeout: float | None = 10,
+        lifetime: float | None = None,
+        priority: Priority = "normal",
+    ) -> Sending:
+        """Returns only with the recipient's proof. Raises `UnprovenError` after `timeout` seconds or on expiry.
+
+        Neither the timeout nor cancellation recalls the message. The node tries for `lifetime` seconds, by default
+        for nearly 24 hours.
+        """
+        bridge, node = self._started()
+        deadline = deadline_after(timeout)
+        try:
+            progress = await bridge.run(node.submit(to, data, lifetime, priority), deadline)
+        except TimeoutError:
+            raise UnprovenError("the node did not accept the message in time; see its outbox and status") from None
+        sending = Sending(bridge, progress)
+        await sending._wait(deadline)
+        return sending
+
+    async def submit(
+        self, to: str, data: bytes | bytearray, *, lifetime: float | None = None, priority: Priority = "normal"
+    ) -> Sending:
+        """Returns once the message is in the outbox, and on disk if there is a data folder. Waits for room."""
+        bridge, node = self._started()
+        return Sending(bridge, await bridge.run(node.submit(to, data, lifetime, priority)))
+
+    def messages(self) -> AsyncIterator[Message]:
+        """Confirms and yields messages until the node closes. Each message goes to one reader."""
+        self._started()
+        return _Stream(self.receive)
+
+    def events(self) -> AsyncIterator[Event]:
+        """Yields every event from now on. A reader that falls 512 behind gets the `Notice` `Missed`."""
+        bridge, node = self._started()
+        events = node.events()
+        return _Stream(lambda: bridge.run(events.next()))
+
+    async def receive(self, *, timeout: float | None = None) -> Message:
+        """Confirms and returns the next message, or raises `TimeoutError`. Cancelling it loses no message."""
+        async with self.hold(timeout=timeout) as message:
+            return message
+
+    @asynccontextmanager
+    async def hold(self, *, timeout: float | None = None) -> AsyncIterator[Message]:
+        """Gives the next message, and confirms it when the block ends. After an exception it returns to the inbox."""
+        bridge, node = self._started()
+        held = await bridge.run(node.hold(), deadline_after(timeout))
+        try:
+            yield held.message()
+            held.confirm()
+        finally:
+            held.release()
+
+    async def mark_read(self, message: Message) -> None:
+        """Sends a read receipt."""
+        bridge, node = self._started()
+        await bridge.run(node.mark_read(message.sender, message.id[:8], message.id[8:]))
+
+    async def outbox(self) -> list[Unsettled]:
+        """The messages under way, oldest first."""
+        bridge, node = self._started()
+        return await bridge.run(node.outbox())
+
+    async def recall(self, id: bytes) -> None:
+        """Stops sending a message. If it has arrived, it stays with its recipient."""
+        bridge, node = self._started()
+        await bridge.run(node.recall(id))
+
+    async def invite(self, at: str | Iterable[str] = ()) -> str:
+        """A `tom://` link to this node. `at` replaces its candidates by each `HOST:PORT` given."""
+        status = await self.status()
+        outside = [place for place in status.candidates if not place.startswith(("127.", "[::1]"))]
+        places = _as_list(at) or outside or status.candidates
+        if not places:
+            raise ValueError("this node advertises no address; pass at='HOST:PORT'")
+        return self._started()[1].invite(places, status.name)
+
+    async def join(self, invite: str) -> str:
+        """Begins to dial the maker of an invite, and returns their address."""
+        bridge, node = self._started()
+        return await bridge.run(node.join(invite))
+
+    async def status(self) -> Status:
+        """The node as it is now."""
+        bridge, node = self._started()
+        return await bridge.run(node.status())
+
+    async def role(self) -> Role:
+        """The work that the open network has lately given this node."""
+        return (await self.status()).role
+
+    async def score(self) -> Score:
+        """What it has given and taken. All zero outside the open network."""
+        return (await self.status()).score
+
+
+class _Stream(AsyncIterator[T]):
+    """Unlike a generator, it survives a cancelled `anext`."""
+
+    def __init__(self, fetch: Callable[[], Awaitable[T]]) -> None:
+        self._fetch = fetch
+
+    async def __anext__(self) -> T:
+        try:
+            return await self._fetch()
+        except ClosedError:
+            raise StopAsyncIteration from None
+
+
+class Sending:
+    """The progress of an outgoing message. The node sends it whether or not this object is kept."""
+
+    def __init__(self, bridge: Bridge, progress: Progress) -> None:
+        self._bridge = bridge
+        self._progress = progress
+
+    def __repr__(self) -> str:
+        return f"<Sending {self.id.hex()}: {self.state}>"
+
+    @property
+    def id(self) -> bytes:
+        """Its name in `Client.outbox` and for `Client.recall`."""
+        return self._progress.now()[0]
+
+    @property
+    def state(self) -> State:
+        """Its state, until it is proven or expires. `Client.events` reports read receipts and late proofs."""
+        return self._progress.now()[1]
+
+    @property
+    def holders(self) -> int:
+        """How many nodes have it in custody for an offline recipient."""
+        return self._progress.now()[2]
+
+    async def wait_delivered(self, *, timeout: float | None = None) -> None:
+        """Waits for the recipient's proof, or raises `UnprovenError`."""
+        await self._wait(deadline_after(timeout))
+
+    async def _wait(self, deadline: float | None) -> None:
+        if self.state not in _PROVEN:
+            with suppress(TimeoutError):
+                await self._bridge.run(self._progress.settled(), deadline)
+        if (state := self.state) not in _PROVEN:
+            raise UnprovenError(f"no proof of delivery; the message's state is {state!r}", self)

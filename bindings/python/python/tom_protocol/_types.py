@@ -1,0 +1,122 @@
+"""Plain values. The native module fills their fields by position, without calling `__init__`."""
+
+from dataclasses import dataclass, field
+from typing import Literal, TypeAlias
+
+State: TypeAlias = Literal["pending", "sent", "relayed", "passed", "delivered", "read", "expired"]
+Role: TypeAlias = Literal["client", "observer", "relay", "guardian", "validator"]
+Priority: TypeAlias = Literal["interactive", "normal", "bulk"]
+# An IP address and a port, as the module `socket` writes them.
+Endpoint: TypeAlias = tuple[str, int] | tuple[str, int, int, int]
+
+
+@dataclass(frozen=True, slots=True)
+class Message:
+    """A decrypted message from an authenticated sender."""
+
+    id: bytes
+    """Stays the same if the message is handed out again."""
+    sender: str
+    data: bytes = field(repr=False)
+    in_session: bool
+    """False for a 0-RTT message, which may be delivered again after a restart."""
+
+    @property
+    def text(self) -> str:
+        """The data as text. Invalid UTF-8 becomes U+FFFD."""
+        return self.data.decode(errors="replace")
+
+
+@dataclass(frozen=True, slots=True)
+class Unsettled:
+    """A message in the outbox."""
+
+    id: bytes
+    to: str
+    state: State
+    seconds_left: float
+
+
+@dataclass(frozen=True, slots=True)
+class Score:
+    """What a node forwarded or held for others, and they for it."""
+
+    given: int
+    taken: int
+    balance: int
+    """From -100, if it only takes, to 100, if it only gives."""
+    standing: int | None
+    """The share, in percent, that neighbours give it when they are short of room."""
+    probation: bool
+    """Whether most neighbours still charge it together with its address block."""
+
+
+@dataclass(frozen=True, slots=True)
+class Status:
+    """A node at one moment."""
+
+    name: str | None
+    listen: str
+    noise: str | None
+    candidates: list[str]
+    """Where it tells others to dial it."""
+    neighbours: list[str]
+    inbox: int
+    """The number of unconfirmed messages."""
+    store: Literal["off", "works", "fails"]
+    role: Role
+    score: Score
+
+
+@dataclass(frozen=True, slots=True)
+class Packet:
+    """Send this UDP datagram."""
+
+    data: bytes
+    to: Endpoint
+
+
+@dataclass(frozen=True, slots=True)
+class StateChanged:
+    """An outgoing message reached a state. Only `delivered` and `read` are proven."""
+
+    id: bytes
+    state: State
+
+
+@dataclass(frozen=True, slots=True)
+class Neighbour:
+    """A link came up or was lost."""
+
+    address: str
+    linked: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Notice:
+    """Any other event, such as `Twin` or `StoreFails`. Its name is stable; the detail is for logs."""
+
+    name: str
+    detail: str
+
+
+@dataclass(frozen=True, slots=True)
+class Store:
+    """Write this record durably, then call `Engine.stored`. It holds keys, so keep it secret."""
+
+    key: bytes
+    version: int
+    data: bytes = field(repr=False)
+    expires: int | None
+    """The Unix time at which it should be deleted."""
+
+
+@dataclass(frozen=True, slots=True)
+class Forget:
+    """Delete this record."""
+
+    key: bytes
+
+
+Event: TypeAlias = StateChanged | Neighbour | Notice
+Output: TypeAlias = Packet | Message | Store | Forget | Event

@@ -1,0 +1,200 @@
+//! The methods of [`tom::Client`], each as a [`Call`].
+
+use std::sync::Arc;
+
+use pyo3::prelude::*;
+use pyo3::pybacked::PyBackedBytes;
+use tokio::sync::watch;
+use tom::{
+    Client, Delivery, DeliveryId, Error, Handle, Invite, MessageId, Outgoing, Peer, Reference,
+    Report, Sending,
+};
+
+use crate::call::Call;
+use crate::convert::{Object, array, class, duration, invalid, make, parse, raised, score};
+use crate::events::Events;
+
+#[pyclass(frozen, module = "tom_protocol._native")]
+pub(crate) struct Node(pub(crate) Client);
+
+#[pymethods]
+impl Node {
+    #[getter]
+    fn address(&self) -> String {
+        self.0.address().to_string()
+    }
+
+    fn submit(
+        &self,
+        to: &str,
+        data: PyBackedBytes,
+        lifetime: Option<f64>,
+        priority: &str,
+    ) -> PyResult<Call> {
+        let mut message = Outgoing::new(parse("address", to)?, &*data).class(class(priority)?);
+        if let Some(lifetime) = lifetime {
+            message = message.lifetime(duration(lifetime)?);
+        }
+        let client = self.0.clone();
+        Ok(Call::new(async move {
+            client
+                .submit(message)
+                .await
+                .map(Progress::of)
+                .map_err(raised)
+        }))
+    }
+
+    fn hold(&self) -> Call {
+        let mut messages = self.0.messages();
+        Call::new(async move {
+            let held = messages.next_held().await.ok_or(Error::Stopped);
+            Ok(Held(Some(held.map_err(raised)?)))
+        })
+    }
+
+    fn events(&self) -> Events {
+        Events(Arc::new(self.0.events().into()))
+    }
+
+    fn mark_read(&self, sender: &str, handle: [u8; 8], reference: [u8; 8]) -> PyResult<Call> {
+        let (client, from) = (self.0.clone(), parse("address", sender)?);
+        let id = DeliveryId {
+            sender: Handle(handle),
+            reference: Reference(reference),
+        };
+        Ok(Call::new(async move {
+            client.read(from, id).await.map_err(raised)
+        }))
+    }
+
+    fn recall(&self, id: &[u8]) -> PyResult<Call> {
+        let (client, id) = (self.0.clone(), MessageId(array("an id", id)?));
+        Ok(Call::new(
+            async move { client.recall(id).await.map_err(raised) },
+        ))
+    }
+
+    fn outbox(&self) -> Call {
+        let client = self.0.clone();
+        Call::new(async move {
+            let outbox = client.outbox().await.map_err(raised)?;
+            let outbox = outbox.iter().map(|it| {
+                let fields = (
+                    it.id.0,
+                    it.to.to_string(),
+                    it.state().name(),
+                    it.left.as_secs_f64(),
+                );
+                Python::attach(|py| make(py, "Unsettled", fields))
+            });
+            outbox.collect::<PyResult<Vec<_>>>()
+        })
+    }
+
+    fn join(&self, invite: &str) -> PyResult<Call> {
+        let (client, invite) = (self.0.clone(), parse::<Invite>("invite", invite)?);
+        Ok(Call::new(async move {
+            let address = invite.peer.address.to_string();
+            client.join(invite).await.map_err(raised)?;
+            Ok(address)
+        }))
+    }
+
+    fn invite(&self, at: Vec<String>, name: Option<&str>) -> PyResult<String> {
+        let peer = Peer::parse(&format!("{}@{}", self.0.address(), at.join(",")));
+        Ok(Invite::new(peer.map_err(invalid)?, name).to_string())
+    }
+
+    fn status(&self) -> Call {
+        let client = self.0.clone();
+        Call::new(async move {
+            let report = client.report().await.map_err(raised)?;
+            Python::attach(|py| status(py, report))
+        })
+    }
+}
+
+fn status(py: Python<'_>, report: Report) -> Object {
+    let candidates: Vec<_> = report.candidates.iter().map(ToString::to_string).collect();
+    let neighbours: Vec<_> = report.links.iter().map(|it| it.peer.to_string()).collect();
+    let fields = (
+        report.name,
+        report.listen.to_string(),
+        report.noise.map(|addr| addr.to_string()),
+        candidates,
+        neighbours,
+        report.waiting,
+        report.store.name(),
+        report.role.name(),
+        score(py, report.score)?,
+    );
+    make(py, "Status", fields)
+}
+
+/// A [`Sending`] that several tasks can wait for.
+#[pyclass(frozen, module = "tom_protocol._native")]
+pub(crate) struct Progress(watch::Receiver<Delivery>);
+
+impl Progress {
+    fn of(mut sending: Sending) -> Self {
+        let (tell, progress) = watch::channel(sending.now());
+        tokio::spawn(async move {
+            let follow = async {
+                while let Some(delivery) = sending.further().await {
+                    let _ = tell.send(delivery);
+                }
+            };
+            tokio::select! {
+                () = follow => {}
+                () = tell.closed() => {}
+            }
+        });
+        Self(progress)
+    }
+}
+
+#[pymethods]
+impl Progress {
+    fn now(&self) -> ([u8; 16], &'static str, u8) {
+        let now = *self.0.borrow();
+        (now.id.0, now.state().name(), now.holders)
+    }
+
+    /// Waits until no more changes will come.
+    fn settled(&self) -> Call {
+        let mut progress = self.0.clone();
+        Call::new(async move {
+            while progress.changed().await.is_ok() {}
+            Ok(())
+        })
+    }
+}
+
+/// An unconfirmed message. Unless it is confirmed, it returns to the inbox.
+#[pyclass(module = "tom_protocol._native")]
+pub(crate) struct Held(Option<tom::Held>);
+
+#[pymethods]
+impl Held {
+    fn message(&self, py: Python<'_>) -> Object {
+        let it = self
+            .0
+            .as_ref()
+            .ok_or_else(|| invalid("no message is held"))?;
+        let id = [it.id.sender.0, it.id.reference.0].concat();
+        make(
+            py,
+            "Message",
+            (id, it.from.to_string(), &it.bytes[..], it.in_session),
+        )
+    }
+
+    fn confirm(&mut self) {
+        let _ = self.0.take().map(tom::Held::take);
+    }
+
+    fn release(&mut self) {
+        self.0 = None;
+    }
+}

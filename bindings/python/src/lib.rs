@@ -1,0 +1,29 @@
+//! The native part of the Python package `tom_protocol`. `python/tom_protocol/_native.pyi` declares its types.
+#![cfg(unix)]
+
+mod call;
+mod client;
+mod convert;
+mod engine;
+mod events;
+mod options;
+mod worker;
+
+#[pyo3::pymodule(gil_used = true)]
+mod _native {
+    use pyo3::prelude::*;
+
+    #[pymodule_export]
+    use crate::{
+        call::Call,
+        client::{Held, Node, Progress},
+        engine::Engine,
+        events::Events,
+        worker::Worker,
+    };
+
+    #[pymodule_init]
+    fn init(module: &Bound<'_, PyModule>) -> PyResult<()> {
+        crate::convert::prepare(module.py())
+    }
+}

@@ -1,0 +1,198 @@
+"""Clients on loopback."""
+
+import asyncio
+import gc
+import math
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+
+from tom_protocol import Client, ClosedError, StartError, StateChanged, UnprovenError
+from tom_protocol.engine import Engine
+
+HERE = "127.0.0.1:0"
+PATIENCE = 60
+ABSENT = Engine(bytes(32), 0).address
+
+
+class Nodes(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self) -> None:
+        asyncio.get_running_loop().set_debug(False)
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.data = Path(folder.name, "data")
+
+    async def node(self, listen: str = HERE, **options: Any) -> Client:
+        node = await Client(listen=listen, **options).start()
+        self.addAsyncCleanup(node.close)
+        return node
+
+    async def pair(self, **bobs: Any) -> tuple[Client, Client]:
+        bob = await self.node(**bobs)
+        return await self.node(join=await bob.invite()), bob
+
+
+class Delivery(Nodes):
+    async def test_a_message_is_proven_and_then_read(self) -> None:
+        alice, bob = await self.pair()
+        data = bytes(range(256)) * 40
+        send = alice.send(bob.address, bytearray(data), timeout=PATIENCE, priority="bulk")
+        sending, message = await asyncio.gather(send, anext(bob.messages()))
+        self.assertEqual((sending.state, message.sender, message.data), ("delivered", alice.address, data))
+        events = alice.events()
+        await bob.mark_read(message)
+        while await asyncio.wait_for(anext(events), PATIENCE) != StateChanged(sending.id, "read"):
+            pass
+
+    async def test_a_slow_reader_is_told_that_it_missed_events(self) -> None:
+        node = await self.node()
+        events = node.events()
+        for _ in range(600):
+            await node.recall((await node.submit(ABSENT, b"")).id)
+        self.assertEqual(getattr(await asyncio.wait_for(anext(events), PATIENCE), "name", None), "Missed")
+
+    async def test_send_raises_until_the_recipient_confirms(self) -> None:
+        alice, bob = await self.pair()
+        with self.assertRaises(UnprovenError):
+            await alice.send(ABSENT, b"hi", timeout=0.1)
+        sending = await alice.submit(bob.address, b"hi")
+        async with bob.hold(timeout=PATIENCE):
+            with self.assertRaises(UnprovenError) as caught:
+                await sending.wait_delivered(timeout=0.1)
+            self.assertIs(caught.exception.sending, sending)
+        await asyncio.gather(*(sending.wait_delivered(timeout=PATIENCE) for _ in range(2)))
+
+    async def test_a_held_message_comes_again_after_an_exception(self) -> None:
+        alice, bob = await self.pair()
+        await alice.submit(bob.address, b"secret")
+        with self.assertRaises(KeyError):
+            async with bob.hold(timeout=PATIENCE) as first:
+                raise KeyError
+        self.assertEqual(await bob.receive(timeout=0), first)
+        self.assertNotIn("secret", repr(first))
+        with self.assertRaises(TimeoutError):
+            await bob.receive(timeout=0)
+
+    async def test_a_recalled_message_ends_the_wait_for_it(self) -> None:
+        node = await self.node()
+        sending = await node.submit(ABSENT, b"hi")
+        await node.recall(sending.id)
+        with self.assertRaises(UnprovenError):
+            await asyncio.wait_for(sending.wait_delivered(), PATIENCE)
+
+    async def test_the_timeout_covers_a_full_outbox(self) -> None:
+        node = await self.node()
+        submits = [asyncio.create_task(node.submit(ABSENT, b"")) for _ in range(1_200)]
+        await submits[0]
+        with self.assertRaises(UnprovenError) as caught:
+            await node.send(ABSENT, b"hi", timeout=0.1)
+        self.assertIsNone(caught.exception.sending)
+        await node.close()
+        self.assertIsInstance((await asyncio.gather(*submits, return_exceptions=True))[-1], ClosedError)
+
+    async def test_a_running_node_joins_by_invite(self) -> None:
+        alice, bob = await self.node(), await self.node(name="Bob", data=self.data)
+        invite = await bob.invite()
+        self.assertEqual(invite, f"tom://{bob.address}@{(await bob.status()).listen}?name=Bob")
+        await alice.send(await alice.join(invite), b"hi", timeout=PATIENCE)
+        self.assertIn(bob.address, (await alice.status()).neighbours)
+
+    async def test_a_node_outside_the_open_network_has_no_work_and_no_score(self) -> None:
+        node = await self.node(open=False, secret=bytes(32))
+        score = await node.score()
+        self.assertEqual((node.address, await node.role(), score.given, score.standing), (ABSENT, "client", 0, None))
+
+
+class DataFolder(Nodes):
+    async def test_identity_inbox_and_outbox_survive_a_restart(self) -> None:
+        alice, bob = await self.pair(data=self.data)
+        await alice.send(bob.address, b"in", timeout=PATIENCE)
+        sending = await bob.submit(ABSENT, b"out")
+        await bob.close()
+        again = await self.node(data=self.data)
+        self.assertEqual(again.address, bob.address)
+        self.assertEqual((await again.receive(timeout=PATIENCE)).text, "in")
+        self.assertIn((sending.id, ABSENT), [(it.id, it.to) for it in await again.outbox()])
+
+    async def test_a_folder_or_port_in_use_is_refused(self) -> None:
+        first = await self.node(data=self.data)
+        with self.assertRaisesRegex(StartError, "another program uses the store"):
+            await self.node(data=self.data)
+        with self.assertRaisesRegex(StartError, "cannot listen"):
+            await self.node(listen=(await first.status()).listen)
+
+    async def test_a_forgotten_node_frees_its_folder(self) -> None:
+        await Client(self.data, listen=HERE).start()
+        await asyncio.sleep(0)
+        gc.collect()
+        await self.node(data=self.data)
+
+
+class Cancellation(Nodes):
+    async def test_cancelled_readers_lose_no_message(self) -> None:
+        alice, bob = await self.pair()
+        sent = [bytes([n]) for n in range(200)]
+        sends = asyncio.gather(*(alice.send(bob.address, data, timeout=PATIENCE) for data in sent))
+        messages, received = bob.messages(), []
+        while not sends.done():
+            reader = asyncio.ensure_future(anext(messages))
+            await asyncio.sleep(0)
+            reader.cancel()
+            await asyncio.wait([reader])
+            if not reader.cancelled():
+                received.append(reader.result().data)
+        await sends
+        self.assertEqual(sorted(received), sent)
+
+    async def test_a_cancelled_start_frees_its_folder(self) -> None:
+        node = Client(self.data, listen=HERE)
+        start = asyncio.create_task(node.start())
+        await asyncio.sleep(0)
+        if not start.cancel():
+            await node.close()
+        await asyncio.wait([start])
+        await self.node(data=self.data)
+
+    async def test_closing_ends_every_wait(self) -> None:
+        node = await self.node()
+        sending = await node.submit(ABSENT, b"hi")
+        waits = asyncio.gather(node.receive(), sending.wait_delivered(), return_exceptions=True)
+        await asyncio.gather(node.close(), node.close())
+        self.assertEqual([type(result) for result in await waits], [ClosedError, ClosedError])
+        self.assertEqual([message async for message in node.messages()], [])
+
+
+class WrongUse(Nodes):
+    async def test_wrong_settings_are_value_errors(self) -> None:
+        wrong: dict[str, Any] = dict.fromkeys(["listen", "noise", "advertise", "join", "seeds", "peers", "name"], "\n")
+        for name, value in (wrong | {"secret": b"short"}).items():
+            with self.subTest(name), self.assertRaises(ValueError):
+                await self.node(**{name: value})
+
+    async def test_wrong_arguments_are_value_errors(self) -> None:
+        node = await self.node(advertise=[])
+        calls = [
+            node.send("tom1x", b""),
+            node.send(node.address, b"", timeout=None),
+            node.send(ABSENT, bytes(1 << 20), timeout=None),
+            node.send(ABSENT, b"", timeout=math.nan),
+            *(node.submit(ABSENT, b"", lifetime=it) for it in (-1, 0, 1e18, math.inf, math.nan)),
+            node.recall(bytes(16)),
+            node.invite(),
+            node.invite(at="no port"),
+        ]
+        for number, call in enumerate(calls):
+            with self.subTest(number), self.assertRaises(ValueError):
+                await call
+
+    async def test_a_node_must_start_exactly_once(self) -> None:
+        with self.assertRaises(ClosedError):
+            Client().messages()
+        with self.assertRaises(RuntimeError):
+            await (await self.node()).start()
+
+    async def test_a_second_event_loop_is_refused(self) -> None:
+        node = await self.node()
+        with self.assertRaisesRegex(RuntimeError, "another event loop"):
+            await asyncio.to_thread(asyncio.run, node.status())
