@@ -9,10 +9,10 @@ from __future__ import annotations
 import sys
 from contextlib import ExitStack
 
-from seats import C, Missing, Python, Tom
+from seats import C, Missing, Python, Tom, Wheel
 
-Node = C | Python | Tom
-KINDS: dict[str, type[Node]] = {"C": C, "Rust": Tom, "port": Python}
+Node = C | Python | Tom | Wheel
+KINDS: dict[str, type[Node]] = {"C": C, "Python": Wheel, "Rust": Tom, "port": Python}
 
 
 def join(ends: ExitStack, kind: type[Node], relay: Node | None, to: str | None = None) -> Node:

@@ -136,6 +136,14 @@ class C(Chat):
         self._node.wait(f"^linked to {peer}$")
 
 
+class Wheel(Python):
+    """The example `chat` of the Python package, over QUIC and Noise."""
+
+    name = "wheel"
+    command = [BUILT.parent / "wheel/venv/bin/python", PORT.parents[3] / "bindings/python/examples/chat.py"]
+    subcommand = []
+
+
 class Tom:
     """Rust on tokio, over QUIC and Noise: a node, and commands that talk with it."""
 
