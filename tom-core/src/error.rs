@@ -246,4 +246,6 @@ pub enum ConfigError {
     /// The settings ask for records, forwarding or an open network, but this build or fixed storage does not
     /// support it.
     NotBuilt,
+    /// The storage is too small for `max_envelope`. Small storage needs `Settings::leaf` or `Settings::relay_mcu`.
+    StorageTooSmall,
 }

@@ -6,6 +6,26 @@
 //! carries out its outputs. The crate is `no_std`, needs no allocator and has no `unsafe`. It has
 //! not been audited.
 //!
+//! # Building a node
+//!
+//! A node needs storage, keys, settings and a seed. `Heap` storage needs the feature `heap`.
+//!
+//! ```
+//! use tom_core::storage::{Capacities, Heap};
+//! use tom_core::time::{Instant, UnixTime};
+//! use tom_core::{Node, Settings, entropy::Seed, error::ConfigError, identity::SoftKeys};
+//!
+//! /// `secret` is the identity: draw it once and keep it. Draw `seed` anew at every start.
+//! fn build(secret: [u8; 32], seed: [u8; 32], unix: u64) -> Result<Node<Heap>, ConfigError> {
+//!     let storage = Heap::with_capacities(Capacities::desktop());
+//!     let (keys, now) = (SoftKeys::from_seed(secret), Instant::ZERO);
+//!     let mut node = Node::with_settings(storage, keys, Settings::default(), Seed::new(seed), now)?;
+//!     node.clock(now, UnixTime::from_secs(unix));
+//!     Ok(node)
+//! }
+//! # build([1; 32], [2; 32], 1_800_000_000).unwrap();
+//! ```
+//!
 //! # The run loop
 //!
 //! A driver feeds inputs, polls outputs and sleeps until the deadline. This one serves one link.
@@ -68,7 +88,7 @@
 //!
 //! [`Node::handle_input`] accepts every [`Input`](api::Input), and the typed calls above are
 //! shortcuts for it. For complete programs, see `examples/two_nodes.rs` (no I/O),
-//! `examples/custom_io.rs` (pipes) and `examples/firmware` (a Cortex-M4 without an allocator). The
+//! `examples/custom_io.rs` (pipes) and, in the repository, firmware for a Cortex-M4. The
 //! crates `tom-quinn` (QUIC) and `tom` (the node for computers) are ready-made drivers. To test
 //! your own, use `driver_check` with the feature `driver-check`.
 //!
@@ -117,7 +137,7 @@
 //!
 //! The protocol's logic is private, with one folder per concern: `session` (end-to-end keys),
 //! `delivery` (the state of each message), `routing` (the next hop), `neighbour` (HELLO, PING and
-//! time) and `open` (overlay, broadcast, custody and prekeys). `dispatch` passes inputs to them and
+//! time) and `open` (overlay, custody, accounts and more). `dispatch` passes inputs to them and
 //! connects them. `src/concern.rs` defines what each concern offers, and which lower concerns it may
 //! borrow. The code cites the chapters and rules of the specification in `spec/`.
 //!

@@ -1,6 +1,6 @@
 //! The smallest example keeps the driver contract.
 
-#[path = "../../examples/custom_io.rs"]
+#[path = "../examples/custom_io.rs"]
 #[allow(dead_code, reason = "its `main` is not called")]
 mod custom_io;
 

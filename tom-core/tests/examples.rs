@@ -54,7 +54,7 @@ fn custom_io_exchanges_messages_over_pipes() {
 /// It is the measure of how little a driver needs.
 #[test]
 fn custom_io_has_at_most_80_lines() {
-    let lines = source("examples/custom_io.rs").lines().count();
+    let lines = source("tom-core/examples/custom_io.rs").lines().count();
     assert!(lines <= 80, "{lines} lines");
 }
 
@@ -64,6 +64,7 @@ fn the_readme_shows_the_run_loop_of_the_crate() {
     let docs = source("tom-core/src/lib.rs");
     let visible: String = docs
         .lines()
+        .skip_while(|line| *line != "//! # The run loop")
         .skip_while(|line| *line != "//! ```")
         .skip(1)
         .take_while(|line| *line != "//! ```")

@@ -270,3 +270,20 @@ fn settings_out_of_range_are_refused() {
         assert!(matches!(build(config), Err(ConfigError::Capacity(_))));
     }
 }
+
+#[test]
+fn default_settings_with_small_storage_blame_the_storage() {
+    use tom_core::storage::{Capacities, Heap};
+    use tom_core::{error::ConfigError, time::Instant};
+    let build = |settings| {
+        let storage = Heap::with_capacities(Capacities::phone().scratch(1_200));
+        let keys = tom_core::identity::SoftKeys::from_seed([1; 32]);
+        let seed = tom_core::entropy::Seed::new([2; 32]);
+        tom_core::Node::with_settings(storage, keys, settings, seed, Instant::ZERO).err()
+    };
+    assert_eq!(
+        build(Settings::default()),
+        Some(ConfigError::StorageTooSmall)
+    );
+    assert_eq!(build(Settings::leaf()), None);
+}

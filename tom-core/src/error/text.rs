@@ -50,6 +50,7 @@ impl Display for ConfigError {
                 write!(f, "the capacity of the table {} is wrong", table.name())
             }
             Self::MaxFrame => f.write_str("the longest envelope is out of its range"),
+Self::StorageTooSmall => f.write_str("the storage is too small for max_envelope; try Settings::leaf or Settings::relay_mcu"),
             Self::Time => f.write_str("a time is zero or out of its range"),
             Self::NotBuilt => f.write_str(
                 "this build has no records, cannot forward, or takes no part in open networks",

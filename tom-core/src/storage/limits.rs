@@ -272,7 +272,10 @@ impl Capacities {
         if let Some(table) = self.broken() {
             return Err(ConfigError::Capacity(table));
         }
-        if self.scratch < config.max_envelope || self.scratch > crate::config::MAX_ENVELOPE {
+        if self.scratch < config.max_envelope {
+            return Err(ConfigError::StorageTooSmall);
+        }
+        if self.scratch > crate::config::MAX_ENVELOPE {
             return Err(ConfigError::MaxFrame);
         }
         let relays = match config.profile {
