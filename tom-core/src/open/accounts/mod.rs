@@ -12,6 +12,7 @@ mod tests;
 mod vitals;
 
 pub(crate) use ledger::{BLOCK_WEIGHT, FULL_WEIGHT, Payer};
+pub(crate) use queue::load;
 pub use vitals::{Score, VitalSigns};
 
 use super::maker::Maker;

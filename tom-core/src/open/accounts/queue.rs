@@ -85,8 +85,8 @@ fn waiting<'t>(
     copies.map(|(idx, it)| (idx, it, payer_on(cx, it.from)))
 }
 
-/// Units divided by a weight, as a fixed-point number.
-fn load(units: u32, weight: u32) -> u64 {
+/// Units divided by a weight, as a fixed-point number. Spec ACC-11, CUS-17.
+pub(crate) fn load(units: u32, weight: u32) -> u64 {
     u64::from(units) * u64::from(FULL_WEIGHT) * 256 / u64::from(weight.max(1))
 }
 

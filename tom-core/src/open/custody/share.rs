@@ -4,7 +4,7 @@ use super::chain::{Along, Ends};
 use super::{BLOCKS_EACH, Item, New, Place, Tables};
 use crate::bounded::{Entry, Idx};
 use crate::config::CARRIED_BY_ALL;
-use crate::open::accounts::FULL_WEIGHT;
+use crate::open::accounts::{FULL_WEIGHT, load};
 use crate::time::Instant;
 use crate::wire::{Handle, Reference};
 
@@ -75,11 +75,6 @@ impl Source {
     fn rank(&self) -> Instant {
         Instant::from_millis((1 << 40) - self.load())
     }
-}
-
-/// A share divided by a weight, as a fixed-point number. Spec CUS-17.
-fn load(share: u32, weight: u32) -> u64 {
-    u64::from(share) * u64::from(FULL_WEIGHT) * 256 / u64::from(weight.max(1))
 }
 
 impl Tables<'_> {
