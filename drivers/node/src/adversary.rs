@@ -5,8 +5,9 @@
 //! `tom demo`, steps `failover` and `tamper_refused`.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU8, Ordering};
 
+use portable_atomic::AtomicU64;
 use tom_core::identity::Handle;
 use tom_core::wire::{
     ENVELOPE_AT, Envelope, FRAME_HEAD_LEN, Frame, Frames, Kind, TakenWriter, message_id,

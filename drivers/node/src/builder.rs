@@ -18,6 +18,7 @@ use crate::adversary::Adversary;
 use crate::bootstrap::LocalNetwork;
 use crate::bootstrap::{Invite, Sources};
 use crate::error::Error;
+use crate::flavour;
 use crate::peer::Peer;
 use crate::pump::Advertise;
 use crate::status::Waiting;
@@ -54,6 +55,7 @@ pub struct Builder {
     transport: tom_quinn::Config,
     phone: bool,
     server: bool,
+    quic: bool,
     noise: Option<SocketAddr>,
     tcp: tcp::TcpSettings,
     adversary: Option<Adversary>,
@@ -73,13 +75,18 @@ impl Default for Builder {
             patience: Duration::from_secs(10),
             advertise: Advertise::Found,
             connectivity: Connectivity::default(),
-            capacities: Capacities::desktop(),
+            capacities: if flavour::ROUTER {
+                Capacities::router()
+            } else {
+                Capacities::desktop()
+            },
             settings: Settings::default(),
             open: None,
             name: None,
             transport: tom_quinn::Config::default(),
             phone: false,
             server: false,
+            quic: true,
             noise: None,
             tcp: tcp::TcpSettings::default(),
             adversary: None,
@@ -245,6 +252,15 @@ impl Builder {
     #[must_use]
     pub fn noise(mut self, addr: SocketAddr) -> Self {
         self.noise = Some(addr);
+        self
+    }
+
+    /// Whether to speak QUIC. Without it the node speaks only Noise over UDP, at the address of [`Builder::listen`].
+    /// Then its messages hold about 1,000 bytes, its neighbours must speak [Noise](Builder::noise) too, and it has no
+    /// links over TCP. Default: yes.
+    #[must_use]
+    pub fn quic(mut self, quic: bool) -> Self {
+        self.quic = quic;
         self
     }
 

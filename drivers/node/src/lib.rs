@@ -60,7 +60,8 @@
 //! | `names` | names for people: yours, and those they claim |
 //! | `store` | what survives the process |
 //! | `pump` | the one task that drives the engine |
-//! | `media` | what links run over: QUIC, and Noise if it is asked for |
+//! | `media` | what links run over: QUIC, Noise, or both |
+//! | `flavour` | what a build for routers leaves out |
 //! | `legacy` | the first release's closed types, as a layer over their successors |
 //! | `tape` | the flight recorder |
 //! | `main.rs`, `cli` | the command `tom` |
@@ -73,6 +74,8 @@ mod builder;
 mod client;
 mod error;
 mod event;
+#[doc(hidden)]
+pub mod flavour;
 mod legacy;
 mod media;
 mod message;

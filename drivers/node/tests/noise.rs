@@ -102,6 +102,31 @@ async fn the_command_says_where_those_without_quic_find_it() {
     while foreign.status().await.unwrap().links.is_empty() {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
-    let (code, _, error) = crate::common::Dir::new("noise").run(&["node", "--link", "noise"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_without_quic_speaks_noise_at_its_own_port() {
+    let dir = crate::common::Dir::new("noise");
+    let args = ["--link", "noise", "--listen", "127.0.0.1:0", "--closed"];
+    let node = crate::common::Node::start(&dir, &args);
+    assert_eq!(node.ready["noise"], node.ready["peer"]);
+    let peer: Peer = node.ready["peer"].as_str().unwrap().parse().unwrap();
+    let (address, identity) = (peer.address, tom::Identity::generate().unwrap());
+    let sender = tom::Client::builder()
+        .identity(identity)
+        .quic(false)
+        .peer(peer);
+    let sender = sender
+        .listen(([127, 0, 0, 1], 0).into())
+        .patience(Duration::from_secs(60));
+    let sender = sender.start().await.unwrap();
+    assert!(sender.send(address, b"hi").await.unwrap().is_delivered());
+}
+
+#[test]
+fn a_node_without_quic_refuses_to_offer_tcp() {
+    let args = ["node", "--link", "noise", "--tcp", "127.0.0.1:0"];
+    let (code, _, error) = crate::common::Dir::new("noise").run(&args);
     assert_eq!(code, 2, "{error}");
+    assert!(error.contains("--link quic"), "{error}");
 }

@@ -1,7 +1,9 @@
 //! Counters of a transport and of its links.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
+
+use portable_atomic::AtomicU64;
 
 /// Counters of one live link, since it came up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

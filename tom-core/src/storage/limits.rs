@@ -108,6 +108,29 @@ impl Capacities {
         }
     }
 
+    /// A home router: 512 messages of a kilobyte, sent or received.
+    #[must_use]
+    pub const fn router() -> Self {
+        Self {
+            links: 64,
+            contacts: 256,
+            sessions: 64,
+            pending: 32,
+            outbox: 512,
+            proofs: 1_024,
+            inbox: 512,
+            opened: 1_024,
+            delivered: 1_024,
+            forwards: 128,
+            returns: 2_048,
+            routes: 512,
+            asks: 16,
+            jobs: 3_072,
+            blocks: 3_840,
+            scratch: 65_533,
+        }
+    }
+
     /// A phone: few contacts at a time, and messages of full length.
     #[must_use]
     pub const fn phone() -> Self {

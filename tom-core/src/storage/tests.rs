@@ -46,6 +46,7 @@ fn page_table() -> String {
         ("sim-light", Capacities::sim_light()),
         ("sim-full", Capacities::sim_full()),
         ("phone", Capacities::phone()),
+        ("router", Capacities::router()),
         ("desktop", Capacities::desktop()),
         ("server", Capacities::server()),
     ];

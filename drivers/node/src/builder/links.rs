@@ -51,7 +51,14 @@ impl Builder {
     }
 
     pub(super) fn network_settings(&self) -> NetworkSettings {
-        let open = self.settings.open.unwrap_or_default();
+        let mut open = self.settings.open.unwrap_or_default();
+        if crate::flavour::ROUTER {
+            // Envelopes held for others, peer records and broadcasts.
+            open = open
+                .custody(open.custody.min(512))
+                .peers(open.peers.min(256))
+                .heard(open.heard.min(1_024));
+        }
         if self.phone {
             open.wanted(open.wanted.min(PHONE_WANTED))
                 .most(open.most.min(PHONE_MOST))

@@ -12,12 +12,14 @@ use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::storage::Heap;
 use tom_host::{Identity, Translator, clock, random};
+use tom_quinn::Transport;
 
 use super::Builder;
 use crate::bootstrap::{self, LocalNetwork, port};
 use crate::client::{Client, Inner};
 use crate::error::Error;
-use crate::media::{Media, QuicKeys};
+use crate::flavour;
+use crate::media::{Media, Noise, QuicEvents, QuicKeys};
 use crate::message::Inbox;
 use crate::peer::Peer;
 use crate::pump::{Advertise, Command, Intake, Pump};
@@ -117,24 +119,18 @@ impl Builder {
         &mut self,
         identity: &Identity,
         translator: &Translator,
-    ) -> Result<(Media, tom_quinn::Events), Error> {
-        self.transport.jitter_seed = u64::from_le_bytes(random()?);
-        let keys = Arc::new(QuicKeys(identity.clone()));
-        let data = self.sources.data.as_deref();
-        let config = (&self.transport, self.link_options());
-        let (transport, events) = port::listen(self.listen, data, &keys, config)?;
-        if !translator.allows(transport.local_addr().ip()) {
+    ) -> Result<(Media, QuicEvents), Error> {
+        let (mut media, events) = if flavour::QUIC && self.quic {
+            self.bind_quic(identity, translator)?
+        } else {
+            (
+                self.bind_noise_alone(identity, translator)?,
+                QuicEvents(None),
+            )
+        };
+        if !translator.allows(media.local_addr().ip()) {
             let why = "an IPv6-only node cannot run, because this system has no IPv6";
             return Err(Error::Settings(why.into()));
-        }
-        let streams = self
-            .tcp
-            .open(identity, transport.local_addr(), translator)?;
-        let mut media = Media::new(transport, streams);
-        if let Some(addr) = self.noise {
-            media
-                .add_noise(addr, identity.clone(), &Seed::new(random()?), clock::now())
-                .map_err(|source| Error::Bind { addr, source })?;
         }
         media.prepare_udp(translator);
         if let Some(traversal) = &mut self.settings.traversal {
@@ -148,6 +144,47 @@ impl Builder {
             self.sources.lan = LocalNetwork::Never;
         }
         Ok((media, events))
+    }
+
+    fn bind_quic(
+        &mut self,
+        identity: &Identity,
+        translator: &Translator,
+    ) -> Result<(Media, QuicEvents), Error> {
+        self.transport.jitter_seed = u64::from_le_bytes(random()?);
+        let keys = Arc::new(QuicKeys(identity.clone()));
+        let ((quic, events), local) =
+            port::listen(self.listen, self.sources.data.as_deref(), |addr| {
+                let bound = Transport::bind_with(
+                    addr,
+                    keys.clone(),
+                    self.transport.clone(),
+                    self.link_options(),
+                )?;
+                let local = bound.0.local_addr();
+                Ok((bound, local))
+            })?;
+        let mut media = Media::new(quic, self.tcp.open(identity, local, translator)?);
+        if let Some(addr) = self.noise {
+            let noise = Noise::bind(addr, identity.clone(), &Seed::new(random()?), clock::now());
+            media.add_noise(noise.map_err(|source| Error::Bind { addr, source })?);
+        }
+        Ok((media, QuicEvents(Some(events))))
+    }
+
+    fn bind_noise_alone(
+        &self,
+        identity: &Identity,
+        translator: &Translator,
+    ) -> Result<Media, Error> {
+        let streams = self.tcp.idle(identity, translator)?;
+        let (addr, seed) = (self.listen.or(self.noise), Seed::new(random()?));
+        let (noise, _) = port::listen(addr, self.sources.data.as_deref(), |addr| {
+            let noise = Noise::bind(addr, identity.clone(), &seed, clock::now())?;
+            let local = noise.local_addr();
+            Ok((noise, local))
+        })?;
+        Ok(Media::without_quic(noise, streams))
     }
 }
 

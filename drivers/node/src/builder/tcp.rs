@@ -43,7 +43,34 @@ impl Builder {
     }
 }
 
+fn streams(
+    identity: &Identity,
+    fallback: TcpFallback,
+    translator: &Translator,
+) -> Result<Streams, Error> {
+    let (identity, seed) = (identity.clone(), Seed::new(random()?));
+    Ok(Streams::new(
+        identity,
+        fallback,
+        translator.clone(),
+        &seed,
+        clock::now(),
+    ))
+}
+
 impl TcpSettings {
+    /// The streams of a node without QUIC, which neither listen nor dial.
+    pub(super) fn idle(
+        &self,
+        identity: &Identity,
+        translator: &Translator,
+    ) -> Result<Streams, Error> {
+        if self.offer || !self.listen.is_empty() {
+            return Err(Error::Settings("a node without QUIC offers no TCP".into()));
+        }
+        streams(identity, TcpFallback::Off, translator)
+    }
+
     /// Opens the listeners. `udp` is where QUIC listens.
     pub(super) fn open(
         &self,
@@ -51,14 +78,7 @@ impl TcpSettings {
         udp: SocketAddr,
         translator: &Translator,
     ) -> Result<Streams, Error> {
-        let (identity, seed) = (identity.clone(), Seed::new(random()?));
-        let mut streams = Streams::new(
-            identity,
-            self.fallback,
-            translator.clone(),
-            &seed,
-            clock::now(),
-        );
+        let mut streams = streams(identity, self.fallback, translator)?;
         let mut listen = |addr| {
             streams
                 .listen(addr)

@@ -36,6 +36,7 @@ use std::process::ExitCode;
 
 use anyhow::Context;
 use clap::{Args, CommandFactory, Parser, Subcommand};
+use tom::flavour::ROUTER;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::prelude::*;
 
@@ -164,7 +165,14 @@ impl Join {
     }
 
     pub(crate) fn builder(&self, dir: &std::path::Path) -> anyhow::Result<tom::Builder> {
-        let mut builder = tom::Client::builder().data(dir).lan(self.lan);
+        let mut builder = tom::Client::builder().data(dir);
+        #[cfg(feature = "lan")]
+        {
+            builder = builder.lan(self.lan);
+        }
+        if self.lan && !cfg!(feature = "lan") {
+            return Err(WrongInput::not_built("--lan").into());
+        }
         builder = builder.connectivity(self.restrictions.connectivity());
         if !self.no_store {
             builder = builder.store(store(dir));
@@ -215,6 +223,7 @@ enum What {
     /// Print messages as they arrive
     Listen(listen::ListenArgs),
     /// Chat with somebody
+    #[command(hide = ROUTER)]
     Chat(chat::ChatArgs),
     /// Print an invite to the running node, and its QR code
     Invite(invite::InviteArgs),
@@ -240,11 +249,13 @@ enum What {
     /// Decode a frame or an envelope field by field
     Decode(decode::DecodeArgs),
     /// Demonstrate the protocol with separate processes on this machine
+    #[command(hide = ROUTER)]
     Demo(demo::DemoArgs),
     /// A wire of the demo
     #[command(hide = true)]
     DemoCable,
     /// Print the completions of a shell
+    #[command(hide = ROUTER)]
     Completions {
         /// Which shell
         shell: clap_complete::Shell,
@@ -255,6 +266,14 @@ enum What {
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct WrongInput(pub(crate) String);
+
+impl WrongInput {
+    pub(crate) fn not_built(what: &str) -> Self {
+        Self(format!(
+            "this build for routers has no {what}; the full `tom` has"
+        ))
+    }
+}
 
 /// Runs the command line of this process.
 pub(crate) fn main() -> ExitCode {
@@ -329,6 +348,9 @@ fn is_input(error: &anyhow::Error) -> bool {
 fn run(cli: Cli) -> anyhow::Result<u8> {
     let common = cli.common;
     match cli.what {
+        What::Chat(_) if ROUTER => Err(WrongInput::not_built("chat").into()),
+        What::Demo(_) | What::DemoCable if ROUTER => Err(WrongInput::not_built("demo").into()),
+        What::Completions { .. } if ROUTER => Err(WrongInput::not_built("completions").into()),
         What::Id if common.api_file.is_some() => block_on(id::ask(&common)),
         What::Id => id::run(&common),
         What::Decode(args) => decode::run(&common, &args),

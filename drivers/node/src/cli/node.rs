@@ -7,6 +7,7 @@ use anyhow::anyhow;
 use clap::{Args, ValueEnum};
 use serde_json::json;
 use tom::adversary::Adversary;
+use tom::flavour;
 
 use super::{Common, DONE, Join, WrongInput, control, invited, metrics, say, serve, tcp};
 
@@ -27,13 +28,13 @@ pub(crate) struct NodeArgs {
     /// --closed, --advertise or only --peer. From then on everybody in that network can see its address and port
     #[arg(long, conflicts_with = "lan")]
     no_lan: bool,
-    /// Transports, separated by commas. Noise uses the port after that of --listen, or any port
+    /// Transports, separated by commas. Beside QUIC, Noise uses the port after that of --listen, or any port
     #[arg(
         long,
         value_enum,
         value_name = "LIST",
         value_delimiter = ',',
-        default_value = "quic"
+        default_value = if flavour::QUIC { "quic" } else { "noise" }
     )]
     link: Vec<Medium>,
     /// Accept links over TCP and WebSocket, for nodes whose network blocks UDP. Without an address: where they
@@ -66,27 +67,49 @@ pub(crate) struct NodeArgs {
     with_parent: bool,
 }
 
+impl NodeArgs {
+    /// Refuses options that this build lacks, or that do not go together.
+    pub(crate) fn check(&self) -> Result<(), WrongInput> {
+        let quic = self.link.contains(&Medium::Quic);
+        if quic && !flavour::QUIC {
+            return Err(WrongInput::not_built("QUIC"));
+        }
+        if self.tape.is_some() && !cfg!(feature = "tape") {
+            return Err(WrongInput::not_built("--tape"));
+        }
+        if !quic && !self.tcp.is_empty() {
+            return Err(WrongInput(
+                "--tcp stands in for QUIC, so it needs --link quic or --link quic,noise".into(),
+            ));
+        }
+        Ok(())
+    }
+}
+
 pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
     if args.with_parent {
         die_with_parent();
     }
+    args.check()?;
     let dir = common.dir()?;
     let listener = serve::claim(&dir)?;
     let adversary = args.adversary.then(Adversary::default);
-    let mut builder = args.join.builder(&dir)?.lan_when_alone(!args.no_lan);
+    let mut builder = args.join.builder(&dir)?;
+    #[cfg(feature = "lan")]
+    {
+        builder = builder.lan_when_alone(!args.no_lan);
+    }
     if let Some(adversary) = &adversary {
         builder = builder.adversary(adversary.clone());
     }
-    if !args.link.contains(&Medium::Quic) {
-        let what =
-            "this node always speaks QUIC: write --link quic,noise; one without it is `tom-smol`";
-        return Err(WrongInput(what.into()).into());
-    }
-    if args.link.contains(&Medium::Noise) {
+    let quic = args.link.contains(&Medium::Quic);
+    builder = builder.quic(quic);
+    if quic && args.link.contains(&Medium::Noise) {
         builder = builder.noise(next_to(args.join.listen));
     }
     builder = args.tcp.into_iter().fold(builder, tcp::listen);
     builder = builder.phone(args.phone).server(args.server);
+    #[cfg(feature = "tape")]
     if let Some(tape) = args.tape {
         builder = builder.tape(tape, args.tape_size);
     }
@@ -145,7 +168,7 @@ async fn print_ready(
             "listening on {local} (udp); on this machine it is reached with"
         ));
         say::line(format_args!("  --peer {address}@{}", reachable(local)));
-        if let Some(at) = noise {
+        if let Some(at) = noise.filter(|_| report.noise != Some(local)) {
             say::line(format_args!("or, without QUIC, with --peer {address}@{at}"));
         }
         say::line("and by others with what `tom invite` prints");

@@ -37,7 +37,10 @@ pub(crate) struct InstallArgs {
 
 pub(crate) fn run(common: &Common, args: &ServiceArgs) -> anyhow::Result<u8> {
     match args {
-        ServiceArgs::Install(args) => install(common, args.print),
+        ServiceArgs::Install(args) => {
+            args.node.check()?;
+            install(common, args.print)
+        }
         ServiceArgs::Uninstall => uninstall(common),
         ServiceArgs::Status => {
             booted("ask the node itself with `tom status`")?;

@@ -1,8 +1,9 @@
-//! The transports: QUIC, optionally Noise over UDP, and Noise over streams. Link ids are unique across them.
+//! The transports: QUIC, Noise over UDP, and Noise over streams. Link ids are unique across them.
 
 mod keys;
 mod noise;
 mod punch;
+mod quic;
 mod stream;
 mod transport;
 
@@ -10,16 +11,18 @@ use std::collections::{BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
-use tom_host::{Identity, Translator};
+use tom_host::Translator;
 use tom_quinn::{Event, LinkId, SendOutcome, Transport};
 
 use crate::address::dial_order;
-use noise::{Noise, is_noise};
+use noise::is_noise;
+use quic::Quic;
 
 pub(crate) use keys::QuicKeys;
+pub(crate) use noise::Noise;
+pub(crate) use quic::QuicEvents;
 pub use stream::TcpFallback;
 pub(crate) use stream::{HTTPS, Streams, is_stream};
 pub use transport::{LinkTransport, TransportKind};
@@ -30,7 +33,9 @@ const MAX_FRAME: u32 = 65_538;
 /// All links of a node.
 #[derive(Debug)]
 pub(crate) struct Media {
-    quic: Transport,
+    /// Where QUIC listens, or else Noise.
+    local: SocketAddr,
+    quic: Quic,
     pub(crate) translator: Translator,
     noise: Option<Noise>,
     /// The checks read in this round.
@@ -42,8 +47,20 @@ pub(crate) struct Media {
 
 impl Media {
     pub(crate) fn new(quic: Transport, streams: Streams) -> Self {
+        Self::at(quic.local_addr(), Some(quic), streams)
+    }
+
+    /// Only Noise over UDP. The streams stay idle, since they stand in for QUIC.
+    pub(crate) fn without_quic(noise: Noise, streams: Streams) -> Self {
+        let mut media = Self::at(noise.local_addr(), None, streams);
+        media.add_noise(noise);
+        media
+    }
+
+    fn at(local: SocketAddr, quic: Option<Transport>, streams: Streams) -> Self {
         Self {
-            quic,
+            local,
+            quic: Quic(quic),
             translator: Translator::default(),
             noise: None,
             checks: VecDeque::new(),
@@ -52,24 +69,16 @@ impl Media {
         }
     }
 
-    /// Opens a socket for Noise links too.
-    pub(crate) fn add_noise(
-        &mut self,
-        addr: SocketAddr,
-        identity: Identity,
-        seed: &Seed,
-        now: Instant,
-    ) -> std::io::Result<()> {
-        self.noise = Some(Noise::bind(addr, identity, seed, now)?);
-        Ok(())
+    pub(crate) fn add_noise(&mut self, noise: Noise) {
+        self.noise = Some(noise);
     }
 
-    /// Where QUIC listens.
-    pub(crate) fn local_addr(&self) -> SocketAddr {
-        self.quic.local_addr()
+    /// Where QUIC listens, or else Noise.
+    pub(crate) const fn local_addr(&self) -> SocketAddr {
+        self.local
     }
 
-    /// Where Noise does, if it is there.
+    /// Where Noise listens, if it is there.
     pub(crate) fn noise_addr(&self) -> Option<SocketAddr> {
         self.noise.as_ref().map(Noise::local_addr)
     }
@@ -100,32 +109,36 @@ impl Media {
         if let Some(stream) = self.streams.links.get(&link) {
             return stream.rtt;
         }
-        let stats = self.quic.link_stats(link);
+        let stats = self.quic.get().and_then(|quic| quic.link_stats(link));
         stats.map_or(Duration::ZERO, |stats| stats.rtt)
     }
 
     /// Where a link's other end is now; `None` where that is not known to change.
     pub(crate) fn remote(&self, link: LinkId) -> Option<SocketAddr> {
-        self.quic
-            .remote(link)
-            .or_else(|| self.noise.as_ref()?.remote(link))
+        let quic = self.quic.get().and_then(|quic| quic.remote(link));
+        quic.or_else(|| self.noise.as_ref()?.remote(link))
     }
 
     pub(crate) fn send(&mut self, now: Instant, link: LinkId, bytes: &[u8]) -> SendOutcome {
         match &mut self.noise {
             Some(noise) if is_noise(link) => noise.send(now, link, bytes),
             _ if is_stream(link) => self.streams.send(link, bytes),
-            Some(_) | None => self.quic.send(link, bytes),
+            Some(_) | None => self
+                .quic
+                .get()
+                .map_or(SendOutcome::Gone, |quic| quic.send(link, bytes)),
         }
     }
 
     /// Describes a QUIC link whose handshake still runs.
     pub(crate) fn early(&self, link: LinkId) -> Option<tom_quinn::Early> {
-        self.quic.early(link)
+        self.quic.get()?.early(link)
     }
 
     pub(crate) fn send_early(&self, link: LinkId, bytes: &[u8]) {
-        self.quic.send_early(link, bytes);
+        if let Some(quic) = self.quic.get() {
+            quic.send_early(link, bytes);
+        }
     }
 
     /// Dials over all transports. Returns false if no dial could start.
@@ -133,7 +146,8 @@ impl Media {
         let addrs = dial_order(addrs, &self.translator);
         let noise = self.noise.as_mut();
         let noise = noise.is_some_and(|noise| noise.dial(now, peer, &addrs));
-        let quic = self.quic.dial(*peer.as_bytes(), addrs.clone()).is_ok();
+        let quic = self.quic.get();
+        let quic = quic.is_some_and(|quic| quic.dial(*peer.as_bytes(), addrs.clone()).is_ok());
         if quic {
             self.streams.want(now, peer, &addrs, false);
         }
@@ -153,7 +167,10 @@ impl Media {
         let addrs = dial_order(addrs, &self.translator);
         let noise = self.noise.as_mut();
         let noise = noise.is_none_or(|noise| noise.keep(now, peer, &addrs));
-        let kept = noise && self.quic.keep(*peer.as_bytes(), addrs.clone());
+        let Some(quic) = self.quic.get() else {
+            return noise;
+        };
+        let kept = noise && quic.keep(*peer.as_bytes(), addrs.clone());
         if kept {
             self.streams.want(now, peer, &addrs, true);
         }
@@ -162,19 +179,24 @@ impl Media {
 
     /// Sets a QUIC link's keep-alive interval. That of Noise links is always long.
     pub(crate) fn relax(&self, link: LinkId, interval: Option<Duration>) {
-        self.quic.relax(link, interval);
+        if let Some(quic) = self.quic.get() {
+            quic.relax(link, interval);
+        }
     }
 
     pub(crate) fn close(&mut self, now: Instant, link: LinkId) {
         self.streams.close(now, link);
-        match &mut self.noise {
-            Some(noise) if is_noise(link) => noise.close(now, link),
-            Some(_) | None => self.quic.close(link),
+        match (&mut self.noise, self.quic.get()) {
+            (Some(noise), _) if is_noise(link) => noise.close(now, link),
+            (_, Some(quic)) => quic.close(link),
+            (_, None) => {}
         }
     }
 
     pub(crate) fn network_changed(&mut self, now: Instant) {
-        self.quic.network_changed();
+        if let Some(quic) = self.quic.get() {
+            quic.network_changed();
+        }
         self.streams.network_changed(now);
         if let Some(noise) = &mut self.noise {
             noise.moved(now);
@@ -214,13 +236,15 @@ impl Media {
         if let Some(noise) = &mut self.noise {
             noise.work(now, events, &mut self.checks);
         }
-        self.streams.work(now, events, &self.quic);
+        if let Some(quic) = self.quic.get() {
+            self.streams.work(now, events, quic);
+        }
     }
 
     /// Sends queued packets and appends the resulting events.
     pub(crate) fn flush(&mut self, events: &mut Vec<Event>) {
         if let Some(noise) = &mut self.noise {
-            noise.flush(&self.quic);
+            noise.flush(self.quic.get());
             noise.tell(events);
         }
         self.streams.tell(events);

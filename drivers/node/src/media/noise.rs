@@ -26,7 +26,7 @@ const OURS: u32 = 1 << 31;
 
 /// A node's Noise links. They produce the same events as QUIC links, so the pump treats both alike.
 #[derive(Debug)]
-pub(super) struct Noise {
+pub(crate) struct Noise {
     endpoint: Endpoint<Identity>,
     socket: Socket,
     /// Another handle of the socket, to wait with.
@@ -57,7 +57,7 @@ const fn outer(link: tom_core::api::LinkId) -> LinkId {
 }
 
 impl Noise {
-    pub(super) fn bind(
+    pub(crate) fn bind(
         addr: SocketAddr,
         identity: Identity,
         seed: &Seed,
@@ -82,7 +82,7 @@ impl Noise {
         })
     }
 
-    pub(super) const fn local_addr(&self) -> SocketAddr {
+    pub(crate) const fn local_addr(&self) -> SocketAddr {
         self.socket.local()
     }
 
@@ -245,11 +245,13 @@ impl Noise {
     }
 
     /// Sends queued packets.
-    pub(super) fn flush(&mut self, quic: &Transport) {
+    pub(super) fn flush(&mut self, quic: Option<&Transport>) {
         self.stuck = false;
         while let Some(batch) = self.endpoint.outgoing() {
             let Path { remote, local } = batch.path;
-            if self.punched.routes.socket(remote) == QUIC_SOCKETS {
+            if let Some(quic) = quic
+                && self.punched.routes.socket(remote) == QUIC_SOCKETS
+            {
                 for packet in batch.packets() {
                     quic.send_bare(remote, local, packet);
                 }

@@ -58,23 +58,29 @@ fn is_check_or_noise(bytes: &[u8]) -> bool {
 impl Media {
     /// Makes the UDP sockets carry checks and translate addresses. Call it once all are open.
     pub(crate) fn prepare_udp(&mut self, translator: &Translator) {
-        self.quic.translate(ForQuic(translator.clone()));
-        match &mut self.noise {
-            Some(noise) => {
-                noise.translator = translator.clone();
-                self.quic.divert(is_check_or_noise);
-            }
-            None => self.quic.divert(is_check),
+        if let Some(noise) = &mut self.noise {
+            noise.translator = translator.clone();
+        }
+        if let Some(quic) = self.quic.get() {
+            quic.translate(ForQuic(translator.clone()));
+            quic.divert(if self.noise.is_some() {
+                is_check_or_noise
+            } else {
+                is_check
+            });
         }
     }
 
     /// Reads what has reached QUIC's sockets and is not QUIC.
     pub(super) fn read_bare(&mut self, now: Instant, events: &mut Vec<Event>) {
-        for mut bare in std::iter::from_fn(|| self.quic.take_bare()).take(BATCH) {
+        let Some(quic) = self.quic.get() else {
+            return;
+        };
+        for mut bare in std::iter::from_fn(|| quic.take_bare()).take(BATCH) {
             if let Some(check) = Arrived::parse(SocketId(bare.socket), bare.remote, &bare.bytes) {
                 self.checks.push_back(check);
             } else if let Some(noise) = &mut self.noise {
-                noise.receive_punched(now, &self.quic, &mut bare, events);
+                noise.receive_punched(now, quic, &mut bare, events);
             }
         }
     }
@@ -89,13 +95,18 @@ impl Media {
     }
 
     pub(crate) fn check(&mut self, check: &Check<'_>) {
+        let Some(quic) = self.quic.get() else {
+            return self
+                .noise
+                .iter_mut()
+                .for_each(|noise| noise.check_alone(check));
+        };
         let ports = if check.socket.is_low() {
             SocketId::LOW_PORTS
         } else {
             tom_udp::ANY_PORT
         };
-        self.quic
-            .check(check.socket.0, ports, check.remote, check.bytes);
+        quic.check(check.socket.0, ports, check.remote, check.bytes);
         if let Some(noise) = &mut self.noise {
             noise.check(check);
         }
@@ -109,7 +120,13 @@ impl Media {
         socket: SocketId,
         remote: SocketAddr,
     ) {
-        self.quic.connect(*peer.as_bytes(), socket.0, remote);
+        let Some(quic) = self.quic.get() else {
+            return self
+                .noise
+                .iter_mut()
+                .for_each(|noise| noise.connect_alone(now, peer, remote));
+        };
+        quic.connect(*peer.as_bytes(), socket.0, remote);
         if let Some(noise) = &mut self.noise {
             noise.connect_later(now, peer, remote);
         }
@@ -118,7 +135,7 @@ impl Media {
     /// Call it every second.
     pub(crate) fn sweep_routes(&mut self) {
         if let Some(noise) = &mut self.noise {
-            noise.sweep(&self.quic);
+            noise.sweep(self.quic.get());
         }
     }
 }

@@ -1,10 +1,7 @@
 //! Claimed names: how they are shown, and how lookalikes are detected.
 
-use unicode_normalization::UnicodeNormalization;
-use unicode_security::GeneralSecurityProfile;
-use unicode_security::confusable_detection::skeleton;
-
 use super::Names;
+use super::unicode::{is_allowed, nfkc, skeleton};
 use crate::Address;
 
 /// Characters of a claimed name that are shown.
@@ -19,8 +16,8 @@ const DIGITS: &[u8; 32] = b"ybndrfg8ejkmcpqxot1uwisza345h769";
 /// in a second. Control characters, direction marks and symbols are removed from the name.
 #[must_use]
 pub fn claimed(name: &str, address: &Address) -> String {
-    let shown = |c: &char| *c == ' ' || c.identifier_allowed() && !matches!(c, ':' | '·');
-    let name: String = name.nfkc().filter(shown).take(SHOWN).collect();
+    let shown = |c: &char| *c == ' ' || is_allowed(*c) && !matches!(c, ':' | '·');
+    let name: String = nfkc(name).chars().filter(shown).take(SHOWN).collect();
     let name = match name.trim() {
         "" => "somebody",
         name => name,
@@ -41,7 +38,7 @@ pub fn claimed(name: &str, address: &Address) -> String {
 pub fn is_claimed(text: &str, name: &str, address: &Address) -> bool {
     let sign = |c: char| !c.is_alphanumeric();
     let plain = |text: &str| -> Option<(String, String)> {
-        let text = text.trim().nfkc().collect::<String>().to_lowercase();
+        let text = nfkc(text.trim()).to_lowercase();
         let (name, mark) = text.rsplit_once(sign)?;
         Some((name.trim_end_matches(sign).into(), mark.into()))
     };
@@ -64,10 +61,10 @@ impl Names {
 /// What a reader sees, by Unicode's table of confusable characters (UTS 39): once as it is written
 /// and once in small letters, since `I` looks like `l` and `i` does not.
 fn looks(name: &str) -> [String; 2] {
-    let plain: String = name.nfkc().filter(|c| c.is_alphanumeric()).collect();
+    let plain: String = nfkc(name).chars().filter(|c| c.is_alphanumeric()).collect();
     let small = plain.to_lowercase();
     [
-        skeleton(&plain).collect::<String>().to_lowercase(),
-        skeleton(&small).collect::<String>().to_lowercase(),
+        skeleton(&plain).to_lowercase(),
+        skeleton(&small).to_lowercase(),
     ]
 }

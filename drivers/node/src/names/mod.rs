@@ -10,6 +10,7 @@
 //! | `claimed.rs` | how a claimed name is shown, and what it looks like |
 
 mod claimed;
+mod unicode;
 
 pub use claimed::{claimed, is_claimed};
 
@@ -18,8 +19,7 @@ use std::io;
 use std::path::PathBuf;
 
 use tom_host::replace;
-use unicode_normalization::UnicodeNormalization;
-use unicode_security::GeneralSecurityProfile;
+use unicode::{is_allowed, nfc};
 
 use crate::Address;
 
@@ -95,7 +95,7 @@ impl Names {
     /// The address with this name.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<Address> {
-        self.people.get(&name.nfc().collect::<String>()).copied()
+        self.people.get(&nfc(name)).copied()
     }
 
     /// Your name for this address, the alphabetically first if there are several.
@@ -124,7 +124,7 @@ impl Names {
     /// # Errors
     /// The file cannot be written; then nothing has changed.
     pub fn remove(&mut self, name: &str) -> Result<Option<Address>, NameError> {
-        let name: String = name.nfc().collect();
+        let name = nfc(name);
         self.change(|people| people.remove(&name))
     }
 
@@ -168,8 +168,8 @@ impl Names {
 
 /// Normalises a name, and refuses characters that are special in a command line, a peer or an invite.
 fn petname(text: &str) -> Result<String, NameError> {
-    let name: String = text.nfc().collect();
-    let allowed = |c: char| c.identifier_allowed() && !matches!(c, ':' | '\'' | '·');
+    let name = nfc(text);
+    let allowed = |c: char| is_allowed(c) && !matches!(c, ':' | '\'' | '·');
     let fits = name.chars().count() <= MAX_LEN
         && name.starts_with(char::is_alphanumeric)
         && name.chars().all(allowed)

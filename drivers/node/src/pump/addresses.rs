@@ -10,8 +10,9 @@ use crate::address::Addresses;
 impl Pump {
     /// Finds out where the sockets can be reached. Until then the node detects no candidates.
     pub(crate) async fn detect_addresses(&mut self, translator: Translator) {
-        let quic = std::iter::once(self.media.local_addr());
-        let sockets = quic.chain(self.media.noise_addr()).collect();
+        let mut sockets = vec![self.media.local_addr()];
+        sockets.extend(self.media.noise_addr());
+        sockets.dedup();
         self.media.translator = translator.clone();
         self.addresses = Addresses::start(sockets, translator, self.network.addresses()).await;
     }

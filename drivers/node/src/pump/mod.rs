@@ -54,7 +54,7 @@ use tom_host::{Identity, clock};
 use crate::address::Addresses;
 use crate::adversary::Adversary;
 use crate::event::Event;
-use crate::media::Media;
+use crate::media::{Media, QuicEvents};
 use crate::message::Inbox;
 use crate::sending::Progress;
 use crate::store::Store;
@@ -120,7 +120,7 @@ pub(crate) type Tell = Box<dyn FnOnce() + Send>;
 
 /// What comes into a pump.
 pub(crate) struct Intake {
-    pub(crate) events: tom_quinn::Events,
+    pub(crate) events: QuicEvents,
     pub(crate) posts: mpsc::Receiver<Post>,
     pub(crate) commands: mpsc::Receiver<Command>,
 }

@@ -91,7 +91,7 @@ impl Stage {
             story.started,
         );
         tokio::spawn(pump.run(Intake {
-            events,
+            events: crate::media::QuicEvents(Some(events)),
             posts: take_posts,
             commands: take_commands,
         }));

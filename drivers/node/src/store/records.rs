@@ -14,8 +14,12 @@ use super::cipher::Cipher;
 
 /// The layout this program writes.
 pub(super) const VERSION: u64 = 2;
-/// Memory for pages: more than a batch needs.
-const CACHE: usize = 8 << 20;
+/// Memory for pages: more than a batch needs. A router leaves most of the caching to its kernel.
+const CACHE: usize = if crate::flavour::ROUTER {
+    256 << 10
+} else {
+    8 << 20
+};
 
 /// The file's metadata: version, owner, key id and file identity.
 const ABOUT: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("tom-store");

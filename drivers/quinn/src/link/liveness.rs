@@ -2,10 +2,11 @@
 //!
 //! Patience is counted in probes, not in time. So a process that was held up blames no peer for it.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use portable_atomic::AtomicU64;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 

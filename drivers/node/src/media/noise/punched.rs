@@ -1,7 +1,7 @@
 //! Noise links over punched paths.
 //!
 //! Holes are punched from QUIC's sockets, so these carry Noise too, but only for addresses that they have sent a
-//! check to. All other Noise links use the Noise port.
+//! check to. All other Noise links use the Noise port. A node without QUIC has only that port.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -90,6 +90,19 @@ impl Noise {
         }
     }
 
+    /// Sends a check of a node without QUIC. Those of extra sockets are lost, as when the system refuses a socket.
+    pub(crate) fn check_alone(&mut self, check: &Check<'_>) {
+        if check.socket == SocketId::LISTENER
+            && let Some(to) = self.translator.outbound(check.remote)
+        {
+            self.socket.send_bare(to, check.bytes);
+        }
+    }
+
+    pub(crate) fn connect_alone(&mut self, now: Instant, peer: &PublicKey, remote: SocketAddr) {
+        let _stays_on_its_relay = self.endpoint.connect(now, peer, remote);
+    }
+
     pub(crate) fn connect_later(&mut self, now: Instant, peer: &PublicKey, remote: SocketAddr) {
         self.punched.schedule(now, *peer, remote);
     }
@@ -127,11 +140,13 @@ impl Noise {
     }
 
     /// Keeps the routes and sockets of live links, and lets the others age.
-    pub(crate) fn sweep(&mut self, quic: &Transport) {
+    pub(crate) fn sweep(&mut self, quic: Option<&Transport>) {
         for link in &self.punched.links {
             if let Some(remote) = self.endpoint.remote(inner(*link)) {
                 self.punched.routes.hold(remote);
-                quic.hold(remote);
+                if let Some(quic) = quic {
+                    quic.hold(remote);
+                }
             }
         }
         self.punched.routes.sweep();
