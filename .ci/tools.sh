@@ -55,6 +55,16 @@ need_pypi() {
   PATH=$root/bin:$PATH
 }
 
+# Puts cargo-zigbuild on the PATH, with the Zig that it links with.
+need_zig() {
+  local root=$TOOLS/zig-0.15.2
+  if ! "$root/bin/cargo-zigbuild" --version >/dev/null 2>&1; then
+    "${PYTHON:-python3}" -m venv --clear "$root"
+    "$root/bin/pip" install --quiet --disable-pip-version-check ziglang==0.15.2 cargo-zigbuild==0.23.4
+  fi
+  PATH=$root/bin:$PATH
+}
+
 # Sets LLVM to the folder of an llvm-cov that matches the compiler: rustup's, or else Debian's. Needs bare.sh.
 need_llvm() {
   local major

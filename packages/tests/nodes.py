@@ -1,0 +1,160 @@
+"""Runs a router's binary beside another node, on loopback.
+
+usage: nodes.py OTHER BINARY [EMULATOR]
+
+OTHER is a `tom` for this machine. Without an emulator the test also fills the node and measures its memory.
+"""
+
+import json
+import socket
+import struct
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+MAX_SIZE = 2_500_000
+MAX_RESIDENT = 8_000_000
+KEPT = 512
+SENDERS = 16
+PAYLOAD = 1_000
+PATIENCE = 120
+
+
+def check(holds: object, what: str) -> None:
+    if not holds:
+        raise SystemExit(f"error: {what}")
+
+
+def until(what: str, holds: Callable[[], object]) -> None:
+    end = time.monotonic() + PATIENCE
+    while not holds():
+        check(time.monotonic() < end, f"waited in vain for {what}")
+        time.sleep(0.1)
+
+
+class Node:
+    """A `tom node` with a data directory that outlives its process."""
+
+    def __init__(self, stack: ExitStack, *command: str) -> None:
+        self.dir = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="tom-")))
+        self.command = [*command, "--json", "--data", str(self.dir)]
+        self.stack = stack
+        self.listen = "127.0.0.1:0"
+        self.address = self.run("id")["address"]
+
+    def run(self, *words: str) -> Any:
+        done = subprocess.run([*self.command, *words], capture_output=True, text=True, timeout=2 * PATIENCE)
+        check(done.returncode == 0, f"tom {' '.join(words)}: {done.stdout}{done.stderr}")
+        return json.loads(done.stdout.splitlines()[-1])
+
+    def start(self, *options: str) -> None:
+        words = [*self.command, "node", "--no-lan", "--listen", self.listen, *options]
+        self.process = subprocess.Popen(words, stdout=subprocess.PIPE)
+        self.stack.callback(self.kill)
+        assert self.process.stdout
+        ready = json.loads(self.process.stdout.readline())["ready"]
+        self.listen, self.noise = ready["listen"], ready["noise"]
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def send(self, to: "Node", text: str) -> None:
+        self.run("send", "--wait", str(PATIENCE), to.address, text)
+        check(to.run("listen", "--count", "1")["text"] == text, f"{text!r} arrived changed")
+
+    def post(self, to: str, count: int) -> None:
+        """Hands over messages without waiting for their proofs."""
+        with socket.socket(socket.AF_UNIX) as api:
+            api.settimeout(PATIENCE)
+            api.connect(str(self.dir / "control"))
+            lines = api.makefile()
+            for n in range(count):
+                request = {"do": "send", "to": to, "hex": n.to_bytes(2).ljust(PAYLOAD).hex(), "wait_ms": 0}
+                api.sendall(json.dumps(request).encode() + b"\n")
+                answers = lines.readline() + lines.readline()
+                check("error" not in answers, f"message {n}: {answers}")
+
+    def outbox(self) -> int:
+        done = subprocess.run([*self.command, "outbox"], capture_output=True, check=True, timeout=PATIENCE)
+        return len(done.stdout.splitlines())
+
+    def peak_memory(self) -> int:
+        status = Path(f"/proc/{self.process.pid}/status").read_text()
+        return 1024 * int(status.split("VmHWM:")[1].split()[0])
+
+
+def is_static(elf: bytes) -> bool:
+    """Whether no program header names an interpreter or dynamic sections."""
+    order = "<" if elf[5] == 1 else ">"
+    start, size, count = struct.unpack_from(order + ("28xI10xHH" if elf[4] == 1 else "32xQ14xHH"), elf)
+    return not {struct.unpack_from(order + "I", elf, start + n * size)[0] for n in range(count)} & {2, 3}
+
+
+def sends_and_keeps_its_store(router: Node, other: Node, count: int) -> list[int]:
+    """Returns the peak memory of both of the router's processes."""
+    other.start("--link", "noise", "--closed")
+    router.start("--link", "noise", "--peer", other.noise)
+    router.send(other, "from the router")
+    other.send(router, "to the router")
+
+    unread = count // 8
+    other.post(router.address, unread)
+    until("unread messages", lambda: router.run("status")["waiting"] == unread)
+    other.kill()
+    router.post(other.address, count)
+    peaks = [router.peak_memory()]
+    router.kill()
+
+    router.start("--link", "noise", "--peer", other.noise)
+    check(router.outbox() == count, "the outbox did not survive a kill")
+    check(router.run("status")["waiting"] == unread, "the inbox did not survive a kill")
+    other.start("--link", "noise", "--closed")
+    until("all proofs", lambda: router.outbox() == 0)
+    check(other.run("status")["waiting"] == count, "proven messages are missing")
+    return [*peaks, router.peak_memory()]
+
+
+def holds_messages_for_others(router: Node, new: Callable[[], Node]) -> int:
+    """Returns the router's peak memory. It takes many senders, because each has a rate limit."""
+    router.start("--link", "noise")
+    for _ in range(SENDERS):
+        sender = new()
+        sender.start("--link", "noise", "--seed", router.noise)
+        for _ in range(KEPT // SENDERS // 4):
+            sender.post(new().address, 4)
+    until("a full custody", lambda: router.run("status")["network"]["kept"] == KEPT)
+    return router.peak_memory()
+
+
+def main(other: str, binary: str, *emulator: str) -> None:
+    elf = Path(binary).read_bytes()
+    check(is_static(elf), "the binary is not static")
+    small = "quic" not in Path(binary).name
+    check(len(elf) <= MAX_SIZE or not small, f"{len(elf):,} bytes are more than {MAX_SIZE:,}")
+    said = f"{Path(binary).name}: {len(elf):,} B, proven both ways, store survives a kill"
+    with ExitStack() as stack:
+
+        def pair() -> tuple[Node, Node]:
+            return Node(stack, *emulator, binary), Node(stack, other)
+
+        peaks = sends_and_keeps_its_store(*pair(), 8 if emulator else KEPT)
+        if not small:
+            router, peer = pair()
+            peer.start("--closed")
+            router.start("--peer", f"{peer.address}@{peer.listen}")
+            router.send(peer, "over QUIC")
+        if not emulator:
+            held = holds_messages_for_others(Node(stack, binary), lambda: Node(stack, binary))
+            said += f"; peak memory {max(peaks):,} B with {KEPT} messages in the outbox, {held:,} B with {KEPT} in custody"
+            check(max(*peaks, held) <= MAX_RESIDENT or not small, said)
+    print(said)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
