@@ -107,6 +107,11 @@ fn is_canonical(bytes: &[u8; 32]) -> bool {
 }
 
 impl PublicKey {
+    /// A constant that a test has validated.
+    pub(crate) const fn known(bytes: [u8; 32]) -> Self {
+        Self(bytes)
+    }
+
     /// Validates 32 untrusted bytes as a key. Spec IDN-1.
     ///
     /// # Errors

@@ -132,6 +132,7 @@
 //! | `tape` (with `alloc`) | inputs that own their bytes, to record and replay a run |
 //! | [`error`], [`stats`], [`report`], [`invariant`] | faults, counters, a message's path |
 //! | [`link`] | an authenticated link over any packet medium, independent of the node |
+//! | [`radio`] | links over a shared radio channel, or a slow line with small packets |
 //! | [`wire`], [`crypto`] | the wire format and the cryptography, usable without a node |
 //! | [`bounded`] | containers of fixed capacity |
 //!
@@ -202,6 +203,7 @@ pub mod link;
 pub mod node;
 #[cfg(tom_planted)]
 pub mod planted;
+pub mod radio;
 pub mod report;
 pub mod stats;
 pub mod storage;

@@ -96,6 +96,8 @@ pub enum OwnedInput {
     Check(SocketId, core::net::SocketAddr, Vec<u8>),
     /// [`Input::Moved`].
     Moved(LinkId, Vec<u8>),
+    /// [`Input::Speed`].
+    Speed(LinkId, u32, Span),
 }
 
 impl OwnedInput {
@@ -129,6 +131,11 @@ impl OwnedInput {
             Input::Persisted { key, version, ok } => Self::Persisted(*key, *version, *ok),
             Input::Check(it) => Self::Check(it.socket, it.remote, it.bytes.to_vec()),
             Input::Moved { link, observed } => Self::Moved(*link, observed.to_vec()),
+            Input::Speed {
+                link,
+                bytes_per_second,
+                round_trip,
+            } => Self::Speed(*link, *bytes_per_second, *round_trip),
             Input::Reseed(_) => return None,
         })
     }
@@ -177,6 +184,11 @@ impl OwnedInput {
                 bytes,
             }),
             Self::Moved(link, ref observed) => Input::Moved { link, observed },
+            Self::Speed(link, bytes_per_second, round_trip) => Input::Speed {
+                link,
+                bytes_per_second,
+                round_trip,
+            },
             Self::Up {
                 link,
                 peer,

@@ -35,6 +35,7 @@ mod path_receipt;
 mod path_report;
 mod predecessor_failures;
 mod prekeys;
+mod radio;
 mod read_and_expiry;
 mod return_routes;
 mod ring;

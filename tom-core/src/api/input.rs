@@ -65,12 +65,21 @@ pub enum Input<'a> {
         /// The new address: a candidate list of one.
         observed: &'a [u8],
     },
+    /// A link is slow, so the node waits longer for answers over it. Feed it right after the link's `Up`.
+    Speed {
+        /// The link.
+        link: LinkId,
+        /// What it carries in a second.
+        bytes_per_second: u32,
+        /// How long the answer to a short message takes, up to 109 minutes.
+        round_trip: Span,
+    },
 }
 
 variant_codes! {
     Input<'_>:
     Tick = 1, Link = 2, Datagram = 3, Command = 4, Sent = 5, Clock = 6, Taken = 7, Restored = 8,
-    Persisted = 9, Reseed = 10, Check = 11, Moved = 12,
+    Persisted = 9, Reseed = 10, Check = 11, Moved = 12, Speed = 13,
 }
 
 /// What happened to a link.

@@ -40,7 +40,7 @@ impl Tables<'_> {
             }
             message.taken = true;
             let (rounds, dst) = (u32::from(message.rounds), message.contact.handle);
-            let hastened = message.hastened;
+            let (hastened, patience) = (message.hastened, message.patience(cx));
             let sent = message.sent.unwrap_or(now);
             message.attempts.taken(now.since(sent));
             cx.out.saw_rtt(at, sent, now);
@@ -63,7 +63,12 @@ impl Tables<'_> {
                     .map(|_| crate::time::Span::from_millis(cx.own.ring_rtt.into()))
             });
             let rtt = rtt.unwrap_or_default();
-            let first = cx.config.retry_first.max(rtt.times(3));
+            let wait = if patience == crate::time::Span::ZERO {
+                rtt.times(3)
+            } else {
+                patience
+            };
+            let first = cx.config.retry_first.max(wait);
             self.wake_at(cx, idx, backoff(first, cx.config.retry_max, rounds));
         }
         fault.map_or(Ok(None), |reason| Err(reason.into()))

@@ -8,6 +8,7 @@ use crate::egress::{DeliveryJob, Encoded, LinkRef, queue};
 use crate::policy::backoff;
 use crate::routing;
 use crate::routing::{Choice, Wish};
+use crate::time::Span;
 use crate::wire::{ENVELOPE_AT, MAX_ATTEMPT, Reference, Trailers, set_path, wrap_envelope};
 
 /// The most bytes that a frame adds to an outgoing envelope.
@@ -43,13 +44,25 @@ impl Tables<'_> {
         message.taken = false;
         message.link = Some(link);
         let rounds = u32::from(message.rounds_then());
-        let rtt = cx
-            .out
-            .link(link)
-            .and_then(|link| link.rtt)
-            .unwrap_or_default();
-        let first = cx.config.taken_wait.max(rtt.times(3));
+        let wait = cx.out.link(link).map(|link| match link.speed {
+            // Its round trips include waits for airtime, which say nothing about the next one.
+            Some(speed) => speed.patience(message.envelope.len()),
+            None => link.rtt.unwrap_or_default().times(3),
+        });
+        let first = cx.config.taken_wait.max(wait.unwrap_or_default());
         self.wake_at(cx, idx, backoff(first, cx.config.retry_max, rounds));
+    }
+
+    /// Gives the messages that were put on a link before its speed was known their full wait. Spec DLV-44.
+    pub(crate) fn slow_down(&mut self, cx: &Context<'_>, at: LinkRef) {
+        let mut next = self.outbox.oldest();
+        while let Some(idx) = next {
+            next = self.outbox.after(idx);
+            let message = self.outbox.get(idx).filter(|it| it.link == Some(at));
+            if let Some(wait) = message.map(|it| it.patience(cx)) {
+                self.wake_at(cx, idx, wait);
+            }
+        }
     }
 
     /// Moves a message from a blocked link to another one, if possible.
@@ -132,6 +145,12 @@ impl Tables<'_> {
 }
 
 impl Message {
+    /// The least wait for its proof over its out-link. It is zero unless that link is slow.
+    pub(crate) fn patience(&self, cx: &Context<'_>) -> Span {
+        let link = self.link.and_then(|at| cx.out.link(at));
+        link.map_or(Span::ZERO, |link| link.patience(self.envelope.len()))
+    }
+
     /// Whether it may use only a link to its recipient. Spec NAT-29.
     pub(crate) fn direct_only(&self, cx: &Context<'_>) -> bool {
         cx.config.direct_only() && self.purpose == super::Purpose::Application

@@ -7,7 +7,7 @@ use crate::concern::Concern;
 use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::Why;
-use crate::egress::{Link, LinkJob, LinkRef, LocalJob, Queue};
+use crate::egress::{Link, LinkJob, LinkRef, LocalJob, Queue, Speed};
 use crate::error::{Full, Misuse, Refusal, TableName};
 use crate::identity::{Keys, PublicKey};
 use crate::neighbour;
@@ -58,6 +58,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 Ok(None)
             }
         }
+    }
+
+    /// Spec LNK-35.
+    pub(super) fn link_speed(&mut self, id: LinkId, speed: Speed) -> Step {
+        let at = self.cx.known(id)?;
+        if let Some(link) = self.cx.out.link_mut(at) {
+            link.speed = Some(speed);
+        }
+        self.delivery.slow_down(&self.cx, at);
+        Ok(None)
     }
 
     pub(super) fn link_up(

@@ -23,6 +23,7 @@ use crate::concern::Concern;
 use crate::context::{Context, Fault, HOUSEKEEPING, Step};
 use crate::crypto::Suite;
 use crate::egress::LocalJob;
+use crate::egress::Speed;
 use crate::entropy::Drbg;
 use crate::error::{Misuse, Refusal};
 use crate::identity::Keys;
@@ -89,6 +90,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Input::Persisted { key, version, ok } => self.persisted(key, version, ok),
             Input::Check(check) => self.on_check(check),
             Input::Moved { link, observed } => self.on_moved(link, observed),
+            Input::Speed {
+                link,
+                bytes_per_second,
+                round_trip,
+            } => self.link_speed(link, Speed::new(bytes_per_second, round_trip)),
             Input::Reseed(seed) => {
                 self.streams(|rng| rng.reseed(&seed));
                 Ok(None)

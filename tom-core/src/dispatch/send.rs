@@ -8,7 +8,7 @@ use crate::config::CARRIED_BY_ALL;
 use crate::context::{Fault, Step, full};
 use crate::crypto;
 use crate::crypto::Suite;
-use crate::delivery::{Purpose, SEAL_OVERHEAD};
+use crate::delivery::{FRAMING, Purpose, SEAL_OVERHEAD};
 use crate::egress::LocalJob;
 use crate::error::{Misuse, Refusal, TableName};
 use crate::identity::{Keys, PublicKey};
@@ -32,6 +32,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             let max = u32::try_from(max).unwrap_or(u32::MAX);
             return Err(Refusal::Misuse(Misuse::TooLong { max }).into());
         }
+        self.check_links(send.payload.len())?;
         let post = Post {
             to: send.to,
             kind: ContentKind::Bytes,
@@ -44,6 +45,20 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let id = self.post(post)?;
         self.cx.stats.sent += 1;
         Ok(id)
+    }
+
+    /// Refuses a message that none of the node's links could carry, if all of them are small or slow. Spec DLV-45.
+    fn check_links(&self, len: usize) -> Result<(), Refusal> {
+        let mut most = None;
+        for (_, link) in self.cx.out.links.iter() {
+            let room = (link.max_frame as usize).saturating_sub(FRAMING + SEAL_OVERHEAD);
+            let usual = link.speed.is_none() && link.max_frame >= CARRIED_BY_ALL + FRAMING as u32;
+            if usual || (len <= room && room > 0) {
+                return Ok(());
+            }
+            most = most.max(Some(room as u32));
+        }
+        most.map_or(Ok(()), |max| Err(Refusal::Misuse(Misuse::TooLong { max })))
     }
 
     /// Sends a read receipt, which is retried like any message.

@@ -73,13 +73,19 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(super) fn purge_handshakes(&mut self) {
         let (now, unix) = (self.cx.now, self.cx.unix());
         let skew = self.cx.config.skew.as_secs();
-        let outbox = &self.delivery.outbox;
+        let (outbox, links) = (&self.delivery.outbox, &self.cx.out.links);
+        // Spec SES-39.
+        let is_late = |age: Span| {
+            age >= PENDING_GRACE
+                && links
+                    .iter()
+                    .all(|(_, link)| age >= link.patience(0).times(4))
+        };
         self.session.purge_pending(|pending| {
             // RESP travels with the proof, so it is unlikely to come a minute later.
             let gone = outbox.find(&pending.reference.0).is_none();
-            let late = now.since(pending.created) >= PENDING_GRACE;
             let end = u64::from(pending.expiry) + skew;
-            (gone && late) || unix.is_some_and(|unix| end < unix)
+            (gone && is_late(now.since(pending.created))) || unix.is_some_and(|unix| end < unix)
         });
     }
 

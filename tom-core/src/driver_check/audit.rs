@@ -191,6 +191,7 @@ impl History {
             | Input::Tick
             | Input::Check(_)
             | Input::Moved { .. }
+            | Input::Speed { .. }
             | Input::Reseed(_) => {}
         }
         let begins = !matches!(input, Input::Clock { .. } | Input::Restored(_));
@@ -311,6 +312,7 @@ fn offer(input: &Input<'_>) -> Offer {
         | Input::Clock { .. }
         | Input::Check(_)
         | Input::Moved { .. }
+        | Input::Speed { .. }
         | Input::Reseed(_) => Offer::Other,
     }
 }

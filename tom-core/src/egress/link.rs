@@ -1,5 +1,7 @@
 //! A link to a neighbour, and what is known about it.
 
+use core::num::NonZeroU16;
+
 use super::open_link::OpenLink;
 use crate::api::LinkId;
 use crate::bounded::{Entry, Idx, List};
@@ -14,6 +16,30 @@ pub(crate) const FRAME_EXTRA: usize = 5 + 50;
 /// The frame length that every node accepts: the envelope that all relays carry, with framing and a
 /// trace. Spec LNK-9, LNK-11.
 pub(crate) const FRAME_FLOOR: u32 = CARRIED_BY_ALL + FRAME_EXTRA as u32;
+
+/// What the driver has said about a slow link. Spec LNK-35.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Speed {
+    bytes_per_second: NonZeroU16,
+    /// In tenths of a second.
+    round_trip: u16,
+}
+
+impl Speed {
+    pub(crate) fn new(bytes_per_second: u32, round_trip: Span) -> Self {
+        let bytes_per_second = u16::try_from(bytes_per_second).unwrap_or(u16::MAX);
+        Self {
+            bytes_per_second: NonZeroU16::new(bytes_per_second).unwrap_or(NonZeroU16::MIN),
+            round_trip: u16::try_from(round_trip.as_millis().div_ceil(100)).unwrap_or(u16::MAX),
+        }
+    }
+
+    /// The least wait for the answer to an envelope of this length. Spec DLV-44.
+    pub(crate) fn patience(self, len: u32) -> Span {
+        let transfer = len.saturating_mul(1_000) / u32::from(self.bytes_per_second.get());
+        Span::from_millis(300 * u64::from(self.round_trip) + u64::from(transfer))
+    }
+}
 
 /// A link to a neighbour, and what waits for it.
 #[derive(Clone, Debug)]
@@ -37,6 +63,8 @@ pub(crate) struct Link {
     pub(crate) holding: u32,
     /// Smoothed time from an envelope to its TAKEN.
     pub(crate) rtt: Option<Span>,
+    /// `None` unless the link is slow.
+    pub(crate) speed: Option<Speed>,
     pub(crate) asks: FixedBucket<8>,
     /// The budget of probes to the peer.
     pub(crate) questions: FixedBucket<8>,
@@ -96,6 +124,7 @@ impl Link {
             queued: 0,
             holding: 0,
             rtt: None,
+            speed: None,
             asks: FixedBucket::FULL,
             questions: FixedBucket::FULL,
             nacks: FixedBucket::FULL,
@@ -124,6 +153,11 @@ impl Link {
             self.max_frame.min(FRAME_FLOOR)
         };
         frame <= limit as usize
+    }
+
+    /// The least wait for the answer to an envelope of this length. It is zero unless the link is slow.
+    pub(crate) fn patience(&self, len: u32) -> Span {
+        self.speed.map_or(Span::ZERO, |speed| speed.patience(len))
     }
 
     /// Adds a sample of the link's round-trip time.

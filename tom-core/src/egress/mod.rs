@@ -11,7 +11,7 @@ mod open_link;
 
 pub(crate) use encoded::{Encoded, Prepared, emit};
 pub(crate) use job::*;
-pub(crate) use link::{FRAME_EXTRA, FRAME_FLOOR, Link, LinkRef, Told};
+pub(crate) use link::{FRAME_EXTRA, FRAME_FLOOR, Link, LinkRef, Speed, Told};
 pub(crate) use open_link::{REFUSED, Twin};
 
 use crate::api::{Event, LinkId, Ticket};

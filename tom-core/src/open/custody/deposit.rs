@@ -53,7 +53,7 @@ impl Tables<'_> {
         if message.direct_only(cx) {
             return Due::Done;
         }
-        let due = message.accepted.plus(AFTER);
+        let due = message.accepted.plus(AFTER.max(message.patience(cx)));
         let len = message.envelope.len().saturating_add(SEAL_OVERHEAD as u32);
         if due > cx.now {
             Due::At(due)

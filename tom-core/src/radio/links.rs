@@ -1,0 +1,256 @@
+//! The links that the node sees: one to the channel, and one to each guest. Spec: radio, "The node's side".
+
+use super::Mesh;
+use super::answer::answer_head;
+use super::packet::{join, tag};
+use super::queue::{NEVER, Stage};
+use super::trail::Back;
+use crate::api::{Input, LinkEvent, LinkId};
+use crate::crypto::Suite;
+use crate::identity::PublicKey;
+use crate::time::{Instant, Span};
+use crate::wire::{
+    ENVELOPE_AT, Envelope, Frame, Frames, Hello, Profile, TakenWriter, Trailers, wrap_envelope,
+};
+
+/// The key that stands for the channel as a neighbour. Nobody has its secret. Spec RAD-34.
+pub const CHANNEL: PublicKey = PublicKey::known([
+    0x32, 0x16, 0x32, 0xac, 0x0b, 0xe3, 0x38, 0x3d, 0xb7, 0xc2, 0xb2, 0x52, 0x02, 0x76, 0x96, 0x41,
+    0x7a, 0x11, 0xae, 0xa8, 0x65, 0xdd, 0x2f, 0x3f, 0xe4, 0xcd, 0xda, 0x38, 0xbe, 0x63, 0x33, 0x92,
+]);
+
+/// The bundle of frames that the node hands over at once.
+const MTU: u32 = 1_280;
+/// A link that the node has closed is offered again after this time.
+const OFFER_AGAIN: Span = Span::from_secs(60);
+
+/// What the node is told next about a link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Next {
+    Up(Instant),
+    Speed,
+    Hello,
+    Nothing,
+}
+
+/// A link that the mesh offers to the node.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Offer {
+    pub(super) link: LinkId,
+    next: Next,
+}
+
+impl Offer {
+    pub(super) const fn new(link: LinkId, at: Instant) -> Self {
+        Self {
+            link,
+            next: Next::Up(at),
+        }
+    }
+
+    pub(super) fn greet_again(&mut self) {
+        if self.next == Next::Nothing {
+            self.next = Next::Hello;
+        }
+    }
+
+    const fn up_at(&self) -> Option<Instant> {
+        if let Next::Up(at) = self.next {
+            Some(at)
+        } else {
+            None
+        }
+    }
+
+    /// Returns what is due, and moves on.
+    fn step(&mut self, now: Instant) -> Option<Next> {
+        let following = match self.next {
+            Next::Up(at) if at <= now => Next::Speed,
+            Next::Speed => Next::Hello,
+            Next::Hello => Next::Nothing,
+            Next::Up(_) | Next::Nothing => return None,
+        };
+        Some(core::mem::replace(&mut self.next, following))
+    }
+}
+
+impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, BYTES, GUESTS, C> {
+    /// Takes a datagram that the node has output for one of the mesh's links. Only its envelopes go on the air.
+    pub fn transmit(&mut self, now: Instant, link: LinkId, datagram: &[u8]) {
+        self.tick(now);
+        for frame in Frames::new(datagram) {
+            let Ok(Frame::Envelope { bytes, .. }) = frame else {
+                continue;
+            };
+            match Envelope::parse(bytes) {
+                Ok(it) if it.head.kind.is_answer() => {
+                    let _or_repeated = self.answer_from_node(&it.head, it.body, bytes);
+                }
+                Ok(_) if self.send_envelope(link, bytes).is_some() => {}
+                Ok(_) | Err(_) => self.stats.refused = self.stats.refused.wrapping_add(1),
+            }
+        }
+    }
+
+    /// The node has closed or refused one of the mesh's links. It is offered again in a minute.
+    pub fn close(&mut self, now: Instant, link: LinkId) {
+        self.tick(now);
+        let guests = self.joining.guests.iter_mut().map(|it| &mut it.offer);
+        if let Some(offer) = guests.chain([&mut self.channel]).find(|it| it.link == link) {
+            offer.next = Next::Up(self.now.plus(OFFER_AGAIN));
+        }
+    }
+
+    /// Whether a link is one of the mesh's.
+    #[must_use]
+    pub const fn owns(&self, link: LinkId) -> bool {
+        link.0.wrapping_sub(self.settings.link.0) <= if GUESTS == 0 { 0 } else { u16::MAX as u32 }
+    }
+
+    /// The next input for the node. Drain the node's outputs before each call, so that it has room for the input.
+    /// `buf` is as long as the node's [`max_output`](crate::Node::max_output); a longer envelope is dropped.
+    pub fn poll_input<'b>(&mut self, buf: &'b mut [u8]) -> Option<Input<'b>> {
+        let now = self.now;
+        while let Some(at) = self.joining.guests.iter().position(|it| it.leaves) {
+            let offer = self.joining.guests.remove(at).offer;
+            if offer.up_at().is_none() {
+                return Some(Input::Link(LinkEvent::Down { link: offer.link }));
+            }
+        }
+        let guests = self
+            .joining
+            .guests
+            .iter_mut()
+            .map(|it| (&mut it.offer, it.key));
+        let mut offers = core::iter::once((&mut self.channel, CHANNEL)).chain(guests);
+        if let Some((next, link, peer)) =
+            offers.find_map(|(it, peer)| Some((it.step(now)?, it.link, peer)))
+        {
+            return self.offer(next, link, peer, buf);
+        }
+        let (link, len) = self.next_envelope(buf).or_else(|| self.next_receipt(buf))?;
+        Some(Input::Datagram {
+            link,
+            bytes: buf.get_mut(..len)?,
+        })
+    }
+
+    fn offer<'b>(
+        &self,
+        next: Next,
+        link: LinkId,
+        peer: PublicKey,
+        buf: &'b mut [u8],
+    ) -> Option<Input<'b>> {
+        let max_frame = (self.longest() + ENVELOPE_AT) as u32;
+        Some(match next {
+            Next::Up(_) => Input::Link(LinkEvent::Up {
+                link,
+                peer,
+                mtu: MTU,
+                max_frame,
+                dialed: false,
+                observed: &[],
+            }),
+            Next::Speed => Input::Speed {
+                link,
+                // Parts are lost, and several hops share the channel.
+                bytes_per_second: (self.part_size() as u64 * 1_000 / (2 * self.times.packet)).max(1)
+                    as u32,
+                round_trip: Span::from_millis(self.times.round_trip),
+            },
+            Next::Hello | Next::Nothing => {
+                let hello = if peer == CHANNEL {
+                    // A node with a clock of its own must not take this for a neighbour's vote.
+                    Hello::new(
+                        Profile::RELAY,
+                        max_frame,
+                        self.unix().filter(|_| !self.is_gateway()),
+                        0,
+                    )
+                } else {
+                    Hello::new(Profile::LEAF, max_frame, None, 0)
+                };
+                let len = Frame::Hello(hello).emit(buf).ok()?;
+                Input::Datagram {
+                    link,
+                    bytes: buf.get_mut(..len)?,
+                }
+            }
+        })
+    }
+
+    /// Frames the next envelope that waits for the node.
+    fn next_envelope(&mut self, buf: &mut [u8]) -> Option<(LinkId, usize)> {
+        loop {
+            let at = self.queue.find(|it| it.for_node.is_some())?;
+            let (item, bytes) = self.queue.get(at)?;
+            let (link, len) = (item.for_node.take()?, frame(buf, &[bytes]));
+            if item.stage == Stage::Idle {
+                self.queue.remove(at);
+            }
+            if let Some(len) = len {
+                return Some((link, len));
+            }
+        }
+    }
+
+    /// Frames the next TAKEN or ACK that waits for the node.
+    fn next_receipt(&mut self, buf: &mut [u8]) -> Option<(LinkId, usize)> {
+        let trail = self
+            .trails
+            .iter_mut()
+            .find(|it| it.tell_taken || it.tell_proof)?;
+        let link = if let Back::Node(link) = trail.back {
+            link
+        } else {
+            self.channel.link
+        };
+        let len = if core::mem::take(&mut trail.tell_taken) {
+            TakenWriter::start(buf, trail.reference).ok()?.finish()
+        } else {
+            trail.tell_proof = false;
+            frame(
+                buf,
+                &[
+                    &answer_head(tag::ACK, trail.expiry),
+                    &[1],
+                    &trail.reference.0,
+                    &trail.secret?.0,
+                ],
+            )?
+        };
+        Some((link, len))
+    }
+
+    pub(super) fn offers_at(&self) -> Instant {
+        let guests = self.joining.guests.iter().map(|it| &it.offer);
+        guests
+            .chain([&self.channel])
+            .filter_map(Offer::up_at)
+            .min()
+            .unwrap_or(NEVER)
+    }
+
+    /// A number that no guest's link has.
+    pub(super) fn number_link(&mut self) -> LinkId {
+        loop {
+            self.joining.numbered = self.joining.numbered.checked_add(1).unwrap_or(1);
+            let link = LinkId(
+                self.settings
+                    .link
+                    .0
+                    .wrapping_add(self.joining.numbered.into()),
+            );
+            if self.joining.guests.iter().all(|it| it.offer.link != link) {
+                return link;
+            }
+        }
+    }
+}
+
+/// Writes an ENVELOPE frame with the envelope made of these pieces, and returns its length.
+fn frame(buf: &mut [u8], pieces: &[&[u8]]) -> Option<usize> {
+    let len = join(buf.get_mut(ENVELOPE_AT..)?, pieces)?;
+    wrap_envelope(buf, len, &Trailers::NONE).ok()
+}

@@ -1,0 +1,284 @@
+//! ToM over a shared radio channel or a slow line with small packets. Spec: radio.
+//!
+//! A [`Mesh`] stands between a [`Node`](crate::Node) and a radio. The node sees one slow link to a neighbour that
+//! forwards. The mesh cuts envelopes into packets, repeats lost ones, finds the way over other radios, and stays
+//! within the duty cycle. It sends nothing while there is nothing to say. Like the node, it does no I/O.
+//!
+//! ```
+//! use tom_core::radio::{MeshSettings, SmallMesh};
+//! use tom_core::{Node, api::Output, storage::Storage, time::Instant};
+//!
+//! /// Call this at either deadline, and after `mesh.receive` for each packet that is heard.
+//! fn step(node: &mut Node<impl Storage>, mesh: &mut SmallMesh, now: Instant,
+//!         is_clear: impl Fn() -> bool, mut send: impl FnMut(&[u8])) {
+//!     let mut buf = vec![0; node.max_output()];
+//!     node.tick(now);
+//!     mesh.tick(now);
+//!     loop {
+//!         while let Ok(Some(output)) = node.poll_output(&mut buf) {
+//!             match output {
+//!                 Output::Transmit(it) => mesh.transmit(now, it.link, it.bytes),
+//!                 Output::Close(link) => mesh.close(now, link),
+//!                 _ => {} // messages and events, as in any driver
+//!             }
+//!         }
+//!         let Some(input) = mesh.poll_input(&mut buf) else { break };
+//!         node.handle_input(now, input);
+//!     }
+//!     if mesh.wants_air(now) {
+//!         if !is_clear() {
+//!             mesh.busy(now);
+//!         } else if let Some(packet) = mesh.poll_packet(now, &mut [0; 255]) {
+//!             send(packet);
+//!         }
+//!     }
+//! }
+//! ```
+//!
+//! The crate `tom-radio` has this loop for real radios.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `medium`, `budget` | settings, airtime and the duty cycle |
+//! | `packet` | the wire format |
+//! | `queue`, `trail` | what is held, and what is remembered |
+//! | `receive`, `forward`, `answer` | packets and their parts; messages; proofs and other answers |
+//! | `send` | what leaves when, and what is repeated |
+//! | `join` | gateways and their guests |
+//! | `links` | what the node sees |
+
+mod answer;
+mod budget;
+mod forward;
+mod join;
+mod links;
+mod medium;
+mod packet;
+mod queue;
+mod receive;
+mod send;
+#[cfg(test)]
+mod tests;
+mod trail;
+
+use core::marker::PhantomData;
+
+use crate::config::MAX_LIFE;
+use crate::crypto::{Suite, Tom1};
+use crate::entropy::{Drbg, Seed};
+use crate::identity::PublicKey;
+use crate::time::{Instant, Span, UnixTime};
+use crate::wire::{Handle, MIN_CARRIED};
+use budget::Budget;
+use medium::Times;
+use packet::{FRAG_HEAD, HEAD, Id, MAX_PARTS, Short};
+use queue::{NEVER, Queue, Stage};
+use trail::Trail;
+
+pub use links::CHANNEL;
+pub use medium::{Lora, Medium, MeshError, MeshSettings};
+
+/// The mesh of a microcontroller. It carries envelopes of 1,280 bytes.
+pub type SmallMesh<C = Tom1> = Mesh<16, 2_560, 0, C>;
+/// The mesh of a computer, which may be a gateway for 32 guests. It carries envelopes of 16 KiB, or of 128 packets.
+pub type LargeMesh<C = Tom1> = Mesh<128, 32_768, 32, C>;
+
+const HOUR: Span = Span::from_secs(3_600);
+
+/// What a mesh has done so far.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MeshStats {
+    /// Packets sent.
+    pub sent: u32,
+    /// Packets heard, whoever they were for.
+    pub heard: u32,
+    /// How often the channel was busy when the mesh wanted it.
+    pub busy: u32,
+    /// Envelopes of its own node that it had no room or no way for. The node retries them.
+    pub refused: u32,
+}
+
+/// One node's part of a radio network. See the [module](self).
+///
+/// It holds `N` items of `BYTES` bytes in all, and remembers `N` trails and `N` next hops. A gateway has room for
+/// `GUESTS` guests. `C` is the node's suite.
+#[cfg_attr(feature = "sim-suites", derive(Clone))]
+pub struct Mesh<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite = Tom1> {
+    settings: MeshSettings,
+    times: Times,
+    own: PublicKey,
+    handle: Handle,
+    rng: Drbg,
+    now: Instant,
+    /// Wall time, and when it was that.
+    wall: Option<(UnixTime, Instant)>,
+    budget: Budget,
+    queue: Queue<N, BYTES>,
+    /// The oldest first, as are the routes.
+    trails: heapless::Vec<Trail, N>,
+    routes: heapless::Vec<(Handle, Short), N>,
+    /// The GOTs that are owed.
+    gots: heapless::Vec<Id, N>,
+    /// Until when answers, and messages, leave the air to others.
+    quiet: [Instant; 2],
+    /// When this node's last packet ends.
+    sending: Instant,
+    /// The slots among which a random delay is drawn.
+    window: u8,
+    channel: links::Offer,
+    joining: join::Joining<GUESTS>,
+    stats: MeshStats,
+    suite: PhantomData<C>,
+}
+
+impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, BYTES, GUESTS, C> {
+    /// A mesh for the node with the identity `own`. Draw `seed` anew at every start.
+    ///
+    /// A new mesh knows nothing of earlier airtime. A device that restarts often has to keep its mesh in memory, or
+    /// stay silent for an hour after it has used its budget.
+    ///
+    /// # Errors
+    /// A setting is out of range.
+    pub fn new(
+        own: &PublicKey,
+        settings: MeshSettings,
+        seed: &Seed,
+        now: Instant,
+    ) -> Result<Self, MeshError> {
+        const { assert!(N >= 8 && BYTES >= 2 * MIN_CARRIED && BYTES <= 2 * u16::MAX as usize) };
+        settings.check()?;
+        if settings.gateway && GUESTS == 0 {
+            return Err(MeshError::Guests);
+        }
+        let (times, mut rng) = (Times::of(&settings), Drbg::new(seed, "radio"));
+        Ok(Self {
+            joining: join::Joining::new(&settings, &mut rng, now, times.round_trip),
+            channel: links::Offer::new(settings.link, now),
+            budget: Budget::new(settings.duty, now),
+            own: *own,
+            handle: own.handle(),
+            wall: None,
+            queue: Queue::new(),
+            trails: heapless::Vec::new(),
+            routes: heapless::Vec::new(),
+            gots: heapless::Vec::new(),
+            quiet: [now; 2],
+            sending: now,
+            window: send::LEAST_WINDOW,
+            stats: MeshStats::default(),
+            suite: PhantomData,
+            settings,
+            times,
+            rng,
+            now,
+        })
+    }
+
+    /// Sets wall time. Call it whenever the node is told. Without it, only a gateway's beacon gives the time.
+    pub fn clock(&mut self, now: Instant, unix: UnixTime) {
+        self.wall = Some((unix, now));
+    }
+
+    /// When [`tick`](Self::tick) is due, or the mesh [wants the air](Self::wants_air).
+    #[must_use]
+    pub fn deadline(&self) -> Option<Instant> {
+        let items = self.queue.items.iter().map(|it| {
+            if it.stage == Stage::Sent {
+                it.due.min(it.until)
+            } else {
+                it.until
+            }
+        });
+        let trails = self.trails.iter().map(|it| it.at.plus(MAX_LIFE));
+        let others = [self.air_at(), self.joining_at(), self.offers_at()];
+        items
+            .chain(trails)
+            .chain(others)
+            .min()
+            .filter(|at| *at < NEVER)
+    }
+
+    /// Lets time pass. Every call that takes `now` does so too.
+    pub fn tick(&mut self, now: Instant) {
+        let now = self.now.max(now);
+        self.now = now;
+        for at in (0..self.queue.items.len()).rev() {
+            match self.queue.items.get(at) {
+                Some(it) if it.until <= now => self.queue.remove(at),
+                Some(it) if it.stage == Stage::Sent && it.due <= now => self.unanswered(at),
+                Some(_) | None => {}
+            }
+        }
+        self.trails.retain(|it| now.since(it.at) < MAX_LIFE);
+        self.tick_joining();
+    }
+
+    /// The settings that it was built with.
+    #[must_use]
+    pub const fn settings(&self) -> &MeshSettings {
+        &self.settings
+    }
+
+    /// Its counters.
+    #[must_use]
+    pub const fn stats(&self) -> MeshStats {
+        self.stats
+    }
+
+    /// How long this node has transmitted in the last hour.
+    #[must_use]
+    pub fn airtime(&self, now: Instant) -> Span {
+        self.budget.used(now)
+    }
+
+    /// The bytes of the items that it holds.
+    #[must_use]
+    pub fn held(&self) -> usize {
+        self.queue.items.iter().map(|it| usize::from(it.len)).sum()
+    }
+
+    fn short(&self) -> Short {
+        Short::of(self.handle)
+    }
+
+    fn is_gateway(&self) -> bool {
+        GUESTS > 0 && self.settings.gateway
+    }
+
+    fn unix(&self) -> Option<u32> {
+        let (unix, at) = self.wall?;
+        u32::try_from(unix.plus(self.now.since(at)).as_secs()).ok()
+    }
+
+    /// The moment this many milliseconds from now.
+    fn after(&self, ms: u64) -> Instant {
+        self.now.plus(Span::from_millis(ms))
+    }
+
+    /// A random delay of 1 to `slots` slots, in milliseconds.
+    fn jitter(&mut self, slots: u64) -> u64 {
+        (1 + self.rng.below(slots)) * self.times.slot
+    }
+
+    /// The bytes of an item in one FRAG.
+    fn part_size(&self) -> usize {
+        self.settings.room() - HEAD - FRAG_HEAD
+    }
+
+    /// The longest item that this mesh carries.
+    fn longest(&self) -> usize {
+        (BYTES / 2).min(MAX_PARTS * self.part_size())
+    }
+}
+
+impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> core::fmt::Debug
+    for Mesh<N, BYTES, GUESTS, C>
+{
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        f.debug_struct("Mesh")
+            .field("settings", &self.settings)
+            .field("stats", &self.stats)
+            .finish_non_exhaustive()
+    }
+}
