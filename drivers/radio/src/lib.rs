@@ -1,0 +1,77 @@
+//! ToM on LoRa and other packet radios, without `std`, an allocator or a particular executor.
+//!
+//! The protocol is [`tom_core::radio::Mesh`]. This crate adds the I/O: a [`Radio`] moves packets, and a [`Station`]
+//! runs a node and its mesh on one.
+//!
+//! ```
+//! use tom_core::api::{Event, MessageState, Outgoing, Output};
+//! use tom_core::{identity::{PublicKey, SoftKeys}, storage::Leaf};
+//! use tom_radio::{Clock, Radio, Station};
+//!
+//! /// Sends a reading, and returns whether it was proven.
+//! async fn report<R: Radio>(
+//!     station: &mut Station<'_, Leaf, SoftKeys, R, impl Clock, 16, 2_560, 0>,
+//!     to: PublicKey,
+//! ) -> Result<bool, R::Error> {
+//!     let Ok(sent) = station.node.send_message(station.clock.now(), Outgoing::new(to, b"21.5 C")) else {
+//!         return Ok(false);
+//!     };
+//!     let end = station.run(None, |output| match output {
+//!         Output::Notify(Event::Message { id, state: MessageState::Delivered }) if id == sent => Some(true),
+//!         Output::Notify(Event::Message { id, state: MessageState::Expired }) if id == sent => Some(false),
+//!         _ => None,
+//!     });
+//!     Ok(end.await? == Some(true))
+//! }
+//! ```
+#![no_std]
+#![allow(
+    async_fn_in_trait,
+    reason = "firmware has one thread, and other callers know their radio's type"
+)]
+
+mod station;
+
+use tom_core::radio::Medium;
+use tom_core::time::Instant;
+
+pub use station::Station;
+
+/// A packet that a radio has received.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Heard {
+    /// Its length in bytes.
+    pub len: usize,
+    /// Its signal-to-noise ratio in dB, or 0 if the radio does not measure it.
+    pub snr: i8,
+}
+
+/// A half-duplex packet radio. It drops damaged packets.
+///
+/// On LoRa it puts one lead byte before each packet that it sends, and strips it from each that it receives, as an
+/// RNode does. Spec RAD-2.
+pub trait Radio {
+    /// Why the radio failed.
+    type Error: core::fmt::Debug;
+
+    /// Its modulation, from which [the airtime](Medium::airtime) of a packet follows. Give the mesh the same.
+    fn medium(&self) -> Medium;
+
+    /// Transmits a packet at once.
+    async fn send(&mut self, packet: &[u8]) -> Result<(), Self::Error>;
+
+    /// Waits for a packet. Dropping the future must not lose one, or abort one that is arriving.
+    async fn receive(&mut self, buf: &mut [u8; 255]) -> Result<Heard, Self::Error>;
+
+    /// Whether nobody else is transmitting.
+    async fn is_clear(&mut self) -> Result<bool, Self::Error>;
+}
+
+/// A monotonic clock that keeps running in sleep.
+pub trait Clock {
+    /// The present moment.
+    fn now(&self) -> Instant;
+
+    /// Sleeps until this moment.
+    async fn sleep_until(&self, at: Instant);
+}
