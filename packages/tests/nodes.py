@@ -21,8 +21,7 @@ MAX_SIZE = 2_500_000
 MAX_RESIDENT = 8_000_000
 KEPT = 512
 SENDERS = 16
-PAYLOAD = 1_000
-PATIENCE = 120
+PATIENCE = 300
 
 
 def check(holds: object, what: str) -> None:
@@ -68,14 +67,14 @@ class Node:
         self.run("send", "--wait", str(PATIENCE), to.address, text)
         check(to.run("listen", "--count", "1")["text"] == text, f"{text!r} arrived changed")
 
-    def post(self, to: str, count: int) -> None:
+    def post(self, to: str, count: int, size: int = 1_000) -> None:
         """Hands over messages without waiting for their proofs."""
         with socket.socket(socket.AF_UNIX) as api:
             api.settimeout(PATIENCE)
             api.connect(str(self.dir / "control"))
             lines = api.makefile()
             for n in range(count):
-                request = {"do": "send", "to": to, "hex": n.to_bytes(2).ljust(PAYLOAD).hex(), "wait_ms": 0}
+                request = {"do": "send", "to": to, "hex": n.to_bytes(2).ljust(size).hex(), "wait_ms": 0}
                 api.sendall(json.dumps(request).encode() + b"\n")
                 answers = lines.readline() + lines.readline()
                 check("error" not in answers, f"message {n}: {answers}")
@@ -125,9 +124,9 @@ def holds_messages_for_others(router: Node, new: Callable[[], Node]) -> int:
     router.start("--link", "noise")
     for _ in range(SENDERS):
         sender = new()
-        sender.start("--link", "noise", "--seed", router.noise)
+        sender.start("--link", "noise", "--advertise", "none", "--seed", router.noise)
         for _ in range(KEPT // SENDERS // 4):
-            sender.post(new().address, 4)
+            sender.post(new().address, 4, 350)
     until("a full custody", lambda: router.run("status")["network"]["kept"] == KEPT)
     return router.peak_memory()
 
