@@ -1,4 +1,7 @@
 //! Storage in arrays. Sizes are part of the type, so it can be a static.
+//!
+//! A vacant slot is not all zeros: the compiler picks its tag. So slots are made on first use, and
+//! until then a static lies in `.bss` and takes no flash.
 
 use super::{
     Block, Bucket, Cell, Entry, Meta, Pool, PoolMeta, Seed2, Slab, SlabMeta, Slot, Table,
@@ -8,7 +11,7 @@ use super::{
 /// The storage of a [`Table`] of at most `N` entries.
 #[derive(Clone, Debug)]
 pub struct FixedTable<T, const N: usize> {
-    slots: [Slot<T>; N],
+    slots: heapless::Vec<Slot<T>, N>,
     buckets: [Bucket; N],
     meta: Meta,
 }
@@ -30,8 +33,23 @@ pub struct FixedPool<const N: usize> {
 /// The storage of a [`Slab`] of `N` cells.
 #[derive(Clone, Debug)]
 pub struct FixedSlab<T, const N: usize> {
-    cells: [Cell<T>; N],
+    cells: heapless::Vec<Cell<T>, N>,
     meta: SlabMeta,
+}
+
+/// All `N` cells. They are made vacant the first time.
+fn all<C: Default, const N: usize>(cells: &mut heapless::Vec<C, N>) -> &mut [C] {
+    #[cold]
+    #[inline(never)]
+    fn make<C: Default, const N: usize>(cells: &mut heapless::Vec<C, N>) {
+        for _ in 0..N {
+            let _fits = cells.push(C::default());
+        }
+    }
+    if cells.len() != N {
+        make(cells);
+    }
+    cells
 }
 
 impl<T, const N: usize> FixedTable<T, N> {
@@ -39,7 +57,7 @@ impl<T, const N: usize> FixedTable<T, N> {
     #[must_use]
     pub const fn new() -> Self {
         Self {
-            slots: [const { Slot::new() }; N],
+            slots: heapless::Vec::new(),
             buckets: [const { Bucket::new() }; N],
             meta: Meta::new(),
         }
@@ -60,7 +78,7 @@ impl<T, const N: usize> FixedTable<T, N> {
 impl<T: Entry, const N: usize> FixedTable<T, N> {
     /// The table.
     pub fn view(&mut self) -> Table<'_, T> {
-        Table::new(&mut self.slots, &mut self.buckets, &mut self.meta)
+        Table::new(all(&mut self.slots), &mut self.buckets, &mut self.meta)
     }
 }
 
@@ -107,7 +125,7 @@ impl<T, const N: usize> FixedSlab<T, N> {
     #[must_use]
     pub const fn new() -> Self {
         Self {
-            cells: [const { Cell::new() }; N],
+            cells: heapless::Vec::new(),
             meta: SlabMeta::new(),
         }
     }
@@ -120,7 +138,7 @@ impl<T, const N: usize> FixedSlab<T, N> {
 
     /// The slab.
     pub fn view(&mut self) -> Slab<'_, T> {
-        Slab::new(&mut self.cells, &mut self.meta)
+        Slab::new(all(&mut self.cells), &mut self.meta)
     }
 }
 

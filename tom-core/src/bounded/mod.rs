@@ -7,7 +7,7 @@
 //! * Inserting into a full container returns the value. No capacity grows, and nothing panics.
 //! * No order depends on a hash. Tables iterate in insertion order. Timers fire by deadline, then
 //!   by slot number.
-//! * Empty storage is all zeros if the entry type allows it, so statics take no flash.
+//! * New storage in arrays is all zeros, so statics take no flash.
 //! * Slot numbers ([`Idx`]) are reused. If you keep one across a removal, check the entry's key.
 
 mod buckets;

@@ -110,8 +110,8 @@ macro_rules! implement {
                 scratch: SCRATCH as u32,
             };
 
-            /// Empty tables. Invalid capacities do not compile. The value is all zeros where the
-            /// compiler allows, so that a static takes no flash.
+            /// Empty tables. Invalid capacities do not compile. The value is all zeros, so that a
+            /// static takes no flash.
             #[must_use]
             pub const fn new() -> Self {
                 const { assert!(Self::CAPACITIES.broken().is_none(), "capacities break a relation") };
