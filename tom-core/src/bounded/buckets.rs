@@ -1,6 +1,10 @@
 //! The hash chains, insertion order and free list of a [`Table`](super::Table). This code is not
 //! generic over the entry type, so it is compiled only once.
+//!
+//! Without a heap there are no hash chains: a search goes through the entries in order. Such tables
+//! are small, and the chains and seeds would take 1.3 KB of a leaf's RAM.
 
+#[cfg(feature = "heap")]
 use super::index::count;
 use super::{Hash, Idx, Seed2};
 
@@ -10,9 +14,12 @@ use super::{Hash, Idx, Seed2};
 /// slot `i`. A search walks these compact cells, and reads a slot only if the whole hash matches.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Bucket {
+    #[cfg(feature = "heap")]
     head: Idx,
+    #[cfg(feature = "heap")]
     hash: Hash,
     /// The next entry in the same bucket.
+    #[cfg(feature = "heap")]
     chain: Idx,
     prev: Idx,
     /// The next entry in insertion order. In a vacant slot, the next vacant one.
@@ -24,8 +31,11 @@ impl Bucket {
     #[must_use]
     pub const fn new() -> Self {
         Self {
+            #[cfg(feature = "heap")]
             head: Idx::NONE,
+            #[cfg(feature = "heap")]
             hash: Hash::NONE,
+            #[cfg(feature = "heap")]
             chain: Idx::NONE,
             prev: Idx::NONE,
             next: Idx::NONE,
@@ -46,6 +56,7 @@ impl Bucket {
 /// The counters and list ends of one table. Always use it with the same slots and buckets.
 #[derive(Clone, Debug, Default)]
 pub struct Meta {
+    #[cfg(feature = "heap")]
     pub(super) seed: Seed2,
     pub(super) len: u32,
     /// Slots used at least once. Freed slots are reused first, so this is also the high-water mark.
@@ -66,7 +77,10 @@ impl Meta {
     #[must_use]
     pub const fn seeded(seed: Seed2) -> Self {
         let none = Idx::NONE;
+        #[cfg(not(feature = "heap"))]
+        let _no_hash = seed;
         Self {
+            #[cfg(feature = "heap")]
             seed,
             len: 0,
             touched: 0,
@@ -79,9 +93,12 @@ impl Meta {
     /// Sets the hash seed. Returns `false` and does nothing unless the table is empty.
     pub fn set_seed(&mut self, seed: Seed2) -> bool {
         let empty = self.len == 0;
+        #[cfg(feature = "heap")]
         if empty {
             self.seed = seed;
         }
+        #[cfg(not(feature = "heap"))]
+        let _no_hash = seed;
         empty
     }
 
@@ -113,9 +130,10 @@ impl Meta {
     }
 }
 
-/// Iterates over the slots of one bucket whose whole hash matches.
+/// Iterates over the slots of one bucket whose whole hash matches. Without a heap: over all entries.
 pub(super) struct Walk<'b> {
     cells: &'b [Bucket],
+    #[cfg(feature = "heap")]
     hash: Hash,
     at: Idx,
     /// Ends the walk even if parts of different tables were mixed.
@@ -123,6 +141,17 @@ pub(super) struct Walk<'b> {
 }
 
 impl<'b> Walk<'b> {
+    /// Starts with the newest entry, which is the one most often asked for.
+    #[cfg(not(feature = "heap"))]
+    pub(super) const fn new(cells: &'b [Bucket], meta: &Meta, _: Hash) -> Self {
+        Self {
+            cells,
+            at: meta.newest,
+            left: meta.len,
+        }
+    }
+
+    #[cfg(feature = "heap")]
     pub(super) fn new(cells: &'b [Bucket], meta: &Meta, hash: Hash) -> Self {
         let first = cells.get(hash.bucket(count(cells)));
         Self {
@@ -137,6 +166,14 @@ impl<'b> Walk<'b> {
 impl Iterator for Walk<'_> {
     type Item = Idx;
 
+    #[cfg(not(feature = "heap"))]
+    fn next(&mut self) -> Option<Idx> {
+        self.left = self.left.checked_sub(1)?;
+        let older = self.cells.get(self.at.at())?.prev;
+        Some(core::mem::replace(&mut self.at, older))
+    }
+
+    #[cfg(feature = "heap")]
     fn next(&mut self) -> Option<Idx> {
         while let Some(left) = self.left.checked_sub(1) {
             self.left = left;
@@ -161,11 +198,7 @@ impl Chains<'_> {
     /// Makes the vacant slot `idx` the newest entry, under this hash; `false` when there is no such
     /// cell.
     pub(super) fn occupy(&mut self, idx: Idx, hash: Hash) -> bool {
-        let bucket = hash.bucket(count(self.cells));
-        let Some(chain) = self.cells.get(bucket).map(|cell| cell.head) else {
-            return false;
-        };
-        let Some(cell) = self.cells.get_mut(idx.at()) else {
+        let Some(cell) = self.cells.get(idx.at()) else {
             return false;
         };
         if self.meta.vacated.is_none() {
@@ -173,16 +206,30 @@ impl Chains<'_> {
         } else {
             self.meta.vacated = cell.next;
         }
-        (cell.hash, cell.chain) = (hash, chain);
-        if let Some(cell) = self.cells.get_mut(bucket) {
-            cell.head = idx;
-        }
+        #[cfg(feature = "heap")]
+        self.chain(idx, hash);
+        #[cfg(not(feature = "heap"))]
+        let _no_chains = hash;
         self.append(idx);
         self.meta.len += 1;
         true
     }
 
+    /// Puts a slot at the head of its bucket's chain.
+    #[cfg(feature = "heap")]
+    #[inline(always)]
+    fn chain(&mut self, idx: Idx, hash: Hash) {
+        let Some(bucket) = self.cells.get_mut(hash.bucket(count(self.cells))) else {
+            return;
+        };
+        let chain = core::mem::replace(&mut bucket.head, idx);
+        if let Some(cell) = self.cells.get_mut(idx.at()) {
+            (cell.hash, cell.chain) = (hash, chain);
+        }
+    }
+
     /// Rebuilds the hash chains for the current number of buckets.
+    #[cfg(feature = "heap")]
     #[cold]
     #[inline(never)]
     pub(super) fn rechain(&mut self) {
@@ -209,6 +256,7 @@ impl Chains<'_> {
 
     /// Moves an emptied slot from its bucket and the insertion order to the free list.
     pub(super) fn vacate(&mut self, idx: Idx) {
+        #[cfg(feature = "heap")]
         self.unchain(idx);
         self.unlink(idx);
         if let Some(cell) = self.cells.get_mut(idx.at()) {
@@ -258,6 +306,7 @@ impl Chains<'_> {
     }
 
     /// Takes a slot out of its bucket's chain.
+    #[cfg(feature = "heap")]
     fn unchain(&mut self, idx: Idx) {
         let Some(cell) = self.cells.get(idx.at()) else {
             return;

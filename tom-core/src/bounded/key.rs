@@ -5,10 +5,7 @@
 pub struct Seed2(pub [u64; 2]);
 
 /// As wide as a slot number: no table has more buckets.
-#[cfg(feature = "heap")]
 type Bits = u32;
-#[cfg(not(feature = "heap"))]
-type Bits = u16;
 
 /// A key's hash under one table's seed. A lookup and the insertion after it can share one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -19,6 +16,7 @@ impl Hash {
     pub(super) const NONE: Self = Self(0);
 
     /// Spreads the hash over any number of buckets without a division.
+    #[cfg(feature = "heap")]
     pub(super) const fn bucket(self, buckets: u32) -> usize {
         ((self.0 as u64 * buckets as u64) >> Bits::BITS) as usize
     }
@@ -50,6 +48,7 @@ pub trait Entry {
     }
 }
 
+#[cfg(feature = "heap")]
 impl Seed2 {
     /// SipHash-1-3 of the key's bytes, the lower half.
     pub(super) fn hash<K: Key>(&self, key: &K) -> Hash {
@@ -65,9 +64,8 @@ impl Seed2 {
         Hash((spread >> (u64::BITS - Bits::BITS)) as Bits)
     }
 
-    /// With a heap, this is unrolled for each key length. Firmware has one small copy.
-    #[cfg_attr(feature = "heap", inline(always))]
-    #[cfg_attr(not(feature = "heap"), inline(never))]
+    /// This is unrolled for each key length.
+    #[inline(always)]
     fn sip(&self, bytes: &[u8]) -> u64 {
         let Self([k0, k1]) = *self;
         let mut v = [
@@ -81,9 +79,7 @@ impl Seed2 {
         for _ in 0..=bytes.len() / 8 {
             let (now, later) = rest.split_at_checked(8).unwrap_or((rest, &[]));
             let mut word = 0;
-            if cfg!(feature = "heap")
-                && let Some(whole) = now.first_chunk()
-            {
+            if let Some(whole) = now.first_chunk() {
                 word = u64::from_le_bytes(*whole);
             } else {
                 for (at, byte) in now.iter().enumerate() {
@@ -111,8 +107,8 @@ impl Seed2 {
 }
 
 /// The round of SipHash.
-#[cfg_attr(feature = "heap", inline(always))]
-#[cfg_attr(not(feature = "heap"), inline(never))]
+#[cfg(feature = "heap")]
+#[inline(always)]
 fn round(v: &mut [u64; 4]) {
     let [mut v0, mut v1, mut v2, mut v3] = *v;
     v0 = v0.wrapping_add(v1);

@@ -15,6 +15,9 @@ pub struct Slot<T>(Option<T>);
 ///
 /// Every operation takes O(1) expected time: in a full table, the average bucket has one entry. No
 /// chain is longer than the number of entries.
+///
+/// Without the feature `heap` nothing is hashed, and a search or an insertion compares the key with
+/// every entry's. That saves memory where tables have at most a few hundred entries.
 #[derive(Debug)]
 pub struct Table<'a, T: Entry> {
     slots: Lent<'a, Slot<T>>,
@@ -103,10 +106,10 @@ impl<'a, T: Entry> Table<'a, T> {
     }
 
     /// The hash of a key, for [`Table::find_hashed`] and [`Table::insert_hashed`].
+    #[cfg(feature = "heap")]
     #[must_use]
     pub fn hash(&self, key: &T::Key) -> Hash {
-        if cfg!(feature = "heap")
-            && T::has_local_keys()
+        if T::has_local_keys()
             && let Ok(key) = key.hash_bytes().as_ref().try_into()
         {
             return self.meta.seed.hash_local(key);
@@ -114,10 +117,17 @@ impl<'a, T: Entry> Table<'a, T> {
         self.meta.seed.hash(key)
     }
 
+    /// The hash of a key, for [`Table::find_hashed`] and [`Table::insert_hashed`].
+    #[cfg(not(feature = "heap"))]
+    #[must_use]
+    pub fn hash(&self, _key: &T::Key) -> Hash {
+        Hash::NONE
+    }
+
     /// The slot of the entry with this key.
     #[must_use]
     pub fn find(&self, key: &T::Key) -> Option<Idx> {
-        // Saves the hash. Firmware saves the code instead.
+        // Saves the hash.
         if cfg!(feature = "heap") && self.is_empty() {
             return None;
         }
@@ -181,6 +191,9 @@ impl<'a, T: Entry> Table<'a, T> {
         let (cells, more) = self.buckets.reach(idx);
         let meta = &mut *self.meta;
         let mut chains = Chains { cells, meta };
+        #[cfg(not(feature = "heap"))]
+        let _never_grows = more;
+        #[cfg(feature = "heap")]
         if more {
             // There are more buckets now. Callers cannot see which one an entry is in.
             chains.rechain();

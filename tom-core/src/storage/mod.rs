@@ -47,6 +47,10 @@ macro_rules! storage_methods {
 
         fn seed(&mut self, seed: &Seed, opens_per_second: u32) {
             self.states = States::seeded(seed, opens_per_second);
+            if !cfg!(feature = "heap") {
+                // No table hashes.
+                return;
+            }
             let mut rng = Drbg::new(seed, "tables");
             let mut next = || table_seed(&mut rng);
             self.links.set_seed(next());
