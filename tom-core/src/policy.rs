@@ -14,7 +14,8 @@ pub(crate) struct Bucket {
     /// Counted in units of 1 / [`TOKEN`], so that no rate per minute is rounded.
     level: u32,
     capacity: u32,
-    at: Instant,
+    /// Milliseconds, not an `Instant`: those are never zero, and new tables must be.
+    at: u64,
 }
 
 impl Bucket {
@@ -23,18 +24,18 @@ impl Bucket {
         Self {
             level: capacity.saturating_mul(TOKEN),
             capacity,
-            at: Instant::ZERO,
+            at: 0,
         }
     }
 
     /// Takes one token when there is one, after refilling `per_minute` tokens a minute.
     pub(crate) fn take(&mut self, now: Instant, per_minute: u32) -> bool {
-        let passed = now.since(self.at).as_millis();
+        let passed = now.as_millis().saturating_sub(self.at);
         let gained = passed.saturating_mul(u64::from(per_minute));
         let gained = u32::try_from(gained).unwrap_or(u32::MAX);
         let most = self.capacity.saturating_mul(TOKEN);
         self.level = self.level.saturating_add(gained).min(most);
-        self.at = self.at.max(now);
+        self.at = self.at.max(now.as_millis());
         if self.level < TOKEN {
             return false;
         }
@@ -48,13 +49,13 @@ impl Bucket {
 #[repr(Rust, packed(4))]
 pub(crate) struct FixedBucket<const CAPACITY: u32> {
     level: u32,
-    at: Instant,
+    at: u64,
 }
 
 impl<const CAPACITY: u32> FixedBucket<CAPACITY> {
     pub(crate) const FULL: Self = Self {
         level: CAPACITY * TOKEN,
-        at: Instant::ZERO,
+        at: 0,
     };
 
     pub(crate) fn take(&mut self, now: Instant, per_minute: u32) -> bool {
