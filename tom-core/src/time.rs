@@ -87,6 +87,25 @@ impl Short {
     }
 }
 
+/// A past moment in six bytes without alignment: for entries there are many of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Past([u8; 6]);
+
+impl Past {
+    pub(crate) const fn new(at: Instant) -> Self {
+        let [low @ .., _, _] = at.as_millis().to_le_bytes();
+        Self(low)
+    }
+
+    /// The moment in full width. It must be at most 8,900 years before `now`, and not after it.
+    pub(crate) const fn instant(self, now: Instant) -> Instant {
+        let [a, b, c, d, e, f] = self.0;
+        let low = u64::from_le_bytes([a, b, c, d, e, f, 0, 0]);
+        let age = now.as_millis().wrapping_sub(low) & ((1 << 48) - 1);
+        Instant::from_millis(now.as_millis().saturating_sub(age))
+    }
+}
+
 impl Span {
     /// No time at all.
     pub const ZERO: Self = Self(0);

@@ -2,6 +2,7 @@
 
 use chacha20poly1305::aead::AeadInOut;
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit};
+use curve25519_dalek::constants::X25519_BASEPOINT;
 use curve25519_dalek::montgomery::MontgomeryPoint;
 use hmac::{Hmac, Mac};
 use sha2::{Digest, Sha256};
@@ -26,6 +27,10 @@ impl Suite for Tom1 {
     }
 
     fn x25519_base(secret: &[u8; 32]) -> [u8; 32] {
+        // Without tables the ladder is about as fast, and needs less stack.
+        if !cfg!(any(feature = "heap", feature = "tables")) {
+            return Self::x25519(secret, &X25519_BASEPOINT.0);
+        }
         MontgomeryPoint::mul_base_clamped(*secret).to_bytes()
     }
 

@@ -83,10 +83,12 @@ impl Tables<'_> {
             // Distrust a time that has stepped. Otherwise an attacker could move it and then replay
             // the message.
             #[cfg(feature = "open")]
-            let unix = unix.filter(|_| cx.clock.went_on_since(entry.at));
+            let unix = unix.filter(|_| cx.clock.went_on_since(entry.at.instant(now)));
             let over = match unix {
                 Some(unix) => u64::from(entry.expiry) + skew.as_secs() < unix,
-                None => now.since(entry.at).as_secs() > MAX_LIFE.as_secs() + skew.as_secs(),
+                None => {
+                    now.since(entry.at.instant(now)).as_secs() > MAX_LIFE.as_secs() + skew.as_secs()
+                }
             };
             if !over {
                 continue;

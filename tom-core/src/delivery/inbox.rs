@@ -6,7 +6,7 @@ use crate::bounded::{Chain, Entry, Idx};
 use crate::egress::LinkRef;
 use crate::session::ContactRef;
 use crate::session::record::Known;
-use crate::time::Instant;
+use crate::time::Past;
 use crate::wire::{Class, Handle, Reference, Secret, Sid};
 
 /// A message that waits for the application.
@@ -83,7 +83,7 @@ pub(crate) struct DecryptedEntry {
     pub(crate) secret: Option<Secret>,
     pub(crate) expiry: u32,
     /// When it came, for nodes without wall time.
-    pub(crate) at: Instant,
+    pub(crate) at: Past,
     /// The session made for it.
     pub(crate) answer: Option<Sid>,
 }

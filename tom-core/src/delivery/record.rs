@@ -7,7 +7,7 @@ use crate::crypto::noise::Reopen;
 use crate::identity::PublicKey;
 use crate::record::{RecordReader, RecordWriter};
 use crate::session::Recover;
-use crate::time::Instant;
+use crate::time::{Instant, Past};
 use crate::wire::{Class, Handle, MessageId, Reference, Secret, Sid, TooShort};
 
 /// The most a record adds to the payload it carries, in bytes.
@@ -200,7 +200,7 @@ pub(crate) fn read_decrypted(bytes: &[u8], now: Instant) -> Option<DecryptedEntr
         sender,
         secret: acknowledged.then_some(secret),
         expiry: r.u32()?,
-        at: now,
+        at: Past::new(now),
         answer: None,
     };
     r.rest().is_empty().then_some(entry)

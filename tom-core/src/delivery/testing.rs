@@ -113,7 +113,7 @@ pub(super) fn decrypted(sender: u8, n: u8) -> DecryptedEntry {
         sender: Handle([sender; 8]),
         secret: Some(secret(n)),
         expiry: 1_000,
-        at: now(0),
+        at: crate::time::Past::new(now(0)),
         answer: None,
     }
 }

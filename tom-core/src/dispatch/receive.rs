@@ -10,6 +10,7 @@ use crate::egress::{Queue, SessionJob};
 use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::session::{DataRefused, Decrypted};
+use crate::time::Past;
 use crate::wire::{Commit, Content, ContentBody, NackCode, Reference, Sid};
 use core::ops::Range;
 
@@ -118,7 +119,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             sender,
             secret: receipt.secret.filter(|_| used),
             expiry: arrival.head.expiry,
-            at: self.cx.now,
+            at: Past::new(self.cx.now),
             answer: decrypted.answer,
         };
         self.delivery.remember_decrypted(&mut self.cx, entry);

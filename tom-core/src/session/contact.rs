@@ -17,7 +17,8 @@ const RENEW_EVERY: Span = Span::from_secs(10);
 pub(crate) struct Contact {
     pub(crate) key: PublicKey,
     pub(crate) handle: Handle,
-    pub(crate) x: XPublic,
+    #[cfg(feature = "heap")]
+    x: XPublic,
     /// The static-static agreement, computed once.
     pub(crate) ss: Option<SharedSecret>,
     /// Whether this node chose to talk to it. Strangers cannot evict such a contact.
@@ -51,6 +52,16 @@ pub(crate) struct Introduction {
     pub(crate) dialing: bool,
     pub(crate) next_dial: Option<Instant>,
     pub(crate) wait: Span,
+}
+
+impl Contact {
+    /// Its key for X25519. Only a 0-RTT message needs it, so a build without a heap derives it each time.
+    pub(crate) fn x(&self) -> XPublic {
+        #[cfg(feature = "heap")]
+        return self.x;
+        #[cfg(not(feature = "heap"))]
+        self.key.to_x()
+    }
 }
 
 impl Entry for Contact {
@@ -114,8 +125,11 @@ impl Contacts<'_> {
                 .evict(false)
                 .or_else(|| chosen.then(|| self.evict(true)).flatten());
         }
+        #[cfg(not(feature = "heap"))]
+        let _not_kept = x;
         let contact = Contact {
             handle: key.handle(),
+            #[cfg(feature = "heap")]
             x: x.unwrap_or_else(|| key.to_x()),
             key: *key,
             ss: None,

@@ -347,11 +347,11 @@ fn sealed_to<K: Keys>(
     }
     #[cfg(not(feature = "open"))]
     let _no_prekeys = request;
+    let key = contact.x();
     let ss = match &contact.ss {
         Some(ss) => ss.clone(),
-        None => contact.ss.insert(keys.agree(&contact.x)?).clone(),
+        None => contact.ss.insert(keys.agree(&key)?).clone(),
     };
-    let key = contact.x;
     Ok(SealedTo { kid: 0, key, ss })
 }
 

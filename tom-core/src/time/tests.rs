@@ -1,9 +1,16 @@
-//! Seconds of milliseconds.
+//! Seconds of milliseconds, and short forms.
 
-use super::{Span, by_thousand};
+use super::{Instant, Past, Span, by_thousand};
 use proptest::prelude::*;
 
 proptest! {
+    #[test]
+    fn a_past_moment_is_exact_anywhere_on_the_clock(ms: u64, shift in 0u32..64, age in 0u64..1 << 48) {
+        let at = Instant::from_millis(ms >> shift);
+        prop_assert_eq!(Past::new(at).instant(at), at);
+        prop_assert_eq!(Past::new(at).instant(at.plus(Span::from_millis(age))), at);
+    }
+
     #[test]
     fn division_by_parts_is_division(ms: u64, shift in 0u32..64) {
         let ms = ms >> shift;

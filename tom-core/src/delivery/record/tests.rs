@@ -163,7 +163,7 @@ proptest! {
             sender: Handle(sender),
             secret: secret.map(Secret),
             expiry,
-            at: now(1),
+            at: Past::new(now(1)),
             answer: Some(Sid([1; 4])),
         };
         let record = written(|out| write_decrypted(&entry, out));
@@ -172,7 +172,7 @@ proptest! {
         prop_assert_eq!((again.secret, again.expiry), (secret.map(Secret), expiry));
         prop_assert_eq!(decrypted_expiry(&record), Some(expiry));
         // The session and the clock belonged to the previous process.
-        prop_assert_eq!((again.at, again.answer), (now(77), None));
+        prop_assert_eq!((again.at, again.answer), (Past::new(now(77)), None));
     }
 }
 
