@@ -36,7 +36,7 @@ fn a_contact_is_made_once_and_stays_chosen() {
     let at = contacts.obtain(&key(2), Some(x), false, &mut None).unwrap();
     let contact = contacts.get(at).unwrap();
     assert_eq!((contact.key, contact.handle), (key(2), key(2).handle()));
-    assert_eq!((contact.x, contact.chosen), (x, false));
+    assert_eq!((contact.x(), contact.chosen), (x, false));
     for (chosen, now) in [(false, false), (true, true), (false, true)] {
         let again = contacts.obtain(&key(2), None, chosen, &mut None);
         assert_eq!(again, Ok(at));
@@ -47,7 +47,7 @@ fn a_contact_is_made_once_and_stays_chosen() {
     assert_eq!(contacts.find(&key(3)), None);
     let other = contacts.obtain(&key(3), None, true, &mut None).unwrap();
     let contact = contacts.get(other).unwrap();
-    assert!(contact.chosen && contact.x == key(3).to_x());
+    assert!(contact.chosen && contact.x() == key(3).to_x());
 }
 
 #[test]
