@@ -30,6 +30,8 @@
     reason = "firmware has one thread, and other callers know their radio's type"
 )]
 
+#[cfg(feature = "lora-phy")]
+pub mod phy;
 mod station;
 
 use tom_core::radio::Medium;
