@@ -64,7 +64,6 @@ impl<
             self.buf.len() >= self.node.max_output(),
             "the buffer is too short"
         );
-        let mut packet = [0; 255];
         loop {
             if let Some(news) = self.exchange(&mut app) {
                 return Ok(Some(news));
@@ -73,10 +72,14 @@ impl<
             if until.is_some_and(|until| until <= now) {
                 return Ok(None);
             }
+            // Nothing is left in the buffer between two exchanges, and it is longer than any packet.
+            let Some(packet) = self.buf.first_chunk_mut() else {
+                return Ok(None);
+            };
             if self.mesh.wants_air(now) {
                 if !self.radio.is_clear().await? {
                     self.mesh.busy(self.clock.now());
-                } else if let Some(packet) = self.mesh.poll_packet(self.clock.now(), &mut packet) {
+                } else if let Some(packet) = self.mesh.poll_packet(self.clock.now(), packet) {
                     self.radio.send(packet).await?;
                 }
                 continue;
@@ -92,7 +95,7 @@ impl<
                     None => core::future::pending().await,
                 }
             };
-            if let Either::First(heard) = select(self.radio.receive(&mut packet), sleep).await {
+            if let Either::First(heard) = select(self.radio.receive(packet), sleep).await {
                 let heard = heard?;
                 let packet = packet.get(..heard.len).unwrap_or_default();
                 let _noise = self
