@@ -129,6 +129,7 @@ impl PublicKey {
     ///
     /// # Errors
     /// [`WeakKey`] when `x` is not canonical, belongs to no Ed25519 key, or is of small order.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn from_x(x: &XPublic, sign: bool) -> Result<Self, WeakKey> {
         // Accept only the canonical encoding. Otherwise one sender could appear under several keys.
         let [.., high] = x.0;

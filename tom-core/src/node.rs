@@ -170,6 +170,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     ///
     /// # Errors
     /// `buf` is shorter than [`Node::max_output`]. No output is consumed.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn poll_output<'b>(
         &mut self,
         buf: &'b mut [u8],

@@ -170,6 +170,7 @@ impl Read1 {
     ///
     /// # Errors
     /// [`NoiseError`] if the message is for another key, was altered, or is not a handshake.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn start<C: Suite>(
         keys: &impl Keys,
         rs: &XPublic,
@@ -208,6 +209,7 @@ impl Read1 {
     ///
     /// # Errors
     /// [`NoiseError`]; `buf` is then unchanged.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn finish<C: Suite>(
         mut self,
         ss: &SharedSecret,
@@ -241,7 +243,18 @@ impl Responder {
         let ee = agree::<C>(e, &self.e_public)?;
         let se = agree::<C>(e, &self.s_public.0)?;
         *e_public = C::x25519_base(e);
-        let (mut state, k) = self.state.second::<C>(e_public, &ee, &se);
+        self.seal2::<C>(e_public, [&ee, &se], payload)
+    }
+
+    /// Apart from the curve operations, so that a small device does not need the stack of both at once.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
+    fn seal2<C: Suite>(
+        &self,
+        e_public: &[u8; 32],
+        [ee, se]: [&SharedSecret; 2],
+        payload: &mut [u8],
+    ) -> Result<Split, NoiseError> {
+        let (mut state, k) = self.state.second::<C>(e_public, ee, se);
         state.seal::<C>(&k, payload)?;
         Ok(state.split::<C>())
     }

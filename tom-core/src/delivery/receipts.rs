@@ -13,6 +13,7 @@ use crate::wire::{Reference, References};
 
 impl Tables<'_> {
     /// Handles TAKEN. Spec LNK-21.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub(crate) fn on_taken(
         &mut self,
         cx: &mut Context<'_>,

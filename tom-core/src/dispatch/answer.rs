@@ -211,6 +211,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(None)
     }
 
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub(super) fn on_passed(&mut self, link: LinkRef, reference: Reference) -> Step {
         match self.delivery.find(reference) {
             Some(Found::Live(idx)) => self.delivery.on_passed(&mut self.cx, link, idx),

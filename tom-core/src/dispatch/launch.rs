@@ -225,6 +225,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         asked.find_map(|(_, p)| self.delivery.outbox.find(&p.reference.0))
     }
 
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub(super) fn on_probe_answer(&mut self, at: LinkRef, answer: ReachAnswer) -> Step {
         let answer = (answer.handle, answer.nonce, answer.distance);
         let outcome = self

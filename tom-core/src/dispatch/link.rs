@@ -144,6 +144,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// Closes the link to a neighbour that speaks another version. Spec LNK-10.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub(super) fn incompatible(&mut self, at: LinkRef, version: u8) {
         let Some(peer) = self.cx.out.link(at).map(|link| link.peer) else {
             return;
@@ -177,6 +178,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         self.open_link_down(&gone, successor);
     }
 
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub(super) fn hello(&mut self, at: LinkRef, hello: Hello) -> Step {
         if let Some(unix) = hello.unix
             && neighbour::hear_time(&mut self.cx, at, unix)
@@ -193,6 +195,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// The address a neighbour sees us at. It becomes a candidate once two neighbours agree.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub(super) fn on_observed(&mut self, at: LinkRef, list: Candidates<'_>) -> Step {
         #[cfg(feature = "open")]
         if !self.cx.config.tell_seen {

@@ -63,6 +63,7 @@ pub(crate) fn encode_observed(cx: &Context<'_>, at: LinkRef, space: &mut [u8]) -
 }
 
 /// Answers a PING. Spec LNK-29.
+#[cfg_attr(not(feature = "heap"), inline(never))]
 pub(crate) fn on_ping(cx: &mut Context<'_>, at: LinkRef, ping: Ping) -> Step {
     let now = cx.now;
     let allowed = cx.out.link_mut(at).is_some_and(|link| {

@@ -76,6 +76,7 @@ impl Offer {
 
 impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, BYTES, GUESTS, C> {
     /// Takes a datagram that the node has output for one of the mesh's links. Only its envelopes go on the air.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn transmit(&mut self, now: Instant, link: LinkId, datagram: &[u8]) {
         self.tick(now);
         for frame in Frames::new(datagram) {
@@ -109,6 +110,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
 
     /// The next input for the node. Drain the node's outputs before each call, so that it has room for the input.
     /// `buf` is as long as the node's [`max_output`](crate::Node::max_output); a longer envelope is dropped.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn poll_input<'b>(&mut self, buf: &'b mut [u8]) -> Option<Input<'b>> {
         let now = self.now;
         while let Some(at) = self.joining.guests.iter().position(|it| it.leaves) {

@@ -42,6 +42,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     ///
     /// # Errors
     /// The reason why the packet, or the first of its records that was unusable, was dropped.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn receive(
         &mut self,
         now: Instant,

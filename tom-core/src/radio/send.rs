@@ -56,6 +56,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     }
 
     /// The packet to transmit now. Its airtime is booked, so it has to leave at once or not at all.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn poll_packet<'b>(&mut self, now: Instant, buf: &'b mut [u8; 255]) -> Option<&'b [u8]> {
         self.tick(now);
         let now = self.now;

@@ -73,6 +73,7 @@ impl Concern for Tables<'_> {
 impl Tables<'_> {
     /// Handles a neighbour's probe. A forwarded probe times out before the asker's does. Spec
     /// RTE-17.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub(crate) fn on_probe_frame(
         &mut self,
         cx: &mut Context<'_>,

@@ -51,7 +51,8 @@ pub(crate) struct Introduction {
     pub(crate) theirs: Option<Chain>,
     pub(crate) dialing: bool,
     pub(crate) next_dial: Option<Instant>,
-    pub(crate) wait: Span,
+    /// The latest wait between dials, in seconds.
+    pub(crate) wait: u16,
 }
 
 impl Contact {
@@ -107,6 +108,7 @@ impl Contacts<'_> {
     ///
     /// A full table evicts the least recently used stranger. Contacts that the search skips move to
     /// the end, so repeated searches cover the whole table.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     pub(crate) fn obtain(
         &mut self,
         key: &PublicKey,

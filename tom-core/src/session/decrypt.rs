@@ -140,6 +140,7 @@ impl Tables<'_> {
 
     /// The static-static agreement with a sender. Only that of two identity keys is cached, so
     /// `sender` is `None` for a message to a prekey.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     fn agreement(
         &self,
         keys: &impl Keys,

@@ -160,6 +160,7 @@ impl Tables<'_> {
 
     /// Makes room for another session with a contact. Evicts that contact's oldest, or the oldest
     /// in the table that is not needed for sending.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
     fn make_room(&mut self, at: ContactRef) -> Option<()> {
         if !self.contacts.may_add_session(at) {
             let sending = self.contacts.get(at)?.send;

@@ -8,9 +8,9 @@ use crate::time::Span;
 
 /// The minimum interval between sending our candidates.
 pub(crate) const TELL_EVERY: Span = Span::from_secs(60);
-/// First and longest wait before a failed dial is tried again.
-const DIAL_FIRST: Span = Span::from_secs(10);
-const DIAL_MAX: Span = Span::from_secs(600);
+/// First and longest wait before a failed dial is tried again, in seconds.
+const DIAL_FIRST: u16 = 10;
+const DIAL_MAX: u16 = 600;
 
 impl Tables<'_> {
     /// Stores the candidates that a contact sent. False: they came too soon. Spec RTE-30, RTE-31.
@@ -84,8 +84,8 @@ impl Tables<'_> {
         };
         let intro = &mut contact.intro;
         intro.dialing = false;
-        intro.wait = intro.wait.times(2).max(DIAL_FIRST).min(DIAL_MAX);
-        intro.next_dial = Some(now.plus(intro.wait));
+        intro.wait = intro.wait.saturating_mul(2).clamp(DIAL_FIRST, DIAL_MAX);
+        intro.next_dial = Some(now.plus(Span::from_secs(intro.wait.into())));
     }
 
     /// There is a link to this peer, so its introduction is over.
@@ -97,7 +97,7 @@ impl Tables<'_> {
             if let Some(chain) = contact.intro.theirs.take() {
                 cx.out.pool.free(chain);
             }
-            contact.intro.wait = Span::ZERO;
+            contact.intro.wait = 0;
         }
     }
 }

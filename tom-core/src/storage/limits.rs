@@ -227,6 +227,9 @@ impl Capacities {
     #[must_use]
     pub const fn max_output(&self) -> usize {
         let frame = self.scratch as usize + crate::egress::FRAME_EXTRA;
+        if !cfg!(feature = "records") {
+            return frame;
+        }
         let record = self.scratch as usize + crate::delivery::record::RECORD_OVERHEAD;
         let session = crate::session::record::SESSION_RECORD;
         let longest = if frame > record { frame } else { record };
