@@ -2,7 +2,7 @@
 # Two ways: the toolchain of rust-toolchain.toml with its targets added, or, where rustup cannot
 # download them, Debian's compiler with the sources of the core library.
 
-BARE_TARGETS="thumbv7em-none-eabihf thumbv6m-none-eabi riscv32imac-unknown-none-elf wasm32-unknown-unknown"
+BARE_TARGETS="thumbv7em-none-eabihf thumbv6m-none-eabi riscv32imac-unknown-none-elf riscv32imc-unknown-none-elf wasm32-unknown-unknown"
 DEBIAN_PACKAGES="rustc-web cargo-web rust-web-src lld-22"
 
 # TOM_BARE=debian or TOM_BARE=rustup forces one way; otherwise the first that works is used.
