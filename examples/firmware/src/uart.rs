@@ -32,7 +32,7 @@ unsafe impl cortex_m::interrupt::InterruptNumber for Receive {
 pub(crate) struct Uart(());
 
 impl Uart {
-    /// Switches the port on. Called once, before anything else uses the registers.
+    /// Switches the port on. Doing so again changes nothing.
     pub(crate) fn take() -> Self {
         store(BAUD_DIVISOR, 16);
         store(CONTROL, CONTROL_TX_RX_RXINT);

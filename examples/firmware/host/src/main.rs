@@ -3,6 +3,7 @@
 //!
 //! * `tom-firmware-host IMAGE` is the peer it talks to, and checks each step: the leaf's one-shot arrives,
 //!   ours in session is taken, the leaf's second message arrives in session, and each is acknowledged.
+//! * `tom-firmware-host IMAGE radio` is the channel and the gateway of the leaf with a radio.
 //! * `tom-firmware-host IMAGE TO ADDRESS@IP:PORT` has it write to `TO` and carries its packets to that node,
 //!   any that speaks Noise over UDP.
 
@@ -11,6 +12,7 @@
     reason = "the host is a driver, and a driver reads the clock"
 )]
 
+mod air;
 mod board;
 mod bridge;
 mod peer;
@@ -47,8 +49,9 @@ fn run() -> Result<String, Box<dyn Error>> {
     let words: Vec<String> = args.filter_map(|word| word.into_string().ok()).collect();
     let board = match words.as_slice() {
         [] => talk(&image)?,
+        [word] if word == "radio" => air::run(&image, PATIENCE)?,
         [to, neighbour] => bridge::run(&image, to, neighbour, PATIENCE)?,
-        _ => return Err("usage: tom-firmware-host IMAGE [TO ADDRESS@IP:PORT]".into()),
+        _ => return Err("usage: tom-firmware-host IMAGE [radio | TO ADDRESS@IP:PORT]".into()),
     };
     let output = board.finish(PATIENCE)?;
     let printed = String::from_utf8_lossy(&output.stdout).into_owned();
