@@ -16,6 +16,9 @@ pub struct Lora {
     pub coding: u8,
     /// The symbols of the preamble, at least 6.
     pub preamble: u16,
+    /// The milliseconds for which a modem with its own back-off, such as an RNode, may hold a packet on a clear
+    /// channel. Every node of a channel with such a modem needs it, or it repeats packets whose answer is on its way.
+    pub delay: u16,
 }
 
 impl Lora {
@@ -23,6 +26,7 @@ impl Lora {
         bandwidth: u32,
         coding: u8,
         preamble: u16,
+        delay: u16,
     }
 
     /// This spreading factor at 125 kHz and a rate of 4/5, with a preamble of 8 symbols.
@@ -33,6 +37,7 @@ impl Lora {
             bandwidth: 125_000,
             coding: 5,
             preamble: 8,
+            delay: 0,
         }
     }
 
@@ -72,6 +77,14 @@ impl Medium {
             Self::Line { bytes_per_second } => {
                 (1_000 * len).div_ceil(*bytes_per_second.max(&1)).into()
             }
+        })
+    }
+
+    /// How late a packet may start.
+    pub(super) fn delay(&self) -> Span {
+        Span::from_millis(match self {
+            Self::Lora(lora) => lora.delay.into(),
+            Self::Line { .. } => 0,
         })
     }
 
@@ -152,7 +165,11 @@ impl MeshSettings {
         usize::from(self.packet).saturating_sub(matches!(self.medium, Medium::Lora(_)).into())
     }
 
-    pub(super) fn check(&self) -> Result<(), MeshError> {
+    /// Checks the settings before a radio is started with them.
+    ///
+    /// # Errors
+    /// One is out of range.
+    pub fn check(&self) -> Result<(), MeshError> {
         let sound = match self.medium {
             Medium::Lora(it) => {
                 (7..=12).contains(&it.spreading)
@@ -221,11 +238,12 @@ pub(super) struct Times {
 impl Times {
     pub(super) fn of(settings: &MeshSettings) -> Self {
         let air = |len| settings.medium.airtime(len).as_millis();
-        let (slot, packet) = (air(0).max(10), air(settings.room()) + TURN.as_millis());
+        let turn = TURN.as_millis() + settings.medium.delay().as_millis();
+        let (slot, packet) = (air(0).max(10), air(settings.room()) + turn);
         Self {
             slot,
             packet,
-            reply: TURN.as_millis() + slot + air(ACK_PACKET),
+            reply: turn + slot + air(ACK_PACKET),
             round_trip: 12 * packet,
         }
     }

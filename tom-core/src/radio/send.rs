@@ -154,8 +154,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     /// Books a packet, and sets the timers of its items from its end. Spec RAD-13, RAD-19.
     fn sent(&mut self, len: usize, sequel: Sequel) {
         let air = self.settings.medium.airtime(len);
+        let start = self.now.plus(self.settings.medium.delay());
         self.budget.spend(
-            self.now,
+            start,
             air,
             if sequel.messages {
                 Lane::Messages
@@ -164,7 +165,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             },
         );
         self.stats.sent = self.stats.sent.wrapping_add(1);
-        let (now, end, times) = (self.now, self.now.plus(air), self.times);
+        let (now, end, times) = (self.now, start.plus(air), self.times);
         self.sending = end;
         let after = |ms| end.plus(Span::from_millis(ms));
         let jitter = self.jitter(self.window.into());

@@ -1,5 +1,6 @@
 //! The duty cycle, and what is sent within it.
 
+use tom_core::radio::{Lora, Medium};
 use tom_core::time::Span;
 
 use super::air::Small;
@@ -112,4 +113,17 @@ fn six_busy_neighbours_share_the_channel() {
     let got: Vec<_> = air.stations.iter().map(|it| it.got.len()).collect();
     println!("{got:?}");
     assert!(got.iter().all(|it| *it >= 120), "{got:?}");
+}
+
+#[test]
+fn a_packet_is_not_repeated_while_two_modems_may_hold_it_and_its_answer() {
+    let lora = Lora::sf(7).bandwidth(500_000).delay(1_000);
+    let mut air = Small::row(1, 2, SF9.medium(Medium::Lora(lora)));
+    air.prove(0, 1, 40, HOUR);
+    air.snr.clear();
+    let before = air.log.len();
+    air.send(0, 1, 40);
+    air.run(60);
+    let (first, second) = (&air.log[before], &air.log[before + 1]);
+    assert!(second.from.since(first.until) > Span::from_secs(3));
 }
