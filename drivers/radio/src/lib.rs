@@ -75,3 +75,8 @@ pub trait Clock {
     /// Sleeps until this moment.
     async fn sleep_until(&self, at: Instant);
 }
+
+#[cfg(feature = "rnode")]
+extern crate std;
+#[cfg(feature = "rnode")]
+pub mod rnode;
