@@ -61,6 +61,8 @@ pub struct Builder {
     adversary: Option<Adversary>,
     #[cfg(feature = "tape")]
     tape: Option<(PathBuf, usize)>,
+    #[cfg(feature = "radio")]
+    radio: Option<(PathBuf, crate::RNodeSettings)>,
 }
 
 impl Default for Builder {
@@ -92,6 +94,8 @@ impl Default for Builder {
             adversary: None,
             #[cfg(feature = "tape")]
             tape: None,
+            #[cfg(feature = "radio")]
+            radio: None,
         }
     }
 }
@@ -261,6 +265,16 @@ impl Builder {
     #[must_use]
     pub fn quic(mut self, quic: bool) -> Self {
         self.quic = quic;
+        self
+    }
+
+    /// Uses the RNode on this serial port. The node is then a gateway: it tells the time on the air, and hands messages
+    /// on between LoRa and its other links. The modem has to be there at the start; if it is lost later, the node
+    /// looks for it. Proofs take longer than the default [patience](Builder::patience). Default: no radio.
+    #[cfg(feature = "radio")]
+    #[must_use]
+    pub fn radio(mut self, port: impl Into<PathBuf>, settings: crate::RNodeSettings) -> Self {
+        self.radio = Some((port.into(), settings));
         self
     }
 

@@ -1,5 +1,6 @@
 //! The application's interface to a running node.
 
+mod radio;
 mod roles;
 
 use std::net::SocketAddr;
@@ -45,6 +46,7 @@ pub(crate) struct Inner {
     pub(crate) address: PublicKey,
     pub(crate) local: SocketAddr,
     pub(crate) patience: Duration,
+    pub(crate) has_radio: bool,
     pub(crate) posts: mpsc::Sender<Post>,
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) invites: mpsc::Sender<Peer>,

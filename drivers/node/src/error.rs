@@ -67,6 +67,15 @@ pub enum Error {
         "the anchor has no version left, so somebody else may have this key; make a new identity"
     )]
     LastAnchor,
+    /// The radio's modem cannot be used.
+    #[cfg(feature = "radio")]
+    #[error("cannot use the radio at {}: {source}", port.display())]
+    Radio {
+        /// Its serial port.
+        port: PathBuf,
+        /// What is wrong, and what to do.
+        source: crate::RNodeError,
+    },
 }
 
 fn tcp_remedy(why: &io::Error) -> &'static str {

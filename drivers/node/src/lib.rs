@@ -115,7 +115,7 @@ pub use media::{LinkTransport, TcpFallback, TransportKind};
 pub use message::{Held, Message, Messages, Relay};
 pub use peer::{ParsePeerError, Peer};
 pub use sending::{Delivery, Sending};
-pub use status::{LinkStatus, Report, StoreHealth, Waiting};
+pub use status::{LinkStatus, ModemHealth, RadioStatus, Report, StoreHealth, Waiting};
 
 pub use tom_core::Settings;
 pub use tom_core::api::{DeliveryId, MessageState, Role};
@@ -131,3 +131,5 @@ pub use tom_host::{
     AddressKind, Error as IdentityError, Identity, Nat64Prefix, data_dir, private_dir,
 };
 pub use tom_quinn::Config as TransportConfig;
+#[cfg(feature = "radio")]
+pub use tom_radio::rnode::{RNodeError, RNodeSettings};

@@ -60,6 +60,8 @@ pub struct Report {
     pub stats: Stats,
     /// How full the engine's tables are.
     pub tables: Vec<TableUsage>,
+    /// Its radio, if it has one. The radio's links are not among the `links`.
+    pub radio: Option<RadioStatus>,
 }
 
 /// The condition of a node's [store](crate::Builder::store).
@@ -166,4 +168,63 @@ pub(crate) fn drops(stats: &Stats) -> impl Iterator<Item = (DropReason, u64)> + 
 /// Whether the node sees a ring that is not small (RNG-6). Only then is its size known to within a factor.
 pub(crate) fn ring_is_large(network: &NetworkStatus) -> bool {
     (1..100).contains(&network.size_error)
+}
+
+/// A node's radio at one moment.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct RadioStatus {
+    /// The modem's serial port.
+    pub port: std::path::PathBuf,
+    /// Whether the modem transmits.
+    pub modem: ModemHealth,
+    /// The frequency in Hz.
+    pub frequency: u32,
+    /// The bandwidth in Hz.
+    pub bandwidth: u32,
+    /// The spreading factor.
+    pub spreading: u8,
+    /// The denominator of the coding rate.
+    pub coding: u8,
+    /// The power in dBm.
+    pub power: u8,
+    /// How long this node has transmitted in the last hour, since its start.
+    pub airtime: Duration,
+    /// How long it may transmit in any hour. `None`: no limit.
+    pub budget: Option<Duration>,
+    /// How long the duty cycle would hold back a new message of 40 bytes.
+    pub wait: Duration,
+    /// The nodes on the air that have joined this gateway.
+    pub guests: Vec<PublicKey>,
+    /// Packets sent.
+    pub sent: u32,
+    /// Packets heard, whoever they were for.
+    pub heard: u32,
+    /// The power in dBm and the signal-to-noise ratio in dB of the last packet.
+    pub signal: Option<(i16, i8)>,
+}
+
+/// The condition of a radio's modem.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ModemHealth {
+    /// It transmits and receives.
+    Works,
+    /// It only receives, because by its own count the hour's airtime is used up. That count includes earlier runs of
+    /// the node, so the waits that the node names are too short.
+    Spent,
+    /// It does not answer. The node keeps looking for it.
+    Lost,
+}
+
+impl ModemHealth {
+    /// Its stable name, as `tom --json status` prints it.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Works => "works",
+            Self::Spent => "spent",
+            Self::Lost => "lost",
+        }
+    }
 }

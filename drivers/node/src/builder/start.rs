@@ -22,6 +22,7 @@ use crate::flavour;
 use crate::media::{Media, Noise, QuicEvents, QuicKeys};
 use crate::message::Inbox;
 use crate::peer::Peer;
+use crate::pump::air::Air;
 use crate::pump::{Advertise, Command, Intake, Pump};
 use crate::store::{Kept, Store};
 
@@ -34,13 +35,14 @@ impl Builder {
     /// Starts the node. Call it inside a tokio runtime.
     ///
     /// # Errors
-    /// The identity or the store is unusable, the socket cannot be opened, or a setting is invalid.
+    /// The identity or the store is unusable, the socket or the radio cannot be opened, or a setting is invalid.
     pub async fn start(mut self) -> Result<Client, Error> {
         self.complete_settings()?;
         let identity = self.take_identity()?;
         let inbox = Arc::new(Inbox::default());
         // Open the store first. A process that still holds it also holds the port that friends know.
         let (store, records) = open_store(self.store.take(), identity.address(), &inbox).await?;
+        let air = self.open_radio(&identity).await?;
         let translator = self.connectivity.translator();
         let (media, events) = self.bind(&identity, &translator)?;
         let (now, seed) = (clock::now(), Seed::new(random()?));
@@ -57,7 +59,7 @@ impl Builder {
         let advertise = self.advertise.clone();
         let mut pump = Pump::new(node, media, inbox, commands.downgrade(), advertise, now);
         pump.adversary = self.adversary.take();
-        pump.store = store;
+        (pump.store, pump.air) = (store, air);
         pump.rest.interval = self.rest_interval();
         #[cfg(feature = "tape")]
         if let Some((path, size)) = &self.tape {
@@ -85,6 +87,7 @@ impl Builder {
             address,
             local,
             patience: self.patience,
+            has_radio: pump.air.is_some(),
             posts,
             commands,
             inbox: pump.inbox.clone(),
@@ -102,6 +105,14 @@ impl Builder {
             drop(search);
         });
         Ok(client)
+    }
+
+    async fn open_radio(&mut self, _identity: &Identity) -> Result<Option<Air>, Error> {
+        #[cfg(feature = "radio")]
+        if let Some(radio) = self.radio.take() {
+            return Air::open(radio, _identity.clone()).await.map(Some);
+        }
+        Ok(None)
     }
 
     /// Derives the engine's settings from the builder's.

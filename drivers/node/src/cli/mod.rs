@@ -19,6 +19,7 @@ mod names;
 mod node;
 mod outbox;
 mod peers;
+mod radio;
 mod reader;
 mod restrictions;
 mod say;

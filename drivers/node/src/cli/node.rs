@@ -41,6 +41,9 @@ pub(crate) struct NodeArgs {
     /// try, at the UDP port's number and at 443. Can be repeated
     #[arg(long, value_name = "ADDR:PORT", num_args = 0..=1, default_missing_value = tcp::AUTO)]
     tcp: Vec<tcp::Listen>,
+    #[cfg(feature = "radio")]
+    #[command(flatten)]
+    radio: super::radio::options::RadioArgs,
     /// Save battery and data: keep two neighbours in a large network, and send keep-alives only every 25 s
     #[arg(long)]
     phone: bool,
@@ -82,6 +85,8 @@ impl NodeArgs {
                 "--tcp stands in for QUIC, so it needs --link quic or --link quic,noise".into(),
             ));
         }
+        #[cfg(feature = "radio")]
+        self.radio.check()?;
         Ok(())
     }
 }
@@ -109,6 +114,10 @@ pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
     }
     builder = args.tcp.into_iter().fold(builder, tcp::listen);
     builder = builder.phone(args.phone).server(args.server);
+    #[cfg(feature = "radio")]
+    {
+        builder = args.radio.apply(builder);
+    }
     #[cfg(feature = "tape")]
     if let Some(tape) = args.tape {
         builder = builder.tape(tape, args.tape_size);
@@ -174,6 +183,9 @@ async fn print_ready(
         say::line("and by others with what `tom invite` prints");
         for at in report.tcp {
             say::line(format_args!("listening on {at} (tcp, ws, wss)"));
+        }
+        if let Some(radio) = report.radio {
+            say::line(format_args!("on the air through {}", radio.port.display()));
         }
         if let Some(addr) = api {
             let file = control::Access::file(&common.dir()?);

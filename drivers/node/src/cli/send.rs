@@ -61,7 +61,12 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         .await?;
         let first = accepted(node.answer()).await??;
         let first = first.context("the running node hung up and has not taken the message")?;
+        super::radio::note_wait(common.json, &first);
+        let was_held = !first["radio_wait_ms"].is_null();
         let last = node.answer().await?.unwrap_or(first);
+        if !was_held {
+            super::radio::note_wait(common.json, &last);
+        }
         if args.no_wait || last["delivered"] == true {
             return Ok(told(&last, say::NODE_TRIES));
         }

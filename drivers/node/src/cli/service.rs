@@ -146,7 +146,7 @@ fn command(dir: &Path, given: &ArgMatches) -> anyhow::Result<Vec<String>> {
         }
         for value in given.get_raw(id).into_iter().flatten() {
             let value = match id {
-                "tape" => path(Path::new(value))?,
+                "tape" | "radio" => path(Path::new(value))?,
                 _ => value.to_str().context("an option is no UTF-8")?.to_owned(),
             };
             words.push(format!("--{name}={value}"));

@@ -47,6 +47,7 @@ pub(crate) fn to_json(status: &Report) -> Value {
         "links": links_to_json(status),
         "candidates": status.candidates.iter().map(ToString::to_string).collect::<Vec<_>>(),
         "reachability": reachability::to_json(&status.reachability),
+        "radio": status.radio.as_ref().map(super::radio::to_json),
         "waiting": status.waiting,
         "store": status.store.name(),
         "name": status.name,
@@ -170,6 +171,7 @@ fn lines(status: &Value, names: &Names) -> Vec<String> {
         ));
     }
     lines.extend(reachability::lines(&status["reachability"]));
+    lines.extend(super::radio::lines(&status["radio"], names));
     lines.push(format!("links      {}", array("links").count()));
     lines.extend(array("links").map(|it| link(it, names)));
     let unused: u64 = array("drops").map(|drop| number(drop.get("count"))).sum();
@@ -254,6 +256,7 @@ fn warnings(status: &Value) -> Vec<String> {
         );
     }
     lines.extend(clock(status));
+    lines.extend(super::radio::warning(&status["radio"]));
     lines
 }
 

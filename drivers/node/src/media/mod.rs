@@ -23,6 +23,8 @@ use quic::Quic;
 pub(crate) use keys::QuicKeys;
 pub(crate) use noise::Noise;
 pub(crate) use quic::QuicEvents;
+#[cfg(feature = "radio")]
+pub(crate) use stream::RADIO_LINKS;
 pub use stream::TcpFallback;
 pub(crate) use stream::{HTTPS, Streams, is_stream};
 pub use transport::{LinkTransport, TransportKind};

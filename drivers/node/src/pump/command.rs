@@ -54,6 +54,10 @@ pub(crate) enum Command {
         id: MessageId,
         reply: oneshot::Sender<Option<MessagePath>>,
     },
+    RadioWait {
+        id: MessageId,
+        reply: oneshot::Sender<Option<std::time::Duration>>,
+    },
     Status {
         reply: oneshot::Sender<Report>,
     },
@@ -165,6 +169,9 @@ impl Pump {
             Command::Path { id, reply } => {
                 let _ = reply.send(self.node.message_path(id));
             }
+            Command::RadioWait { id, reply } => {
+                let _ = reply.send(self.radio_wait(id));
+            }
             Command::Status { reply } => {
                 let _ = reply.send(self.status());
             }
@@ -245,6 +252,7 @@ impl Pump {
             vital_signs: self.node.vital_signs(),
             stats: self.node.stats().clone(),
             tables: self.node.table_usage().collect(),
+            radio: self.air.as_ref().map(|air| air.status(self.now)),
         }
     }
 }

@@ -83,6 +83,11 @@ impl Pump {
     }
 
     fn output(&mut self, output: Output<'_>) {
+        if let Some(air) = &mut self.air
+            && air.takes(self.now, &output)
+        {
+            return;
+        }
         match output {
             Output::Transmit(transmit) => self.transmit(&transmit),
             Output::Deliver(delivery) if self.was_taken(delivery.id) => {

@@ -160,6 +160,7 @@ impl Pump {
     fn link_up(&mut self, link: tom_quinn::LinkId, live: Live, mtu: u32) {
         tracing::debug!(peer = %live.peer, %link, remote = %live.remote, dialed = live.dialed, mtu,
             "link up");
+        self.prefer_ip(&live.peer);
         if !self.promote(link, mtu) && !self.offer_link(link, &live, mtu) {
             return self.media.close(self.now, link);
         }

@@ -16,10 +16,13 @@
 //! | `records.rs` | records go to the store and come back |
 //! | `links.rs`, `addresses.rs` | live links, and the addresses to tell contacts |
 //! | `rest.rs` | which idle links rest, and which are closed |
+//! | `air/` | the radio |
 //! | `early/` | links that carry envelopes before their handshake ends |
 //! | `network.rs`, `strays.rs` | a change of this machine's network, and who was cut off by it |
 
 mod addresses;
+#[cfg_attr(not(feature = "radio"), path = "no_air.rs")]
+pub(crate) mod air;
 mod anchors;
 mod command;
 mod drain;
@@ -80,6 +83,7 @@ const SECOND: Duration = Duration::from_secs(1);
 pub(crate) struct Pump {
     pub(crate) node: Node<Heap, Identity>,
     pub(crate) media: Media,
+    pub(crate) air: Option<air::Air>,
     pub(crate) inbox: Arc<Inbox>,
     pub(crate) events: broadcast::Sender<Event>,
     pub(crate) commands_back: mpsc::WeakSender<Command>,
@@ -140,6 +144,7 @@ impl Pump {
             buf: vec![0; node.max_output()],
             node,
             media,
+            air: None,
             inbox,
             events: broadcast::channel(EVENTS).0,
             commands_back,
@@ -193,6 +198,7 @@ impl Pump {
                 }
                 () = inbox.wake.notified() => {}
                 () = self.media.ready() => {}
+                () = air::Air::ready(&mut self.air) => {}
                 () = alarm.as_mut() => {}
                 _ = network.tick() => self.every_second(),
                 _ = again.tick() => self.every_minute(),
@@ -220,11 +226,17 @@ impl Pump {
             self.send_in_turn();
             self.tick_if_due();
             self.drain();
+            self.work_air();
             self.log_clock_error();
             self.flush(&mut events);
             self.tell_once_durable();
             self.arm(&mut alarm);
         }
+        self.stop(end).await;
+    }
+
+    async fn stop(mut self, end: Option<oneshot::Sender<()>>) {
+        self.air = None;
         self.inbox.close();
         self.media.shutdown().await;
         #[cfg(feature = "port-mapping")]
@@ -283,7 +295,12 @@ impl Pump {
     /// more than waking for nothing now and then.
     fn arm(&self, alarm: &mut Pin<Box<Sleep>>) {
         let node = self.node.next_deadline().map(|deadline| deadline.at);
-        let wait = match node.into_iter().chain(self.media.deadline()).min() {
+        let air = self.air.as_ref().and_then(air::Air::deadline);
+        let wait = match [node, air, self.media.deadline()]
+            .into_iter()
+            .flatten()
+            .min()
+        {
             // At least a millisecond, so that a deadline that does not move cannot spin.
             Some(at) => at.since(self.now).as_millis().max(1),
             None => u64::MAX,

@@ -7,6 +7,7 @@ use tokio::sync::watch;
 use tom::{Client, Event, Outgoing};
 
 use super::{Connection, Request, address, say};
+use crate::cli::radio::delivery;
 
 /// Sends a message. Reports its state at once, and again when it settles or the wait is over.
 pub(super) async fn send(
@@ -16,12 +17,16 @@ pub(super) async fn send(
     connection: &mut Connection,
 ) -> anyhow::Result<()> {
     let mut sending = client.submit(message).await?;
-    connection.put(&say::delivery(&sending.now())).await?;
+    connection
+        .put(&delivery(client, &sending.now()).await)
+        .await?;
     tokio::select! {
         _ = sending.wait(wait) => {}
         () = connection.abandoned() => {}
     }
-    Ok(connection.put(&say::delivery(&sending.now())).await?)
+    Ok(connection
+        .put(&delivery(client, &sending.now()).await)
+        .await?)
 }
 
 /// Sends a message and reports each state it reaches, until it settles or the other side hangs up.
@@ -31,11 +36,13 @@ pub(super) async fn follow(
     connection: &mut Connection,
 ) -> anyhow::Result<()> {
     let mut sending = client.submit(message).await?;
-    connection.put(&say::delivery(&sending.now())).await?;
+    connection
+        .put(&delivery(client, &sending.now()).await)
+        .await?;
     loop {
         tokio::select! {
             further = sending.further() => match further {
-                Some(delivery) => connection.put(&say::delivery(&delivery)).await?,
+                Some(state) => connection.put(&delivery(client, &state).await).await?,
                 None => return Ok(()),
             },
             line = connection.next_line() => {

@@ -45,6 +45,8 @@ pub use fallback::TcpFallback;
 pub(crate) const HTTPS: u16 = 443;
 /// The top two bits of a stream's link id.
 const OURS: u32 = 1 << 30;
+/// The last 65,536 numbers of that range are left to a radio's mesh.
+pub(crate) const RADIO_LINKS: u32 = 2 * OURS - (1 << 16);
 /// Frames are bundled as on UDP, so that a small node can read them. A single frame may be longer.
 const MTU: u32 = 1_207;
 /// Notes that wait for the pump. Beyond that, connections stop reading.
@@ -285,7 +287,7 @@ impl Streams {
 
     fn free_id(&mut self) -> LinkId {
         loop {
-            self.last_link = (self.last_link + 1) % OURS;
+            self.last_link = (self.last_link + 1) % (RADIO_LINKS - OURS);
             let link = LinkId(OURS | self.last_link);
             if !self.links.contains_key(&link) {
                 return link;

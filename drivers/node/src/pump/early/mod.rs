@@ -92,7 +92,8 @@ impl Pump {
 
     /// Gives the engine an early link, if that is of use and displaces nothing. Spec QLK-9.
     fn admit(&mut self, link: LinkId, live: Live, mtu: u32) {
-        let known = self.links.has(&live.peer) || self.is_early(&live.peer);
+        let guest = self.air.as_ref().and_then(|air| air.link_to(&live.peer));
+        let known = self.links.has(&live.peer) || self.is_early(&live.peer) || guest.is_some();
         let room = self.early.len() < MOST && self.has_room_for_link();
         let of_use = !live.dialed || self.waits_for(&live.peer);
         if known || !room || !of_use || self.adversary.is_some() {

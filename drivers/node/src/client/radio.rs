@@ -1,0 +1,21 @@
+//! What a radio means for a message. Spec: radio, "Airtime".
+
+use std::time::Duration;
+
+use super::Client;
+use crate::pump::Command;
+use crate::{Error, MessageId};
+
+impl Client {
+    /// How long the radio's duty cycle holds back the last packet of this message. Losses and a busy channel can add
+    /// to it. `None`: the message does not wait for the air.
+    ///
+    /// # Errors
+    /// The node was shut down.
+    pub async fn radio_wait(&self, id: MessageId) -> Result<Option<Duration>, Error> {
+        if !self.inner.has_radio {
+            return Ok(None);
+        }
+        self.ask(|reply| Command::RadioWait { id, reply }).await
+    }
+}
