@@ -1,0 +1,182 @@
+"""End-to-end tests on the emulator. `.ci/radio` runs them. They mostly wait, so they run side by side."""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import time
+import traceback
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from lab import FAST, Lab, Node, wait_for
+
+# The airtime of an hour at 1 %, in milliseconds.
+ONE_PERCENT = 36_000
+
+
+def reticulum_accepts_the_emulator_and_proves_messages_over_it(lab: Lab) -> None:
+    script = Path(__file__).with_name("reticulum_peer.py")
+    a, b = (lab.start(f"rns{it.name}", sys.executable, script, lab.folder / it.name, it) for it in lab.emulate(2))
+    a.say(b.line(0))
+    b.say(a.line(0))
+    # RSSI, SNR, preamble and airtime limit, as Reticulum reads them.
+    assert a.line(1) == b.line(1) == "-90 6.0 94 1.0"
+
+
+def two_nodes_without_ip_prove_messages_both_ways_despite_loss(lab: Lab) -> None:
+    a, b = (Node(lab, it.name, "--closed", "--radio", it, *FAST) for it in lab.emulate(2, loss=10))
+    a.prove(b, "hello")
+    b.prove(a, "long " * 400)
+    for number, node in enumerate((a, b)):
+        sent = lab.airtime(number)
+        status = node.ask("status")
+        radio = status["radio"]
+        assert sent <= radio["airtime_ms"] <= radio["budget_ms"] == ONE_PERCENT, (sent, radio)
+        assert (status["links"], radio["rssi_dbm"], radio["snr_db"]) == ([], -90, 6), status
+    schema = json.loads((Path(__file__).parents[3] / "node/api/schema.json").read_text())
+    assert set(a.radio()) == set(schema["$defs"]["status"]["properties"]["radio"]["properties"])
+    assert "868.3 MHz, 500 kHz, SF7, 14 dBm" in a.run("status").stdout
+
+
+def a_sensor_and_a_phone_talk_through_a_gateway(lab: Lab) -> None:
+    ports = lab.emulate(2)
+    tape = lab.folder / "tape"
+    relay = Node(lab, "relay")
+    gateway = Node(lab, "gateway", "--seed", relay.peer, "--radio", ports[0], *FAST, "--tape", tape)
+    phone = Node(lab, "phone", "--seed", relay.peer, "--phone")
+    wait_for("a home", lambda: phone.ask("status")["network"]["homes"])
+    sensor = lab.start("sensor", os.environ["SENSOR"], ports[1], phone.address, 7, 500)
+    address = sensor.line(0).split()[-1]
+    reading = phone.ask("listen", "--count", "1")
+    assert (reading["from"], reading["text"]) == (address, "21.5 C")
+    assert sensor.line(1) == "proven"
+    assert wait_for("a guest", gateway.guests) == [address]
+    phone.ask("send", "--wait", "120", address, "thanks")
+    assert sensor.line(2) == "answer: thanks"
+    assert max(lab.airtime(0), lab.airtime(1)) <= ONE_PERCENT
+    assert len([json.loads(line) for line in tape.read_text().splitlines() if line.strip()]) > 10
+
+
+def idle_gateways_in_the_open_network_send_nothing(lab: Lab) -> None:
+    ports, relay = lab.emulate(2), Node(lab, "relay")
+    # A gateway that hears no other calls three times, which takes minutes. These two find each other.
+    a, b = (Node(lab, it.name, "--seed", relay.peer, "--radio", it, *FAST) for it in ports)
+    phone = Node(lab, "phone", "--seed", relay.peer, "--phone")
+    wait_for("guests", lambda: a.guests() and b.guests())
+    # A call may get its beacon 22 s later.
+    lab.wait_for_silence(25)
+    before = len(lab.packets())
+    for one, other in ((phone, a), (a, phone), (a, b), (b, relay), (relay, phone)):
+        one.prove(other, "over IP")
+    time.sleep(20)
+    assert lab.packets()[before:] == []
+
+
+def a_link_over_ip_replaces_that_of_a_guest(lab: Lab) -> None:
+    ports = lab.emulate(2)
+    # RTE-29 would close an IP link that the higher key has dialled. One of the two rounds has such a link.
+    for turn in (1, -1):
+        nodes = [Node(lab, it.name, "--closed", "--radio", it, *FAST) for it in ports]
+        one, other = nodes[::turn]
+        wait_for("a guest", one.guests)
+        assert one.request({"do": "dial", "peer": other.peer}) == {"ok": True}
+        one.prove(other, "ip " * 1000)
+        other.prove(one, "ip " * 1000)
+        assert all(len(it.ask("status")["links"]) == 1 for it in nodes)
+        for node in nodes:
+            node.process.end()
+    assert max(len(it["hex"]) // 2 for it in lab.packets()) < 200
+
+
+def the_duty_cycle_holds_across_a_restart_and_send_names_the_wait(lab: Lab) -> None:
+    ports = lab.emulate(2)
+    options = ["--closed", "--sf", "7", "--duty", "0.1%", "--radio"]
+    a, b = (Node(lab, it.name, *options, it) for it in ports)
+    done = a.run("--json", "send", "--wait", "0", b.address, "x" * 3000)
+    assert done.returncode == 3 and "it may leave in" in done.stderr, done.stderr
+    # It needs the airtime of two hours. The budget counts in minutes.
+    assert 59 <= json.loads(done.stdout)["radio_wait_ms"] // 60_000 <= 61, done.stdout
+    wait_for("the budget to be used", lambda: a.radio()["wait_ms"] > 3_000_000 and lab.airtime(0) > 2_000)
+    lab.wait_for_silence(5)
+    assert lab.airtime(0) <= a.radio()["airtime_ms"] <= 3_600
+    assert a.ask("send", "--no-wait", b.address, "behind it")["radio_wait_ms"] > 3_000_000
+    a.process.end()
+    a = Node(lab, ports[0].name, *options, ports[0])
+    wait_for("the modem's limit", lambda: a.radio()["modem"] == "spent")
+    lab.wait_for_silence(10)
+    assert lab.airtime(0) <= 3_600
+
+
+def a_node_outlives_its_modem_and_finds_it_again(lab: Lab) -> None:
+    a, b = (Node(lab, it.name, "--closed", "--radio", it, *FAST) for it in lab.emulate(2))
+    lab.emulator.say("unplug 0")
+    lab.emulator.say("restart 1")
+    wait_for("the loss", lambda: a.radio()["modem"] == "lost")
+    assert "is it plugged in?" in a.run("status").stdout
+    a.ask("send", "--no-wait", b.address, "meanwhile")
+    lab.emulator.say("plug 0")
+    assert b.ask("listen", "--count", "1")["text"] == "meanwhile"
+    for node in (a, b):
+        assert all(it in node.process.err.read_text() for it in ("is lost", "works again"))
+
+
+def wrong_options_and_modems_are_refused_with_advice(lab: Lab) -> None:
+    (port,) = lab.emulate(1)
+    ours, mute = os.openpty()
+    tom = [os.environ["TOM"], "--data", str(lab.folder / "data")]
+    cases: list[tuple[list[object], int, str]] = [
+        ([lab.folder / "nothing"], 1, "plug the modem in"),
+        ([os.ttyname(mute)], 1, "no RNode answers"),
+        ([port, "--frequency", "869.525", "--power", "22"], 1, "power in dBm is 17 instead of 22"),
+        ([port, "--bandwidth", "100"], 1, "is 125000 instead of 100000"),
+        ([port, "--duty", "10%"], 2, "--frequency 869.525"),
+        ([port, "--sf", "12", "--bandwidth", "7.8", "--duty", "0.1%"], 2, "one packet an hour"),
+    ]
+    for options, code, advice in cases:
+        words = [*tom, "node", "--closed", "--listen", "127.0.0.1:0", "--radio", *map(str, options)]
+        done = subprocess.run(words, capture_output=True, text=True, timeout=60)
+        assert done.returncode == code and advice in done.stderr, done
+    os.close(ours)
+    os.close(mute)
+    assert lab.packets() == []
+    words = [*tom, "service", "install", "--print", "--radio", "modem", "--duty", "10%", "--frequency", "869.525"]
+    unit = subprocess.check_output(words, text=True, cwd=lab.folder)
+    assert f'"--radio={lab.folder.resolve()}/modem" "--duty=10%%" "--frequency=869.525"' in unit, unit
+
+
+def run(test: Callable[[Lab], None]) -> bool:
+    words = sys.argv[1:]
+    if words and not any(it in test.__name__ for it in words):
+        return True
+    with tempfile.TemporaryDirectory() as folder:
+        lab, started, failure = Lab(Path(folder)), time.monotonic(), ""
+        try:
+            test(lab)
+        except Exception:
+            failure = traceback.format_exc()
+        finally:
+            lab.end()
+        packets = lab.packets()
+        cost = f"{len(packets)} packets, {sum(it['airtime_ms'] for it in packets):.0f} ms on the air"
+        head = f"{'FAILED' if failure else 'ok'}  {test.__name__} ({time.monotonic() - started:.0f} s, {cost})\n"
+        print(head + failure + (lab.story() if failure or words else ""), end="", flush=True)
+    return not failure
+
+
+OURS = [
+    two_nodes_without_ip_prove_messages_both_ways_despite_loss,
+    a_sensor_and_a_phone_talk_through_a_gateway,
+    idle_gateways_in_the_open_network_send_nothing,
+    a_link_over_ip_replaces_that_of_a_guest,
+    the_duty_cycle_holds_across_a_restart_and_send_names_the_wait,
+    a_node_outlives_its_modem_and_finds_it_again,
+    wrong_options_and_modems_are_refused_with_advice,
+]
+
+if __name__ == "__main__":
+    with ThreadPoolExecutor(len(OURS)) as pool:
+        passed = run(reticulum_accepts_the_emulator_and_proves_messages_over_it) and all(list(pool.map(run, OURS)))
+    sys.exit(not passed)
