@@ -175,7 +175,9 @@ impl Recorder {
             },
             Input::Reseed(_) => What::Reseed,
             // Of an input that this format lacks, only the time is recorded.
-            Input::Command(_) | Input::Check(_) | Input::Moved { .. } => What::Tick,
+            Input::Command(_) | Input::Check(_) | Input::Moved { .. } | Input::Speed { .. } => {
+                What::Tick
+            }
             _ => What::Tick,
         };
         self.at(now, what)
