@@ -30,11 +30,16 @@
     reason = "firmware has one thread, and other callers know their radio's type"
 )]
 
+#[cfg(feature = "rnode")]
+extern crate std;
+
 #[cfg(feature = "lora-phy")]
 pub mod phy;
+#[cfg(feature = "rnode")]
+pub mod rnode;
 mod station;
 
-use tom_core::radio::Medium;
+use tom_core::radio::{Lora, Medium};
 use tom_core::time::Instant;
 
 pub use station::Station;
@@ -76,4 +81,19 @@ pub trait Clock {
 
     /// Sleeps until this moment.
     async fn sleep_until(&self, at: Instant);
+}
+
+/// This modulation with an RNode's timing. Every radio on a channel with an RNode needs it.
+///
+/// The modem's preamble has 18 symbols and lasts 24 ms at least. Before each packet it waits for 2 to 16 slots, each
+/// of 12 symbols but between 24 and 100 ms. It waits longer when it has just sent much.
+#[must_use]
+pub const fn like_rnode(lora: Lora) -> Lora {
+    const fn clamp(value: u64, least: u16, most: u16) -> u16 {
+        if value < least as u64 { least } else if value > most as u64 { most } else { value as u16 }
+    }
+    let chips: u64 = 1 << clamp(lora.spreading as u64, 7, 12);
+    let hz = if lora.bandwidth == 0 { 1 } else { lora.bandwidth as u64 };
+    let slot = clamp((12_000 * chips).div_ceil(hz), 24, 100);
+    lora.preamble(clamp((24 * hz).div_ceil(1_000 * chips), 18, 1_000)).delay(16 * slot)
 }

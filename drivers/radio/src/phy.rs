@@ -1,7 +1,7 @@
 //! A [`Radio`] on Semtech's SX126x and SX127x, over the crate [`lora_phy`].
 //!
 //! On the air it looks like an RNode: the private sync word, an explicit header, a checksum, and one lead byte.
-//! Use [`like_rnode`] for the preamble. Between transmissions the receiver is always on.
+//! Use [`like_rnode`](crate::like_rnode) for its timing. Between transmissions the receiver is always on.
 //!
 //! It is tested against models of the chips' registers, and has never run on a chip.
 
@@ -25,18 +25,6 @@ type Outcome<T> = Result<T, RadioError>;
 /// In the lead byte: an RNode has split a long packet, and this is one half. No packet of the mesh is that long.
 const SPLIT: u8 = 1;
 const LISTENING: RadioMode = RadioMode::Receive(RxMode::Continuous);
-
-/// This modulation with the preamble that an RNode uses for it: 24 ms, and at least 18 symbols.
-#[must_use]
-pub const fn like_rnode(lora: Lora) -> Lora {
-    let spreading = if lora.spreading < 12 {
-        lora.spreading
-    } else {
-        12
-    };
-    let symbols = (lora.bandwidth as u64 * 24).div_ceil(1_000 << spreading);
-    lora.preamble(if symbols < 18 { 18 } else { symbols as u16 })
-}
 
 /// Where and how to transmit. The law of your country limits frequency and power.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,7 +10,8 @@ use lora_phy::mod_params::RadioError;
 use lora_phy::{sx126x, sx127x};
 use tom_core::radio::Lora;
 use tom_radio::Radio;
-use tom_radio::phy::{Chip, Phy, Sx126x, Sx127x, Tuning, like_rnode};
+use tom_radio::like_rnode;
+use tom_radio::phy::{Chip, Phy, Sx126x, Sx127x, Tuning};
 
 use model::{Mode, Model, Signal, Wires};
 

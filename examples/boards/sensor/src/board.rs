@@ -6,7 +6,8 @@ use tom_core::entropy::Seed;
 use tom_core::radio::Lora;
 use tom_core::time::Instant;
 use tom_radio::Clock;
-use tom_radio::phy::{Chip, Phy, Tuning, like_rnode};
+use tom_radio::like_rnode;
+use tom_radio::phy::{Chip, Phy, Tuning};
 
 use crate::{EVERY, Memory, Sensor};
 
