@@ -184,11 +184,7 @@ impl OwnedInput {
                 bytes,
             }),
             Self::Moved(link, ref observed) => Input::Moved { link, observed },
-            Self::Speed(link, bytes_per_second, round_trip) => Input::Speed {
-                link,
-                bytes_per_second,
-                round_trip,
-            },
+            Self::Speed(link, rate, round_trip) => speed(link, rate, round_trip),
             Self::Up {
                 link,
                 peer,
@@ -247,5 +243,13 @@ impl OwnedInput {
             Self::Persisted(key, version, ok) => Input::Persisted { key, version, ok },
             Self::Reseed(seed) => Input::Reseed(Seed::new(seed)),
         }
+    }
+}
+
+const fn speed(link: LinkId, bytes_per_second: u32, round_trip: Span) -> Input<'static> {
+    Input::Speed {
+        link,
+        bytes_per_second,
+        round_trip,
     }
 }

@@ -90,10 +90,21 @@ pub trait Clock {
 #[must_use]
 pub const fn like_rnode(lora: Lora) -> Lora {
     const fn clamp(value: u64, least: u16, most: u16) -> u16 {
-        if value < least as u64 { least } else if value > most as u64 { most } else { value as u16 }
+        if value < least as u64 {
+            least
+        } else if value > most as u64 {
+            most
+        } else {
+            value as u16
+        }
     }
     let chips: u64 = 1 << clamp(lora.spreading as u64, 7, 12);
-    let hz = if lora.bandwidth == 0 { 1 } else { lora.bandwidth as u64 };
+    let hz = if lora.bandwidth == 0 {
+        1
+    } else {
+        lora.bandwidth as u64
+    };
     let slot = clamp((12_000 * chips).div_ceil(hz), 24, 100);
-    lora.preamble(clamp((24 * hz).div_ceil(1_000 * chips), 18, 1_000)).delay(16 * slot)
+    lora.preamble(clamp((24 * hz).div_ceil(1_000 * chips), 18, 1_000))
+        .delay(16 * slot)
 }

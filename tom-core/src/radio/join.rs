@@ -175,7 +175,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             };
             self.joining.calls = calls;
             let nonce: [u8; 4] = self.rng.array();
-            self.announce(&[&[tag::CALL, 0, MAX_HOPS], &nonce], now);
+            self.announce(&[&[tag::CALL, 0, MAX_HOPS], &nonce], now, HOUR);
         }
         if self.is_gateway() && self.joining.beacon_at <= now {
             (self.joining.beacon_at, self.joining.rested_at) = (NEVER, now.plus(rest));
@@ -192,6 +192,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                         own.as_bytes(),
                     ],
                     now,
+                    rest,
                 );
             }
         }
@@ -200,11 +201,11 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         }
     }
 
-    fn announce(&mut self, pieces: &[&[u8]], due: Instant) -> Option<()> {
+    fn announce(&mut self, pieces: &[&[u8]], due: Instant, life: Span) -> Option<()> {
         self.originate(
             pieces,
             Back::Node(self.channel.link),
-            self.now.plus(HOUR),
+            self.now.plus(life),
             due,
         )
     }
@@ -271,7 +272,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             own.as_bytes(),
             &mac,
         ];
-        self.announce(&pieces, self.after(due))
+        self.announce(&pieces, self.after(due), HOUR)
             .ok_or(DropReason::ForwardFull)?;
         if self.joining.joined.is_full() {
             self.joining.joined.remove(0);

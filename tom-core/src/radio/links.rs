@@ -163,7 +163,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             },
             Next::Hello | Next::Nothing => {
                 let hello = if peer == CHANNEL {
-                    // A node with a clock of its own must not take this for a neighbour's vote.
+                    // A gateway's node has real neighbours, and this would count as their vote on the time.
                     Hello::new(
                         Profile::RELAY,
                         max_frame,

@@ -3,6 +3,7 @@
 use tom_core::api::LinkId;
 use tom_core::error::{DropReason, Refusal};
 use tom_core::radio::{CHANNEL, MeshSettings};
+use tom_core::time::Instant;
 
 use super::air::Small;
 use super::{HOUR, SF9};
@@ -136,4 +137,15 @@ fn a_link_that_the_node_closed_is_offered_again() {
     assert!(air.stations[0].neighbours.is_empty());
     air.run(2);
     assert_eq!(air.stations[0].neighbours, [CHANNEL]);
+}
+
+#[test]
+fn a_beacon_that_a_busy_channel_held_back_is_not_sent_with_its_old_time() {
+    let mut air = Small::row(1, 1, GATEWAY);
+    let mesh = &mut air.stations[0].mesh;
+    let at = |seconds: u64| Instant::from_millis(1_000 * seconds);
+    mesh.tick(at(10));
+    assert!(mesh.wants_air(at(10)));
+    mesh.tick(at(60));
+    assert!(!mesh.wants_air(at(60)));
 }

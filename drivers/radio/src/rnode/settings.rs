@@ -44,6 +44,10 @@ impl RNodeSettings {
     }
 
     pub(super) fn lora(&self) -> Lora {
-        crate::like_rnode(Lora::sf(self.spreading).bandwidth(self.bandwidth).coding(self.coding))
+        crate::like_rnode(
+            Lora::sf(self.spreading)
+                .bandwidth(self.bandwidth)
+                .coding(self.coding),
+        )
     }
 }
