@@ -330,6 +330,8 @@ pub fn conclude<C: SimSuite, Q: Queue<Item>>(
             .metrics
             .extend(checks.open_figures(None, whole, &figures));
     }
+    let on_air = checks.air_figures(None, whole, &figures);
+    outcome.metrics.extend(on_air);
     for situation in Situation::ALL {
         let times = checks.tally.seen(*situation).map_or(0, |(times, _)| times);
         outcome

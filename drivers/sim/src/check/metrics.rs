@@ -92,7 +92,8 @@ pub fn judge(scenario: &Scenario, checks: &Checks, figures: &Figures) -> Vec<(Ju
         let measured = match Metric::from_name(metric) {
             Some(metric) => checks.figure(metric, class, window, figures),
             None => {
-                let mut all = checks.open_figures(class, window, figures).into_iter();
+                let open = checks.open_figures(class, window, figures).into_iter();
+                let mut all = open.chain(checks.air_figures(class, window, figures));
                 all.find_map(|(name, value)| (name == *metric).then_some(value))
             }
         };

@@ -3,6 +3,7 @@
 //! The simulator knows who sent each message, whether it arrived and which proofs came back. So it can
 //! verify every claim that a node makes. The first violation stops the run.
 
+mod air;
 mod faults;
 mod io;
 mod metrics;

@@ -54,6 +54,11 @@ impl Spent {
         self.add(first.unwrap_or(TYPES - 1), wire.saturating_sub(told));
     }
 
+    /// A radio packet. It counts as an envelope, whatever the mesh has put in it.
+    pub(crate) fn packet(&mut self, bytes: u64) {
+        self.add(FrameType::Envelope.code().into(), bytes);
+    }
+
     fn add(&mut self, at: usize, bytes: u64) {
         if let Some(sum) = self.frames.get_mut(at) {
             *sum += bytes;

@@ -54,6 +54,7 @@ pub struct Tally {
     pub late: u64,
     /// Packets that did not arrive, by reason.
     pub lost: Counts,
+    pub(crate) air: super::air::OnAir,
     pub(crate) cuts: Vec<(u32, Time)>,
     pub(crate) mended: Option<Time>,
     /// The first side of each cut that is not mended.

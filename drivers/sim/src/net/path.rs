@@ -202,6 +202,21 @@ impl Path {
         Ok(sent)
     }
 
+    /// Why a radio packet that nothing disturbed is lost all the same, if it is. Its checksum finds damage.
+    pub(crate) fn fades(&mut self, src: u32, dst: u32, began: Time, bytes: u32) -> Option<Why> {
+        let losses = self.weather.as_mut().unwrap_or(&mut self.usual);
+        let drawn = draw(self.seed, src, dst, began.0, Purpose::Corrupt);
+        if bytes > self.mtu {
+            Some(Why::Mtu)
+        } else if !self.cuts.passes(src, dst) {
+            Some(Why::Cut)
+        } else if losses.lost(src, dst, began.0, began) {
+            Some(Why::Loss)
+        } else {
+            (damage(self.corrupt, bytes, drawn) != Damage::None).then_some(Why::Damaged)
+        }
+    }
+
     fn cross(&mut self, src: u32, dst: u32, sequence: u64, sent: Time, bytes: u32) -> Flight {
         let seed = self.seed;
         let drawn = |purpose| draw(seed, src, dst, sequence, purpose);

@@ -2,6 +2,8 @@
 
 pub mod air;
 
+use tom_core::radio::{Lora, Medium, MeshSettings};
+
 use crate::draw::Chance;
 use crate::scenario::model::Radio;
 use crate::time::{Span, Time};
@@ -16,6 +18,19 @@ pub const PREAMBLE: u32 = 8;
 
 /// The time over which a share of airtime counts: an hour (ETSI EN 300 220-1).
 pub const OBSERVED: Span = Span::from_secs(3_600);
+
+/// The byte that a LoRa radio puts before each packet of the mesh. Spec RAD-2.
+pub(crate) const LEAD: u32 = 1;
+
+/// The settings of a mesh on this radio. Its packets are those of the core's preset, or of `mtu` bytes if that is less.
+pub(crate) fn mesh_settings(radio: &Radio, mtu: u32) -> MeshSettings {
+    let preset = MeshSettings::lora(radio.sf);
+    let lora = Lora::sf(radio.sf).bandwidth(radio.bandwidth);
+    preset
+        .medium(Medium::Lora(lora.coding(radio.coding)))
+        .packet(mtu.min(preset.packet.into()) as u8)
+        .duty((((radio.duty.0 + 1) * 1_000) >> 32) as u16)
+}
 
 /// How long one symbol takes: 2^sf / bandwidth.
 #[must_use]

@@ -9,7 +9,7 @@ use super::dist::span_of_seconds;
 use super::error::{Bad, ScenarioError};
 use super::files::Files;
 use super::graph::{choose, links, shuffle};
-use super::model::{Adversary, Nat, Pick, Profile, Scenario, Shape};
+use super::model::{Adversary, Nat, Pick, Profile, Scenario, Shape, Transport};
 use super::{churn, fault, traffic};
 use crate::draw::{Chance, Stream};
 use crate::time::{Span, Time};
@@ -108,7 +108,8 @@ pub fn expand(scenario: &Scenario, seed: u64, files: &Files) -> Result<Schedule,
 }
 
 /// Which profile each node has: the shares of all nodes, to the nearest whole node, in random order.
-/// In a core, profiles that relay come first, so that the relays can.
+/// In a core, profiles that relay come first, so that the relays can. Where only some have a radio,
+/// the order is that of the file, so that links and messages can name them.
 fn assign(scenario: &Scenario, all: &[Profile], seed: u64) -> Vec<u16> {
     let nodes = scenario.topology.nodes;
     let mut profiles: Vec<u16> = Vec::with_capacity(nodes as usize);
@@ -120,6 +121,9 @@ fn assign(scenario: &Scenario, all: &[Profile], seed: u64) -> Vec<u16> {
     }
     let last = u16::try_from(all.len().saturating_sub(1)).unwrap_or(u16::MAX);
     profiles.resize(nodes as usize, last);
+    if scenario.topology.transport != Transport::Radio && all.iter().any(|it| it.radio.is_some()) {
+        return profiles;
+    }
     shuffle(&mut profiles, &mut Stream::new(seed, "profiles"));
     seat_seeds(&mut profiles, scenario, all);
     if matches!(scenario.topology.shape, Shape::Core { .. }) {

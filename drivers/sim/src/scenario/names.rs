@@ -255,7 +255,7 @@ named! {
         Ttl = "ttl",
         /// Nobody but the two ends sees a payload.
         NoPlaintext = "no_plaintext",
-        /// No table holds more than it may.
+        /// No table holds more than it may, and no radio exceeds its duty cycle.
         TablesInCapacity = "tables_in_capacity",
         /// No node is busy without time passing.
         NoLivelock = "no_livelock",
@@ -282,16 +282,25 @@ pub(crate) const RELAYS: &str = "relays_mean";
 pub(crate) const CLASS_RATE: &str = "bytes_per_s.";
 /// Followed by a purpose: bytes on links since the warm-up.
 pub(crate) const SPENT: &str = "spent.";
+/// The largest share of any hour that any radio has sent.
+pub(crate) const DUTY_PEAK: &str = "duty_peak";
+/// All packets on the air, per message proven.
+pub(crate) const PACKETS: &str = "packets_per_proof";
+/// The proofs that came within the window, per hour.
+pub(crate) const PROVEN_PER_HOUR: &str = "proven_per_hour";
+/// The share proven in ten minutes, among messages whose ends are at least three hops apart on the air.
+pub(crate) const THREE_HOPS: &str = "three_hops_rate";
 
 /// Whether assertions can name this metric beside those of [`Metric`].
 pub(crate) fn is_open_metric(name: &str) -> bool {
-    [FIVE_TRIES, RELAYS].contains(&name) || name.starts_with(CLASS_RATE)
+    let on_air = [DUTY_PEAK, PACKETS, PROVEN_PER_HOUR, THREE_HOPS];
+    [FIVE_TRIES, RELAYS].contains(&name) || on_air.contains(&name) || name.starts_with(CLASS_RATE)
 }
 
 /// The unit of any metric.
 pub(crate) fn measure(metric: &str) -> Measure {
     match metric {
-        FIVE_TRIES => Measure::Ratio,
+        FIVE_TRIES | DUTY_PEAK | THREE_HOPS => Measure::Ratio,
         _ => Metric::from_name(metric).map_or(Measure::Number, Metric::measure),
     }
 }

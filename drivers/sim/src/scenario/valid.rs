@@ -5,12 +5,17 @@ mod events;
 use std::fmt::Display;
 use std::ops::RangeInclusive;
 
+use tom_core::entropy::Seed;
+use tom_core::radio::{CHANNEL, SmallMesh};
+use tom_core::time::Instant;
+
 use super::error::Bad;
 use super::model::{
     Bandwidth, ClockModel, Dist, Head, Jitter, Latency, Open, Profile, Radio, Scenario, Shape,
-    Topology, Transport,
+    Topology,
 };
 use super::units::show_span;
+use crate::net::radio::mesh_settings;
 use crate::time::Span;
 
 /// What is wrong, and the path of the key.
@@ -336,16 +341,10 @@ fn profile(s: &Scenario, p: &Profile, path: impl Fn(&str) -> String) -> Check {
     in_range(path("service"), p.service, 0..=4)?;
     dist(&path("takes_after"), &p.takes_after_ms, true)?;
     let Some(radio) = &p.radio else { return Ok(()) };
-    ensure(
-        s.topology.transport == Transport::Radio,
-        path("radio"),
-        "a radio, but the transport is another",
-        "write `transport = \"radio\"` in [topology], or leave it out",
-    )?;
-    self::radio(radio, &path("radio"))
+    self::radio(radio, s.topology.mtu, &path("radio"))
 }
 
-fn radio(radio: &Radio, path: &str) -> Check {
+fn radio(radio: &Radio, mtu: u32, path: &str) -> Check {
     in_range(format!("{path}.sf"), radio.sf, 7..=12)?;
     in_range(format!("{path}.coding"), radio.coding, 5..=8)?;
     in_range(
@@ -353,10 +352,10 @@ fn radio(radio: &Radio, path: &str) -> Check {
         radio.bandwidth,
         7_800..=500_000,
     )?;
-    ensure(
-        radio.duty.0 > 0,
-        format!("{path}.duty"),
-        "it may never send",
-        "write more than 0%",
-    )
+    let (settings, seed) = (mesh_settings(radio, mtu), Seed::new([0; 32]));
+    let mesh: Result<SmallMesh, _> = SmallMesh::new(&CHANNEL, settings, &seed, Instant::ZERO);
+    mesh.map(drop).map_err(|error| {
+        let remedy = "write a larger duty, at least 0.1%, or a faster modulation";
+        (format!("{path}.duty"), Bad::new(error.to_string(), remedy))
+    })
 }

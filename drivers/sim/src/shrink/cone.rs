@@ -26,8 +26,9 @@ pub(super) fn cone(setup: &Setup, wrong: &Wrong) -> Option<BTreeSet<u32>> {
             let entries = world.trace()?.entries();
             let mut arrivals = Vec::new();
             for entry in entries {
+                // A radio packet shows no frames.
                 if let Fact::Arrived { from, frames, .. } = &entry.fact
-                    && frames.iter().any(|frame| frame.kind != 0)
+                    && (frames.is_empty() || frames.iter().any(|frame| frame.kind != 0))
                 {
                     arrivals.push((*from, entry.node));
                 }

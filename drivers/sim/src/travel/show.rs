@@ -252,6 +252,9 @@ pub fn describe<C: SimSuite, Q: Queue<Item>>(
         What::Datagram(flight) if flight.link == crate::world::NO_LINK => {
             "gets a connectivity check".to_owned()
         }
+        What::Datagram(flight) if flight.link == crate::world::PACKET => {
+            "hears a radio packet".to_owned()
+        }
         What::Datagram(flight) => {
             let bytes = world.payloads.get(flight.payload);
             let frames: Vec<String> = seen_in(bytes)

@@ -18,9 +18,10 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     ) -> Option<T> {
         let (seed, now) = (self.seed, self.now);
         let longest = self.bundle() as usize;
+        let mut links: Vec<u32> = self.mesh_links(node).collect();
         let member = self.members.get_mut(node as usize)?;
         let up = member.ends.iter().filter(|end| end.state == EndState::Up);
-        let links: Vec<u32> = up.map(|end| end.link).collect();
+        links.extend(up.map(|end| end.link));
         let scene = Scene {
             seed,
             node,
@@ -91,12 +92,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     fn send_if_room(&mut self, node: u32, link: u32, bytes: &[u8]) {
         let len = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
         let wire = len.saturating_add(self.overhead());
-        let up = self
-            .members
-            .get(node as usize)
-            .and_then(|member| member.end(link))
-            .is_some_and(|end| end.state == EndState::Up);
-        if up && self.room_at(node, wire) <= self.now {
+        if self.is_up(node, link) && self.air.room_at(node, self.now, wire) <= self.now {
             self.send(node, link, bytes);
         }
     }

@@ -122,7 +122,7 @@ impl Setup {
             traversal,
             sockets: super::traversal::Sockets::default(),
             meeting: matches!(topology.shape, Shape::Contacts { .. }).then(BTreeSet::new),
-            waves: Waves::new(topology.transport, self.seed, nodes),
+            waves: Waves::new(&self.scenario, &self.schedule, self.seed),
             members,
             air,
             costs: links::Costs::of(&self.scenario),
@@ -176,7 +176,8 @@ impl Setup {
                     Member::new(C::keys(identity()), place.unwrap_or(0), clock, durable);
                 let kind = profile_of(node).map_or(Nat::None, |profile| profile.nat);
                 member.nat = nat::gate(kind, topology.transport, node);
-                member.join = (self.scenario.seeds() > 0).then(Box::default);
+                let has_ip = profile_of(node).is_none_or(|it| self.scenario.has_ip(it));
+                member.join = (self.scenario.seeds() > 0 && has_ip).then(Box::default);
                 member.absent = self.absent.binary_search(&node).is_ok();
                 member
             })
@@ -219,8 +220,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let Some(profile) = self.profiles.get(usize::from(member.profile)) else {
             return;
         };
-        let config = size::settings(profile, self.scenario.open());
-        let config = config.traversal(self.traversal.map(|it| it.settings));
+        let (has_ip, keeps) = (self.scenario.has_ip(profile), profile.durable && !forget);
+        let config = size::settings(profile, self.scenario.open().filter(|_| has_ip));
+        let config = config.traversal(self.traversal.filter(|_| has_ip).map(|it| it.settings));
         member.starts += 1;
         let again = member.starts > 1;
         let mut entropy = [0; 32];
@@ -270,6 +272,13 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             };
             self.feed(node, Input::Restored(record));
         }
+        self.start_radio(node, keeps);
+        if has_ip {
+            self.tell_address(node);
+        }
+    }
+
+    fn tell_address(&mut self, node: u32) {
         let mut list = [0; 24];
         let len = self.address_list(self.own_endpoint(node), &mut list);
         let list = list.get(..len).unwrap_or_default();

@@ -219,6 +219,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 error: core_time::Span::ZERO,
             };
             self.feed(node, clock);
+            self.tell_mesh_time(node);
         }
     }
 

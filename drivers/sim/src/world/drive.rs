@@ -5,7 +5,6 @@ use tom_core::api::{
     Transmit, Verdict,
 };
 
-use super::member::EndState;
 use super::{By, Item, What, World};
 use crate::check::{Own, Situation};
 use crate::draw::{Chance, Purpose, draw, happens};
@@ -165,12 +164,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     fn transmit(&mut self, node: u32, transmit: &Transmit<'_>) {
         let link = transmit.link;
-        let up = self
-            .members
-            .get(node as usize)
-            .and_then(|member| member.end(link.0))
-            .is_some_and(|end| end.state == EndState::Up);
-        if !up {
+        if !self.is_up(node, link.0) {
             return self.follow.push(Follow::Failed(transmit.ticket));
         }
         if !self.send_as(node, link.0, transmit.bytes) {
@@ -185,10 +179,11 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let now = self.now;
         let from = self.phone_book.by_key(&delivery.from);
         let over = self.phone_book.by_key(&delivery.neighbour);
+        let over = over.or_else(|| self.heard_last(node));
         let Some(starts) = self.members.get(node as usize).map(|member| member.starts) else {
             return;
         };
-        let direct = delivery.neighbour == delivery.from;
+        let direct = over == from;
         let number = self
             .checks
             .delivered(node, starts, now, delivery, from, direct);

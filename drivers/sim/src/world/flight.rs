@@ -4,7 +4,7 @@ use tom_core::api::{Input, LinkEvent, LinkId};
 
 use super::item::Flight;
 use super::member::EndState;
-use super::radio::{LARGEST_FRAME, PART_HEAD};
+use super::radio::{FIRST_LINK, PACKET};
 use super::traversal::{CHECK_WIRE, NO_LINK};
 use super::{By, Item, What, World};
 use crate::engine::Queue;
@@ -34,12 +34,16 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     /// Sends a datagram over a link that is up. `false`: the access link is full, and it waits.
     pub(crate) fn send(&mut self, node: u32, link: u32, bytes: &[u8]) -> bool {
+        if link >= FIRST_LINK.0 {
+            self.send_on_air(node, link, bytes);
+            return true;
+        }
         let now = self.now;
         let len = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
         let wire = len.saturating_add(self.overhead());
         let room_at = self
             .book_turn(node, link, wire)
-            .unwrap_or_else(|| self.room_at(node, wire));
+            .unwrap_or_else(|| self.air.room_at(node, now, wire));
         if room_at > now {
             let payload = self.payloads.put(bytes);
             let end = self
@@ -59,14 +63,6 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         true
     }
 
-    /// When a node has room for a packet of this many bytes: now, later, or nobody knows yet.
-    pub(super) fn room_at(&mut self, node: u32, wire: u32) -> Time {
-        match self.radio_room_at(node) {
-            Some(at) => at,
-            None => self.air.room_at(node, self.now, wire),
-        }
-    }
-
     /// Lets a payload go over a link.
     fn fly(&mut self, node: u32, link: u32, payload: Payload, len: u32) {
         let Some((peer, theirs)) = self
@@ -77,11 +73,6 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         else {
             return self.payloads.free(payload);
         };
-        if self.waves.is_some() {
-            let bytes = self.payloads.get(payload);
-            self.checks.tally.spent.datagram(bytes, u64::from(len));
-            return self.fly_by_radio(node, link, payload, len);
-        }
         if self.gated() && !self.lets_out(node, link) {
             self.note_loss(node, peer, Some(Why::Nat), Some(payload));
             return self.payloads.free(payload);
@@ -192,19 +183,14 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     /// The largest bundle of frames worth sending at once, in bytes.
     pub(super) fn bundle(&self) -> u32 {
-        let longest = cost::longest(self.costs.transport, self.air.mtu());
-        match self.costs.transport {
-            Transport::Radio => longest.saturating_sub(PART_HEAD).max(1),
-            Transport::Quic | Transport::Noise | Transport::Cable => longest,
-        }
+        cost::longest(self.costs.transport, self.air.mtu())
     }
 
     /// The largest frame a link carries, in bytes.
     pub(super) fn longest(&self) -> u32 {
         match self.costs.transport {
             Transport::Quic | Transport::Cable => 65_538,
-            Transport::Noise => self.bundle(),
-            Transport::Radio => LARGEST_FRAME,
+            Transport::Noise | Transport::Radio => self.bundle(),
         }
     }
 
@@ -219,7 +205,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             return;
         };
         let len = u32::try_from(self.payloads.get(stuck).len()).unwrap_or(u32::MAX);
-        let room_at = self.room_at(node, len.saturating_add(self.overhead()));
+        let room_at = self
+            .air
+            .room_at(node, now, len.saturating_add(self.overhead()));
         if room_at == Time::NEVER {
             return;
         }
@@ -241,6 +229,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     /// Bytes arrive at an end of a link.
     pub(super) fn arrive(&mut self, from: u32, node: u32, mut flight: Flight) {
         let now = self.now;
+        if flight.link == PACKET {
+            return self.hear_packet(from, node, flight);
+        }
         if !flight.landed {
             let len = self.payloads.get(flight.payload).len();
             let len = u32::try_from(len).unwrap_or(u32::MAX);
@@ -299,6 +290,11 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         if !self.intercept(from, node, &mut flight.payload) {
             return self.payloads.free(flight.payload);
         }
+        self.hand_in(node, from, flight);
+    }
+
+    /// Gives a datagram to the core, through the node's adversary, if any.
+    pub(super) fn hand_in(&mut self, node: u32, from: u32, flight: Flight) {
         let adverse = self
             .members
             .get(node as usize)

@@ -24,7 +24,9 @@ enum Turn {
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     /// Dials a node where it is seen.
     pub(super) fn dial(&mut self, node: u32, peer: u32, asked: bool) {
-        self.dial_at((node, nat::PORT), peer, nat::outer(peer), asked, Span::ZERO);
+        if self.has_ip(node) && self.has_ip(peer) {
+            self.dial_at((node, nat::PORT), peer, nat::outer(peer), asked, Span::ZERO);
+        }
     }
 
     /// Begins a handshake from a local port, now or a little later.
@@ -57,8 +59,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     fn plug(&mut self, node: u32, link: u32, peer: u32) {
         let now = self.now;
         let passes = self.air.passes(node, peer) && self.air.passes(peer, node);
-        let open = passes && self.in_range(node, peer);
-        let other = self.members.get_mut(peer as usize).filter(|_| open);
+        let other = self.members.get_mut(peer as usize).filter(|_| passes);
         let Some(other) = other.filter(|other| other.runs(now)) else {
             return self.dial_failed(node, link);
         };

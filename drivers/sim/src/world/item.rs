@@ -92,7 +92,7 @@ pub enum What {
         /// The bytes.
         payload: Handle,
     },
-    /// A radio has sent a packet, or may try to send one.
+    /// A radio has sent a packet, or its mesh has something to do.
     Radio,
     /// A spammer sends.
     Spam,
@@ -103,7 +103,7 @@ pub enum What {
 /// Bytes on their way to one end of a link.
 #[derive(Clone, Copy, Debug)]
 pub struct Flight {
-    /// The receiver's number for the link, or 0 for a connectivity check.
+    /// The receiver's number for the link, or 0 for a connectivity check, or `u32::MAX` for a radio packet.
     pub link: u32,
     /// The bytes.
     pub payload: Handle,

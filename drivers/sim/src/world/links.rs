@@ -63,6 +63,13 @@ impl Costs {
 }
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
+    /// Whether the core has this link.
+    pub(super) fn is_up(&self, node: u32, link: u32) -> bool {
+        let end = self.members.get(node as usize).and_then(|it| it.end(link));
+        end.is_some_and(|end| end.state == EndState::Up)
+            || self.mesh_links(node).any(|it| it == link)
+    }
+
     /// These bytes are the link's own.
     pub(super) fn count_link(&mut self, node: u32, bytes: u32) {
         if let Some(member) = self.members.get_mut(node as usize) {
@@ -148,6 +155,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     /// The node closes a link, or had no room for it.
     pub(super) fn close(&mut self, node: u32, link: u32) {
+        if link >= super::radio::FIRST_LINK.0 {
+            return self.close_on_air(node, link);
+        }
         let Some(end) = self.remove_end(node, link) else {
             return;
         };

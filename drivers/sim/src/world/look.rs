@@ -25,6 +25,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let second = u32::try_from(now.as_secs()).unwrap_or(u32::MAX);
         for node in (second % ROUND..self.nodes()).step_by(ROUND as usize) {
             self.look_at_tables(node);
+            self.look_at_mesh(node);
         }
         self.wake_early(now);
         self.probe();
@@ -78,6 +79,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             self.feed(node, Input::Tick);
             self.checks.heard();
         }
+        self.wake_mesh_early(node);
     }
 
     /// The maintenance cost so far.
@@ -185,6 +187,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 figures.residue.1 += u64::from(table.high_water);
             }
         }
+        tally.air.far = self.far_messages();
         tally.lost = self.air.counts();
         tally.bytes = figures.bytes.all;
         if self.scenario.open().is_some() {

@@ -51,6 +51,7 @@ pub use ears::Said;
 pub use item::{Item, What};
 pub(crate) use member::EndState;
 pub use member::Member;
+pub(crate) use radio::PACKET;
 pub use restore::Restores;
 pub(crate) use traversal::NO_LINK;
 pub use traversal::Traversal;
@@ -101,8 +102,8 @@ pub struct World<C: SimSuite, Q> {
     meeting: Option<BTreeSet<(u32, u32)>>,
     /// The pairs that have exchanged a message, the smaller number first, where links rest.
     acquainted: BTreeSet<(u32, u32)>,
-    /// The radios, where they carry the links.
-    waves: Option<Box<radio::Waves>>,
+    /// The radios, if any node has one.
+    waves: Option<Box<radio::Waves<C>>>,
     pub(crate) profiles: Arc<[Profile]>,
     pub(crate) scenario: Arc<Scenario>,
     pub(crate) schedule: Arc<Schedule>,

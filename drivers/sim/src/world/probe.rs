@@ -47,7 +47,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             let from = u32::try_from(stream.below(nodes)).unwrap_or(0);
             let to = u32::try_from(stream.below(nodes)).unwrap_or(0);
             let since = Time(self.now.0.saturating_sub(SETTLED.0));
-            let there = |node| self.checks.truth.ran(node, since) && self.is_honest(node);
+            let there = |node| {
+                self.checks.truth.ran(node, since) && self.is_honest(node) && self.has_ip(node)
+            };
             if from == to || !there(from) || !there(to) || self.knows(from, to) {
                 continue;
             }

@@ -1,291 +1,322 @@
-//! Links over a shared radio channel: one packet at a time, each heard or not.
+//! The driver of a node's radio: it joins the node, the core's mesh and the shared air. Spec: radio.
 //!
-//! A scenario does not say who hears whom. Nodes are in cells of [`CELL`], by their numbers: 0 to 15 are the first. A
-//! link between two cells makes a bridge of either end: it sends in its receiver's cell, and has a position there
-//! too.
-//!
-//! A link carries frames of 1,205 bytes (LNK-2) and a packet at most 255, so longer datagrams are cut
-//! into packets that are all needed. It stands in for the fragmentation of a radio driver, which is
-//! not written yet: nothing is sent twice here; the core tries again.
+//! A new mesh knows nothing of earlier airtime. So a durable node keeps its mesh across a restart. Any other leaves
+//! its radio off until its last packet is an hour old.
 
-use std::collections::VecDeque;
+mod cell;
+mod mesh;
+mod watch;
 
-use super::flight::micros;
+use std::collections::BTreeSet;
+
+use tom_core::api::{Input, LinkEvent, LinkId, Verdict};
+use tom_core::entropy::Seed;
+use tom_core::radio::MeshSettings;
+use tom_core::time::{Instant, UnixTime};
+
 use super::item::Flight;
-use super::member::EndState;
 use super::{By, Item, What, World};
-use crate::check::Situation;
+use crate::check::{Invariant, Situation};
+use crate::draw::Stream;
 use crate::engine::Queue;
-use crate::engine::payload::Handle as Payload;
-use crate::net::Why;
 use crate::net::disorder::Damage;
-use crate::net::radio::{Air, AirSlot, Ground};
-use crate::scenario::model::{Radio, Transport};
+use crate::net::radio::{AirSlot, LEAD, OBSERVED};
+use crate::scenario::model::Radio;
 use crate::suite::SimSuite;
 use crate::time::Time;
+use crate::trace::Fact;
+use cell::CELL;
+pub(super) use cell::Waves;
+use mesh::{Mesh, call};
 
-/// Nodes per cell.
-pub(super) const CELL: u32 = 16;
+/// The links of a mesh have this number and those above.
+pub(super) const FIRST_LINK: LinkId = LinkId(1 << 31);
+/// In a [`Flight`], in place of a link: a packet from the air.
+pub(crate) const PACKET: u32 = u32::MAX;
 
-/// Bytes of each packet that say whom it is for, which datagram it is of and which part: a guess.
-pub(super) const PART_HEAD: u32 = 8;
-
-/// The largest frame a link carries, in bytes. Spec LNK-2.
-pub(super) const LARGEST_FRAME: u32 = 1_205;
-
-/// Datagrams that wait for a node's radio at most, the one being sent included.
-const WAITING: usize = 4;
-
-/// The radio of nodes whose profile has none: EU868, spreading factor 9.
-const USUAL: Radio = Radio {
-    sf: 9,
-    bandwidth: 125_000,
-    coding: 5,
-    duty: crate::draw::Chance(42_949_672),
-};
-
-/// All radios of a run.
+/// One node's radio and its driver.
 #[derive(Clone, Debug)]
-pub(super) struct Waves {
-    air: Air,
-    senders: Vec<Sender>,
+struct Station<C: SimSuite> {
+    radio: Radio,
+    settings: MeshSettings,
+    small: bool,
+    /// `None` while the radio is off.
+    mesh: Option<Mesh<C>>,
+    /// The mesh's links that the node has.
+    links: BTreeSet<u32>,
+    wake_at: Time,
+    /// The packet that it sends.
+    on_air: Option<(AirSlot, Vec<u8>)>,
+    /// The sender of the last packet heard.
+    heard: Option<u32>,
+    /// When its packets of the last hour began and ended.
+    sent: Vec<(Time, Time)>,
+    /// When the mesh was last given something, or seen empty.
+    fresh: Instant,
 }
 
-/// One node's radio.
-#[derive(Clone, Debug, Default)]
-struct Sender {
-    queue: VecDeque<Going>,
-    /// Its next moment is due already.
-    busy: bool,
-    on_air: Option<AirSlot>,
-    /// Counts its attempts to send: what they draw depends on it.
-    attempts: u64,
-}
-
-/// A datagram that is being sent.
-#[derive(Clone, Copy, Debug)]
-struct Going {
-    link: u32,
-    payload: Payload,
-    /// Bytes that are still to be sent.
-    left: u32,
-    /// All packets so far were heard.
-    whole: bool,
-    /// The reason for the first lost packet.
-    missed: Option<Why>,
-    /// Since when it has waited.
-    since: Time,
-}
-
-impl Waves {
-    /// The radios of this many nodes, if that is what carries links.
-    pub(super) fn new(transport: Transport, seed: u64, nodes: u32) -> Option<Box<Self>> {
-        let made = || {
-            Box::new(Self {
-                air: Air::new(Ground::default(), seed),
-                senders: vec![Sender::default(); nodes as usize],
-            })
-        };
-        (transport == Transport::Radio).then(made)
+impl<C: SimSuite> Station<C> {
+    const fn new(radio: Radio, settings: MeshSettings, small: bool) -> Self {
+        Self {
+            radio,
+            settings,
+            small,
+            mesh: None,
+            links: BTreeSet::new(),
+            wake_at: Time::NEVER,
+            on_air: None,
+            heard: None,
+            sent: Vec::new(),
+            fresh: Instant::ZERO,
+        }
     }
 
-    fn hears(&self, one: u32, other: u32) -> bool {
-        self.air.hears(other / CELL, one, other) && self.air.hears(one / CELL, one, other)
-    }
-
-    fn sender(&mut self, node: u32) -> Option<&mut Sender> {
-        self.senders.get_mut(node as usize)
+    /// When a new mesh may start.
+    fn rested_at(&self) -> Time {
+        let last = self.sent.last().filter(|_| self.settings.duty < 1_000);
+        last.map_or(Time::ZERO, |(_, until)| until.plus(OBSERVED))
     }
 }
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
-    /// Whether two nodes are in range of each other; links without radios always are.
-    pub(super) fn in_range(&self, one: u32, other: u32) -> bool {
-        self.waves
-            .as_ref()
-            .is_none_or(|waves| waves.hears(one, other))
+    fn station(&mut self, node: u32) -> Option<&mut Station<C>> {
+        let waves = self.waves.as_mut()?;
+        waves.stations.get_mut(node as usize)?.as_mut()
     }
 
-    /// When there is room for one more datagram: now, or nobody knows.
-    pub(super) fn radio_room_at(&self, node: u32) -> Option<Time> {
-        let waves = self.waves.as_ref()?;
-        let waiting = waves
-            .senders
-            .get(node as usize)
-            .map_or(0, |it| it.queue.len());
-        Some(if waiting < WAITING {
-            self.now
-        } else {
-            Time::NEVER
-        })
+    /// The station of a node that runs.
+    fn listening(&mut self, node: u32) -> Option<&mut Station<C>> {
+        let runs = self.members.get(node as usize)?.runs(self.now);
+        self.station(node).filter(|_| runs)
     }
 
-    /// A datagram waits for its node's radio.
-    pub(super) fn fly_by_radio(&mut self, node: u32, link: u32, payload: Payload, len: u32) {
-        let now = self.now;
-        let sender = self.waves.as_mut().and_then(|waves| waves.sender(node));
-        let Some(sender) = sender else {
-            return self.payloads.free(payload);
+    /// A node's mesh, and what its clock shows.
+    fn mesh(&mut self, node: u32) -> Option<(&mut Mesh<C>, Instant)> {
+        let local = self.members.get(node as usize)?.local(self.now);
+        Some((self.station(node)?.mesh.as_mut()?, local))
+    }
+
+    /// Whether a node has links other than its radio.
+    pub(super) fn has_ip(&self, node: u32) -> bool {
+        self.profile(node).is_none_or(|it| self.scenario.has_ip(it))
+    }
+
+    /// The links that a node has from its mesh.
+    pub(super) fn mesh_links(&self, node: u32) -> impl Iterator<Item = u32> {
+        let station = self.waves.as_ref().and_then(|it| it.station(node));
+        station.into_iter().flat_map(|it| it.links.iter().copied())
+    }
+
+    /// The sender of the last packet that a node has heard.
+    pub(super) fn heard_last(&self, node: u32) -> Option<u32> {
+        self.waves.as_ref()?.station(node)?.heard
+    }
+
+    /// A node has started. A mesh that it has kept offers its links again.
+    pub(super) fn start_radio(&mut self, node: u32, keeps: bool) {
+        let Some(station) = self.station(node) else {
+            return;
         };
-        sender.queue.push_back(Going {
-            link,
-            payload,
-            left: len,
-            whole: true,
-            missed: None,
-            since: now,
-        });
-        if !std::mem::replace(&mut sender.busy, true) {
-            self.due(By::Node(node), now, node, What::Radio);
+        station.mesh.take_if(|_| !keeps);
+        for link in station.links.clone() {
+            self.close_on_air(node, link);
+        }
+        self.wake_radio(node, self.now);
+    }
+
+    /// Gives the mesh the time of day, if its node has one.
+    pub(super) fn tell_mesh_time(&mut self, node: u32) {
+        let wall = self.members[node as usize].clock.wall_ms(self.now);
+        if let (Some(wall), Some((mesh, local))) = (wall, self.mesh(node)) {
+            call!(mesh, clock(local, UnixTime::from_secs(wall / 1_000)));
         }
     }
 
-    /// Ends a radio's current transmission, and starts the next when allowed.
+    /// Hands a datagram of the node to its mesh.
+    pub(super) fn send_on_air(&mut self, node: u32, link: u32, bytes: &[u8]) {
+        if let Some((mesh, local)) = self.mesh(node) {
+            call!(mesh, transmit(local, LinkId(link), bytes));
+            self.given(node, local);
+        }
+    }
+
+    /// The node has closed or refused a link of its mesh.
+    pub(super) fn close_on_air(&mut self, node: u32, link: u32) {
+        if let Some((mesh, local)) = self.mesh(node) {
+            call!(mesh, close(local, LinkId(link)));
+        }
+        if let Some(station) = self.station(node) {
+            station.links.remove(&link);
+        }
+        self.wake_radio(node, self.now);
+    }
+
+    /// A packet has been heard.
+    pub(super) fn hear_packet(&mut self, from: u32, node: u32, flight: Flight) {
+        let mut packet = Vec::new();
+        self.payloads.take(flight.payload, &mut packet);
+        let keys = self.members[node as usize].keys.clone();
+        let Some(station) = self.listening(node) else {
+            return;
+        };
+        station.heard = Some(from);
+        let radio = station.radio;
+        let air = self.waves.as_ref().map(|it| &it.air);
+        let snr = air.map_or(0, |air| air.snr(&radio, CELL, from, node));
+        let fact = Fact::Arrived {
+            from,
+            under_way: flight.under_way,
+            len: packet.len() as u32 + LEAD,
+            frames: Vec::new(),
+        };
+        self.note(node, fact);
+        if let Some((mesh, local)) = self.mesh(node) {
+            let _noise = call!(mesh, receive(local, &keys, &packet, snr));
+            self.given(node, local);
+        }
+    }
+
+    /// The mesh has got something, and may have something to do at once.
+    fn given(&mut self, node: u32, local: Instant) {
+        if let Some(station) = self.station(node) {
+            station.fresh = local;
+        }
+        self.wake_radio(node, self.now);
+    }
+
+    /// Schedules a node's radio, unless it is due earlier.
+    pub(super) fn wake_radio(&mut self, node: u32, at: Time) {
+        if let Some(station) = self.station(node).filter(|it| at < it.wake_at) {
+            station.wake_at = at;
+            self.due(By::Node(node), at, node, What::Radio);
+        }
+    }
+
+    /// Does what is due at a node's radio, and schedules its next moment.
     pub(super) fn radio(&mut self, node: u32) {
-        let sender = self.waves.as_mut().and_then(|waves| waves.sender(node));
-        if let Some(slot) = sender.and_then(|sender| sender.on_air.take()) {
-            self.part_over(node, &slot);
+        let now = self.now;
+        let Some(station) = self.station(node).filter(|it| it.wake_at == now) else {
+            return;
+        };
+        if let Some((slot, packet)) = station.on_air.take_if(|(slot, _)| slot.until <= now)
+            && self.members[node as usize].core.is_some()
+        {
+            self.packet_ends(&slot, &packet);
         }
-        while let Some(next) = self.next_part(node) {
-            if next < Time::NEVER {
-                return self.due(By::Node(node), next, node, What::Radio);
-            }
-        }
+        let next = self.run_mesh(node);
+        let Some(station) = self.station(node) else {
+            return;
+        };
+        station.wake_at = Time::NEVER;
+        let end = station.on_air.as_ref().map(|(slot, _)| slot.until);
+        self.wake_radio(node, end.or(next).unwrap_or(Time::NEVER));
     }
 
-    /// Sends the next packet: the radio's next moment. [`Time::NEVER`]: what was first is given up;
-    /// `None`: nothing waits.
-    fn next_part(&mut self, node: u32) -> Option<Time> {
+    /// One turn of the driver's loop. Returns when the next is due.
+    fn run_mesh(&mut self, node: u32) -> Option<Time> {
         let now = self.now;
-        let most = self.bundle();
-        let profile = self.profile(node).and_then(|profile| profile.radio);
-        let radio = profile.unwrap_or(USUAL);
-        let sender = self.waves.as_mut()?.sender(node)?;
-        let Some(going) = sender.queue.front().copied() else {
-            sender.busy = false;
+        let station = self.listening(node)?;
+        if station.mesh.is_none() {
+            if station.rested_at() > now {
+                return Some(station.rested_at());
+            }
+            self.build_mesh(node)?;
+        }
+        let (mesh, local) = self.mesh(node)?;
+        call!(mesh, tick(local));
+        self.feed_from_mesh(node);
+        self.use_air(node);
+        self.feed_from_mesh(node);
+        let deadline = call!(self.mesh(node)?.0, deadline())?;
+        if deadline <= local {
+            // It counts as an input, so that a deadline that never moves is a livelock.
+            self.checks.verdict(node, now, &Verdict::Accepted(None));
+        }
+        let clock = self.members[node as usize].clock;
+        Some(clock.true_time_of(deadline.as_millis()).max(now))
+    }
+
+    fn build_mesh(&mut self, node: u32) -> Option<()> {
+        let member = self.members.get(node as usize)?;
+        let (own, local, mut seed) = (member.public, member.local(self.now), [0; 32]);
+        Stream::new(self.seed, &format!("mesh {node} start {}", member.starts)).fill(&mut seed);
+        let station = self.station(node)?;
+        let seed = Seed::new(seed);
+        match Mesh::new(station.small, &own, station.settings, &seed, local) {
+            Ok(mesh) => (station.mesh, station.fresh) = (Some(mesh), local),
+            Err(error) => {
+                let what = format!("no mesh can be built: {error}");
+                self.checks.violate(Invariant::NoBug, self.now, node, what);
+            }
+        }
+        self.tell_mesh_time(node);
+        Some(())
+    }
+
+    /// Gives the node all that its mesh has for it.
+    fn feed_from_mesh(&mut self, node: u32) -> Option<()> {
+        // The node's outputs need the world's buffer meanwhile.
+        let mut buf = std::mem::take(&mut self.waves.as_mut()?.buf);
+        let len = self.members[node as usize].core()?.max_output();
+        buf.resize(buf.len().max(len), 0);
+        while let Some((mesh, _)) = self.mesh(node)
+            && let Some(input) = call!(mesh, poll_input(&mut buf[..len]))
+        {
+            self.feed_one(node, input);
+        }
+        self.waves.as_mut()?.buf = buf;
+        Some(())
+    }
+
+    fn feed_one(&mut self, node: u32, input: Input<'_>) -> Option<()> {
+        if let Input::Datagram { link, bytes } = input {
+            let flight = Flight {
+                link: link.0,
+                payload: self.payloads.put(bytes),
+                damage: Damage::None,
+                landed: true,
+                under_way: 0,
+            };
+            self.hand_in(node, self.heard_last(node).unwrap_or(node), flight);
+        } else if let Input::Link(LinkEvent::Up { link, .. }) = input {
+            self.station(node)?.links.insert(link.0);
+            if !matches!(self.feed(node, input)?, Verdict::Accepted(_)) {
+                self.close_on_air(node, link.0);
+            }
+        } else {
+            if let Input::Link(LinkEvent::Down { link }) = input {
+                self.station(node)?.links.remove(&link.0);
+            }
+            self.feed(node, input);
+        }
+        Some(())
+    }
+
+    /// Listens, and sends a packet if the mesh has one.
+    fn use_air(&mut self, node: u32) -> Option<()> {
+        let (now, member) = (self.now, self.members.get_mut(node as usize)?);
+        let (local, waves) = (member.local(now), self.waves.as_mut()?);
+        let station = waves.stations.get_mut(node as usize)?.as_mut()?;
+        let mesh = station.mesh.as_mut()?;
+        if station.on_air.is_some() || !call!(&*mesh, wants_air(local)) {
             return None;
-        };
-        let member = self.members.get_mut(node as usize)?;
-        let end = member
-            .end(going.link)
-            .filter(|end| end.state == EndState::Up);
-        let Some(peer) = end.map(|end| end.peer).filter(|_| member.core.is_some()) else {
-            self.give_up(node);
-            return Some(Time::NEVER);
-        };
-        if member.still_until > now {
-            return Some(member.still_until);
         }
-        sender.attempts += 1;
-        let (attempt, bytes) = (sender.attempts, going.left.min(most) + PART_HEAD);
-        let air = &mut self.waves.as_mut()?.air;
-        match air.transmit(&radio, peer / CELL, node, attempt, now, bytes) {
-            Ok(slot) => {
-                member.bytes_sent += u64::from(bytes);
-                self.count_received(peer, bytes.into());
-                self.waves.as_mut()?.sender(node)?.on_air = Some(slot);
-                Some(slot.until)
-            }
-            Err(deferred) => {
-                if deferred.spent {
-                    self.checks.tally.saw(Situation::DutyLimit, now);
-                }
-                if deferred.until == Time::NEVER {
-                    self.air.count(Why::Queue);
-                    self.give_up(node);
-                }
-                Some(deferred.until)
-            }
+        if waves.air.is_busy(&station.radio, CELL, node, now) {
+            call!(mesh, busy(local));
+            return None;
         }
-    }
-
-    /// Decides whether a sent packet was received. After the last one, the receiver has the whole datagram or
-    /// nothing.
-    fn part_over(&mut self, node: u32, slot: &AirSlot) {
-        let now = self.now;
-        let most = self.bundle();
-        let end = self.members.get(node as usize).and_then(|member| {
-            let sender = self.waves.as_ref()?.senders.get(node as usize)?;
-            let end = member.end(sender.queue.front()?.link)?;
-            Some((end.peer, end.theirs?))
-        });
-        let missed = end.and_then(|(peer, _)| self.missed(node, peer, slot));
-        let sender = self.waves.as_mut().and_then(|waves| waves.sender(node));
-        let Some(going) = sender.and_then(|sender| sender.queue.front_mut()) else {
-            return;
-        };
-        going.whole &= end.is_some() && missed.is_none();
-        going.missed = going.missed.or(missed);
-        going.left = going.left.saturating_sub(most);
-        let going = *going;
-        if going.left > 0 {
-            return;
+        let packet = call!(&mut *mesh, poll_packet(local, &mut [0; 255])?.to_vec());
+        let len = packet.len() as u32 + LEAD;
+        if call!(&*mesh, wait(local, packet.len())).as_millis() > 0 {
+            self.checks.tally.saw(Situation::DutyLimit, now);
         }
-        if let Some((peer, _)) = end {
-            self.note_loss(node, peer, going.missed, Some(going.payload));
-        }
-        let Some((peer, theirs)) = end.filter(|_| going.whole) else {
-            return self.give_up(node);
-        };
-        if let Some(sender) = self.waves.as_mut().and_then(|waves| waves.sender(node)) {
-            sender.queue.pop_front();
-        }
-        let at = now.plus(self.air.one_way(node, peer));
-        let flight = Flight {
-            link: theirs,
-            payload: going.payload,
-            damage: Damage::None,
-            landed: true,
-            under_way: micros(at.since(going.since)),
-        };
-        self.due(By::Node(node), at, peer, What::Datagram(flight));
-        self.room_for_stuck(node);
-    }
-
-    /// Why a packet was not heard, if it was not.
-    fn missed(&mut self, node: u32, peer: u32, slot: &AirSlot) -> Option<Why> {
-        let now = self.now;
-        let runs = self
-            .members
-            .get(peer as usize)
-            .is_some_and(|it| it.runs(now));
-        let (received, collided) = self.waves.as_ref().map_or((false, false), |waves| {
-            (
-                waves.air.received(slot, peer),
-                waves.air.collided(slot, peer),
-            )
-        });
-        let why = match (self.air.passes(node, peer), runs, received) {
-            (false, _, _) => Why::Cut,
-            (true, false, _) => Why::Asleep,
-            (true, true, false) => Why::Air,
-            (true, true, true) => return None,
-        };
-        self.air.count(why);
-        if why == Why::Air && collided {
-            self.checks.tally.saw(Situation::RadioCollision, now);
-        }
-        Some(why)
-    }
-
-    /// Discards the first datagram in the queue.
-    fn give_up(&mut self, node: u32) {
-        let sender = self.waves.as_mut().and_then(|waves| waves.sender(node));
-        if let Some(going) = sender.and_then(|sender| sender.queue.pop_front()) {
-            self.payloads.free(going.payload);
-        }
-        self.room_for_stuck(node);
-    }
-
-    /// One of the datagrams that found the queue full fits now.
-    fn room_for_stuck(&mut self, node: u32) {
-        let stuck = self.members.get(node as usize).and_then(|member| {
-            let mut ends = member.ends.iter();
-            ends.find(|end| end.stuck.is_some()).map(|end| end.link)
-        });
-        if let Some(link) = stuck {
-            self.due(By::Node(node), self.now, node, What::Writable { link });
-        }
+        let slot = waves.air.begin(&station.radio, CELL, node, now, len);
+        station.on_air = Some((slot, packet));
+        member.bytes_sent += u64::from(len);
+        self.checks.tally.spent.packet(len.into());
+        self.checks.tally.air.packets += 1;
+        self.check_duty(&slot);
+        Some(())
     }
 }
 

@@ -101,6 +101,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     /// Two nodes that meet get a link; they have none.
     pub(super) fn meet(&mut self, a: u32, b: u32) {
+        self.bring_in_range(a, b, true);
         if let Some(meeting) = &mut self.meeting {
             meeting.insert((a.min(b), a.max(b)));
         }
@@ -117,6 +118,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     /// Two nodes part: their links are gone, and both notice at once.
     pub(super) fn part(&mut self, a: u32, b: u32) {
+        self.bring_in_range(a, b, false);
         if let Some(meeting) = &mut self.meeting {
             meeting.remove(&(a.min(b), a.max(b)));
         }

@@ -103,6 +103,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             }
         }
         self.set_wake(node);
+        self.wake_radio(node, now);
         self.sleep_cycle(node);
     }
 }

@@ -53,8 +53,13 @@ pub fn config(profile: &model::Profile, open: Option<model::Open>) -> Config {
     settings(profile, open).into()
 }
 
+/// Whether it carries only the envelopes that every node must.
+pub(super) const fn is_small(size: Size) -> bool {
+    limits(size).scratch == CARRIED_BY_ALL
+}
+
 pub(super) fn settings(profile: &model::Profile, open: Option<model::Open>) -> Settings {
-    let small = limits(profile.size).scratch == CARRIED_BY_ALL;
+    let small = is_small(profile.size);
     Settings::default()
         .profile(match (profile.relays, profile.size) {
             (false, _) => Profile::Leaf,

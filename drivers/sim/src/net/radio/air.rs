@@ -1,6 +1,6 @@
 //! The shared radio channel: range and collisions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::draw::{Chance, Purpose, draw, happens};
 use crate::net::nth;
@@ -30,6 +30,16 @@ impl Default for Ground {
             side_m: 2_000,
             range_m: 2_000,
             miss: Chance(1 << 27),
+        }
+    }
+}
+
+impl Ground {
+    /// A square that grows with the number of radios: 5 km for 30, of which each hears about 10.
+    pub(crate) fn for_radios(radios: usize) -> Self {
+        Self {
+            side_m: (radios as u64 * 25_000_000 / 30).isqrt() as u32,
+            ..Self::default()
         }
     }
 }
@@ -70,6 +80,8 @@ pub struct Air {
     seed: u64,
     cells: BTreeMap<u32, Vec<AirSlot>>,
     budgets: BTreeMap<u32, Budget>,
+    /// Who hears whom, in both directions, where that does not follow from positions.
+    pairs: Option<BTreeSet<(u32, u32)>>,
 }
 
 impl Air {
@@ -81,7 +93,48 @@ impl Air {
             seed,
             cells: BTreeMap::new(),
             budgets: BTreeMap::new(),
+            pairs: None,
         }
+    }
+
+    /// An air in which only these pairs hear and disturb each other, each at a random distance within range.
+    pub(crate) fn of_pairs(pairs: &[(u32, u32)], seed: u64) -> Self {
+        let both = pairs.iter().flat_map(|&(a, b)| [(a, b), (b, a)]);
+        Self {
+            pairs: Some(both.collect()),
+            ..Self::new(Ground::default(), seed)
+        }
+    }
+
+    /// Adds or removes such a pair.
+    pub(crate) fn pair(&mut self, a: u32, b: u32, near: bool) {
+        match &mut self.pairs {
+            Some(pairs) if near => pairs.extend([(a, b), (b, a)]),
+            Some(pairs) => pairs.retain(|it| *it != (a, b) && *it != (b, a)),
+            None => {}
+        }
+    }
+
+    /// The others in range of a node, among this many.
+    pub(crate) fn near(&self, cell: u32, node: u32, nodes: u32) -> Vec<u32> {
+        let near = |other: &u32| *other != node && self.hears(cell, node, *other);
+        match &self.pairs {
+            Some(all) => all.range((node, 0)..(node + 1, 0)).map(|it| it.1).collect(),
+            None => (0..nodes).filter(near).collect(),
+        }
+    }
+
+    /// The signal-to-noise ratio in dB, in free space. At the edge of the range it is the least that LoRa can read.
+    pub(crate) fn snr(&self, radio: &Radio, cell: u32, a: u32, b: u32) -> i8 {
+        let edge = f64::from(self.ground.range_m).powi(2);
+        let margin = 10.0 * libm::log10(edge / self.square(cell, a, b).max(1) as f64);
+        (10.0 - 2.5 * f64::from(radio.sf) + margin) as i8
+    }
+
+    /// Whether a node that listens notices a packet. It cannot in the packet's first three symbols.
+    pub(crate) fn is_busy(&self, radio: &Radio, cell: u32, node: u32, now: Time) -> bool {
+        let mut noticed = self.noticed(radio, cell, node, now.0, now);
+        noticed.any(|slot| slot.locks <= now)
     }
 
     /// Starts a transmission, if the channel seems free and the duty cycle allows it.
@@ -102,7 +155,8 @@ impl Air {
                 spent: false,
             });
         }
-        if let Some(busy) = self.sounds_busy(radio, cell, node, sequence, now) {
+        let noticed = self.noticed(radio, cell, node, sequence, now);
+        if let Some(busy) = noticed.map(|slot| slot.until).max() {
             return Err(Deferred {
                 until: busy.plus(self.backoff(radio, node, sequence)),
                 spent: false,
@@ -113,12 +167,24 @@ impl Air {
         budget
             .take(radio.duty, now, air)
             .map_err(|until| Deferred { until, spent: true })?;
+        Ok(self.begin(radio, cell, node, now, bytes))
+    }
+
+    /// Starts a transmission, whatever the channel and the duty cycle.
+    pub(crate) fn begin(
+        &mut self,
+        radio: &Radio,
+        cell: u32,
+        node: u32,
+        now: Time,
+        bytes: u32,
+    ) -> AirSlot {
         let locks = Span(symbol(radio).0 * u64::from(PREAMBLE - 5));
         let slot = AirSlot {
             cell,
             node,
             from: now,
-            until: now.plus(air),
+            until: now.plus(airtime(radio, bytes)),
             locks: now.plus(locks),
             sf: radio.sf,
             bandwidth: radio.bandwidth,
@@ -126,13 +192,13 @@ impl Air {
         let slots = self.cells.entry(cell).or_default();
         forget(slots, now);
         slots.push(slot);
-        Ok(slot)
+        slot
     }
 
     /// Whether `receiver` has the packet; asked at its end, in the order of time.
     ///
-    /// It has not if it is out of range or was sending itself, or if another packet in range
-    /// overlapped from `locks` on and is not at least 6 dB weaker: twice as far, in free space.
+    /// It has not if it is out of range or was sending itself, or if another packet overlapped from
+    /// `locks` on and is not at least 6 dB weaker: twice as far, in free space. That one may be out of range.
     #[must_use]
     pub fn received(&self, slot: &AirSlot, receiver: u32) -> bool {
         if receiver == slot.node || !self.hears(slot.cell, receiver, slot.node) {
@@ -150,8 +216,7 @@ impl Air {
                 }
                 let disturbs = overlaps
                     && other.until > slot.locks
-                    && (other.sf, other.bandwidth) == (slot.sf, slot.bandwidth)
-                    && self.hears(slot.cell, receiver, other.node);
+                    && (other.sf, other.bandwidth) == (slot.sf, slot.bandwidth);
                 !disturbs || self.square(slot.cell, receiver, other.node) >= 4 * near
             })
     }
@@ -180,30 +245,30 @@ impl Air {
             .map_or(Span::ZERO, |budget| budget.sent(now))
     }
 
-    /// Until when the channel is busy, as far as the node can tell: what it sends itself, always;
+    /// The packets on the air that a node notices: what it sends itself, always;
     /// what others in range send, unless it misses it.
-    fn sounds_busy(
+    fn noticed(
         &self,
         radio: &Radio,
         cell: u32,
         node: u32,
         sequence: u64,
         now: Time,
-    ) -> Option<Time> {
-        let slots = self.cells.get(&cell)?;
+    ) -> impl Iterator<Item = &AirSlot> {
+        let slots = self.cells.get(&cell).map_or(&[][..], |slots| slots);
         let full = slots.iter().filter(|slot| slot.until > now).count() >= CELL;
-        let missed = |slot: &AirSlot| {
+        let missed = move |slot: &AirSlot| {
             let drawn = draw(self.seed, node, slot.node, sequence, Purpose::Collide);
             happens(drawn, self.ground.miss)
         };
-        let noticed = |slot: &&AirSlot| {
+        let noticed = move |slot: &&AirSlot| {
             let same = (slot.sf, slot.bandwidth) == (radio.sf, radio.bandwidth);
             slot.until > now
                 && (full
                     || slot.node == node
                     || same && self.hears(cell, node, slot.node) && !missed(slot))
         };
-        slots.iter().filter(noticed).map(|slot| slot.until).max()
+        slots.iter().filter(noticed)
     }
 
     /// One to sixteen times the shortest packet's time, drawn evenly.
@@ -215,6 +280,15 @@ impl Air {
 
     /// The square of two nodes' distance in metres.
     fn square(&self, cell: u32, a: u32, b: u32) -> u64 {
+        if let Some(pairs) = &self.pairs {
+            let drawn = draw(self.seed, a.min(b), a.max(b), nth::MAST, Purpose::Place);
+            let near = drawn % u64::from(self.ground.range_m).pow(2);
+            return if pairs.contains(&(a, b)) {
+                near
+            } else {
+                u64::MAX
+            };
+        }
         let at = |node| {
             let drawn = draw(self.seed, node, cell, nth::MAST, Purpose::Place);
             let side = u64::from(self.ground.side_m.min(1_000_000));

@@ -53,6 +53,18 @@ impl Scenario {
     pub const fn traversal(&self) -> bool {
         self.scenario.schema >= 2
     }
+
+    /// The radio of a profile's nodes. On the transport `radio` all have one.
+    pub(crate) fn radio_of(&self, profile: &Profile) -> Option<Radio> {
+        let all = self.topology.transport == Transport::Radio;
+        profile.radio.or_else(|| all.then(defaults::radio))
+    }
+
+    /// Whether a profile's nodes have links other than a radio. With both they are gateways.
+    pub(crate) fn has_ip(&self, profile: &Profile) -> bool {
+        self.topology.transport != Transport::Radio
+            && (profile.radio.is_none() || profile.nat != Nat::Blocked)
+    }
 }
 
 /// The name, duration and phases of a scenario.

@@ -133,7 +133,7 @@ pub enum Transport {
     Noise,
     /// A private cable without handshake or authentication. Damaged packets are delivered.
     Cable,
-    /// A shared radio channel per cell.
+    /// One shared radio channel, with the core's mesh, and no other links.
     Radio,
 }
 

@@ -39,7 +39,7 @@ pub struct Profile {
     pub takes_after_ms: Dist,
     /// The chance that its application says that a message was read.
     pub reads: Chance,
-    /// Its radio, on transport `radio`.
+    /// Its radio. On a transport other than `radio` it is then a gateway, unless its NAT is `blocked`.
     #[serde(deserialize_with = "values::radio")]
     pub radio: Option<Radio>,
 }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use crate::scenario::{Deed, Files, expand, explain, parse};
 
 /// The expected failures. All other scenarios pass.
-const WAITING: [&str; 2] = ["03-broadcast", "19b-lora-cell"];
+const WAITING: [&str; 1] = ["03-broadcast"];
 
 fn scenarios() -> Vec<PathBuf> {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");

@@ -190,7 +190,7 @@ impl Maker {
                 sf: m.int(7, 12) as u8,
                 bandwidth: 125_000,
                 coding: m.int(5, 8) as u8,
-                duty: Chance(1 + m.0.below(1 << 32)),
+                duty: Chance((1 << 32) - m.0.below(0xFF00_0000)),
             }),
         }
     }
