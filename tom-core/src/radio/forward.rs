@@ -210,9 +210,25 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             // The internet must not flood the air with messages for anybody.
             return None;
         }
-        self.originate(&[envelope], Back::Node(link), until, now)?;
+        let due = self.company(&head, envelope.len()).unwrap_or(now);
+        self.originate(&[envelope], Back::Node(link), until, due)?;
         self.guest_awaited(routed.dst);
         Some(())
+    }
+
+    /// When a short DATA leaves if it waits for others to share its packet. That saves a quarter of its airtime, and is
+    /// worth the delay once half the share of messages is spent. Spec RAD-11.
+    fn company(&self, head: &Head, len: usize) -> Option<Instant> {
+        let half = Span::from_millis(HOUR.as_secs() * u64::from(self.settings.duty) * 2 / 5);
+        let waits = head.kind == Kind::Data
+            && matches!(head.flags.class(), Class::Normal | Class::Bulk)
+            && 2 * len <= self.settings.room()
+            && self.budget.when(half, Lane::Messages) > self.now;
+        let to = self.next_hop(head.dst).filter(|_| waits)?;
+        let mut queued = self.queue.items.iter();
+        let first =
+            queued.find(|it| it.stage == Stage::Queued && it.peer == to && it.due > self.now);
+        Some(first.map_or(self.after(self.times.round_trip), |it| it.due))
     }
 
     /// Queues a routed item that starts at this node.

@@ -297,7 +297,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     }
 
     /// How long the duty cycle would hold back a new envelope of this length. That is 46 bytes more than its payload
-    /// in a session, and 126 more without. Losses and a busy channel can add to it. Spec RAD-11.
+    /// in a session, and 126 more without. Losses, a busy channel and a round trip of waiting for company can add to it.
+    /// Spec RAD-11.
     #[must_use]
     pub fn wait(&self, now: Instant, len: usize) -> Span {
         self.departure(usize::MAX, len).since(now)
@@ -310,6 +311,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let at = self
             .queue
             .find(|it| it.id == id && it.stage == Stage::Queued)?;
-        Some(self.departure(at + 1, 0).since(now))
+        let due = self.queue.items.get(at)?.due;
+        Some(self.departure(at + 1, 0).max(due).since(now))
     }
 }

@@ -65,6 +65,20 @@ fn one_percent_at_sf9_proves_67_messages_an_hour() {
     assert!(proven >= 670, "{proven}");
 }
 
+/// Each message would be proven before the next comes, and a packet for each allows only 58 an hour.
+#[test]
+fn messages_that_come_one_by_one_share_packets_when_airtime_is_short() {
+    let (mut air, mut ids) = (in_session(1), Vec::new());
+    for _ in 0..6 * HOUR / 4 {
+        if air.stations[0].node.unsettled().len() < 8 {
+            ids.push(air.send(0, 1, 40));
+        }
+        air.run(4);
+    }
+    let proven = ids.iter().filter(|id| air.is_proven(0, **id)).count();
+    assert!(proven >= 6 * 67, "{proven}");
+}
+
 /// Spec RAD-10.
 #[test]
 fn a_node_that_has_spent_its_share_for_messages_still_acknowledges() {
