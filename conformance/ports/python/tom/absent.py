@@ -43,6 +43,11 @@ class Absent:
         for m in list(node.outbox.messages.values()):
             if m.keep_at is None or m.keep_at > node.now:
                 continue
+            k = None if m.last_link is None else node.links.get(m.last_link)
+            patience = None if k is None or m.now is None else k.patience(len(m.now.env.raw))
+            if m.deposit is None and patience is not None and m.since + patience > node.now:
+                m.keep_at = m.since + patience  # CUS-3
+                continue
             if m.deposit is None and not node.outbox.deposit(m):
                 m.keep_at = None
                 continue

@@ -50,6 +50,8 @@ class Link:
     floods: bool = False  # so its copies get no TAKEN or NACK FULL (ACC-23)
     told_of_twin: bool = False
     round_trip: int | None = None
+    speed: int = 0  # in bytes a second, if it is slow (LNK-35)
+    told_trip: int = 0  # its round trip then, in milliseconds
     ahead: int | None = None  # of the monotonic clock in milliseconds: its wall time, as said here last (CON-14)
     clock: int = 0  # the same of its driver's clock (CON-15)
     outvoted: bool = False  # its neighbours contradict that clock
@@ -80,6 +82,10 @@ class Link:
 
     def carries(self, envelope: int, own_max: int) -> bool:
         return envelope + 5 <= self.limit(own_max)
+
+    def patience(self, envelope: int) -> int | None:
+        """DLV-44."""
+        return 3 * self.told_trip + envelope * 1_000 // self.speed if self.speed else None
 
     def put(self, queue: int, item: Outgoing) -> None:
         self.queues[queue].append(item)

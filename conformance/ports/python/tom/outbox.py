@@ -8,7 +8,7 @@ from . import content
 from .content import Content
 from .conventions import LIFE_MS, same_secret
 from .drops import Drop, Reason, Refused
-from .envelope import CONTROL, MAX_ENVELOPE, NORMAL
+from .envelope import CONTROL, MAX_ENVELOPE, NORMAL, SMALL_ENVELOPE
 from .identity import handle_of
 from .message import DELIVERED, READ, Message, Sealed, Settled, Waits
 from .neighbour import Link
@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from .node import Node
 
 GIVEN_UP_AFTER = 60_000  # SES-11
+AROUND_PAYLOAD = 139  # DLV-45
 UNPROVEN = 5_000  # then others are to keep it (CUS-3)
 LATE = 24 * 3_600  # a proof may come so long past expiry (DLV-4)
 
@@ -44,9 +45,18 @@ class Outbox:
         session = self._node.sessions.current(to)
         theirs = session.traits.max_env if session is not None else MAX_ENVELOPE
         check_length(len(payload), min(self._node.config.max_env, theirs))
+        self._check_links(len(payload))
         m = self.accept(Message(to, handle_of(to), Content(content.BYTES, body=payload), class_, expiry, True))
         self._to_be_kept(m)
         return m
+
+    def _check_links(self, size: int) -> None:
+        """DLV-45."""
+        links, own = self._node.links.values(), self._node.config.max_frame
+        if links and all(k.speed or k.longest < SMALL_ENVELOPE + 5 for k in links):
+            longest = max(k.limit(own) for k in links) - AROUND_PAYLOAD
+            if size > longest or longest < 1:
+                raise Refused(f"its links carry at most {max(longest, 0)} bytes")
 
     def _to_be_kept(self, m: Message) -> None:
         company = self._node.company
@@ -355,11 +365,12 @@ class Outbox:
     def give_up_handshakes(self) -> None:
         """SES-11: past the SEAL's expiry + SKEW, and after 60 s those whose SEAL is no longer under way."""
         node = self._node
+        after = max([GIVEN_UP_AFTER, *(12 * k.told_trip for k in node.links.values())])  # SES-39
         for ref, p in list(node.sessions.pending.items()):
             m, sealed = self._refs.get(ref, (None, None))
             gone = m is None or m.now is not sealed
             over = node.unix is not None and node.unix > p.expiry + node.config.skew
-            if over or (gone and node.now - p.made >= GIVEN_UP_AFTER):
+            if over or (gone and node.now - p.made >= after):
                 del node.sessions.pending[ref]
 
     def deadline(self) -> int | None:

@@ -96,10 +96,14 @@ class Schedule:
     def _queue(self, m: Message, now: Sealed, k: Link) -> None:
         m.waits, m.queued = Waits.NOTHING, k.number
         # The wait for TAKEN begins when the link is given the copy, and goes on in its queue (DLV-8, DLV-29).
-        m.look_at = self._node.now + self._wait(self._doublings(m), max(FIRST_WAIT, 3 * (k.round_trip or 0)))
+        m.look_at = self._node.now + self._wait(self._doublings(m), self._first_wait(now, k))
         # A retry differs in `path` only (DLV-7).
         frame = link.EnvelopeFrame(with_path(now.env.raw, m.attempt, MAX_HOP))
         k.put(queue_of(m.class_), Outgoing(link.encode(frame), m, lambda: self._left(m, now, k)))
+
+    @staticmethod
+    def _first_wait(now: Sealed, k: Link) -> int:
+        return max(FIRST_WAIT, k.patience(len(now.env.raw)) or 3 * (k.round_trip or 0))
 
     def _left(self, m: Message, now: Sealed, k: Link) -> None:
         m.due, m.look_at = m.look_at, None
@@ -155,7 +159,19 @@ class Schedule:
             company = self._node.company
             assumed = company.signs.round_trip if company is not None and company.routes(k) and k.pk != m.to else 0
             base = max(PROOF_WAIT, 3 * (assumed if way is None or way.round_trip is None else way.round_trip))
+            if k.speed and m.now is not None:
+                base = max(PROOF_WAIT, k.patience(len(m.now.env.raw)) or 0)
             m.due = self._node.now + self._wait(m.doublings, base)
+
+    def speed(self, number: int, bytes_per_second: int, round_trip: int) -> None:
+        """The link is slow (LNK-35), and the copies on it wait anew (DLV-44)."""
+        k = self._node.links.get(number)
+        if k is None:
+            return
+        k.speed, k.told_trip = min(max(bytes_per_second, 1), 65_535), 100 * min(-(-round_trip // 100), 65_535)
+        for m in self._node.outbox.messages.values():
+            if m.now is not None and m.last_link == number and m.waits is Waits.NOTHING and m.due is not None:
+                m.due, m.hastened = self._node.now + (k.patience(len(m.now.env.raw)) or 0), False
 
     def hasten(self, m: Message, knows: bool = False) -> None:
         """Not sooner than one second after the last copy left (DLV-13), and never later than it was due. What waits

@@ -1,0 +1,1 @@
+"""A mesh: envelopes over a shared channel with small packets (chapter "Radio")."""
