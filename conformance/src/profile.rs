@@ -55,7 +55,7 @@ pub enum Addon {
     Open,
     /// Storing envelopes for offline recipients.
     Custody,
-    /// Low-bandwidth links. The book has no requirements for them yet.
+    /// The radio mesh, and slow links.
     Radio,
 }
 
@@ -115,7 +115,7 @@ impl FromStr for Wanted {
                 "stream" => Addon::Stream,
                 "open" => Addon::Open,
                 "custody" => Addon::Custody,
-                "radio" => return Err("the book has nothing to ask of radio yet".to_owned()),
+                "radio" => Addon::Radio,
                 _ => return Err("the add-ons are stream, open, custody and radio".to_owned()),
             });
         }

@@ -324,7 +324,8 @@ fn course(
     let (status, diff) = put(seat, |seat| transcript::play(seat, transcript));
     // Nodes of the open network belong to no profile.
     let Transcript { profile, addon, .. } = *transcript;
-    let claimed = hello.claims(profile, None, &transcript.spec_ref) && addon.is_none();
+    let open = addon.is_some_and(|it| it != Addon::Radio);
+    let claimed = hello.claims(profile, addon, &transcript.spec_ref) && !open;
     let area = addon.map_or(profile.name(), Addon::name);
     let area = Extension::of(&transcript.spec_ref).map_or(area, Extension::name);
     Some(Outcome {

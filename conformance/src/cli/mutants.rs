@@ -174,7 +174,7 @@ fn some(all: &Loaded, keep: impl Fn(&str, &[String]) -> bool) -> Loaded {
 }
 
 fn first_failure(port: &str, (files, transcripts): &Loaded) -> Result<Option<String>> {
-    let all = "full+stream+open+custody".parse();
+    let all = "full+stream+open+custody+radio".parse();
     let mut plan = Plan::new(port, all.map_err(anyhow::Error::msg)?);
     plan.first = true;
     let extensions = [Extension::Traversal, Extension::Ring, Extension::Roles].into();

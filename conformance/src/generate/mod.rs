@@ -26,6 +26,7 @@ mod keys;
 mod oneshot;
 mod open;
 mod prekeys;
+mod radio;
 mod ring;
 mod roles;
 mod rules;
@@ -69,6 +70,7 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("traversal", "NAT traversal", traversal::cases),
     ("ring", "the ring", ring::cases),
     ("roles", "accounts, presence and audits", roles::cases),
+    ("radio", "the radio mesh", radio::cases),
 ];
 
 /// Generates all vector files, each with its name.

@@ -12,6 +12,8 @@ fn a_profile_has_a_version_and_add_ons() {
     assert_eq!(both.profile, Profile::Relay);
     assert_eq!(both.addons, [Addon::Stream].into());
     assert_eq!(both.to_string(), "relay+stream@0.1");
+    let radio = wanted("leaf+radio").map(|it| it.addons);
+    assert_eq!(radio, Ok([Addon::Radio].into()));
 }
 
 #[test]
@@ -19,7 +21,6 @@ fn what_this_suite_does_not_have_is_said_and_not_taken_for_something_else() {
     for (text, why) in [
         ("relay@0.2", "this suite has the profiles of version 0.1"),
         ("router", "there are codec, leaf, relay and full"),
-        ("leaf+radio", "the book has nothing to ask of radio yet"),
         (
             "leaf+tcp",
             "the add-ons are stream, open, custody and radio",

@@ -256,6 +256,9 @@ impl Script {
         let holds = !self.open("custody").is_null();
         let addon = if holds { Addon::Custody } else { Addon::Open };
         transcript.addon = self.watch.is_some().then_some(addon);
+        if self.title.name.starts_with("radio ") {
+            transcript.addon = Some(Addon::Radio);
+        }
         if self.watch.is_none() && !self.node.reset["config"]["traversal"].is_null() {
             // Unused entropy for each round of checks would double the file.
             let idle =

@@ -12,7 +12,7 @@ from tom.entropy import Stream
 from tom.envelope import DataBody, Envelope, RespBody, SealBody
 from tom.identity import Identity, address_of, check_pk, handle_of, pk_of_address, x_pk_of
 
-from . import fields, ring, roles, traversal
+from . import fields, radio, ring, roles, traversal
 
 Request = dict[str, Any]
 Fields = dict[str, Any]
@@ -261,6 +261,9 @@ _WHAT: dict[str, Callable[[Request], Fields]] = {
     "punch": traversal.punch,
     "check": traversal.check,
     "isCheck": traversal.is_check,
+    "airtime": radio.airtime,
+    "channel": radio.channel,
+    "mesh": radio.play,
     "stream": _stream,
     "encode": _encode,
     "identity": _identity_of,

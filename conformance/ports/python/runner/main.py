@@ -7,8 +7,10 @@ from typing import Any, BinaryIO
 
 from .inspect import Unsupported, inspect
 from .nodeport import NodePort
+from .radio import Station
 
-PROFILES = ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles"]  # the add-ons among them
+# The add-ons are among them.
+PROFILES = ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles", "radio"]
 
 Request = dict[str, Any]
 Reply = dict[str, Any]
@@ -21,6 +23,7 @@ def hello() -> Reply:
 class Port:
     def __init__(self) -> None:
         self._node = NodePort()
+        self._station: Station | None = None
 
     def answer(self, line: bytes) -> Reply:
         """The reply to one line. It never raises: what cannot be understood is an `error`."""
@@ -48,6 +51,12 @@ class Port:
             return self._node.snapshot()
         if do == "restore":
             return self._node.restore(request)
+        if do == "air":
+            if "mesh" in request:
+                self._station = Station(request["mesh"])
+            if self._station is None:
+                raise ValueError("there is no mesh")
+            return self._station.air(request)
         raise Unsupported(f"do {do!r}")
 
 

@@ -167,6 +167,7 @@ _INPUTS: dict[str, Any] = {
     "candidates": lambda node, g: node.candidates(tuple(from_text(c["ip"], c["port"]) for c in g["candidates"])),
     "moved": lambda node, g: node.meeting.moved(g["link"], _address(g.get("observed"))),
     "check": lambda node, g: node.meeting.check(g["socket"], _address(g["remote"]), _hex(g, "bytes")),
+    "speed": lambda node, g: node.outbox.schedule.speed(g["link"], g["bytesPerSecond"], g["roundTrip"]),
     "down": lambda node, g: node.down(g["link"]),
     "blocked": lambda node, g: node.blocked(g["link"], True),
     "writable": lambda node, g: node.blocked(g["link"], False),

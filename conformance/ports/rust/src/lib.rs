@@ -8,6 +8,7 @@
 //! | `inspect` | requests that need no node |
 //! | `node` | a node, step by step |
 //! | `parts` | the verdict on a partly used datagram |
+//! | `radio` | a mesh, for the add-on of that name |
 //! | `traversal` | the add-on for NAT traversal |
 
 mod ask;
@@ -16,6 +17,7 @@ mod fields;
 mod inspect;
 mod node;
 mod parts;
+mod radio;
 mod traversal;
 
 use serde_json::{Value, json};
@@ -49,6 +51,7 @@ type Answer = Result<Value, Not>;
 #[derive(Debug, Default)]
 pub struct Port {
     seat: Option<Seat>,
+    station: Option<radio::Station>,
 }
 
 impl Port {
@@ -84,7 +87,7 @@ impl Port {
                 "version": env!("CARGO_PKG_VERSION"),
                 "language": "Rust",
                 "spec": "0.1",
-                "profiles": ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles"],
+                "profiles": ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles", "radio"],
             })),
             "inspect" if ask.text("what")? == "node" => Ok(json!({ "is": self.seat()?.tables() })),
             "inspect" => Ok(json!({ "is": inspect::inspect(ask)? })),
@@ -95,6 +98,13 @@ impl Port {
             "step" => self.seat()?.step(*ask),
             "snapshot" => Ok(self.seat()?.snapshot()),
             "restore" => self.seat()?.restore(*ask),
+            "air" => {
+                if ask.maybe("mesh").is_some() {
+                    self.station = Some(radio::Station::new(ask.object("mesh")?)?);
+                }
+                let missing = || Not::Unclear("there is no mesh".to_owned());
+                self.station.as_mut().ok_or_else(missing)?.air(*ask)
+            }
             other => Err(Not::Unclear(format!("there is no `{other}`"))),
         }
     }

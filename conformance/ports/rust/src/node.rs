@@ -167,6 +167,11 @@ impl Seat {
             "blocked" => Input::Link(LinkEvent::Blocked { link: link()? }),
             "writable" => Input::Link(LinkEvent::Writable { link: link()? }),
             "dialFailed" => Input::Link(LinkEvent::DialFailed { peer: peer("pk")? }),
+            "speed" => Input::Speed {
+                link: link()?,
+                bytes_per_second: ask.number("bytesPerSecond")?,
+                round_trip: Span::from_millis(ask.number("roundTrip")?),
+            },
             "datagram" => return Ok(self.datagram(now, ask.bytes("bytes")?, link()?)),
             "send" => {
                 bytes = ask.bytes("payload")?;

@@ -6,6 +6,7 @@ mod gossip;
 pub(super) mod last_reply;
 mod link;
 mod overlay;
+mod radio;
 mod relay;
 mod ring;
 mod roles;
@@ -41,6 +42,7 @@ pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
         traversal::signals::STORIES,
         traversal::checks::STORIES,
         traversal::relays::STORIES,
+        radio::STORIES,
     ];
     let (mut all, mut failed) = (Vec::new(), Vec::new());
     for (name, profile, play) in stories.concat() {

@@ -25,7 +25,7 @@ use serde_json::{Value, json};
 
 use crate::Not;
 use crate::ask::{Ask, hex, unclear};
-use crate::{encode, fields, traversal};
+use crate::{encode, fields, radio, traversal};
 
 /// What is asked for.
 pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
@@ -53,6 +53,9 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
         "punch" => traversal::punch(*ask),
         "check" => traversal::check(*ask),
         "isCheck" => traversal::is_check(*ask),
+        "airtime" => radio::airtime(*ask),
+        "channel" => radio::channel(*ask),
+        "mesh" => radio::play(*ask),
         "encode" => Ok(json!({ "bytes": hex(&encoded(*ask)?) })),
         "stream" => stream::read(*ask),
         "identity" => keys::identity(*ask),
