@@ -18,7 +18,7 @@ PREFIX = {"conventions": "CON", "identity": "IDN", "link": "LNK", "link-noise": 
           "delivery": "DLV", "routing": "RTE", "driver": "DRV", "entropy": "ENT", "drops": "DRP", "memory": "MEM",
           "conformance": "CNF", "overlay": "OVL", "ring": "RNG", "bridge": "BRG",
           "accounts": "ACC", "presence": "PRS", "audits": "AUD", "gossip": "GSP",
-          "link-quic": "QLK", "custody": "CUS", "prekeys": "PRE", "traversal": "NAT"}
+          "link-quic": "QLK", "custody": "CUS", "prekeys": "PRE", "traversal": "NAT", "encounters": "ENC"}
 # The sections of driver.md that have a table of stable numbers, each with its enum in the core.
 NUMBERED = {"Inputs": "Input", "Commands": "Command", "Outputs": "Output", "Events": "Event", "Wake reasons": "WakeReason", "Records": "RecordKind"}
 wrong = []

@@ -13,6 +13,7 @@
 //! | `open::accounts` | who took and gave, fair queueing, role, vital signs | `routing`, `overlay` |
 //! | `open::presence` | claims, presence entries, anchors | `routing`, `overlay` |
 //! | `open::custody` | envelopes held for offline recipients | `routing`, `overlay`, `accounts`; reads a message of `delivery` |
+//! | `open::encounters` | whom the node meets, and which copies they carry | `overlay`, `custody` |
 //! | `open::prekeys` | short-lived keys for 0-RTT messages | |
 //! | `open::traversal` | hole punching | |
 //!

@@ -107,6 +107,9 @@ pub struct NetworkSettings {
     pub service: u8,
     /// The display name.
     pub name: Option<Name>,
+    /// Whether the driver's links come and go as people meet. Two such nodes carry each other's messages, and build
+    /// no ring over their link. It needs `custody`, and remembers as many nodes as `peers`. Spec: encounters.
+    pub roaming: bool,
 }
 
 #[cfg(feature = "open")]
@@ -122,6 +125,7 @@ impl Default for NetworkSettings {
             epoch: Span::from_secs(600),
             service: 3,
             name: None,
+            roaming: false,
         }
     }
 }
@@ -138,6 +142,7 @@ impl NetworkSettings {
         epoch: Span,
         service: u8,
         name: Option<Name>,
+        roaming: bool,
     }
 
     fn check(&self) -> Result<(), ConfigError> {

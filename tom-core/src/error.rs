@@ -230,6 +230,8 @@ numbered! {
         Presence = 21,
         /// Readings of anchors.
         Readings = 22,
+        /// The nodes that a roaming node has met.
+        Acquaintances = 23,
     }
 }
 

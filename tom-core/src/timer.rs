@@ -66,6 +66,8 @@ pub(crate) enum Timer {
     Twins,
     /// A held envelope is deposited, handed over, checked or expires.
     Custody,
+    /// Encounters that last are counted again.
+    Encounters,
     /// A hole punch sends checks or times out.
     Punch,
 }
@@ -78,7 +80,7 @@ impl Timer {
             Self::Forward => WakeReason::Forward,
             Self::Housekeeping | Self::Twins => WakeReason::Housekeeping,
             Self::Overlay | Self::Gossip | Self::Accounts | Self::Presence => WakeReason::Overlay,
-            Self::Custody => WakeReason::Custody,
+            Self::Custody | Self::Encounters => WakeReason::Custody,
             Self::Punch => WakeReason::Punch,
         }
     }

@@ -39,7 +39,7 @@ fn plain_enums_keep_their_numbers_and_names() {
         TableName,
         "0=Links 1=Contacts 2=Sessions 3=Pending 4=Outbox 5=Proofs 6=Inbox 7=Opened 8=Delivered
          9=Forwards 10=Returns 11=Routes 12=Asks 13=Jobs 14=Blocks 15=Peers 16=Heard 17=Custody
-         18=Punches 19=Accounts 20=AddressBlocks 21=Presence 22=Readings"
+         18=Punches 19=Accounts 20=AddressBlocks 21=Presence 22=Readings 23=Acquaintances"
     );
     pinned!(
         DropReason,

@@ -6,7 +6,7 @@ use crate::api::{Check, LinkId, Record, RecordKey};
 use crate::bounded::Idx;
 use crate::context::{Arrival, BAD, Fault, Step, Trace};
 use crate::delivery::{Message, Receipt, Settled};
-use crate::egress::{Encoded, Link, LinkRef, Prepared, Queue, RoutingJob};
+use crate::egress::{Encoded, EncounterJob, Link, LinkRef, Prepared, Queue, RoutingJob};
 use crate::error::{DropReason, Misuse, Refusal};
 use crate::identity::PublicKey;
 use crate::routing::{Guide, Wish};
@@ -70,11 +70,20 @@ pub(super) trait Door {
     fn twins_deadline(&self) -> Option<Instant> {
         None
     }
-    /// The feature bits of this node's HELLO.
-    fn features(&self) -> u32 {
+    /// The feature bits of this node's HELLO on a link.
+    fn features(&self, at: LinkRef) -> u32 {
         0
     }
     fn open_hello(&mut self, at: LinkRef, hello: &Hello, first: bool) {}
+    /// `None`: its subject is gone.
+    fn encode_encounter(
+        &mut self,
+        at: LinkRef,
+        job: EncounterJob,
+        space: &mut [u8],
+    ) -> Option<Encoded> {
+        None
+    }
     fn on_pong(&mut self, at: LinkRef, ping: Ping) {}
     /// The driver has given this node's candidates.
     fn candidates_set(&mut self) {}

@@ -121,8 +121,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Encodes the job at the front of a link's queue.
     fn encode(&mut self, at: LinkRef, queue: Queue, job: LinkJob, space: &mut [u8]) -> Encoded {
         match job {
-            LinkJob::Hello => neighbour::encode_hello(&self.cx, self.features(), space),
-            LinkJob::Twin => neighbour::encode_hello(&self.cx, self.features() | TWIN, space),
+            LinkJob::Hello => neighbour::encode_hello(&self.cx, self.features(at), space),
+            LinkJob::Twin => neighbour::encode_hello(&self.cx, self.features(at) | TWIN, space),
             LinkJob::Observed => neighbour::encode_observed(&self.cx, at, space),
             LinkJob::Ping(ping) => emit(&Frame::Ping(ping), space),
             LinkJob::Taken(first) => self.cx.encode_taken(at, queue, first, space),
@@ -145,6 +145,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             LinkJob::Routing(job) => self
                 .encode_copy(at, queue, job, space)
                 .unwrap_or_else(|| self.routing.encode(&mut self.cx, at, job, space)),
+            LinkJob::Encounter(job) => self
+                .encode_encounter(at, job, space)
+                .unwrap_or(Encoded::Gone),
             LinkJob::Open(job) => self.open.encode(&mut self.cx, at, job, space),
         }
     }

@@ -31,6 +31,7 @@ pub(crate) enum LinkJob {
     Session(SessionJob),
     Delivery(DeliveryJob),
     Routing(RoutingJob),
+    Encounter(EncounterJob),
     Open(OpenJob),
 }
 
@@ -123,6 +124,26 @@ pub(crate) enum CustodyJob {
     HandOver(Handle),
 }
 
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum EncounterJob {
+    /// The envelopes with a serial number above `after`, and with `spare` those that have a budget to share. The
+    /// newest `skip` are done.
+    Offer {
+        after: u32,
+        spare: bool,
+        skip: u16,
+    },
+    Want {
+        reference: Reference,
+        level: u8,
+    },
+    Carry {
+        reference: Reference,
+        budget: u8,
+        mark: u8,
+    },
+}
+
 /// VITALS.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AccountsJob;
@@ -149,7 +170,7 @@ macro_rules! jobs {
     };
 }
 jobs! {
-    Session(SessionJob), Delivery(DeliveryJob), Routing(RoutingJob);
+    Session(SessionJob), Delivery(DeliveryJob), Routing(RoutingJob), Encounter(EncounterJob);
     open: Overlay(OverlayJob), Gossip(GossipJob), Custody(CustodyJob), Accounts(AccountsJob)
 }
 

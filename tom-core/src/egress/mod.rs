@@ -12,7 +12,7 @@ mod open_link;
 pub(crate) use encoded::{Encoded, Prepared, emit};
 pub(crate) use job::*;
 pub(crate) use link::{FRAME_EXTRA, FRAME_FLOOR, Link, LinkRef, Told};
-pub(crate) use open_link::{REFUSED, Twin};
+pub(crate) use open_link::{Encounter, REFUSED, Twin};
 
 use crate::api::{Event, LinkId, Ticket};
 use crate::bounded::{List, Pool, Slab, Table};

@@ -57,6 +57,7 @@ pub(crate) struct OpenLink {
     /// What the peer's own clock shows, like [`Link::epoch`](super::Link::epoch).
     pub(crate) own_epoch: u32,
     pub(crate) twin: Twin,
+    pub(crate) encounter: Encounter,
 }
 
 impl OpenLink {
@@ -93,7 +94,26 @@ impl OpenLink {
             proofs: FixedBucket::FULL,
             own_epoch: 0,
             twin: Twin::None,
+            encounter: Encounter::No,
         }
+    }
+}
+
+/// Whether a link is an encounter. Spec ENC-1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Encounter {
+    /// This end does not propose it.
+    No,
+    /// This end proposes it, and the peer's HELLO has not arrived.
+    Proposed,
+    Agreed,
+    Declined,
+}
+
+impl Encounter {
+    /// Whether the link is one, or can still become one.
+    pub(crate) const fn is_possible(self) -> bool {
+        matches!(self, Self::Proposed | Self::Agreed)
     }
 }
 

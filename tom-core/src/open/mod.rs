@@ -5,6 +5,7 @@
 
 pub(crate) mod accounts;
 pub(crate) mod custody;
+pub(crate) mod encounters;
 pub(crate) mod gossip;
 mod maker;
 mod network;
@@ -19,7 +20,7 @@ pub(crate) use network::{Network, Node, Stores};
 macro_rules! concerns {
     ($make:ident) => {
         $make! {
-            overlay: Overlay, gossip: Gossip, custody: Custody, prekeys, traversal,
+            overlay: Overlay, gossip: Gossip, custody: Custody, encounters, prekeys, traversal,
             accounts: Accounts, presence
         }
     };

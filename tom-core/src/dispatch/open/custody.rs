@@ -180,6 +180,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if deposit == Deposit::Made {
             let proof = delivery::Proof::of(message, sealed.id.reference(), sealed.secret);
             self.delivery.remember(proof);
+            self.offer_deposit();
         }
         deposit
     }

@@ -3,6 +3,7 @@
 mod accounts;
 mod clock;
 mod custody;
+mod encounters;
 mod overlay;
 mod path_receipt;
 mod prekeys;
@@ -20,13 +21,14 @@ use crate::crypto::Suite;
 use crate::delivery::{Found, Receipt, Settled};
 use crate::dispatch::World;
 use crate::dispatch::door::{Door, NOT_OPEN};
-use crate::egress::{Encoded, Link, LinkRef, Prepared, Queue, RoutingJob};
+use crate::egress::{Encoded, EncounterJob, Link, LinkRef, Prepared, Queue, RoutingJob};
 use crate::error::{DropReason, Misuse, Refusal};
 use crate::identity::{Keys, PublicKey};
 use crate::neighbour::{clocks, twins};
 use crate::open::Stores;
 use crate::open::custody::Host as _;
-use crate::open::overlay::{DIAL_LIFE, FEATURES, Origin};
+use crate::open::encounters::Host as _;
+use crate::open::overlay::{FEATURES, Origin};
 use crate::routing::{Guide, Wish};
 use crate::session::{Contact, ContactRef, Decrypted, Recover, SealRequest, Sealed};
 use crate::time::Instant;
@@ -134,23 +136,8 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn open_link_up(&mut self, at: LinkRef) {
-        let Some(link) = self.cx.out.link_mut(at) else {
-            return;
-        };
-        let now = self.cx.now;
-        let contact = self.session.contacts.find(&link.peer);
-        let intro = contact.and_then(|at| self.session.contacts.get(at));
-        let told = |told: Option<Instant>| told.is_some_and(|at| now.since(at) < DIAL_LIFE);
-        let introduced = intro.is_some_and(|it| it.intro.dialing || told(it.intro.told));
-        let punched = self
-            .open
-            .traversal()
-            .is_some_and(|mut it| it.on_link_up(link));
-        let handle = link.handle;
-        net::link_up(self, at, handle, introduced || punched);
-        if self.cx.config.open.is_some() {
-            self.routing.forward_waiting(&mut self.cx, handle);
-        }
+        self.join_link(at);
+        self.propose_encounter(at);
     }
 
     fn open_link_down(&mut self, gone: &Link, successor: Option<LinkRef>) {
@@ -175,24 +162,34 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         twins::deadline(&self.cx)
     }
 
-    fn features(&self) -> u32 {
+    fn features(&self, at: LinkRef) -> u32 {
         let member = if self.cx.config.open.is_some() {
             FEATURES
         } else {
             0
         };
-        member | clocks::clock_bits(self.cx.clock)
+        member | self.roaming_bit(at) | clocks::clock_bits(self.cx.clock)
     }
 
     fn open_hello(&mut self, at: LinkRef, hello: &Hello, first: bool) {
         twins::on_hello(&mut self.cx, at, hello);
-        net::on_hello(self, at, hello, first);
+        self.greet(at, hello, first);
         if first
             && let Some(mut custody) = self.open.custody()
             && let Some(peer) = self.cx.out.link(at).map(|link| link.handle)
         {
             custody.on_route(&mut self.cx, peer, at);
         }
+    }
+
+    fn encode_encounter(
+        &mut self,
+        at: LinkRef,
+        job: EncounterJob,
+        space: &mut [u8],
+    ) -> Option<Encoded> {
+        let (it, cx, custody, _) = self.encounters()?;
+        it.encode_job(cx, &custody, at, job, space)
     }
 
     fn on_pong(&mut self, at: LinkRef, ping: Ping) {

@@ -11,9 +11,10 @@ use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
 use crate::open::custody::Host as _;
 use crate::open::overlay;
-use crate::open::overlay::{NetworkStatus, PeerInfo, Via};
+use crate::open::overlay::{DIAL_LIFE, NetworkStatus, PeerInfo, Via};
 use crate::open::presence::Host as _;
 use crate::routing;
+use crate::time::Instant;
 use crate::wire::open::{Beat, CustodyFrameType, Prekey};
 use crate::wire::{Body, Envelope, FRAME_HEAD_LEN, Frame, Frames, Handle, Proof};
 
@@ -173,6 +174,27 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// Tells traversal and the overlay of a new link.
+    pub(super) fn join_link(&mut self, at: LinkRef) {
+        let Some(link) = self.cx.out.link_mut(at) else {
+            return;
+        };
+        let now = self.cx.now;
+        let contact = self.session.contacts.find(&link.peer);
+        let intro = contact.and_then(|at| self.session.contacts.get(at));
+        let told = |told: Option<Instant>| told.is_some_and(|at| now.since(at) < DIAL_LIFE);
+        let introduced = intro.is_some_and(|it| it.intro.dialing || told(it.intro.told));
+        let punched = self
+            .open
+            .traversal()
+            .is_some_and(|mut it| it.on_link_up(link));
+        let handle = link.handle;
+        overlay::link_up(self, at, handle, introduced || punched);
+        if self.cx.config.open.is_some() {
+            self.routing.forward_waiting(&mut self.cx, handle);
+        }
+    }
+
     /// All nodes whose peer record is stored here.
     pub(crate) fn peers(&mut self) -> alloc::vec::Vec<PeerInfo> {
         let Some(overlay) = self.open.overlay() else {

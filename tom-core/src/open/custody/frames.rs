@@ -17,9 +17,9 @@ use crate::wire::{Envelope, Handle, Kind, MessageId, NackCode, Proof, Reference,
 use crate::{crypto, routing};
 
 /// The most STOREs handled per neighbour and minute. Spec CUS-10.
-const STORES_PER_MINUTE: u32 = 600;
+pub(crate) const STORES_PER_MINUTE: u32 = 600;
 /// The most proofs of possession checked per neighbour and minute. Spec CUS-10.
-const PROOFS_PER_MINUTE: u32 = 1_200;
+pub(crate) const PROOFS_PER_MINUTE: u32 = 1_200;
 
 /// What a proof is for.
 pub(crate) enum Proven {
@@ -123,18 +123,32 @@ impl Tables<'_> {
         if !routed && !link.open.stores.take(now, STORES_PER_MINUTE) {
             return Err(DropReason::RateLimited.into());
         }
-        let routes = link.open.routes;
+        let reference = self.hold(cx, routing, overlay, accounts, via, bytes)?;
+        if !self.tell_proof(cx, overlay, via, reference) {
+            self.tell_stored(cx, overlay, via, nonce, reference);
+        }
+        Ok(None)
+    }
+
+    /// Checks and charges an envelope that a neighbour gives, and stores it if it can. Spec CUS-6.
+    pub(crate) fn hold(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &routing::Tables<'_>,
+        overlay: &mut overlay::Tables<'_>,
+        accounts: &mut accounts::Tables<'_>,
+        via: Via,
+        bytes: &[u8],
+    ) -> Result<Reference, DropReason> {
+        let (now, routed) = (cx.now, matches!(via, Via::Route(..)));
+        let routes = cx.out.link(via.link()).is_some_and(|it| it.open.routes);
         let payer = accounts.charge(cx, via.link(), bytes.len());
         let envelope = Envelope::parse(bytes)?;
         let head = envelope.head;
         cx.check_life(&head, false)?;
         let reference = message_id(bytes).ok_or(DropReason::Truncated)?.reference();
-        if self.tell_proof(cx, overlay, via, reference) {
-            return Ok(None);
-        }
         if self.items.find(&reference.0).is_some() {
-            self.tell_stored(cx, overlay, via, nonce, reference);
-            return Ok(None);
+            return Ok(reference);
         }
         let place = place_of(head.dst, head.expiry);
         let wanted = head.kind == Kind::Seal && head.dst != cx.me;
@@ -165,8 +179,7 @@ impl Tables<'_> {
                 }
             }
         }
-        self.tell_stored(cx, overlay, via, nonce, reference);
-        Ok(None)
+        Ok(reference)
     }
 
     /// Handles STORED. Sends the envelope to a node that lacks it. Spec CUS-4, CUS-5.

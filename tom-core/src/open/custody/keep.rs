@@ -1,7 +1,7 @@
 //! Stores and removes envelopes. Spec CUS-6, CUS-11.
 
 use super::chain::{Along, Ends, Knot};
-use super::{Item, Mine, Place, Tables};
+use super::{Item, Mine, Place, Tables, Travel};
 use crate::bounded::Idx;
 use crate::time::Instant;
 use crate::wire::{Commit, Handle, MessageId, PATH_AT, Reference, Secret};
@@ -80,6 +80,7 @@ impl Tables<'_> {
             given: 0,
             told: 0,
             handed: 0,
+            travel: Travel::default(),
             in_place: Knot::default(),
             in_source: Knot::default(),
         };

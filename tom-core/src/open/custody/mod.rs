@@ -30,7 +30,7 @@ mod timers;
 pub(crate) use concern::{Borrowed, Host};
 pub(crate) use deposit::{Deposit, Due, LATER};
 pub(crate) use done::Done;
-pub(crate) use frames::Proven;
+pub(crate) use frames::{PROOFS_PER_MINUTE, Proven, STORES_PER_MINUTE};
 pub(crate) use keep::New;
 pub(crate) use record::{Restored, custody_end, read as read_record};
 pub(crate) use share::Source;
@@ -72,9 +72,21 @@ pub(crate) struct Item {
     pub(crate) told: u8,
     /// The last round of hand-over that included it.
     pub(crate) handed: u32,
+    pub(crate) travel: Travel,
     /// Its links in the lists of its place and its source.
     in_place: Knot,
     in_source: Knot,
+}
+
+/// What encounters note about an envelope. Custody does not look inside. Spec: encounters, "Copies".
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Travel {
+    /// It grows with the time of arrival. 0: encounters have not seen the envelope yet.
+    pub(crate) serial: u32,
+    pub(crate) budget: u8,
+    pub(crate) mark: u8,
+    /// The start of the handle of the node that got the last copy.
+    pub(crate) taker: [u8; 4],
 }
 
 impl Entry for Item {

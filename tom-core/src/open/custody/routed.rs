@@ -124,7 +124,7 @@ impl Tables<'_> {
     }
 
     /// Gives a node the proof of an envelope, if there is one here. Spec CUS-8.
-    pub(super) fn tell_proof(
+    pub(crate) fn tell_proof(
         &self,
         cx: &mut Context<'_>,
         overlay: &mut overlay::Tables<'_>,

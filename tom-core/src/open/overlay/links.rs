@@ -101,6 +101,18 @@ pub(crate) fn on_hello<'a>(host: &mut impl Host<'a>, at: LinkRef, hello: &Hello,
     overlay.welcome(cx, at);
 }
 
+/// Answers a repeated HELLO: the neighbour has not received this node's. False: it is too soon. Spec OVL-26.
+pub(crate) fn greet_again(cx: &mut Context<'_>, at: LinkRef) -> bool {
+    let now = cx.now.as_millis() as u32;
+    if let Some(link) = cx.out.link_mut(at)
+        && u64::from(now.wrapping_sub(link.open.greeted_again)) >= GREET_AGAIN.as_millis()
+    {
+        link.open.greeted_again = now;
+        return cx.out.push(at, Queue::Control, LinkJob::Hello);
+    }
+    false
+}
+
 /// Closes idle links, repeats HELLO where none came, and forgets what has expired. Spec OVL-15.
 pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
     let Some((_, cx, _)) = host.overlay() else {
@@ -172,12 +184,7 @@ impl Tables<'_> {
         link.open.routes = hello.features & ROUTES != 0;
         link.open.has_roles = hello.features & ROLES != 0;
         if !first {
-            // It repeats its HELLO because it has not received ours.
-            let pause = (now.as_millis() as u32).wrapping_sub(link.open.greeted_again);
-            if u64::from(pause) >= GREET_AGAIN.as_millis() {
-                link.open.greeted_again = now.as_millis() as u32;
-                cx.out.push(at, Queue::Control, LinkJob::Hello);
-            }
+            greet_again(cx, at);
             return;
         }
         let nonce = self.state.rng.next_u64() as u32;

@@ -24,7 +24,7 @@ pub(crate) use active::require_active;
 pub(crate) use concern::Host;
 pub(crate) use dials::DIAL_LIFE;
 pub(crate) use links::{
-    FEATURES, idlest, link_down, link_up, may_request, may_send_record, on_hello,
+    FEATURES, greet_again, idlest, link_down, link_up, may_request, may_send_record, on_hello,
 };
 pub(crate) use own::Relay;
 pub(crate) use peers::{Peer, distance, scatter};

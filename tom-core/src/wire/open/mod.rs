@@ -1,13 +1,14 @@
 //! The frames and peer records of the open network. Spec: overlay.
 //!
 //! Their frame types start at 11. Those of the broadcast tree start at 17, those of custody
-//! at 21, those of the ring at 24, and those of accounts, presence and audits at 29.
+//! at 21, those of the ring at 24, those of accounts, presence and audits at 29, and those of encounters at 34.
 //! A node outside the open network skips them like any unknown frame, so [`super::Frame`]
 //! does not include them.
 
 mod beat;
 mod contact;
 mod custody;
+mod encounters;
 mod frame;
 mod gossip;
 mod position;
@@ -24,6 +25,10 @@ pub use contact::{Contact, Contacts, ContactsWriter, MAX_CONTACTS};
 pub use custody::{
     CheckWriter, Checked, CustodyFrame, CustodyFrameType, MAX_CHECKED, STORED_ENVELOPE_AT,
     place_of, proof_of,
+};
+pub use encounters::{
+    CARRIED_ENVELOPE_AT, EncounterFrame, EncounterFrameType, MAX_BUDGET, MAX_LEVEL, MAX_OFFERED,
+    Offered, Offers,
 };
 pub use frame::{Attachment, Beats, FoundWriter, MAX_BEATS, OpenFrame, OpenFrameType, PeersWriter};
 pub use gossip::{

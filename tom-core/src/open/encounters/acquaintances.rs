@@ -1,0 +1,71 @@
+//! Whom this node meets, and how often. Spec ENC-4.
+
+use super::{Tables, head};
+use crate::bounded::Entry;
+use crate::time::{Instant, Span};
+use crate::wire::Handle;
+
+/// A count is halved this often.
+const HALF_LIFE: Span = Span::from_secs(24 * 3_600);
+
+/// A node with which this one has had an encounter.
+#[derive(Clone, Debug)]
+pub(super) struct Acquaintance {
+    handle: Handle,
+    count: u8,
+    /// When the count is next halved.
+    fades: Instant,
+    /// The serial number up to which it was offered the envelopes in custody.
+    pub(super) offered: u32,
+    /// When `offered` last started from nothing.
+    pub(super) since: Instant,
+}
+
+impl Entry for Acquaintance {
+    type Key = u32;
+    fn key(&self) -> u32 {
+        u32::from_be_bytes(head(self.handle))
+    }
+}
+
+impl Tables<'_> {
+    /// The level of the node whose handle starts with these bytes.
+    pub(super) fn level(&self, head: [u8; 4]) -> u8 {
+        let idx = self.known.find(&u32::from_be_bytes(head));
+        let known = idx.and_then(|idx| self.known.get(idx));
+        known.map_or(0, |it| (u8::BITS - it.count.leading_zeros()) as u8)
+    }
+
+    pub(super) fn acquaintance(&mut self, handle: Handle) -> Option<&mut Acquaintance> {
+        let idx = self.known.find(&u32::from_be_bytes(head(handle)))?;
+        self.known.get_mut(idx).filter(|it| it.handle == handle)
+    }
+
+    /// Counts an encounter.
+    pub(super) fn count(&mut self, handle: Handle, now: Instant) {
+        let mut entry = self.acquaintance(handle).cloned().unwrap_or(Acquaintance {
+            handle,
+            count: 0,
+            fades: now.plus(HALF_LIFE),
+            offered: 0,
+            since: now,
+        });
+        entry.count = entry.count.saturating_add(1);
+        let oldest = self.known.oldest().filter(|_| self.known.is_full());
+        if let Some(idx) = self.known.find(&entry.key()).or(oldest) {
+            self.known.discard(idx);
+        }
+        let _room_was_made = self.known.insert(entry);
+    }
+
+    /// Halves the counts that are due, and forgets those that are gone.
+    pub(super) fn fade(&mut self, now: Instant) {
+        self.known.retain(|it| {
+            while it.count > 0 && it.fades <= now {
+                it.count /= 2;
+                it.fades = it.fades.plus(HALF_LIFE);
+            }
+            it.count > 0
+        });
+    }
+}

@@ -1,0 +1,170 @@
+//! When an encounter begins, and what is offered on it. Spec ENC-1, ENC-2, ENC-5.
+
+use super::{ROAMS, Tables, head};
+use crate::context::Context;
+use crate::egress::{Encoded, Encounter, EncounterJob, LinkRef, Queue};
+use crate::open::custody::{self, Item};
+use crate::open::overlay::greet_again;
+use crate::time::Span;
+use crate::wire::Hello;
+use crate::wire::open::{EncounterFrame, MAX_BUDGET, MAX_OFFERED, Offered};
+
+/// An encounter that lasts is counted again this often.
+const ROUND: Span = Span::from_secs(600);
+/// After this long an acquaintance is offered everything again. It may have a proof by then, or a higher level.
+const AGAIN: Span = Span::from_secs(3_600);
+/// Only this many envelopes are offered, the newest.
+const NEWEST: usize = 1_024;
+
+impl Tables<'_> {
+    /// A link has come up. An acquaintance gets its offer in the datagram of the HELLO.
+    pub(crate) fn on_link_up(
+        &mut self,
+        cx: &mut Context<'_>,
+        custody: &mut custody::Tables<'_>,
+        at: LinkRef,
+    ) {
+        if let Some(link) = cx.out.link_mut(at).filter(|link| !link.open.ours) {
+            (link.open.encounter, link.relays) = (Encounter::Proposed, false);
+            self.offer(cx, custody, at, true);
+        }
+    }
+
+    /// A neighbour has said HELLO. Returns whether the link is an encounter.
+    pub(crate) fn on_hello(
+        &mut self,
+        cx: &mut Context<'_>,
+        custody: &mut custody::Tables<'_>,
+        at: LinkRef,
+        hello: &Hello,
+    ) -> bool {
+        let Some(link) = cx.out.link_mut(at) else {
+            return false;
+        };
+        let (handle, begins) = (link.handle, link.open.encounter == Encounter::Proposed);
+        if begins && hello.features & ROAMS == 0 {
+            link.open.encounter = Encounter::Declined;
+        }
+        if !link.open.encounter.is_possible() {
+            return false;
+        }
+        (link.open.encounter, link.relays) = (Encounter::Agreed, false);
+        if begins && cx.unix().is_some() {
+            self.count(handle, cx.now);
+            self.state.round.get_or_insert(cx.now.plus(ROUND));
+        } else if !begins
+            && greet_again(cx, at)
+            && let Some(it) = self.acquaintance(handle)
+        {
+            // It lacks this node's HELLO, and so the offer that came with it.
+            it.offered = 0;
+        }
+        self.offer(cx, custody, at, false);
+        true
+    }
+
+    /// Offers the new envelopes on all encounters.
+    pub(crate) fn offer_all(&mut self, cx: &mut Context<'_>, custody: &mut custody::Tables<'_>) {
+        let mut next = cx.out.links.oldest();
+        while let Some(idx) = next {
+            next = cx.out.links.after(idx);
+            let link = cx.out.links.get(idx);
+            if let Some(link) = link.filter(|it| it.open.encounter == Encounter::Agreed) {
+                self.offer(cx, custody, LinkRef { idx, id: link.id }, false);
+            }
+        }
+    }
+
+    /// Counts the encounters that last, and lets all counts fade. Spec ENC-4.
+    pub(super) fn round(&mut self, cx: &mut Context<'_>, custody: &mut custody::Tables<'_>) {
+        self.fade(cx.now);
+        for (_, link) in cx.out.links.iter() {
+            if link.open.encounter == Encounter::Agreed {
+                self.count(link.handle, cx.now);
+            }
+        }
+        self.state.round = (!self.known.is_empty()).then(|| cx.now.plus(ROUND));
+        self.offer_all(cx, custody);
+    }
+
+    /// Queues an offer of what the neighbour was not offered yet, and with `spare` of all that has a budget to share.
+    /// A node without wall time has no acquaintances, and so offers nothing. Spec ENC-10.
+    fn offer(
+        &mut self,
+        cx: &mut Context<'_>,
+        custody: &mut custody::Tables<'_>,
+        at: LinkRef,
+        spare: bool,
+    ) -> Option<()> {
+        let serial = self.number(custody);
+        let it = self.acquaintance(cx.out.link(at)?.handle)?;
+        if cx.now.since(it.since) >= AGAIN {
+            (it.offered, it.since) = (0, cx.now);
+        }
+        let (after, skip) = (it.offered, 0);
+        let job = EncounterJob::Offer { after, spare, skip };
+        if (spare || after != serial) && cx.out.push(at, Queue::Bulk, job) {
+            it.offered = serial;
+        }
+        Some(())
+    }
+
+    /// Gives the envelopes that are new in custody a serial number and a budget. Returns the newest number.
+    pub(super) fn number(&mut self, custody: &mut custody::Tables<'_>) -> u32 {
+        let serial = self.state.serial.checked_add(1).unwrap_or(1);
+        let mut next = custody.items.newest();
+        while let Some(idx) = next
+            && let Some(item) = custody.items.get_mut(idx)
+            && item.travel.serial == 0
+        {
+            (item.travel.serial, self.state.serial) = (serial, serial);
+            item.travel.budget = item.own.map_or(1, |_| MAX_BUDGET);
+            next = custody.items.before(idx);
+        }
+        self.state.serial
+    }
+
+    pub(super) fn mark(&self, item: &Item) -> u8 {
+        item.travel.mark.max(self.level(head(item.dst)))
+    }
+
+    /// Encodes an OFFER that leaves out the newest `skip` envelopes, and queues another for the rest.
+    pub(super) fn encode_offer(
+        &self,
+        cx: &mut Context<'_>,
+        custody: &custody::Tables<'_>,
+        at: LinkRef,
+        (after, spare, skip): (u32, bool, u16),
+        space: &mut [u8],
+    ) -> Option<Encoded> {
+        let link = cx.out.link(at)?;
+        let peer = link.open.encounter.is_possible().then_some(link.handle)?;
+        let items = &custody.items;
+        let newest = core::iter::successors(items.newest(), |idx| items.before(*idx));
+        let mut due = (0..)
+            .zip(newest.take(NEWEST).filter_map(|idx| items.get(idx)))
+            .skip(usize::from(skip))
+            .filter(|(_, it)| it.travel.serial > after || spare && it.travel.budget > 1)
+            .filter(|(_, it)| it.dst != peer);
+        let entries: heapless::Vec<Offered, MAX_OFFERED> = (due.by_ref().take(MAX_OFFERED))
+            .map(|(_, it)| Offered {
+                reference: it.reference,
+                head: head(it.dst),
+                bar: if it.travel.budget > 1 {
+                    0
+                } else {
+                    self.mark(it) + 1
+                },
+            })
+            .collect();
+        entries.first()?;
+        let Ok(len) = EncounterFrame::offer(space, &entries) else {
+            return Some(Encoded::NoRoom);
+        };
+        if let Some((skip, _)) = due.next() {
+            let job = EncounterJob::Offer { after, spare, skip };
+            cx.out.push(at, Queue::Bulk, job);
+        }
+        Some(Encoded::Done(len))
+    }
+}
