@@ -17,6 +17,7 @@ mod delivery_truth;
 mod driver_check;
 mod duplicates;
 mod durable;
+mod encounters;
 mod examples;
 mod failover;
 mod finding_a_way;

@@ -1,4 +1,4 @@
-//! Whom this node meets, and how often. Spec ENC-4.
+//! Whom this node meets, and how often. Spec ENC-4, ENC-11.
 
 use super::{Tables, head};
 use crate::bounded::Entry;
@@ -7,6 +7,19 @@ use crate::wire::Handle;
 
 /// A count is halved this often.
 const HALF_LIFE: Span = Span::from_secs(24 * 3_600);
+
+/// A pause between two encounters counts as no longer than this, so that one night does not outweigh a busy day.
+const LONGEST_PAUSE: Span = Span::from_secs(600);
+/// A node whose mean pause is this long seldom meets anybody.
+const SELDOM: Span = Span::from_secs(300);
+
+/// How quickly this node's encounters follow each other.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Pace {
+    latest: Instant,
+    /// The moving mean of the pauses.
+    pause: Span,
+}
 
 /// A node with which this one has had an encounter.
 #[derive(Clone, Debug)]
@@ -39,6 +52,19 @@ impl Tables<'_> {
     pub(super) fn acquaintance(&mut self, handle: Handle) -> Option<&mut Acquaintance> {
         let idx = self.known.find(&u32::from_be_bytes(head(handle)))?;
         self.known.get_mut(idx).filter(|it| it.handle == handle)
+    }
+
+    /// Notes that an encounter begins.
+    pub(super) fn note_pace(&mut self, now: Instant) {
+        let pause = self.state.pace.map_or(LONGEST_PAUSE, |it| {
+            let sample = now.since(it.latest).min(LONGEST_PAUSE);
+            Span::from_millis((7 * it.pause.as_millis() + sample.as_millis()) / 8)
+        });
+        self.state.pace = Some(Pace { latest: now, pause });
+    }
+
+    pub(super) fn seldom_meets(&self) -> bool {
+        self.state.pace.is_none_or(|it| it.pause >= SELDOM)
     }
 
     /// Counts an encounter.

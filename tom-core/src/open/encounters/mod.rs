@@ -19,7 +19,7 @@ use crate::error::TableName;
 use crate::report::TableUsage;
 use crate::time::Instant;
 use crate::wire::{Handle, Reference};
-use acquaintances::Acquaintance;
+use acquaintances::{Acquaintance, Pace};
 
 /// The bit of HELLO's features that says: this link may be an encounter. Spec ENC-1.
 pub(crate) const ROAMS: u32 = 64;
@@ -35,6 +35,7 @@ struct State {
     wanted: heapless::Deque<(Reference, Instant), WANTED>,
     /// When encounters that last are counted again.
     round: Option<Instant>,
+    pace: Option<Pace>,
 }
 
 /// The memory of this concern. It is boxed because most nodes do not roam.

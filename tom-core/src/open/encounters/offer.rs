@@ -51,6 +51,7 @@ impl Tables<'_> {
         (link.open.encounter, link.relays) = (Encounter::Agreed, false);
         if begins && cx.unix().is_some() {
             self.count(handle, cx.now);
+            self.note_pace(cx.now);
             self.state.round.get_or_insert(cx.now.plus(ROUND));
         } else if !begins
             && greet_again(cx, at)
@@ -128,6 +129,13 @@ impl Tables<'_> {
         item.travel.mark.max(self.level(head(item.dst)))
     }
 
+    /// The level from which a node is to take a copy. Spec ENC-5, ENC-11.
+    fn bar(&self, item: &Item) -> u8 {
+        let mark = self.mark(item);
+        let anybody = item.travel.budget > 1 || mark == 0 && self.seldom_meets();
+        if anybody { 0 } else { mark + 1 }
+    }
+
     /// Encodes an OFFER that leaves out the newest `skip` envelopes, and queues another for the rest.
     pub(super) fn encode_offer(
         &self,
@@ -150,11 +158,7 @@ impl Tables<'_> {
             .map(|(_, it)| Offered {
                 reference: it.reference,
                 head: head(it.dst),
-                bar: if it.travel.budget > 1 {
-                    0
-                } else {
-                    self.mark(it) + 1
-                },
+                bar: self.bar(it),
             })
             .collect();
         entries.first()?;
