@@ -133,6 +133,8 @@ pub enum Extension {
     Ring,
     /// Accounts, presence and audits.
     Roles,
+    /// The frames of encounters.
+    Encounters,
 }
 
 impl Extension {
@@ -143,11 +145,12 @@ impl Extension {
             Self::Traversal => "traversal",
             Self::Ring => "ring",
             Self::Roles => "roles",
+            Self::Encounters => "encounters",
         }
     }
 
     fn named(name: &str) -> Option<Self> {
-        [Self::Traversal, Self::Ring, Self::Roles]
+        [Self::Traversal, Self::Ring, Self::Roles, Self::Encounters]
             .into_iter()
             .find(|it| it.name() == name)
     }
@@ -190,8 +193,9 @@ impl FromStr for Selection {
         let older = names.split('+').filter(|it| Extension::named(it).is_none());
         let wanted = format!("{}@{version}", Vec::from_iter(older).join("+")).parse();
         Ok(Self {
-            wanted: wanted
-                .map_err(|why: String| why.replace("custody", "custody, traversal, ring, roles"))?,
+            wanted: wanted.map_err(|why: String| {
+                why.replace("custody", "custody, traversal, ring, roles, encounters")
+            })?,
             extensions: names.split('+').filter_map(Extension::named).collect(),
         })
     }

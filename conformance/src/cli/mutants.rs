@@ -177,7 +177,13 @@ fn first_failure(port: &str, (files, transcripts): &Loaded) -> Result<Option<Str
     let all = "full+stream+open+custody".parse();
     let mut plan = Plan::new(port, all.map_err(anyhow::Error::msg)?);
     plan.first = true;
-    let extensions = [Extension::Traversal, Extension::Ring, Extension::Roles].into();
+    let extensions = [
+        Extension::Traversal,
+        Extension::Ring,
+        Extension::Roles,
+        Extension::Encounters,
+    ]
+    .into();
     let results = play(&plan, &extensions, files, transcripts)?;
     let mut cases = results.cases.into_iter();
     let failed = cases.find(|case| case.status == Status::Fail);

@@ -43,6 +43,9 @@ pub(crate) const PRESENCE_ASK: u8 = 30;
 pub(crate) const PRESENCE: u8 = 31;
 pub(crate) const AUDIT: u8 = 32;
 pub(crate) const AUDITED: u8 = 33;
+pub(crate) const OFFER: u8 = 34;
+pub(crate) const WANT: u8 = 35;
+pub(crate) const CARRY: u8 = 36;
 
 // Flags of a header.
 pub(crate) const P: u8 = 0x02;

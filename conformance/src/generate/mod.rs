@@ -17,6 +17,7 @@ mod content;
 mod custody;
 mod datagram;
 mod edges;
+mod encounters;
 mod envelope;
 mod forge;
 mod frames;
@@ -69,6 +70,7 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("traversal", "NAT traversal", traversal::cases),
     ("ring", "the ring", ring::cases),
     ("roles", "accounts, presence and audits", roles::cases),
+    ("encounters", "encounters", encounters::cases),
 ];
 
 /// Generates all vector files, each with its name.

@@ -84,7 +84,7 @@ impl Port {
                 "version": env!("CARGO_PKG_VERSION"),
                 "language": "Rust",
                 "spec": "0.1",
-                "profiles": ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles"],
+                "profiles": ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles", "encounters"],
             })),
             "inspect" if ask.text("what")? == "node" => Ok(json!({ "is": self.seat()?.tables() })),
             "inspect" => Ok(json!({ "is": inspect::inspect(ask)? })),

@@ -10,8 +10,10 @@
 //! | `gossip.rs` | its broadcasts |
 //! | `ring.rs` | its ring |
 //! | `roles.rs` | accounts, presence and audits |
+//! | `encounters.rs` | the frames of encounters |
 
 mod custody;
+mod encounters;
 mod gossip;
 mod keys;
 mod oneshot;

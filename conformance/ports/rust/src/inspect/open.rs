@@ -6,12 +6,13 @@ use tom_core::error::DropReason;
 use tom_core::identity::{Keys, SoftKeys};
 use tom_core::time::Span;
 use tom_core::wire::open::{
-    Beat, BeatHead, BeatWriter, Beats, Contacts, ContactsWriter, CustodyFrameType, FoundWriter,
-    GossipFrameType, OpenFrame, PeersWriter, Prekey, RingFrameType, RoleFrameType, is_fresh,
+    Beat, BeatHead, BeatWriter, Beats, Contacts, ContactsWriter, CustodyFrameType,
+    EncounterFrameType, FoundWriter, GossipFrameType, OpenFrame, PeersWriter, Prekey,
+    RingFrameType, RoleFrameType, is_fresh,
 };
 use tom_core::wire::{Candidates, FRAME_HEAD_LEN, Frames, Handle, TooShort};
 
-use super::{custody, gossip, ring, roles};
+use super::{custody, encounters, gossip, ring, roles};
 use crate::Not;
 use crate::ask::{Ask, hex, unclear};
 use crate::encode::{candidate_list, candidates, frame, written};
@@ -58,6 +59,9 @@ fn open_said(ftype: u8, body: &[u8]) -> Result<Value, DropReason> {
     }
     if let Some(kind) = RoleFrameType::from_code(ftype) {
         return roles::said(kind, body);
+    }
+    if let Some(kind) = EncounterFrameType::from_code(ftype) {
+        return encounters::said(kind, body);
     }
     match CustodyFrameType::from_code(ftype) {
         Some(kind) => custody::said(kind, body),
@@ -206,6 +210,7 @@ pub(super) fn encoded(fields: Ask<'_>) -> Result<Vec<u8>, Not> {
         bytes.extend(match ftype {
             11..=16 => open_frame(one)?,
             17..=20 => gossip::frame(one)?,
+            34..=36 => encounters::frame(one)?,
             _ => frame(one)?,
         });
     }
