@@ -5,7 +5,7 @@ use tom_core::wire::{FRAME_HEAD_LEN, FrameType};
 use crate::time::Span;
 
 /// The number of frame types counted separately. The last slot is for unknown types. Audits count as ROUTE.
-const TYPES: usize = 33;
+const TYPES: usize = 38;
 /// The frame that carries a whole broadcast. Spec: gossip, "Frames".
 const GOSSIP: usize = 17;
 
@@ -125,6 +125,11 @@ const NAMES: [&str; TYPES] = [
     "VITALS",
     "PRESENCE?",
     "PRESENCE!",
+    "AUDIT",
+    "AUDITED",
+    "OFFER",
+    "WANT",
+    "CARRY",
     "others",
 ];
 

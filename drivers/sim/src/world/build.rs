@@ -220,6 +220,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             return;
         };
         let config = size::settings(profile, self.scenario.open());
+        let roaming = matches!(self.scenario.topology.shape, Shape::Contacts { .. });
+        let config = config.open(config.open.map(|open| open.roaming(roaming)));
         let config = config.traversal(self.traversal.map(|it| it.settings));
         member.starts += 1;
         let again = member.starts > 1;

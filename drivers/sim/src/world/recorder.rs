@@ -6,7 +6,7 @@ use std::hash::Hasher;
 
 use siphasher::sip::SipHasher13;
 use tom_core::api;
-use tom_core::config::{Settings, TraversalSettings};
+use tom_core::config::{NetworkSettings, Settings, TraversalSettings};
 use tom_core::output::Output;
 use tom_core::storage::Storage;
 use tom_core::tape::{Owned, OwnedInput};
@@ -34,6 +34,7 @@ pub struct Recorder {
     /// What was done to it.
     pub done: Vec<Done>,
     traversal: Option<TraversalSettings>,
+    open: Option<NetworkSettings>,
     /// The inputs that [`Done`] cannot hold, each with the index in `done` that it precedes.
     newer: Vec<(usize, Instant, OwnedInput)>,
     outputs: Outputs,
@@ -74,6 +75,7 @@ impl Recorder {
             born: None,
             done: Vec::new(),
             traversal: None,
+            open: None,
             newer: Vec::new(),
             outputs: Outputs::default(),
         }
@@ -82,7 +84,7 @@ impl Recorder {
     pub(super) fn restart(&mut self, settings: Settings, seed: [u8; 32], now: Instant) {
         *self = Self::new(self.node);
         self.born = Some((settings.into(), seed, now));
-        self.traversal = settings.traversal;
+        (self.traversal, self.open) = (settings.traversal, settings.open);
     }
 
     pub(super) fn input(&mut self, node: u32, now: Instant, input: &api::Input<'_>) {
@@ -120,7 +122,9 @@ impl Recorder {
     ) -> Result<(u64, u64), &'static str> {
         let (config, seed, at) = self.born.ok_or("nothing was recorded")?;
         let seed = tom_core::entropy::Seed::new(seed);
-        let settings = Settings::from(config).traversal(self.traversal);
+        let settings = Settings::from(config)
+            .traversal(self.traversal)
+            .open(self.open);
         let mut core: Node<S, C::Keys, C> = Node::build(storage, keys, settings, seed, at)
             .map_err(|_| "no core can be built of these capacities")?;
         let mut buf = vec![0; core.max_output()];
