@@ -49,8 +49,12 @@ fn reseeding_changes_the_nonces_of_the_overlay() {
 
 #[test]
 fn a_node_of_the_open_network_reports_every_table() {
-    let village = pair(1, true);
-    let usage = village.houses[0].node.table_usage();
+    let mut village = pair(1, true);
+    let settings = Settings::default()
+        .open(Some(NetworkSettings::default().roaming(true)))
+        .traversal(Some(TraversalSettings::default()));
+    let roaming = village.add(settings);
+    let usage = village.houses[roaming].node.table_usage();
     let names: Vec<_> = usage.into_iter().map(|it| it.table).collect();
     assert_eq!(names, TableName::ALL);
     assert_eq!(village.used(0, TableName::Peers), 1);
