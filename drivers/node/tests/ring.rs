@@ -90,3 +90,21 @@ fn a_server_and_a_phone_announce_their_classes() {
         wait_for(class, || asked.run(&["--json", "peers"]).contains(class));
     }
 }
+
+#[test]
+fn a_roaming_node_carries_a_message_between_two_that_never_meet() {
+    let roam = |more: &[&str]| Member::start(&[&["--roaming", "--no-lan"], more].concat());
+    let (carrier, recipient) = (roam(&[]), roam(&[]));
+    let sender = roam(&["--seed", &carrier.node.peer]);
+    let address = recipient.node.address();
+    sender.dir.run(&["send", address, "by hand", "--wait", "1"]);
+    let kept = || status(&carrier.dir)["network"]["kept"].clone();
+    wait_long_for("a copy at the carrier", || kept() == 1);
+    assert_eq!(status(&carrier.dir)["network"]["neighbours"], 0);
+    drop(sender);
+    let Member { node, dir } = recipient;
+    drop(node);
+    let seed = ["--roaming", "--no-lan", "--seed", &carrier.node.peer];
+    let _back = Node::start(&dir, &[&LOCAL[..], &seed].concat());
+    wait_long_for("the proof at the carrier", || kept() == 0);
+}

@@ -96,11 +96,13 @@ pub(crate) struct Sources {
     pub(crate) hidden: bool,
     /// Make no occasional visits.
     pub(crate) phone: bool,
+    /// Link to everybody in the local network.
+    pub(crate) roaming: bool,
 }
 
 impl Sources {
     /// Whether a first contact is configured or searched for.
     pub(crate) fn named(&self) -> bool {
-        !self.seeds.is_empty() || self.lan == LocalNetwork::Always
+        !self.seeds.is_empty() || self.lan == LocalNetwork::Always || self.roaming
     }
 }

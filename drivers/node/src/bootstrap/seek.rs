@@ -28,6 +28,8 @@ const VISITS: usize = 8;
 const MAX_NEAR: usize = 64;
 /// A node with this many links dials no stranger it finds in the local network.
 const ENOUGH: usize = 3;
+/// The same for a node that roams. Anybody may be the one to carry a message.
+const ENOUGH_ROAMING: usize = 32;
 /// Links that last this long are worth remembering.
 const LASTING: Duration = Duration::from_millis(500);
 /// How often the peers are saved when no link comes or goes.
@@ -57,6 +59,7 @@ struct Seeker {
     local: SocketAddr,
     open: bool,
     phone: bool,
+    roaming: bool,
     commands: mpsc::WeakSender<Command>,
     network: watch::Receiver<()>,
     invites: mpsc::Receiver<Peer>,
@@ -96,6 +99,7 @@ pub(crate) async fn seek(sources: Sources, node: Node, local: SocketAddr) {
         local,
         open: node.open,
         phone: sources.phone,
+        roaming: sources.roaming,
         commands: node.commands,
         network: node.network,
         invites: node.invites,
@@ -256,7 +260,7 @@ impl Seeker {
 
     /// Records a node found in the local network.
     fn meet(&mut self, peer: Peer) {
-        if peer.address == self.own || self.near.contains(&peer) {
+        if peer.address == self.own || self.near.contains(&peer) && !self.roaming {
             return;
         }
         self.near.retain(|other| other.address != peer.address);
@@ -267,7 +271,8 @@ impl Seeker {
         self.near.push(peer.clone());
         self.gather();
         // Two nodes that found each other must also meet the rest. One dial is enough.
-        if self.circle.wants(&peer.address) == Wanted::No && self.circle.links() < ENOUGH {
+        let enough = if self.roaming { ENOUGH_ROAMING } else { ENOUGH };
+        if self.circle.wants(&peer.address) == Wanted::No && self.circle.links() < enough {
             tokio::spawn(dial(self.commands.clone(), peer));
         }
     }

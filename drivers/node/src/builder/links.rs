@@ -36,6 +36,15 @@ impl Builder {
         self
     }
 
+    /// For a device that is carried around without an internet. It links to the nodes that it finds in the
+    /// [local network](Self::lan). Those that roam too carry each other's messages towards their recipients, and so
+    /// learn who those are for. Links to other nodes are as usual. It needs the open network. Default: no.
+    #[must_use]
+    pub fn roaming(mut self, roaming: bool) -> Self {
+        self.sources.roaming = roaming;
+        self
+    }
+
     /// The interval of links at rest, if it differs from that of the others. One that was set on purpose stays.
     pub(super) fn rest_interval(&self) -> Option<Duration> {
         let usual = self.transport.keep_alive == tom_quinn::Config::default().keep_alive;
@@ -52,6 +61,7 @@ impl Builder {
 
     pub(super) fn network_settings(&self) -> NetworkSettings {
         let open = self.settings.open.unwrap_or_default();
+        let open = open.roaming(open.roaming || self.sources.roaming);
         if self.phone {
             open.wanted(open.wanted.min(PHONE_WANTED))
                 .most(open.most.min(PHONE_MOST))

@@ -46,6 +46,9 @@ pub(crate) struct NodeArgs {
     /// Keep up to 112 neighbours. For a machine that is always on and that strangers can dial
     #[arg(long, conflicts_with = "phone")]
     server: bool,
+    /// Carry messages without an internet: swap them with the roaming nodes that this one meets in a local network
+    #[arg(long, conflicts_with = "closed")]
+    roaming: bool,
     /// Serve counters for Prometheus at http://127.0.0.1:PORT/metrics
     #[arg(long, value_name = "127.0.0.1:PORT", value_parser = metrics::loopback)]
     metrics: Option<SocketAddr>,
@@ -87,6 +90,7 @@ pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
     }
     builder = args.tcp.into_iter().fold(builder, tcp::listen);
     builder = builder.phone(args.phone).server(args.server);
+    builder = builder.roaming(args.roaming);
     if let Some(tape) = args.tape {
         builder = builder.tape(tape, args.tape_size);
     }
