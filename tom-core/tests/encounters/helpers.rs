@@ -85,7 +85,7 @@ pub(super) fn puppet(village: &mut Village, at: usize, number: u8) -> LinkId {
     village.input(at, up(link, *keys.public(), Wire::default(), false));
     let mut hello = [0; 32];
     let len = Frame::Hello(Hello::new(Profile::FULL, 65_538, None, 64)).emit(&mut hello);
-    village.inject(at, link, &hello[..len.unwrap()]);
+    village.inject(at, link, &hello[..len.expect("room")]);
     link
 }
 
@@ -99,7 +99,7 @@ pub(super) fn a_carry() -> (Vec<u8>, [u8; 8]) {
     let carry = said(&village, 0)
         .into_iter()
         .find(|it| it[0] == CARRY)
-        .unwrap();
+        .expect("a CARRY");
     let reference = reference(&carry[5..]).0;
     (carry, reference)
 }
