@@ -20,8 +20,8 @@ pub(crate) use network::{Network, Node, Stores};
 macro_rules! concerns {
     ($make:ident) => {
         $make! {
-            overlay: Overlay, gossip: Gossip, custody: Custody, encounters, prekeys, traversal,
-            accounts: Accounts, presence
+            overlay: Overlay, gossip: Gossip, custody: Custody, prekeys, traversal,
+            accounts: Accounts, presence, encounters
         }
     };
 }
