@@ -17,6 +17,7 @@ mod content;
 mod custody;
 mod datagram;
 mod edges;
+mod encounters;
 mod envelope;
 mod forge;
 mod frames;
@@ -71,6 +72,7 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("ring", "the ring", ring::cases),
     ("roles", "accounts, presence and audits", roles::cases),
     ("radio", "the radio mesh", radio::cases),
+    ("encounters", "encounters", encounters::cases),
 ];
 
 /// Generates all vector files, each with its name.

@@ -5,6 +5,7 @@
 
 pub(crate) mod accounts;
 pub(crate) mod custody;
+pub(crate) mod encounters;
 pub(crate) mod gossip;
 mod maker;
 mod network;
@@ -20,7 +21,7 @@ macro_rules! concerns {
     ($make:ident) => {
         $make! {
             overlay: Overlay, gossip: Gossip, custody: Custody, prekeys, traversal,
-            accounts: Accounts, presence
+            accounts: Accounts, presence, encounters
         }
     };
 }

@@ -223,6 +223,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let (has_ip, keeps) = (self.scenario.has_ip(profile), profile.durable && !forget);
         let config = size::settings(profile, self.scenario.open().filter(|_| has_ip));
         let config = config.traversal(self.traversal.filter(|_| has_ip).map(|it| it.settings));
+        let roaming = matches!(self.scenario.topology.shape, Shape::Contacts { .. });
+        let config = config.open(config.open.map(|open| open.roaming(roaming)));
         member.starts += 1;
         let again = member.starts > 1;
         let mut entropy = [0; 32];
