@@ -22,7 +22,7 @@ pub fn now() -> Instant {
 }
 
 /// Nanoseconds since an arbitrary start, suspend included.
-#[cfg(unix)]
+#[cfg(all(unix, not(all(target_env = "musl", target_pointer_width = "32"))))]
 fn nanos() -> u64 {
     #[cfg(any(target_os = "linux", target_os = "android"))]
     let id = rustix::time::ClockId::Boottime;
@@ -33,6 +33,13 @@ fn nanos() -> u64 {
     let secs = u64::try_from(time.tv_sec).unwrap_or(0);
     let nanos = u64::try_from(time.tv_nsec).unwrap_or(0);
     secs.saturating_mul(1_000_000_000).saturating_add(nanos)
+}
+
+/// The same on a 32-bit router. There rustix 1.1 gives musl a `timespec` of the wrong size, and reads garbage.
+#[cfg(all(target_env = "musl", target_pointer_width = "32"))]
+fn nanos() -> u64 {
+    let time = nix::time::ClockId::CLOCK_BOOTTIME.now();
+    time.map_or(0, |time| std::time::Duration::from(time).as_nanos() as u64)
 }
 
 /// Nanoseconds since the first call; the system's clock counts suspend.
