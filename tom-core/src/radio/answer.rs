@@ -5,6 +5,7 @@ use super::packet::{Short, id_of, tag};
 use super::queue::Stage;
 use super::receive::{Arrival, Step};
 use super::trail::{Back, Trail};
+use crate::config::CARRIED_BY_ALL;
 use crate::crypto::{Suite, verify_proof};
 use crate::error::DropReason;
 use crate::time::Instant;
@@ -179,7 +180,13 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         match trail.back {
             Back::Air(to) => self.send_answer(&[&[first], &trail.name(), body], to, true, self.now),
             Back::Node(link) => {
-                let arg: &[u8] = if first == tag::NACK { &[0; 4] } else { &[] };
+                let arg: &[u8] = match (first, body) {
+                    (tag::NACK, [code]) if *code == NackCode::TooBig.code() => {
+                        &CARRIED_BY_ALL.to_le_bytes()
+                    }
+                    (tag::NACK, _) => &[0; 4],
+                    _ => &[],
+                };
                 let at = self.hold(&[
                     &answer_head(first, trail.expiry),
                     &trail.reference.0,

@@ -32,7 +32,11 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             if !self.answer_again(trail, arrival) {
                 self.confirm(id);
             }
-        } else if let Some((at, (item, _))) = waiting.and_then(|at| Some((at, self.queue.get(at)?)))
+        } else if self
+            .trails
+            .get(trail)
+            .is_some_and(|it| it.back != Back::Air(arrival.from))
+            && let Some((at, (item, _))) = waiting.and_then(|at| Some((at, self.queue.get(at)?)))
         {
             if item.patience == 1 || (item.insists && item.count == 1) {
                 self.queue.finish(at);

@@ -152,3 +152,16 @@ fn in_a_cell_of_thirty_with_a_tenth_lost_nearly_all_is_proven_in_ten_minutes() {
     println!("{proven} of {sent}");
     assert!(proven * 100 >= sent * 95, "{proven} of {sent}");
 }
+
+/// Spec RAD-22.
+#[test]
+fn a_senders_own_repeat_does_not_cancel_the_relays() {
+    let mut air = Small::row(1, 3, SF9);
+    air.snr.remove(&(1, 0));
+    air.send(0, 2, 1);
+    air.run(1);
+    let flood = air.log[0].bytes.clone();
+    air.inject(1, &flood).unwrap();
+    air.run(10);
+    assert_eq!(air.stations[2].got.len(), 1);
+}
