@@ -143,20 +143,16 @@ def main(other: str, binary: str, *emulator: str) -> None:
     check(len(elf) <= most or not small, f"{len(elf):,} bytes are more than {most:,}")
     said = f"{Path(binary).name}: {len(elf):,} B, proven both ways, store survives a kill"
     with ExitStack() as stack:
-
-        def pair() -> tuple[Node, Node]:
-            return Node(stack, *emulator, binary), Node(stack, other)
-
-        peaks = sends_and_keeps_its_store(*pair(), 8 if emulator else KEPT)
+        peaks = sends_and_keeps_its_store(Node(stack, *emulator, binary), Node(stack, other), 8 if emulator else KEPT)
         if not small:
-            router, peer = pair()
+            router, peer = Node(stack, *emulator, binary), Node(stack, binary)
             peer.start("--closed")
             router.start("--peer", f"{peer.address}@{peer.listen}")
             router.send(peer, "over QUIC")
         if not emulator:
             held = holds_messages_for_others(Node(stack, binary), lambda: Node(stack, binary))
             said += f"; peak memory {max(peaks):,} B with {KEPT} messages in the outbox, {held:,} B with {KEPT} in custody"
-            check(max(*peaks, held) <= MAX_RESIDENT or not small, said)
+            check(max(*peaks, held) <= MAX_RESIDENT, said)
     print(said)
 
 
