@@ -1,7 +1,8 @@
 //! Whole nodes on a radio channel. Every transmission is checked against the duty cycle. Spec: radio.
 #![allow(
+    clippy::unwrap_used,
     clippy::wildcard_enum_match_arm,
-    reason = "each test looks for one kind of thing"
+    reason = "the air is part of each test, and each looks for one kind of thing"
 )]
 
 mod air;
