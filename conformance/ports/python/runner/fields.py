@@ -14,7 +14,7 @@ from tom.envelope import AckBody, Body, DataBody, Envelope, NackBody, RespBody, 
 from tom.reader import Contact
 from tom.ring import wire
 
-from . import ring, roles
+from . import encounters, ring, roles
 
 Fields = dict[str, Any]
 
@@ -207,6 +207,8 @@ def _frame_out(frame: codec.AnyFrame) -> Fields:
         return ring.frame_out(frame)
     if isinstance(frame, roles.Frame):
         return roles.frame_out(frame)
+    if isinstance(frame, encounters.Frame):
+        return encounters.frame_out(frame)
     if isinstance(frame, custody.Frame):
         return _custody_frame_out(frame)
     return _gossip_frame_out(frame) if isinstance(frame, gossip.Frame) else _open_frame_out(frame)
@@ -221,6 +223,8 @@ def _any_frame_in(f: Fields) -> link.Encodable:
         return ring.frame_in(f)
     if f["ftype"] in roles.TYPES:
         return roles.frame_in(f)
+    if f["ftype"] in encounters.TYPES:
+        return encounters.frame_in(f)
     if f["ftype"] >= custody.CHECK:
         return _custody_frame_in(f)
     if f["ftype"] >= gossip.GOSSIP:

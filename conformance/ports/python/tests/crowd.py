@@ -21,12 +21,12 @@ DELAY = 20
 
 
 class Peer:
-    def __init__(self, crowd: Crowd, n: int, dialable: bool, homes: int) -> None:
+    def __init__(self, crowd: Crowd, n: int, dialable: bool, homes: int, roams: bool = False, clock: bool = True) -> None:
         self.crowd, self.dialable = crowd, dialable
         self.me = Identity(H(b"peer %d" % n))
         self.address = Candidate(bytes([198, 51, n, 1]), 4_711)
-        config = Config(FULL, open=Open(homes, 16, service=3, custody=64))
-        self.node = Node(self.me, config, crowd.now, UNIX + crowd.now // 1_000)
+        config = Config(FULL, open=Open(homes, 16, service=3, custody=64, roams=roams))
+        self.node = Node(self.me, config, crowd.now, UNIX + crowd.now // 1_000 if clock else None)
         assert self.node.company is not None
         self.company = self.node.company
         self.links: dict[int, Peer] = {}

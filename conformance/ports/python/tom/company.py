@@ -22,10 +22,12 @@ from .circle import Circle, Request
 from .conventions import H, un_le
 from .dials import Dials
 from .drops import Drop, Reason
+from .encounters import wire as encounters
+from .encounters.roaming import Roaming
 from .entropy import Stream
 from .hearsay import Hearsay
 from .memory import Bucket, Open
-from .neighbour import Link
+from .neighbour import ROAMS, Link
 from .overlay import Neighbour
 from .ownbeat import OwnBeat
 from .presence.observer import Observer
@@ -72,11 +74,13 @@ class Bond:
     probe: Probe = field(default_factory=Probe)
     vitals: Vitals | None = None  # the latest that it sent
     visit: bool = False  # dialled for a purpose of this chapter
+    roams: bool = False  # this end says so in its HELLO (ENC-1)
     used: int | None = None  # when it last carried an envelope
     answered: int | None = None  # when somebody who greeted again was greeted last
     beats: Bucket = field(default_factory=lambda: Bucket(64, MINUTE // 240))  # OVL-8
     requests: Bucket = field(default_factory=lambda: Bucket(32, MINUTE // 120))
     stores: Bucket = field(default_factory=lambda: Bucket(128, MINUTE // 600))  # CUS-10, RNG-26
+    proofs: Bucket = field(default_factory=lambda: Bucket(512, MINUTE // 1_200))  # ENC-9
 
     def budget(self, frame: codec.AnyFrame) -> Bucket | None:
         """OVL-8, RNG-26, PRS-2."""
@@ -122,6 +126,7 @@ class Company:
         self.orders = Orders(node, self)
         self.validator = Validator(node, self)
         self.absent = None if rules.custody is None else Absent(node, self, rules.custody)
+        self.roaming = Roaming(node, self, self.absent.keeping) if rules.roams and self.absent is not None else None
 
     def near(self) -> list[Link]:
         """Its neighbours."""
@@ -154,10 +159,14 @@ class Company:
 
     # Links
 
+    def features(self, k: Link) -> int:
+        return PART | ROUTES | ACCOUNTS | (ROAMS if self.bonds[k.number].roams else 0)
+
     def link_up(self, k: Link) -> None:
         now, dialled = self._node.now, k.pk in self.dials
         expected = dialled or self._node.meeting.introduced(k.pk)
-        self.bonds[k.number] = Bond(now, now + GREET_AGAIN, visit=k.dialed and dialled)
+        bond = self.bonds[k.number] = Bond(now, now + GREET_AGAIN, visit=k.dialed and dialled)
+        k.encounter = bond.roams = self.roaming is not None and not bond.visit  # ENC-1
         if not k.dialed and not expected and self.dials.is_stranger(k.handle):
             self.own.reached(k)
         self.dials.meet(k.handle)
@@ -176,6 +185,8 @@ class Company:
         self.dials.link_down(k)
         self.own.link_down(k)
         self.silence.end(k)
+        if self.roaming is not None:
+            self.roaming.link_down(k)
         self.changed()
 
     def dial_failed(self, pk: bytes) -> None:
@@ -185,17 +196,18 @@ class Company:
         self.changed()
 
     def greeted(self, k: Link, hello: link.Hello, first: bool) -> None:
-        bond, now = self.bonds[k.number], self._node.now
+        bond = self.bonds[k.number]
         bond.greet = None
         self.changed()
+        if k.encounter:
+            self._greeted_on_encounter(k, first)
+            return
         if not hello.features & PART:
             return
         bond.part, bond.routes = True, bool(hello.features & ROUTES)
         bond.accounts = bool(hello.features & ACCOUNTS)
-        if not first:  # it has no greeting of ours
-            if bond.answered is None or now - bond.answered >= GREET_AGAIN:
-                bond.answered = now
-                self._node.greet(k)
+        if not first:
+            self._greet_again(k)
             return
         self.own.greeted(k)
         self.dials.greeted(k)
@@ -206,6 +218,24 @@ class Company:
             self.repair.greeted(k)
         if self.absent is not None:
             self.absent.keeping.way_to(k.handle)
+
+    def _greeted_on_encounter(self, k: Link, first: bool) -> None:
+        """The other end stays outside the open network (ENC-2)."""
+        assert self.roaming is not None and self.absent is not None
+        if first:
+            self.absent.keeping.way_to(k.handle)
+            self.roaming.begin(k)
+        elif self._greet_again(k):
+            self.roaming.forget_offers_to(k)  # ENC-5
+
+    def _greet_again(self, k: Link) -> bool:
+        """It has no greeting of ours. Whether it gets one now (OVL-26)."""
+        bond, now = self.bonds[k.number], self._node.now
+        if bond.answered is not None and now - bond.answered < GREET_AGAIN:
+            return False
+        bond.answered = now
+        self._node.greet(k)
+        return True
 
     def carried(self, number: int) -> None:
         """An envelope went over a link."""
@@ -237,9 +267,17 @@ class Company:
     def parse(self, ftype: int, body: bytes) -> codec.AnyFrame:
         if self.absent is None and custody.CHECK <= ftype <= custody.STORED:
             raise Drop(Reason.UNKNOWN_FRAME)
+        if self.roaming is None and ftype in encounters.TYPES:
+            raise Drop(Reason.UNKNOWN_FRAME)
         return codec.parse(ftype, body)
 
     def frame(self, k: Link, frame: codec.AnyFrame) -> None:
+        if isinstance(frame, encounters.Frame):
+            assert self.roaming is not None  # all others do not know such types
+            self.roaming.frame(k, frame)
+            return
+        if k.encounter and not isinstance(frame, custody.Frame):
+            raise Drop(Reason.WRONG_LINK)  # ENC-2
         bond = self.bonds[k.number]
         budget = bond.budget(frame)
         if budget is not None and not budget.take(self._node.now):
@@ -290,8 +328,7 @@ class Company:
     def deadline(self) -> int | None:
         times = [self.chores.deadline(), self.silence.deadline(), self.tree.deadline(), self.dials.deadline()]
         times += [bond.greet for bond in self.bonds.values()]
-        if self.absent is not None:
-            times.append(self.absent.deadline())
+        times += [part.deadline() for part in (self.absent, self.roaming) if part is not None]
         return min((at for at in times if at is not None), default=None)
 
     def run(self) -> None:
@@ -307,6 +344,8 @@ class Company:
         self.tree.run()
         if self.absent is not None:
             self.absent.run()
+        if self.roaming is not None:
+            self.roaming.run()
 
     # Chance: what it draws is its own affair, but nobody may know it beforehand
 

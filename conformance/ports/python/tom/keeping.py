@@ -81,17 +81,28 @@ class Keeping:
         return frame.refs
 
     def _on_store(self, k: Link, frame: Store, routed: bool) -> tuple[bytes, ...]:
-        parse(frame.envelope)  # its path may be faulty like any other's
-        env = parse(with_path(frame.envelope, 0, 0))
+        env = self.admit(k, frame.envelope)
+        self.store(k, env, spreads=routed or not self._company.routes(k))
+        return (env.ref,)
+
+    def admit(self, k: Link, raw: bytes) -> Envelope:
+        """Checks and charges the envelope of a STORE or CARRY (CUS-2, ACC-3)."""
+        parse(raw)  # its path may be faulty like any other's
+        env = parse(with_path(raw, 0, 0))
         self._company.ledger.charge(k, len(env.raw))
+        return env
+
+    def store(self, k: Link, env: Envelope, spreads: bool) -> bool:
+        """Whether it is new and was stored (CUS-6). With `spreads`, a round follows soon at any holder (CUS-9)."""
         payer = self._company.ledger.payer(k)
         if not payer.probation:
             payer = replace(payer, weight=max(payer.weight, BLOCK_WEIGHT))  # CUS-17
-        if env.ref not in self.kept and env.ref not in self.proven and self._wants(env) and self._makes_room(payer, env):
-            self._take(env, payer)
-            if routed or not self._company.routes(k) or self._rounds.is_nearest(env.dst):
-                self._look_within(self.kept[env.ref].place, SPREAD)
-        return (env.ref,)
+        if env.ref in self.kept or env.ref in self.proven or not self._wants(env) or not self._makes_room(payer, env):
+            return False
+        self._take(env, payer)
+        if spreads or self._rounds.is_nearest(env.dst):
+            self._look_within(self.kept[env.ref].place, SPREAD)
+        return True
 
     def _answer(self, nonce: int, ref: bytes) -> Stored | link.EnvelopeFrame:
         """The proof that it is here or that its recipient has it, or that it is not here (CUS-6, CUS-8)."""

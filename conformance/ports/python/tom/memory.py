@@ -43,6 +43,7 @@ class Open:
     service: int = 1  # it can do little for others
     custody: int | None = None  # for how many envelopes of others it has room; None: it takes no part in custody
     prekeys: bool = False  # it uses those of others and, if it is durable, has its own
+    roams: bool = False  # its links come and go as people meet; it counts only with custody (ENC-1)
 
 
 @dataclass(frozen=True)

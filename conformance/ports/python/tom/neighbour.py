@@ -14,6 +14,7 @@ from .memory import Bucket
 
 FIRST, ENVELOPES, BULKY = 0, 1, 2  # the queues of RTE-38
 MINUTE = 60_000
+ROAMS = 64  # a bit of HELLO's features (ENC-1)
 
 
 def queue_of(class_: int) -> int:
@@ -44,6 +45,7 @@ class Link:
     observed: Candidate | None = None  # where the driver sees the neighbour
     socket: int = 0  # on which its punch ended (NAT-32)
     greeted: bool = False
+    encounter: bool = False  # it is one, or its first HELLO may still make it one (ENC-1, ENC-2)
     profile: int = link.RELAY  # until its HELLO it is one that forwards (LNK-9)
     their_max: int = link.MIN_FRAME
     blocked: bool = False
@@ -67,13 +69,15 @@ class Link:
 
     @property
     def forwards(self) -> bool:
-        return self.profile in (link.RELAY, link.FULL_NODE)  # an unknown profile is a leaf (LNK-11)
+        """An unknown profile is a leaf (LNK-11), and so is the other end of an encounter (ENC-2)."""
+        return self.profile in (link.RELAY, link.FULL_NODE) and not self.encounter
 
     def greet(self, hello: link.Hello) -> None:
         """The newest HELLO counts, but `max_frame` never grows on a link (LNK-8, LNK-11)."""
         size = max(hello.max_frame, link.MIN_FRAME)
         self.their_max = min(self.their_max, size) if self.greeted else size
         self.profile = hello.profile
+        self.encounter &= self.greeted or bool(hello.features & ROAMS)
         self.greeted = True
 
     def limit(self, own_max: int) -> int:

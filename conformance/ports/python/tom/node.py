@@ -9,7 +9,7 @@ from . import content, gossip, link
 from .answers import Answers
 from .asking import Asks
 from .candidates import Candidate
-from .company import ACCOUNTS, PART, ROUTES, Company
+from .company import Company
 from .contacts import Contacts
 from .conventions import LAST_SECOND, LIFE, MS
 from .drops import Drop, Reason, Refused
@@ -151,9 +151,9 @@ class Node:
             self.no_room(pk, dialed)
         self._links_seen += 1
         k = self.links[number] = Link(number, pk, longest, dialed, self._links_seen, observed)
-        self.greet(k)  # LNK-8
         if self.company is not None:
-            self.company.link_up(k)
+            self.company.link_up(k)  # it sends nothing, and decides what the HELLO says
+        self.greet(k)  # LNK-8
         if observed is not None:
             self.put(k, FIRST, link.Candidates((observed,)))  # LNK-31
         self.meeting.link_up(k)
@@ -175,7 +175,7 @@ class Node:
     def greet(self, k: Link, features: int = 0) -> None:
         features |= self._wall.features()
         if self.company is not None:
-            features |= PART | ROUTES | ACCOUNTS
+            features |= self.company.features(k)
         self.put(k, FIRST, link.Hello(self.config.profile, self.config.max_frame, self.unix, features))
 
     def dial_failed(self, pk: bytes) -> None:

@@ -1,0 +1,1 @@
+"""Carrying envelopes between nodes that meet (chapter "Encounters")."""
