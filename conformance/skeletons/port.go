@@ -25,7 +25,6 @@ var (
 type drop int
 
 func (d drop) Error() string { return fmt.Sprintf("drop %d", int(d)) }
-
 func todo(object) (object, error) { return nil, errTodo }
 
 // What inspect tells of a structure and encode takes; of a content or a frame also what its type has.
