@@ -131,6 +131,7 @@ impl Tables<'_> {
     }
 
     /// Checks and charges an envelope that a neighbour gives, and stores it if it can. Spec CUS-6.
+    #[inline(always)]
     pub(crate) fn hold(
         &mut self,
         cx: &mut Context<'_>,
