@@ -1,7 +1,7 @@
 //! Why a call was refused.
 
 use tom_core::error::{Misuse, Refusal};
-use tom_smol::endpoint::DialError;
+use tom_engine::noise::DialError;
 
 /// Why a call was refused. The engine remains usable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -15,8 +15,13 @@ pub enum Error {
     /// The engine has no wall time.
     #[error("the node has no wall time; set its clock first")]
     NoClock,
-    /// The payload is longer than [`MAX_PAYLOAD`](crate::MAX_PAYLOAD).
-    #[error("the payload is longer than {} bytes", crate::MAX_PAYLOAD)]
+    /// The payload is longer than [`MAX_PAYLOAD`](crate::MAX_PAYLOAD), or than
+    /// [`MAX_LONG_PAYLOAD`](crate::MAX_LONG_PAYLOAD) on a node for long messages.
+    #[error(
+        "the payload is longer than {} bytes, or {} on a node for long messages",
+        crate::MAX_PAYLOAD,
+        crate::MAX_LONG_PAYLOAD
+    )]
     TooLong,
     /// The recipient or peer is this node.
     #[error("this is the node's own address")]

@@ -1,7 +1,7 @@
 //! A whole ToM node over the Noise link, without I/O. The bindings for other languages wrap it.
 //!
-//! [`Engine`] joins [`tom_core::Node`] and [`tom_smol::Endpoint`]. The caller owns one UDP socket, the clock and
-//! the storage. It feeds inputs, polls until no output is left, and sleeps until the deadline.
+//! [`Engine`] is a thin layer over [`tom_engine::Engine`] that checks its arguments. The caller owns one UDP socket,
+//! the clock and the storage. It feeds inputs, polls until no output is left, and sleeps until the deadline.
 //!
 //! ```
 //! use tom_embed::tom_core::{api::Outgoing, entropy::Seed, time::Instant};
@@ -21,7 +21,6 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-mod backlog;
 mod engine;
 mod error;
 mod options;
@@ -30,11 +29,14 @@ mod output;
 pub use engine::Engine;
 pub use error::Error;
 pub use options::Options;
-pub use output::Output;
+pub use output::{Output, Polled};
 pub use tom_core;
+pub use tom_engine;
 pub use tom_host::Identity;
 
-/// No packet, payload or record from [`Engine::poll`] is longer.
+/// No packet, payload or record from [`Engine::poll`] is longer, without [`Options::long`].
 pub const MAX_OUTPUT: usize = 4_096;
-/// The longest payload of a message, which must fit in one packet.
+/// The longest payload of a message, which must fit in one packet without [`Options::long`].
 pub const MAX_PAYLOAD: usize = 1_066;
+/// The longest payload with [`Options::long`].
+pub const MAX_LONG_PAYLOAD: usize = 65_399;

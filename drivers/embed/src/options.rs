@@ -1,9 +1,9 @@
 //! How an engine is set up.
 
 use tom_core::Settings;
-use tom_core::config::{CARRIED_BY_ALL, NetworkSettings, Profile, TraversalSettings};
+use tom_core::config::{CARRIED_BY_ALL, Name, NetworkSettings, Profile, TraversalSettings};
 use tom_core::storage::Capacities;
-use tom_smol::endpoint;
+use tom_engine::{Config, Contacts, noise};
 
 /// How an engine is set up. By default it stores nothing, and relays among the peers that it is linked with.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -19,11 +19,30 @@ pub struct Options {
     pub punch: bool,
     /// Allow 16 links and 128 unsettled messages instead of 256 and 1,024.
     pub small: bool,
+    /// Carry messages of up to 65 kB. Payloads and records are then longer than [`MAX_OUTPUT`](crate::MAX_OUTPUT).
+    pub long: bool,
+    /// Remember contacts, and find them again. A durable node stores them, and the ids of confirmed messages, as
+    /// records that only [`Engine::poll_all`](crate::Engine::poll_all) gives.
+    pub remember: bool,
+    /// The name to claim in the open network and in invites.
+    pub name: Option<Name>,
 }
 
 impl Options {
+    /// A full member of the open network, like `tom node`: `open`, `punch`, `long` and `remember`.
+    #[must_use]
+    pub fn member() -> Self {
+        Self {
+            open: true,
+            punch: true,
+            long: true,
+            remember: true,
+            ..Self::default()
+        }
+    }
+
     pub(crate) fn settings(self) -> Settings {
-        let mut network = NetworkSettings::default();
+        let mut network = NetworkSettings::default().name(self.name);
         if self.small {
             network = network
                 .most(8)
@@ -37,16 +56,20 @@ impl Options {
         }
         // A search for ports needs more than one socket.
         let traversal = TraversalSettings::default().search(false);
-        Settings::default()
+        let settings = Settings::default()
             .profile(if self.leaf {
                 Profile::Leaf
             } else {
                 Profile::Full
             })
-            .max_envelope(CARRIED_BY_ALL)
             .durable(self.durable)
             .open(self.open.then_some(network))
-            .traversal(self.punch.then_some(traversal))
+            .traversal(self.punch.then_some(traversal));
+        if self.long {
+            settings
+        } else {
+            settings.max_envelope(CARRIED_BY_ALL)
+        }
     }
 
     pub(crate) const fn capacities(self) -> Capacities {
@@ -55,17 +78,28 @@ impl Options {
         } else {
             Capacities::desktop()
         };
-        base.scratch(CARRIED_BY_ALL)
+        if self.long {
+            base.scratch(Capacities::desktop().scratch)
+        } else {
+            base.scratch(CARRIED_BY_ALL)
+        }
     }
 
-    pub(crate) fn links(self) -> endpoint::Config {
+    pub(crate) fn config(self) -> Config {
         let peers = self.capacities().links as usize;
-        endpoint::Config {
+        let mut config = Config::default();
+        config.noise = Some(noise::Config {
             peers,
             strangers: peers / 2,
             segments: 1,
-            ..endpoint::Config::default()
-        }
+            ..noise::Config::default()
+        });
+        config.fragments = self.long;
+        config.join.contacts = self.remember.then(Contacts::default);
+        config.loopback_when_local = self.remember;
+        config.stores_confirmations = self.remember;
+        config.proof_waits_for_store = true;
+        config
     }
 }
 

@@ -4,7 +4,8 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use tom_core::error::{Misuse, Refusal};
+use tom_core::error::Refusal;
+use tom_engine::api::RequestError;
 
 /// Why a call failed. A message that was not proven delivered is never an error: see
 /// [`Delivery`](crate::Delivery).
@@ -41,7 +42,7 @@ pub enum Error {
     #[error("a setting cannot work: {0}; see the documentation of `Builder`")]
     Settings(String),
     /// The node refused a command; nothing changed.
-    #[error("{}", refusal(*.0))]
+    #[error("{}", RequestError::Refused(*.0))]
     Refused(Refusal),
     /// The transport cannot stay connected with more peers.
     #[error("too many peers are kept connected; forget one or raise the transport's `max_kept`")]
@@ -83,41 +84,5 @@ fn tcp_remedy(why: &io::Error) -> &'static str {
         "allow this program low ports (CAP_NET_BIND_SERVICE on Linux), or forward the port to a higher one"
     } else {
         "choose another address or end the program that uses it"
-    }
-}
-
-#[expect(
-    clippy::wildcard_enum_match_arm,
-    reason = "an application cannot cause the others"
-)]
-fn refusal(refusal: Refusal) -> String {
-    match refusal {
-        Refusal::Misuse(Misuse::TooLong { max }) => {
-            format!("the message is too long: at most {max} bytes fit; send it in parts")
-        }
-        Refusal::Misuse(Misuse::Lifetime) => {
-            "a message lives 1 s to 23 h 55 min; choose a lifetime in between".into()
-        }
-        Refusal::Misuse(Misuse::ToSelf) => {
-            "the recipient is this node itself; give somebody else's address".into()
-        }
-        Refusal::Misuse(Misuse::NotOpen) => {
-            "this node keeps to its peers; start it with --seed, --join or --lan to find others"
-                .into()
-        }
-        Refusal::Misuse(Misuse::UnknownId) => {
-            "that message is not known here any more; nothing was done".into()
-        }
-        Refusal::Full(_) => {
-            "as much is under way as this node has room for; wait until messages have arrived, or \
-                             raise its limits"
-                .into()
-        }
-        Refusal::Backpressure => "the node is busy; try again".into(),
-        Refusal::NoClock => {
-            "this machine's clock shows a time that no message can have; set it right and try again"
-                .into()
-        }
-        other => format!("the node refused: {other}"),
     }
 }

@@ -139,34 +139,3 @@ pub struct Hop {
     /// How long it says it held the message, 65.535 s for that or more.
     pub held: Duration,
 }
-
-/// Why a text is not a peer. Prefer [`Peer::parse`], whose error can grow.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum PeerError {
-    /// There is no `@`.
-    #[error("{}", ParsePeerError::NoAt)]
-    NoAt,
-    /// The part before the `@` is not an address.
-    #[error("{}", ParsePeerError::Address(*.0))]
-    Address(AddressError),
-    /// The part after the `@` has no port.
-    #[error("{}", ParsePeerError::NoPort(.0.clone()))]
-    NoPort(String),
-    /// The host is neither a name nor an IP address.
-    #[error("{}", ParsePeerError::Host(.0.clone()))]
-    Host(String),
-}
-
-impl FromStr for Peer {
-    type Err = PeerError;
-
-    /// See [`Peer::parse`].
-    fn from_str(text: &str) -> Result<Self, PeerError> {
-        Self::parse(text).map_err(|error| match error {
-            ParsePeerError::NoAt => PeerError::NoAt,
-            ParsePeerError::Address(why) => PeerError::Address(why),
-            ParsePeerError::NoPort(text) => PeerError::NoPort(text),
-            ParsePeerError::Host(text) => PeerError::Host(text),
-        })
-    }
-}

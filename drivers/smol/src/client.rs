@@ -8,19 +8,21 @@ use tom_core::api::{DeliveryId, MessageState};
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::stats::Stats;
+use tom_engine::api::{Event, Reply, Request, RequestError};
 
 use crate::error::Error;
 
 /// A request from the application.
 #[derive(Debug)]
-pub(crate) enum Order {
-    Send(Post),
+pub(crate) enum Command {
+    Send(SendRequest),
     Status(Sender<Status>),
+    Call(Request, Sender<Result<Reply, RequestError>>),
 }
 
 /// A message to send, and the channel for its result.
 #[derive(Debug)]
-pub(crate) struct Post {
+pub(crate) struct SendRequest {
     pub(crate) to: PublicKey,
     pub(crate) bytes: Vec<u8>,
     pub(crate) settled: Sender<Result<MessageState, Refusal>>,
@@ -60,14 +62,26 @@ impl fmt::Debug for Message {
     }
 }
 
+/// A broadcast of the open network. Its origin is not authenticated, and it may be repeated.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Broadcast {
+    /// At most 1,000 bytes.
+    pub bytes: Vec<u8>,
+    /// The neighbour that forwarded it.
+    pub neighbour: PublicKey,
+}
+
 /// A client of a running node. The node stops when the last clone is dropped.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) address: PublicKey,
     pub(crate) local: SocketAddr,
-    pub(crate) orders: Sender<Order>,
+    pub(crate) commands: Sender<Command>,
     pub(crate) taken: Sender<DeliveryId>,
     pub(crate) messages: Receiver<Message>,
+    pub(crate) events: Receiver<Event>,
+    pub(crate) broadcasts: Receiver<Broadcast>,
 }
 
 impl Client {
@@ -94,13 +108,13 @@ impl Client {
         bytes: impl Into<Vec<u8>>,
     ) -> Result<MessageState, Error> {
         let (settled, state) = async_channel::bounded(1);
-        let post = Post {
+        let request = SendRequest {
             to,
             bytes: bytes.into(),
             settled,
         };
-        let order = self.orders.send(Order::Send(post)).await;
-        order.map_err(|_| Error::Ended)?;
+        let queued = self.commands.send(Command::Send(request)).await;
+        queued.map_err(|_| Error::Ended)?;
         let state = state.recv().await.map_err(|_| Error::Ended)?;
         state.map_err(Error::Refused)
     }
@@ -113,14 +127,42 @@ impl Client {
         Some(message)
     }
 
+    /// The next event; `None` when the node has ended. The latest 256 wait, and each goes to one caller.
+    pub async fn next_event(&self) -> Option<Event> {
+        self.events.recv().await.ok()
+    }
+
+    /// The next broadcast; `None` when the node has ended. The latest 256 wait, and each goes to one caller.
+    pub async fn next_broadcast(&self) -> Option<Broadcast> {
+        self.broadcasts.recv().await.ok()
+    }
+
+    /// Makes a [request](tom_engine::api::request), and waits for its reply. Host names are not resolved.
+    ///
+    /// # Errors
+    /// The request has failed, or the node has ended.
+    pub async fn call(&self, request: impl Into<Request>) -> Result<Reply, Error> {
+        let (reply, result) = async_channel::bounded(1);
+        let queued = self
+            .commands
+            .send(Command::Call(request.into(), reply))
+            .await;
+        queued.map_err(|_| Error::Ended)?;
+        result
+            .recv()
+            .await
+            .map_err(|_| Error::Ended)?
+            .map_err(Error::Request)
+    }
+
     /// Returns the node's status.
     ///
     /// # Errors
     /// The node has ended.
     pub async fn status(&self) -> Result<Status, Error> {
         let (reply, status) = async_channel::bounded(1);
-        let order = self.orders.send(Order::Status(reply)).await;
-        order.map_err(|_| Error::Ended)?;
+        let queued = self.commands.send(Command::Status(reply)).await;
+        queued.map_err(|_| Error::Ended)?;
         status.recv().await.map_err(|_| Error::Ended)
     }
 }

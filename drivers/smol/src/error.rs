@@ -29,4 +29,7 @@ pub enum Error {
     /// The node has ended.
     #[error("the node has ended")]
     Ended,
+    /// A request has failed.
+    #[error(transparent)]
+    Request(tom_engine::api::RequestError),
 }

@@ -21,7 +21,7 @@
 //! tom-smol --peer ADDRESS@192.0.2.7:4433 chat ADDRESS                 # each line is a message
 //! ```
 //!
-//! Its client has no calls for roles or anchors. The crate `tom` has them.
+//! [`Client::call`] makes any other [request](tom_engine::api::request), such as those for invites and anchors.
 //!
 //! # The link
 //!
@@ -36,8 +36,7 @@
 //! * Packets for one peer are sent and received in batches if the kernel supports it (GSO, GRO).
 //! * In a handshake flood, senders are asked for a cookie and a stamp. They displace no peer and get back no
 //!   more bytes than they sent. Under overload, established sessions come first.
-//! * A frame must fit in a packet. This limits messages to 1,066 bytes unless you raise
-//!   [`Config::packet`](endpoint::Config::packet). Use QUIC for longer ones.
+//! * A message holds 1,066 bytes, or 65 kB with [`Options::long_messages`].
 //!
 //! # Performance
 //!
@@ -57,9 +56,8 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `endpoint/` | links, without I/O |
 //! | `socket` | the UDP socket |
-//! | `driver/` | the loop between engine, links and socket |
+//! | `driver/` | the loop between engine and socket |
 //! | `client`, `error` | the application's side |
 
 #[cfg(feature = "node")]
@@ -76,7 +74,7 @@ mod options;
 pub mod socket;
 
 #[cfg(feature = "node")]
-pub use client::{Client, Message, Status};
+pub use client::{Broadcast, Client, Message, Status};
 #[cfg(feature = "node")]
 pub use driver::Driver;
 pub use endpoint::Endpoint;
@@ -88,5 +86,6 @@ pub use legacy::Settings;
 #[cfg(feature = "node")]
 pub use options::Options;
 pub use socket::Socket;
+pub use tom_engine::api;
 #[cfg(feature = "node")]
 pub use tom_host::Identity;

@@ -91,7 +91,8 @@ fn run(args: Args) -> anyhow::Result<ExitCode> {
     let peers = args.peer.into_iter().map(|(peer, at)| (peer, vec![at]));
     let settings = Options::default()
         .listen(args.listen)
-        .peers(peers.collect());
+        .peers(peers.collect())
+        .long_messages(true);
     let (client, driver) = Driver::bind(identity, settings)?;
     let work = async {
         match args.command {

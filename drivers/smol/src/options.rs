@@ -25,6 +25,8 @@ pub struct Options {
     pub limits: Capacities,
     /// The settings of its links.
     pub links: endpoint::Config,
+    /// Whether it carries messages of up to 65 kB, in fragments. Default: no, a message must fit in a packet.
+    pub long_messages: bool,
 }
 
 impl Default for Options {
@@ -36,6 +38,7 @@ impl Default for Options {
             engine: Settings::default(),
             limits: Capacities::desktop(),
             links: endpoint::Config::default(),
+            long_messages: false,
         }
     }
 }
@@ -75,5 +78,14 @@ impl Options {
     #[must_use]
     pub fn links(self, links: endpoint::Config) -> Self {
         Self { links, ..self }
+    }
+
+    /// Sets the field `long_messages`.
+    #[must_use]
+    pub fn long_messages(self, long_messages: bool) -> Self {
+        Self {
+            long_messages,
+            ..self
+        }
     }
 }

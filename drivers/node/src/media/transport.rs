@@ -2,35 +2,7 @@
 
 use std::net::SocketAddr;
 
-/// A protocol that carries links.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum TransportKind {
-    /// QUIC.
-    Quic,
-    /// Noise over UDP.
-    Noise,
-    /// Noise over TCP.
-    Tcp,
-    /// Noise over WebSocket.
-    WebSocket,
-    /// Noise over WebSocket inside TLS.
-    SecureWebSocket,
-}
-
-impl TransportKind {
-    /// Its stable name, as `tom --json status` prints it.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Quic => "quic",
-            Self::Noise => "noise",
-            Self::Tcp => "tcp",
-            Self::WebSocket => "ws",
-            Self::SecureWebSocket => "wss",
-        }
-    }
-}
+pub use tom_engine::TransportKind;
 
 /// What one link runs over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

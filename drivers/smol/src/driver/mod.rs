@@ -1,4 +1,4 @@
-//! The node's loop: one future that owns engine, links, socket and time. Spec: driver.
+//! The node's loop: one future that owns the engine, the sockets and the time. Spec: driver.
 //!
 //! Each round feeds all inputs before it drains outputs. Frames for one neighbour then share a datagram, and
 //! datagrams share a system call.
@@ -7,14 +7,14 @@
 //! |---|---|
 //! | `mod.rs` | the loop |
 //! | `start.rs` | settings, and the first inputs |
-//! | `feed.rs` | packets and orders become inputs |
-//! | `drain.rs` | outputs become packets, dials and messages |
+//! | `packets.rs` | the sockets' packets |
+//! | `application.rs` | the clients' commands, and what they get back |
 //! | `punch.rs` | hole punching |
 //! | `nat64.rs` | IPv4 peers from an IPv6-only network |
 
-mod drain;
-mod feed;
+mod application;
 mod nat64;
+mod packets;
 mod punch;
 mod start;
 #[cfg(test)]
@@ -22,7 +22,6 @@ mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;
-use std::net::SocketAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -30,33 +29,28 @@ use std::time::Duration;
 use async_channel::{Receiver, Sender};
 use async_io::{Async, Timer};
 use futures_lite::{FutureExt, Stream};
-use tom_core::Node;
-use tom_core::api::{DeliveryId, Input, LinkId, MessageState};
+use tom_core::api::{DeliveryId, MessageState};
 use tom_core::error::Refusal;
-use tom_core::identity::PublicKey;
-use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
+use tom_engine::Engine;
+use tom_engine::api::{Event, Reply, RequestError, RequestId};
 use tom_host::{Identity, clock};
 use tom_udp::Extras;
 
-use crate::client::{Message, Order, Post};
-use crate::endpoint::Endpoint;
+use crate::client::{Broadcast, Command, Message, SendRequest};
 use crate::socket::{Intake, Socket};
 
-/// The maximum number of orders per round.
-const ORDERS: usize = 64;
+/// The maximum number of commands per round.
+const COMMANDS_PER_ROUND: usize = 64;
 /// How often the wall clock and the NAT64 prefix are read.
-const LOOK_AGAIN: Span = Span::from_secs(60);
+const CLOCK_INTERVAL: Span = Span::from_secs(60);
 
 /// A node that runs while its [`run`](Self::run) is polled.
 #[derive(Debug)]
 #[must_use = "a node runs while `run` is polled"]
 pub struct Driver {
-    engine: Node<Heap, Identity>,
-    links: Endpoint<Identity>,
-    /// Each neighbour, and the address that the engine knows for it.
-    peers: BTreeMap<LinkId, (PublicKey, SocketAddr)>,
+    engine: Engine<Identity>,
     socket: Async<Socket>,
     extras: Extras<Async<Socket>>,
     /// Set while extra sockets are open.
@@ -65,16 +59,15 @@ pub struct Driver {
     intake: Intake,
     /// The socket would block.
     stuck: bool,
-    orders: Pin<Box<Receiver<Order>>>,
+    commands: Pin<Box<Receiver<Command>>>,
     taken: Pin<Box<Receiver<DeliveryId>>>,
     messages: Sender<Message>,
-    /// Messages the engine has no room for: one round's at most, since no orders are taken meanwhile.
-    held: VecDeque<Post>,
+    events: Sender<Event>,
+    broadcasts: Sender<Broadcast>,
+    /// Messages the engine has no room for: one round's at most, since no commands are taken meanwhile.
+    held: VecDeque<SendRequest>,
     watched: BTreeMap<MessageId, Sender<Result<MessageState, Refusal>>>,
-    /// The advertised addresses.
-    told: Vec<SocketAddr>,
-    /// A buffer that holds any output.
-    buf: Vec<u8>,
+    calls: BTreeMap<RequestId, Sender<Result<Reply, RequestError>>>,
     now: Instant,
     clock_due: Instant,
     timer: Timer,
@@ -86,7 +79,7 @@ pub struct Driver {
 enum Woken {
     /// The socket, the timer, or a message was taken.
     Something(Option<DeliveryId>),
-    Order(Order),
+    Command(Command),
     /// Every client is gone.
     End,
 }
@@ -108,7 +101,7 @@ impl Driver {
             match woken {
                 Woken::Something(None) => {}
                 Woken::Something(Some(id)) => self.taken(id),
-                Woken::Order(order) => self.order(order),
+                Woken::Command(command) => self.command(command),
                 Woken::End => return,
             }
         }
@@ -122,26 +115,25 @@ impl Driver {
             self.taken(id);
         }
         self.send_held();
-        for _ in 0..ORDERS {
+        for _ in 0..COMMANDS_PER_ROUND {
             if !self.held.is_empty() {
                 break;
             }
-            let Ok(order) = self.orders.try_recv() else {
+            let Ok(command) = self.commands.try_recv() else {
                 break;
             };
-            self.order(order);
+            self.command(command);
         }
         self.tick();
-        self.drain();
         self.flush();
         busy
     }
 
     fn poll_woken(&mut self, cx: &mut Context<'_>) -> Poll<Woken> {
         if self.held.is_empty()
-            && let Poll::Ready(order) = self.orders.as_mut().poll_next(cx)
+            && let Poll::Ready(command) = self.commands.as_mut().poll_next(cx)
         {
-            return Poll::Ready(order.map_or(Woken::End, Woken::Order));
+            return Poll::Ready(command.map_or(Woken::End, Woken::Command));
         }
         if let Poll::Ready(id) = self.taken.as_mut().poll_next(cx) {
             return Poll::Ready(id.map_or(Woken::End, |id| Woken::Something(Some(id))));
@@ -159,30 +151,19 @@ impl Driver {
         Poll::Pending
     }
 
-    /// Ticks the engine and the links if they are due.
+    /// Ticks the engine if it is due.
     fn tick(&mut self) {
         if self.clock_due <= self.now {
             self.tell_time();
             self.refresh_nat64();
         }
         self.sweep_if_due();
-        // Progress (DRV-3) ends these; the bound only keeps a bug from becoming a spin.
+        // Progress (DRV-3) ends this; the bound only keeps a bug from becoming a spin.
         for _ in 0..1_000 {
-            if self.links.deadline().is_none_or(|due| due > self.now) {
+            if self.engine.deadline().is_none_or(|due| due > self.now) {
                 break;
             }
-            self.links.tick(self.now);
-            self.link_events();
-        }
-        for _ in 0..1_000 {
-            if self
-                .engine
-                .next_deadline()
-                .is_none_or(|due| due.at > self.now)
-            {
-                break;
-            }
-            self.engine.handle_input(self.now, Input::Tick);
+            self.engine.tick(self.now);
             self.drain();
         }
     }
@@ -190,9 +171,12 @@ impl Driver {
     /// Sets the timer to the next deadline. An earlier timer stays, because a spurious wake-up is cheaper
     /// than a reset.
     fn arm(&mut self) {
-        let engine = self.engine.next_deadline().map(|due| due.at);
-        let all = engine.into_iter().chain(self.links.deadline());
-        let due = all.chain(self.sweep_due).fold(self.clock_due, Instant::min);
+        let due = self
+            .engine
+            .deadline()
+            .into_iter()
+            .chain(self.sweep_due)
+            .fold(self.clock_due, Instant::min);
         if self.alarm.is_some_and(|alarm| alarm <= due) {
             return;
         }

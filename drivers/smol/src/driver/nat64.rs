@@ -14,6 +14,11 @@ pub(super) struct Nat64 {
 }
 
 impl Nat64 {
+    /// Where packets for `remote` really go.
+    pub(super) fn on_wire(&self, remote: SocketAddr) -> SocketAddr {
+        self.translator.outbound(remote).unwrap_or(remote)
+    }
+
     /// Looks up the prefix if all of this machine's source addresses are IPv6. The well-known prefix serves until
     /// there is an answer.
     pub(super) fn refresh(&mut self, sources: &[SocketAddr]) {

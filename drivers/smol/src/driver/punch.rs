@@ -1,10 +1,9 @@
-//! Sends checks, dials over punched paths, and closes extra sockets. Spec: traversal.
+//! Sends checks, and closes extra sockets. Spec: traversal.
 
 use std::net::SocketAddr;
 
 use async_io::Async;
-use tom_core::api::{Check, SocketId};
-use tom_core::identity::PublicKey;
+use tom_core::api::SocketId;
 use tom_core::time::Span;
 use tom_udp::{ANY_PORT, LISTENER};
 
@@ -14,13 +13,8 @@ use crate::socket::Socket;
 const SWEEP: Span = Span::from_secs(tom_udp::SWEEP.as_secs());
 
 impl Driver {
-    pub(super) fn check(&mut self, check: &Check<'_>) {
-        let Check {
-            socket,
-            remote,
-            bytes,
-        } = *check;
-        let to = self.on_wire(remote);
+    pub(super) fn check(&mut self, socket: SocketId, remote: SocketAddr, bytes: &[u8]) {
+        let to = self.nat64.on_wire(remote);
         if socket == SocketId::LISTENER {
             self.extras.routes.checked(LISTENER, remote);
             return self.socket.get_ref().send_bare(to, bytes);
@@ -37,23 +31,12 @@ impl Driver {
         }
     }
 
-    pub(super) fn connect(&mut self, peer: &PublicKey, socket: SocketId, remote: SocketAddr) {
-        if self.links.connect(self.now, peer, remote).is_ok() {
-            // The handshake leaves with the next flush.
-            self.extras.connect(socket.0, remote);
-        }
-    }
-
     pub(super) fn sweep_if_due(&mut self) {
         if self.sweep_due.is_none_or(|due| due > self.now) {
             return;
         }
-        for remote in self
-            .peers
-            .keys()
-            .filter_map(|link| self.links.remote(*link))
-        {
-            self.extras.routes.hold(remote);
+        for (_, link) in self.engine.links() {
+            self.extras.routes.hold(link.remote);
         }
         self.extras.sweep();
         self.sweep_due = (!self.extras.is_empty()).then_some(self.now.plus(SWEEP));
@@ -81,15 +64,12 @@ mod tests {
         let [mut a, mut b] = [(); 2].map(|()| bound(Options::default()));
         let (remote, bytes) = (b.socket.get_ref().local(), b"\0ToM.........");
         for socket in [1, 2, 3].map(SocketId) {
-            a.check(&Check {
-                socket,
-                remote,
-                bytes,
-            });
+            a.check(socket, remote, bytes);
         }
-        a.connect(b.engine.public(), SocketId(2), remote);
+        a.extras.connect(2, remote);
+        a.engine.keep(a.now, b.engine.address(), &[remote]).unwrap();
         let limit = clock::now().plus(Span::from_secs(60));
-        while a.peers.is_empty() || b.peers.is_empty() {
+        while a.engine.links().count() + b.engine.links().count() < 2 {
             assert!(clock::now() < limit, "no link");
             a.round();
             b.round();
@@ -100,13 +80,13 @@ mod tests {
             a.sweep_if_due();
         }
         let hole = a.extras.towards(remote).unwrap().get_ref().local();
-        assert!(b.peers.values().all(|(_, seen)| *seen == hole));
+        assert!(b.engine.links().all(|(_, link)| link.remote == hole));
         assert_eq!(a.extras.len(), 1);
     }
 
     #[test]
     fn a_node_with_given_addresses_does_not_punch() {
-        let punches = |options| bound(options).engine.settings().traversal.is_some();
+        let punches = |options| bound(options).engine.core().settings().traversal.is_some();
         assert!(punches(Options::default()));
         assert!(!punches(Options::default().advertise(Some(Vec::new()))));
     }

@@ -5,24 +5,27 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use async_io::{Async, Timer};
 use tom_core::Node;
-use tom_core::api::{Command, Input, SocketId};
+use tom_core::api::SocketId;
 use tom_core::config::{CARRIED_BY_ALL, TraversalSettings};
 use tom_core::entropy::Seed;
 use tom_core::storage::Heap;
-use tom_core::time::{Span, UnixTime};
-use tom_host::{Identity, candidate_list, clock, random, source_address};
+use tom_core::time::Instant;
+use tom_engine::{Config, Engine};
+use tom_host::{Identity, clock, random, source_address};
 use tom_udp::{Extras, can_bind};
 
 use super::nat64::Nat64;
-use super::{Driver, LOOK_AGAIN, ORDERS};
+use super::{CLOCK_INTERVAL, COMMANDS_PER_ROUND, Driver};
 use crate::client::Client;
-use crate::endpoint::{self, Endpoint};
+use crate::endpoint;
 use crate::error::Error;
 use crate::options::Options;
 use crate::socket::{Intake, Socket};
 
 /// A frame's header and a full trace, in bytes.
 const FRAMING: usize = 55;
+/// The events, and the broadcasts, that wait for a reader.
+const UNREAD: usize = 256;
 
 impl Driver {
     /// Opens the socket of a node. Nothing happens before the driver runs.
@@ -33,53 +36,36 @@ impl Driver {
         let now = clock::now();
         let refused = |error| Error::Bind(options.listen, error);
         let socket = Socket::bind(options.listen).map_err(refused)?;
-        let config = endpoint::Config {
-            segments: socket.segments(),
-            // Whoever has no place in the engine takes none here.
-            peers: options.links.peers.min(options.limits.links as usize),
-            ..options.links
-        };
-        // Nothing longer than a packet leaves here, so nobody is asked to send such.
-        let longest = config.max_frame().saturating_sub(FRAMING);
-        let longest = u32::try_from(longest)
-            .unwrap_or(u32::MAX)
-            .max(CARRIED_BY_ALL);
-        let engine = options
-            .engine
-            .max_envelope(options.engine.max_envelope.min(longest))
-            .traversal(traversal(&options, socket.local()))
-            .durable(false);
-        let limits = options.limits.scratch(options.limits.scratch.min(longest));
-        let heap = Heap::with_capacities(limits);
-        let seed = || random().map(Seed::new);
-        let engine = Node::with_settings(heap, identity.clone(), engine, seed()?, now)
-            .map_err(Error::Config)?;
-        let (orders, orders_in) = async_channel::bounded(ORDERS);
+        let engine = engine(identity, &options, &socket, now)?;
+        let (commands, commands_in) = async_channel::bounded(COMMANDS_PER_ROUND);
+        let (events, events_out) = async_channel::bounded(UNREAD);
+        let (broadcasts, broadcasts_out) = async_channel::bounded(UNREAD);
         // Both hold no more than the engine's inbox, which refuses messages while it is full.
         let (taken, taken_in) = async_channel::unbounded();
         let (messages, messages_out) = async_channel::unbounded();
         let client = Client {
-            address: identity.address(),
+            address: engine.address(),
             local: socket.local(),
-            orders,
+            commands,
             taken,
             messages: messages_out,
+            events: events_out,
+            broadcasts: broadcasts_out,
         };
         let mut driver = Self {
-            buf: vec![0; engine.max_output()],
             engine,
-            links: Endpoint::new(identity, config, &seed()?, now),
-            peers: BTreeMap::new(),
-            told: options.advertise.unwrap_or_else(|| found(socket.local())),
             extras: Extras::new(socket.local()),
             sweep_due: None,
             nat64: Nat64::default(),
             socket: Async::new(socket).map_err(refused)?,
             intake: Intake::new(),
             stuck: false,
-            orders: Box::pin(orders_in),
+            commands: Box::pin(commands_in),
             taken: Box::pin(taken_in),
             messages,
+            events,
+            broadcasts,
+            calls: BTreeMap::new(),
             held: VecDeque::new(),
             watched: BTreeMap::new(),
             now,
@@ -89,11 +75,12 @@ impl Driver {
         };
         driver.tell_time();
         driver.refresh_nat64();
-        driver.tell_addresses();
+        let advertised = options.advertise.unwrap_or_else(|| found(client.local));
+        driver.engine.advertise(now, &advertised);
         for (peer, addresses) in options.peers {
             driver
-                .links
-                .keep(now, &peer, &addresses)
+                .engine
+                .keep(now, peer, &addresses)
                 .map_err(Error::Peer)?;
         }
         Ok((client, driver))
@@ -101,14 +88,8 @@ impl Driver {
 
     /// Spec DRV-26.
     pub(super) fn tell_time(&mut self) {
-        let unix_ms = clock::unix_ms();
-        self.clock_due = self.now.plus(LOOK_AGAIN);
-        self.links.clock(self.now, unix_ms);
-        let clock = Input::Clock {
-            unix: UnixTime::from_secs(unix_ms / 1_000),
-            error: Span::from_secs(1),
-        };
-        self.engine.handle_input(self.now, clock);
+        self.clock_due = self.now.plus(CLOCK_INTERVAL);
+        self.engine.clock(self.now, clock::unix_ms());
     }
 
     pub(super) fn refresh_nat64(&mut self) {
@@ -117,12 +98,42 @@ impl Driver {
             self.nat64.refresh(&found(local));
         }
     }
+}
 
-    fn tell_addresses(&mut self) {
-        let list = candidate_list(&self.told);
-        self.engine
-            .handle_input(self.now, Input::Command(Command::Candidates(&list)));
-    }
+fn engine(
+    identity: Identity,
+    options: &Options,
+    socket: &Socket,
+    now: Instant,
+) -> Result<Engine<Identity>, Error> {
+    let links = endpoint::Config {
+        segments: socket.segments(),
+        // Whoever has no place in the core takes none here.
+        peers: options.links.peers.min(options.limits.links as usize),
+        ..options.links
+    };
+    // Without fragments nothing longer than a packet leaves here, so nobody is asked to send such.
+    let longest = if options.long_messages {
+        usize::MAX
+    } else {
+        links.max_frame().saturating_sub(FRAMING)
+    };
+    let longest = u32::try_from(longest)
+        .unwrap_or(u32::MAX)
+        .max(CARRIED_BY_ALL);
+    let settings = options
+        .engine
+        .max_envelope(options.engine.max_envelope.min(longest))
+        .traversal(traversal(options, socket.local()))
+        .durable(false);
+    let heap = Heap::with_capacities(options.limits.scratch(options.limits.scratch.min(longest)));
+    let seed = || random().map(Seed::new);
+    let node = Node::with_settings(heap, identity.clone(), settings, seed()?, now)
+        .map_err(Error::Config)?;
+    let mut config = Config::default();
+    (config.noise, config.fragments) = (Some(links), options.long_messages);
+    config.loopback_when_local = false;
+    Ok(Engine::new(node, identity, config, &seed()?, now))
 }
 
 /// An offer reveals the outside address, so a node that is to hide it punches only if its settings ask for that.

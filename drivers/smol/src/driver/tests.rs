@@ -11,7 +11,11 @@
 use std::path::Path;
 
 use async_channel::Receiver;
+use tom_core::Node;
+use tom_core::api::LinkId;
 use tom_core::entropy::Seed;
+use tom_core::identity::PublicKey;
+use tom_core::storage::Heap;
 use tom_core::tape::OwnedInput;
 use tom_core::wire::{Candidate, CandidateList};
 use tom_tape::transcript::{Alone, Came, Step, Story, stories};
@@ -19,7 +23,7 @@ use tom_tape::transcript::{Alone, Came, Step, Story, stories};
 use super::*;
 use crate::Options;
 use crate::client::{Client, Message};
-use crate::endpoint::{self, Event, Sending};
+use crate::endpoint::{self, Endpoint, Event, Sending};
 
 const HERE: [u8; 4] = [127, 0, 0, 1];
 
@@ -89,7 +93,7 @@ impl<'a> Stage<'a> {
         let mut limits = settings.limits;
         let identity = Identity::from_seed(story.identity);
         let (client, mut driver) = Driver::bind(identity.clone(), settings).unwrap();
-        let config = *driver.engine.settings();
+        let config = *driver.engine.core().settings();
         limits.scratch = limits.scratch.min(config.max_envelope);
         // Of the seed only the moments of retries are drawn: what leaves the node stands on the tape.
         let engine = || {
@@ -99,7 +103,16 @@ impl<'a> Stage<'a> {
             node.clock(story.started, story.unix);
             node
         };
-        driver.engine = engine();
+        let mut links = tom_engine::Config::default();
+        links.fragments = false;
+        driver.engine = Engine::new(
+            engine(),
+            identity.clone(),
+            links,
+            &Seed::new([2; 32]),
+            story.started,
+        );
+        driver.tell_time();
         let stage = Self {
             story,
             driver,
@@ -142,12 +155,12 @@ impl<'a> Stage<'a> {
         let (now, who) = (clock::now(), self.neighbour.who);
         let there = self.neighbour.socket.local();
         if dialed {
-            self.driver.links.dial(now, &who, &[there]).unwrap();
+            self.driver.engine.keep(now, who, &[there]).unwrap();
         } else {
             let (whom, here) = (self.client.address, self.client.local);
             self.neighbour.links.dial(now, &whom, &[here]).unwrap();
         }
-        while self.neighbour.link.is_none() || self.driver.peers.is_empty() {
+        while self.neighbour.link.is_none() || self.driver.engine.links().count() == 0 {
             self.go_on();
         }
         let mut observed = vec![0; 24];
@@ -155,7 +168,7 @@ impl<'a> Stage<'a> {
         assert!(list.push(Candidate::from(there)));
         let len = list.emit(&mut observed).unwrap();
         observed.truncate(len);
-        let config = self.driver.links.config();
+        let config = endpoint::Config::default();
         OwnedInput::Up {
             link: LinkId(1),
             peer: who,
@@ -178,8 +191,8 @@ impl<'a> Stage<'a> {
             OwnedInput::Send { to, payload, .. } => {
                 let (settled, state) = async_channel::bounded(1);
                 let (to, bytes) = (*to, payload.clone());
-                let order = Order::Send(Post { to, bytes, settled });
-                self.client.orders.try_send(order).unwrap();
+                let command = Command::Send(SendRequest { to, bytes, settled });
+                self.client.commands.try_send(command).unwrap();
                 self.settled.push(state);
             }
             OwnedInput::Taken(id) => self.client.taken.try_send(*id).unwrap(),
@@ -212,7 +225,7 @@ fn play(story: &Story) {
     for step in &story.steps {
         stage.sleep(step.now);
         alone.wake(step.now);
-        stage.driver.engine.name_draws(step.draws.clone());
+        stage.driver.engine.core().name_draws(step.draws.clone());
         alone.node.name_draws(step.draws.clone());
         // Both are woken when they want to be.
         if step.to_input() != OwnedInput::Tick {

@@ -29,61 +29,6 @@ impl Streams {
     }
 }
 
-fn channel(own: u8, peer: Option<u8>) -> Channel {
-    let identity = |seed| Identity::from_seed([seed; 32]);
-    let local = Local::new(identity(own), &Seed::new([own; 32]), START);
-    Channel::new(local, peer.map(|it| identity(it).address()), HERE, START).unwrap()
-}
-
-fn pass(now: Instant, from: &mut Channel, to: &mut Channel) -> io::Result<()> {
-    let mut packets = from.unsent.drain(..);
-    packets.try_for_each(|packet| to.receive(now, &mut packet.to_vec()).map(drop))
-}
-
-fn exchange(now: Instant, a: &mut Channel, b: &mut Channel) -> io::Result<()> {
-    while !a.unsent.is_empty() {
-        pass(now, a, b)?;
-        pass(now, b, a)?;
-    }
-    Ok(())
-}
-
-fn linked() -> (Channel, Channel) {
-    let (mut client, mut server) = (channel(1, Some(2)), channel(2, None));
-    exchange(START, &mut client, &mut server).unwrap();
-    assert!(client.peer.is_some() && server.peer.is_some());
-    (client, server)
-}
-
-#[test]
-fn a_connection_belongs_to_one_pair_of_keys() {
-    assert!(exchange(START, &mut channel(1, Some(3)), &mut channel(2, None)).is_err());
-    assert!(exchange(START, &mut channel(3, Some(2)), &mut linked().1).is_err());
-}
-
-#[test]
-fn an_idle_link_outlives_its_session_and_a_silent_one_ends() {
-    let ((mut client, mut server), mut now) = (linked(), START);
-    while now.as_millis() < 25 * 3_600_000 {
-        now = client.deadline().min(server.deadline());
-        client.tick(now).unwrap();
-        server.tick(now).unwrap();
-        exchange(now, &mut client, &mut server).unwrap();
-    }
-    let later = |ms| Instant::from_millis(now.as_millis() + ms);
-    assert!(server.tick(later(40_000)).is_err());
-    client.probe(now);
-    assert!(client.tick(later(3_000)).is_err());
-}
-
-#[test]
-fn answers_to_a_peer_that_never_reads_are_bounded() {
-    let (mut client, mut server) = linked();
-    (0..=MAX_UNSENT).for_each(|_| client.send(START, &[]));
-    pass(START, &mut client, &mut server).unwrap();
-    assert_eq!(server.unsent.len(), MAX_UNSENT);
-}
-
 #[test]
 fn a_full_queue_blocks_and_asks_once_to_be_woken() {
     let (mut queue, mut orders) = Queue::new();

@@ -1,0 +1,114 @@
+//! Passes the clients' commands to the engine, and its outputs to them.
+
+use tom_core::api::{DeliveryId, MessageState, Outgoing};
+use tom_core::error::Refusal;
+use tom_engine::Output;
+use tom_engine::api::Event;
+
+use super::Driver;
+use crate::client::{Broadcast, Command, Message, SendRequest, Status};
+
+impl Driver {
+    /// Confirms a message, so that its sender gets the proof.
+    pub(super) fn taken(&mut self, id: DeliveryId) {
+        let _may_have_expired = self.engine.confirm(self.now, id);
+    }
+
+    pub(super) fn command(&mut self, command: Command) {
+        match command {
+            Command::Send(request) => {
+                self.held.push_back(request);
+                self.send_held();
+            }
+            Command::Status(reply) => {
+                let _nobody_waits = reply.try_send(Status {
+                    links: self
+                        .engine
+                        .links()
+                        .map(|(_, link)| (link.peer, link.remote))
+                        .collect(),
+                    peers: self.engine.noise_peers(),
+                    stats: self.engine.core().stats().clone(),
+                });
+            }
+            Command::Call(request, reply) => {
+                self.drain();
+                for (id, _) in self.calls.extract_if(.., |_, reply| reply.is_closed()) {
+                    self.engine.cancel(id);
+                }
+                match self.engine.request(self.now, request) {
+                    Ok(id) => _ = self.calls.insert(id, reply),
+                    Err(refusal) => _ = reply.try_send(Err(refusal.into())),
+                }
+            }
+        }
+    }
+
+    /// Sends held messages in order, and stops at the first that finds no room.
+    pub(super) fn send_held(&mut self) {
+        while let Some(request) = self.held.pop_front() {
+            let SendRequest { to, bytes, settled } = &request;
+            match self.engine.send(self.now, Outgoing::new(*to, bytes)) {
+                Ok(id) => _ = self.watched.insert(id, request.settled),
+                // Room comes when something settles; whoever sends waits as long as they like.
+                Err(Refusal::Full(_) | Refusal::Backpressure) => {
+                    return self.held.push_front(request);
+                }
+                Err(refusal) => _ = settled.try_send(Err(refusal)),
+            }
+        }
+    }
+
+    /// Carries out all outputs but packets. A channel that is closed means that the node is about to end.
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "this driver has no store, resolver or transport"
+    )]
+    pub(super) fn drain(&mut self) {
+        while let Some(output) = self.engine.poll() {
+            match output {
+                Output::Message(message) => {
+                    let _ended = self.messages.try_send(Message {
+                        id: message.id,
+                        from: message.from,
+                        bytes: message.payload,
+                        in_session: message.in_session,
+                    });
+                }
+                Output::Event(event) => self.event(event),
+                Output::Broadcast {
+                    payload, neighbour, ..
+                } => {
+                    let _ended = self.broadcasts.force_send(Broadcast {
+                        bytes: payload,
+                        neighbour,
+                    });
+                }
+                Output::Reply { id, result, .. } => {
+                    let _nobody_waits = self.calls.remove(&id).map(|reply| reply.try_send(result));
+                }
+                Output::Check {
+                    socket,
+                    remote,
+                    bytes,
+                    ..
+                } => self.check(socket, remote, &bytes),
+                Output::Connect { socket, remote, .. } => _ = self.extras.connect(socket.0, remote),
+                _ => {}
+            }
+        }
+    }
+
+    fn event(&mut self, event: Event) {
+        if let Event::Message { id, state, .. } = event
+            && matches!(
+                state.0,
+                MessageState::Delivered | MessageState::Read | MessageState::Expired
+            )
+            && let Some(settled) = self.watched.remove(&id)
+        {
+            let _nobody_waits = settled.try_send(Ok(state.0));
+        }
+        let _ended = self.events.force_send(event);
+    }
+}

@@ -1,0 +1,97 @@
+//! Why a request has failed. Each text says what happened and what to do about it.
+
+use alloc::format;
+use alloc::string::{String, ToString};
+
+use tom_core::error::{Misuse, Refusal};
+
+use crate::noise::DialError;
+
+/// Why a request has failed. A message that is not proven delivered is no error.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum RequestError {
+    /// The request is malformed.
+    #[error("{0}")]
+    Input(String),
+    /// The node refused it; nothing changed.
+    #[error("{}", refusal_text(*.0))]
+    Refused(Refusal),
+    /// The node cannot stay linked with more peers.
+    #[error("too many peers are kept connected; forget one or raise the transport's `max_kept`")]
+    TooManyPeers,
+    /// An invite needs an address, and the node advertises none.
+    #[error("this node tells nobody where it is; give the invite a HOST:PORT")]
+    NoPlace,
+    /// The anchor has the highest version there is, and cannot change.
+    #[error(
+        "the anchor has no version left, so somebody else may have this key; make a new identity"
+    )]
+    LastAnchor,
+    /// The new anchor was not signed in time, probably because the disk fails.
+    #[error("the anchor is not signed yet, and the node goes on trying; see its status")]
+    NotSigned,
+}
+
+impl RequestError {
+    /// Whether the request was at fault.
+    #[must_use]
+    pub const fn is_input(&self) -> bool {
+        matches!(self, Self::Input(_) | Self::Refused(Refusal::Misuse(_)))
+    }
+
+    pub(super) fn input(why: impl ToString) -> Self {
+        Self::Input(why.to_string())
+    }
+}
+
+impl From<Refusal> for RequestError {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refused(refusal)
+    }
+}
+
+impl From<DialError> for RequestError {
+    fn from(error: DialError) -> Self {
+        match error {
+            DialError::Full => Self::TooManyPeers,
+            DialError::Own | DialError::Nowhere | DialError::Linked => Self::input(error),
+        }
+    }
+}
+
+#[expect(
+    clippy::wildcard_enum_match_arm,
+    reason = "an application cannot cause the others"
+)]
+fn refusal_text(refusal: Refusal) -> String {
+    match refusal {
+        Refusal::Misuse(Misuse::TooLong { max }) => {
+            format!("the message is too long: at most {max} bytes fit; send it in parts")
+        }
+        Refusal::Misuse(Misuse::Lifetime) => {
+            "a message lives 1 s to 23 h 55 min; choose a lifetime in between".into()
+        }
+        Refusal::Misuse(Misuse::ToSelf) => {
+            "the recipient is this node itself; give somebody else's address".into()
+        }
+        Refusal::Misuse(Misuse::NotOpen) => {
+            "this node keeps to its peers; start it in the open network, as with --seed, --join or --lan"
+                .into()
+        }
+        Refusal::Misuse(Misuse::UnknownId) => {
+            "that message is not known here any more; nothing was done".into()
+        }
+        Refusal::Full(_) => {
+            "as much is under way as this node has room for; wait until messages have arrived, or \
+                             raise its limits"
+                .into()
+        }
+        Refusal::Backpressure => "the node is busy; try again".into(),
+        Refusal::NoClock => {
+            "this machine's clock shows a time that no message can have; set it right and try again"
+                .into()
+        }
+        other => format!("the node refused: {other}"),
+    }
+}

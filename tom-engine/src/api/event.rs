@@ -1,0 +1,182 @@
+//! What a node reports by itself.
+
+use alloc::string::String;
+
+use serde::Serialize;
+use tom_core::api::{self as core_api, LinkId};
+use tom_core::invariant::Bug;
+use tom_core::wire::MessageId;
+
+use super::{Address, Id, Role, State};
+
+/// Something that happened. In JSON it is an object with its name in the field `event`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(tag = "event", rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Event {
+    /// An outgoing message has reached a state.
+    #[non_exhaustive]
+    Message {
+        /// The message.
+        #[serde(serialize_with = "as_id")]
+        #[cfg_attr(feature = "schema", schemars(with = "Id"))]
+        id: MessageId,
+        /// The state.
+        state: State,
+    },
+    /// Other nodes hold an outgoing message for its recipient. This does not prove delivery.
+    #[non_exhaustive]
+    Kept {
+        /// The message.
+        #[serde(serialize_with = "as_id")]
+        #[cfg_attr(feature = "schema", schemars(with = "Id"))]
+        id: MessageId,
+        /// How many have shown that they have it.
+        holders: u8,
+    },
+    /// A session is ready.
+    #[non_exhaustive]
+    Session {
+        /// The contact.
+        peer: Address,
+    },
+    /// A 0-RTT message was sealed without a prekey, although its recipient has published one before.
+    #[non_exhaustive]
+    NoPrekey {
+        /// The recipient.
+        peer: Address,
+    },
+    /// A link is up.
+    #[non_exhaustive]
+    NeighbourUp {
+        /// The neighbour.
+        peer: Address,
+        /// The link.
+        #[serde(skip)]
+        link: LinkId,
+    },
+    /// A link is gone.
+    #[non_exhaustive]
+    NeighbourDown {
+        /// The neighbour.
+        peer: Address,
+    },
+    /// A friend, a kept peer or one that was dialled on request cannot be linked. Relays may still reach it. This
+    /// comes once, until there has been a link.
+    #[non_exhaustive]
+    Unreachable {
+        /// The peer.
+        peer: Address,
+        /// Why, for people. The wording may change.
+        reason: String,
+    },
+    /// A neighbour speaks another version of the protocol, so its link is closed.
+    #[non_exhaustive]
+    Incompatible {
+        /// The neighbour.
+        peer: Address,
+        /// The version that it speaks.
+        version: u8,
+    },
+    /// A neighbour sees a second node with this identity.
+    #[non_exhaustive]
+    Twin {
+        /// The neighbour.
+        by: Address,
+    },
+    /// The node has a new role.
+    #[non_exhaustive]
+    Role {
+        /// The role.
+        role: Role,
+    },
+    /// The node has signed a new anchor.
+    #[non_exhaustive]
+    AnchorSet {
+        /// Its version.
+        version: u32,
+    },
+    /// The node has found an internal error. Please report it.
+    #[non_exhaustive]
+    Bug {
+        /// What did not hold.
+        #[serde(skip)]
+        bug: Bug,
+    },
+    /// The driver cannot write its store. Messages wait.
+    StoreFails,
+    /// The driver can write its store again.
+    StoreWorks,
+    /// The application has read too slowly, and its driver has skipped events.
+    Missed {
+        /// How many.
+        count: u64,
+    },
+}
+
+fn as_id<S: serde::Serializer>(id: &MessageId, serializer: S) -> Result<S::Ok, S::Error> {
+    Id::from(*id).serialize(serializer)
+}
+
+impl Event {
+    /// Its JSON.
+    #[must_use]
+    pub fn to_json(&self) -> String {
+        serde_json::to_string(self).unwrap_or_default()
+    }
+
+    pub(crate) fn from_core(event: core_api::Event) -> Option<Self> {
+        use core_api::Event as Core;
+        Some(match event {
+            Core::Message { id, state } => Self::Message {
+                id,
+                state: state.into(),
+            },
+            Core::Kept { id, holders } => Self::Kept { id, holders },
+            Core::Session { peer } => Self::Session { peer: peer.into() },
+            Core::NoPrekey { peer } => Self::NoPrekey { peer: peer.into() },
+            Core::Neighbour { link, peer } => Self::NeighbourUp {
+                peer: peer.into(),
+                link,
+            },
+            Core::NeighbourGone { peer } => Self::NeighbourDown { peer: peer.into() },
+            Core::Incompatible { peer, version } => Self::Incompatible {
+                peer: peer.into(),
+                version,
+            },
+            Core::Twin { by } => Self::Twin { by: by.into() },
+            Core::Role { role } => Self::Role { role: role.into() },
+            Core::AnchorSet { version } => Self::AnchorSet { version },
+            Core::Bug(bug) => Self::Bug { bug },
+            // The result of a reading goes to its requests.
+            Core::AnchorRead { .. } | _ => return None,
+        })
+    }
+
+    /// The core's event, if this is one of those.
+    #[must_use]
+    pub const fn to_core(&self) -> Option<core_api::Event> {
+        use core_api::Event as Core;
+        Some(match *self {
+            Self::Message { id, state } => Core::Message { id, state: state.0 },
+            Self::Kept { id, holders } => Core::Kept { id, holders },
+            Self::Session { peer } => Core::Session { peer: peer.0 },
+            Self::NoPrekey { peer } => Core::NoPrekey { peer: peer.0 },
+            Self::NeighbourUp { peer, link } => Core::Neighbour { link, peer: peer.0 },
+            Self::NeighbourDown { peer } => Core::NeighbourGone { peer: peer.0 },
+            Self::Incompatible { peer, version } => Core::Incompatible {
+                peer: peer.0,
+                version,
+            },
+            Self::Twin { by } => Core::Twin { by: by.0 },
+            Self::Role { role } => Core::Role { role: role.0 },
+            Self::AnchorSet { version } => Core::AnchorSet { version },
+            Self::Bug { bug } => Core::Bug(bug),
+            Self::Unreachable { .. }
+            | Self::StoreFails
+            | Self::StoreWorks
+            | Self::Missed { .. } => return None,
+        })
+    }
+}

@@ -1,0 +1,187 @@
+//! Values that JSON writes as text.
+
+use alloc::string::String;
+use alloc::{format, vec::Vec};
+use core::fmt;
+use core::str::FromStr;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use tom_core::api::MessageState;
+use tom_core::identity::PublicKey;
+use tom_core::wire::{MessageId, Reference};
+
+/// Wraps a type whose JSON is its text. The braces hold what its schema adds to `"type": "string"`.
+macro_rules! text_value {
+    ($(#[doc = $doc:literal])* $(#[derive($($derive:ident),*)])? $name:ident($inner:ty) { $($schema:tt)* }) => {
+        $(#[doc = $doc])*
+        #[derive(Clone, Debug, PartialEq, Eq $($(, $derive)*)?)]
+        pub struct $name(pub $inner);
+
+        impl From<$inner> for $name {
+            fn from(inner: $inner) -> Self {
+                Self(inner)
+            }
+        }
+
+        impl Serialize for $name {
+            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                serializer.collect_str(self)
+            }
+        }
+
+        #[cfg(feature = "schema")]
+        impl schemars::JsonSchema for $name {
+            fn schema_name() -> alloc::borrow::Cow<'static, str> {
+                stringify!($name).into()
+            }
+
+            fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+                schemars::json_schema!({ "type": "string", $($schema)* })
+            }
+        }
+    };
+}
+
+text_value! {
+    /// An identity: `tom1...`.
+    #[derive(Copy)]
+    Address(PublicKey) { "pattern": "^(tom1[0-9a-z]{59}|TOM1[0-9A-Z]{59})$" }
+}
+
+text_value! {
+    /// Bytes, as hexadecimal digits. White space between them does not count.
+    Hex(Vec<u8>) { "pattern": "^\\s*([0-9a-fA-F]\\s*[0-9a-fA-F]\\s*)*$" }
+}
+
+text_value! {
+    /// A message's id, which is the same at both ends. The recipient knows only the first half of a [`MessageId`],
+    /// so that half is written twice. The second may be anything, or missing.
+    #[derive(Copy)]
+    Id(Reference) { "pattern": "^([0-9a-fA-F]{16}){1,2}$" }
+}
+
+text_value! {
+    /// The state of an outgoing message. Only `delivered` and `read` are proven.
+    #[derive(Copy)]
+    State(MessageState) { "examples": MessageState::ALL.iter().map(|state| state.name()).collect::<Vec<_>>() }
+}
+
+text_value! {
+    /// The work that the open network has lately given a node.
+    #[derive(Copy)]
+    Role(tom_core::api::Role) { "examples": tom_core::api::Role::ALL.iter().map(|role| role.name()).collect::<Vec<_>>() }
+}
+
+macro_rules! deserialize_from_text {
+    ($($name:ident),*) => {$(
+        impl<'de> Deserialize<'de> for $name {
+            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+                String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
+            }
+        }
+    )*};
+}
+
+deserialize_from_text!(Address, Hex, Id);
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl FromStr for Address {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let wrong = |error| {
+            format!("`{text}` is no address: {error}; copy all of it, as `tom id` prints it")
+        };
+        text.parse().map(Self).map_err(wrong)
+    }
+}
+
+impl fmt::Display for Hex {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+    }
+}
+
+impl FromStr for Hex {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let digit = |(at, c): (usize, char)| {
+            let value = c.to_digit(16).and_then(|value| u8::try_from(value).ok());
+            value.ok_or_else(|| {
+                format!(
+                    "`{c}` (digit {}) is not hexadecimal; use 0-9 and a-f",
+                    at + 1
+                )
+            })
+        };
+        let digits = text
+            .chars()
+            .filter(|c| !c.is_whitespace())
+            .enumerate()
+            .map(digit);
+        let digits = digits.collect::<Result<Vec<u8>, _>>()?;
+        let (pairs, []) = digits.as_chunks() else {
+            return Err(format!(
+                "{} hexadecimal digits are not whole bytes; one is missing",
+                digits.len()
+            ));
+        };
+        Ok(Self(
+            pairs.iter().map(|[high, low]| high << 4 | low).collect(),
+        ))
+    }
+}
+
+impl Id {
+    /// An id under which the core finds this outgoing message.
+    #[must_use]
+    pub fn message_id(self) -> MessageId {
+        let mut bytes = [0; 16];
+        bytes[..8].copy_from_slice(&self.0.0);
+        MessageId(bytes)
+    }
+}
+
+impl From<MessageId> for Id {
+    fn from(id: MessageId) -> Self {
+        Self(id.reference())
+    }
+}
+
+impl fmt::Display for Id {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{0}{0}", self.0)
+    }
+}
+
+impl FromStr for Id {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let bytes = text.parse().map_or(Vec::new(), |Hex(bytes)| bytes);
+        match bytes.as_chunks() {
+            ([half] | [half, _], []) => Ok(Self(Reference(*half))),
+            _ => Err(format!(
+                "`{text}` is no id of a message: those have 32 digits"
+            )),
+        }
+    }
+}
+
+impl fmt::Display for State {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.0.name())
+    }
+}
+
+impl fmt::Display for Role {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.0.name())
+    }
+}

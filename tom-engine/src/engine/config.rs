@@ -1,0 +1,65 @@
+//! How an engine is set up. The core's own settings come with its [`Node`](tom_core::Node).
+
+use tom_core::time::Span;
+
+use crate::{JoinConfig, noise};
+
+/// How an engine is set up. By default it speaks Noise over packets, and carries messages of any length.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Config {
+    /// The Noise links over packets. With `None` the node has only the links that its driver feeds.
+    pub noise: Option<noise::Config>,
+    /// Whether those links carry frames that are longer than a packet. Spec: link-noise, "Long frames".
+    pub fragments: bool,
+    /// The driver's own transport, if it has one that can dial.
+    pub transport: Option<TransportConfig>,
+    /// Where a first link may come from.
+    pub join: JoinConfig,
+    /// Whether the driver answers [`Output::Resolve`](crate::Output::Resolve). If not, host names are skipped.
+    pub resolver: bool,
+    /// Whether a node of the open network dials loopback addresses while all its neighbours are on this machine.
+    /// A node that advertises a loopback address always does.
+    pub loopback_when_local: bool,
+    /// Whether a durable node stores records of its own: the ids of confirmed messages.
+    pub stores_confirmations: bool,
+    /// Whether a durable node proves a confirmed message only once its record is stored.
+    pub proof_waits_for_store: bool,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            noise: Some(noise::Config::default()),
+            fragments: true,
+            transport: None,
+            join: JoinConfig::default(),
+            resolver: false,
+            loopback_when_local: true,
+            stores_confirmations: true,
+            proof_waits_for_store: false,
+        }
+    }
+}
+
+/// A transport that the driver runs, such as QUIC. The engine prefers it to Noise.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct TransportConfig {
+    /// How long a peer has to answer it before Noise is tried too.
+    pub head_start: Span,
+    /// The most peers that it can keep linked.
+    pub max_kept: usize,
+    /// The keep-alive interval of its links at rest. `None`: all links have the same.
+    pub rest_interval: Option<Span>,
+}
+
+impl Default for TransportConfig {
+    fn default() -> Self {
+        Self {
+            head_start: Span::from_secs(1),
+            max_kept: 256,
+            rest_interval: None,
+        }
+    }
+}

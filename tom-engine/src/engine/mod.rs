@@ -1,0 +1,286 @@
+//! The engine: feeds the core, and turns its outputs into the driver's.
+
+mod config;
+mod confirmed;
+mod drain;
+mod output;
+mod records;
+mod time;
+
+use alloc::boxed::Box;
+use alloc::collections::VecDeque;
+use alloc::{vec, vec::Vec};
+use core::fmt;
+use core::net::SocketAddr;
+use core::panic::{RefUnwindSafe, UnwindSafe};
+
+use tom_core::Node;
+use tom_core::api::{self as core_api, Command, Input, Outgoing, Verdict};
+use tom_core::entropy::{Drbg, Seed};
+use tom_core::error::Refusal;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::storage::Heap;
+use tom_core::time::Instant;
+use tom_core::wire::MessageId;
+use zeroize::Zeroizing;
+
+use crate::address::{candidate_list, may_be_dialled};
+use crate::api::Requests;
+use crate::join::Seeker;
+use crate::links::{Dialer, Links, NoiseLinks, Rest};
+pub use config::{Config, TransportConfig};
+pub use output::{Message, Output, Transmit};
+use records::Records;
+pub use records::StoreKey;
+use time::WallClock;
+
+/// With this many outputs waiting, whatever can be repeated is refused until the driver polls.
+const MAX_WAITING_OUTPUTS: usize = 1_024;
+
+/// Sees every input and output of the core, as a flight recorder does.
+pub trait Recorder: Send + Sync + UnwindSafe + RefUnwindSafe {
+    /// An input, before the core decrypts it in place.
+    fn input(&mut self, now: Instant, input: &Input<'_>);
+    /// The core's verdict on the last input.
+    fn verdict(&mut self, verdict: Verdict);
+    /// An output.
+    fn output(&mut self, now: Instant, output: &core_api::Output<'_>);
+}
+
+/// A whole node without I/O. `K` holds its identity.
+///
+/// `now` comes from a monotonic clock. An earlier one than the last counts as the last.
+pub struct Engine<K: Keys> {
+    pub(crate) node: Node<Heap, K>,
+    pub(crate) now: Instant,
+    pub(crate) started: Instant,
+    pub(crate) outputs: VecDeque<Output>,
+    pub(crate) links: Links,
+    pub(crate) noise: Option<NoiseLinks<K>>,
+    pub(crate) dialer: Dialer,
+    pub(crate) rest: Rest,
+    pub(crate) seeker: Seeker,
+    pub(crate) requests: Requests,
+    pub(crate) records: Records,
+    /// What contacts are told, once the driver has said it.
+    candidates: Option<Vec<SocketAddr>>,
+    loopback_when_local: bool,
+    /// Datagrams are dropped, and so are sent again.
+    pub(crate) paused: bool,
+    pub(crate) twin: Option<PublicKey>,
+    wall: WallClock,
+    /// When the engine's own timers are next looked at. The core and the Noise links have theirs.
+    upkeep_at: Option<Instant>,
+    recorder: Option<Box<dyn Recorder>>,
+    /// Holds any output of the core.
+    scratch: Zeroizing<Vec<u8>>,
+}
+
+impl<K: Keys> Engine<K> {
+    /// Makes a whole node of a new core. `keys` are the core's, and `seed` must be fresh at every start. Call
+    /// [`clock`](Self::clock) next.
+    pub fn new(node: Node<Heap, K>, keys: K, config: Config, seed: &Seed, now: Instant) -> Self {
+        let (own, settings) = (*node.public(), node.settings());
+        let open = settings.open.is_some();
+        Self {
+            now,
+            started: now,
+            outputs: VecDeque::new(),
+            links: Links::default(),
+            noise: config
+                .noise
+                .map(|links| NoiseLinks::new(keys, links, config.fragments, seed, now)),
+            dialer: Dialer::new(&config),
+            rest: Rest::new(
+                config
+                    .transport
+                    .and_then(|transport| transport.rest_interval),
+            ),
+            requests: Requests::default(),
+            records: Records::new(settings.durable, &config),
+            seeker: Seeker::new(own, open, config.join, Drbg::new(seed, "join"), now),
+            candidates: None,
+            loopback_when_local: config.loopback_when_local && open,
+            paused: false,
+            twin: None,
+            wall: WallClock::default(),
+            upkeep_at: Some(now),
+            recorder: None,
+            scratch: vec![0; node.max_output()].into(),
+            node,
+        }
+    }
+
+    /// The node's address: what others send to.
+    #[must_use]
+    pub const fn address(&self) -> PublicKey {
+        *self.node.public()
+    }
+
+    /// The core, for its reports. Inputs go through the engine.
+    pub const fn core(&mut self) -> &mut Node<Heap, K> {
+        &mut self.node
+    }
+
+    /// The neighbour that has reported a second node with this identity.
+    #[must_use]
+    pub const fn twin(&self) -> Option<PublicKey> {
+        self.twin
+    }
+
+    /// Records the core's inputs and outputs from now on.
+    pub fn record(&mut self, recorder: Box<dyn Recorder>) {
+        self.recorder = Some(recorder);
+    }
+
+    /// Drops incoming datagrams while `paused`, for example because the disk is behind. Their senders repeat them.
+    pub const fn pause(&mut self, paused: bool) {
+        self.paused = paused;
+    }
+
+    /// Queues a message. On a durable node it is safe, and leaves, only once its record is stored.
+    ///
+    /// # Errors
+    /// After [`Refusal::Backpressure`], poll and call again. After [`Refusal::Full`], wait until a message settles.
+    pub fn send(&mut self, now: Instant, message: Outgoing<'_>) -> Result<MessageId, Refusal> {
+        self.advance(now);
+        self.check_room()?;
+        match self.feed_or_drain(|| Input::Command(Command::Send(message))) {
+            Verdict::Accepted(Some(id)) => {
+                self.start(now);
+                self.written_to(message.to);
+                Ok(id)
+            }
+            Verdict::Refused(refusal) => Err(refusal),
+            // The core gives neither for a send.
+            Verdict::Accepted(None) | Verdict::Dropped(_) => Err(Refusal::Backpressure),
+        }
+    }
+
+    /// Sets the addresses at which contacts may dial this node. They are told the first eight.
+    pub fn advertise(&mut self, now: Instant, addrs: &[SocketAddr]) {
+        self.start(now);
+        if self.candidates.as_deref() != Some(addrs) {
+            self.candidates = Some(addrs.to_vec());
+            let list = candidate_list(addrs);
+            self.feed_or_drain(|| Input::Command(Command::Candidates(&list)));
+        }
+    }
+
+    /// The addresses that it advertises.
+    #[must_use]
+    pub fn candidates(&self) -> &[SocketAddr] {
+        self.candidates.as_deref().unwrap_or_default()
+    }
+
+    /// Runs a bounded number of due timers. The rest stay due. Extra calls are harmless.
+    pub fn tick(&mut self, now: Instant) {
+        self.start(now);
+        if self.check_room().is_err() {
+            return;
+        }
+        self.tick_noise();
+        if self.upkeep_at.is_some_and(|at| at <= self.now) {
+            self.upkeep();
+        }
+        if self
+            .node
+            .next_deadline()
+            .is_some_and(|due| due.at <= self.now)
+        {
+            self.feed(Input::Tick);
+        }
+    }
+
+    /// When the next [`tick`](Self::tick) is due. It may have passed. Ask after polling.
+    #[must_use]
+    pub fn deadline(&self) -> Option<Instant> {
+        let core = self.node.next_deadline().map(|due| due.at);
+        let noise = self.noise.as_ref().and_then(NoiseLinks::deadline);
+        [core, noise, self.upkeep_at].into_iter().flatten().min()
+    }
+
+    fn upkeep(&mut self) {
+        self.expire_early_links();
+        self.redial_cut_off();
+        self.close_spare_links();
+        self.pace_links();
+        self.continue_requests();
+        self.continue_dials();
+        self.seek_links();
+        let deadlines = [
+            self.links.deadline(),
+            self.rest.deadline(),
+            self.requests.deadline(),
+            self.dialer.deadline(),
+            self.seeker.deadline(),
+        ];
+        self.upkeep_at = deadlines.into_iter().flatten().min();
+    }
+
+    /// Makes the next tick look at all of the engine's own timers, because one may have moved.
+    pub(crate) const fn wake(&mut self) {
+        self.upkeep_at = Some(self.now);
+    }
+
+    pub(crate) fn advance(&mut self, now: Instant) {
+        self.now = self.now.max(now);
+    }
+
+    pub(crate) fn check_room(&self) -> Result<(), Refusal> {
+        if self.outputs.len() < MAX_WAITING_OUTPUTS {
+            Ok(())
+        } else {
+            Err(Refusal::Backpressure)
+        }
+    }
+
+    pub(crate) fn may_dial(&self, addr: SocketAddr) -> bool {
+        let advertises_loopback = self.candidates().iter().any(|own| own.ip().is_loopback());
+        // A node that tells nobody its addresses still has to find others on this machine.
+        let is_local = self.loopback_when_local && self.links.all_on_loopback();
+        may_be_dialled(addr, advertises_loopback || is_local)
+    }
+
+    /// Feeds an input that may be lost.
+    pub(crate) fn feed(&mut self, input: Input<'_>) -> Verdict {
+        let Some(recorder) = &mut self.recorder else {
+            return self.node.handle_input(self.now, input);
+        };
+        recorder.input(self.now, &input);
+        let verdict = self.node.handle_input(self.now, input);
+        recorder.verdict(verdict);
+        verdict
+    }
+
+    /// Feeds an input that must not be lost. If the core's outputs are in the way, they move to the engine's queue.
+    /// Spec DRV-22.
+    pub(crate) fn feed_or_drain<'a>(&mut self, input: impl Fn() -> Input<'a>) -> Verdict {
+        let verdict = self.feed(input());
+        if verdict != Verdict::Refused(Refusal::Backpressure) {
+            return verdict;
+        }
+        self.drain_core();
+        self.feed(input())
+    }
+
+    pub(crate) fn command(&mut self, command: Command<'_>) -> Result<(), Refusal> {
+        accepted(self.feed_or_drain(|| Input::Command(command)))
+    }
+}
+
+const fn accepted(verdict: Verdict) -> Result<(), Refusal> {
+    match verdict {
+        Verdict::Refused(refusal) => Err(refusal),
+        Verdict::Accepted(_) | Verdict::Dropped(_) => Ok(()),
+    }
+}
+
+impl<K: Keys> fmt::Debug for Engine<K> {
+    /// Leaves out the tables and buffers, which hold secrets.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Engine")
+            .field("address", &self.address())
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,295 @@
+//! Peers as people write them: `ADDRESS@HOST:PORT`, or several `HOST:PORT` with commas between.
+
+use alloc::borrow::ToOwned;
+use alloc::string::{String, ToString};
+use alloc::{format, vec, vec::Vec};
+use core::fmt;
+use core::net::{Ipv6Addr, SocketAddr};
+use core::str::FromStr;
+
+use tom_core::identity::{AddressError, PublicKey};
+
+/// A node's address, and where to dial it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Peer {
+    /// The identity that must answer.
+    pub address: PublicKey,
+    /// Where: `host:port`, `1.2.3.4:port` or `[::1]:port`; several are separated by commas.
+    pub place: String,
+}
+
+/// Why a text is not a peer.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ParsePeerError {
+    /// No `@` in it.
+    #[error(
+        "a peer is written ADDRESS@HOST:PORT, for example tom1...@192.0.2.7:4433; there is no @"
+    )]
+    NoAt,
+    /// The part before the `@` is not an address.
+    #[error("{0}; copy the whole address, as `tom id` prints it")]
+    Address(AddressError),
+    /// The part after the `@` has no port.
+    #[error("the port is missing or wrong in `{0}`; write HOST:PORT, for example 192.0.2.7:4433")]
+    NoPort(String),
+    /// The part between `@` and port is neither a name nor an IP address.
+    #[error(
+        "`{0}` is no host; write a name, an IPv4 address or an IPv6 address in brackets, for example [2001:db8::1]:4433"
+    )]
+    Host(String),
+}
+
+impl Peer {
+    /// Parses `ADDRESS@HOST:PORT`, or an [`Invite`](crate::Invite) without its name. Ignores what pasting adds: white
+    /// space, line breaks, quotes, brackets and final punctuation.
+    ///
+    /// # Errors
+    /// The address, a host or a port is missing or invalid.
+    pub fn parse(text: &str) -> Result<Self, ParsePeerError> {
+        let text = pasted(text);
+        let text = after_scheme(&text).unwrap_or(&text);
+        let (peer, query) = text.split_once('?').unwrap_or((text, ""));
+        let (address, place) = peer.split_once('@').ok_or(ParsePeerError::NoAt)?;
+        let address = Self::address_in(address).map_err(ParsePeerError::Address)?;
+        let mut places = vec![unescape(&trimmed(place))];
+        for part in query.split('&').filter(|part| !part.is_empty()) {
+            match part.split_once('=') {
+                Some(("at", place)) => places.push(unescape(&trimmed(place))),
+                Some(("name", _)) => {}
+                _ => return Err(ParsePeerError::NoPort(format!("{place}?{query}"))),
+            }
+        }
+        let place = places.join(",");
+        place.split(',').try_for_each(check)?;
+        Ok(Self { address, place })
+    }
+}
+
+/// The scheme of an invite.
+pub(crate) const SCHEME: &str = "tom://";
+
+/// The body of an invite, or `None` if this is not an invite.
+pub(crate) fn after_scheme(text: &str) -> Option<&str> {
+    let (scheme, rest) = text.split_at_checked(SCHEME.len())?;
+    scheme.eq_ignore_ascii_case(SCHEME).then_some(rest)
+}
+
+/// Joins pasted lines and removes invisible and leading characters. White space inside a line stays.
+pub(crate) fn pasted(text: &str) -> String {
+    // Quoted lines of an email begin with `>`.
+    let around = |c: char| c.is_whitespace() || c == '>' || is_invisible(c);
+    let lines = text.lines().map(|line| line.trim_matches(around));
+    let line: String = lines.flat_map(str::chars).collect();
+    line.trim_start_matches(|c: char| !c.is_alphanumeric())
+        .replace(is_invisible, "")
+}
+
+/// Line-break and direction marks that phones and web pages insert.
+fn is_invisible(c: char) -> bool {
+    matches!(c, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
+}
+
+/// Removes white space, and anything after the last letter or digit.
+fn trimmed(text: &str) -> String {
+    let text: String = text.split_whitespace().collect();
+    let end = text.trim_end_matches(|c: char| !c.is_alphanumeric());
+    let count = |bracket| end.matches(bracket).count();
+    // Keep the closing bracket of `[::1]`.
+    let closing = if count('[') > count(']') { "]" } else { "" };
+    format!("{end}{closing}")
+}
+
+/// Unescapes the candidates of a URI.
+fn unescape(place: &str) -> String {
+    let mut place = place.to_owned();
+    for (escaped, plain) in [("%5B", "["), ("%5D", "]"), ("%3A", ":"), ("%2C", ",")] {
+        place = place
+            .replace(escaped, plain)
+            .replace(&escaped.to_lowercase(), plain);
+    }
+    match place.split_once("%25") {
+        // `%25]` means interface 25.
+        Some((ip, card)) if !card.starts_with(']') => format!("{ip}%{card}"),
+        _ => place,
+    }
+}
+
+/// Whether this is one `HOST:PORT`.
+fn check(place: &str) -> Result<(), ParsePeerError> {
+    let Some((host, _)) = split(place) else {
+        return Err(ParsePeerError::NoPort(place.into()));
+    };
+    let in_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
+    let is_name = |name: &str| (1..=253).contains(&name.len()) && name.chars().all(in_name);
+    let v6 = host.strip_prefix('[').and_then(|ip| ip.strip_suffix(']'));
+    let fits = match v6.map(|ip| ip.split_once('%').unwrap_or((ip, "0"))) {
+        Some((ip, card)) => ip.parse::<Ipv6Addr>().is_ok() && is_name(card),
+        None => is_name(host),
+    };
+    if fits {
+        Ok(())
+    } else {
+        Err(ParsePeerError::Host(host.into()))
+    }
+}
+
+/// The host, as it is written, and the port.
+fn split(place: &str) -> Option<(&str, u16)> {
+    let (host, port) = place.rsplit_once(':')?;
+    let port = port.parse().ok().filter(|port| *port != 0)?;
+    (!host.is_empty()).then_some((host, port))
+}
+
+impl fmt::Display for Peer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}@{}", self.address, self.place)
+    }
+}
+
+impl Peer {
+    /// Parses a pasted address, as [`Peer::parse`] does. The checksum detects a truncated one.
+    ///
+    /// # Errors
+    /// The text is not an address.
+    pub fn address_in(text: &str) -> Result<PublicKey, AddressError> {
+        trimmed(&pasted(text)).parse()
+    }
+
+    /// A peer at known socket addresses.
+    #[must_use]
+    pub fn at(address: PublicKey, addrs: &[SocketAddr]) -> Self {
+        let places: Vec<String> = addrs.iter().map(ToString::to_string).collect();
+        Self {
+            address,
+            place: places.join(","),
+        }
+    }
+
+    /// Whether it has a host name, whose address may change.
+    pub(crate) fn is_named(&self) -> bool {
+        self.place
+            .split(',')
+            .any(|place| place.parse::<SocketAddr>().is_err())
+    }
+
+    /// Its hosts and ports. IPv6 addresses come without brackets, as resolvers want them.
+    pub fn hosts(&self) -> impl Iterator<Item = (&str, u16)> {
+        let places = self.place.split(',').filter_map(split);
+        places.map(|(host, port)| (host.trim_matches(['[', ']']), port))
+    }
+
+    /// The socket addresses that need no resolver.
+    pub(crate) fn literal_addresses(&self) -> Vec<SocketAddr> {
+        let places = self.place.split(',');
+        places.filter_map(|place| place.parse().ok()).collect()
+    }
+}
+
+/// Why a text is not a peer. Prefer [`Peer::parse`], whose error can grow.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum PeerError {
+    /// There is no `@`.
+    #[error("{}", ParsePeerError::NoAt)]
+    NoAt,
+    /// The part before the `@` is not an address.
+    #[error("{}", ParsePeerError::Address(*.0))]
+    Address(AddressError),
+    /// The part after the `@` has no port.
+    #[error("{}", ParsePeerError::NoPort(.0.clone()))]
+    NoPort(String),
+    /// The host is neither a name nor an IP address.
+    #[error("{}", ParsePeerError::Host(.0.clone()))]
+    Host(String),
+}
+
+impl FromStr for Peer {
+    type Err = PeerError;
+
+    /// See [`Peer::parse`].
+    fn from_str(text: &str) -> Result<Self, PeerError> {
+        Self::parse(text).map_err(|error| match error {
+            ParsePeerError::NoAt => PeerError::NoAt,
+            ParsePeerError::Address(why) => PeerError::Address(why),
+            ParsePeerError::NoPort(text) => PeerError::NoPort(text),
+            ParsePeerError::Host(text) => PeerError::Host(text),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::key;
+
+    #[test]
+    fn peers_are_read_and_written_back() {
+        let address = key(1);
+        for place in [
+            "192.0.2.7:4433",
+            "[2001:db8::1]:1",
+            "example.org:65535",
+            "a.example:1,192.0.2.7:2",
+        ] {
+            let text = format!("{address}@{place}");
+            assert_eq!(text.parse::<Peer>().unwrap().to_string(), text);
+        }
+    }
+
+    #[test]
+    fn what_came_along_with_a_pasted_peer_does_no_harm() {
+        let address = key(1);
+        let peer = format!("{address}@[2001:db8::1]:4433");
+        let (half, rest) = peer.split_at(70);
+        let (first, second) = peer.split_at(20);
+        for text in [
+            format!(" {peer}\n"),
+            format!("\u{feff}\u{201c}{peer}\u{201d},"),
+            format!("<{peer}>."),
+            format!("[{peer}]"),
+            format!("\u{202a}{peer}\u{202c}"),
+            format!("{half}\r\n{rest}\r\n"),
+            format!("> {first}\n>   {second}"),
+            format!("tom://{peer}?name=Ann%20B."),
+        ] {
+            let read = text.parse::<Peer>().map(|peer| peer.to_string());
+            assert_eq!(read.as_ref(), Ok(&peer), "{text:?}");
+        }
+        for text in [
+            format!("'{address}'."),
+            format!("{first}\n{}", &second[..43]),
+        ] {
+            assert_eq!(Peer::address_in(&text), Ok(address), "{text:?}");
+        }
+        // The checksum detects truncation. Text after the port does not become part of the port.
+        assert!(Peer::address_in(&address.to_string()[..62]).is_err());
+        assert!(format!("{peer} and more").parse::<Peer>().is_err());
+    }
+
+    #[test]
+    fn what_is_no_peer_is_refused_with_the_reason() {
+        let address = key(1);
+        assert_eq!(Peer::parse("hello"), Err(ParsePeerError::NoAt));
+        assert!(matches!(
+            Peer::parse("tom1x@a:1"),
+            Err(ParsePeerError::Address(_))
+        ));
+        for place in [
+            "",
+            "host",
+            "host:0",
+            "host:65536",
+            ":1",
+            "[::1]",
+            "host:1,:2",
+        ] {
+            let refused = Peer::parse(&format!("{address}@{place}"));
+            let wrong = place.rsplit(',').next().unwrap_or_default();
+            assert_eq!(refused, Err(ParsePeerError::NoPort(wrong.into())));
+        }
+        for host in ["::1", "[::x]", "[::1%]", "a/b", "somebody@host"] {
+            let refused = Peer::parse(&format!("{address}@{host}:1"));
+            assert_eq!(refused, Err(ParsePeerError::Host(host.into())));
+        }
+    }
+}

@@ -1,0 +1,353 @@
+//! The search for links: whom to dial, and when.
+//!
+//! A node without a link dials everybody it knows. Once it has a link, it dials only missing friends: the people it
+//! has written to or was invited by. Later visits to other peers are in `bridge.rs`.
+
+use alloc::collections::VecDeque;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use tom_core::entropy::Drbg;
+use tom_core::identity::PublicKey;
+use tom_core::time::{Instant, Span};
+
+use super::bridge::Bridge;
+use super::circle::{Circle, Wanted};
+use super::dials::{Dials, LONGEST_WAIT, MAX_SOURCES};
+use super::{Contacts, JoinConfig};
+use crate::Peer;
+
+const MAX_VISITS: usize = 8;
+/// The most remembered nodes from the local network.
+const MAX_NEARBY: usize = 64;
+/// A node with this many links dials no stranger it finds in the local network.
+const ENOUGH_LINKS: usize = 3;
+/// The same for a node that roams. Anybody may be the one to carry a message.
+const ENOUGH_LINKS_ROAMING: usize = 32;
+/// Links that last this long are worth remembering.
+const LASTING: Span = Span::from_millis(500);
+/// How often the neighbours are remembered when no link comes or goes.
+const REMEMBER_INTERVAL: Span = Span::from_secs(60);
+/// The longest wait of a node that has no link.
+const LONGEST_WAIT_ALONE: Span = Span::from_secs(30);
+/// The local network is searched after known peers have been silent for this long.
+const LAN_AFTER: Span = Span::from_secs(3);
+
+/// Why the search dials a peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Motive {
+    Missing,
+    Visit,
+    Nearby,
+}
+
+#[derive(Debug)]
+pub(crate) struct Seeker {
+    open: bool,
+    phone: bool,
+    roaming: bool,
+    rng: Drbg,
+    circle: Circle,
+    dials: Dials,
+    bridge: Option<Bridge>,
+    visits: usize,
+    /// Those of the settings and of invites.
+    seeds: Vec<Peer>,
+    /// Those that the driver replaces while the node runs.
+    listed_seeds: Vec<Peer>,
+    contacts: Option<Contacts>,
+    remember_at: Option<Instant>,
+    lan_when_alone: bool,
+    missing_since: Option<Instant>,
+    /// Multicast reports each node only once, so they are kept for later.
+    nearby: VecDeque<Peer>,
+}
+
+impl Seeker {
+    pub(crate) fn new(
+        own: PublicKey,
+        open: bool,
+        config: JoinConfig,
+        rng: Drbg,
+        now: Instant,
+    ) -> Self {
+        let mut seeker = Self {
+            open,
+            phone: config.phone,
+            roaming: config.roaming,
+            rng,
+            circle: Circle::new(own, config.friends),
+            dials: Dials::new(now),
+            bridge: None,
+            visits: 0,
+            seeds: config.seeds,
+            listed_seeds: Vec::new(),
+            contacts: None,
+            remember_at: None,
+            lan_when_alone: config.lan_when_alone,
+            missing_since: None,
+            nearby: VecDeque::new(),
+        };
+        match config.contacts {
+            Some(contacts) => seeker.restore(contacts, now),
+            None => seeker.gather(now),
+        }
+        seeker
+    }
+
+    pub(crate) fn restore(&mut self, mut contacts: Contacts, now: Instant) {
+        // Save an invite even if nobody answers, so that it need not be typed again.
+        let is_friend = |peer: &PublicKey| self.circle.is_friend(peer);
+        let invited = self.seeds.iter().filter(|seed| is_friend(&seed.address));
+        contacts.met(invited.cloned().collect(), is_friend);
+        for friend in contacts.friends() {
+            self.circle.invited_by(friend.address);
+        }
+        self.contacts = Some(contacts);
+        self.remember_at = Some(now);
+        self.gather(now);
+    }
+
+    pub(crate) fn is_friend(&self, peer: &PublicKey) -> bool {
+        self.circle.is_friend(peer)
+    }
+
+    pub(crate) fn linked(&mut self, peer: PublicKey, now: Instant) {
+        self.circle.linked(peer, now);
+        self.remember_soon(now);
+    }
+
+    pub(crate) fn unlinked(&mut self, peer: &PublicKey, now: Instant) {
+        if self.circle.unlinked(peer, now) {
+            let alone = self.circle.is_alone();
+            self.dials
+                .reset_backoff(now, &mut self.rng, |other| alone || other == peer);
+        }
+        self.remember_soon(now);
+    }
+
+    /// Returns whether that made a new friend.
+    pub(crate) fn written_to(&mut self, peer: PublicKey, now: Instant) -> bool {
+        let new = self.circle.written_to(peer);
+        if new {
+            self.remember_soon(now);
+        }
+        new
+    }
+
+    pub(crate) fn network_changed(&mut self, now: Instant) {
+        self.dials.reset_backoff(now, &mut self.rng, |_| true);
+    }
+
+    /// A new neighbour may one day be the only peer left.
+    pub(crate) fn remember_soon(&mut self, now: Instant) {
+        self.remember_at = self.remember_at.map(|at| at.min(now.plus(LASTING)));
+    }
+
+    pub(crate) fn wants_neighbours(&self, now: Instant) -> bool {
+        self.remember_at.is_some_and(|at| at <= now)
+    }
+
+    /// Remembers where these peers are. Returns the text to store, if it has changed.
+    pub(crate) fn remember(&mut self, met: Vec<Peer>, now: Instant) -> Option<String> {
+        let contacts = self.contacts.as_mut()?;
+        if !self.circle.is_alone() {
+            contacts.met(met, |peer| self.circle.is_friend(peer));
+        }
+        let text = contacts.take_changed();
+        self.remember_at = Some(now.plus(REMEMBER_INTERVAL));
+        self.gather(now);
+        text
+    }
+
+    pub(crate) fn list_seeds(&mut self, seeds: Vec<Peer>, now: Instant) {
+        self.listed_seeds = seeds;
+        self.listed_seeds.truncate(MAX_SOURCES);
+        self.gather(now);
+    }
+
+    /// Looks for the maker of an invite from now on. Returns false if there is no room for another friend.
+    pub(crate) fn invited_by(&mut self, peer: Peer, now: Instant) -> bool {
+        let address = peer.address;
+        if !self.circle.invited_by(address) {
+            return false;
+        }
+        self.dials
+            .reset_backoff(now, &mut self.rng, |other| *other == address);
+        if let Some(contacts) = &mut self.contacts {
+            contacts.met([peer.clone()].into(), |other| *other == address);
+            self.remember_at = Some(now);
+        }
+        self.seeds.retain(|seed| seed.address != address);
+        self.seeds.insert(0, peer);
+        self.seeds.truncate(MAX_SOURCES);
+        self.gather(now);
+        true
+    }
+
+    /// Records a node found in the local network. Returns whether to dial it once, although it is not missing.
+    pub(crate) fn found_nearby(&mut self, peer: &Peer, now: Instant) -> bool {
+        if peer.address == self.circle.own || self.nearby.contains(peer) && !self.roaming {
+            return false;
+        }
+        self.nearby.retain(|other| other.address != peer.address);
+        if self.nearby.len() == MAX_NEARBY {
+            self.nearby.pop_front();
+        }
+        self.nearby.push_back(peer.clone());
+        self.gather(now);
+        // Two nodes that found each other must also meet the rest.
+        let enough = if self.roaming {
+            ENOUGH_LINKS_ROAMING
+        } else {
+            ENOUGH_LINKS
+        };
+        self.circle.wants(&peer.address) == Wanted::No && self.circle.links() < enough
+    }
+
+    /// The next peer to dial now. Report the result to [`dial_ended`](Self::dial_ended).
+    pub(crate) fn next_dial(&mut self, now: Instant) -> Option<(Peer, Motive)> {
+        if let Some(peer) = self.dials.take(now, &self.circle) {
+            return Some((peer, Motive::Missing));
+        }
+        // Only a node of the open network has any use for strangers.
+        if self.circle.is_alone() || !self.open {
+            self.bridge = None;
+            return None;
+        }
+        let seeds = self.seeds.iter().chain(&self.listed_seeds);
+        let seeds = seeds.filter(|seed| seed.address != self.circle.own);
+        let first_visits = || Bridge::new(seeds.clone().cloned(), now, &mut self.rng);
+        let bridge = self.bridge.get_or_insert_with(first_visits);
+        if self.visits >= MAX_VISITS {
+            return None;
+        }
+        // Any of these may be in another network.
+        let known = seeds.chain(self.contacts.iter().flat_map(Contacts::peers));
+        let known = || known.filter(|_| !self.phone).cloned().collect();
+        let peer = bridge.next(now, &mut self.rng, known)?;
+        self.visits += 1;
+        Some((peer, Motive::Visit))
+    }
+
+    pub(crate) fn dial_ended(&mut self, peer: &Peer, motive: Motive, linked: bool, now: Instant) {
+        match motive {
+            Motive::Missing => {
+                let longest = if self.circle.is_alone() {
+                    LONGEST_WAIT_ALONE
+                } else {
+                    LONGEST_WAIT
+                };
+                self.dials.ended(peer, now, longest, &mut self.rng);
+            }
+            Motive::Visit => {
+                self.visits -= 1;
+                if let Some(bridge) = &mut self.bridge {
+                    bridge.ended(peer, linked, now, &mut self.rng);
+                }
+            }
+            Motive::Nearby => {}
+        }
+    }
+
+    /// True once: when the local network is to be searched.
+    pub(crate) fn starts_lan_search(&mut self, now: Instant) -> bool {
+        let missing = self.lan_when_alone && self.dials.any(&self.circle);
+        self.missing_since = missing.then(|| self.missing_since.unwrap_or(now));
+        let due = match self.missing_since {
+            Some(since) => since.plus(LAN_AFTER) <= now,
+            // With no known peer, there is no answer to wait for.
+            None => self.lan_when_alone && self.circle.is_alone(),
+        };
+        if due {
+            (self.lan_when_alone, self.missing_since) = (false, None);
+        }
+        due
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Instant> {
+        let visit = self.bridge.as_ref().filter(|_| self.visits < MAX_VISITS);
+        let lan = self.missing_since.map(|since| since.plus(LAN_AFTER));
+        let all = [
+            self.dials.due(&self.circle),
+            visit.map(Bridge::due),
+            lan,
+            self.remember_at,
+        ];
+        all.into_iter().flatten().min()
+    }
+
+    /// Collects the peers to dial, taking from each kind in turn.
+    fn gather(&mut self, now: Instant) {
+        let remembered = self.contacts.as_ref().map_or(&[][..], Contacts::peers);
+        let kinds = [
+            &*self.nearby.make_contiguous(),
+            &self.seeds,
+            &self.listed_seeds,
+            remembered,
+        ];
+        let most = kinds.iter().map(|kind| kind.len()).max().unwrap_or(0);
+        let all =
+            (0..most).flat_map(|at| kinds.iter().filter_map(move |kind| kind.get(at).cloned()));
+        self.dials.update(all, now);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{key, peer, rng};
+
+    /// Whom a node without links dials within this time. Dials fail at once, or never end.
+    fn dialled(config: JoinConfig, millis: u64, fail: bool) -> Vec<PublicKey> {
+        let mut seeker = Seeker::new(key(0), true, config, rng(), Instant::ZERO);
+        let mut peers = Vec::new();
+        while let Some(now) = seeker.deadline().filter(|at| at.as_millis() <= millis) {
+            let (peer, motive) = seeker.next_dial(now).unwrap();
+            peers.push(peer.address);
+            if fail {
+                seeker.dial_ended(&peer, motive, false, now);
+            }
+        }
+        peers
+    }
+
+    fn seeds(numbers: impl Iterator<Item = u8>) -> JoinConfig {
+        JoinConfig {
+            seeds: numbers.map(peer).collect(),
+            ..JoinConfig::default()
+        }
+    }
+
+    #[test]
+    fn a_seed_that_refuses_is_tried_less_and_less() {
+        // At 0, 0.2, 0.6, 1.4 and 3.0 s, or up to half as early.
+        let count = dialled(seeds(1..=1), 1_300, true).len();
+        assert!((3..=4).contains(&count), "{count}");
+    }
+
+    #[test]
+    fn all_who_may_be_there_are_tried_at_once_and_friends_first() {
+        let mut config = seeds(1..=20);
+        config.friends = [18, 19, 20].map(key).into();
+        let expected: Vec<_> = (18..=20).chain(1..=17).map(key).collect();
+        assert_eq!(dialled(config, 1_000, false), expected);
+    }
+
+    #[test]
+    fn a_node_does_not_dial_itself() {
+        assert_eq!(dialled(seeds(0..=0), 60_000, true), []);
+    }
+
+    #[test]
+    fn nodes_of_the_local_network_are_remembered_up_to_a_bound() {
+        let mut seeker = Seeker::new(key(0), true, JoinConfig::default(), rng(), Instant::ZERO);
+        for number in 1..100 {
+            seeker.found_nearby(&peer(number), Instant::ZERO);
+        }
+        assert_eq!(
+            (seeker.nearby.len(), &seeker.nearby[0]),
+            (MAX_NEARBY, &peer(36))
+        );
+    }
+}

@@ -1,0 +1,62 @@
+//! A whole ToM node without I/O. Every driver and binding runs this one, and adds only sockets, timers and disks.
+//!
+//! [`tom_core::Node`] is the protocol. An [`Engine`] adds the policy around it: Noise links, which addresses may be
+//! dialled, invites, contact memory, joining and finding friends again, and one [vocabulary](api) of requests,
+//! replies and events. It is `no_std` and needs an allocator.
+//!
+//! A driver repeats three steps: feed what has happened, [`poll`](Engine::poll) and send
+//! [packets](Engine::packets) until none is left, and sleep until the [deadline](Engine::deadline).
+//!
+//! ```
+//! use tom_core::{Node, Settings, entropy::Seed, identity::SoftKeys, storage::*, time::Instant};
+//! use tom_engine::{Config, Engine, Output, api::request::Join};
+//!
+//! // Take the key and both seeds from the system's entropy.
+//! let (keys, now) = (SoftKeys::from_seed([1; 32]), Instant::ZERO);
+//! let heap = Heap::with_capacities(Capacities::phone());
+//! let node = Node::with_settings(heap, &keys, Settings::default(), Seed::new([2; 32]), now).unwrap();
+//! let mut engine = Engine::new(node, &keys, Config::default(), &Seed::new([3; 32]), now);
+//! engine.clock(now, 1_800_000_000_000);
+//!
+//! let invite = "tom://tom1qrgy4v3jws4mf2e6zd5t63s4unndqgj2kudqz6a0s5s2xvkfw7rnw4lysdd@192.0.2.7:4433";
+//! engine.request(now, Join::new(invite.into()).into()).unwrap();
+//! engine.tick(now);
+//! while let Some(output) = engine.poll() {
+//!     if let Output::Reply { result, .. } = output {
+//!         println!("{result:?}");
+//!     }
+//! }
+//! while let Some(batch) = engine.packets() {
+//!     println!("send {} bytes to {}", batch.bytes.len(), batch.path.remote);
+//!     engine.packets_sent();
+//! }
+//! ```
+//!
+//! | folder | subject |
+//! |---|---|
+//! | `engine/` | the loop around the core: inputs, outputs, time and records |
+//! | `api/` | requests, replies and events, and how each request is carried out |
+//! | `links/` | the table of links, dials, and links that the driver feeds: QUIC, streams, a radio |
+//! | `noise/` | the Noise link over packets and streams |
+//! | `join/`, `invite/` | finding the first link, and friends |
+//! | `address/` | which addresses may be dialled |
+#![cfg_attr(not(test), no_std)]
+
+extern crate alloc;
+
+pub mod address;
+pub mod api;
+mod engine;
+mod invite;
+mod join;
+mod links;
+pub mod noise;
+#[cfg(test)]
+mod testing;
+#[cfg(test)]
+mod tests;
+
+pub use engine::{Config, Engine, Message, Output, Recorder, StoreKey, Transmit, TransportConfig};
+pub use invite::{Invite, InviteError, ParsePeerError, Peer, PeerError};
+pub use join::{Contacts, JoinConfig};
+pub use links::{Link, LinkEvent, TransportKind};

@@ -1,0 +1,464 @@
+//! Dials: host names, kept peers, the choice between the driver's transport and Noise, and who is told the result.
+//!
+//! Nothing says which link a peer speaks. So the driver's transport gets a head start, and Noise follows if it stays
+//! silent. A Noise link that came up first is replaced if the transport answers after all. Spec: link-noise, "Beside
+//! QUIC".
+
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+use alloc::{format, vec::Vec};
+use core::net::SocketAddr;
+
+use tom_core::api::{Input, LinkEvent, SocketId};
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::{Instant, Span};
+
+use super::{Link, TransportKind};
+use crate::api::{Event, RequestError, RequestId};
+use crate::join::Motive;
+use crate::noise::DialError;
+use crate::{Config, Engine, Output, Peer, TransportConfig};
+
+/// How often the host names of kept peers are resolved again.
+const RESOLVE_INTERVAL: Span = Span::from_secs(60);
+/// The capacity of each table here. Beyond it a dial fails at once, or uses only the driver's transport.
+const CAPACITY: usize = 512;
+
+/// Who waits for a dial.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Search(Motive),
+    Request(RequestId),
+    /// The peer is to be kept, and the request is answered once its host names are resolved.
+    Keep(Option<RequestId>),
+}
+
+#[derive(Debug)]
+struct Attempt {
+    peer: Peer,
+    purpose: Purpose,
+    resolving: bool,
+}
+
+#[derive(Debug)]
+struct Kept {
+    peer: Peer,
+    addrs: Vec<SocketAddr>,
+    resolve_at: Option<Instant>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Style {
+    Once,
+    Kept,
+    Punched,
+}
+
+/// A Noise dial beside one of the transport.
+#[derive(Debug)]
+struct Fallback {
+    style: Style,
+    addrs: Vec<SocketAddr>,
+    /// `None` once it has started.
+    due: Option<Instant>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Dialer {
+    transport: Option<TransportConfig>,
+    resolver: bool,
+    attempts: Vec<Attempt>,
+    kept: BTreeMap<PublicKey, Kept>,
+    fallbacks: BTreeMap<PublicKey, Fallback>,
+    /// Peers that have answered the transport, and have not failed to since.
+    speak_transport: BTreeSet<PublicKey>,
+    /// Peers that were reported as unreachable, and have had no link since.
+    reported: BTreeSet<PublicKey>,
+}
+
+impl Dialer {
+    pub(crate) const fn new(config: &Config) -> Self {
+        Self {
+            transport: config.transport,
+            resolver: config.resolver,
+            attempts: Vec::new(),
+            kept: BTreeMap::new(),
+            fallbacks: BTreeMap::new(),
+            speak_transport: BTreeSet::new(),
+            reported: BTreeSet::new(),
+        }
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Instant> {
+        let fallbacks = self.fallbacks.values().filter_map(|fallback| fallback.due);
+        fallbacks
+            .chain(self.kept.values().filter_map(|kept| kept.resolve_at))
+            .min()
+    }
+}
+
+/// Returns whether the key is new. A full set forgets one, which costs only a needless dial or report.
+fn insert_bounded(set: &mut BTreeSet<PublicKey>, key: PublicKey) -> bool {
+    if set.len() >= CAPACITY && !set.contains(&key) {
+        set.pop_first();
+    }
+    set.insert(key)
+}
+
+impl<K: Keys> Engine<K> {
+    /// Stays linked with a peer from now on. The addresses are the caller's choice, and are not filtered. They
+    /// replace earlier ones.
+    ///
+    /// # Errors
+    /// No more peers can be kept, or a node without a transport is given its own key or no address.
+    pub fn keep(
+        &mut self,
+        now: Instant,
+        key: PublicKey,
+        addrs: &[SocketAddr],
+    ) -> Result<(), DialError> {
+        self.advance(now);
+        self.keep_at(Peer::at(key, addrs), addrs.to_vec())?;
+        self.start(now);
+        Ok(())
+    }
+
+    /// Whether the node was told to stay linked with this peer.
+    #[must_use]
+    pub fn is_kept(&self, peer: &PublicKey) -> bool {
+        self.dialer.kept.contains_key(peer)
+    }
+
+    /// Answers [`Output::Resolve`], with no address if no name resolves.
+    pub fn resolved(&mut self, now: Instant, peer: &Peer, addrs: &[SocketAddr]) {
+        self.start(now);
+        let waits = |attempt: &mut Attempt| attempt.resolving && attempt.peer == *peer;
+        for attempt in self
+            .dialer
+            .attempts
+            .extract_if(.., waits)
+            .collect::<Vec<_>>()
+        {
+            self.dial_resolved(attempt.peer, attempt.purpose, addrs.to_vec());
+        }
+        self.wake();
+    }
+
+    pub(crate) fn dial(&mut self, peer: Peer, purpose: Purpose) {
+        if self.dialer.attempts.len() >= CAPACITY {
+            self.attempt_ended(&peer, purpose, false);
+        } else if self.dialer.resolver && peer.is_named() {
+            self.outputs.push_back(Output::Resolve(peer.clone()));
+            self.dialer.attempts.push(Attempt {
+                peer,
+                purpose,
+                resolving: true,
+            });
+        } else {
+            let addrs = peer.literal_addresses();
+            self.dial_resolved(peer, purpose, addrs);
+        }
+    }
+
+    fn dial_resolved(&mut self, peer: Peer, purpose: Purpose, addrs: Vec<SocketAddr>) {
+        let key = peer.address;
+        if let Purpose::Keep(request) = purpose {
+            // The application may have named other places meanwhile.
+            let outdated = request.is_none()
+                && self
+                    .dialer
+                    .kept
+                    .get(&key)
+                    .is_none_or(|kept| kept.peer != peer);
+            let result = if outdated {
+                Ok(())
+            } else {
+                self.keep_at(peer, addrs)
+            };
+            if let Some(id) = request {
+                self.reply_done(id, result.map_err(RequestError::from));
+            }
+        } else if self.links.has(&key) {
+            self.attempt_ended(&peer, purpose, true);
+        } else if addrs.is_empty() {
+            let asked = matches!(purpose, Purpose::Request(_));
+            self.report_unresolved(&peer, asked);
+            self.attempt_ended(&peer, purpose, false);
+        } else {
+            self.dialer.attempts.push(Attempt {
+                peer,
+                purpose,
+                resolving: false,
+            });
+            self.dial_at(key, addrs);
+        }
+    }
+
+    fn keep_at(&mut self, peer: Peer, mut addrs: Vec<SocketAddr>) -> Result<(), DialError> {
+        let (key, now) = (peer.address, self.now);
+        let resolve_at =
+            (self.dialer.resolver && peer.is_named()).then(|| now.plus(RESOLVE_INTERVAL));
+        let known = self.dialer.kept.get(&key).map(|kept| &kept.addrs);
+        let limit = self
+            .dialer
+            .transport
+            .map_or(CAPACITY, |transport| transport.max_kept);
+        if known.is_none() && self.dialer.kept.len() >= limit {
+            return Err(DialError::Full);
+        }
+        if addrs.is_empty() && resolve_at.is_some() {
+            // A name that does not resolve now may do so later. Until then the last addresses stay.
+            addrs = known.cloned().unwrap_or_default();
+            self.report_unresolved(&peer, true);
+        } else if known != Some(&addrs) && self.dialer.transport.is_some() {
+            self.outputs.push_back(Output::Keep {
+                peer: key,
+                addrs: addrs.clone(),
+            });
+            self.fall_back(key, Style::Kept, addrs.clone());
+        } else if known != Some(&addrs) {
+            self.dial_noise(&key, Style::Kept, &addrs)?;
+        }
+        self.dialer.kept.insert(
+            key,
+            Kept {
+                peer,
+                addrs,
+                resolve_at,
+            },
+        );
+        self.wake();
+        Ok(())
+    }
+
+    /// Dials once. The core is told the result, and so is every attempt for this peer.
+    pub(crate) fn dial_at(&mut self, peer: PublicKey, addrs: Vec<SocketAddr>) {
+        if self.dialer.transport.is_some() && !addrs.is_empty() {
+            self.fall_back(peer, Style::Once, addrs.clone());
+            self.outputs.push_back(Output::Dial {
+                peer,
+                addrs,
+                upgrade: false,
+            });
+        } else if let Err(error) = self.dial_noise(&peer, Style::Once, &addrs) {
+            self.dial_failed(peer, (!addrs.is_empty()).then(|| format!("{error}")));
+        }
+    }
+
+    /// Dials over a punched path. A failure is not reported.
+    pub(crate) fn connect(&mut self, peer: PublicKey, socket: SocketId, remote: SocketAddr) {
+        if self.dialer.transport.is_some() {
+            self.fall_back(peer, Style::Punched, [remote].into());
+        } else if self.dial_noise(&peer, Style::Punched, &[remote]).is_err() {
+            return;
+        }
+        self.outputs.push_back(Output::Connect {
+            peer,
+            socket,
+            remote,
+        });
+    }
+
+    fn fall_back(&mut self, peer: PublicKey, style: Style, mut addrs: Vec<SocketAddr>) {
+        let Dialer {
+            transport: Some(transport),
+            fallbacks,
+            speak_transport,
+            ..
+        } = &mut self.dialer
+        else {
+            return;
+        };
+        if self.noise.is_none()
+            || speak_transport.contains(&peer)
+            || self.links.has(&peer) && style != Style::Kept
+        {
+            return;
+        }
+        let mut due = self.now.plus(transport.head_start);
+        // A second dial neither delays the first nor takes its addresses away.
+        if let Some(earlier) = fallbacks.remove(&peer) {
+            due = earlier.due.unwrap_or(due);
+            if style == Style::Once {
+                addrs.extend(earlier.addrs);
+                addrs.truncate(tom_core::wire::MAX_CANDIDATES);
+            }
+        }
+        if fallbacks.len() < CAPACITY {
+            fallbacks.insert(
+                peer,
+                Fallback {
+                    style,
+                    addrs,
+                    due: Some(due),
+                },
+            );
+            self.wake();
+        }
+    }
+
+    fn dial_noise(
+        &mut self,
+        peer: &PublicKey,
+        style: Style,
+        addrs: &[SocketAddr],
+    ) -> Result<(), DialError> {
+        let endpoint = &mut self.noise.as_mut().ok_or(DialError::Nowhere)?.endpoint;
+        match (style, addrs) {
+            (Style::Punched, [remote]) => endpoint.connect(self.now, peer, *remote),
+            (Style::Kept, _) => {
+                endpoint.keep(self.now, peer, addrs)?;
+                // Only a dial with a time limit reports a failure.
+                let _may_be_linked = endpoint.dial(self.now, peer, addrs);
+                Ok(())
+            }
+            (Style::Once | Style::Punched, _) => endpoint.dial(self.now, peer, addrs),
+        }
+    }
+
+    pub(crate) fn continue_dials(&mut self) {
+        let now = self.now;
+        let mut due = Vec::new();
+        self.dialer.fallbacks.retain(|peer, fallback| {
+            let starts = fallback.due.take_if(|at| *at <= now).is_some();
+            due.extend(starts.then(|| (*peer, fallback.style, fallback.addrs.clone())));
+            // Nothing else would end a punch, since its failure is not reported.
+            !starts || fallback.style != Style::Punched
+        });
+        for (peer, style, addrs) in due {
+            if !self.links.has(&peer) {
+                let _the_transport_reports = self.dial_noise(&peer, style, &addrs);
+            }
+        }
+        let stale = self.dialer.kept.values_mut().filter_map(|kept| {
+            kept.resolve_at
+                .take_if(|at| *at <= now)
+                .map(|_| kept.peer.clone())
+        });
+        for peer in stale.collect::<Vec<_>>() {
+            self.dial(peer, Purpose::Keep(None));
+        }
+    }
+
+    /// Whether a link that is lost will be dialled again where it was.
+    pub(super) fn redials_kept(&self, link: &Link) -> bool {
+        let kept = self.dialer.kept.get(&link.peer);
+        kept.is_some_and(|kept| kept.addrs.contains(&link.remote))
+    }
+
+    pub(super) fn dial_succeeded(&mut self, link: &Link) {
+        let peer = link.peer;
+        let fallback = self.dialer.fallbacks.remove(&peer);
+        self.dialer.reported.remove(&peer);
+        if link.transport != TransportKind::Noise {
+            insert_bounded(&mut self.dialer.speak_transport, peer);
+            if let Some(noise) = &mut self.noise {
+                noise.endpoint.abandon(&peer);
+            }
+        } else if self.dialer.transport.is_some()
+            && link.dialed
+            && (fallback.is_some() || self.is_kept(&peer))
+        {
+            // The peer may have started between the transport's last try and that of Noise.
+            self.outputs.push_back(Output::Dial {
+                peer,
+                addrs: [link.remote].into(),
+                upgrade: true,
+            });
+        }
+        self.end_attempts(&peer, true);
+    }
+
+    pub(super) fn transport_dial_failed(&mut self, peer: PublicKey, reason: String) {
+        self.dialer.speak_transport.remove(&peer);
+        let fallback = self.dialer.fallbacks.remove(&peer);
+        if self.links.has(&peer) {
+            return;
+        }
+        match (self.dialer.kept.get(&peer), &mut self.noise) {
+            (Some(kept), _) => self.fall_back(peer, Style::Kept, kept.addrs.clone()),
+            (None, Some(noise)) if fallback.is_some() => noise.endpoint.abandon(&peer),
+            (None, _) => {}
+        }
+        self.dial_failed(peer, Some(reason));
+    }
+
+    pub(super) fn noise_dial_failed(&mut self, peer: PublicKey) {
+        // Beside a transport, that one's failure ends the dial.
+        if self.dialer.transport.is_none() {
+            let reason = "no answer over Noise; the node is down, the address is stale, UDP is blocked on the way, \
+                          or the node accepts only QUIC, as releases before 0.3 do without `--link quic,noise`";
+            self.dial_failed(peer, Some(reason.into()));
+        }
+    }
+
+    /// This may run while an output of the core is carried out, so it must not drain the core. `reason` is `None` if
+    /// there was no address to try.
+    fn dial_failed(&mut self, peer: PublicKey, reason: Option<String>) {
+        self.feed(Input::Link(LinkEvent::DialFailed { peer }));
+        if let Some(reason) = reason {
+            let asked = |attempt: &Attempt| {
+                attempt.peer.address == peer && matches!(attempt.purpose, Purpose::Request(_))
+            };
+            self.report_unreachable(peer, reason, self.dialer.attempts.iter().any(asked));
+            self.end_attempts(&peer, false);
+        }
+    }
+
+    fn report_unresolved(&mut self, peer: &Peer, asked: bool) {
+        let reason = if self.dialer.resolver {
+            format!("no host name in `{}` resolves", peer.place)
+        } else {
+            format!(
+                "`{}` has no IP address, and this node resolves no host names",
+                peer.place
+            )
+        };
+        self.report_unreachable(peer.address, reason, asked);
+    }
+
+    /// Tells the application once of a peer that it wants.
+    fn report_unreachable(&mut self, peer: PublicKey, reason: String, asked: bool) {
+        let wanted = asked || self.is_kept(&peer) || self.seeker.is_friend(&peer);
+        if wanted && !self.links.has(&peer) && insert_bounded(&mut self.dialer.reported, peer) {
+            self.outputs.push_back(Output::Event(Event::Unreachable {
+                peer: peer.into(),
+                reason,
+            }));
+        }
+    }
+
+    fn end_attempts(&mut self, peer: &PublicKey, linked: bool) {
+        let waits = |attempt: &mut Attempt| !attempt.resolving && attempt.peer.address == *peer;
+        for attempt in self
+            .dialer
+            .attempts
+            .extract_if(.., waits)
+            .collect::<Vec<_>>()
+        {
+            // A new link to a stranger may end once the node has other neighbours.
+            let searched = matches!(
+                attempt.purpose,
+                Purpose::Search(Motive::Missing | Motive::Visit)
+            );
+            if linked && searched && !self.seeker.is_friend(peer) {
+                self.rest.mark_spare(*peer, self.now);
+            }
+            self.attempt_ended(&attempt.peer, attempt.purpose, linked);
+        }
+    }
+
+    fn attempt_ended(&mut self, peer: &Peer, purpose: Purpose, linked: bool) {
+        match purpose {
+            Purpose::Search(motive) => self.seeker.dial_ended(peer, motive, linked, self.now),
+            Purpose::Request(id) => self.reply_linked(id, linked),
+            Purpose::Keep(Some(id)) => self.reply_done(id, Err(RequestError::TooManyPeers)),
+            Purpose::Keep(None) => {
+                if let Some(kept) = self.dialer.kept.get_mut(&peer.address) {
+                    kept.resolve_at = Some(self.now.plus(RESOLVE_INTERVAL));
+                }
+            }
+        }
+        self.wake();
+    }
+}

@@ -1,0 +1,219 @@
+//! Dials, keeps and drops peers.
+
+use core::net::SocketAddr;
+
+use tom_core::api::LinkId;
+use tom_core::entropy::Seed;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::link::{Accept, NoiseLink};
+use tom_core::time::{Instant, Span};
+
+use super::peer::{MAX_ADDRESSES, Peer};
+use super::peers::PeerIndex;
+use super::{Endpoint, Event};
+
+/// The wait before a kept peer is dialled again after its link was closed here.
+const REDIAL_AFTER_CLOSE: Span = Span::from_secs(30);
+/// A dialling peer sends a keep-alive every 25 s. One that is silent for longer may be evicted.
+const EVICTABLE_AFTER: Span = Span::from_secs(120);
+
+/// Why a peer is not dialled.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum DialError {
+    /// There is a link already.
+    #[error("there is a link with this peer already")]
+    Linked,
+    /// The limit [`Config::peers`](super::Config::peers) is reached.
+    #[error("there are as many peers as the settings allow")]
+    Full,
+    /// The peer is this node itself.
+    #[error("this is the node's own address")]
+    Own,
+    /// No address was given.
+    #[error("there is no address to dial")]
+    Nowhere,
+}
+
+impl<K: Keys> Endpoint<K> {
+    /// Dials a peer at all these addresses at once, for [`Config::dial`](super::Config::dial) at most. An [`Event::Up`] or
+    /// an [`Event::DialFailed`] follows.
+    ///
+    /// # Errors
+    /// A [`DialError`]. No event follows.
+    pub fn dial(
+        &mut self,
+        now: Instant,
+        peer: &PublicKey,
+        addresses: &[SocketAddr],
+    ) -> Result<(), DialError> {
+        let at = self.entry_to_dial(now, peer, addresses)?;
+        let until = now.plus(self.config.dial);
+        let Some(known) = self.peers.get_mut(at).filter(|known| known.live.is_none()) else {
+            return Err(DialError::Linked);
+        };
+        known.until = Some(until);
+        known.silent = false;
+        self.start_handshake(now, at, peer);
+        Ok(())
+    }
+
+    /// Dials a peer over a punched path at once. Another dial to it goes on. A failure is not reported.
+    ///
+    /// # Errors
+    /// A [`DialError`].
+    pub fn connect(
+        &mut self,
+        now: Instant,
+        peer: &PublicKey,
+        remote: SocketAddr,
+    ) -> Result<(), DialError> {
+        let at = match self.peers.with_key(&peer.to_x()) {
+            Some(at) => at,
+            None => self.entry_to_dial(now, peer, &[remote])?,
+        };
+        let Some(known) = self.peers.get_mut(at).filter(|known| known.live.is_none()) else {
+            return Err(DialError::Linked);
+        };
+        known.who = Some(*peer);
+        known.punched = Some(remote);
+        known.silent |= known.until.is_none();
+        known.until = Some(now.plus(self.config.dial));
+        // A handshake that is under way would be repeated only after its back-off.
+        if let Some(init) = known.init.filter(|_| self.outgoing.has_room()) {
+            self.outgoing.push(remote.into(), &init);
+        }
+        self.start_handshake(now, at, peer);
+        Ok(())
+    }
+
+    /// Keeps a peer linked by dialling it whenever there is no link. Call it again to change the addresses.
+    ///
+    /// # Errors
+    /// A [`DialError`]. An existing link is not an error.
+    pub fn keep(
+        &mut self,
+        now: Instant,
+        peer: &PublicKey,
+        addresses: &[SocketAddr],
+    ) -> Result<(), DialError> {
+        let at = self.entry_to_dial(now, peer, addresses)?;
+        if let Some(known) = self.peers.get_mut(at) {
+            known.kept = true;
+            known.addresses = addresses.iter().copied().take(MAX_ADDRESSES).collect();
+            // Where there is a link that waits until it is gone.
+            self.start_handshake(now, at, peer);
+        }
+        Ok(())
+    }
+
+    /// Stops dialling and keeping a peer. A link to it stays.
+    pub(crate) fn abandon(&mut self, peer: &PublicKey) {
+        if let Some(at) = self.peers.with_key(&peer.to_x())
+            && let Some(known) = self.peers.get_mut(at).filter(|known| known.is_wanted())
+        {
+            known.kept = false;
+            if known.live.is_none() {
+                self.forget(at);
+            }
+        }
+    }
+
+    /// Finds or adds the table entry of a peer to dial.
+    pub(super) fn entry_to_dial(
+        &mut self,
+        now: Instant,
+        peer: &PublicKey,
+        addresses: &[SocketAddr],
+    ) -> Result<PeerIndex, DialError> {
+        if peer == self.keys.public() {
+            return Err(DialError::Own);
+        }
+        if addresses.is_empty() {
+            return Err(DialError::Nowhere);
+        }
+        let x = peer.to_x();
+        let at = match self.peers.with_key(&x) {
+            Some(at) => at,
+            None => {
+                self.make_room(now);
+                let noise = self.noise(now, Accept::Only(*peer));
+                let fresh = Peer::new(x, noise, now);
+                self.peers.insert(fresh).ok_or(DialError::Full)?
+            }
+        };
+        if let Some(known) = self.peers.get_mut(at) {
+            known.who = Some(*peer);
+            if !known.kept {
+                known.addresses.clear();
+            }
+            for addr in addresses {
+                if known.addresses.len() < MAX_ADDRESSES && !known.addresses.contains(addr) {
+                    known.addresses.push(*addr);
+                }
+            }
+        }
+        Ok(at)
+    }
+
+    pub(super) fn start_handshake(&mut self, now: Instant, at: PeerIndex, who: &PublicKey) {
+        if let Some(peer) = self.peers.get_mut(at) {
+            peer.closed = None;
+            peer.noise.dial(now, who);
+            peer.noise.tick(now, &self.keys);
+            self.settle(at, false);
+        }
+    }
+
+    /// Ends a link. The other end finds out by silence.
+    pub fn close(&mut self, now: Instant, link: LinkId) {
+        let Some(at) = self.peers.linked(link) else {
+            return;
+        };
+        let Some(peer) = self.peers.get_mut(at) else {
+            return;
+        };
+        if !peer.kept {
+            return self.forget(at);
+        }
+        peer.noise.hang_up();
+        peer.live = None;
+        peer.closed = Some(now.plus(REDIAL_AFTER_CLOSE));
+        self.peers.unlink(link);
+        self.arm(at);
+    }
+
+    pub(super) fn noise(&mut self, now: Instant, accept: Accept) -> NoiseLink {
+        let seed = Seed::new(self.drbg.array());
+        let mut noise = NoiseLink::new(self.keys.public(), accept, &seed, now);
+        if let Some((at, unix_ms)) = self.wall {
+            noise.clock(at, unix_ms);
+        }
+        noise
+    }
+
+    /// If the table is full, evicts a stranger or an incoming peer that has long been silent.
+    pub(super) fn make_room(&mut self, now: Instant) {
+        if self.peers.is_full() && !self.drop_stranger() {
+            let gone = |peer: &&Peer| !peer.is_wanted() && now.since(peer.heard) >= EVICTABLE_AFTER;
+            let quiet = self.peers.iter().filter(|(_, peer)| gone(peer));
+            if let Some((at, _)) = quiet.min_by_key(|(_, peer)| peer.heard) {
+                self.lose(at);
+            }
+        }
+    }
+
+    pub(super) fn drop_stranger(&mut self) -> bool {
+        let strangers = self.peers.iter().filter(|(_, peer)| peer.is_stranger());
+        let oldest = strangers.min_by_key(|(_, peer)| peer.since);
+        let found = oldest.map(|(at, _)| at);
+        found.map(|at| self.forget(at)).is_some()
+    }
+
+    /// Lets go of a peer whose link may be up.
+    fn lose(&mut self, at: PeerIndex) {
+        if let Some(live) = self.peers.get(at).and_then(|peer| peer.live) {
+            self.events.push_back(Event::Down { link: live.link });
+        }
+        self.forget(at);
+    }
+}

@@ -1,0 +1,169 @@
+//! Handles incoming packets.
+
+use core::net::{IpAddr, SocketAddr};
+
+use tom_core::crypto::Tom1;
+use tom_core::crypto::noise::Read1;
+use tom_core::identity::{Keys, XPublic};
+use tom_core::link::packet::{INIT_LEN, MAC_LEN};
+use tom_core::link::{Accept, Admit, Admitted, Heard, LinkSid, Packet, Reject};
+use tom_core::time::Instant;
+
+use super::peer::Peer;
+use super::{Datagram, Endpoint, Path};
+
+/// The offset of Noise message 1 in an INIT.
+const NOISE1_AT: usize = 5;
+
+impl<K: Keys> Endpoint<K> {
+    /// Processes a packet. Drain all events before using the returned datagram, because its link may be new.
+    pub fn receive<'b>(
+        &mut self,
+        now: Instant,
+        path: Path,
+        packet: &'b mut [u8],
+    ) -> Option<Datagram<'b>> {
+        match self.read(now, path, packet) {
+            Ok(datagram) => datagram,
+            Err(reject) => {
+                let at = usize::from(reject.code() - Reject::UnknownPacket.code());
+                if let Some(count) = self.rejects.get_mut(at) {
+                    *count += 1;
+                }
+                None
+            }
+        }
+    }
+
+    fn read<'b>(
+        &mut self,
+        now: Instant,
+        path: Path,
+        packet: &'b mut [u8],
+    ) -> Result<Option<Datagram<'b>>, Reject> {
+        if self.events.len() > 2 * self.config.peers {
+            return Err(Reject::Overloaded);
+        }
+        // Who sent an INIT stands in it sealed, and the gate lends the packet out whole.
+        let mut init: Option<[u8; INIT_LEN]> = packet.first_chunk().copied();
+        let admitted = match self.gate.admit(now, &source(path.remote), packet) {
+            Admit::Pass(admitted) => admitted,
+            Admit::Reply(cookie) => {
+                // As long as the socket takes no more, nobody new is answered.
+                if self.outgoing.has_room() && self.cookies != Some(0) {
+                    self.cookies = self.cookies.map(|left| left - 1);
+                    self.outgoing.push(path, &cookie);
+                }
+                return Ok(None);
+            }
+            Admit::Drop(reject) => return Err(reject),
+        };
+        let clear = *admitted.packet();
+        let at = match clear.to() {
+            Some(name) => self.peers.named(name).ok_or(Reject::UnknownSid)?,
+            None => {
+                let init = init.as_mut().ok_or(Reject::BadLength)?;
+                let x = sender(&self.keys, init).ok_or(Reject::BadTag)?;
+                match self.peers.with_key(&x) {
+                    Some(at) => at,
+                    None => return self.accept_stranger(now, path, x, admitted).map(|()| None),
+                }
+            }
+        };
+        let peer = self.peers.get_mut(at).ok_or(Reject::UnknownSid)?;
+        let heard = peer.noise.handle(now, &self.keys, admitted);
+        if heard == Err(Reject::Crossed)
+            && let Some(init) = peer.call_back(path)
+        {
+            self.outgoing.push(path, init);
+        }
+        let heard = heard?;
+        let lost = update_peer(peer, now, path, clear);
+        self.settle(at, lost);
+        let live = self.peers.get(at).and_then(|peer| peer.live);
+        Ok(match (heard, live) {
+            (Heard::Datagram(bytes), Some(live)) => Some(Datagram {
+                link: live.link,
+                bytes,
+            }),
+            (Heard::Datagram(_) | Heard::Nothing, _) => None,
+        })
+    }
+
+    /// Answers a new peer.
+    fn accept_stranger(
+        &mut self,
+        now: Instant,
+        path: Path,
+        x: XPublic,
+        init: Admitted<'_>,
+    ) -> Result<(), Reject> {
+        let mut noise = self.noise(now, Accept::Anybody);
+        noise.handle(now, &self.keys, init)?;
+        // Only now is it certain that it has the key it shows, and nobody makes way for less.
+        let strangers = self.peers.iter().filter(|(_, peer)| peer.is_stranger());
+        if strangers.count() >= self.config.strangers {
+            self.drop_stranger();
+        }
+        self.make_room(now);
+        let mut peer = Peer::new(x, noise, now);
+        peer.asked_from = Some(path);
+        let at = self.peers.insert(peer).ok_or(Reject::Overloaded)?;
+        self.settle(at, false);
+        Ok(())
+    }
+}
+
+/// Identifies the sender of an INIT with one key agreement. Overwrites the copy.
+fn sender(keys: &impl Keys, init: &mut [u8; INIT_LEN]) -> Option<XPublic> {
+    let own = keys.public();
+    let (head, rest) = init.split_at_mut(NOISE1_AT);
+    let name = LinkSid(*head.last_chunk()?);
+    // NLK-3.
+    let mut prologue = [0; 45];
+    let parts = b"ToM1-link".iter().chain(&name.0).chain(own.as_bytes());
+    prologue
+        .iter_mut()
+        .zip(parts)
+        .for_each(|(to, from)| *to = *from);
+    let noise1 = rest.get_mut(..INIT_LEN - MAC_LEN - NOISE1_AT)?;
+    let read = Read1::start::<Tom1>(keys, &own.to_x(), &prologue, noise1).ok()?;
+    Some(*read.sender_x())
+}
+
+/// An address as cookies are bound to it. Spec NLK-8.
+fn source(remote: SocketAddr) -> [u8; 18] {
+    let ip = match remote.ip() {
+        IpAddr::V4(ip) => ip.to_ipv6_mapped(),
+        IpAddr::V6(ip) => ip,
+    };
+    let mut bytes = [0; 18];
+    let parts = ip.octets().into_iter().chain(remote.port().to_le_bytes());
+    bytes
+        .iter_mut()
+        .zip(parts)
+        .for_each(|(to, from)| *to = from);
+    bytes
+}
+
+/// Updates a peer after an authenticated packet. Returns true if one end lost the previous session.
+fn update_peer(peer: &mut Peer, now: Instant, path: Path, clear: Packet) -> bool {
+    match clear {
+        Packet::Init { .. } | Packet::Init2 { .. } => {
+            peer.asked_from = Some(path);
+            false
+        }
+        Packet::Resp { to, .. } => {
+            let lost = peer.was_answered(now);
+            peer.heard(now, path, to, 0);
+            lost
+        }
+        Packet::Data { to, n } => {
+            let first = peer.answered.take_if(|name| *name == to).is_some();
+            let lost = first && peer.was_confirmed(now, to);
+            peer.heard(now, path, to, n);
+            lost
+        }
+        Packet::Cookie { .. } | _ => false,
+    }
+}

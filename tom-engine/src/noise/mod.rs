@@ -1,0 +1,11 @@
+//! The Noise link, over packets and over streams. Spec: link-noise.
+//!
+//! An [`Engine`](crate::Engine) runs an [`Endpoint`] itself. A [`StreamLink`] belongs to one connection, and its
+//! driver feeds it to the engine like any other link.
+
+mod endpoint;
+pub(crate) mod fragments;
+mod stream;
+
+pub use endpoint::{Batch, Config, Datagram, DialError, Endpoint, Event, Path, Sending};
+pub use stream::{StreamError, StreamLink};

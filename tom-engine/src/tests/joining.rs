@@ -1,0 +1,113 @@
+use super::*;
+use crate::api::request;
+
+fn invite(net: &mut Net, number: u8) -> String {
+    let Ok(Reply::Invite(made)) = net.call(number, request::Invite::new()) else {
+        panic!("no invite")
+    };
+    made.invite
+}
+
+/// Node 2 has joined node 1 by its invite.
+fn friends() -> Net {
+    let mut net = Net::new();
+    (1..=2).for_each(|number| net.start(number, open().durable(true), remembering()));
+    let invite = invite(&mut net, 1);
+    net.call(2, request::Join::new(invite)).unwrap();
+    net.run_until(1, |net| net.is_linked(1, 2));
+    net.run(2);
+    net
+}
+
+#[test]
+fn a_friend_that_has_moved_finds_the_other_from_its_memory() {
+    for (moves, stays) in [(1, 2), (2, 1)] {
+        let mut net = friends();
+        net.start_at(moves, addr(9), open().durable(true), remembering());
+        let id = net.send(stays, moves, b"where are you?");
+        net.run_until(90, |net| net.is_proven(stays, id));
+    }
+}
+
+#[test]
+fn the_maker_of_an_invite_is_reported_once_and_found_hours_later() {
+    let mut net = Net::new();
+    net.start(2, open(), remembering());
+    net.call(2, request::Join::new(format!("tom://{}", peer(1))))
+        .unwrap();
+    net.run(3 * 3_600);
+    let reasons = net.hosts[&2].unreachable();
+    assert!(
+        matches!(reasons[..], [reason] if reason.contains("no answer")),
+        "{reasons:?}"
+    );
+    net.start(1, open(), remembering());
+    net.run_until(60, |net| net.is_linked(2, 1));
+}
+
+#[test]
+fn a_message_that_was_confirmed_before_a_restart_is_proven_but_not_delivered_again() {
+    let mut net = friends();
+    for _ in 0..2 {
+        let id = net.send(1, 2, b"to start a session");
+        net.run_until(5, |net| net.is_proven(1, id));
+    }
+    let id = net.send(1, 2, b"once");
+    net.run_until(1, |net| net.hosts[&2].received.len() == 3);
+    net.packets.clear();
+    // Sessions are not kept, so the sender has to seal the message again.
+    net.host(2)
+        .disk
+        .retain(|StoreKey([kind, ..]), _| matches!(kind, 0 | 0xfe));
+    net.start(2, open().durable(true), remembering());
+    net.run_until(600, |net| net.is_proven(1, id));
+    assert_eq!(net.host(2).received.len(), 0);
+}
+
+#[test]
+fn a_host_name_is_resolved_by_the_driver_and_again_each_minute() {
+    let mut net = Net::new();
+    net.start(1, Settings::default(), Config::default());
+    net.start(
+        2,
+        Settings::default(),
+        Config {
+            resolver: true,
+            ..Config::default()
+        },
+    );
+    let keep = request::Keep::new(format!("{}@relay.example:4433", key(1)));
+    net.host(2)
+        .engine
+        .request(Instant::ZERO, keep.into())
+        .unwrap();
+    for addrs in [&[][..], &[addr(1)]] {
+        net.run_until(61, |net| !net.hosts[&2].others.is_empty());
+        let (now, host) = (net.now, net.host(2));
+        let Some(Output::Resolve(peer)) = host.others.pop() else {
+            panic!("nothing to resolve")
+        };
+        assert!(peer.hosts().eq([("relay.example", 4433)]));
+        host.engine.resolved(now, &peer, addrs);
+    }
+    net.run_until(1, |net| net.is_linked(2, 1));
+    assert_eq!(
+        net.host(2).unreachable(),
+        ["no host name in `relay.example:4433` resolves"]
+    );
+}
+
+#[test]
+fn the_local_network_is_searched_once_a_seed_has_been_silent() {
+    let (mut net, mut config) = (Net::new(), Config::default());
+    (config.join.seeds, config.join.lan_when_alone) = (vec![peer(9)], true);
+    net.start(1, open(), config);
+    net.start(2, open(), Config::default());
+    net.run_until(10, |net| {
+        matches!(net.hosts[&1].others[..], [Output::SearchLan])
+    });
+    let now = net.now;
+    assert_eq!(now.as_millis(), 3_000);
+    net.host(1).engine.found_nearby(now, peer(2));
+    net.run_until(1, |net| net.is_linked(1, 2));
+}

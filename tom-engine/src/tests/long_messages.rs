@@ -1,0 +1,87 @@
+use super::*;
+
+const LONG: usize = 60_000;
+
+/// Nodes 1 and 3 are linked with the relay 2, and never directly.
+fn line(fragments: [bool; 3]) -> Net {
+    let mut net = Net::new();
+    for (number, fragments) in (1..).zip(fragments) {
+        net.start(
+            number,
+            Settings::default(),
+            Config {
+                fragments,
+                ..Config::default()
+            },
+        );
+        net.host(number).engine.advertise(Instant::ZERO, &[]);
+    }
+    net.keep(1, 2);
+    net.keep(3, 2);
+    net.run(1);
+    net
+}
+
+fn payload(number: usize) -> Vec<u8> {
+    (0..LONG).map(|at| (at / 7 + number) as u8).collect()
+}
+
+#[test]
+fn the_longest_message_crosses_a_relay() {
+    let mut net = line([true; 3]);
+    let longest = vec![7; net.host(1).engine.core().max_payload()];
+    let id = net.send(1, 3, &longest);
+    net.run_until(1, |net| net.is_proven(1, id));
+    assert_eq!(
+        (longest.len(), &net.host(3).received[0]),
+        (65_399, &longest)
+    );
+}
+
+#[test]
+fn only_the_lost_fragments_are_sent_again() {
+    let mut net = line([true; 3]);
+    (net.loss_percent, net.bytes_sent) = (10, 0);
+    for number in 0..20 {
+        let id = net.send(1, 2, &payload(number));
+        net.run_until(120, |net| net.is_proven(1, id));
+    }
+    assert_eq!(
+        net.host(2).received,
+        (0..20).map(payload).collect::<Vec<_>>()
+    );
+    // Whole datagrams would get through once in 200 tries.
+    assert!(net.bytes_sent < 20 * LONG * 3 / 2, "{}", net.bytes_sent);
+}
+
+#[test]
+fn a_burst_waits_for_the_receiver_and_arrives_whole() {
+    let mut net = line([true; 3]);
+    let ids: Vec<_> = (0..12)
+        .map(|number| net.send(1, 2, &payload(number)))
+        .collect();
+    net.drain();
+    assert!(net.packets.len() <= 2 * 55, "{}", net.packets.len());
+    net.run_until(70, |net| ids.iter().all(|id| net.is_proven(1, *id)));
+    assert_eq!(net.host(2).received.len(), 12);
+}
+
+#[test]
+fn a_neighbour_without_the_feature_is_sent_no_fragment() {
+    let mut net = line([true, true, false]);
+    let [long, short] = [&payload(0)[..], b"hi"].map(|payload| net.send(1, 3, payload));
+    net.run(20);
+    assert!(net.is_proven(1, short) && !net.is_proven(1, long));
+    let drops = net.host(3).engine.status().drops;
+    assert!(drops.is_empty(), "{drops:?}");
+}
+
+#[test]
+fn a_link_that_is_closed_ends_at_once_on_both_sides() {
+    let mut net = line([true; 3]);
+    let relay = &mut net.host(2).engine;
+    let (link, _) = relay.links().find(|(_, link)| link.peer == key(1)).unwrap();
+    relay.close(link);
+    net.run_until(1, |net| !net.is_linked(1, 2) && !net.is_linked(2, 1));
+    net.run_until(40, |net| net.is_linked(1, 2));
+}

@@ -1,0 +1,146 @@
+use serde_json::{Value, json};
+use tom_core::error::Refusal;
+
+use super::*;
+use crate::api::{self, Hex, request};
+
+/// Six nodes of the open network, which have joined through the first.
+fn network() -> Net {
+    let mut net = Net::new();
+    for number in 1..=6 {
+        let mut config = Config::default();
+        config.join.seeds = vec![peer(1)];
+        net.start(number, open(), config);
+    }
+    net.run(60);
+    net
+}
+
+fn ask(net: &mut Net, number: u8, request: &Value) -> Value {
+    let now = net.now;
+    let id = net
+        .host(number)
+        .engine
+        .request_json(now, request.to_string().as_bytes())
+        .unwrap();
+    net.run_until(120, |net| net.hosts[&number].replies.contains_key(&id));
+    serde_json::from_str(&api::to_json(&net.host(number).replies[&id])).unwrap()
+}
+
+#[test]
+fn a_message_is_submitted_traced_and_read_under_one_id() {
+    let net = &mut network();
+    let (from, to) = (key(2).to_string(), key(3).to_string());
+    let id = &ask(
+        net,
+        2,
+        &json!({ "do": "submit", "to": to, "hex": "6869", "trace": true }),
+    )["id"];
+    assert_eq!(&ask(net, 2, &json!({ "do": "outbox" }))[0]["id"], id);
+    net.run(2);
+    assert_eq!(
+        ask(net, 2, &json!({ "do": "path", "id": id }))["state"],
+        "delivered"
+    );
+    assert_eq!(
+        ask(net, 3, &json!({ "do": "read", "from": from, "id": id })),
+        json!({ "ok": true })
+    );
+    net.run(2);
+    let read = format!(r#"{{"event":"message","id":{id},"state":"read"}}"#);
+    assert!(
+        net.host(2)
+            .events
+            .iter()
+            .any(|event| event.to_json() == read)
+    );
+}
+
+#[test]
+fn a_broadcast_reaches_every_other_application() {
+    let mut net = network();
+    net.call(2, request::Broadcast::new(Hex(b"all".into())))
+        .unwrap();
+    net.run(5);
+    for number in [1, 3, 4, 5, 6] {
+        let heard = |output: &Output| matches!(output, Output::Broadcast { payload, .. } if payload == b"all");
+        assert!(net.host(number).others.iter().any(heard), "{number}");
+    }
+}
+
+#[test]
+fn an_anchor_is_set_read_back_and_read_by_another() {
+    let (net, state) = (&mut network(), "07".repeat(32));
+    let set = ask(net, 2, &json!({ "do": "set_anchor", "hex": state }));
+    assert_eq!(set["set"], json!({ "version": 1, "confirmed": true }));
+    let read = ask(net, 3, &json!({ "do": "anchor", "of": key(2).to_string() }));
+    assert_eq!(
+        (&read["state"], &read["known_since"]),
+        (&json!(state), &json!("2027-01-15"))
+    );
+}
+
+#[test]
+fn readings_wait_for_room_up_to_a_bound() {
+    let mut net = network();
+    let now = net.now;
+    for number in 0..70 {
+        let request = request::Anchor::new().of(Some(key(number).into()));
+        net.host(2).engine.request(now, request.into()).unwrap();
+    }
+    net.run_until(600, |net| net.hosts[&2].replies.len() == 70);
+    assert_eq!(
+        net.host(2)
+            .replies
+            .values()
+            .filter(|result| result.is_err())
+            .count(),
+        6
+    );
+}
+
+#[test]
+fn a_wrong_request_gets_an_error_that_says_what_is_wrong() {
+    let net = &mut Net::new();
+    net.start(1, Settings::default(), Config::default());
+    for (request, says) in [
+        (json!([]), "not a request"),
+        (json!({ "do": "dance" }), "unknown variant"),
+        (
+            json!({ "do": "submit", "to": "nobody", "hex": "" }),
+            "is no address",
+        ),
+        (
+            json!({ "do": "submit", "to": key(2).to_string(), "hex": "abc" }),
+            "one is missing",
+        ),
+        (json!({ "do": "recall", "id": "00" }), "32 digits"),
+        (
+            json!({ "do": "join", "invite": "https://example.org" }),
+            "begins with tom://",
+        ),
+        (
+            json!({ "do": "set_anchor", "hex": "00" }),
+            "64 hexadecimal digits",
+        ),
+        (json!({ "do": "anchor" }), "keeps to its peers"),
+    ] {
+        let answer = ask(net, 1, &request);
+        assert!(
+            answer["error"].as_str().unwrap().contains(says) && answer["input"] == true,
+            "{answer}"
+        );
+    }
+}
+
+#[test]
+fn a_driver_that_never_polls_is_refused_before_the_engine_grows() {
+    let mut net = Net::new();
+    net.start(1, Settings::default(), Config::default());
+    let engine = &mut net.host(1).engine;
+    let mut ask = || engine.request(Instant::ZERO, request::Outbox::new().into());
+    assert_eq!(
+        (0..2_000).position(|_| ask() == Err(Refusal::Backpressure)),
+        Some(1_024)
+    );
+}
