@@ -212,7 +212,14 @@ fn copy(home: &Path, tree: &Path) -> Result<()> {
     let workspace = workspace.context("Cargo.toml: no workspace")?;
     let members = BUILT.map(toml::Value::from);
     workspace.insert("members".to_owned(), members.to_vec().into());
+    workspace.remove("default-members");
     workspace.remove("exclude");
+    // Each binary runs only briefly, so optimising our own crates does not pay.
+    let profiles = manifest.get_mut("profile").and_then(|it| it.get_mut("dev"));
+    let optimised = profiles.and_then(|it| it.get_mut("package")?.as_table_mut());
+    if let Some(optimised) = optimised {
+        optimised.retain(|name, _| !name.starts_with("tom-"));
+    }
     std::fs::write(tree.join("Cargo.toml"), manifest.to_string())?;
     // These parts of the core are not copied.
     let core = tree.join("tom-core/Cargo.toml");
@@ -246,8 +253,6 @@ fn build(tree: &Path) -> Result<Option<String>> {
         .current_dir(tree)
         .env("CARGO_TARGET_DIR", "build")
         .env("RUSTFLAGS", "-Awarnings")
-        // Each binary runs only briefly, so optimising does not pay.
-        .env("CARGO_PROFILE_DEV_OPT_LEVEL", "0")
         .env("CARGO_PROFILE_DEV_DEBUG", "false")
         .status()
         .context("cargo")?;
