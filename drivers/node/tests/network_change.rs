@@ -127,7 +127,9 @@ fn two_alone_find_each_other_again_after_a_move_and_a_long_outage() {
     lab.moves(0, 1);
     two.hear_each_other("after the move");
     lab.pull_the_plug(0);
-    thread::sleep(Duration::from_secs(17));
+    wait_for("both have lost the link", || {
+        two.links(0) + two.links(1) == 0
+    });
     lab.put_it_in_again(0, 1);
     two.hear_each_other("after the outage");
 }
@@ -141,9 +143,8 @@ fn whoever_comes_back_calls_a_neighbour_that_has_given_it_up() {
     let two = Two::new(&lab);
     lab.moves(0, 1);
     two.hear_each_other("after the move");
-    let links = |at: usize| status(&two.dirs[at])["links"].as_array().unwrap().len();
     lab.deafen(1, 0);
-    wait_for("one has given the other up", || links(1) == 0);
+    wait_for("one has given the other up", || two.links(1) == 0);
     lab.pull_the_plug(0);
     thread::sleep(Duration::from_secs(2));
     lab.undeafen(1, 0);
@@ -170,6 +171,10 @@ impl Two {
             dirs,
             nodes: [called, calls],
         }
+    }
+
+    fn links(&self, at: usize) -> usize {
+        status(&self.dirs[at])["links"].as_array().unwrap().len()
     }
 
     fn hear_each_other(&self, when: &str) {
