@@ -4,6 +4,8 @@ WHEEL=$TARGET/wheel
 
 # Builds the wheel `tom-protocol` and installs it, alone, for $WHEEL/venv/bin/python.
 install_wheel() {
+  # Once for each run of the gate.
+  if [ -n "${TOM_RUN:-}" ] && [ -e "$TOM_RUN/wheel" ]; then return; fi
   need_pypi maturin 1.16.0
   rm -rf "$WHEEL"
   mkdir -p "$WHEEL"
@@ -20,4 +22,5 @@ END
   if full; then "${maturin[@]}" --release; else CARGO=$WHEEL/cargo "${maturin[@]}" --compression-method stored; fi
   "${PYTHON:-python3}" -m venv "$WHEEL/venv"
   "$WHEEL/venv/bin/pip" install --quiet --disable-pip-version-check --no-index --find-links "$WHEEL" tom-protocol
+  if [ -n "${TOM_RUN:-}" ]; then touch "$TOM_RUN/wheel"; fi
 }

@@ -1,0 +1,49 @@
+# Sourced by .ci/run: a slow step runs only if its own inputs differ from those with which it last passed.
+# The hashes are committed, so a tree gives the same answer on every machine.
+
+PASSED=.ci/passed.txt
+
+# The Git pathspecs of each slow step's own inputs. The code that a step merely compiles is not among them:
+# the other steps test it, and `--full` runs everything.
+declare -A INPUTS=(
+  [routers]='.ci/routers .ci/tools.sh packages Cargo.toml Cargo.lock drivers/node/Cargo.toml drivers/node/src/flavour.rs'
+  [boards]='.ci/boards .ci/bare.sh examples/boards drivers/radio/Cargo.toml drivers/radio/src drivers/radio/tests/phy* tom-core/Cargo.toml'
+  [crates]='.ci/crates Cargo.lock *Cargo.toml */LICENSE examples/hello tom-core/examples drivers/*/examples/*
+    :(glob)*/README.md :(glob)drivers/*/README.md :(glob)*/src/lib.rs :(glob)drivers/*/src/lib.rs'
+  [cluster]='.ci/cluster drivers/sim/Cargo.toml drivers/sim/cluster drivers/sim/python'
+  [natlab]='.ci/natlab natlab Cargo.lock tom-core/src/open/traversal drivers/udp drivers/quinn/src'
+  [mutants]='.ci/mutants conformance/mutants conformance/src/mutants.rs conformance/src/cli/mutants.rs conformance/src/judge*
+    conformance/vectors conformance/transcripts conformance/ports/rust tom-core/src'
+)
+
+is_slow() { [ -n "${INPUTS[$1]:-}" ]; }
+
+# inputs_hash STEP: of the names and contents in the working tree, committed or not.
+inputs_hash() (
+  set -f
+  # shellcheck disable=SC2086  # one word per pathspec
+  git ls-files -z --cached --others --exclude-standard -- ${INPUTS[$1]} | LC_ALL=C sort -zu |
+    while IFS= read -rd '' file; do if [ -f "$file" ]; then printf '%s\0' "$file"; fi; done |
+    xargs -0r sha256sum | sha256sum | cut -c1-16
+)
+
+# has_passed STEP HASH
+has_passed() { grep -qx "$1 $2" "$PASSED"; }
+
+# record_pass STEP HASH
+record_pass() {
+  local lines
+  lines=$({ sed "/^$1 /d" "$PASSED"; echo "$1 $2"; } | LC_ALL=C sort)
+  echo "$lines" >"$PASSED"
+}
+
+# Fails if a pathspec matches nothing: after a move, its step would no longer notice changes.
+check_inputs() (
+  set -f
+  for step in "${!INPUTS[@]}"; do
+    for path in ${INPUTS[$step]}; do
+      [ -n "$(git ls-files --cached --others --exclude-standard -- "$path")" ] ||
+        fail "$path, an input of the step $step, is gone; correct .ci/slow.sh"
+    done
+  done
+)
