@@ -1,6 +1,7 @@
 //! A node's settings.
 
 mod connectivity;
+mod identity;
 mod links;
 mod start;
 mod tcp;
@@ -11,17 +12,17 @@ use std::time::Duration;
 
 use tom_core::Settings;
 use tom_core::storage::Capacities;
-use tom_host::{Identity, data_dir};
+use tom_host::Identity;
 
 use crate::adversary::Adversary;
 #[cfg(feature = "lan")]
 use crate::bootstrap::LocalNetwork;
-use crate::bootstrap::{Invite, Sources};
+use crate::bootstrap::Sources;
 use crate::error::Error;
 use crate::flavour;
-use crate::peer::Peer;
 use crate::pump::Advertise;
 use crate::status::Waiting;
+use crate::{Invite, Peer};
 
 pub use connectivity::Connectivity;
 
@@ -57,6 +58,7 @@ pub struct Builder {
     server: bool,
     quic: bool,
     noise: Option<SocketAddr>,
+    noise_beside_quic: bool,
     tcp: tcp::TcpSettings,
     adversary: Option<Adversary>,
     #[cfg(feature = "tape")]
@@ -90,6 +92,7 @@ impl Default for Builder {
             server: false,
             quic: true,
             noise: None,
+            noise_beside_quic: true,
             tcp: tcp::TcpSettings::default(),
             adversary: None,
             #[cfg(feature = "tape")]
@@ -102,7 +105,7 @@ impl Default for Builder {
 
 impl Builder {
     /// The data directory. It holds the `identity`, the first contacts (`seeds`, one `ADDRESS@HOST:PORT` per line),
-    /// the peers met so far (`peers`) and the last `port`. Default: [`data_dir`], or none if the identity is given in
+    /// the peers met so far (`peers`) and the last `port`. Default: [`data_dir`](crate::data_dir), or none if the identity is given in
     /// another way.
     #[must_use]
     pub fn data(mut self, dir: impl Into<PathBuf>) -> Self {
@@ -251,8 +254,16 @@ impl Builder {
         self
     }
 
-    /// Also listens on this UDP address for nodes that use Noise links instead of QUIC, and dials over both. Messages
-    /// over about 1,000 bytes need QUIC. Default: QUIC only.
+    /// Whether QUIC's socket also carries Noise links, which nodes in C and on small devices use. The node dials over
+    /// Noise when QUIC stays silent for a second. Default: yes.
+    #[must_use]
+    pub fn noise_beside_quic(mut self, noise: bool) -> Self {
+        self.noise_beside_quic = noise;
+        self
+    }
+
+    /// Gives Noise links a socket of their own at this UDP address, which sends and receives in batches. Default:
+    /// they [share QUIC's](Builder::noise_beside_quic).
     #[must_use]
     pub fn noise(mut self, addr: SocketAddr) -> Self {
         self.noise = Some(addr);
@@ -260,8 +271,7 @@ impl Builder {
     }
 
     /// Whether to speak QUIC. Without it the node speaks only Noise over UDP, at the address of [`Builder::listen`].
-    /// Then its messages hold about 1,000 bytes, its neighbours must speak [Noise](Builder::noise) too, and it has no
-    /// links over TCP. Default: yes.
+    /// Then its neighbours must speak Noise too, and it has no links over TCP. Default: yes.
     #[must_use]
     pub fn quic(mut self, quic: bool) -> Self {
         self.quic = quic;
@@ -295,22 +305,6 @@ impl Builder {
         self
     }
 
-    fn take_identity(&mut self) -> Result<Identity, Error> {
-        match (self.identity.take(), self.identity_file.take()) {
-            (Some(identity), _) => Ok(identity),
-            (None, Some(path)) => Ok(Identity::load_or_create(&path)?),
-            (None, None) => {
-                let dir = match self.sources.data.take() {
-                    Some(dir) => dir,
-                    None => data_dir()?,
-                };
-                let identity = Identity::load_or_create(&dir.join("identity"));
-                self.sources.data = Some(dir);
-                Ok(identity?)
-            }
-        }
-    }
-
     /// Reads the outbox from the store while no node runs. For a running node, use
     /// [`Client::outbox`](crate::Client::outbox).
     ///
@@ -318,7 +312,7 @@ impl Builder {
     /// The identity or the store cannot be used, or a node uses it.
     pub fn outbox(mut self) -> Result<Vec<Waiting>, Error> {
         match self.store.take().filter(|path| path.exists()) {
-            Some(path) => crate::store::outbox(&path, self.take_identity()?, self.capacities),
+            Some(path) => crate::store::outbox(&path, self.take_identity()?.0, self.capacities),
             None => Ok(Vec::new()),
         }
     }

@@ -7,33 +7,29 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::{broadcast, mpsc, oneshot, watch};
+use tokio::sync::{broadcast, mpsc, oneshot};
 use tokio::time::Instant;
 use tom_core::api::DeliveryId;
 use tom_core::identity::PublicKey;
 use tom_core::report::{MessagePath, PeerInfo};
-use tom_core::time::Span;
 use tom_core::wire::{Class, Handle, MessageId};
+use tom_engine::api::{self, Hex, Reply, Request, RequestError, request};
+use tom_engine::{Invite, Peer};
 
-use crate::bootstrap::Invite;
 use crate::builder::Builder;
 use crate::error::Error;
-use crate::event::{Event, Events};
+use crate::event::{ApiEvents, Broadcast, Broadcasts, Events};
 use crate::message::{Inbox, Messages};
-use crate::peer::Peer;
-use crate::pump::{Command, Post};
+use crate::pump::{Command, Pump, SendRequest};
 use crate::sending::{Delivery, Sending};
 use crate::status::{Report, Waiting};
-
-/// How long shutdown waits for the mDNS goodbye.
-const GOODBYE: Duration = Duration::from_secs(1);
 
 /// A running node. Clones share it, and it stops when the last one is dropped.
 ///
 /// ```no_run
 /// # async fn example(address: tom::Address) -> Result<(), tom::Error> {
 /// let node = tom::Client::start().await?;
-/// node.send(address, b"hi").await?;
+/// node.deliver(address, b"hi").await?;
 /// # Ok(()) }
 /// ```
 #[derive(Clone, Debug)]
@@ -47,23 +43,21 @@ pub(crate) struct Inner {
     pub(crate) local: SocketAddr,
     pub(crate) patience: Duration,
     pub(crate) has_radio: bool,
-    pub(crate) posts: mpsc::Sender<Post>,
+    pub(crate) sends: mpsc::Sender<SendRequest>,
     pub(crate) commands: mpsc::Sender<Command>,
-    pub(crate) invites: mpsc::Sender<Peer>,
     pub(crate) inbox: Arc<Inbox>,
-    pub(crate) events: broadcast::WeakSender<Event>,
-    /// Closed when the node's search for others has ended.
-    pub(crate) searching: watch::Receiver<()>,
+    pub(crate) events: broadcast::WeakSender<api::Event>,
+    pub(crate) broadcasts: broadcast::WeakSender<Broadcast>,
 }
 
 /// A message to send, with its options.
 #[derive(Clone, Debug)]
 pub struct Outgoing {
-    to: PublicKey,
-    bytes: Vec<u8>,
-    lifetime: Option<Duration>,
-    class: Class,
-    trace: bool,
+    pub(crate) to: PublicKey,
+    pub(crate) bytes: Vec<u8>,
+    pub(crate) lifetime: Option<Duration>,
+    pub(crate) class: Class,
+    pub(crate) trace: bool,
 }
 
 impl Outgoing {
@@ -105,6 +99,9 @@ impl Client {
     /// Starts a node with the identity of this user (made on the first start) and no peers. Must be
     /// called inside a tokio runtime.
     ///
+    /// If another node, such as `tom node`, runs with that identity, this one gets an identity of its own in the
+    /// folder `programs` of the data directory, and takes the other as its first contact.
+    ///
     /// # Errors
     /// The identity file is unusable, or no socket can be opened.
     pub async fn start() -> Result<Self, Error> {
@@ -129,6 +126,38 @@ impl Client {
         self.inner.local
     }
 
+    /// Sends a message, and returns only with the recipient's proof. `to` is an [`Address`](crate::Address), an
+    /// [`Invite`] or a [`Peer`], or the text of one. The last two say where the recipient is, so they need no other
+    /// first contact.
+    ///
+    /// # Errors
+    /// [`Error::Unproven`] if no proof has come within [10 s by default](Builder::patience). Otherwise as
+    /// [`Client::send`], or `to` is malformed.
+    pub async fn deliver(
+        &self,
+        to: impl ToString,
+        bytes: impl AsRef<[u8]>,
+    ) -> Result<Delivery, Error> {
+        let wrong = |why: &dyn ToString| {
+            RequestError::Input(format!("this is no recipient: {}", why.to_string()))
+        };
+        let to = to.to_string();
+        let address = if to.contains('@') {
+            let peer = Peer::parse(&to).map_err(|why| wrong(&why))?;
+            let address = peer.address;
+            self.join(Invite::new(peer, None)).await?;
+            address
+        } else {
+            Peer::address_in(&to).map_err(|why| wrong(&why))?
+        };
+        let delivery = self.send(address, bytes).await?;
+        if delivery.is_delivered() {
+            Ok(delivery)
+        } else {
+            Err(Error::Unproven(delivery))
+        }
+    }
+
     /// Sends a message and waits for the recipient's proof. After [10 s by default](Builder::patience) it returns the
     /// state reached so far, and the node goes on trying.
     ///
@@ -147,37 +176,14 @@ impl Client {
     pub async fn submit(&self, message: Outgoing) -> Result<Sending, Error> {
         let since = Instant::now();
         let (reply, answer) = oneshot::channel();
-        let lifetime = message
-            .lifetime
-            .map(|life| Span::from_millis(u64::try_from(life.as_millis()).unwrap_or(u64::MAX)));
-        let Outgoing {
-            to,
-            bytes,
-            class,
-            trace,
-            ..
-        } = message;
-        let post = Post {
-            to,
-            bytes,
-            lifetime,
-            class,
-            trace,
-            reply,
-        };
-        self.inner
-            .posts
-            .send(post)
-            .await
-            .map_err(|_| Error::Stopped)?;
-        let posted = answer
-            .await
-            .map_err(|_| Error::Stopped)?
-            .map_err(Error::Refused)?;
+        let queued = self.inner.sends.send(SendRequest { message, reply }).await;
+        queued.map_err(|_| Error::Stopped)?;
+        let accepted = answer.await.map_err(|_| Error::Stopped)?;
+        let (id, progress) = accepted.map_err(Error::Refused)?;
         Ok(Sending {
-            id: posted.id,
+            id,
             since,
-            progress: posted.progress,
+            progress,
         })
     }
 
@@ -196,12 +202,29 @@ impl Client {
     /// A stream of events from now on. Each stream gets every event.
     #[must_use]
     pub fn events(&self) -> Events {
-        let from = match self.inner.events.upgrade() {
-            Some(events) => events.subscribe(),
-            // The node has stopped, so return a closed stream.
-            None => broadcast::channel(1).1,
-        };
-        Events { from }
+        Events {
+            all: self.api_events(),
+        }
+    }
+
+    /// Like [`Client::events`], in the vocabulary that all languages share. It also says why a peer cannot be linked.
+    #[must_use]
+    pub fn api_events(&self) -> ApiEvents {
+        ApiEvents(subscribe(&self.inner.events))
+    }
+
+    /// A stream of the open network's broadcasts from now on. [`request::Broadcast`] sends one.
+    #[must_use]
+    pub fn broadcasts(&self) -> Broadcasts {
+        Broadcasts(subscribe(&self.inner.broadcasts))
+    }
+
+    /// Makes any [request] of the vocabulary that all languages share, and waits for its reply.
+    ///
+    /// # Errors
+    /// The request has failed, or the node was shut down.
+    pub async fn call(&self, request: impl Into<Request>) -> Result<Reply, Error> {
+        Command::call(&self.inner.commands, request.into()).await
     }
 
     /// Tells the sender of a message that it was read, as [`Message::read`](crate::Message::read)
@@ -210,9 +233,9 @@ impl Client {
     /// # Errors
     /// The node has no room for the receipt now, or was shut down.
     pub async fn read(&self, from: PublicKey, id: DeliveryId) -> Result<(), Error> {
-        self.ask(|reply| Command::Read { from, id, reply })
-            .await?
-            .map_err(Error::Refused)
+        self.call(request::Read::new(from.into(), id.reference.into()))
+            .await
+            .map(drop)
     }
 
     /// The attempts made for one of this node's messages, or `None` if the node has forgotten it.
@@ -220,7 +243,8 @@ impl Client {
     /// # Errors
     /// The node was shut down.
     pub async fn message_path(&self, id: MessageId) -> Result<Option<MessagePath>, Error> {
-        self.ask(|reply| Command::Path { id, reply }).await
+        self.in_pump(move |pump| pump.engine.core().message_path(id))
+            .await
     }
 
     /// The node as it is now.
@@ -228,7 +252,7 @@ impl Client {
     /// # Errors
     /// The node was shut down.
     pub async fn report(&self) -> Result<Report, Error> {
-        self.ask(|reply| Command::Status { reply }).await
+        self.in_pump(Pump::report).await
     }
 
     /// The messages of this node that are under way, oldest first.
@@ -236,7 +260,7 @@ impl Client {
     /// # Errors
     /// The node was shut down.
     pub async fn outbox(&self) -> Result<Vec<Waiting>, Error> {
-        self.ask(|reply| Command::Outbox { reply }).await
+        self.in_pump(|pump| Waiting::all(&mut pump.engine)).await
     }
 
     /// Recalls a message. The node stops sending it, and its holders delete it. A message that has arrived stays with
@@ -245,9 +269,7 @@ impl Client {
     /// # Errors
     /// No message with this id is under way, or the node was shut down.
     pub async fn recall(&self, id: MessageId) -> Result<(), Error> {
-        self.ask(|reply| Command::Recall { id, reply })
-            .await?
-            .map_err(Error::Refused)
+        self.call(request::Recall::new(id.into())).await.map(drop)
     }
 
     /// The peer records that this node knows: its neighbours, a sample of other nodes, and the results of the last
@@ -256,7 +278,7 @@ impl Client {
     /// # Errors
     /// The node was shut down.
     pub async fn known_peers(&self) -> Result<Vec<PeerInfo>, Error> {
-        self.ask(|reply| Command::Peers { reply }).await
+        self.in_pump(|pump| pump.engine.core().known_peers()).await
     }
 
     /// Asks along the ring for the peer record of a handle, or else for those of a few nodes near it. They appear in
@@ -265,9 +287,9 @@ impl Client {
     /// # Errors
     /// The node is not in the open network, knows nobody to ask, or was shut down.
     pub async fn look_up(&self, handle: Handle) -> Result<(), Error> {
-        self.ask(|reply| Command::LookUp { handle, reply })
-            .await?
-            .map_err(Error::Refused)
+        self.call(request::LookUp::new(Hex(handle.0.into())))
+            .await
+            .map(drop)
     }
 
     /// Stays connected with a peer from now on: dials it now and whenever it is lost.
@@ -275,19 +297,9 @@ impl Client {
     /// # Errors
     /// The limit of such peers is reached, or the node was shut down.
     pub async fn keep(&self, peer: &Peer) -> Result<(), Error> {
-        let addrs = peer.resolve().await;
-        let kept = self
-            .ask(|reply| Command::Keep {
-                peer: peer.address,
-                addrs,
-                reply: Some(reply),
-            })
-            .await?;
-        if kept {
-            Ok(())
-        } else {
-            Err(Error::TooManyPeers)
-        }
+        self.call(request::Keep::new(peer.to_string()))
+            .await
+            .map(drop)
     }
 
     /// Like [`Builder::join`], for a running node: it dials the maker of the invite until they answer.
@@ -295,8 +307,7 @@ impl Client {
     /// # Errors
     /// The node was shut down.
     pub async fn join(&self, invite: Invite) -> Result<(), Error> {
-        let sent = self.inner.invites.send(invite.peer).await;
-        sent.map_err(|_| Error::Stopped)
+        Ok(self.in_pump(|pump| pump.engine.join(invite.peer)).await??)
     }
 
     /// Dials a peer once, unless a link exists. Returns whether there is a link now. A lost link is not dialled
@@ -305,34 +316,28 @@ impl Client {
     /// # Errors
     /// The node was shut down.
     pub async fn dial(&self, peer: &Peer) -> Result<bool, Error> {
-        let addrs = peer.resolve().await;
-        let (ended, linked) = oneshot::channel();
-        let dial = Command::Dial {
-            peer: peer.address,
-            addrs,
-            ended,
-        };
-        let sent = self.inner.commands.send(dial).await;
-        sent.map_err(|_| Error::Stopped)?;
-        Ok(linked.await.is_ok())
+        let reply = self.call(request::Dial::new(peer.to_string())).await?;
+        Ok(matches!(reply, Reply::Done(done) if done.ok))
     }
 
     /// Stops the node and tells its neighbours. Undelivered messages wait in the [store](Builder::store) for the next
     /// start. Without a store they are lost.
     pub async fn shutdown(self) {
-        let mut searching = self.inner.searching.clone();
-        let _ended_already = self.ask(|reply| Command::Shutdown { reply }).await;
-        // The goodbye to the local network has its own time limit. This one covers a stalled runtime.
-        let _ = tokio::time::timeout(GOODBYE, searching.changed()).await;
+        let _ended_already = Command::ask(&self.inner.commands, Command::Shutdown).await;
     }
 
-    async fn ask<T>(&self, make: impl FnOnce(oneshot::Sender<T>) -> Command) -> Result<T, Error> {
-        let (reply, answer) = oneshot::channel();
-        self.inner
-            .commands
-            .send(make(reply))
-            .await
-            .map_err(|_| Error::Stopped)?;
-        answer.await.map_err(|_| Error::Stopped)
+    pub(crate) async fn in_pump<T: Send + 'static>(
+        &self,
+        function: impl FnOnce(&mut Pump) -> T + Send + 'static,
+    ) -> Result<T, Error> {
+        Command::run(&self.inner.commands, function).await
     }
+}
+
+/// After the node has stopped, the stream is closed.
+fn subscribe<T: Clone>(sender: &broadcast::WeakSender<T>) -> broadcast::Receiver<T> {
+    sender
+        .upgrade()
+        .unwrap_or_else(|| broadcast::Sender::new(1))
+        .subscribe()
 }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use tom_core::error::Refusal;
 use tom_engine::api::RequestError;
 
-/// Why a call failed. A message that was not proven delivered is never an error: see
+/// Why a call failed. Only [`Client::deliver`](crate::Client::deliver) takes a missing proof for an error: see
 /// [`Delivery`](crate::Delivery).
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -77,6 +77,31 @@ pub enum Error {
         /// What is wrong, and what to do.
         source: crate::RNodeError,
     },
+    /// [`Client::deliver`](crate::Client::deliver) got no proof in time. The message may still arrive: the node goes
+    /// on trying while it runs.
+    #[error("no proof of delivery has come; the message is `{}`, and the node goes on trying while it runs", .0.state().name())]
+    Unproven(crate::Delivery),
+    /// Another node runs with the identity in this file.
+    #[error("another node runs with the identity {}; end it, or give this one its own data directory", .0.display())]
+    IdentityInUse(PathBuf),
+    /// A request has failed.
+    #[error(transparent)]
+    Request(RequestError),
+}
+
+impl From<RequestError> for Error {
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "the others have no variant of their own"
+    )]
+    fn from(error: RequestError) -> Self {
+        match error {
+            RequestError::Refused(refusal) => Self::Refused(refusal),
+            RequestError::TooManyPeers => Self::TooManyPeers,
+            RequestError::LastAnchor => Self::LastAnchor,
+            other => Self::Request(other),
+        }
+    }
 }
 
 fn tcp_remedy(why: &io::Error) -> &'static str {

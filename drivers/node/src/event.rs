@@ -4,9 +4,10 @@
     reason = "the field `state` was released with the closed type"
 )]
 
-use tokio::sync::broadcast;
+use tokio::sync::broadcast::{self, error::RecvError};
 use tom_core::identity::PublicKey;
 use tom_core::wire::MessageId;
+use tom_engine::api;
 
 /// Something that happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,37 +83,30 @@ pub enum Event {
 }
 
 impl Event {
-    pub(crate) fn from_core(event: tom_core::api::Event) -> Option<Self> {
-        use tom_core::api::Event as Core;
+    fn from_api(event: api::Event) -> Option<Self> {
+        use api::Event as Api;
         Some(match event {
-            Core::Message { id, state } => Self::Message {
+            Api::Message { id, state, .. } => Self::Message {
                 id,
-                state: state.into(),
+                state: state.0.into(),
             },
-            Core::Kept { id, holders } => Self::Kept { id, holders },
-            Core::NoPrekey { peer } => Self::NoPrekey { peer },
-            Core::Session { peer } => Self::Session { peer },
-            Core::Neighbour { peer, .. } => Self::NeighbourUp { peer },
-            Core::NeighbourGone { peer } => Self::NeighbourDown { peer },
-            Core::Incompatible { peer, version } => Self::Incompatible { peer, version },
-            Core::Role { role } => Self::Role { role },
-            Core::AnchorSet { version } => Self::AnchorSet { version },
-            Core::Twin { by } => {
-                tracing::warn!(
-                    neighbour = %by,
-                    "another node runs with this one's identity, and gets part of its messages: end one of them"
-                );
-                Self::Twin { by }
-            }
-            Core::Bug(bug) => {
-                tracing::error!(
-                    ?bug,
-                    "a rule inside the engine did not hold; please report it"
-                );
-                Self::Bug("a rule inside the engine did not hold")
-            }
-            // The result of a reading goes to its callers.
-            Core::AnchorRead { .. } | _ => return None,
+            Api::Kept { id, holders, .. } => Self::Kept { id, holders },
+            Api::NoPrekey { peer, .. } => Self::NoPrekey { peer: peer.0 },
+            Api::Session { peer, .. } => Self::Session { peer: peer.0 },
+            Api::NeighbourUp { peer, .. } => Self::NeighbourUp { peer: peer.0 },
+            Api::NeighbourDown { peer, .. } => Self::NeighbourDown { peer: peer.0 },
+            Api::Incompatible { peer, version, .. } => Self::Incompatible {
+                peer: peer.0,
+                version,
+            },
+            Api::Role { role, .. } => Self::Role { role: role.0 },
+            Api::AnchorSet { version, .. } => Self::AnchorSet { version },
+            Api::Twin { by, .. } => Self::Twin { by: by.0 },
+            Api::Bug { .. } => Self::Bug("a rule inside the engine did not hold"),
+            Api::StoreFails => Self::StoreFails,
+            Api::StoreWorks => Self::StoreWorks,
+            Api::Missed { count } => Self::Missed(count),
+            Api::Unreachable { .. } | _ => return None,
         })
     }
 }
@@ -120,16 +114,57 @@ impl Event {
 /// The events since this stream was created. Each stream gets all of them.
 #[derive(Debug)]
 pub struct Events {
-    pub(crate) from: broadcast::Receiver<Event>,
+    pub(crate) all: ApiEvents,
 }
 
 impl Events {
     /// The next event; `None` when the node has been shut down. Safe to cancel.
     pub async fn next(&mut self) -> Option<Event> {
-        match self.from.recv().await {
+        loop {
+            if let Some(event) = Event::from_api(self.all.next().await?) {
+                return Some(event);
+            }
+        }
+    }
+}
+
+/// Like [`Events`], in the vocabulary that all languages share. It has every event, also those with text.
+#[derive(Debug)]
+pub struct ApiEvents(pub(crate) broadcast::Receiver<api::Event>);
+
+impl ApiEvents {
+    /// The next event; `None` when the node has been shut down. Safe to cancel.
+    pub async fn next(&mut self) -> Option<api::Event> {
+        match self.0.recv().await {
             Ok(event) => Some(event),
-            Err(broadcast::error::RecvError::Lagged(missed)) => Some(Event::Missed(missed)),
-            Err(broadcast::error::RecvError::Closed) => None,
+            Err(RecvError::Lagged(count)) => Some(api::Event::Missed { count }),
+            Err(RecvError::Closed) => None,
+        }
+    }
+}
+
+/// A broadcast of the open network. Its origin is not authenticated, and it may be repeated.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Broadcast {
+    /// At most 1,000 bytes.
+    pub bytes: Vec<u8>,
+    /// The neighbour that forwarded it.
+    pub neighbour: PublicKey,
+}
+
+/// The broadcasts since this stream was created. One that falls 512 behind skips the oldest.
+#[derive(Debug)]
+pub struct Broadcasts(pub(crate) broadcast::Receiver<Broadcast>);
+
+impl Broadcasts {
+    /// The next broadcast; `None` when the node has been shut down. Safe to cancel.
+    pub async fn next(&mut self) -> Option<Broadcast> {
+        loop {
+            match self.0.recv().await {
+                Err(RecvError::Lagged(_)) => {}
+                result => return result.ok(),
+            }
         }
     }
 }

@@ -2,14 +2,13 @@
 #![expect(deprecated, reason = "this is the deprecated layer")]
 
 use std::net::SocketAddr;
-use std::str::FromStr;
 use std::time::Duration;
 
-use tom_core::identity::{AddressError, PublicKey};
+use tom_core::identity::PublicKey;
 use tom_core::stats::Stats;
 use tom_core::storage::TableUse;
 
-use crate::{Builder, Client, Error, LinkStatus, MessageId, ParsePeerError, Peer, StoreHealth};
+use crate::{Builder, Client, Error, LinkStatus, MessageId, StoreHealth};
 
 pub use tom_core::Config as EngineConfig;
 pub use tom_core::error::Drop;

@@ -1,15 +1,15 @@
 //! ToM, The Open Messaging, for programs on computers: a node in two lines.
 //!
 //! ```no_run
-//! # async fn example(address: tom::Address) -> Result<(), tom::Error> {
+//! # async fn example(invite: &str) -> Result<(), tom::Error> {
 //! let node = tom::Client::start().await?;
-//! let delivery = node.send(address, b"hi").await?;
-//! # assert!(delivery.is_delivered()); Ok(()) }
+//! node.deliver(invite, b"hi").await?;
+//! # Ok(()) }
 //! ```
 //!
 //! The node seals the message for its recipient, finds a route (direct or over relays) and retries over other routes.
-//! Only the recipient's proof counts as delivery. `send` returns when the proof arrives, or reports how far the
-//! message got.
+//! Only the recipient's proof counts as delivery. `deliver` returns when the proof arrives, and is an error
+//! without one. [`Client::send`] instead reports how far the message got.
 //!
 //! The other side reads a stream:
 //!
@@ -27,7 +27,7 @@
 //!
 //! A new node needs a first contact. Give it a [`Builder::seed`], give it an [`Invite`] with [`Builder::join`], or
 //! let it search the local network with `Builder::lan`. It remembers the peers it meets. A message's progress is a
-//! [`MessageState`]; the protocol is specified in `spec/`. This crate drives `tom-core` on computers: it adds QUIC
+//! [`MessageState`]; the protocol is specified in `spec/`. This crate drives `tom-engine` on computers: it adds QUIC
 //! (`tom-quinn`), time, randomness and the identity file. The outbox and the inbox are lost when the process ends,
 //! unless the node has a [`Builder::store`].
 //!
@@ -54,8 +54,8 @@
 //! |---|---|
 //! | `client`, `builder` | the running node, and its settings |
 //! | `message`, `sending`, `event`, `status` | what comes out |
-//! | `peer`, `error` | what goes in, and what goes wrong |
-//! | `bootstrap` | how a node gets its first link |
+//! | `error` | what goes wrong |
+//! | `bootstrap` | the files and the multicast by which a node gets its first link |
 //! | `address` | its candidates, port mappings and NAT64 |
 //! | `names` | names for people: yours, and those they claim |
 //! | `store` | what survives the process |
@@ -64,7 +64,8 @@
 //! | `flavour` | what a build for routers leaves out |
 //! | `legacy` | the first release's closed types, as a layer over their successors |
 //! | `tape` | the flight recorder |
-//! | `main.rs`, `cli` | the command `tom` |
+//! | `local_api` | the server of the local API |
+//! | `bin/tom` | the command `tom` |
 
 mod address;
 #[doc(hidden)]
@@ -77,11 +78,13 @@ mod event;
 #[doc(hidden)]
 pub mod flavour;
 mod legacy;
+#[cfg(all(unix, feature = "local-api"))]
+#[doc(hidden)]
+pub mod local_api;
 mod media;
 mod message;
 #[cfg(feature = "names")]
 pub mod names;
-mod peer;
 mod pump;
 mod sending;
 mod status;
@@ -89,31 +92,16 @@ mod status;
 pub mod store;
 #[cfg(feature = "tape")]
 mod tape;
-#[cfg(not(feature = "tape"))]
-mod tape {
-    //! No tape is ever made.
-    use tom_core::{api::Input, api::Output, api::Verdict, time::Instant};
-
-    #[derive(Debug)]
-    pub(crate) enum Taping {}
-
-    impl Taping {
-        pub(crate) fn before(&mut self, _now: Instant, _input: &Input<'_>) {}
-        pub(crate) fn after(&mut self, (): (), _verdict: Verdict) {}
-        pub(crate) fn output(&mut self, _now: Instant, _output: &Output<'_>) {}
-    }
-}
 
 pub use address::{MappingProtocol, PortMapping, Reachability};
-pub use bootstrap::{Cache, Invite, InviteError};
+pub use bootstrap::Cache;
 pub use builder::{Builder, Connectivity};
 pub use client::{Client, Outgoing};
 pub use error::Error;
-pub use event::{Event, Events};
+pub use event::{ApiEvents, Broadcast, Broadcasts, Event, Events};
 pub use legacy::*;
 pub use media::{LinkTransport, TcpFallback, TransportKind};
 pub use message::{Held, Message, Messages, Relay};
-pub use peer::{ParsePeerError, Peer};
 pub use sending::{Delivery, Sending};
 pub use status::{LinkStatus, ModemHealth, RadioStatus, Report, StoreHealth, Waiting};
 
@@ -127,6 +115,7 @@ pub use tom_core::report::{
 pub use tom_core::storage::Capacities;
 pub use tom_core::wire::open::Claim;
 pub use tom_core::wire::{Class, MessageId, Reference};
+pub use tom_engine::{Invite, InviteError, ParsePeerError, Peer, PeerError, api};
 pub use tom_host::{
     AddressKind, Error as IdentityError, Identity, Nat64Prefix, data_dir, private_dir,
 };

@@ -8,12 +8,14 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tokio::sync::{Notify, mpsc, oneshot};
 use tom_core::api::DeliveryId;
 use tom_core::identity::PublicKey;
-use tom_core::wire::Class;
+use tom_core::time::UnixTime;
+use tom_core::wire::{Class, TraceEntry};
+use tom_engine::api::request::Read;
 use tom_host::clock;
 
 use crate::Hop;
@@ -42,8 +44,8 @@ pub struct Message {
     /// The relays it crossed, in order, if the sender asked for a trace. The relays' claims are not verified.
     pub declared: Vec<Hop>,
     /// `ends` on the monotonic clock, since this machine's wall clock may be wrong.
-    pub(crate) expiry: tom_core::time::Instant,
-    pub(crate) commands: mpsc::WeakSender<Command>,
+    expiry: tom_core::time::Instant,
+    commands: mpsc::WeakSender<Command>,
 }
 
 /// A relay on a declared path.
@@ -57,6 +59,27 @@ pub struct Relay {
 }
 
 impl Message {
+    pub(crate) fn new(message: tom_engine::Message, commands: mpsc::WeakSender<Command>) -> Self {
+        let time = |unix: UnixTime| UNIX_EPOCH + Duration::from_secs(unix.as_secs());
+        let hop = |entry: &TraceEntry| Hop {
+            relay: entry.handle,
+            held: Duration::from_millis(entry.ms.into()),
+        };
+        Self {
+            id: message.id,
+            from: message.from,
+            bytes: message.payload,
+            written: time(message.written),
+            ends: time(message.ends),
+            in_session: message.in_session,
+            class: message.class,
+            neighbour: message.neighbour,
+            declared: message.relays.iter().map(hop).collect(),
+            expiry: message.expiry,
+            commands,
+        }
+    }
+
     /// The [declared](Self::declared) path: the relays that the message crossed, in order.
     pub fn relays(&self) -> impl Iterator<Item = Relay> + '_ {
         self.declared.iter().map(|hop| Relay {
@@ -84,17 +107,8 @@ impl Message {
     /// The node has no room for the receipt now, or was shut down.
     pub async fn read(&self) -> Result<(), Error> {
         let commands = self.commands.upgrade().ok_or(Error::Stopped)?;
-        let (reply, answer) = oneshot::channel();
-        let read = Command::Read {
-            from: self.from,
-            id: self.id,
-            reply,
-        };
-        commands.send(read).await.map_err(|_| Error::Stopped)?;
-        answer
-            .await
-            .map_err(|_| Error::Stopped)?
-            .map_err(Error::Refused)
+        let read = Read::new(self.from.into(), self.id.reference.into());
+        Command::call(&commands, read.into()).await.map(drop)
     }
 }
 
@@ -146,7 +160,7 @@ impl Inner {
             Some(from) => message.from == from,
             None => !self.streams.contains_key(&Some(message.from)),
         };
-        let (&at, _) = self.waiting.iter().find(|(_, it)| is_next(it))?;
+        let (&at, _) = self.waiting.iter().find(|(_, message)| is_next(message))?;
         let message = self.waiting.remove(&at)?;
         self.held += 1;
         Some((at, message))
@@ -175,7 +189,10 @@ impl Inbox {
     /// The number of unconfirmed messages, without expired traces.
     pub(crate) fn waiting(&self) -> usize {
         let inner = self.lock();
-        let waiting = inner.waiting.values().filter(|it| !it.is_old_probe());
+        let waiting = inner
+            .waiting
+            .values()
+            .filter(|message| !message.is_old_probe());
         waiting.count() + inner.held
     }
 

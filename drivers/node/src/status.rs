@@ -1,6 +1,5 @@
 //! Reports on a running node.
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -10,8 +9,9 @@ use tom_core::identity::PublicKey;
 use tom_core::report::{NetworkStatus, UnsettledMessage};
 use tom_core::stats::Stats;
 use tom_core::storage::TableUsage;
-use tom_core::time::{Span, UnixTime};
 use tom_core::wire::MessageId;
+use tom_engine::Engine;
+use tom_host::Identity;
 
 /// A node at one moment.
 #[derive(Clone, Debug)]
@@ -23,7 +23,7 @@ pub struct Report {
     pub name: Option<String>,
     /// Where its socket is bound.
     pub listen: SocketAddr,
-    /// Where it listens for Noise links, if it [does](crate::Builder::noise).
+    /// Where its [socket for Noise links](crate::Builder::noise) is bound, if it has one.
     pub noise: Option<SocketAddr>,
     /// How long it has run.
     pub uptime: Duration,
@@ -115,24 +115,18 @@ impl Waiting {
         self.state.into()
     }
 
-    /// Converts the engine's outbox. `before` has the ages of the messages restored from the store.
-    pub(crate) fn all(
-        messages: Vec<UnsettledMessage>,
-        before: &BTreeMap<MessageId, Span>,
-        now: UnixTime,
-    ) -> Vec<Self> {
+    pub(crate) fn all(engine: &mut Engine<Identity>) -> Vec<Self> {
+        let now = engine.time();
         let show = |message: UnsettledMessage| Self {
             id: message.id,
             to: message.to,
             state: message.state.into(),
-            age: Duration::from_millis(
-                before.get(&message.id).map_or(0, |it| it.as_millis()) + message.age.as_millis(),
-            ),
+            age: Duration::from_millis(message.age.as_millis()),
             left: Duration::from_secs(message.end.as_secs().saturating_sub(now.as_secs())),
             len: message.len,
             holders: message.holders,
         };
-        messages.into_iter().map(show).collect()
+        engine.outbox().into_iter().map(show).collect()
     }
 }
 
@@ -163,11 +157,6 @@ pub(crate) fn drops(stats: &Stats) -> impl Iterator<Item = (DropReason, u64)> + 
         .iter()
         .map(|reason| (*reason, stats.drops(*reason)));
     all.filter(|(_, count)| *count > 0)
-}
-
-/// Whether the node sees a ring that is not small (RNG-6). Only then is its size known to within a factor.
-pub(crate) fn ring_is_large(network: &NetworkStatus) -> bool {
-    (1..100).contains(&network.size_error)
 }
 
 /// A node's radio at one moment.

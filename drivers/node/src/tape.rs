@@ -1,4 +1,4 @@
-//! The flight recorder: what goes into the engine, on a tape. Spec: driver, "Tapes".
+//! The flight recorder: what goes into the core, on a tape. Spec: driver, "Tapes".
 
 use tom_core::api::{Input, Output, Verdict};
 use tom_core::time::Instant;
@@ -8,24 +8,36 @@ use tom_tape::{Line, Recorder, Ring};
 /// more than the last; a disk that fails ends the tape, never the node.
 #[derive(Debug)]
 pub(crate) struct Taping {
-    pub(crate) recorder: Recorder,
-    pub(crate) ring: Option<Ring>,
+    recorder: Recorder,
+    ring: Option<Ring>,
+    unanswered: Option<Line>,
+}
+
+impl tom_engine::Recorder for Taping {
+    fn input(&mut self, now: Instant, input: &Input<'_>) {
+        self.unanswered = Some(self.recorder.input_line(now, input));
+    }
+
+    fn verdict(&mut self, verdict: Verdict) {
+        if let Some(mut line) = self.unanswered.take() {
+            self.recorder.answered(&mut line.entry, verdict);
+            self.put(&line);
+        }
+    }
+
+    fn output(&mut self, now: Instant, output: &Output<'_>) {
+        if let Some(line) = self.recorder.output_line(now, output) {
+            self.put(&line);
+        }
+    }
 }
 
 impl Taping {
-    /// Record first, since the engine decrypts in place.
-    pub(crate) fn before(&mut self, now: Instant, input: &Input<'_>) -> Line {
-        self.recorder.input_line(now, input)
-    }
-
-    pub(crate) fn after(&mut self, mut line: Line, verdict: Verdict) {
-        self.recorder.answered(&mut line.entry, verdict);
-        self.put(&line);
-    }
-
-    pub(crate) fn output(&mut self, now: Instant, output: &Output<'_>) {
-        if let Some(line) = self.recorder.output_line(now, output) {
-            self.put(&line);
+    pub(crate) fn new(ring: Ring, now: Instant) -> Self {
+        Self {
+            recorder: Recorder::new(now),
+            ring: Some(ring),
+            unanswered: None,
         }
     }
 

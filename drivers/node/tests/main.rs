@@ -15,6 +15,7 @@ mod decode;
 mod demo;
 mod driver_check;
 mod early_data;
+mod engine;
 mod friends;
 mod local_api;
 mod memory;

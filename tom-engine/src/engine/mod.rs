@@ -122,6 +122,12 @@ impl<K: Keys> Engine<K> {
         &mut self.node
     }
 
+    /// When it was made.
+    #[must_use]
+    pub const fn started(&self) -> Instant {
+        self.started
+    }
+
     /// The neighbour that has reported a second node with this identity.
     #[must_use]
     pub const fn twin(&self) -> Option<PublicKey> {
@@ -223,7 +229,8 @@ impl<K: Keys> Engine<K> {
         self.upkeep_at = Some(self.now);
     }
 
-    pub(crate) fn advance(&mut self, now: Instant) {
+    /// Notes the time, for the calls that take none. It runs no timer.
+    pub fn advance(&mut self, now: Instant) {
         self.now = self.now.max(now);
     }
 

@@ -12,7 +12,7 @@ use mdns_sd::{Receiver, ResolvedService, ScopedIp, ServiceDaemon, ServiceEvent, 
 use tom_core::identity::PublicKey;
 use tom_host::may_be_dialled;
 
-use crate::peer::Peer;
+use crate::Peer;
 
 const SERVICE: &str = "_tom._udp.local.";
 /// The TXT record with the address.

@@ -1,29 +1,14 @@
-//! Bootstrapping: finds a node's first link, and merges separate groups. All of it is in this module, and a running
-//! network does not depend on it.
-//!
-//! A node needs one first contact, and then learns of others from its neighbours. Every source is optional and may
-//! disappear once there is a link. Friends are the exception. They are the people this node has written to or was
-//! invited by, and it dials them for as long as it runs. In a large ring, a single relayed message makes no friend.
-//!
-//! Groups with different seeds merge as soon as one node knows both. A node of the open network visits each of its
-//! seeds once, even if it has neighbours, and later an occasional known peer.
+//! The I/O by which a node finds its first link. The engine decides whom to dial, and when.
 //!
 //! | file | source |
 //! |---|---|
-//! | `seeds.rs` | peers in the settings, and the file `seeds` |
-//! | `invite.rs` | a link that somebody gave: `tom://...` |
-//! | `cache.rs`, `memory.rs` | peers of earlier runs, in the file `peers`, and what gets into it |
+//! | `seeds.rs` | the file `seeds` |
+//! | `cache.rs` | peers of earlier runs, in the file `peers` |
 //! | `port.rs` | where others look for this node: the port it had before |
 //! | `lan.rs` | nodes in the local network, by multicast |
-//! | `seek.rs`, `circle.rs` | who is there, and who is looked for |
-//! | `dials.rs`, `backoff.rs` | who is dialled, and when |
-//! | `bridge.rs` | who is visited after that |
+//! | `resolve.rs` | host names |
 
-mod bridge;
 mod cache;
-mod circle;
-mod dials;
-mod invite;
 #[cfg(feature = "lan")]
 mod lan;
 #[cfg(not(feature = "lan"))]
@@ -33,9 +18,8 @@ mod lan {
 
     use tom_core::identity::PublicKey;
 
-    use crate::peer::Peer;
+    use crate::Peer;
 
-    #[derive(Debug)]
     pub(crate) enum Lan {}
 
     impl Lan {
@@ -52,22 +36,22 @@ mod lan {
         }
     }
 }
-mod backoff;
-mod memory;
 pub(crate) mod port;
+mod resolve;
 mod seeds;
-mod seek;
-
-pub use cache::Cache;
-pub use invite::{Invite, InviteError};
-pub(crate) use seek::{Node, seek};
 
 use std::collections::BTreeSet;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use tom_core::identity::PublicKey;
+use tom_engine::JoinConfig;
 
-use crate::peer::Peer;
+use crate::Peer;
+pub use cache::Cache;
+use lan::Lan;
+pub(crate) use resolve::resolve;
+use seeds::SeedFile;
 
 /// When to look for nodes in the local network, and to be found there.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -104,5 +88,71 @@ impl Sources {
     /// Whether a first contact is configured or searched for.
     pub(crate) fn named(&self) -> bool {
         !self.seeds.is_empty() || self.lan == LocalNetwork::Always || self.roaming
+    }
+}
+
+/// The sources of a running node.
+#[derive(Default)]
+pub(crate) struct Bootstrap {
+    seeds: Option<SeedFile>,
+    cache: Option<Cache>,
+    lan: Option<Lan>,
+}
+
+impl Bootstrap {
+    /// Opens the sources, and returns what the engine must know of them. `local` is where the socket is bound.
+    pub(crate) fn open(sources: Sources, own: PublicKey, local: SocketAddr) -> (Self, JoinConfig) {
+        let file = |name: &str| sources.data.as_ref().map(|dir| dir.join(name));
+        let mut bootstrap = Self {
+            seeds: file("seeds").map(SeedFile::new),
+            cache: file("peers").map(Cache::open),
+            lan: None,
+        };
+        if sources.lan == LocalNetwork::Always {
+            bootstrap.search_lan(own, local, sources.hidden);
+        }
+        let mut join = JoinConfig::default();
+        join.contacts = bootstrap
+            .cache
+            .as_mut()
+            .map(|cache| std::mem::take(&mut cache.contacts));
+        (join.seeds, join.friends) = (sources.seeds, sources.friends);
+        (join.phone, join.roaming) = (sources.phone, sources.roaming);
+        join.lan_when_alone = sources.lan == LocalNetwork::WhenAlone;
+        (bootstrap, join)
+    }
+
+    pub(crate) fn changed_seeds(&mut self) -> Option<Vec<Peer>> {
+        self.seeds.as_mut()?.read_changed()
+    }
+
+    /// Writes this text, or with `None` the last one that could not be written.
+    pub(crate) fn save_contacts(&mut self, text: Option<String>) {
+        let Some(cache) = &mut self.cache else { return };
+        cache.unsaved = text.or(cache.unsaved.take());
+        if let Err(error) = cache.save() {
+            tracing::warn!(%error, "the peers cannot be remembered; is the data directory writable?");
+        }
+    }
+
+    pub(crate) fn search_lan(&mut self, own: PublicKey, local: SocketAddr, hidden: bool) {
+        self.lan = Lan::start(own, local, hidden);
+    }
+
+    /// The next node found in the local network; waits for ever if discovery is off. Safe to cancel.
+    pub(crate) async fn next_nearby(&mut self) -> Peer {
+        if let Some(lan) = &mut self.lan {
+            match lan.next().await {
+                Some(peer) => return peer,
+                None => self.lan = None,
+            }
+        }
+        std::future::pending().await
+    }
+
+    pub(crate) async fn leave(self) {
+        if let Some(lan) = self.lan {
+            lan.leave().await;
+        }
     }
 }

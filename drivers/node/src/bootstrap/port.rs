@@ -29,7 +29,7 @@ pub(crate) fn listen<T>(
     Ok((socket, local))
 }
 
-fn last(dir: &Path) -> Option<u16> {
+pub(crate) fn last(dir: &Path) -> Option<u16> {
     let text = std::fs::read_to_string(dir.join(FILE)).ok()?;
     text.trim().parse().ok().filter(|port| *port != 0)
 }

@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use crate::peer::Peer;
+use crate::Peer;
 
 /// The maximum number of lines read.
 const MAX_SEEDS: usize = 256;
@@ -13,7 +13,7 @@ const MAX_SEEDS: usize = 256;
 pub(crate) struct SeedFile {
     path: PathBuf,
     text: String,
-    seeds: Vec<Peer>,
+    fails: bool,
 }
 
 impl SeedFile {
@@ -21,31 +21,33 @@ impl SeedFile {
         Self {
             path,
             text: String::new(),
-            seeds: Vec::new(),
+            fails: false,
         }
     }
 
-    /// The peers now in the file, or none if it is missing. An invalid line is reported once and skipped, so that one
-    /// typo cannot isolate a node.
-    pub(crate) fn read(&mut self) -> &[Peer] {
-        let text = match std::fs::read_to_string(&self.path) {
+    /// The peers in the file, if it has changed. A missing file has none. An invalid line is reported once and skipped,
+    /// so that one typo cannot isolate a node.
+    pub(crate) fn read_changed(&mut self) -> Option<Vec<Peer>> {
+        let read = std::fs::read_to_string(&self.path);
+        let failed_before = std::mem::replace(&mut self.fails, read.is_err());
+        let text = match read {
             Ok(text) => text,
             Err(error) => {
-                if error.kind() != std::io::ErrorKind::NotFound {
+                if !failed_before && error.kind() != std::io::ErrorKind::NotFound {
                     tracing::warn!(file = %self.path.display(), %error, "the seeds cannot be read");
                 }
                 String::new()
             }
         };
-        if text != self.text {
-            let (seeds, wrong) = parse(&text);
-            for (line, why) in wrong {
-                tracing::warn!("{}, line {line}: {why}", self.path.display());
-            }
-            self.seeds = seeds;
-            self.text = text;
+        if text == self.text {
+            return None;
         }
-        &self.seeds
+        let (seeds, wrong) = parse(&text);
+        for (line, why) in wrong {
+            tracing::warn!("{}, line {line}: {why}", self.path.display());
+        }
+        self.text = text;
+        Some(seeds)
     }
 }
 
@@ -116,11 +118,11 @@ mod tests {
     fn the_file_is_read_again_and_need_not_be_there() {
         let path = std::env::temp_dir().join(format!("tom-seeds-{}", std::process::id()));
         let mut file = SeedFile::new(path.clone());
-        assert!(file.read().is_empty());
+        assert_eq!(file.read_changed(), None);
         let address = Identity::from_seed([1; 32]).address();
         std::fs::write(&path, format!("{address}@a.example:1")).unwrap();
-        assert_eq!(file.read().len(), 1);
+        assert_eq!(file.read_changed().unwrap().len(), 1);
         std::fs::remove_file(&path).unwrap();
-        assert!(file.read().is_empty());
+        assert_eq!(file.read_changed(), Some(Vec::new()));
     }
 }

@@ -1,14 +1,18 @@
-//! How a node keeps its QUIC links.
+//! How a node dials and keeps its links.
 
 use std::time::Duration;
 
 use tom_core::config::NetworkSettings;
+use tom_core::time::Span;
+use tom_engine::{Config, JoinConfig, TransportConfig};
 use tom_quinn::Options;
 
 use super::Builder;
 
 /// The keep-alive interval at rest. It leaves time for retries before a mapping of 30 s times out.
 const REST: Duration = Duration::from_secs(25);
+/// The head start of QUIC at a node that was told to expect Noise links.
+const SHORT_HEAD_START: Span = Span::from_millis(300);
 /// The neighbours that a phone looks for, and the most that it accepts.
 const PHONE_WANTED: u8 = 3;
 const PHONE_MOST: u8 = 4;
@@ -46,9 +50,32 @@ impl Builder {
     }
 
     /// The interval of links at rest, if it differs from that of the others. One that was set on purpose stays.
-    pub(super) fn rest_interval(&self) -> Option<Duration> {
+    fn rest_interval(&self) -> Option<Span> {
         let usual = self.transport.keep_alive == tom_quinn::Config::default().keep_alive;
-        (usual && self.settings.open.is_some() && !self.phone).then_some(REST)
+        (usual && self.settings.open.is_some() && !self.phone)
+            .then_some(Span::from_secs(REST.as_secs()))
+    }
+
+    pub(super) const fn has_quic(&self) -> bool {
+        crate::flavour::QUIC && self.quic
+    }
+
+    pub(super) const fn has_noise(&self) -> bool {
+        self.noise_beside_quic || self.noise.is_some() || !self.has_quic()
+    }
+
+    pub(super) fn engine_config(&self, join: JoinConfig) -> Config {
+        let mut transport = TransportConfig::default();
+        (transport.max_kept, transport.rest_interval) =
+            (self.transport.max_kept, self.rest_interval());
+        if self.noise.is_some() {
+            transport.head_start = SHORT_HEAD_START;
+        }
+        let mut config = Config::default();
+        config.noise.take_if(|_| !self.has_noise());
+        config.transport = self.has_quic().then_some(transport);
+        (config.join, config.resolver) = (join, true);
+        config
     }
 
     pub(super) fn link_options(&self) -> Options {

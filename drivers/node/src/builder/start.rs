@@ -2,109 +2,123 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 use tom_core::Node;
 use tom_core::api::{RecordKey, SocketId};
 use tom_core::config::{Name, NetworkSettings};
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::storage::Heap;
+use tom_core::time::Instant;
+use tom_engine::JoinConfig;
 use tom_host::{Identity, Translator, clock, random};
 use tom_quinn::Transport;
 
-use super::Builder;
-use crate::bootstrap::{self, LocalNetwork, port};
+use super::{Builder, identity};
+use crate::bootstrap::{Bootstrap, LocalNetwork, port};
 use crate::client::{Client, Inner};
 use crate::error::Error;
-use crate::flavour;
-use crate::media::{Media, Noise, QuicEvents, QuicKeys};
+use crate::media::{Engine, Media, NoiseSocket, QuicEvents, QuicKeys};
 use crate::message::Inbox;
-use crate::peer::Peer;
 use crate::pump::air::Air;
-use crate::pump::{Advertise, Command, Intake, Pump};
+use crate::pump::{Advertise, Intake, Pump};
 use crate::store::{Kept, Store};
 
 /// Messages and commands queued for the node. When the queue is full, callers wait.
 const WAITING: usize = 64;
-/// How often the host names of peers are resolved again.
-const RESOLVE: Duration = Duration::from_secs(60);
 
 impl Builder {
     /// Starts the node. Call it inside a tokio runtime.
     ///
     /// # Errors
-    /// The identity or the store is unusable, the socket or the radio cannot be opened, or a setting is invalid.
+    /// The identity or the store is unusable or in use, the socket or the radio cannot be opened, or a setting is invalid.
     pub async fn start(mut self) -> Result<Client, Error> {
         self.complete_settings()?;
-        let identity = self.take_identity()?;
-        let inbox = Arc::new(Inbox::default());
+        let mut lock = self.step_aside().await?;
+        let (identity, file) = self.take_identity()?;
+        let (address, inbox) = (identity.address(), Arc::new(Inbox::default()));
         // Open the store first. A process that still holds it also holds the port that friends know.
-        let (store, records) = open_store(self.store.take(), identity.address(), &inbox).await?;
+        let (store, records) = open_store(self.store.take(), address, &inbox).await?;
+        if let Some(file) = file {
+            lock = identity::lock(&file).await?;
+        }
         let air = self.open_radio(&identity).await?;
         let translator = self.connectivity.translator();
         let (media, events) = self.bind(&identity, &translator)?;
-        let (now, seed) = (clock::now(), Seed::new(random()?));
-        let node = Node::with_settings(
-            Heap::with_capacities(self.capacities),
-            identity,
-            self.settings,
-            seed,
-            now,
-        )
-        .map_err(|why| Error::Settings(format!("{why:?}")))?;
-        let (posts, take_posts) = mpsc::channel(WAITING);
+        let (local, now) = (media.local_addr(), clock::now());
+        let (bootstrap, join) = Bootstrap::open(self.sources.clone(), address, local);
+        let engine = self.build_engine(identity, join, now)?;
+        let (sends, take_sends) = mpsc::channel(WAITING);
         let (commands, take_commands) = mpsc::channel(WAITING);
-        let advertise = self.advertise.clone();
-        let mut pump = Pump::new(node, media, inbox, commands.downgrade(), advertise, now);
-        pump.adversary = self.adversary.take();
-        (pump.store, pump.air) = (store, air);
-        pump.rest.interval = self.rest_interval();
-        #[cfg(feature = "tape")]
-        if let Some((path, size)) = &self.tape {
-            pump.tape = Some(record(path, *size, &self.settings, &self.capacities, now)?);
-        }
+        let mut pump = Pump::new(
+            engine,
+            media,
+            inbox,
+            commands.downgrade(),
+            self.advertise.clone(),
+            now,
+        );
+        (pump.store, pump.air, pump.bootstrap) = (store, air, bootstrap);
+        (pump.adversary, pump.identity_lock) = (self.adversary.take(), lock);
         pump.detect_addresses(translator).await;
         #[cfg(feature = "port-mapping")]
         pump.addresses.allow_mapping(self.maps_ports());
         pump.restore(&records);
         pump.advertise();
-        let (search, searching) = watch::channel(());
-        let (address, local) = (*pump.node.public(), pump.media.local_addr());
-        let (invites, take_invites) = mpsc::channel(1);
-        let seeker = bootstrap::Node {
-            open: self.settings.open.is_some(),
-            address,
-            commands: commands.downgrade(),
-            invites: take_invites,
-            company: pump.links.company(),
-            network: pump.network.changes(),
-        };
+        if let Some(seeds) = pump.bootstrap.changed_seeds() {
+            pump.engine.list_seeds(now, seeds);
+        }
         let inner = Arc::new(Inner {
-            searching,
-            invites,
             address,
             local,
             patience: self.patience,
             has_radio: pump.air.is_some(),
-            posts,
+            sends,
             commands,
             inbox: pump.inbox.clone(),
             events: pump.events.downgrade(),
+            broadcasts: pump.broadcasts.downgrade(),
         });
         tokio::spawn(pump.run(Intake {
             events,
-            posts: take_posts,
+            sends: take_sends,
             commands: take_commands,
         }));
         let client = Client { inner };
-        connect(&client, self.peers).await?;
-        tokio::spawn(async move {
-            bootstrap::seek(self.sources, seeker, local).await;
-            drop(search);
-        });
+        for peer in &self.peers {
+            client.keep(peer).await?;
+        }
         Ok(client)
+    }
+
+    fn build_engine(
+        &self,
+        identity: Identity,
+        join: JoinConfig,
+        now: Instant,
+    ) -> Result<Engine, Error> {
+        let (heap, seed) = (Heap::with_capacities(self.capacities), || {
+            random().map(Seed::new)
+        });
+        let node = Node::with_settings(heap, identity.clone(), self.settings, seed()?, now)
+            .map_err(|why| Error::Settings(format!("{why:?}")))?;
+        #[cfg_attr(
+            not(feature = "tape"),
+            expect(unused_mut, reason = "only a tape changes it")
+        )]
+        let mut engine = Engine::new(node, identity, self.engine_config(join), &seed()?, now);
+        #[cfg(feature = "tape")]
+        if let Some((path, size)) = &self.tape {
+            engine.record(Box::new(record(
+                path,
+                *size,
+                &self.settings,
+                &self.capacities,
+                now,
+            )?));
+        }
+        Ok(engine)
     }
 
     async fn open_radio(&mut self, _identity: &Identity) -> Result<Option<Air>, Error> {
@@ -131,7 +145,7 @@ impl Builder {
         identity: &Identity,
         translator: &Translator,
     ) -> Result<(Media, QuicEvents), Error> {
-        let (mut media, events) = if flavour::QUIC && self.quic {
+        let (mut media, events) = if self.has_quic() {
             self.bind_quic(identity, translator)?
         } else {
             (
@@ -143,7 +157,7 @@ impl Builder {
             let why = "an IPv6-only node cannot run, because this system has no IPv6";
             return Err(Error::Settings(why.into()));
         }
-        media.prepare_udp(translator);
+        media.prepare_udp(translator, self.has_noise());
         if let Some(traversal) = &mut self.settings.traversal {
             traversal.low_ports = tom_udp::can_bind(media.local_addr(), SocketId::LOW_PORTS);
         }
@@ -175,11 +189,9 @@ impl Builder {
                 let local = bound.0.local_addr();
                 Ok((bound, local))
             })?;
-        let mut media = Media::new(quic, self.tcp.open(identity, local, translator)?);
-        if let Some(addr) = self.noise {
-            let noise = Noise::bind(addr, identity.clone(), &Seed::new(random()?), clock::now());
-            media.add_noise(noise.map_err(|source| Error::Bind { addr, source })?);
-        }
+        let streams = self.tcp.open(identity, local, translator)?;
+        let bind = |addr| NoiseSocket::bind(addr).map_err(|source| Error::Bind { addr, source });
+        let media = Media::new(quic, self.noise.map(bind).transpose()?, streams);
         Ok((media, QuicEvents(Some(events))))
     }
 
@@ -189,26 +201,14 @@ impl Builder {
         translator: &Translator,
     ) -> Result<Media, Error> {
         let streams = self.tcp.idle(identity, translator)?;
-        let (addr, seed) = (self.listen.or(self.noise), Seed::new(random()?));
+        let addr = self.listen.or(self.noise);
         let (noise, _) = port::listen(addr, self.sources.data.as_deref(), |addr| {
-            let noise = Noise::bind(addr, identity.clone(), &seed, clock::now())?;
+            let noise = NoiseSocket::bind(addr)?;
             let local = noise.local_addr();
             Ok((noise, local))
         })?;
         Ok(Media::without_quic(noise, streams))
     }
-}
-
-/// Keeps the node connected to these peers.
-async fn connect(client: &Client, mut peers: Vec<Peer>) -> Result<(), Error> {
-    for peer in &peers {
-        client.keep(peer).await?;
-    }
-    peers.retain(Peer::is_named);
-    if !peers.is_empty() {
-        tokio::spawn(resolve_again(peers, client.inner.commands.downgrade()));
-    }
-    Ok(())
 }
 
 /// How the node takes part in the open network, if it does.
@@ -232,16 +232,13 @@ fn record(
     size: usize,
     settings: &crate::Settings,
     capacities: &crate::Capacities,
-    now: tom_core::time::Instant,
+    now: Instant,
 ) -> Result<crate::tape::Taping, Error> {
     let header = tom_tape::Recorder::header_for(settings, capacities, clock::unix());
     let first = tom_tape::FirstLine::new(header, settings.traversal);
     let ring = tom_tape::Ring::create_with(path, size, first)
         .map_err(|why| Error::Settings(format!("the tape {}: {why}", path.display())))?;
-    Ok(crate::tape::Taping {
-        recorder: tom_tape::Recorder::new(now),
-        ring: Some(ring),
-    })
+    Ok(crate::tape::Taping::new(ring, now))
 }
 
 /// Opens the store on a blocking thread.
@@ -258,28 +255,4 @@ async fn open_store(
     let opened = tokio::task::spawn_blocking(open).await;
     let (store, records) = opened.map_err(|_| Error::Stopped)??;
     Ok((Some(store), records))
-}
-
-/// Resolves these peers' host names periodically, since their addresses may change.
-async fn resolve_again(peers: Vec<Peer>, commands: mpsc::WeakSender<Command>) {
-    loop {
-        tokio::time::sleep(RESOLVE).await;
-        for peer in &peers {
-            let addrs = peer.resolve().await;
-            let Some(commands) = commands.upgrade() else {
-                return;
-            };
-            if addrs.is_empty() {
-                continue;
-            }
-            let keep = Command::Keep {
-                peer: peer.address,
-                addrs,
-                reply: None,
-            };
-            if commands.send(keep).await.is_err() {
-                return;
-            }
-        }
-    }
 }

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use super::Client;
-use crate::pump::Command;
 use crate::{Error, MessageId};
 
 impl Client {
@@ -16,6 +15,6 @@ impl Client {
         if !self.inner.has_radio {
             return Ok(None);
         }
-        self.ask(|reply| Command::RadioWait { id, reply }).await
+        self.in_pump(move |pump| pump.radio_wait(id)).await
     }
 }

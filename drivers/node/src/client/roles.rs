@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use tom_engine::api::request::{Anchor, SetAnchor};
+use tom_engine::api::{Hex, Reply, reply};
+
 use super::Client;
-use crate::pump::Command;
 use crate::{Address, AnchorReport, Error, Refusal, Role, Score, VitalSigns};
 
 /// How often a reading that found no room asks again.
-const AGAIN: Duration = Duration::from_millis(250);
+const RETRY: Duration = Duration::from_millis(250);
 
 impl Client {
     /// The work that the open network has lately given this node. No setting chooses it.
@@ -46,8 +48,11 @@ impl Client {
     /// [`Event::AnchorSet`](crate::Event::AnchorSet). The call also fails outside the open network, during another
     /// change or eight readings, and after shutdown.
     pub async fn set_anchor(&self, state: [u8; 32]) -> Result<u32, Error> {
-        self.ask(|reply| Command::SetAnchor { state, reply })
-            .await?
+        let request = SetAnchor::new(Hex(state.into())).unconfirmed(true);
+        let change = anchor_in(self.call(request).await?).and_then(|anchor| anchor.set);
+        change
+            .and_then(|change| change.version)
+            .ok_or(Error::NoObserver)
     }
 
     /// Asks an identity's observers for its anchor and presence. The owner may be offline. A reading takes up to
@@ -59,10 +64,22 @@ impl Client {
     /// The node is not in the open network, has no usable wall time, or was shut down.
     pub async fn anchor(&self, of: Address) -> Result<AnchorReport, Error> {
         loop {
-            match self.ask(|reply| Command::ReadAnchor { of, reply }).await? {
-                Err(Refusal::Full(_) | Refusal::Backpressure) => tokio::time::sleep(AGAIN).await,
-                result => return result.map_err(Error::Refused),
+            match self.call(Anchor::new().of(Some(of.into()))).await {
+                Err(Error::Refused(Refusal::Backpressure)) => tokio::time::sleep(RETRY).await,
+                reply => {
+                    return anchor_in(reply?)
+                        .and_then(|anchor| anchor.report)
+                        .ok_or(Error::NoObserver);
+                }
             }
         }
+    }
+}
+
+fn anchor_in(reply: Reply) -> Option<reply::Anchor> {
+    if let Reply::Anchor(anchor) = reply {
+        Some(*anchor)
+    } else {
+        None
     }
 }

@@ -1,4 +1,4 @@
-//! The transports: QUIC, Noise over UDP, and Noise over streams. Link ids are unique across them.
+//! The sockets: QUIC, streams, and the packets of the engine's Noise links. Link ids are unique across them.
 
 mod keys;
 mod noise;
@@ -13,66 +13,74 @@ use std::time::Duration;
 
 use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
-use tom_host::Translator;
-use tom_quinn::{Event, LinkId, SendOutcome, Transport};
+use tom_engine::Link;
+use tom_host::{Identity, Translator};
+use tom_quinn::{DialError, Event, LinkId, SendOutcome, Transport};
 
 use crate::address::dial_order;
-use noise::is_noise;
+use noise::QUIC_SOCKETS;
 use quic::Quic;
 
 pub(crate) use keys::QuicKeys;
-pub(crate) use noise::Noise;
+pub(crate) use noise::NoiseSocket;
 pub(crate) use quic::QuicEvents;
 #[cfg(feature = "radio")]
 pub(crate) use stream::RADIO_LINKS;
 pub use stream::TcpFallback;
-pub(crate) use stream::{HTTPS, Streams, is_stream};
+use stream::is_stream;
+pub(crate) use stream::{HTTPS, Streams};
 pub use transport::{LinkTransport, TransportKind};
 
-/// A link of QUIC carries any frame the engine can make: an envelope of 65,533 bytes with its header.
+pub(crate) type Engine = tom_engine::Engine<Identity>;
+
+/// A link of QUIC carries any frame the core can make: an envelope of 65,533 bytes with its header.
 const MAX_FRAME: u32 = 65_538;
 
-/// All links of a node.
+/// All sockets of a node.
 #[derive(Debug)]
 pub(crate) struct Media {
     /// Where QUIC listens, or else Noise.
     local: SocketAddr,
     quic: Quic,
-    pub(crate) translator: Translator,
-    noise: Option<Noise>,
+    translator: Translator,
+    noise: Option<NoiseSocket>,
     /// The checks read in this round.
     checks: VecDeque<punch::Arrived>,
     streams: Streams,
-    /// Peers dialled over both transports, whose first failure is not final. Bounded by the dials under way.
-    twice: BTreeSet<PublicKey>,
+    /// The Noise links that the streams were told of.
+    noise_links: BTreeSet<LinkId>,
+}
+
+fn noise_links(engine: &Engine) -> impl Iterator<Item = (LinkId, &Link)> {
+    let links = engine.links().map(|(id, link)| (LinkId(id.0), link));
+    links.filter(|(_, link)| link.transport == TransportKind::Noise)
 }
 
 impl Media {
-    pub(crate) fn new(quic: Transport, streams: Streams) -> Self {
-        Self::at(quic.local_addr(), Some(quic), streams)
+    pub(crate) fn new(quic: Transport, noise: Option<NoiseSocket>, streams: Streams) -> Self {
+        Self::at(quic.local_addr(), Some(quic), noise, streams)
     }
 
     /// Only Noise over UDP. The streams stay idle, since they stand in for QUIC.
-    pub(crate) fn without_quic(noise: Noise, streams: Streams) -> Self {
-        let mut media = Self::at(noise.local_addr(), None, streams);
-        media.add_noise(noise);
-        media
+    pub(crate) fn without_quic(noise: NoiseSocket, streams: Streams) -> Self {
+        Self::at(noise.local_addr(), None, Some(noise), streams)
     }
 
-    fn at(local: SocketAddr, quic: Option<Transport>, streams: Streams) -> Self {
+    fn at(
+        local: SocketAddr,
+        quic: Option<Transport>,
+        noise: Option<NoiseSocket>,
+        streams: Streams,
+    ) -> Self {
         Self {
             local,
             quic: Quic(quic),
             translator: Translator::default(),
-            noise: None,
+            noise,
             checks: VecDeque::new(),
             streams,
-            twice: BTreeSet::new(),
+            noise_links: BTreeSet::new(),
         }
-    }
-
-    pub(crate) fn add_noise(&mut self, noise: Noise) {
-        self.noise = Some(noise);
     }
 
     /// Where QUIC listens, or else Noise.
@@ -80,9 +88,9 @@ impl Media {
         self.local
     }
 
-    /// Where Noise listens, if it is there.
+    /// Where the socket of Noise is bound, if it has its own.
     pub(crate) fn noise_addr(&self) -> Option<SocketAddr> {
-        self.noise.as_ref().map(Noise::local_addr)
+        self.noise.as_ref().map(NoiseSocket::local_addr)
     }
 
     /// Where links over TCP are accepted.
@@ -90,20 +98,16 @@ impl Media {
         &self.streams.listening
     }
 
+    /// What one of the links here runs over.
     pub(crate) fn transport(&self, link: LinkId) -> LinkTransport {
-        let kind = match self.streams.links.get(&link) {
-            Some(stream) => return stream.transport,
-            None if is_noise(link) => TransportKind::Noise,
-            None => TransportKind::Quic,
+        let quic = LinkTransport {
+            kind: TransportKind::Quic,
+            tcp_remote: None,
         };
-        let tcp_remote = None;
-        LinkTransport { kind, tcp_remote }
-    }
-
-    /// The longest frame a link carries, in bytes.
-    pub(crate) fn max_frame(&self, link: LinkId) -> u32 {
-        let noise = self.noise.as_ref().filter(|_| is_noise(link));
-        noise.map_or(MAX_FRAME, Noise::max_frame)
+        self.streams
+            .links
+            .get(&link)
+            .map_or(quic, |stream| stream.transport)
     }
 
     /// A link's round trip time; zero where nobody measures it.
@@ -117,19 +121,16 @@ impl Media {
 
     /// Where a link's other end is now; `None` where that is not known to change.
     pub(crate) fn remote(&self, link: LinkId) -> Option<SocketAddr> {
-        let quic = self.quic.get().and_then(|quic| quic.remote(link));
-        quic.or_else(|| self.noise.as_ref()?.remote(link))
+        self.quic.get()?.remote(link)
     }
 
-    pub(crate) fn send(&mut self, now: Instant, link: LinkId, bytes: &[u8]) -> SendOutcome {
-        match &mut self.noise {
-            Some(noise) if is_noise(link) => noise.send(now, link, bytes),
-            _ if is_stream(link) => self.streams.send(link, bytes),
-            Some(_) | None => self
-                .quic
-                .get()
-                .map_or(SendOutcome::Gone, |quic| quic.send(link, bytes)),
+    pub(crate) fn send(&mut self, link: LinkId, bytes: &[u8]) -> SendOutcome {
+        if is_stream(link) {
+            return self.streams.send(link, bytes);
         }
+        self.quic
+            .get()
+            .map_or(SendOutcome::Gone, |quic| quic.send(link, bytes))
     }
 
     /// Describes a QUIC link whose handshake still runs.
@@ -143,40 +144,40 @@ impl Media {
         }
     }
 
-    /// Dials over all transports. Returns false if no dial could start.
-    pub(crate) fn dial(&mut self, now: Instant, peer: &PublicKey, addrs: Vec<SocketAddr>) -> bool {
+    /// Dials over QUIC, and over streams if UDP stays silent and they are wanted.
+    pub(crate) fn dial(
+        &mut self,
+        now: Instant,
+        peer: &PublicKey,
+        addrs: Vec<SocketAddr>,
+        streams: bool,
+    ) -> Result<(), DialError> {
         let addrs = dial_order(addrs, &self.translator);
-        let noise = self.noise.as_mut();
-        let noise = noise.is_some_and(|noise| noise.dial(now, peer, &addrs));
-        let quic = self.quic.get();
-        let quic = quic.is_some_and(|quic| quic.dial(*peer.as_bytes(), addrs.clone()).is_ok());
-        if quic {
+        self.quic
+            .get()
+            .ok_or(DialError::Closed)?
+            .dial(*peer.as_bytes(), addrs.clone())?;
+        if streams {
             self.streams.want(now, peer, &addrs, false);
         }
-        if noise && quic {
-            self.twice.insert(*peer);
-        }
-        noise || quic
+        Ok(())
     }
 
-    /// Whether another transport is still dialling this peer, so that this failure is not final.
+    /// Whether a stream is still dialling this peer, so that this failure is not final.
     pub(crate) fn is_dialled_still(&mut self, peer: &PublicKey) -> bool {
-        self.twice.remove(peer) || self.streams.absorbs_failure(peer)
+        self.streams.absorbs_failure(peer)
     }
 
-    /// Keeps a peer linked; false when there is no room for more.
-    pub(crate) fn keep(&mut self, now: Instant, peer: &PublicKey, addrs: Vec<SocketAddr>) -> bool {
+    /// Keeps a peer linked. The engine asks for no more than there is room for.
+    pub(crate) fn keep(&mut self, now: Instant, peer: &PublicKey, addrs: Vec<SocketAddr>) {
         let addrs = dial_order(addrs, &self.translator);
-        let noise = self.noise.as_mut();
-        let noise = noise.is_none_or(|noise| noise.keep(now, peer, &addrs));
-        let Some(quic) = self.quic.get() else {
-            return noise;
-        };
-        let kept = noise && quic.keep(*peer.as_bytes(), addrs.clone());
-        if kept {
+        if self
+            .quic
+            .get()
+            .is_some_and(|quic| quic.keep(*peer.as_bytes(), addrs.clone()))
+        {
             self.streams.want(now, peer, &addrs, true);
         }
-        kept
     }
 
     /// Sets a QUIC link's keep-alive interval. That of Noise links is always long.
@@ -188,10 +189,8 @@ impl Media {
 
     pub(crate) fn close(&mut self, now: Instant, link: LinkId) {
         self.streams.close(now, link);
-        match (&mut self.noise, self.quic.get()) {
-            (Some(noise), _) if is_noise(link) => noise.close(now, link),
-            (_, Some(quic)) => quic.close(link),
-            (_, None) => {}
+        if let Some(quic) = self.quic.get() {
+            quic.close(link);
         }
     }
 
@@ -200,21 +199,11 @@ impl Media {
             quic.network_changed();
         }
         self.streams.network_changed(now);
-        if let Some(noise) = &mut self.noise {
-            noise.moved(now);
-        }
-    }
-
-    pub(crate) fn clock(&mut self, now: Instant, unix_ms: u64) {
-        if let Some(noise) = &mut self.noise {
-            noise.clock(now, unix_ms);
-        }
     }
 
     /// When [`work`](Self::work) is due if nothing arrives.
     pub(crate) fn deadline(&self) -> Option<Instant> {
-        let noise = self.noise.as_ref().and_then(Noise::deadline);
-        noise.into_iter().chain(self.streams.deadline()).min()
+        self.streams.deadline()
     }
 
     /// Waits until there is something for [`work`](Self::work) to do. QUIC has a task of its own.
@@ -232,24 +221,54 @@ impl Media {
         }
     }
 
-    /// Reads packets, runs timers and appends the resulting events.
-    pub(crate) fn work(&mut self, now: Instant, events: &mut Vec<Event>) {
-        self.read_bare(now, events);
+    /// Gives the engine the packets that have come. Then runs the streams, and appends their events to those of QUIC.
+    pub(crate) fn work(&mut self, now: Instant, engine: &mut Engine, events: &mut Vec<Event>) {
+        self.read_bare(now, engine);
         if let Some(noise) = &mut self.noise {
-            noise.work(now, events, &mut self.checks);
+            noise.read(now, engine, &self.translator, &mut self.checks);
         }
         if let Some(quic) = self.quic.get() {
             self.streams.work(now, events, quic);
         }
     }
 
-    /// Sends queued packets and appends the resulting events.
-    pub(crate) fn flush(&mut self, events: &mut Vec<Event>) {
-        if let Some(noise) = &mut self.noise {
-            noise.flush(self.quic.get());
-            noise.tell(events);
+    /// Tells the streams which peers have Noise links, and so need none of theirs.
+    pub(crate) fn follow_noise_links(&mut self, now: Instant, engine: &Engine) {
+        let mut gone = std::mem::take(&mut self.noise_links);
+        for (id, link) in noise_links(engine) {
+            self.noise_links.insert(id);
+            if !gone.remove(&id) {
+                self.streams.udp_link_up(now, id, link.peer, link.remote);
+            }
         }
+        gone.into_iter().for_each(|id| self.streams.close(now, id));
+    }
+
+    /// Sends the engine's packets, and appends the ends of the streams that were closed here. Returns whether any
+    /// packet has left.
+    pub(crate) fn flush(&mut self, engine: &mut Engine, events: &mut Vec<Event>) -> bool {
         self.streams.tell(events);
+        let mut any = false;
+        while let Some(batch) = engine.packets() {
+            let (remote, local) = (batch.path.remote, batch.path.local);
+            let own_socket = self
+                .noise
+                .as_mut()
+                .filter(|noise| noise.routes.socket(remote) != QUIC_SOCKETS);
+            if let Some(noise) = own_socket {
+                if !noise.send(batch, &self.translator) {
+                    break;
+                }
+                engine.set_segments(noise.socket.segments());
+            } else if let Some(quic) = self.quic.get() {
+                batch
+                    .packets()
+                    .for_each(|packet| quic.send_bare(remote, local, packet));
+            }
+            engine.packets_sent();
+            any = true;
+        }
+        any
     }
 
     pub(crate) async fn shutdown(self) {

@@ -2,15 +2,16 @@
 
 use std::net::SocketAddr;
 
-use tom_core::api::{Check, SocketId};
+use tom_core::api::SocketId;
 use tom_core::identity::PublicKey;
 use tom_core::link::Packet;
 use tom_core::time::Instant;
 use tom_core::wire::punch::{CHECK_LEN, is_check};
+use tom_engine::noise::Path;
 use tom_host::Translator;
-use tom_quinn::Event;
 
-use super::Media;
+use super::noise::{NOISE_PORT, NoiseSocket, QUIC_SOCKETS};
+use super::{Engine, Media, noise_links};
 
 /// Diverted datagrams read in one round at most.
 const BATCH: usize = 64;
@@ -56,31 +57,36 @@ fn is_check_or_noise(bytes: &[u8]) -> bool {
 }
 
 impl Media {
-    /// Makes the UDP sockets carry checks and translate addresses. Call it once all are open.
-    pub(crate) fn prepare_udp(&mut self, translator: &Translator) {
-        if let Some(noise) = &mut self.noise {
-            noise.translator = translator.clone();
-        }
+    /// Makes the UDP sockets carry checks, and Noise if asked to, and translate addresses. Call it once all are open.
+    pub(crate) fn prepare_udp(&mut self, translator: &Translator, noise: bool) {
+        self.translator = translator.clone();
         if let Some(quic) = self.quic.get() {
             quic.translate(ForQuic(translator.clone()));
-            quic.divert(if self.noise.is_some() {
-                is_check_or_noise
-            } else {
-                is_check
-            });
+            quic.divert(if noise { is_check_or_noise } else { is_check });
         }
     }
 
     /// Reads what has reached QUIC's sockets and is not QUIC.
-    pub(super) fn read_bare(&mut self, now: Instant, events: &mut Vec<Event>) {
+    pub(super) fn read_bare(&mut self, now: Instant, engine: &mut Engine) {
         let Some(quic) = self.quic.get() else {
             return;
         };
-        for mut bare in std::iter::from_fn(|| quic.take_bare()).take(BATCH) {
-            if let Some(check) = Arrived::parse(SocketId(bare.socket), bare.remote, &bare.bytes) {
+        for (count, mut bare) in std::iter::from_fn(|| quic.take_bare())
+            .take(BATCH)
+            .enumerate()
+        {
+            let (socket, remote, local) = (SocketId(bare.socket), bare.remote, bare.local);
+            if let Some(check) = Arrived::parse(socket, remote, &bare.bytes) {
                 self.checks.push_back(check);
-            } else if let Some(noise) = &mut self.noise {
-                noise.receive_punched(now, quic, &mut bare, events);
+                continue;
+            }
+            let expected = |noise: &mut NoiseSocket| noise.routes.admit(QUIC_SOCKETS, remote);
+            if self.noise.as_mut().is_none_or(expected) && quic.admit(&bare) {
+                if count % (BATCH / 2) == 0 {
+                    engine.hurry(count > 0);
+                }
+                let _lost_if_busy =
+                    engine.packet(now, socket, Path { remote, local }, &mut bare.bytes);
             }
         }
     }
@@ -89,54 +95,75 @@ impl Media {
     pub(crate) fn take_check(&mut self) -> Option<Arrived> {
         let check = self.checks.pop_front()?;
         if let Some(noise) = &mut self.noise {
-            noise.note_check(&check);
+            noise.checked_by = check.at_noise_port.then_some(check.remote);
         }
         Some(check)
     }
 
-    pub(crate) fn check(&mut self, check: &Check<'_>) {
-        let Some(quic) = self.quic.get() else {
-            return self
-                .noise
-                .iter_mut()
-                .for_each(|noise| noise.check_alone(check));
-        };
-        let ports = if check.socket.is_low() {
-            SocketId::LOW_PORTS
-        } else {
-            tom_udp::ANY_PORT
-        };
-        quic.check(check.socket.0, ports, check.remote, check.bytes);
-        if let Some(noise) = &mut self.noise {
-            noise.check(check);
-        }
-    }
-
-    /// Dials over a punched path. Nothing says which link the peer speaks, so Noise follows if QUIC stays silent.
-    pub(crate) fn connect(
+    /// Without QUIC, the checks of extra sockets are lost, as when the system refuses a socket.
+    pub(crate) fn check(
         &mut self,
-        now: Instant,
-        peer: &PublicKey,
         socket: SocketId,
         remote: SocketAddr,
+        bytes: &[u8],
+        engine: &Engine,
     ) {
-        let Some(quic) = self.quic.get() else {
-            return self
-                .noise
-                .iter_mut()
-                .for_each(|noise| noise.connect_alone(now, peer, remote));
+        let quic = self.quic.get();
+        if let Some(quic) = quic {
+            let ports = if socket.is_low() {
+                SocketId::LOW_PORTS
+            } else {
+                tom_udp::ANY_PORT
+            };
+            quic.check(socket.0, ports, remote, bytes);
+        }
+        let Some(noise) = &mut self.noise else { return };
+        // Beside QUIC the Noise port sends it too if it is a reply from there, or if a neighbour sees that port,
+        // because the outside address may then belong to it.
+        let also_here = quic.is_none() || {
+            noise.routes.checked(QUIC_SOCKETS, remote);
+            let mut links = noise_links(engine);
+            noise.checked_by == Some(remote)
+                || links.any(|(_, link)| noise.routes.socket(link.remote) == NOISE_PORT)
         };
-        quic.connect(*peer.as_bytes(), socket.0, remote);
-        if let Some(noise) = &mut self.noise {
-            noise.connect_later(now, peer, remote);
+        if let Some(to) = self
+            .translator
+            .outbound(remote)
+            .filter(|_| also_here && socket == SocketId::LISTENER)
+        {
+            noise.routes.checked(NOISE_PORT, remote);
+            noise.socket.send_bare(to, bytes);
         }
     }
 
-    /// Call it every second.
-    pub(crate) fn sweep_routes(&mut self) {
+    /// Dials over a punched path, and lets a Noise dial take the same way.
+    pub(crate) fn connect(&mut self, peer: &PublicKey, socket: SocketId, remote: SocketAddr) {
+        let Some(quic) = self.quic.get() else { return };
+        quic.connect(*peer.as_bytes(), socket.0, remote);
         if let Some(noise) = &mut self.noise {
-            noise.sweep(self.quic.get());
+            let way = if noise.checked_by == Some(remote) {
+                NOISE_PORT
+            } else {
+                QUIC_SOCKETS
+            };
+            noise.routes.set(way, remote);
         }
+    }
+
+    /// Keeps the routes and sockets of Noise links, and lets the others age. Call it every second.
+    pub(crate) fn sweep_routes(&mut self, engine: &Engine) {
+        for (_, link) in noise_links(engine) {
+            self.noise
+                .iter_mut()
+                .for_each(|noise| noise.routes.hold(link.remote));
+            self.quic
+                .get()
+                .iter()
+                .for_each(|quic| quic.hold(link.remote));
+        }
+        self.noise
+            .iter_mut()
+            .for_each(|noise| _ = noise.routes.sweep());
     }
 }
 

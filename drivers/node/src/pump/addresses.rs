@@ -1,11 +1,23 @@
-//! Keeps the node's addresses up to date.
+//! Keeps the node's addresses, and those of its neighbours, up to date.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
+use tom_engine::LinkEvent;
 use tom_host::Translator;
 
 use super::Pump;
+use super::network::Change;
 use crate::address::Addresses;
+
+/// Which addresses a node tells its contacts, inside a session, for a direct link.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Advertise {
+    /// Those it finds out itself.
+    #[default]
+    Found,
+    /// Exactly these; none at all: contacts never learn an address from this node.
+    These(Vec<SocketAddr>),
+}
 
 impl Pump {
     /// Finds out where the sockets can be reached. Until then the node detects no candidates.
@@ -13,21 +25,58 @@ impl Pump {
         let mut sockets = vec![self.media.local_addr()];
         sockets.extend(self.media.noise_addr());
         sockets.dedup();
-        self.media.translator = translator.clone();
         self.addresses = Addresses::start(sockets, translator, self.network.addresses()).await;
     }
 
-    /// `moved`: the network may be another one.
-    pub(super) fn update_addresses(&mut self, moved: bool) {
-        self.addresses.update(self.network.addresses(), moved);
+    pub(super) fn follow_network(&mut self) {
+        let change = self.network.check(self.now);
+        self.addresses
+            .update(self.network.addresses(), change == Change::New);
         #[cfg(feature = "port-mapping")]
         self.addresses
-            .update_mappings(&self.links.neighbours(), self.node.nat().outside);
+            .update_mappings(&self.neighbour_ips(), self.engine.core().nat().outside);
+        if change != Change::Same {
+            tracing::info!(addresses = ?self.network.addresses(), "the network has changed");
+            self.engine
+                .network_changed(self.now, self.network.addresses());
+        }
+        if change == Change::New {
+            self.media.network_changed(self.now);
+        }
+        let moved = self.engine.links().filter_map(|(id, link)| {
+            let remote = self.media.remote(tom_quinn::LinkId(id.0))?;
+            (remote != link.remote).then_some(LinkEvent::Moved(id, remote))
+        });
+        for event in moved.collect::<Vec<_>>() {
+            self.engine.link_event(self.now, event);
+        }
+        self.advertise();
     }
 
-    /// The candidates to advertise, if they have changed.
-    pub(super) fn new_candidates(&mut self) -> Option<Vec<SocketAddr>> {
-        let found = self.addresses.candidates(&self.links.neighbours());
-        self.links.new_candidates(found)
+    /// Which candidates are of use depends on where the neighbours are.
+    pub(super) fn follow_links(&mut self) {
+        let changes = self.engine.link_changes();
+        if std::mem::replace(&mut self.link_changes, changes) != changes {
+            self.media.follow_noise_links(self.now, &self.engine);
+            self.advertise();
+        }
+    }
+
+    /// Tells the engine where this node can be dialled.
+    pub(crate) fn advertise(&mut self) {
+        match &self.advertise {
+            Advertise::These(addrs) => self.engine.advertise(self.now, addrs),
+            Advertise::Found => {
+                let found = self.addresses.candidates(&self.neighbour_ips());
+                self.engine.advertise(self.now, &found);
+            }
+        }
+    }
+
+    fn neighbour_ips(&self) -> Vec<IpAddr> {
+        self.engine
+            .links()
+            .map(|(_, link)| link.remote.ip())
+            .collect()
     }
 }

@@ -1,4 +1,4 @@
-//! The pump: one task that owns the engine, the socket and the time.
+//! The pump: one task that owns the engine, the sockets and the time.
 //!
 //! Each round waits for an event, feeds *all* pending inputs, and then drains the outputs. So frames for one
 //! neighbour share a datagram. The pump never waits for the application: incoming messages wait in the bounded inbox,
@@ -7,67 +7,50 @@
 //! | file | subject |
 //! |---|---|
 //! | `mod.rs` | the loop |
-//! | `feed.rs` | transport events become inputs |
-//! | `command.rs` | the application's requests become inputs |
-//! | `anchors.rs` | callers that wait for an anchor to be read or set |
-//! | `time.rs` | wall time |
+//! | `feed.rs` | the transports' events become inputs |
+//! | `command.rs` | the application's commands become inputs |
 //! | `drain.rs` | outputs become sends, dials and deliveries |
-//! | `punch.rs` | connectivity checks become inputs |
 //! | `records.rs` | records go to the store and come back |
-//! | `links.rs`, `addresses.rs` | live links, and the addresses to tell contacts |
-//! | `rest.rs` | which idle links rest, and which are closed |
+//! | `addresses.rs`, `network.rs` | this machine's addresses, and when they change |
 //! | `air/` | the radio |
-//! | `early/` | links that carry envelopes before their handshake ends |
-//! | `network.rs`, `strays.rs` | a change of this machine's network, and who was cut off by it |
 
 mod addresses;
 #[cfg_attr(not(feature = "radio"), path = "no_air.rs")]
 pub(crate) mod air;
-mod anchors;
 mod command;
 mod drain;
-mod early;
 mod feed;
-mod links;
 mod network;
-mod punch;
 mod records;
-mod rest;
-mod strays;
 #[cfg(test)]
 mod tests;
-mod time;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::net::SocketAddr;
+use std::fs::File;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio::time::{Instant as Moment, MissedTickBehavior, Sleep};
-use tom_core::Node;
-use tom_core::api::Input;
-use tom_core::identity::PublicKey;
-use tom_core::storage::Heap;
-use tom_core::time::{Instant, Span};
+use tom_core::time::Instant;
 use tom_core::wire::MessageId;
-use tom_host::{Identity, clock};
+use tom_engine::api::{Event, RequestId};
+use tom_host::clock;
 
 use crate::address::Addresses;
 use crate::adversary::Adversary;
-use crate::event::Event;
-use crate::media::{Media, QuicEvents};
+use crate::bootstrap::Bootstrap;
+use crate::event::Broadcast;
+use crate::media::{Engine, Media, QuicEvents};
 use crate::message::Inbox;
 use crate::sending::Progress;
 use crate::store::Store;
-use links::Links;
-use network::{Change, Network};
-use strays::Strays;
-use time::Wall;
+use command::Caller;
+use network::Network;
 
-pub(crate) use command::{Command, Linked, Post};
-pub(crate) use links::{Advertise, Company};
+pub(crate) use addresses::Advertise;
+pub(crate) use command::{Command, SendRequest};
 
 /// The maximum number of transport events fed before outputs are drained.
 const BATCH: usize = 64;
@@ -81,105 +64,90 @@ const MINUTE: Duration = Duration::from_secs(60);
 const SECOND: Duration = Duration::from_secs(1);
 
 pub(crate) struct Pump {
-    pub(crate) node: Node<Heap, Identity>,
+    pub(crate) engine: Engine,
     pub(crate) media: Media,
     pub(crate) air: Option<air::Air>,
+    pub(crate) store: Option<Store>,
+    pub(crate) bootstrap: Bootstrap,
+    pub(crate) addresses: Addresses,
+    pub(crate) adversary: Option<Adversary>,
+    /// The identity's file, locked while the node runs.
+    pub(crate) identity_lock: Option<File>,
     pub(crate) inbox: Arc<Inbox>,
     pub(crate) events: broadcast::Sender<Event>,
-    pub(crate) commands_back: mpsc::WeakSender<Command>,
-    pub(crate) links: Links,
-    pub(crate) addresses: Addresses,
-    pub(crate) network: Network,
-    pub(crate) strays: Strays,
-    pub(crate) rest: rest::Rest,
-    pub(crate) early: BTreeMap<tom_quinn::LinkId, early::EarlyLink>,
-    pub(crate) adversary: Option<Adversary>,
-    pub(crate) tape: Option<crate::tape::Taping>,
-    pub(crate) store: Option<Store>,
-    pub(crate) store_fails: bool,
-    /// The neighbour that says that another node has this one's identity.
-    pub(crate) twin: Option<PublicKey>,
+    pub(crate) broadcasts: broadcast::Sender<Broadcast>,
+    commands: mpsc::WeakSender<Command>,
+    advertise: Advertise,
+    /// The engine's count of changed links when the candidates were last worked out.
+    link_changes: u64,
+    network: Network,
+    store_fails: bool,
     /// Callbacks to run once this round's records are durable.
-    pub(crate) tell: Vec<Tell>,
-    /// Messages read back from the store, and how old they were then.
-    pub(crate) before: BTreeMap<MessageId, Span>,
-    /// A buffer that holds any output.
-    pub(crate) buf: Vec<u8>,
-    pub(crate) started: Instant,
-    pub(crate) now: Instant,
-    /// What the engine was last told of the wall clock.
-    pub(crate) wall: Option<Wall>,
+    on_durable: Vec<Box<dyn FnOnce() + Send>>,
+    now: Instant,
+    /// The last logged offset ahead of the neighbours' clocks, in seconds.
+    clock_ahead: i64,
     /// Messages the engine had no room for: at most one round's, since no more are received while
     /// there are any.
-    pub(crate) backlog: VecDeque<Post>,
-    pub(crate) watched: BTreeMap<MessageId, watch::Sender<Progress>>,
-    pub(crate) pinned: BTreeMap<PublicKey, Vec<SocketAddr>>,
-    /// Dials that somebody asked for; the transport bounds them.
-    pub(crate) dialling: BTreeMap<PublicKey, oneshot::Sender<Linked>>,
-    anchors: anchors::Anchors,
+    backlog: VecDeque<SendRequest>,
+    watched: BTreeMap<MessageId, watch::Sender<Progress>>,
+    /// Those who wait for a reply. The engine bounds its open requests.
+    callers: BTreeMap<RequestId, Caller>,
 }
-
-/// A callback.
-pub(crate) type Tell = Box<dyn FnOnce() + Send>;
 
 /// What comes into a pump.
 pub(crate) struct Intake {
     pub(crate) events: QuicEvents,
-    pub(crate) posts: mpsc::Receiver<Post>,
+    pub(crate) sends: mpsc::Receiver<SendRequest>,
     pub(crate) commands: mpsc::Receiver<Command>,
 }
 
 impl Pump {
     /// A pump without store, tape or adversary.
     pub(crate) fn new(
-        node: Node<Heap, Identity>,
+        mut engine: Engine,
         media: Media,
         inbox: Arc<Inbox>,
-        commands_back: mpsc::WeakSender<Command>,
+        commands: mpsc::WeakSender<Command>,
         advertise: Advertise,
         now: Instant,
     ) -> Self {
         let network = Network::new(now);
+        engine.set_interfaces(network.addresses());
         Self {
-            buf: vec![0; node.max_output()],
-            node,
+            engine,
             media,
             air: None,
+            store: None,
+            bootstrap: Bootstrap::default(),
+            addresses: Addresses::default(),
+            adversary: None,
+            identity_lock: None,
             inbox,
             events: broadcast::channel(EVENTS).0,
-            commands_back,
-            links: Links::new(advertise),
-            addresses: Addresses::default(),
+            broadcasts: broadcast::channel(EVENTS).0,
+            commands,
+            advertise,
+            link_changes: 0,
             network,
-            strays: Strays::default(),
-            rest: rest::Rest::default(),
-            early: BTreeMap::new(),
-            adversary: None,
-            tape: None,
-            store: None,
             store_fails: false,
-            twin: None,
-            tell: Vec::new(),
-            before: BTreeMap::new(),
-            started: now,
+            on_durable: Vec::new(),
             now,
-            wall: None,
+            clock_ahead: 0,
             backlog: VecDeque::new(),
             watched: BTreeMap::new(),
-            pinned: BTreeMap::new(),
-            dialling: BTreeMap::new(),
-            anchors: anchors::Anchors::default(),
+            callers: BTreeMap::new(),
         }
     }
 
     /// Runs until every handle of the node is gone or one asks for the end.
     pub(crate) async fn run(mut self, mut intake: Intake) {
         let mut events = Vec::with_capacity(BATCH);
-        let mut posts = Vec::with_capacity(COMMANDS);
+        let mut sends = Vec::with_capacity(COMMANDS);
         let mut commands = Vec::with_capacity(COMMANDS);
         let mut confirmed = Vec::new();
-        let mut again = tokio::time::interval(MINUTE);
-        again.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut minutes = tokio::time::interval(MINUTE);
+        minutes.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut network = tokio::time::interval(SECOND);
         network.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut alarm = Box::pin(tokio::time::sleep(MINUTE));
@@ -190,7 +158,7 @@ impl Pump {
             tokio::select! {
                 biased;
                 count = intake.events.recv_many(&mut events, BATCH) => if count == 0 { break },
-                count = intake.posts.recv_many(&mut posts, COMMANDS), if free => {
+                count = intake.sends.recv_many(&mut sends, COMMANDS), if free => {
                     if count == 0 { break }
                 }
                 count = intake.commands.recv_many(&mut commands, COMMANDS) => {
@@ -199,19 +167,21 @@ impl Pump {
                 () = inbox.wake.notified() => {}
                 () = self.media.ready() => {}
                 () = air::Air::ready(&mut self.air) => {}
+                peer = self.bootstrap.next_nearby() => self.engine.found_nearby(clock::now(), peer),
                 () = alarm.as_mut() => {}
                 _ = network.tick() => self.every_second(),
-                _ = again.tick() => self.every_minute(),
+                _ = minutes.tick() => self.every_minute(),
             }
             // Feed all other pending input too, so that its frames share datagrams.
             intake.events.try_recv_many(&mut events, BATCH);
             if free {
-                take_waiting(&mut intake.posts, &mut posts);
+                take_waiting(&mut intake.sends, &mut sends);
             }
             take_waiting(&mut intake.commands, &mut commands);
             self.inbox.drain_confirmed(&mut confirmed);
 
             self.set_now();
+            self.engine.pause(self.is_behind());
             self.feed_media(&mut events);
             // Messages that waited for a new link leave before newer ones.
             self.tick_if_due();
@@ -222,14 +192,14 @@ impl Pump {
             for command in commands.drain(..) {
                 self.command(command, &mut end);
             }
-            self.backlog.extend(posts.drain(..));
+            self.backlog.extend(sends.drain(..));
             self.send_in_turn();
             self.tick_if_due();
             self.drain();
             self.work_air();
             self.log_clock_error();
             self.flush(&mut events);
-            self.tell_once_durable();
+            self.run_on_durable();
             self.arm(&mut alarm);
         }
         self.stop(end).await;
@@ -238,39 +208,32 @@ impl Pump {
     async fn stop(mut self, end: Option<oneshot::Sender<()>>) {
         self.air = None;
         self.inbox.close();
-        self.media.shutdown().await;
+        self.callers.clear();
+        tokio::join!(self.media.shutdown(), self.bootstrap.leave());
         #[cfg(feature = "port-mapping")]
         self.addresses.remove_mappings().await;
         if let Some(store) = self.store.take() {
             // The caller of shutdown may reopen the file at once.
             let _ended = tokio::task::spawn_blocking(move || drop(store)).await;
         }
+        self.identity_lock = None;
         if let Some(reply) = end {
             let _ = reply.send(());
         }
     }
 
-    fn feed_media(&mut self, events: &mut Vec<tom_quinn::Event>) {
-        self.media.work(self.now, events);
-        for event in events.drain(..) {
-            self.transport_event(event);
-        }
-        self.feed_checks();
-    }
-
     fn set_now(&mut self) {
         self.now = clock::now();
+        self.engine.advance(self.now);
     }
 
-    /// Sends what the engine has put on links that this task sends for.
+    /// Sends the engine's packets, and feeds what follows from that.
     fn flush(&mut self, events: &mut Vec<tom_quinn::Event>) {
-        self.media.flush(events);
-        while !events.is_empty() {
+        while self.media.flush(&mut self.engine, events) || !events.is_empty() {
             for event in events.drain(..) {
                 self.transport_event(event);
             }
             self.drain();
-            self.media.flush(events);
         }
     }
 
@@ -278,14 +241,10 @@ impl Pump {
     fn tick_if_due(&mut self) {
         // Progress (DRV-3) ends this; the bound only keeps a bug from becoming a spin.
         for _ in 0..1_000 {
-            let due = self
-                .node
-                .next_deadline()
-                .is_some_and(|deadline| deadline.at <= self.now);
-            if !due {
+            if self.engine.deadline().is_none_or(|due| due > self.now) {
                 return;
             }
-            self.input(Input::Tick);
+            self.engine.tick(self.now);
             self.drain();
         }
         tracing::error!("the engine's deadline does not move; please report it");
@@ -294,9 +253,8 @@ impl Pump {
     /// Sets the alarm to the engine's deadline. An alarm that is early is left: setting it costs
     /// more than waking for nothing now and then.
     fn arm(&self, alarm: &mut Pin<Box<Sleep>>) {
-        let node = self.node.next_deadline().map(|deadline| deadline.at);
         let air = self.air.as_ref().and_then(air::Air::deadline);
-        let wait = match [node, air, self.media.deadline()]
+        let wait = match [self.engine.deadline(), air, self.media.deadline()]
             .into_iter()
             .flatten()
             .min()
@@ -311,37 +269,50 @@ impl Pump {
         }
     }
 
-    /// Runs every second: reacts to a clock step or a new network, and advertises new candidates.
+    /// Runs every second: reacts to a clock step, a new network and new seeds, and advertises new candidates.
     fn every_second(&mut self) {
         self.set_now();
-        self.notice_clock_step();
-        self.media.sweep_routes();
-        self.expire_early_links();
-        let change = self.network.check(self.now);
-        if change != Change::Same {
-            tracing::info!(addresses = ?self.network.addresses(), "the network has changed");
+        if self.engine.clock_has_jumped(self.now, clock::unix_ms()) {
+            tracing::info!("wall time was stepped");
+            self.feed_wall_clock();
         }
-        self.update_addresses(change == Change::New);
-        match change {
-            Change::Same => {}
-            Change::Gone => self.strays.network_gone(),
-            Change::New => {
-                self.media.network_changed(self.now);
-                self.strays.network_new(self.now);
-            }
+        self.media.sweep_routes(&self.engine);
+        self.follow_network();
+        if let Some(seeds) = self.bootstrap.changed_seeds() {
+            self.engine.list_seeds(self.now, seeds);
         }
-        self.advertise();
-        self.call_strays();
-        self.close_spare_links();
-        self.pace_links();
     }
 
     /// Runs every minute: feeds wall time, and forgets messages that nobody watches.
     fn every_minute(&mut self) {
         self.set_now();
         self.feed_wall_clock();
-        self.sync_store_time();
+        self.bootstrap.save_contacts(None);
         self.watched.retain(|_, progress| !progress.is_closed());
+    }
+
+    fn feed_wall_clock(&mut self) {
+        self.engine.clock(self.now, clock::unix_ms());
+        self.sync_store_time();
+    }
+
+    /// Says in the log that this machine's clock is wrong, once it is known.
+    fn log_clock_error(&mut self) {
+        let ahead = self.engine.core().clock_ahead();
+        if ahead.abs_diff(self.clock_ahead) <= 60 {
+            return;
+        }
+        self.clock_ahead = ahead;
+        let secs = ahead.unsigned_abs();
+        match ahead {
+            0 => tracing::info!("this machine's clock agrees with the neighbours' minutes"),
+            1.. => tracing::warn!(
+                "this machine's clock is {secs} s ahead of the neighbours'; set it right"
+            ),
+            _ => tracing::warn!(
+                "this machine's clock is {secs} s behind the neighbours'; set it right"
+            ),
+        }
     }
 }
 

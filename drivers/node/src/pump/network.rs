@@ -5,7 +5,6 @@
 
 use std::net::IpAddr;
 
-use tokio::sync::watch;
 use tokio::time::Instant as Moment;
 use tom_core::time::{Instant, Span};
 
@@ -29,8 +28,6 @@ pub(crate) struct Network {
     addrs: Vec<IpAddr>,
     /// The same moment on a clock that counts sleep and on one that does not.
     seen: (Instant, Moment),
-    /// Notified when the network changes.
-    changed: watch::Sender<()>,
 }
 
 impl Network {
@@ -38,13 +35,7 @@ impl Network {
         Self {
             addrs: own_addresses(),
             seen: (now, Moment::now()),
-            changed: watch::Sender::default(),
         }
-    }
-
-    /// Reports each change until the node stops.
-    pub(crate) fn changes(&self) -> watch::Receiver<()> {
-        self.changed.subscribe()
     }
 
     /// Where others may reach this machine, in order of their numbers.
@@ -58,11 +49,7 @@ impl Network {
         if tom_host::clock::PAUSED.get().is_some() {
             return Change::Same;
         }
-        let change = self.compare(own_addresses(), (now, Moment::now()));
-        if change == Change::New {
-            self.changed.send_replace(());
-        }
-        change
+        self.compare(own_addresses(), (now, Moment::now()))
     }
 
     fn compare(&mut self, addrs: Vec<IpAddr>, seen: (Instant, Moment)) -> Change {
@@ -85,7 +72,7 @@ fn own_addresses() -> Vec<IpAddr> {
     let all = if_addrs::get_if_addrs().unwrap_or_default();
     let mut addrs: Vec<IpAddr> = all
         .iter()
-        .filter(|it| it.is_oper_up() && !it.is_loopback() && !it.is_link_local())
+        .filter(|card| card.is_oper_up() && !card.is_loopback() && !card.is_link_local())
         .map(if_addrs::Interface::ip)
         .collect();
     addrs.sort_unstable();
@@ -113,7 +100,6 @@ mod tests {
         let mut network = Network {
             addrs: home.clone(),
             seen: at(0, 0),
-            changed: watch::Sender::default(),
         };
         assert_eq!(network.compare(home.clone(), at(1, 1)), Change::Same);
         assert_eq!(network.compare(away.clone(), at(2, 2)), Change::New);

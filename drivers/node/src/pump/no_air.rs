@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use tom_core::api::{LinkId, Output};
-use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
 use tom_core::wire::MessageId;
+use tom_engine::Output;
 
 pub(crate) enum Air {}
 
@@ -18,11 +17,7 @@ impl Air {
         match *self {}
     }
 
-    pub(super) fn takes(&mut self, _: Instant, _: &Output<'_>) -> bool {
-        match *self {}
-    }
-
-    pub(super) fn link_to(&self, _: &PublicKey) -> Option<LinkId> {
+    pub(super) fn takes(&mut self, _: Instant, _: &Output) -> bool {
         match *self {}
     }
 
@@ -34,9 +29,7 @@ impl Air {
 impl super::Pump {
     pub(super) fn work_air(&mut self) {}
 
-    pub(super) fn radio_wait(&mut self, _: MessageId) -> Option<Duration> {
+    pub(crate) fn radio_wait(&mut self, _: MessageId) -> Option<Duration> {
         None
     }
-
-    pub(super) fn prefer_ip(&mut self, _: &PublicKey) {}
 }

@@ -8,14 +8,18 @@
     reason = "a test looks at what it is about"
 )]
 
+use std::net::SocketAddr;
 use std::path::Path;
 
-use tom_core::Settings;
 use tom_core::api::MessageState;
 use tom_core::entropy::{Named, Seed};
-use tom_core::storage::Capacities;
+use tom_core::identity::PublicKey;
+use tom_core::storage::{Capacities, Heap};
 use tom_core::tape::OwnedInput;
 use tom_core::wire::{Candidate, CandidateList};
+use tom_core::{Node, Settings};
+use tom_engine::api::request::Dial;
+use tom_host::Identity;
 use tom_quinn::{Events, LinkId, SendOutcome, Transport};
 use tom_tape::transcript::{Alone, Came, Step, Story, stories};
 
@@ -61,7 +65,7 @@ fn engine(story: &Story) -> Node<Heap, Identity> {
 struct Stage {
     whom: PublicKey,
     here: SocketAddr,
-    posts: mpsc::Sender<Post>,
+    sends: mpsc::Sender<SendRequest>,
     commands: mpsc::Sender<Command>,
     inbox: Arc<Inbox>,
     messages: Messages,
@@ -77,14 +81,17 @@ struct Stage {
 impl Stage {
     fn new(story: &Story) -> Self {
         let (quic, events) = bind(&Identity::from_seed(story.identity));
-        let (posts, take_posts) = mpsc::channel(8);
+        let (sends, take_sends) = mpsc::channel(8);
         let (commands, take_commands) = mpsc::channel(8);
         let inbox = Arc::new(Inbox::default());
-        let node = engine(story);
+        let mut config = tom_engine::Config::default();
+        (config.noise, config.transport) = (None, Some(tom_engine::TransportConfig::default()));
+        let (keys, seed) = (Identity::from_seed(story.identity), Seed::new([0; 32]));
+        let node = Engine::new(engine(story), keys, config, &seed, story.started);
         let here = quic.local_addr();
         let pump = Pump::new(
             node,
-            Media::new(quic, crate::media::Streams::unused()),
+            Media::new(quic, None, crate::media::Streams::unused()),
             inbox.clone(),
             commands.downgrade(),
             Advertise::These(Vec::new()),
@@ -92,7 +99,7 @@ impl Stage {
         );
         tokio::spawn(pump.run(Intake {
             events: crate::media::QuicEvents(Some(events)),
-            posts: take_posts,
+            sends: take_sends,
             commands: take_commands,
         }));
         let who = Identity::from_seed(story.neighbour);
@@ -100,7 +107,7 @@ impl Stage {
         Self {
             whom: Identity::from_seed(story.identity).address(),
             here,
-            posts,
+            sends,
             commands,
             messages: Messages::new(inbox.clone(), None),
             inbox,
@@ -117,10 +124,7 @@ impl Stage {
     /// Has the pump look at its clock; returns when it has done what is due.
     async fn call(&self) {
         for _ in 0..2 {
-            let (reply, done) = oneshot::channel();
-            let status = Command::Status { reply };
-            self.commands.send(status).await.unwrap();
-            done.await.unwrap();
+            Command::run(&self.commands, |_| ()).await.unwrap();
         }
     }
 
@@ -167,10 +171,8 @@ impl Stage {
         let there = self.transport.local_addr();
         let peer = self.who.address();
         if dialed {
-            let (ended, _) = oneshot::channel();
-            let addrs = vec![there];
-            let dial = Command::Dial { peer, addrs, ended };
-            self.commands.send(dial).await.unwrap();
+            let dial = Dial::new(crate::Peer::at(peer, &[there]).to_string());
+            Command::call(&self.commands, dial.into()).await.unwrap();
         } else {
             let whom = *self.whom.as_bytes();
             self.transport.dial(whom, vec![self.here]).unwrap();
@@ -205,17 +207,15 @@ impl Stage {
                 class,
                 trace,
             } => {
-                let (reply, posted) = oneshot::channel();
-                let post = Post {
-                    to: *to,
-                    bytes: payload.clone(),
-                    lifetime: *lifetime,
-                    class: *class,
-                    trace: *trace,
-                    reply,
-                };
-                self.posts.send(post).await.unwrap();
-                self.sent.push(posted.await.unwrap().unwrap().progress);
+                let (reply, accepted) = oneshot::channel();
+                let mut message = crate::Outgoing::new(*to, payload.clone()).class(*class);
+                message.lifetime = lifetime.map(|span| Duration::from_millis(span.as_millis()));
+                message.trace = *trace;
+                self.sends
+                    .send(SendRequest { message, reply })
+                    .await
+                    .unwrap();
+                self.sent.push(accepted.await.unwrap().unwrap().1);
             }
             OwnedInput::Taken(id) => match self.held.iter().position(|held| held.id == *id) {
                 Some(at) => drop(self.held.remove(at).take()),

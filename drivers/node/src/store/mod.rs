@@ -9,7 +9,6 @@
 //! | `mod.rs` | the store as the pump sees it |
 //! | `writer.rs` | the thread, and what gathers for it |
 //! | `clock.rs` | the time that records go by |
-//! | `seen.rs` | which messages the application has taken |
 //! | `offline.rs` | what waits in it while no node runs |
 //! | `file.rs` | the file: how it is opened, and renewed so that what was removed is gone |
 //! | `records.rs` | the database in it |
@@ -26,30 +25,24 @@ mod keys;
 mod offline;
 mod records;
 mod refusal;
-mod seen;
 mod writer;
 
 use std::path::Path;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
-use tom_core::api::{DeliveryId, Record, RecordKey};
+use tom_core::api::{Record, RecordKey};
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
+use tom_engine::StoreKey;
 
 use crate::error::Error;
 use file::File;
 pub(crate) use offline::outbox;
 pub use records::Kept;
 use records::Key;
-use seen::Seen;
 pub use writer::Answer;
 use writer::Queue;
-
-/// The first byte of the key of a confirmed message. Kinds of the engine's records begin at 1.
-const TAKEN: u8 = 0;
-/// No copy of a message comes later: it lives for 24 hours, and two clocks may be off by one each.
-const LIFE: u64 = 26 * 3_600;
 
 /// A node's open store. Dropping it writes pending changes and closes the file.
 #[derive(Debug)]
@@ -58,7 +51,7 @@ pub struct Store {
     writer: Option<JoinHandle<()>>,
     /// The position of the next new record.
     next: u64,
-    seen: Seen,
+    confirmed: Vec<StoreKey>,
     copied: bool,
     clock: clock::Reading,
     /// The clock's record was written in this run.
@@ -89,12 +82,8 @@ impl Store {
         let ended = |kept: &Kept| kept.end.is_some_and(|end| end < now);
         let mut all: Vec<(Key, Kept)> = all.into_iter().filter(|(_, kept)| !ended(kept)).collect();
         all.sort_by_key(|([kind, ..], kept)| (*kind, kept.place));
-        let mut seen = Seen::default();
-        for ([kind, id @ ..], _) in &all {
-            if *kind == TAKEN {
-                seen.add(*id);
-            }
-        }
+        let engine_keys = all.iter().map(|(key, _)| StoreKey(*key));
+        let confirmed = engine_keys.take_while(|key| key.0[0] == 0).collect();
         let known = |(key, kept)| Some((RecordKey::from_bytes(key)?, kept));
         let left = all.into_iter().filter_map(known).collect();
         let queue = Arc::new(Queue::new(wake));
@@ -108,7 +97,7 @@ impl Store {
             queue,
             writer: Some(writer),
             next,
-            seen,
+            confirmed,
             copied,
             clock,
             timed: false,
@@ -129,30 +118,12 @@ impl Store {
         self.write(key, record.version, record.end(), record.bytes);
     }
 
-    /// Remembers that the application confirmed a message, as long as copies of it may come.
-    pub fn taken(&mut self, id: DeliveryId) {
-        if self.was_taken(id) {
-            return;
-        }
-        let key = |id: [u8; 16]| {
-            let mut key = [TAKEN; 17];
-            key[1..].copy_from_slice(&id);
-            key
-        };
-        let end = UnixTime::from_secs(self.time().as_secs().saturating_add(LIFE));
-        self.write(key(id.to_bytes()), 1, Some(end), &[]);
-        if let Some(oldest) = self.seen.add(id.to_bytes()) {
-            self.queue.change(key(oldest), None);
-        }
+    /// Hands over the keys of the engine's own records, which have kind 0 and no contents, oldest first.
+    pub(crate) fn take_confirmed(&mut self) -> Vec<StoreKey> {
+        std::mem::take(&mut self.confirmed)
     }
 
-    /// Whether the application confirmed this message, in this run or an earlier one.
-    #[must_use]
-    pub fn was_taken(&self, id: DeliveryId) -> bool {
-        self.seen.has(id)
-    }
-
-    fn write(&mut self, key: Key, version: u32, end: Option<UnixTime>, bytes: &[u8]) {
+    pub(crate) fn write(&mut self, key: Key, version: u32, end: Option<UnixTime>, bytes: &[u8]) {
         let kept = Kept {
             version,
             end,
@@ -165,8 +136,8 @@ impl Store {
     }
 
     /// Removes a record.
-    pub fn forget(&self, key: RecordKey) {
-        self.queue.change(key.to_bytes(), None);
+    pub fn forget(&self, key: impl Into<StoreKey>) {
+        self.queue.change(key.into().0, None);
     }
 
     /// Runs a callback once all changes so far are durable.

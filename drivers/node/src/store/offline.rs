@@ -2,19 +2,18 @@
 
 use std::path::Path;
 
-use tom_core::api::{Input, Record, RecordKind};
+use tom_core::api::RecordKind;
 use tom_core::entropy::Seed;
 use tom_core::storage::{Capacities, Heap};
-use tom_core::time::Span;
-use tom_core::wire::MessageId;
 use tom_core::{Node, Settings};
+use tom_engine::{Config, Engine};
 use tom_host::{Identity, clock, random};
 
 use super::Store;
 use crate::error::Error;
 use crate::status::Waiting;
 
-/// Reads the outbox by restoring it into an engine whose output is never polled.
+/// Reads the outbox by restoring it into an engine whose outputs are dropped.
 pub(crate) fn outbox(
     path: &Path,
     identity: Identity,
@@ -23,25 +22,29 @@ pub(crate) fn outbox(
     let (store, kept) = Store::open(path, identity.address(), || {})?;
     let (now, unix) = (clock::now(), store.time());
     let settings = Settings::default().durable(true);
-    let seed = Seed::new(random()?);
-    let mut node = Node::with_settings(Heap::on_demand(capacities), identity, settings, seed, now)
-        .map_err(|why| Error::Settings(format!("{why:?}")))?;
-    let error = Span::ZERO;
-    node.handle_input(now, Input::Clock { unix, error });
-    let mut buf = vec![0; node.max_output()];
-    let messages = kept
+    let seed = || random().map(Seed::new);
+    let node = Node::with_settings(
+        Heap::on_demand(capacities),
+        identity.clone(),
+        settings,
+        seed()?,
+        now,
+    )
+    .map_err(|why| Error::Settings(format!("{why:?}")))?;
+    let mut engine = Engine::new(node, identity, Config::default(), &seed()?, now);
+    engine.clock(now, unix.as_secs().saturating_mul(1_000));
+    for (key, kept) in kept
         .iter()
-        .filter(|(key, _)| key.kind == RecordKind::Outbox);
-    for (key, kept) in messages.clone() {
-        let record = Record {
-            key: *key,
-            version: kept.version,
-            bytes: &kept.bytes,
-        };
-        node.handle_input(now, Input::Restored(record));
-        while let Ok(Some(_)) = node.poll_output(&mut buf) {}
+        .filter(|(key, _)| key.kind == RecordKind::Outbox)
+    {
+        let _not_listed = engine.restore(
+            now,
+            (*key).into(),
+            kept.version,
+            &kept.bytes,
+            kept.age(unix),
+        );
+        while engine.poll().is_some() {}
     }
-    let before = messages.map(|(key, kept)| (MessageId(key.id), kept.age(unix)));
-    let before = before.collect();
-    Ok(Waiting::all(node.unsettled(), &before, unix))
+    Ok(Waiting::all(&mut engine))
 }

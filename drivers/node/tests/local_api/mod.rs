@@ -1,6 +1,7 @@
 //! The local API, used as a program in another language would use it.
 
 mod compatibility;
+mod generated;
 mod receiving;
 mod schema;
 mod tcp;

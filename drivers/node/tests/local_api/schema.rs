@@ -46,6 +46,10 @@ fn ask_about_the_network(api: &mut Api, home: &Node) {
         json!({ "do": "keep", "peer": home.peer }),
         json!({ "do": "dial", "peer": home.peer }),
         json!({ "do": "dial", "peer": home.peer, "retry": true }),
+        json!({ "do": "invite", "at": ["example.org:4433"], "name": "Ann" }),
+        json!({ "do": "join", "invite": format!("tom://{}", home.peer) }),
+        json!({ "do": "broadcast", "hex": "6869" }),
+        json!({ "do": "submit", "to": SOMEBODY, "hex": "00", "life_s": 600 }),
         json!({ "do": "look_up", "handle": "0123456789abcdef" }),
         json!({ "do": "anchor", "of": SOMEBODY }),
         json!({ "do": "set_anchor", "hex": "ab".repeat(32) }),
@@ -63,6 +67,8 @@ fn every_request_and_its_answers_match_the_schema() {
     let home = start(&home_dir, &[]);
     let mut home_events = Api::tcp(&home_dir);
     home_events.ask(json!({ "do": "events" }));
+    let mut broadcasts = Api::tcp(&home_dir);
+    broadcasts.ask(json!({ "do": "broadcasts" }));
     let node = start(
         &dir,
         &["--adversary", "--advertise", "none", "--seed", &home.peer],
@@ -72,6 +78,8 @@ fn every_request_and_its_answers_match_the_schema() {
         [&dir, &dir, &dir, &home_dir].map(Api::tcp);
     events.ask(json!({ "do": "events" }));
     ask_about_the_network(&mut api, &home);
+
+    assert_eq!(broadcasts.next().unwrap()["broadcast"]["hex"], "6869");
 
     let id = api.deliver(&home, "6869")["id"].take();
     api.ask(json!({ "do": "path", "id": id }));
@@ -99,7 +107,7 @@ fn every_request_and_its_answers_match_the_schema() {
 
     let mut answered = BTreeSet::new();
     let published = jsonschema::validator_for(&serde_json::from_str(SCHEMA).unwrap()).unwrap();
-    let clients = [api, events, home_events, follower, reader];
+    let clients = [api, events, home_events, follower, reader, broadcasts];
     for (request, answers) in clients.iter().flat_map(|it| &it.log) {
         let name = request["do"].as_str().unwrap();
         validate("request", request).unwrap();
@@ -120,8 +128,9 @@ fn every_request_and_its_answers_match_the_schema() {
         .as_str()
         .unwrap()
         .split('`')
-        .skip(3)
-        .step_by(2);
+        .skip(1)
+        .step_by(2)
+        .filter(|name| *name != "?");
     assert_eq!(answered, known.collect());
 }
 

@@ -3,7 +3,7 @@
 use std::future::poll_fn;
 use std::io::{self, ErrorKind};
 use std::net::{SocketAddr, UdpSocket};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -12,11 +12,14 @@ use futures_util::{SinkExt, StreamExt};
 use tokio::net::TcpStream;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::time::{Instant as Moment, timeout};
+use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
-use tom_host::clock;
+use tom_core::link::{Gate, GateConfig};
+use tom_core::time::Instant;
+use tom_engine::noise::{StreamError, StreamLink};
+use tom_host::{Identity, clock, random};
 use tom_quinn::{DownReason, Event, LinkId, SendOutcome};
 
-use super::channel::{Channel, Local};
 use super::wire::Wire;
 use super::{Note, Notes};
 use crate::media::{MAX_FRAME, TransportKind};
@@ -29,6 +32,32 @@ const LINGER: Duration = Duration::from_secs(2);
 pub(super) const QUEUE_BYTES: usize = 256 << 10;
 /// Datagrams sealed for one write.
 const BATCH: usize = 64;
+
+/// What all connections of a node share: its keys, and one rate limit for handshakes.
+#[derive(Debug)]
+pub(super) struct Local {
+    identity: Identity,
+    gate: Mutex<Gate>,
+}
+
+impl Local {
+    pub(super) fn new(identity: Identity, seed: &Seed, now: Instant) -> Arc<Self> {
+        let gate = Gate::new(&identity.address().to_x(), GateConfig::COMPUTER, seed, now).into();
+        Arc::new(Self { identity, gate })
+    }
+}
+
+fn io_error(error: StreamError) -> io::Error {
+    let timed_out = error == StreamError::TimedOut;
+    io::Error::new(
+        if timed_out {
+            ErrorKind::TimedOut
+        } else {
+            ErrorKind::ConnectionAborted
+        },
+        error,
+    )
+}
 
 /// What the pump asks of a connection.
 #[derive(Debug)]
@@ -112,27 +141,30 @@ impl Ends {
     }
 }
 
-/// A channel on its wire.
+/// A link on its wire.
 struct Io {
     wire: Wire,
-    channel: Channel,
+    link: StreamLink<Identity>,
+    local: Arc<Local>,
+    /// The remote address, to which cookies are bound.
+    source: String,
 }
 
 impl Io {
     fn poll_write(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        while let Some(packet) = self.channel.unsent.front() {
+        while self.link.has_packets() {
             ready!(self.wire.poll_ready_unpin(cx))?;
-            self.wire.start_send_unpin(packet.clone())?;
-            self.channel.unsent.pop_front();
+            self.wire
+                .start_send_unpin(self.link.poll_packet().unwrap_or_default().into())?;
         }
         self.wire.poll_flush_unpin(cx)
     }
 
     /// Reads while it writes, so that two full ends cannot block each other. `None`: the last packet was written.
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Option<BytesMut>>> {
-        let was_busy = !self.channel.unsent.is_empty();
+        let was_busy = self.link.has_packets();
         let _flushed = self.poll_write(cx)?;
-        if was_busy && self.channel.unsent.is_empty() {
+        if was_busy && !self.link.has_packets() {
             return Poll::Ready(Ok(None));
         }
         let packet = ready!(self.wire.poll_next_unpin(cx)).ok_or(ErrorKind::UnexpectedEof)?;
@@ -141,7 +173,7 @@ impl Io {
 
     /// Waits for one packet, write or timer, and returns the datagram if one came. Safe to cancel.
     async fn step(&mut self) -> io::Result<Option<Bytes>> {
-        let wait = self.channel.deadline().since(clock::now()).as_millis();
+        let wait = self.link.deadline().since(clock::now()).as_millis();
         let polled = timeout(
             Duration::from_millis(wait.max(1)),
             poll_fn(|cx| self.poll(cx)),
@@ -149,13 +181,27 @@ impl Io {
         .await;
         let now = clock::now();
         let datagram = match polled.unwrap_or(Ok(None))? {
-            Some(mut packet) => self.channel.receive(now, &mut packet)?,
+            Some(mut packet) => self.receive(now, &mut packet).map_err(io_error)?,
             None => None,
         };
-        if self.channel.deadline() <= now {
-            self.channel.tick(now)?;
+        if self.link.deadline() <= now {
+            self.link.tick(now).map_err(io_error)?;
         }
         Ok(datagram)
+    }
+
+    fn receive(&mut self, now: Instant, packet: &mut [u8]) -> Result<Option<Bytes>, StreamError> {
+        let mut gate = self
+            .local
+            .gate
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let admit = gate.admit(now, self.source.as_bytes(), packet);
+        drop(gate);
+        Ok(self
+            .link
+            .receive(now, admit)?
+            .map(|datagram| Bytes::copy_from_slice(datagram)))
     }
 
     /// Sends the rest and reads to the end. Unread bytes would reset the connection and discard that rest.
@@ -188,12 +234,28 @@ impl Connection {
         (wire, kind): (Wire, TransportKind),
         ends: Ends,
     ) -> io::Result<Box<Self>> {
-        let channel = Channel::new(local, peer, ends.remote, clock::now())?;
-        let (mut io, mut asked) = (Io { wire, channel }, None);
+        let seed = Seed::new(random().map_err(io::Error::other)?);
+        let link = StreamLink::new(
+            local.identity.clone(),
+            peer,
+            &seed,
+            clock::now(),
+            clock::unix_ms(),
+        );
+        let (link, source) = (link.map_err(io_error)?, ends.remote.to_string());
+        let (mut io, mut asked) = (
+            Io {
+                wire,
+                link,
+                local,
+                source,
+            },
+            None,
+        );
         loop {
             let first = io.step().await?;
             let rtt = asked.get_or_insert_with(Moment::now).elapsed();
-            if let Some(peer) = io.channel.peer {
+            if let Some(peer) = io.link.peer() {
                 return Ok(Box::new(Self {
                     io,
                     first,
@@ -244,21 +306,21 @@ impl Connection {
                     .await;
             }
             // A peer that reads nothing must not hold a closed link open.
-            let free = self.io.channel.unsent.is_empty() || orders.is_closed();
+            let free = !self.io.link.has_packets() || orders.is_closed();
             tokio::select! {
                 read = self.io.step() => datagram = read?,
                 count = orders.recv_many(&mut batch, BATCH), if free => if count == 0 { return Ok(()) },
             }
             for order in batch.drain(..) {
                 match order {
-                    Order::Send(bytes, _room) => self.io.channel.send(clock::now(), &bytes),
+                    Order::Send(bytes, _room) => self.io.link.send(clock::now(), &bytes),
                     Order::ReportWritable => {
                         notes.send(Note::Link(link, Event::Writable { link })).await
                     }
                     Order::NetworkChanged if self.ends.is_stale() => {
                         return Err(ErrorKind::TimedOut.into());
                     }
-                    Order::NetworkChanged => self.io.channel.probe(clock::now()),
+                    Order::NetworkChanged => self.io.link.check_liveness(clock::now()),
                 }
             }
         }

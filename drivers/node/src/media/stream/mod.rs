@@ -7,9 +7,8 @@
 //! | `fallback.rs` | when to try TCP, and when UDP again |
 //! | `dial.rs`, `listen.rs` | how a connection comes about |
 //! | `wire.rs`, `tls.rs` | the three framings |
-//! | `channel.rs`, `connection.rs` | the Noise link of a connection, and its task |
+//! | `connection.rs` | the task that runs the Noise link of a connection |
 
-mod channel;
 mod connection;
 mod dial;
 mod fallback;
@@ -34,8 +33,7 @@ use tom_host::{Identity, Translator};
 use tom_quinn::{DialError, DownReason, Event, LinkId, SendOutcome, Transport};
 
 use super::LinkTransport;
-use channel::Local;
-use connection::{Connection, Queue};
+use connection::{Connection, Local, Queue};
 use fallback::{Dial, Fallback};
 use listen::{Permit, Quota};
 
@@ -54,7 +52,7 @@ const NOTES: usize = 64;
 /// The time for sending what is queued at shutdown.
 const FLUSH: Duration = Duration::from_millis(500);
 
-pub(crate) const fn is_stream(link: LinkId) -> bool {
+pub(super) const fn is_stream(link: LinkId) -> bool {
     link.0 / OURS == 1
 }
 
@@ -162,6 +160,16 @@ impl Streams {
         }
     }
 
+    pub(super) fn udp_link_up(
+        &mut self,
+        now: Instant,
+        link: LinkId,
+        peer: PublicKey,
+        remote: SocketAddr,
+    ) {
+        self.fallback.up(now, link, peer, Some(remote));
+    }
+
     pub(super) fn absorbs_failure(&mut self, peer: &PublicKey) -> bool {
         self.fallback.absorbs_failure(peer)
     }
@@ -204,7 +212,7 @@ impl Streams {
             } = *event
                 && let Ok(peer) = PublicKey::from_bytes(peer)
             {
-                self.fallback.up(now, link, peer, Some(remote));
+                self.udp_link_up(now, link, peer, remote);
             } else if let Event::Down { link, .. } = *event {
                 self.fallback.down(now, link);
             }

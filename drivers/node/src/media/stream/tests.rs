@@ -5,7 +5,6 @@ use futures_util::{SinkExt, StreamExt};
 use tokio::net::TcpStream;
 use tokio_util::codec::Decoder;
 
-use super::channel::{Channel, MAX_UNSENT};
 use super::connection::{Order, QUEUE_BYTES};
 use super::listen::{MAX_CONNECTIONS, MAX_PER_SOURCE};
 use super::wire::{Cobs, MAX_PACKET};

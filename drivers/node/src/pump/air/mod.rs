@@ -1,20 +1,16 @@
 //! A radio beside the IP links. The node is a gateway between the two. Spec: radio, "Gateways".
-//!
-//! The mesh's links are not in [`Links`](super::links::Links), so nothing that is about addresses, dials or idle links
-//! sees them.
 
 mod modem;
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use tom_core::api::{Input, LinkEvent, LinkId, Output, Verdict};
+use tom_core::api::LinkId;
 use tom_core::entropy::Seed;
-use tom_core::identity::PublicKey;
 use tom_core::radio::{LargeMesh, MeshError};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
+use tom_engine::Output;
 use tom_host::{Identity, clock, random};
 use tom_radio::rnode::RNodeSettings;
 
@@ -32,8 +28,6 @@ pub(crate) struct Air {
     identity: Identity,
     port: PathBuf,
     settings: RNodeSettings,
-    /// The mesh's links that the engine has: the channel, and at most one for each guest.
-    links: BTreeMap<LinkId, PublicKey>,
     /// A buffer that holds any input.
     buf: Vec<u8>,
 }
@@ -55,7 +49,6 @@ impl Air {
             identity,
             port,
             settings,
-            links: BTreeMap::new(),
             buf: Vec::new(),
         })
     }
@@ -73,30 +66,19 @@ impl Air {
     }
 
     /// Returns whether this output was for one of the mesh's links.
-    pub(super) fn takes(&mut self, now: Instant, output: &Output<'_>) -> bool {
-        if let Output::Transmit(it) = output
-            && self.mesh.owns(it.link)
+    pub(super) fn takes(&mut self, now: Instant, output: &Output) -> bool {
+        if let Output::Transmit(transmit) = output
+            && self.mesh.owns(transmit.link)
         {
-            self.mesh.transmit(now, it.link, it.bytes);
+            self.mesh.transmit(now, transmit.link, &transmit.bytes);
         } else if let Output::Close(link) = output
             && self.mesh.owns(*link)
         {
-            self.close(now, *link);
+            self.mesh.close(now, *link);
         } else {
             return false;
         }
         true
-    }
-
-    fn close(&mut self, now: Instant, link: LinkId) {
-        self.links.remove(&link);
-        self.mesh.close(now, link);
-    }
-
-    /// The link that the engine has to this guest.
-    pub(super) fn link_to(&self, peer: &PublicKey) -> Option<LinkId> {
-        let mut links = self.links.iter();
-        links.find_map(|(link, it)| (it == peer).then_some(*link))
     }
 
     pub(super) fn status(&self, now: Instant) -> RadioStatus {
@@ -116,7 +98,7 @@ impl Air {
             guests: self.mesh.guests().copied().collect(),
             sent: stats.sent,
             heard: stats.heard,
-            signal: state.signal.map(|it| (it.rssi, it.snr)),
+            signal: state.signal.map(|signal| (signal.rssi, signal.snr)),
         }
     }
 
@@ -139,7 +121,7 @@ fn duration(span: Span) -> Duration {
 impl Pump {
     /// Passes what was heard to the mesh, the mesh's inputs to the engine, and a packet that is due to the modem.
     pub(super) fn work_air(&mut self) {
-        let (now, unix) = (self.now, self.time());
+        let (now, unix) = (self.now, self.engine.time());
         let Some(air) = &mut self.air else { return };
         air.mesh.clock(now, unix);
         air.mesh.tick(now);
@@ -147,13 +129,13 @@ impl Pump {
             let _noise = air.mesh.receive(now, &air.identity, &packet, snr);
         }
         let mut buf = std::mem::take(&mut air.buf);
-        buf.resize(self.node.max_output(), 0);
+        buf.resize(self.engine.core().max_output(), 0);
         while let Some(input) = self
             .air
             .as_mut()
-            .and_then(|it| it.mesh.poll_input(&mut buf))
+            .and_then(|air| air.mesh.poll_input(&mut buf))
         {
-            self.feed_from_air(input);
+            self.engine.mesh_input(now, input);
             self.drain();
         }
         if let Some(air) = &mut self.air {
@@ -162,45 +144,15 @@ impl Pump {
         }
     }
 
-    fn feed_from_air(&mut self, input: Input<'_>) {
-        if let Input::Link(LinkEvent::Up { link, peer, .. }) = input {
-            let has_ip = self.links.has(&peer) || self.is_early(&peer);
-            let taken = !has_ip && matches!(self.input(input), Verdict::Accepted(_));
-            match &mut self.air {
-                Some(air) if taken => drop(air.links.insert(link, peer)),
-                Some(air) => air.close(self.now, link),
-                None => {}
-            }
-            return;
-        }
-        if let (Input::Link(LinkEvent::Down { link }), Some(air)) = (&input, &mut self.air) {
-            air.links.remove(link);
-        }
-        self.input(input);
-    }
-
     /// How long the duty cycle holds a message back.
-    pub(super) fn radio_wait(&mut self, id: MessageId) -> Option<Duration> {
+    pub(crate) fn radio_wait(&mut self, id: MessageId) -> Option<Duration> {
         self.drain();
-        let (path, all) = (self.node.message_path(id)?, self.node.unsettled());
-        let (air, message) = (self.air.as_ref()?, all.iter().find(|it| it.id == id)?);
-        // A long message waits in the engine for its session, so the mesh does not have it yet.
-        let by_air = self.links.iter().next().is_none() || air.link_to(&message.to).is_some();
-        let wait = if by_air && path.sends == 0 {
-            air.mesh.wait(self.now, message.len as usize)
-        } else {
-            air.mesh.wait_of(self.now, path.reference)?
-        };
-        Some(duration(wait))
-    }
-
-    /// Withdraws a guest's link before an IP link to it comes up, since `RTE-29` might keep the wrong one.
-    pub(super) fn prefer_ip(&mut self, peer: &PublicKey) {
-        if let Some(air) = &mut self.air
-            && let Some(link) = air.link_to(peer)
-        {
-            air.close(self.now, link);
-            self.insist(|| Input::Link(LinkEvent::Down { link }));
-        }
+        let (now, mesh) = (self.now, &self.air.as_ref()?.mesh);
+        let wait = self.engine.mesh_wait(
+            id,
+            |len| mesh.wait(now, len),
+            |envelope| mesh.wait_of(now, envelope),
+        );
+        wait.map(duration)
     }
 }

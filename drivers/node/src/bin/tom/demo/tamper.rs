@@ -1,0 +1,86 @@
+//! Step `tamper_refused`: a relay alters what it carries; nobody is fooled, and the message arrives.
+
+use tom::DropReason;
+use tom::api::request;
+
+use super::child::Child;
+use super::report::Shown;
+use super::{PATIENCE, Stage, Step, must, shown};
+use crate::control::Request;
+
+pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
+    let evil = Child::start(stage, "evil", &["--advertise", "none", "--adversary"]).await?;
+    let good = Child::start(stage, "good", &["--advertise", "none"]).await?;
+    let quiet = ["--advertise", "none", "--peer"];
+    let [flag, none, peer] = quiet;
+    let a = Child::start(
+        stage,
+        "tamper-a",
+        &[flag, none, peer, &evil.peer, peer, &good.peer],
+    )
+    .await?;
+    let b = Child::start(stage, "tamper-b", &[flag, none, peer, &evil.peer]).await?;
+    a.linked(2).await?;
+    b.linked(1).await?;
+    let hears = b.ears().await?;
+
+    let honest = begin_session(&a, &b, &hears).await?;
+    if !stage.breaks(Step::TamperRefused) {
+        b.call(request::Keep::new(good.peer.clone())).await?;
+        b.linked(2).await?;
+    }
+    let number = DropReason::BadTag.code();
+    let before = b.drops(number).await?;
+    evil.ask(&Request::Misbehave {
+        how: "tamper".into(),
+    })
+    .await?;
+
+    let sent = a.send(b.address, "untouched", PATIENCE).await?;
+    must(sent.delivered, || {
+        format!(
+            "the retry over another relay did not deliver; the message is {}",
+            sent.state
+        )
+    })?;
+    let (_, heard) = hears.hear("untouched").await?;
+    let drops = b.drops(number).await? - before;
+    must(drops > 0, || {
+        "B counted no altered envelope: nothing was tampered with".into()
+    })?;
+    must(heard.neighbour == good.address.to_string(), || {
+        "the message did not come over the honest relay".into()
+    })?;
+    let all = hears.all();
+    must(all.len() == honest + 1, || {
+        format!(
+            "B's application got {} messages instead of {}",
+            all.len(),
+            honest + 1
+        )
+    })?;
+    Ok(shown(sent.took, vec![sent.id])
+        .line(format!(
+            "one bit changed on the way: drop number {number} at B, counted {drops} x"
+        ))
+        .line("the retry over the honest relay delivered it")
+        .fact("drop", number)
+        .fact("drops", drops))
+}
+
+/// Sends until a message arrives in a session, and returns how many it took. From then on B can tell an altered
+/// message from a stranger's. The evil relay is the only route to B and still behaves, so A comes to prefer it.
+async fn begin_session(a: &Child, b: &Child, hears: &super::ears::Ears) -> anyhow::Result<usize> {
+    let mut honest = 0;
+    let mut in_session = false;
+    while !in_session && honest < 20 {
+        honest += 1;
+        let text = format!("before {honest}");
+        let sent = a.send(b.address, &text, PATIENCE).await?;
+        must(sent.delivered, || {
+            format!("no proof over the relay; the message is {}", sent.state)
+        })?;
+        in_session = hears.hear(&text).await?.1.in_session;
+    }
+    Ok(honest)
+}

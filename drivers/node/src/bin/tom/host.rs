@@ -1,0 +1,102 @@
+//! The node that a long-running command uses: the running one, or its own.
+
+use anyhow::anyhow;
+use tom::Client;
+use tom::api::request;
+use tom::local_api::{self, Control};
+
+use super::control::Conversation;
+use super::who::Who;
+use super::{Common, Join, invited, say};
+
+/// A node with a control socket.
+#[derive(Debug)]
+pub(crate) struct Host {
+    common: Common,
+    own: Option<(Control, Client)>,
+    /// Undelivered messages stay on disk when this command ends.
+    keeps: bool,
+}
+
+impl Host {
+    /// Finds the running node, or starts one that ends with this command. Either one is told where
+    /// `who` is said to be.
+    pub(crate) async fn open(common: &Common, join: &Join, who: &Who) -> anyhow::Result<Self> {
+        Self::with(common, join, Some(who)).await
+    }
+
+    /// Like the above, for a command without a recipient.
+    pub(crate) async fn alone(common: &Common, join: &Join) -> anyhow::Result<Self> {
+        invited::store_names(common.json, &common.dir()?, &join.invites);
+        Self::with(common, join, None).await
+    }
+
+    async fn with(common: &Common, join: &Join, who: Option<&Who>) -> anyhow::Result<Self> {
+        let dir = common.dir()?;
+        if let Some(mut node) = Conversation::find(common).await? {
+            join.nothing_beside(&dir)?;
+            if let Some(who) = who {
+                who.introduce(common.json, &mut node).await?;
+            }
+            return Ok(Self {
+                common: common.clone(),
+                own: None,
+                keeps: true,
+            });
+        }
+        let listener = local_api::claim(&dir)?;
+        let mut join = join.clone();
+        join.invites.extend(who.and_then(|who| who.invite.clone()));
+        let client = super::start(join.builder(&dir)?).await?;
+        let control = local_api::serve(listener, &dir, client.clone(), None);
+        let watch = tokio::spawn(invited::watch(common.json, client.clone(), join.invites));
+        if who.is_some() {
+            // Later, the note would land in the line being typed.
+            watch.await?;
+        }
+        let own = Some((control, client));
+        Ok(Self {
+            common: common.clone(),
+            own,
+            keeps: !join.no_store,
+        })
+    }
+
+    /// The node, if it is this command's own.
+    pub(crate) fn own(&self) -> Option<&Client> {
+        self.own.as_ref().map(|(_, client)| client)
+    }
+
+    /// Opens a control connection.
+    pub(crate) async fn talk(&self) -> anyhow::Result<Conversation> {
+        Conversation::find(&self.common)
+            .await?
+            .ok_or_else(|| anyhow!("the node has ended; start it again with `tom node`"))
+    }
+
+    /// Prints the node's problems, if it still runs and has any.
+    pub(crate) async fn warn(&self, json: bool) {
+        if let Ok(mut node) = self.talk().await
+            && let Ok(status) = node.call(request::Status::new()).await
+        {
+            super::status::warn(json, &status);
+        }
+    }
+
+    /// What becomes of messages that are not proven delivered when this command ends.
+    pub(crate) fn afterwards(&self) -> &'static str {
+        match (&self.own, self.keeps) {
+            (None, _) => say::NODE_TRIES,
+            (Some(_), true) => say::NEXT_NODE_TRIES,
+            (Some(_), false) => say::NOBODY_TRIES,
+        }
+    }
+
+    /// Ends the node if it is this command's own.
+    pub(crate) async fn end(self) {
+        if let Some((control, client)) = self.own {
+            drop(control);
+            client.shutdown().await;
+        }
+    }
+}

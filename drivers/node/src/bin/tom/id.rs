@@ -1,0 +1,36 @@
+//! `tom id`
+
+use serde_json::json;
+use tom::api::request;
+
+use super::control::Conversation;
+use super::{Common, DONE, say};
+
+pub(crate) fn run(common: &Common) -> anyhow::Result<u8> {
+    let file = common.dir()?.join("identity");
+    let address = tom::Identity::load_or_create(&file)?.address();
+    if common.json {
+        say::line(json!({
+            "address": address.to_string(),
+            "handle": address.handle().to_string(),
+            "file": file.display().to_string(),
+        }));
+    } else {
+        say::line(address);
+    }
+    Ok(DONE)
+}
+
+/// With `--api-file`, the identity is not in this data directory.
+pub(crate) async fn ask(common: &Common) -> anyhow::Result<u8> {
+    let mut node = Conversation::running(common).await?;
+    let status = node.call(request::Status::new()).await?;
+    if common.json {
+        say::line(
+            json!({ "address": status["address"], "handle": status["handle"], "file": null }),
+        );
+    } else {
+        say::line(status["address"].as_str().unwrap_or_default());
+    }
+    Ok(DONE)
+}

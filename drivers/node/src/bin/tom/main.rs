@@ -1,0 +1,392 @@
+//! The command `tom`: its options and subcommands. See `tom help`.
+//!
+//! Exit codes: 0 done; 1 could not be done; 2 wrong input; 3 a message that is not proven delivered
+//! yet, or a new anchor that no observer has shown yet.
+
+#[cfg(not(unix))]
+compile_error!(
+    "the command `tom` speaks to a running node over a Unix socket, which this system lacks; \
+     the library builds with --no-default-features"
+);
+
+// Cargo unifies features across a build. The simulator's must not end up in this program.
+const _: () = assert!(
+    !tom_core::crypto::SIM_SUITES || cfg!(debug_assertions),
+    "build with `-p tom`: together with the simulator its suites without secrecy would be built in"
+);
+
+mod addresses;
+mod anchor;
+mod chat;
+mod control;
+mod decode;
+mod demo;
+mod host;
+mod id;
+mod invite;
+mod invited;
+mod listen;
+mod metrics;
+mod names;
+mod node;
+mod outbox;
+mod peers;
+mod radio;
+mod reader;
+mod restrictions;
+mod say;
+mod send;
+mod service;
+mod status;
+mod tcp;
+mod trace;
+mod who;
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::Context;
+use clap::{Args, CommandFactory, Parser, Subcommand};
+use tom::flavour::ROUTER;
+use tom::local_api::{self, WrongInput};
+use tracing_subscriber::filter::{LevelFilter, Targets};
+use tracing_subscriber::prelude::*;
+
+use addresses::{Advertised, local};
+
+/// The process's exit code.
+pub(crate) const DONE: u8 = 0;
+pub(crate) const COULD_NOT: u8 = 1;
+pub(crate) const WRONG_INPUT: u8 = 2;
+pub(crate) const NOT_PROVEN: u8 = 3;
+
+/// How many times a starting node tries a locked store. Each try waits two seconds.
+const TURNS: u32 = 9;
+
+/// Messages from A to B with no server: sealed end to end, carried by neighbours, delivered only
+/// when the recipient has proven it.
+#[derive(Debug, Parser)]
+#[command(name = "tom", version, arg_required_else_help = true)]
+struct Cli {
+    #[command(flatten)]
+    pub(crate) common: Common,
+    #[command(subcommand)]
+    what: What,
+}
+
+#[derive(Clone, Debug, Args)]
+pub(crate) struct Common {
+    /// Print JSON, one object per line
+    #[arg(long, global = true)]
+    pub(crate) json: bool,
+    /// What to log to stderr: error, warn, info, debug or trace
+    #[arg(long, global = true, value_name = "LEVEL", default_value = "warn")]
+    log: LevelFilter,
+    /// The data directory: identity, names, peers, messages and control socket
+    #[arg(long, global = true, value_name = "DIR", env = "TOM_DATA")]
+    data: Option<PathBuf>,
+    /// Reach the node over TCP, with the api.json that `tom node --api` wrote to its data directory
+    #[arg(long, global = true, value_name = "FILE", env = "TOM_API_FILE")]
+    api_file: Option<PathBuf>,
+}
+
+impl Common {
+    /// The directory of this node's files.
+    pub(crate) fn dir(&self) -> anyhow::Result<PathBuf> {
+        match &self.data {
+            Some(dir) => Ok(dir.clone()),
+            None => Ok(tom::data_dir()?),
+        }
+    }
+}
+
+/// How to join the network.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct Join {
+    /// Listen on this UDP address, for example 0.0.0.0:4433
+    #[arg(long, value_name = "ADDR:PORT", value_parser = local)]
+    listen: Option<SocketAddr>,
+    /// Stay connected with this peer; a name may replace ADDRESS. Can be repeated
+    #[arg(long = "peer", value_name = "ADDRESS@HOST:PORT")]
+    peers: Vec<String>,
+    /// Use this peer as a first contact. Can be repeated, or listed one per line in the data directory's file `seeds`
+    #[arg(long = "seed", value_name = "ADDRESS@HOST:PORT")]
+    seeds: Vec<String>,
+    /// Join with an invite from `tom invite`. Can be repeated
+    #[arg(long = "join", value_name = "tom://...")]
+    invites: Vec<tom::Invite>,
+    /// Find nodes in the local network, and be found there
+    #[arg(long)]
+    lan: bool,
+    /// Stay out of the open network. This is the default if you give --peer without --seed, --join or --lan
+    #[arg(long, conflicts_with_all = ["seeds", "invites", "lan"])]
+    closed: bool,
+    /// The name that others see in the open network
+    #[arg(long, value_name = "NAME")]
+    name: Option<String>,
+    /// Advertise these addresses for direct links instead of the detected ones, or `none`
+    #[arg(long, value_name = "ADDR:PORT|none", value_delimiter = ',')]
+    advertise: Option<Vec<Advertised>>,
+    /// The addresses at which to try TCP and WebSocket when UDP gets no answer [default: public]
+    #[arg(long, value_enum, value_name = "WHERE", env = "TOM_TCP_FALLBACK")]
+    tcp_fallback: Option<tcp::Fallback>,
+    /// Store no messages on disk: unsent and unread ones are lost when the process ends
+    #[arg(long, env = "TOM_NO_STORE")]
+    pub(crate) no_store: bool,
+    #[command(flatten)]
+    restrictions: restrictions::Restrictions,
+}
+
+/// Where the messages of a data directory are kept.
+pub(crate) fn store(dir: &std::path::Path) -> PathBuf {
+    dir.join("store")
+}
+
+/// Starts a node. Waits if a short-lived command has locked the store.
+pub(crate) async fn start(builder: tom::Builder) -> Result<tom::Client, tom::Error> {
+    for _ in 0..TURNS {
+        match builder.clone().start().await {
+            Err(tom::Error::StoreInUse(_)) => {}
+            other => return other,
+        }
+    }
+    builder.start().await
+}
+
+impl Join {
+    /// Refuses options for a node that runs already.
+    pub(crate) fn nothing_beside(&self, dir: &std::path::Path) -> Result<(), WrongInput> {
+        let nothing = self.listen.is_none()
+            && self.peers.is_empty()
+            && self.seeds.is_empty()
+            && self.invites.is_empty()
+            && !self.lan
+            && !self.closed
+            && self.restrictions == restrictions::Restrictions::default()
+            && self.name.is_none()
+            && self.advertise.is_none();
+        if nothing {
+            return Ok(());
+        }
+        Err(WrongInput(format!(
+            "a node runs with the files in {} and does this; leave out --peer, --seed, --join, \
+             --lan, --closed, --ipv6-only, --no-port-mapping, --no-relay, --strict, \
+             --name, --listen and --advertise, or give --data another directory",
+            dir.display()
+        )))
+    }
+
+    pub(crate) fn builder(&self, dir: &std::path::Path) -> anyhow::Result<tom::Builder> {
+        let mut builder = tom::Client::builder().data(dir);
+        #[cfg(feature = "lan")]
+        {
+            builder = builder.lan(self.lan);
+        }
+        if self.lan && !cfg!(feature = "lan") {
+            return Err(not_built("--lan").into());
+        }
+        builder = builder.connectivity(self.restrictions.connectivity());
+        if !self.no_store {
+            builder = builder.store(store(dir));
+        }
+        if let Some(listen) = self.listen {
+            builder = builder.listen(listen);
+        }
+        if let Some(fallback) = self.tcp_fallback {
+            builder = builder.tcp_fallback(fallback.into());
+        }
+        if self.closed {
+            builder = builder.open(false);
+        }
+        if let Some(name) = &self.name {
+            builder = builder.name(name);
+        }
+        for peer in &self.peers {
+            builder = builder.peer(who::peer(dir, peer)?);
+        }
+        for seed in &self.seeds {
+            builder = builder.seed(who::peer(dir, seed)?);
+        }
+        for invite in &self.invites {
+            builder = builder.join(invite.clone());
+        }
+        if let Some(list) = &self.advertise {
+            let addrs = list.iter().filter_map(|entry| match entry {
+                Advertised::None => None,
+                Advertised::At(addr) => Some(*addr),
+            });
+            builder = builder.advertise(addrs.collect());
+        }
+        Ok(builder)
+    }
+}
+
+#[derive(Debug, Subcommand)]
+enum What {
+    /// Print this node's address, making an identity if there is none
+    Id,
+    /// Run a node: receive, and relay for others
+    Node(node::NodeArgs),
+    /// Run the node as a service that starts at boot and survives logout
+    #[command(subcommand)]
+    Service(service::ServiceArgs),
+    /// Send a message and wait for the proof that it was delivered
+    Send(send::SendArgs),
+    /// Print messages as they arrive
+    Listen(listen::ListenArgs),
+    /// Chat with somebody
+    #[command(hide = ROUTER)]
+    Chat(chat::ChatArgs),
+    /// Print an invite to the running node, and its QR code
+    Invite(invite::InviteArgs),
+    /// Give somebody a name that you can use instead of their address
+    Name(names::NameArgs),
+    /// List the names you have given
+    Names,
+    /// Show the running node's status
+    Status,
+    /// List the messages under way, with recipient, age and state
+    Outbox,
+    /// Recall a message that has not arrived; its holders delete it
+    Recall {
+        /// Its id, as `tom outbox` prints it
+        id: String,
+    },
+    /// List who is present in the open network
+    Peers(peers::PeersArgs),
+    /// Read the 32 bytes of state that somebody has published, or publish your own
+    Anchor(anchor::AnchorArgs),
+    /// Send an empty message and show its route
+    Trace(trace::TraceArgs),
+    /// Decode a frame or an envelope field by field
+    Decode(decode::DecodeArgs),
+    /// Demonstrate the protocol with separate processes on this machine
+    #[command(hide = ROUTER)]
+    Demo(demo::DemoArgs),
+    /// A wire of the demo
+    #[command(hide = true)]
+    DemoCable,
+    /// Print the completions of a shell
+    #[command(hide = ROUTER)]
+    Completions {
+        /// Which shell
+        shell: clap_complete::Shell,
+    },
+}
+
+fn not_built(what: &str) -> WrongInput {
+    WrongInput(format!(
+        "this build for routers has no {what}; the full `tom` has"
+    ))
+}
+
+fn main() -> ExitCode {
+    let cli = match Cli::try_parse() {
+        Ok(cli) => cli,
+        Err(wrong) if wrong.use_stderr() => wrong.exit(),
+        // clap would ignore a write error.
+        Err(help) => {
+            say::line(help.to_string().trim_end());
+            return ExitCode::SUCCESS;
+        }
+    };
+    let log = cli.common.log;
+    // The socket's per-link warnings are only useful for debugging.
+    let socket = if log > LevelFilter::WARN {
+        log
+    } else {
+        LevelFilter::OFF
+    };
+    let layer = tracing_subscriber::fmt::layer()
+        .with_writer(std::io::stderr)
+        .with_ansi(false);
+    tracing_subscriber::registry()
+        .with(
+            Targets::new()
+                .with_default(log)
+                .with_target("quinn_udp", socket),
+        )
+        .with(layer)
+        .init();
+    let json = cli.common.json;
+    match run(cli) {
+        Ok(code) => ExitCode::from(code),
+        Err(error) => ExitCode::from(failed(json, &error)),
+    }
+}
+
+/// Prints an error and returns its exit code.
+fn failed(json: bool, error: &anyhow::Error) -> u8 {
+    if say::is_unread(error) {
+        return DONE;
+    }
+    say::error(json, &once(error));
+    if is_input(error) {
+        WRONG_INPUT
+    } else {
+        COULD_NOT
+    }
+}
+
+/// Formats an error without repeating a cause that its text already includes.
+fn once(error: &anyhow::Error) -> anyhow::Error {
+    let mut text = error.to_string();
+    for cause in error.chain().skip(1).map(ToString::to_string) {
+        if !text.contains(&cause) {
+            text = format!("{text}: {cause}");
+        }
+    }
+    anyhow::Error::msg(text)
+}
+
+fn is_input(error: &anyhow::Error) -> bool {
+    local_api::is_input(error)
+        || matches!(error.downcast_ref(), Some(tom::names::NameError::Name(_)))
+}
+
+fn run(cli: Cli) -> anyhow::Result<u8> {
+    let common = cli.common;
+    match cli.what {
+        What::Chat(_) if ROUTER => Err(not_built("chat").into()),
+        What::Demo(_) | What::DemoCable if ROUTER => Err(not_built("demo").into()),
+        What::Completions { .. } if ROUTER => Err(not_built("completions").into()),
+        What::Id if common.api_file.is_some() => block_on(id::ask(&common)),
+        What::Id => id::run(&common),
+        What::Decode(args) => decode::run(&common, &args),
+        What::Completions { shell } => {
+            let mut text = Vec::new();
+            clap_complete::generate(shell, &mut Cli::command(), "tom", &mut text);
+            say::line(String::from_utf8_lossy(&text).trim_end());
+            Ok(DONE)
+        }
+        What::Node(args) => block_on(node::run(&common, args)),
+        What::Service(args) => service::run(&common, &args),
+        What::Send(args) => block_on(send::run(&common, args)),
+        What::Listen(args) => block_on(listen::run(&common, args)),
+        What::Chat(args) => block_on(chat::run(&common, args)),
+        What::Invite(args) => block_on(invite::run(&common, args)),
+        What::Name(args) => block_on(names::name(&common, &args)),
+        What::Names => names::names(&common),
+        What::Trace(args) => block_on(trace::run(&common, args)),
+        What::Status => block_on(status::run(&common)),
+        What::Outbox => block_on(outbox::run(&common)),
+        What::Recall { id } => block_on(outbox::recall(&common, id)),
+        What::Peers(args) => block_on(peers::run(&common, &args)),
+        What::Anchor(args) => block_on(anchor::run(&common, args)),
+        What::Demo(args) => block_on(demo::run(&common, args)),
+        What::DemoCable => block_on(demo::cable::run()),
+    }
+}
+
+/// One thread is enough, since a node mostly waits. It also lets simultaneous output be sent in one batch.
+fn block_on<T>(future: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .context("cannot start the event loop")?;
+    let result = runtime.block_on(future);
+    // A pending DNS query must not delay the exit.
+    runtime.shutdown_background();
+    result
+}

@@ -1,0 +1,249 @@
+//! `tom node --metrics`: the node's counters for Prometheus.
+//!
+//! The figures come from the node's status, so there are no histograms and no registry. Writing the text format
+//! directly takes less code than using a library, which would not include a server either.
+
+use std::fmt::{Display, Write};
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use anyhow::Context;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
+use tom::{Client, Report, Role, VitalSigns};
+
+/// The time and size limits of a request.
+const PATIENCE: Duration = Duration::from_secs(5);
+const MAX_REQUEST: usize = 8 << 10;
+
+/// Parses the metrics address. It must be on loopback, since metrics reveal the node's activity and need no password.
+pub(crate) fn loopback(text: &str) -> Result<SocketAddr, String> {
+    let addr: SocketAddr = text
+        .parse()
+        .map_err(|_| "write IP:PORT, for example 127.0.0.1:9464".to_owned())?;
+    if addr.ip().is_loopback() {
+        Ok(addr)
+    } else {
+        Err(
+            "metrics are served on this machine alone, since anybody could read them; take \
+             127.0.0.1:PORT, and a proxy if they must be read from elsewhere"
+                .into(),
+        )
+    }
+}
+
+/// Serves the metrics until the node ends; returns where.
+pub(crate) async fn serve(addr: SocketAddr, client: Client) -> anyhow::Result<SocketAddr> {
+    let listener = TcpListener::bind(addr)
+        .await
+        .with_context(|| format!("cannot serve metrics on {addr}; choose another port"))?;
+    let local = listener.local_addr()?;
+    tokio::spawn(async move {
+        // One request at a time is enough: scrapes come seconds apart.
+        loop {
+            let (stream, _) = tom::local_api::accepted(|| listener.accept()).await;
+            match tokio::time::timeout(PATIENCE, answer(stream, &client)).await {
+                Ok(Ok(true)) => {}
+                Ok(Ok(false)) => return,
+                Ok(Err(error)) => tracing::debug!(%error, "metrics"),
+                Err(_) => tracing::debug!("metrics: the request took too long"),
+            }
+        }
+    });
+    Ok(local)
+}
+
+/// Answers one request; false when the node has ended.
+async fn answer(mut stream: TcpStream, client: &Client) -> std::io::Result<bool> {
+    let mut request = Vec::new();
+    let mut part = [0; 1024];
+    while !request.windows(4).any(|end| end == b"\r\n\r\n") {
+        let count = stream.read(&mut part).await?;
+        if count == 0 || request.len() > MAX_REQUEST {
+            return Ok(true);
+        }
+        request.extend_from_slice(part.get(..count).unwrap_or_default());
+    }
+    let Ok(status) = client.report().await else {
+        return Ok(false);
+    };
+    let line = String::from_utf8_lossy(&request);
+    let mut words = line.split([' ', '?', '\r']);
+    let (method, path) = (words.next(), words.next());
+    let (code, body) = if matches!(method, Some("GET" | "HEAD")) && path == Some("/metrics") {
+        ("200 OK", text(&status))
+    } else {
+        ("404 Not Found", "the metrics are at /metrics\n".into())
+    };
+    let head = format!(
+        "HTTP/1.1 {code}\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\n\
+         Content-Length: {}\r\nConnection: close\r\n\r\n",
+        body.len()
+    );
+    stream.write_all(head.as_bytes()).await?;
+    if method != Some("HEAD") {
+        stream.write_all(body.as_bytes()).await?;
+    }
+    stream.shutdown().await?;
+    Ok(true)
+}
+
+/// A status in Prometheus' text format. Labels hold names from the code alone, so that nothing in
+/// them needs escaping.
+fn text(status: &Report) -> String {
+    let mut out = String::new();
+    counters(&mut out, status);
+    score(&mut out, status);
+    vital_signs(&mut out, &status.vital_signs);
+    let gauges = [
+        ("links", "Live links", status.links.len() as u64),
+        (
+            "neighbours",
+            "Links that both ends keep in the open network",
+            status.vitals.neighbours.into(),
+        ),
+        (
+            "peers",
+            "Others of the open network that are known",
+            status.vitals.peers.into(),
+        ),
+        (
+            "network_size",
+            "Estimate of how many nodes can be dialled",
+            status.vitals.size,
+        ),
+        (
+            "waiting",
+            "Messages no application has taken",
+            status.waiting as u64,
+        ),
+        (
+            "uptime_seconds",
+            "How long the node has run",
+            status.uptime.as_secs(),
+        ),
+    ];
+    for (name, help, value) in gauges {
+        family(&mut out, name, "gauge", help, [("", value)]);
+    }
+    let drops = tom::DropReason::ALL.iter().map(|reason| {
+        (
+            format!("{{reason=\"{}\"}}", reason.name()),
+            status.stats.drops(*reason),
+        )
+    });
+    family(
+        &mut out,
+        "drops_total",
+        "counter",
+        "Input dropped, by reason",
+        drops,
+    );
+    let tables = || status.tables.iter();
+    let label = |name| format!("{{table=\"{name}\"}}");
+    let entries = tables().map(|table| (label(table.table.name()), table.len));
+    family(
+        &mut out,
+        "table_entries",
+        "gauge",
+        "Entries of a table",
+        entries,
+    );
+    let room = tables().map(|table| (label(table.table.name()), table.capacity));
+    family(&mut out, "table_capacity", "gauge", "Room of a table", room);
+    out
+}
+
+fn counters(out: &mut String, status: &Report) {
+    let stats = &status.stats;
+    let counters = [
+        ("sent", "Messages this node accepted to send", stats.sent),
+        ("delivered", "Messages proven delivered", stats.delivered),
+        ("expired", "Messages that ended unproven", stats.expired),
+        ("late", "Proofs that came after the end", stats.late),
+        ("received", "Messages for this node", stats.received),
+        (
+            "duplicates",
+            "Messages that arrived again",
+            stats.duplicates,
+        ),
+        (
+            "forwarded",
+            "Envelopes handed on for others",
+            stats.forwarded,
+        ),
+        (
+            "acks_passed",
+            "Proofs handed back for others",
+            stats.acks_passed,
+        ),
+        (
+            "retries",
+            "Attempts beyond each message's first",
+            stats.retries,
+        ),
+        ("resealed", "Messages sealed again", stats.resealed),
+        ("sessions", "Sessions that became usable", stats.sessions),
+        ("seals_opened", "One-shots opened", stats.seals_opened),
+        ("bytes_in", "Bytes received", stats.bytes_in),
+        ("bytes_out", "Bytes given out to send", stats.bytes_out),
+        ("bugs", "Internal rules that did not hold", stats.bugs),
+    ];
+    for (name, help, value) in counters {
+        family(
+            out,
+            &format!("{name}_total"),
+            "counter",
+            help,
+            [("", value)],
+        );
+    }
+}
+
+fn score(out: &mut String, status: &Report) {
+    let label = |role: &Role| format!("{{role=\"{}\"}}", role.name());
+    let roles = Role::ALL
+        .iter()
+        .map(|it| (label(it), u8::from(*it == status.role)));
+    family(out, "role", "gauge", "1 for this node's role", roles);
+    let help = "From -100, if this node only takes, to 100, if it only gives";
+    gauge(out, "balance", help, Some(status.score.balance));
+    let help = "This node's share when its neighbours are short of room";
+    gauge(out, "standing_percent", help, status.score.standing);
+    let help = "Subnets that this node has joined";
+    gauge(out, "subnets", help, Some(status.vitals.subnets));
+}
+
+fn vital_signs(out: &mut String, signs: &VitalSigns) {
+    let help = "Relayed messages proven within 5 s, of those proven within a minute";
+    gauge(out, "prompt_percent", help, signs.prompt);
+    let help = "Median time until a first message is proven";
+    let delay = signs.delay.map(|it| Duration::from_millis(it.as_millis()));
+    gauge(out, "delay_seconds", help, delay.map(|it| it.as_secs_f64()));
+    let help = "Neighbouring members that are lost per epoch";
+    gauge(out, "lost_percent", help, signs.lost);
+    let help = "Median balance of the neighbours";
+    gauge(out, "neighbours_balance", help, signs.balance);
+    let help = "Identities that this node observes";
+    gauge(out, "observed", help, Some(signs.observed));
+    let help = "Observed identities that signed two states of one version";
+    gauge(out, "evidence", help, Some(signs.evidence));
+}
+
+/// A value that is not known yet has no sample.
+fn gauge(out: &mut String, name: &str, help: &str, value: Option<impl Display>) {
+    family(out, name, "gauge", help, value.map(|it| ("", it)));
+}
+
+fn family(
+    out: &mut String,
+    name: &str,
+    kind: &str,
+    help: &str,
+    samples: impl IntoIterator<Item = (impl Display, impl Display)>,
+) {
+    let _ = writeln!(out, "# HELP tom_{name} {help}.\n# TYPE tom_{name} {kind}");
+    for (labels, value) in samples {
+        let _ = writeln!(out, "tom_{name}{labels} {value}");
+    }
+}

@@ -1,0 +1,295 @@
+//! `tom node`
+
+use std::io::ErrorKind;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+
+use anyhow::anyhow;
+use clap::{Args, ValueEnum};
+use serde_json::json;
+use tom::adversary::Adversary;
+use tom::{flavour, local_api};
+
+use super::{Common, DONE, Join, WrongInput, control, invited, metrics, not_built, say, tcp};
+
+/// A transport for links.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Medium {
+    /// QUIC
+    Quic,
+    /// Noise over UDP, for nodes that speak no QUIC
+    Noise,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct NodeArgs {
+    #[command(flatten)]
+    join: Join,
+    /// Never search the local network. By default the node starts to when a peer does not answer, unless it has
+    /// --closed, --advertise or only --peer. From then on everybody in that network can see its address and port
+    #[arg(long, conflicts_with = "lan")]
+    no_lan: bool,
+    /// Transports, separated by commas. With both, Noise uses the port after that of --listen, or any port [default:
+    /// both at one port]
+    #[arg(long, value_enum, value_name = "LIST", value_delimiter = ',')]
+    link: Vec<Medium>,
+    /// Accept links over TCP and WebSocket, for nodes whose network blocks UDP. Without an address: where they
+    /// try, at the UDP port's number and at 443. Can be repeated
+    #[arg(long, value_name = "ADDR:PORT", num_args = 0..=1, default_missing_value = tcp::AUTO)]
+    tcp: Vec<tcp::Listen>,
+    #[cfg(feature = "radio")]
+    #[command(flatten)]
+    radio: super::radio::options::RadioArgs,
+    /// Save battery and data: keep two neighbours in a large network, and send keep-alives only every 25 s
+    #[arg(long)]
+    phone: bool,
+    /// Keep up to 112 neighbours. For a machine that is always on and that strangers can dial
+    #[arg(long, conflicts_with = "phone")]
+    server: bool,
+    /// Carry messages without an internet: swap them with the roaming nodes that this one meets in a local network
+    #[arg(long, conflicts_with = "closed")]
+    roaming: bool,
+    /// Serve counters for Prometheus at http://127.0.0.1:PORT/metrics
+    #[arg(long, value_name = "127.0.0.1:PORT", value_parser = metrics::loopback)]
+    metrics: Option<SocketAddr>,
+    /// Serve the local API on loopback TCP too. Clients find the port and the token in the data directory's api.json
+    #[arg(long, value_name = "127.0.0.1:PORT", value_parser = control::loopback)]
+    api: Option<SocketAddr>,
+    /// Record the engine's inputs for a bug report. FILE holds no key, address or message
+    #[arg(long, value_name = "FILE")]
+    tape: Option<std::path::PathBuf>,
+    /// The tape's size limit, at least 65536; the oldest entries are dropped
+    #[arg(long, value_name = "BYTES", default_value_t = 4 << 20, requires = "tape")]
+    tape_size: usize,
+    /// Be a relay that can be told to misbehave
+    #[arg(long, hide = true)]
+    adversary: bool,
+    /// Exit when stdin is closed
+    #[arg(long, hide = true)]
+    with_parent: bool,
+}
+
+impl NodeArgs {
+    fn has_quic(&self) -> bool {
+        self.link.contains(&Medium::Quic) || self.link.is_empty() && flavour::QUIC
+    }
+
+    /// Refuses options that this build lacks, or that do not go together.
+    pub(crate) fn check(&self) -> Result<(), WrongInput> {
+        let quic = self.has_quic();
+        if quic && !flavour::QUIC {
+            return Err(not_built("QUIC"));
+        }
+        if self.tape.is_some() && !cfg!(feature = "tape") {
+            return Err(not_built("--tape"));
+        }
+        if !quic && !self.tcp.is_empty() {
+            return Err(WrongInput(
+                "--tcp stands in for QUIC, so it needs --link quic or --link quic,noise".into(),
+            ));
+        }
+        #[cfg(feature = "radio")]
+        self.radio.check()?;
+        Ok(())
+    }
+}
+
+pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
+    if args.with_parent {
+        die_with_parent();
+    }
+    args.check()?;
+    let dir = common.dir()?;
+    let listener = local_api::claim(&dir)?;
+    let adversary = args.adversary.then(Adversary::default);
+    let mut builder = args.join.builder(&dir)?;
+    #[cfg(feature = "lan")]
+    {
+        builder = builder.lan_when_alone(!args.no_lan);
+    }
+    if let Some(adversary) = &adversary {
+        builder = builder.adversary(adversary.clone());
+    }
+    let quic = args.has_quic();
+    builder = builder.quic(quic).noise_beside_quic(args.link.is_empty());
+    if quic && args.link.contains(&Medium::Noise) {
+        builder = builder.noise(next_to(args.join.listen));
+    }
+    builder = args.tcp.into_iter().fold(builder, tcp::listen);
+    builder = builder.phone(args.phone).server(args.server);
+    builder = builder.roaming(args.roaming);
+    #[cfg(feature = "radio")]
+    {
+        builder = args.radio.apply(builder);
+    }
+    #[cfg(feature = "tape")]
+    if let Some(tape) = args.tape {
+        builder = builder.tape(tape, args.tape_size);
+    }
+    let client = super::start(builder).await.map_err(plain)?;
+    if !client.local_addr().ip().is_loopback() && is_cut_off() {
+        let text = "this machine has no network now; the node waits for one";
+        say::note(common.json, json!({ "network": false }), text);
+    }
+    invited::store_names(common.json, &dir, &args.join.invites);
+    let metrics = match args.metrics {
+        Some(addr) => Some(metrics::serve(addr, client.clone()).await?),
+        None => None,
+    };
+    let mut control = local_api::serve(listener, &dir, client.clone(), adversary);
+    let api = match args.api {
+        Some(addr) => Some(control.open_tcp(addr).await?),
+        None => None,
+    };
+    print_ready(common, &client, metrics, api).await?;
+    tokio::spawn(invited::watch(
+        common.json,
+        client.clone(),
+        args.join.invites,
+    ));
+    ended(args.with_parent).await;
+    control.end().await;
+    client.shutdown().await;
+    Ok(DONE)
+}
+
+/// Prints where the node can be reached.
+async fn print_ready(
+    common: &Common,
+    client: &tom::Client,
+    metrics: Option<SocketAddr>,
+    api: Option<SocketAddr>,
+) -> anyhow::Result<()> {
+    let (address, local) = (client.address(), client.local_addr());
+    let report = client.report().await?;
+    let noise = report.noise.map(reachable);
+    if common.json {
+        let ready = json!({
+            "address": address.to_string(),
+            "listen": local.to_string(),
+            "peer": format!("{address}@{}", reachable(local)),
+            "noise": noise.map(|at| format!("{address}@{at}")),
+            "tcp": report.tcp,
+            "pid": std::process::id(),
+            "metrics": metrics.map(|addr| addr.to_string()),
+            "api": api,
+        });
+        say::line(json!({ "ready": ready }));
+    } else {
+        say::line(format_args!("node {address}"));
+        say::line(format_args!(
+            "listening on {local} (udp); on this machine it is reached with"
+        ));
+        say::line(format_args!("  --peer {address}@{}", reachable(local)));
+        if let Some(at) = noise.filter(|_| report.noise != Some(local)) {
+            say::line(format_args!("or, without QUIC, with --peer {address}@{at}"));
+        }
+        say::line("and by others with what `tom invite` prints");
+        for at in report.tcp {
+            say::line(format_args!("listening on {at} (tcp, ws, wss)"));
+        }
+        if let Some(radio) = report.radio {
+            say::line(format_args!("on the air through {}", radio.port.display()));
+        }
+        if let Some(addr) = api {
+            let file = control::Access::file(&common.dir()?);
+            say::line(format_args!(
+                "local API at {addr}, with the token in {}",
+                file.display()
+            ));
+        }
+        if let Some(addr) = metrics {
+            say::line(format_args!("metrics at http://{addr}/metrics"));
+        }
+    }
+    Ok(())
+}
+
+/// Says why the node cannot listen where it was told to, and what to do.
+fn plain(error: tom::Error) -> anyhow::Error {
+    if let tom::Error::BindTcp { .. } = error {
+        // Its text already has the cause.
+        return anyhow!("{error}");
+    }
+    let tom::Error::Bind { addr, source } = &error else {
+        return error.into();
+    };
+    let (ip, port, kind) = (addr.ip(), addr.port(), source.kind());
+    if kind == ErrorKind::AddrInUse {
+        anyhow!(
+            "port {port} is in use, perhaps by another `tom node`; end it, or give --listen another port"
+        )
+    } else if kind == ErrorKind::AddrNotAvailable {
+        anyhow!(
+            "this machine does not have the address {ip}; leave out --listen to use all that it has"
+        )
+    } else if kind == ErrorKind::PermissionDenied {
+        anyhow!(
+            "the system does not let this user listen at port {port}; give --listen one from 1024 on"
+        )
+    } else {
+        error.into()
+    }
+}
+
+/// Whether this machine has only loopback addresses.
+fn is_cut_off() -> bool {
+    if_addrs::get_if_addrs().is_ok_and(|all| all.iter().all(if_addrs::Interface::is_loopback))
+}
+
+/// Where Noise listens beside QUIC.
+fn next_to(listen: Option<SocketAddr>) -> SocketAddr {
+    let mut addr = listen.unwrap_or((Ipv6Addr::UNSPECIFIED, 0).into());
+    if addr.port() != 0 {
+        // There is no port after the last one, so use any.
+        addr.set_port(addr.port().wrapping_add(1));
+    }
+    addr
+}
+
+/// An address of this machine at which a local program reaches the socket.
+fn reachable(local: SocketAddr) -> SocketAddr {
+    if local.ip().is_unspecified() {
+        SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), local.port())
+    } else {
+        local
+    }
+}
+
+/// Waits for Ctrl-C, a request to end, or (if asked to) the end of stdin.
+pub(crate) async fn ended(with_stdin: bool) {
+    use tokio::signal::unix::{SignalKind, signal};
+    let terminated = async {
+        match signal(SignalKind::terminate()) {
+            Ok(mut signal) => {
+                signal.recv().await;
+            }
+            Err(_) => std::future::pending().await,
+        }
+    };
+    let parent = async {
+        if !with_stdin {
+            return std::future::pending().await;
+        }
+        let (gone, wait) = tokio::sync::oneshot::channel();
+        // A thread of its own, since reading stdin cannot be cancelled.
+        std::thread::spawn(move || {
+            let _ = std::io::copy(&mut std::io::stdin().lock(), &mut std::io::sink());
+            let _ = gone.send(());
+        });
+        let _ = wait.await;
+    };
+    tokio::select! {
+        _ = tokio::signal::ctrl_c() => {}
+        () = terminated => {}
+        () = parent => {}
+    }
+}
+
+/// Makes the system kill this process when its parent exits, even if it is suspended.
+pub(crate) fn die_with_parent() {
+    #[cfg(any(target_os = "linux", target_os = "android"))]
+    {
+        let kill = rustix::process::Signal::KILL;
+        let _ = rustix::process::set_parent_process_death_signal(Some(kill));
+    }
+}

@@ -1,0 +1,87 @@
+//! `tom outbox`: the messages under way, with recipient and age.
+
+use serde_json::{Value, json};
+use tom::api::request;
+use tom::{Address, MessageState, Waiting};
+
+use super::control::Conversation;
+use super::{Common, DONE, WrongInput, say, who};
+
+pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
+    let dir = common.dir()?;
+    let mut node = Conversation::find(common).await?;
+    let messages = match &mut node {
+        Some(node) => node.call(request::Outbox::new()).await?,
+        None => {
+            let builder = tom::Client::builder().data(&dir);
+            to_json(&builder.store(super::store(&dir)).outbox()?)
+        }
+    };
+    let messages = messages.as_array().into_iter().flatten();
+    let names = who::names(&dir)?;
+    let mut count = 0;
+    for message in messages {
+        count += 1;
+        if common.json {
+            say::line(message);
+            continue;
+        }
+        let text = |name: &str| {
+            message
+                .get(name)
+                .and_then(Value::as_str)
+                .unwrap_or_default()
+        };
+        let secs = |name: &str| say::span(message.get(name).and_then(Value::as_u64).unwrap_or(0));
+        let address: Address = text("to").parse()?;
+        let to = names.of(&address).unwrap_or(text("to"));
+        let meaning = MessageState::from_name(text("state")).map_or("", say::meaning);
+        say::line(format_args!(
+            "{}  for {to}, since {}, {} left: {} ({meaning}){}",
+            text("id"),
+            secs("age_s"),
+            secs("left_s"),
+            text("state"),
+            say::kept(message.get("holders").and_then(Value::as_u64).unwrap_or(0)),
+        ));
+    }
+    if !common.json {
+        let idle = match node {
+            None if count > 0 => "; no node runs here: `tom node` sends them",
+            _ => "",
+        };
+        eprintln!("{count} wait{idle}");
+    }
+    Ok(DONE)
+}
+
+/// `tom recall`.
+pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
+    let Some(mut node) = Conversation::find(common).await? else {
+        let what = "no node runs here that could tell others; start `tom node`";
+        return Err(WrongInput(what.into()).into());
+    };
+    let answer = node.call(request::Recall::new(say::parse(&id)?)).await?;
+    if common.json {
+        say::line(answer);
+    } else {
+        say::line("taken back: who keeps it for its recipient forgets it");
+    }
+    Ok(DONE)
+}
+
+/// The messages in the store of a node that does not run, as the request `outbox` lists them.
+fn to_json(messages: &[Waiting]) -> Value {
+    let messages = messages.iter().map(|message| {
+        json!({
+            "id": tom::api::Id::from(message.id),
+            "to": message.to.to_string(),
+            "state": message.state().name(),
+            "age_s": message.age.as_secs(),
+            "left_s": message.left.as_secs(),
+            "bytes": message.len,
+            "holders": message.holders,
+        })
+    });
+    messages.collect()
+}

@@ -1,0 +1,180 @@
+//! `tom send`
+
+use std::ffi::OsString;
+use std::io::{IsTerminal, Read};
+use std::os::unix::ffi::OsStringExt;
+use std::time::Duration;
+
+use anyhow::Context;
+use clap::Args;
+use serde_json::Value;
+use tom::Outgoing;
+use tom::api::request;
+use tom::local_api::json;
+
+use super::control::{Conversation, Request};
+use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, invited, say, status, who};
+
+/// More than any message may have, but small enough to reach the node and get its error.
+const TOO_LONG: u64 = 80 << 10;
+
+/// Extra time for the node to accept a message. After that, its disk or its outbox must be full.
+const ACCEPTED: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "If the recipient is offline, the message waits for nearly 24 hours. After five seconds a few \
+                  other nodes also hold it, sealed, and deliver it even if this machine is off. `tom outbox` \
+                  shows how many.\n\nExit code 3: not proven delivered yet."
+)]
+pub(crate) struct SendArgs {
+    /// The recipient: an address, a name from `tom names` or `tom peers`, or an invite
+    address: String,
+    /// The message, as many words as you like; `-` or nothing reads it from stdin, byte for byte
+    #[arg(allow_negative_numbers = true)]
+    text: Vec<OsString>,
+    /// How many seconds to wait for the proof of delivery
+    #[arg(long, value_name = "SECS", default_value_t = 10)]
+    wait: u64,
+    /// Return as soon as the message is accepted, and so safe on disk, with exit code 0
+    #[arg(long, conflicts_with = "wait")]
+    no_wait: bool,
+    #[command(flatten)]
+    join: Join,
+}
+
+pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u8> {
+    let dir = common.dir()?;
+    let who = who::recipient(common, &args.join, &args.address, who::Bare::Refused).await?;
+    let to = who.address;
+    let bytes = message(args.text)?;
+    let wait = Duration::from_secs(if args.no_wait { 0 } else { args.wait });
+    let told = |delivery: &Value, otherwise| report(common, delivery, args.no_wait, otherwise);
+    if let Some(mut node) = Conversation::find(common).await? {
+        args.join.nothing_beside(&dir)?;
+        who.introduce(common.json, &mut node).await?;
+        let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
+        let to = to.to_string();
+        node.put(&Request::Send {
+            to,
+            hex: say::hex(&bytes),
+            wait_ms,
+        })
+        .await?;
+        let first = accepted(node.answer()).await??;
+        let first = first.context("the running node hung up and has not taken the message")?;
+        super::radio::note_wait(common.json, &first);
+        let was_held = !first["radio_wait_ms"].is_null();
+        let last = node.answer().await?.unwrap_or(first);
+        if !was_held {
+            super::radio::note_wait(common.json, &last);
+        }
+        if args.no_wait || last["delivered"] == true {
+            return Ok(told(&last, say::NODE_TRIES));
+        }
+        let Ok(status) = node.call(request::Status::new()).await else {
+            return Ok(told(&last, say::NODE_STOPPED));
+        };
+        status::warn(common.json, &status);
+        return Ok(told(&last, say::NODE_TRIES));
+    }
+    if args.no_wait && args.join.no_store {
+        let what = "no node runs here and nothing is to be kept, so nobody would send it; leave out \
+                    --no-wait or --no-store, or start `tom node`";
+        return Err(WrongInput(what.into()).into());
+    }
+    args.join.invites.extend(who.invite);
+    let client = super::start(args.join.builder(&dir)?).await?;
+    tokio::spawn(invited::watch(
+        common.json,
+        client.clone(),
+        args.join.invites,
+    ));
+    let mut sending = accepted(client.submit(Outgoing::new(to, bytes))).await??;
+    let delivery = sending.wait(wait).await;
+    let otherwise = if args.join.no_store {
+        say::NOBODY_TRIES
+    } else {
+        say::NEXT_NODE_TRIES
+    };
+    let code = told(&json::delivery(&delivery), otherwise);
+    if code == NOT_PROVEN {
+        status::warn(common.json, &json::status(&client).await?);
+    }
+    client.shutdown().await;
+    Ok(code)
+}
+
+/// The bytes to send: the words given, or all of stdin.
+fn message(words: Vec<OsString>) -> anyhow::Result<Vec<u8>> {
+    let from_stdin = words.is_empty() || words == ["-"];
+    let mut bytes = Vec::new();
+    if from_stdin {
+        let stdin = std::io::stdin();
+        if words.is_empty() && stdin.is_terminal() {
+            let what = "there is no message; write `tom send WHO TEXT`, or `tom send WHO < FILE`";
+            return Err(WrongInput(what.into()).into());
+        }
+        let mut input = stdin.lock().take(TOO_LONG);
+        input.read_to_end(&mut bytes).context("reading stdin")?;
+    } else {
+        // The terminal's encoding may not be UTF-8.
+        let words: Vec<Vec<u8>> = words.into_iter().map(OsString::into_vec).collect();
+        bytes = words.join(&b' ');
+        bytes.truncate(TOO_LONG as usize);
+    }
+    if bytes.is_empty() {
+        let what = if from_stdin {
+            "nothing came from stdin"
+        } else {
+            "the text is empty"
+        };
+        let what = format!("{what}, so there is no message; write `tom send WHO TEXT`");
+        return Err(WrongInput(what).into());
+    }
+    Ok(bytes)
+}
+
+pub(super) async fn accepted<T>(answer: impl Future<Output = T>) -> anyhow::Result<T> {
+    let answer = tokio::time::timeout(ACCEPTED, answer).await;
+    answer.context(
+        "the node has not accepted the message in 10 s: its disk or its outbox is full; make room, see \
+         `tom outbox`, and then look there before you send it again",
+    )
+}
+
+fn report(common: &Common, delivery: &Value, no_wait: bool, otherwise: &str) -> u8 {
+    let text = |name: &str| {
+        delivery
+            .get(name)
+            .and_then(Value::as_str)
+            .unwrap_or_default()
+    };
+    let delivered = delivery
+        .get("delivered")
+        .and_then(Value::as_bool)
+        .unwrap_or(false);
+    if common.json {
+        say::line(delivery);
+    } else if delivered {
+        let ms = delivery.get("us").and_then(Value::as_u64).unwrap_or(0) / 1_000;
+        say::line(format_args!("delivered in {ms} ms, message {}", text("id")));
+    } else if no_wait {
+        say::line(format_args!(
+            "accepted, message {}; {otherwise}",
+            text("id")
+        ));
+    } else {
+        let state = text("state");
+        let meaning = tom::MessageState::from_name(state).map_or("", say::meaning);
+        let kept = say::kept(delivery.get("holders").and_then(Value::as_u64).unwrap_or(0));
+        say::line(format_args!(
+            "not proven delivered: {state} ({meaning}){kept}; {otherwise}"
+        ));
+    }
+    if delivered || no_wait {
+        DONE
+    } else {
+        NOT_PROVEN
+    }
+}

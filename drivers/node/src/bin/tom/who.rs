@@ -1,0 +1,223 @@
+//! Resolves a person on the command line. Every command accepts an address, a petname, a name that `tom peers` shows,
+//! an invite or `ADDRESS@HOST:PORT`.
+
+use std::path::Path;
+
+use serde_json::Value;
+use tom::api::request;
+use tom::names::{Names, claimed, is_claimed};
+use tom::{Address, Invite, InviteError, ParsePeerError, Peer};
+
+use super::control::Conversation;
+use super::{Common, Join, WrongInput, invited};
+
+/// The file of peers that `tom peers` has shown: one `ADDRESS NAME` per line, the latest first.
+const SHOWN: &str = "shown";
+/// Its maximum number of lines.
+const MAX_SHOWN: usize = 1_000;
+
+/// A resolved person.
+#[derive(Clone, Debug)]
+pub(crate) struct Who {
+    pub(crate) address: Address,
+    /// The petname, or else the claimed name with its mark.
+    pub(crate) shown: String,
+    /// The candidates given for them.
+    pub(crate) invite: Option<Invite>,
+}
+
+impl Who {
+    /// Has the running node dial them until they answer, and says so if they do not at first.
+    pub(crate) async fn introduce(
+        &self,
+        json: bool,
+        node: &mut Conversation,
+    ) -> anyhow::Result<()> {
+        if let Some(invite) = &self.invite {
+            let peer = invite.peer.to_string();
+            if node.call(request::Dial::new(peer).retry(true)).await?["ok"] != true {
+                invited::say_unanswered(json, invite);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Your names for people.
+pub(crate) fn names(dir: &Path) -> anyhow::Result<Names> {
+    Ok(Names::open(dir.join("names"))?)
+}
+
+/// An address and its claimed name.
+pub(crate) type Other = (Address, String);
+
+/// Resolves a person.
+pub(crate) async fn find(common: &Common, text: &str) -> anyhow::Result<Who> {
+    find_among(common, text, Bare::Refused).await
+}
+
+/// Resolves the recipient, and stores the names in all invites given.
+pub(crate) async fn recipient(
+    common: &Common,
+    join: &Join,
+    text: &str,
+    bare: Bare,
+) -> anyhow::Result<Who> {
+    let dir = common.dir()?;
+    invited::store_names(common.json, &dir, &join.invites);
+    let who = find_among(common, text, bare).await?;
+    invited::store_names(common.json, &dir, who.invite.as_slice());
+    Ok(who)
+}
+
+/// How to treat a claimed name given without its mark. Anybody can claim any name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Bare {
+    Refused,
+    /// Accepted with a note if only one person claims it: for a chat, which shows the full name.
+    Told,
+}
+
+async fn find_among(common: &Common, text: &str, bare: Bare) -> anyhow::Result<Who> {
+    let dir = &common.dir()?;
+    let names = names(dir)?;
+    if let Some(who) = known(dir, &names, text)? {
+        return Ok(who);
+    }
+    let present = match Conversation::find(common).await? {
+        Some(mut node) => present(&node.call(request::Peers::new()).await?),
+        None => Vec::new(),
+    };
+    claiming(&names, text, &shown(dir, present), bare)
+}
+
+/// Resolves a peer for a node that is about to start: an invite, or `ADDRESS@HOST:PORT`, where a name may stand for
+/// the address.
+pub(crate) fn peer(dir: &Path, text: &str) -> anyhow::Result<Peer> {
+    match (Peer::parse(text), text.rsplit_once('@')) {
+        (Ok(peer), _) => Ok(peer),
+        (Err(ParsePeerError::Address(_)), Some((who, place))) => {
+            let names = names(dir)?;
+            let who = match known(dir, &names, who)? {
+                Some(who) => who,
+                None => claiming(&names, who, &shown(dir, Vec::new()), Bare::Refused)?,
+            };
+            let peer = format!("{}@{place}", who.address).parse();
+            peer.map_err(wrong)
+        }
+        (Err(error), _) => Err(wrong(error)),
+    }
+}
+
+/// The peers that a running node knows.
+pub(crate) fn present(peers: &Value) -> Vec<Other> {
+    let text = |peer: &Value, field| peer.get(field).and_then(Value::as_str).map(str::to_owned);
+    let peers = peers.as_array().into_iter().flatten();
+    let known =
+        peers.filter_map(|peer| Some((text(peer, "address")?.parse().ok()?, text(peer, "name")?)));
+    known.collect()
+}
+
+/// The known peers, then those that `tom peers` showed earlier, so that offline people can be addressed too.
+fn shown(dir: &Path, mut present: Vec<Other>) -> Vec<Other> {
+    let text = std::fs::read_to_string(dir.join(SHOWN)).unwrap_or_default();
+    let before = text.lines().filter_map(|line| line.split_once(' '));
+    for (address, name) in before.filter_map(|(address, name)| Some((address.parse().ok()?, name)))
+    {
+        if !present.iter().any(|(other, _)| *other == address) {
+            present.push((address, name.to_owned()));
+        }
+    }
+    present.truncate(MAX_SHOWN);
+    present
+}
+
+/// Saves the peers that `tom peers` shows, so that their names keep their meaning.
+pub(crate) fn remember(dir: &Path, present: Vec<Other>) -> anyhow::Result<()> {
+    let lines = shown(dir, present)
+        .into_iter()
+        .map(|(address, name)| format!("{address} {name}\n"));
+    Ok(tom_host::replace(
+        &dir.join(SHOWN),
+        &lines.collect::<String>(),
+    )?)
+}
+
+/// Resolves an address in the text, or a petname.
+fn known(dir: &Path, names: &Names, text: &str) -> anyhow::Result<Option<Who>> {
+    let invite = match text.parse::<Invite>() {
+        Err(InviteError::Scheme) if text.contains('@') => Some(Invite::new(peer(dir, text)?, None)),
+        Err(InviteError::Scheme) => None,
+        invite => Some(invite.map_err(wrong)?),
+    };
+    let address = match (&invite, Peer::address_in(text)) {
+        (Some(invite), _) => invite.peer.address,
+        (None, Ok(address)) => address,
+        (None, Err(error)) => match names.get(text.trim()) {
+            Some(address) => address,
+            // Nobody's name begins like this, so it was meant to be an address.
+            None if text.trim().to_lowercase().starts_with("tom1") => {
+                return Err(wrong(format!(
+                    "`{text}` is no address: {error}; copy all of it, as `tom id` prints it"
+                )));
+            }
+            None => return Ok(None),
+        },
+    };
+    let claims = invite.as_ref().and_then(|invite| invite.name.as_deref());
+    if let Some(other) = claims.and_then(|name| names.mistaken_for(name, &address)) {
+        eprintln!("tom: whoever made this invite is not `{other}`, whose name theirs looks like");
+    }
+    let theirs = || claims.map_or_else(|| address.to_string(), |name| claimed(name, &address));
+    Ok(Some(Who {
+        address,
+        shown: names.of(&address).map_or_else(theirs, str::to_owned),
+        invite,
+    }))
+}
+
+/// Resolves a claimed name.
+fn claiming(names: &Names, text: &str, others: &[Other], bare: Bare) -> anyhow::Result<Who> {
+    let text = text.trim();
+    let among = |is_meant: &dyn Fn(&Other) -> bool| -> Vec<&Other> {
+        others.iter().filter(|other| is_meant(other)).collect()
+    };
+    let mut found = among(&|(address, name)| is_claimed(text, name, address));
+    if found.is_empty() {
+        let near = names.near(text);
+        if !near.is_empty() {
+            let near = near.join(" or ");
+            return Err(wrong(format!(
+                "`{text}` is no name in `tom names`; did you mean {near}?"
+            )));
+        }
+        found = among(&|(_, name)| name == text);
+        if let [(address, name)] = found[..] {
+            let shown = claimed(name, address);
+            if bare == Bare::Refused {
+                return Err(wrong(format!(
+                    "`{text}` is no name in `tom names`; if you mean who calls themselves so, write `{shown}`"
+                )));
+            }
+            eprintln!("tom: {shown} is who calls themselves so; `tom name` makes the name yours");
+        }
+    }
+    match found[..] {
+        [] => Err(wrong(format!(
+            "`{text}` is no name in `tom names` or `tom peers`; if it is an address, copy all of it, as `tom id` \
+             prints it"
+        ))),
+        [(address, name)] => Ok(Who {
+            address: *address,
+            shown: claimed(name, address),
+            invite: None,
+        }),
+        _ => Err(wrong(format!(
+            "several call themselves `{text}`; take one with its mark, as `tom peers` prints it, or their address"
+        ))),
+    }
+}
+
+fn wrong(why: impl ToString) -> anyhow::Error {
+    WrongInput(why.to_string()).into()
+}

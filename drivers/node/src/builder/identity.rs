@@ -1,0 +1,103 @@
+//! Finds a node's identity, and sees to it that no second node on this machine runs with the same.
+
+use std::fs::{File, TryLockError};
+use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use tom_host::{Identity, data_dir};
+
+use super::Builder;
+use crate::bootstrap::port;
+use crate::{Error, Peer};
+
+const FILE: &str = "identity";
+/// A node whose last client was just dropped takes a moment to end. It has this many pauses for that.
+const LOCK_TRIES: u32 = 100;
+const LOCK_PAUSE: Duration = Duration::from_millis(20);
+/// The most copies of one program that run beside each other without naming their data directories.
+const MAX_COPIES: u32 = 64;
+
+/// `None` on a file system without locks.
+fn try_lock(path: &Path) -> Result<Option<File>, Error> {
+    let Ok(file) = File::open(path) else {
+        return Ok(None);
+    };
+    match file.try_lock() {
+        Ok(()) => Ok(Some(file)),
+        Err(TryLockError::WouldBlock) => Err(Error::IdentityInUse(path.to_owned())),
+        Err(TryLockError::Error(_)) => Ok(None),
+    }
+}
+
+/// Locks an identity's file until the result is dropped.
+pub(super) async fn lock(path: &Path) -> Result<Option<File>, Error> {
+    for _ in 0..LOCK_TRIES {
+        if let Ok(lock) = try_lock(path) {
+            return Ok(lock);
+        }
+        tokio::time::sleep(LOCK_PAUSE).await;
+    }
+    try_lock(path)
+}
+
+/// Releases before 0.3 take no lock, but their command answers here.
+fn serves_local_api(dir: &Path) -> bool {
+    #[cfg(unix)]
+    return std::os::unix::net::UnixStream::connect(dir.join("control")).is_ok();
+    #[cfg(not(unix))]
+    return false;
+}
+
+impl Builder {
+    /// Returns the identity, and its file if it has one.
+    pub(super) fn take_identity(&mut self) -> Result<(Identity, Option<PathBuf>), Error> {
+        if let Some(identity) = self.identity.take() {
+            return Ok((identity, None));
+        }
+        let path = match (self.identity_file.take(), &self.sources.data) {
+            (Some(path), _) => path,
+            (None, Some(dir)) => dir.join(FILE),
+            (None, None) => self.sources.data.insert(data_dir()?).join(FILE),
+        };
+        Ok((Identity::load_or_create(&path)?, Some(path)))
+    }
+
+    /// If the program has named no identity and the user's is in use, chooses another for it and returns its lock.
+    pub(super) async fn step_aside(&mut self) -> Result<Option<File>, Error> {
+        if self.identity.is_some() || self.identity_file.is_some() || self.sources.data.is_some() {
+            return Ok(None);
+        }
+        let dir = data_dir()?;
+        let users = dir.join(FILE);
+        if !serves_local_api(&dir) && lock(&users).await.is_ok() {
+            return Ok(None);
+        }
+        // A store belongs to one identity.
+        if self.store.is_some() {
+            return Err(Error::IdentityInUse(users));
+        }
+        if let (Some(running), Some(port)) = (Identity::load(&users)?, port::last(&dir)) {
+            let here = (Ipv4Addr::LOCALHOST, port).into();
+            self.sources
+                .seeds
+                .push(Peer::at(running.address(), &[here]));
+        }
+        let program = std::env::current_exe().unwrap_or_default();
+        let program = program.file_stem().unwrap_or_default().to_string_lossy();
+        for copy in 1..=MAX_COPIES {
+            let own = dir.join("programs").join(format!("{program}-{copy}"));
+            let identity = Identity::load_or_create(&own.join(FILE))?;
+            if let Ok(lock) = try_lock(&own.join(FILE)) {
+                tracing::warn!(
+                    "a node runs with {} already, so this one uses {}",
+                    dir.display(),
+                    own.display()
+                );
+                (self.identity, self.sources.data) = (Some(identity), Some(own));
+                return Ok(lock);
+            }
+        }
+        Err(Error::IdentityInUse(users))
+    }
+}

@@ -1,0 +1,126 @@
+//! The JSON of what only this driver knows. That of the engine's replies and events is derived from their types.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use tom_engine::api::{Hex, Id};
+
+use crate::{
+    AddressKind, Client, Delivery, Error, Message, PortMapping, RadioStatus, Reachability,
+};
+
+/// The engine's status, and that of the sockets, the store and the radio.
+///
+/// # Errors
+/// The node was shut down.
+pub async fn status(client: &Client) -> Result<Value, Error> {
+    let (status, report) = client
+        .in_pump(|pump| (pump.engine.status(), pump.report()))
+        .await?;
+    let mut status = json!(status);
+    for (at, (link, transport)) in report.links.iter().zip(&report.transports).enumerate() {
+        status["links"][at]["tcp_remote"] = json!(transport.tcp_remote);
+        status["links"][at]["rtt_us"] = u64::try_from(link.rtt.as_micros())
+            .unwrap_or(u64::MAX)
+            .into();
+    }
+    status["listen"] = report.listen.to_string().into();
+    status["tcp"] = json!(report.tcp);
+    status["reachability"] = reachability(&report.reachability);
+    status["radio"] = report.radio.as_ref().map(radio).into();
+    status["waiting"] = report.waiting.into();
+    status["store"] = report.store.name().into();
+    status["copied"] = report.copied.into();
+    Ok(status)
+}
+
+/// A message as JSON.
+pub(super) fn message(message: &Message) -> Value {
+    // The send time is known only for the default lifetime, and a trace has a shorter one.
+    let written = (!message.bytes.is_empty()).then_some(message.written);
+    let written = written.and_then(|time| jiff::Timestamp::try_from(time).ok());
+    json!({
+        "message": {
+            "from": message.from.to_string(),
+            "id": Id(message.id.reference),
+            "time": written.map(|time| time.to_string()),
+            "text": std::str::from_utf8(&message.bytes).ok(),
+            "hex": Hex(message.bytes.clone()),
+            "in_session": message.in_session,
+            "neighbour": message.neighbour.to_string(),
+            "direct": message.neighbour == message.from,
+            "declared": message.relays().map(hop).collect::<Vec<_>>(),
+        }
+    })
+}
+
+fn hop(hop: crate::Relay) -> Value {
+    json!({ "relay": Hex(hop.handle.into()), "held_ms": hop.held.as_millis() })
+}
+
+/// A delivery as JSON.
+#[must_use]
+pub fn delivery(delivery: &Delivery) -> Value {
+    json!({
+        "id": Id::from(delivery.id),
+        "state": delivery.state().name(),
+        "delivered": delivery.is_delivered(),
+        "holders": delivery.holders,
+        "us": u64::try_from(delivery.took.as_micros()).unwrap_or(u64::MAX),
+    })
+}
+
+fn millis(span: Duration) -> u64 {
+    u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
+}
+
+fn radio(radio: &RadioStatus) -> Value {
+    json!({
+        "port": radio.port.to_string_lossy(),
+        "modem": radio.modem.name(),
+        "frequency_hz": radio.frequency,
+        "bandwidth_hz": radio.bandwidth,
+        "sf": radio.spreading,
+        "coding_rate": radio.coding,
+        "power_dbm": radio.power,
+        "airtime_ms": millis(radio.airtime),
+        "budget_ms": radio.budget.map(millis),
+        "wait_ms": millis(radio.wait),
+        "guests": radio.guests.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        "sent": radio.sent,
+        "heard": radio.heard,
+        "rssi_dbm": radio.signal.map(|(rssi, _)| rssi),
+        "snr_db": radio.signal.map(|(_, snr)| snr),
+    })
+}
+
+/// A delivery as JSON, with its wait if the duty cycle holds it back.
+pub(super) async fn delivery_with_wait(client: &Client, delivery: &Delivery) -> Value {
+    let mut value = self::delivery(delivery);
+    if let Ok(Some(wait)) = client.radio_wait(delivery.id).await
+        && !wait.is_zero()
+    {
+        value["radio_wait_ms"] = millis(wait).into();
+    }
+    value
+}
+
+fn reachability(report: &Reachability) -> Value {
+    let source = |ip: IpAddr| json!({ "address": ip, "kind": AddressKind::of(ip).name() });
+    let (protocol, outside) = if let PortMapping::Mapped {
+        protocol, outside, ..
+    } = report.mapping
+    {
+        (Some(protocol.name()), Some(outside))
+    } else {
+        (None, None)
+    };
+    json!({
+        "nat": { "kind": report.nat.kind.name(), "outside": report.nat.outside, "observers": report.nat.observers },
+        "mapping": { "state": report.mapping.name(), "protocol": protocol, "outside": outside },
+        "ipv4": report.ipv4.map(source),
+        "ipv6": report.ipv6.map(source),
+        "nat64": report.nat64.map(|prefix| prefix.to_string()),
+    })
+}

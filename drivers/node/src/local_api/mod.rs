@@ -1,0 +1,89 @@
+//! The local API: one JSON value per line, a request, then answers. The manual and the schema are in the folder `api`.
+//!
+//! It is public only for the command and the Python package, and may change in any release.
+
+mod access;
+mod connection;
+pub mod json;
+mod server;
+mod streams;
+mod tcp;
+
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+use tokio::net::{TcpStream, UnixStream};
+use tokio_util::either::Either;
+
+use crate::{Error, Refusal};
+pub use access::{Access, Token, loopback};
+pub use server::{Control, accepted, claim, serve};
+
+/// The Unix socket, or TCP.
+pub type Stream = Either<UnixStream, TcpStream>;
+
+/// A request that is about the connection, or is answered with a stream. All others are the engine's.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the manual describes the fields")]
+#[serde(tag = "do", rename_all = "snake_case")]
+pub enum Request {
+    /// Authenticate. It is the first line over TCP, and an error anywhere else.
+    Auth { token: Token },
+    /// Get the versions of the API and of the program.
+    Version,
+    /// Send these bytes; answers with the id, then when it is delivered or the wait is over.
+    Send {
+        to: String,
+        hex: String,
+        wait_ms: u64,
+    },
+    /// Send these bytes; answers with the id, then with each state the message reaches.
+    Follow {
+        to: String,
+        hex: String,
+        /// The lifetime. The default is the maximum.
+        life_s: Option<u64>,
+        /// Ask relays to declare themselves.
+        trace: bool,
+    },
+    /// Stream waiting and new messages, from one sender or from all senders without their own listener. A message is
+    /// confirmed when it is written to the socket or, with `confirm`, when `Taken` comes back. Only then is the next
+    /// one sent.
+    Listen {
+        from: Option<String>,
+        #[serde(default)]
+        confirm: bool,
+    },
+    /// The last message has been read.
+    Taken,
+    /// Stop the stream. Answered once all confirmations are durable.
+    Stop,
+    /// Events from now on.
+    Events,
+    /// Broadcasts from now on.
+    Broadcasts,
+    /// Set the relay's misbehaviour. Works only on a node started as an adversary.
+    Misbehave { how: String },
+}
+
+/// Where the socket of a data directory is.
+#[must_use]
+pub fn socket(dir: &Path) -> PathBuf {
+    dir.join("control")
+}
+
+/// The request, or the command line, was at fault.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct WrongInput(pub String);
+
+/// Whether whoever made the request was at fault.
+#[must_use]
+pub fn is_input(error: &anyhow::Error) -> bool {
+    error.is::<WrongInput>()
+        || matches!(
+            error.downcast_ref(),
+            Some(Error::Refused(Refusal::Misuse(_)))
+        )
+        || matches!(error.downcast_ref(), Some(Error::Request(error)) if error.is_input())
+}

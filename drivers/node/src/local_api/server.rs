@@ -1,0 +1,245 @@
+//! The running node's side of the local API.
+
+use std::fs::Permissions;
+use std::io;
+use std::net::SocketAddr;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, anyhow, bail};
+use serde_json::json;
+use tokio::net::{UnixListener, UnixSocket};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio_util::either::Either;
+use tom_engine::api::{self, Hex};
+
+use super::connection::{Connection, MAX_REQUEST};
+use super::json::status;
+use super::streams::{broadcasts, events, follow, listen, send};
+use super::{Access, Request, Stream, WrongInput, socket, tcp};
+use crate::adversary::{Adversary, Mischief};
+use crate::{Address, Client, Outgoing};
+
+/// Connections that wait to be accepted.
+const BACKLOG: u32 = 128;
+/// The pause after a failed accept.
+const ACCEPT_AGAIN: Duration = Duration::from_secs(1);
+/// How long shutdown waits for a reader to confirm its message.
+const READS: Duration = Duration::from_secs(2);
+
+/// The listeners and their files, removed when the node ends.
+#[derive(Debug)]
+pub struct Control {
+    dir: PathBuf,
+    listeners: JoinSet<()>,
+    server: Server,
+}
+
+/// What all connections share.
+#[derive(Clone, Debug)]
+pub(super) struct Server {
+    client: Client,
+    adversary: Option<Adversary>,
+    /// True closes the connections that stream messages. Only those subscribe.
+    ends: Arc<watch::Sender<bool>>,
+}
+
+impl Control {
+    /// Serves a loopback address too, and returns it with its port.
+    pub async fn open_tcp(&mut self, address: SocketAddr) -> anyhow::Result<SocketAddr> {
+        let port = tcp::Port::open(address, &Access::file(&self.dir)).await?;
+        let address = port.access.address;
+        self.listeners.spawn(port.run(self.server.clone()));
+        Ok(address)
+    }
+
+    /// Stops streaming and waits for pending confirmations, so that no message is delivered again.
+    pub async fn end(self) {
+        self.server.ends.send_replace(true);
+        let _who_hangs_gets_it_again = tokio::time::timeout(READS, self.server.ends.closed()).await;
+    }
+}
+
+impl Drop for Control {
+    fn drop(&mut self) {
+        self.server.ends.send_replace(true);
+        let _ = std::fs::remove_file(Access::file(&self.dir));
+        let _ = std::fs::remove_file(socket(&self.dir));
+    }
+}
+
+/// Locks the data directory. Fails if another node uses it.
+pub fn claim(dir: &Path) -> anyhow::Result<UnixListener> {
+    crate::private_dir(dir).with_context(|| format!("cannot make {}", dir.display()))?;
+    let path = socket(dir);
+    let bind = || {
+        let socket = UnixSocket::new_stream()?;
+        socket.bind(&path)?;
+        // The directory may be open to others. Nobody connects before `listen`.
+        std::fs::set_permissions(&path, Permissions::from_mode(0o600))?;
+        socket.listen(BACKLOG)
+    };
+    let listener = match bind() {
+        Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
+            if std::os::unix::net::UnixStream::connect(&path).is_ok() {
+                return Err(anyhow!(
+                    "a node runs with the files in {} already; use it (`tom status`), end it, or \
+                     give --data another directory",
+                    dir.display()
+                ));
+            }
+            // Left behind by a node that was killed.
+            std::fs::remove_file(&path)?;
+            bind()
+        }
+        other => other,
+    };
+    listener.with_context(|| {
+        format!(
+            "cannot make the control socket {}; a shorter --data may help",
+            path.display()
+        )
+    })
+}
+
+/// Accepts the next connection. Errors such as too many open files are temporary.
+pub async fn accepted<T, F: Future<Output = io::Result<T>>>(accept: impl Fn() -> F) -> T {
+    loop {
+        match accept().await {
+            Ok(connection) => return connection,
+            Err(error) => tracing::warn!(%error, "cannot accept a connection now"),
+        }
+        tokio::time::sleep(ACCEPT_AGAIN).await;
+    }
+}
+
+/// Answers requests until dropped.
+pub fn serve(
+    listener: UnixListener,
+    dir: &Path,
+    client: Client,
+    adversary: Option<Adversary>,
+) -> Control {
+    // A node that was killed leaves its file behind.
+    let _ = std::fs::remove_file(Access::file(dir));
+    let server = Server {
+        client,
+        adversary,
+        ends: Arc::new(watch::Sender::new(false)),
+    };
+    let mut control = Control {
+        dir: dir.to_owned(),
+        listeners: JoinSet::new(),
+        server: server.clone(),
+    };
+    control.listeners.spawn(async move {
+        loop {
+            let (stream, _) = accepted(|| listener.accept()).await;
+            let connection = Connection::new(Stream::Left(stream), MAX_REQUEST);
+            spawn(server.clone().converse(connection));
+        }
+    });
+    control
+}
+
+pub(super) fn spawn(connection: impl Future<Output = anyhow::Result<()>> + Send + 'static) {
+    tokio::spawn(async move {
+        if let Err(error) = connection.await {
+            tracing::debug!("control: {error:#}");
+        }
+    });
+}
+
+impl Server {
+    pub(super) async fn converse(self, mut connection: Connection) -> anyhow::Result<()> {
+        while let Some(line) = connection.next_line().await? {
+            if let Err(error) = answer(&self, &line, &mut connection).await {
+                connection.put_error(error).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Parses a line as a request about the connection, or else as one of the engine's.
+fn parse(line: &str) -> Result<Either<Request, api::Request>, WrongInput> {
+    let is_unknown = |error: &serde_json::Error| error.to_string().starts_with("unknown variant");
+    let why = match serde_json::from_str(line) {
+        Ok(request) => return Ok(Either::Left(request)),
+        Err(first) if is_unknown(&first) => match serde_json::from_str(line) {
+            Ok(request) => return Ok(Either::Right(request)),
+            Err(second) if is_unknown(&second) => format!("{first}; {second}"),
+            Err(second) => second.to_string(),
+        },
+        Err(first) => first.to_string(),
+    };
+    Err(WrongInput(format!("not a request: {why}")))
+}
+
+async fn answer(server: &Server, line: &str, out: &mut Connection) -> anyhow::Result<()> {
+    let client = &server.client;
+    let request = match parse(line)? {
+        Either::Left(request) => request,
+        Either::Right(api::Request::Status(_)) => {
+            return Ok(out.put(&status(client).await?).await?);
+        }
+        Either::Right(request) => return Ok(out.put(&client.call(request).await?).await?),
+    };
+    let value = match request {
+        Request::Auth { .. } => bail!(WrongInput("this connection needs no token".into())),
+        Request::Version => json!({ "api": api::VERSION, "release": env!("CARGO_PKG_VERSION") }),
+        Request::Send { to, hex, wait_ms } => {
+            let wait = Duration::from_millis(wait_ms);
+            return send(client, outgoing(&to, &hex, None, false)?, wait, out).await;
+        }
+        Request::Follow {
+            to,
+            hex,
+            life_s,
+            trace,
+        } => return follow(client, outgoing(&to, &hex, life_s, trace)?, out).await,
+        Request::Listen { from, confirm } => {
+            return listen(client, from, confirm, server.ends.subscribe(), out).await;
+        }
+        Request::Taken | Request::Stop => return Ok(()),
+        Request::Events => return events(client, out).await,
+        Request::Broadcasts => return broadcasts(client, out).await,
+        Request::Misbehave { how } => {
+            let mischief = mischief(&how)?;
+            server
+                .adversary
+                .as_ref()
+                .ok_or_else(|| anyhow!("this node is honest"))?
+                .set(mischief);
+            json!({ "ok": true })
+        }
+    };
+    Ok(out.put(&value).await?)
+}
+
+pub(super) fn address(text: &str) -> Result<Address, WrongInput> {
+    text.parse()
+        .map(|api::Address(address)| address)
+        .map_err(WrongInput)
+}
+
+fn mischief(how: &str) -> Result<Mischief, WrongInput> {
+    match how {
+        "swallow" => Ok(Mischief::Swallow),
+        "tamper" => Ok(Mischief::Tamper),
+        "not" => Ok(Mischief::None),
+        _ => Err(WrongInput(format!("`{how}` is no way to misbehave"))),
+    }
+}
+
+fn outgoing(to: &str, hex: &str, life_s: Option<u64>, trace: bool) -> anyhow::Result<Outgoing> {
+    let Hex(bytes) = hex.parse().map_err(WrongInput)?;
+    let mut message = Outgoing::new(address(to)?, bytes);
+    if let Some(life) = life_s {
+        message = message.lifetime(Duration::from_secs(life));
+    }
+    Ok(if trace { message.trace() } else { message })
+}

@@ -1,0 +1,116 @@
+//! `api/schema.json` and the manual's tables of requests and events are generated from the engine's vocabulary.
+//! `api/connection.json` adds what only this server has. `TOM_UPDATE=1 cargo test -p tom generated` rewrites them.
+
+use std::path::Path;
+
+use serde_json::{Map, Value, json};
+
+fn check(name: &str, generated: impl FnOnce(&str) -> String) {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("api").join(name);
+    let old = std::fs::read_to_string(&path).unwrap();
+    let new = generated(&old);
+    if std::env::var_os("TOM_UPDATE").is_some() {
+        std::fs::write(path, new).unwrap();
+    } else {
+        assert!(
+            old == new,
+            "api/{name} is stale; run this test with TOM_UPDATE=1"
+        );
+    }
+}
+
+fn merge(into: &mut Value, from: Value) {
+    match (into, from) {
+        (Value::Object(into), Value::Object(from)) => {
+            for (key, value) in from {
+                merge(into.entry(key).or_insert(Value::Null), value);
+            }
+        }
+        (Value::Array(into), Value::Array(from)) => into.extend(from),
+        (into, from) => *into = from,
+    }
+}
+
+#[test]
+fn the_schema_is_up_to_date() {
+    let mut definitions = Value::Object(tom::api::schema());
+    merge(
+        &mut definitions,
+        serde_json::from_str(include_str!("../../api/connection.json")).unwrap(),
+    );
+    let all = |suffix: &str| -> Vec<Value> {
+        let names = definitions
+            .as_object()
+            .unwrap()
+            .keys()
+            .filter(|name| name.ends_with(suffix));
+        names
+            .map(|name| json!({ "$ref": format!("#/$defs/{name}") }))
+            .collect()
+    };
+    let unions = json!({
+        "request": { "oneOf": all("_request") },
+        "answer": { "anyOf": ([all("error"), all("_answer")].concat()) },
+    });
+    merge(&mut definitions, unions);
+    let schema = json!({
+        "$schema": "https://json-schema.org/draft/2020-12/schema",
+        "title": format!("The local API of tom, version {}", tom::api::VERSION),
+        "description": "One line in either direction. NAME_request is followed by NAME_answer or by error. Later \
+                        versions may add fields, and values where examples are listed. This file is generated.",
+        "anyOf": [{ "$ref": "#/$defs/request" }, { "$ref": "#/$defs/answer" }],
+        "$defs": definitions,
+    });
+    check("schema.json", |_| format!("{schema:#}\n"));
+}
+
+/// A row for an object whose name is in the field `tag`.
+fn row(tag: &str, schema: &Value) -> Option<String> {
+    let name = schema["properties"][tag]["const"].as_str()?;
+    let text = |schema: &Value| {
+        schema["description"]
+            .as_str()
+            .unwrap()
+            .trim()
+            .replace('\n', " ")
+    };
+    let fields = schema["properties"]
+        .as_object()
+        .into_iter()
+        .flat_map(Map::iter);
+    let fields = fields
+        .filter(|(field, _)| *field != tag)
+        .map(|(field, about)| {
+            let required = schema["required"]
+                .as_array()
+                .unwrap()
+                .contains(&json!(field));
+            let (open, close) = if required { ("", "") } else { ("[", "]") };
+            format!("{open}`{field}`{close}: {}", text(about))
+        });
+    Some(format!(
+        "| `{name}` | {} | {} |\n",
+        text(schema),
+        fields.collect::<Vec<_>>().join("<br>")
+    ))
+}
+
+#[test]
+fn the_manual_is_up_to_date() {
+    let schema = tom::api::schema();
+    let requests = schema.values().filter_map(|request| row("do", request));
+    let events = schema["event"]["oneOf"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter_map(|event| row("event", event));
+    let tables: [(_, String); 2] = [("do", requests.collect()), ("event", events.collect())];
+    check("README.md", |manual| {
+        tables.iter().fold(manual.to_owned(), |manual, (tag, rows)| {
+            let (begin, end) = (format!("<!-- generated: {tag} -->\n"), "\n<!-- generated: end -->");
+            let (before, rest) = manual.split_once(&begin).unwrap();
+            let (_, after) = rest.split_once(end).unwrap();
+            format!("{before}{begin}\n| `{tag}` | meaning | fields |\n|---|---|---|\n{rows}{end}{after}")
+        })
+    });
+}
