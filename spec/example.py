@@ -251,7 +251,7 @@ NOTES = {
     "Counters rebuilt": "Edge cases of `SES-22`.",
     "Retries": "The times at which copies leave over a link with a round trip of 50 ms, if no reply ever arrives (`DLV-8` to `DLV-10`).",
     "Entropy": "Draws from one stream, before and after reseeding; see [Entropy](entropy.md).",
-    "A port's lines": "The [conformance runner](conformance.md#inspect) asks a port to parse the ACK above, first whole and then truncated.",
+    "A conformance port's lines": "The [conformance runner](conformance.md#inspect) asks an implementation to parse the ACK above, first whole and then truncated.",
 }
 
 
@@ -309,7 +309,7 @@ def main():
         ("Counters rebuilt", counters()),
         ("Retries", retries()),
         ("Entropy", draws()),
-        ("A port's lines", port_lines(ack, ref, secret, expiry)),
+        ("A conformance port's lines", port_lines(ack, ref, secret, expiry)),
     ]
     out = ["# Worked example", "",
            "This page shows one message from A to B, its answer, and a message in the session, byte by byte. All keys and ephemerals are constants that no",
