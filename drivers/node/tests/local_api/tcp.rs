@@ -84,13 +84,13 @@ fn thirty_two_silent_connections_delay_the_next_until_they_are_closed() {
     let _node = start(&dir, &[]);
     let (mut earlier, begun) = (Api::tcp(&dir), Instant::now());
     let silent = [&dir; 32].map(Api::unauthenticated);
-    assert_eq!(Api::unix(&dir).ask(json!({ "do": "version" }))["api"], 1);
+    assert_eq!(Api::unix(&dir).ask(json!({ "do": "version" }))["api"], 2);
     Api::tcp(&dir);
     assert!(begun.elapsed() >= Duration::from_secs(10));
     for mut api in silent {
         assert_eq!(api.next(), None);
     }
-    assert_eq!(earlier.ask(json!({ "do": "version" }))["api"], 1);
+    assert_eq!(earlier.ask(json!({ "do": "version" }))["api"], 2);
 }
 
 #[test]

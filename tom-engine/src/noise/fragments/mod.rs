@@ -252,16 +252,14 @@ impl Fragments {
 
     /// A peer without the feature takes only what fits a packet, whatever its HELLO says. Spec NLK-43.
     fn limit_hellos(&mut self, link: LinkId, datagram: &[u8], config: &Config) -> Option<Vec<u8>> {
-        let state = self
-            .links
-            .get_mut(&link)
-            .filter(|state| state.supported != Some(true))?;
+        let state = self.links.get_mut(&link)?;
         edit_hellos(datagram, |hello| {
             if !*state.supported.get_or_insert(hello.features & FEATURE != 0) {
                 hello.max_frame = hello
                     .max_frame
                     .min(u32::try_from(config.max_frame()).unwrap_or(u32::MAX));
             }
+            hello.features &= !FEATURE;
         })
     }
 
