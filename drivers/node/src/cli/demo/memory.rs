@@ -1,6 +1,7 @@
 //! The search for plaintext in another process: its memory, its files, its log.
 
 use std::fs;
+use std::io::BufRead;
 use std::path::Path;
 
 use anyhow::Context;
@@ -120,13 +121,15 @@ pub(crate) fn search_files(dir: &Path, needles: &[Vec<u8>]) -> anyhow::Result<Se
 fn count(hay: &[u8], needles: &[Vec<u8>]) -> u64 {
     let mut found = 0;
     for needle in needles {
-        let Some((first, rest)) = needle.split_first() else {
+        let Some(&first) = needle.first() else {
             continue;
         };
-        let starts = hay.iter().enumerate().filter(|(_, byte)| *byte == first);
-        found += starts
-            .filter(|(at, _)| hay.get(at + 1..).is_some_and(|hay| hay.starts_with(rest)))
-            .count() as u64;
+        // The standard library's search is fast even in an unoptimised build.
+        let mut at = 0;
+        while let Ok(skipped @ 1..) = (&hay[at..]).skip_until(first) {
+            at += skipped;
+            found += u64::from(hay[at - 1..].starts_with(needle));
+        }
     }
     found
 }
