@@ -21,6 +21,7 @@ bare_way() {
 }
 
 # bare_cargo TARGET COMMAND ARGS...: cargo COMMAND for the target, by the way that works here.
+# BARE_STD=core,alloc adds the allocator's library.
 bare_cargo() {
   local target=$1 command=$2 upper linker
   shift 2
@@ -33,7 +34,7 @@ bare_cargo() {
   # Building core from its sources needs an unstable option, hence RUSTC_BOOTSTRAP.
   env RUSTC=/usr/bin/rustc RUSTDOC=/usr/bin/rustdoc RUSTC_BOOTSTRAP=1 \
     "CARGO_TARGET_${upper}_LINKER=$linker" \
-    /usr/bin/cargo "$command" -Zbuild-std=core --target "$target" "$@"
+    /usr/bin/cargo "$command" -Zbuild-std="${BARE_STD:-core}" --target "$target" "$@"
 }
 
 # need_packages COMMAND PACKAGES...: installs Debian packages when the command is missing.

@@ -11,7 +11,7 @@ declare -A INPUTS=(
   [crates]='.ci/crates Cargo.lock *Cargo.toml */LICENSE examples/hello tom-core/examples drivers/*/examples/*
     :(glob)*/README.md :(glob)drivers/*/README.md :(glob)*/src/lib.rs :(glob)drivers/*/src/lib.rs'
   [cluster]='.ci/cluster drivers/sim/Cargo.toml drivers/sim/cluster drivers/sim/python'
-  [natlab]='.ci/natlab natlab Cargo.lock tom-core/src/open/traversal drivers/udp drivers/quinn/src'
+  [natlab]='.ci/natlab natlab Cargo.lock tom-core/src/open/traversal drivers/udp drivers/quinn/src tom-engine/src/links'
   [mutants]='.ci/mutants conformance/mutants conformance/src/mutants.rs conformance/src/cli/mutants.rs conformance/src/judge*
     conformance/vectors conformance/transcripts conformance/ports/rust tom-core/src'
 )

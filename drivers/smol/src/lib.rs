@@ -40,7 +40,7 @@
 //!
 //! # Performance
 //!
-//! The repository's `MEASUREMENTS.md` has the results of these benchmarks:
+//! Two benchmarks measure it:
 //!
 //! ```sh
 //! drivers/smol/benches/beside/run.py          # compared with Reticulum 1.5.7 and Prns 0.3.7

@@ -32,14 +32,10 @@ async fn send(to: Peer) -> Result<(), Box<dyn Error>> {
         .peer(to)
         .start()
         .await?;
-    let delivery = node.send(address, b"hi").await?;
+    let delivery = node.deliver(address, b"hi").await?;
     println!("A: {:?} after {:?}", delivery.state, delivery.took);
     node.shutdown().await;
-    if delivery.is_delivered() {
-        Ok(())
-    } else {
-        Err("not delivered".into())
-    }
+    Ok(())
 }
 
 /// Any port of this machine alone.
