@@ -47,8 +47,10 @@ async fn a_default_node_and_one_without_quic_join_by_either_invite_and_exchange_
 
 #[tokio::test]
 async fn a_missing_proof_is_an_error_and_the_reason_is_reported() {
-    let mut transport = tom::TransportConfig::default();
-    transport.dial_timeout = Duration::from_millis(200);
+    let transport = tom::TransportConfig {
+        dial_timeout: Duration::from_millis(200),
+        ..Default::default()
+    };
     let node = builder()
         .transport(transport)
         .patience(Duration::from_millis(10));

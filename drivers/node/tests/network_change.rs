@@ -96,7 +96,10 @@ fn nothing_is_lost_or_comes_twice_when_addresses_change_and_a_cable_is_pulled() 
         lab.put_it_in_again(2, 0);
         thread::sleep(Duration::from_secs(1));
         drop(end);
-        talkers.into_iter().map(|it| it.join().unwrap()).collect()
+        talkers
+            .into_iter()
+            .map(|talker| talker.join().unwrap())
+            .collect()
     });
     for (at, ears) in ears.iter().enumerate() {
         let from = (at + dirs.len() - 1) % dirs.len();

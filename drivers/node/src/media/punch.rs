@@ -161,9 +161,7 @@ impl Media {
                 .iter()
                 .for_each(|quic| quic.hold(link.remote));
         }
-        self.noise
-            .iter_mut()
-            .for_each(|noise| _ = noise.routes.sweep());
+        self.noise.iter_mut().for_each(|noise| noise.routes.sweep());
     }
 }
 

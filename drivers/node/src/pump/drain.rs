@@ -26,6 +26,7 @@ impl Pump {
         self.follow_links();
     }
 
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the rest is for the media")]
     fn carry_out(&mut self, output: Output) {
         match output {
             Output::Transmit(transmit) => self.transmit(transmit),
@@ -73,6 +74,13 @@ impl Pump {
                 self.bootstrap
                     .search_lan(self.engine.address(), self.media.local_addr(), false)
             }
+            other => self.drive_media(other),
+        }
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "`carry_out` has the rest")]
+    fn drive_media(&mut self, output: Output) {
+        match output {
             Output::Check {
                 socket,
                 remote,

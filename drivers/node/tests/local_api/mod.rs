@@ -93,7 +93,7 @@ impl Api {
     fn until(&mut self, field: &str, value: impl Into<Value>) -> Value {
         let value = value.into();
         std::iter::from_fn(|| self.next())
-            .find(|it| it[field] == value)
+            .find(|answer| answer[field] == value)
             .unwrap()
     }
 

@@ -105,24 +105,28 @@ fn every_request_and_its_answers_match_the_schema() {
     );
     api.ask(json!({ "do": "recall", "id": id }));
 
+    let clients = [api, events, home_events, follower, reader, broadcasts];
+    assert_all_requests_match_the_schema(&clients, &dir);
+}
+
+fn assert_all_requests_match_the_schema(clients: &[Api], dir: &Dir) {
     let mut answered = BTreeSet::new();
     let published = jsonschema::validator_for(&serde_json::from_str(SCHEMA).unwrap()).unwrap();
-    let clients = [api, events, home_events, follower, reader, broadcasts];
-    for (request, answers) in clients.iter().flat_map(|it| &it.log) {
+    for (request, answers) in clients.iter().flat_map(|client| &client.log) {
         let name = request["do"].as_str().unwrap();
         validate("request", request).unwrap();
         assert!(MANUAL.contains(&format!("| `{name}` |")), "{name}");
         assert!(
-            answers.iter().all(|it| published.is_valid(it)),
+            answers.iter().all(|answer| published.is_valid(answer)),
             "{answers:?}"
         );
-        for answer in answers.iter().filter(|it| it["error"].is_null()) {
+        for answer in answers.iter().filter(|answer| answer["error"].is_null()) {
             validate(&format!("{name}_answer"), answer).unwrap();
             answered.insert(name);
         }
     }
     // This error lists the requests that the node knows, so a new one cannot be forgotten here.
-    let unknown = Api::unix(&dir).ask(json!({ "do": "?" }));
+    let unknown = Api::unix(dir).ask(json!({ "do": "?" }));
     validate("error", &unknown).unwrap();
     let known = unknown["error"]
         .as_str()
@@ -150,7 +154,7 @@ fn missing_mistyped_and_unlisted_fields_do_not_match() {
 #[test]
 fn the_lines_in_the_manual_match_the_schema() {
     for (prompt, definition) in [("> ", "request"), ("< ", "answer")] {
-        for line in MANUAL.lines().filter_map(|it| it.strip_prefix(prompt)) {
+        for line in MANUAL.lines().filter_map(|line| line.strip_prefix(prompt)) {
             validate(definition, &serde_json::from_str(line).unwrap()).unwrap();
         }
     }

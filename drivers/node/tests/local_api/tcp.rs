@@ -50,9 +50,9 @@ fn nothing_is_done_without_the_token() {
     let dir = Dir::new("refused");
     let _node = start(&dir, &[]);
     let access = access(&dir);
-    let [token, node_token] = ["token", "node_token"].map(|it| access[it].as_str().unwrap());
+    let [token, node_token] = ["token", "node_token"].map(|key| access[key].as_str().unwrap());
     let wrong = ["", &token[..63], &format!("{token}0"), node_token]
-        .map(|it| json!({ "do": "auth", "token": it }).to_string());
+        .map(|token| json!({ "do": "auth", "token": token }).to_string());
     let request = send(SOMEBODY, "00", 0).to_string();
     for first in wrong
         .iter()

@@ -68,7 +68,7 @@ fn change(set: &Value) -> String {
 fn lines(report: &Value) -> Vec<String> {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let [version, answered, agree, days] =
-        ["version", "answered", "agree", "days"].map(|it| &report[it]);
+        ["version", "answered", "agree", "days"].map(|key| &report[key]);
     let mut lines = vec![format!("address    {}", text(&report["address"]))];
     if answered == 0 {
         lines.push("anchor     unknown: no observer answered; see `tom status`".into());
@@ -95,7 +95,11 @@ fn lines(report: &Value) -> Vec<String> {
         lines.push(format!(
             "evidence   it signed two states as version {version} (--json has the signatures)"
         ));
-        lines.extend(claims.iter().map(|it| format!("  {}", text(&it["state"]))));
+        lines.extend(
+            claims
+                .iter()
+                .map(|claim| format!("  {}", text(&claim["state"]))),
+        );
     }
     lines
 }

@@ -204,7 +204,7 @@ fn score(out: &mut String, status: &Report) {
     let label = |role: &Role| format!("{{role=\"{}\"}}", role.name());
     let roles = Role::ALL
         .iter()
-        .map(|it| (label(it), u8::from(*it == status.role)));
+        .map(|role| (label(role), u8::from(*role == status.role)));
     family(out, "role", "gauge", "1 for this node's role", roles);
     let help = "From -100, if this node only takes, to 100, if it only gives";
     gauge(out, "balance", help, Some(status.score.balance));
@@ -218,8 +218,15 @@ fn vital_signs(out: &mut String, signs: &VitalSigns) {
     let help = "Relayed messages proven within 5 s, of those proven within a minute";
     gauge(out, "prompt_percent", help, signs.prompt);
     let help = "Median time until a first message is proven";
-    let delay = signs.delay.map(|it| Duration::from_millis(it.as_millis()));
-    gauge(out, "delay_seconds", help, delay.map(|it| it.as_secs_f64()));
+    let delay = signs
+        .delay
+        .map(|span| Duration::from_millis(span.as_millis()));
+    gauge(
+        out,
+        "delay_seconds",
+        help,
+        delay.map(|delay| delay.as_secs_f64()),
+    );
     let help = "Neighbouring members that are lost per epoch";
     gauge(out, "lost_percent", help, signs.lost);
     let help = "Median balance of the neighbours";
@@ -232,7 +239,7 @@ fn vital_signs(out: &mut String, signs: &VitalSigns) {
 
 /// A value that is not known yet has no sample.
 fn gauge(out: &mut String, name: &str, help: &str, value: Option<impl Display>) {
-    family(out, name, "gauge", help, value.map(|it| ("", it)));
+    family(out, name, "gauge", help, value.map(|value| ("", value)));
 }
 
 fn family(

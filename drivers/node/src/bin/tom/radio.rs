@@ -52,7 +52,7 @@ pub(super) fn lines(radio: &Value, names: &Names) -> Vec<String> {
         format!("guests     {}", guests.len()),
     ];
     lines.extend(guests.into_iter().filter_map(Value::as_str).map(|guest| {
-        let name = guest.parse().ok().and_then(|it| names.of(&it));
+        let name = guest.parse().ok().and_then(|address| names.of(&address));
         format!("  {}", name.unwrap_or(guest))
     }));
     lines

@@ -88,7 +88,7 @@ fn lines(status: &Value, names: &Names) -> Vec<String> {
     lines.extend(reachability::lines(&status["reachability"]));
     lines.extend(super::radio::lines(&status["radio"], names));
     lines.push(format!("links      {}", array("links").count()));
-    lines.extend(array("links").map(|it| link(it, names)));
+    lines.extend(array("links").map(|entry| link(entry, names)));
     let unused: u64 = array("drops").map(|drop| number(drop.get("count"))).sum();
     if unused > 0 {
         lines.push(format!(

@@ -95,7 +95,7 @@ async fn path(node: &mut Conversation, last: &Value, wait: Duration) -> anyhow::
         let path = node.ask(&request).await?;
         let relayed = list(&path, "attempts")
             .last()
-            .is_some_and(|it| !is_direct(it));
+            .is_some_and(|attempt| !is_direct(attempt));
         let expected = open && relayed && is_delivered(last) && list(&path, "declared").is_empty();
         if !expected || begun.elapsed() >= wait {
             return Ok(path);

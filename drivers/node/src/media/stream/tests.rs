@@ -41,7 +41,8 @@ fn a_full_queue_blocks_and_asks_once_to_be_woken() {
     assert_eq!(queue.send(&vec![0; MAX_PACKET]), SendOutcome::TooLong);
     let all = std::iter::from_fn(|| orders.try_recv().ok());
     assert_eq!(
-        all.filter(|it| matches!(it, Order::ReportWritable)).count(),
+        all.filter(|order| matches!(order, Order::ReportWritable))
+            .count(),
         1
     );
 }
@@ -63,11 +64,11 @@ fn connections_are_bounded_in_all_and_per_source() {
 #[test]
 fn tcp_goes_only_to_harmless_ports_of_other_public_machines() {
     let tried = |scope, list: &str| {
-        let list: Vec<_> = list.split(' ').map(|it| it.parse().unwrap()).collect();
+        let list: Vec<_> = list.split(' ').map(|addr| addr.parse().unwrap()).collect();
         let targets = dial::targets(scope, &list, &[[11, 0, 0, 9].into()]);
         targets
             .iter()
-            .map(|it| it.tcp.to_string())
+            .map(|target| target.tcp.to_string())
             .collect::<Vec<_>>()
     };
     let public = |list| tried(TcpFallback::Public, list);

@@ -166,7 +166,7 @@ impl World {
         };
         let end = &mut self.ends[at];
         let datagram = end.endpoint.receive(self.now, from.into(), &mut bytes);
-        let datagram = datagram.map(|it| (it.link, it.bytes.to_vec()));
+        let datagram = datagram.map(|datagram| (datagram.link, datagram.bytes.to_vec()));
         end.events
             .extend(core::iter::from_fn(|| end.endpoint.event()));
         if let Some((link, bytes)) = datagram {

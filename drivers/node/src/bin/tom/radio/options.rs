@@ -71,10 +71,12 @@ fn scaled(text: &str, places: usize) -> Option<u32> {
 fn duty(text: &str) -> Result<u16, &'static str> {
     let share = match text {
         "none" => Some(1_000),
-        _ => text.strip_suffix('%').and_then(|it| scaled(it, 1)),
+        _ => text
+            .strip_suffix('%')
+            .and_then(|percent| scaled(percent, 1)),
     };
-    let share = share.and_then(|it| u16::try_from(it).ok());
-    let share = share.filter(|it| (1..=1_000).contains(it));
+    let share = share.and_then(|share| u16::try_from(share).ok());
+    let share = share.filter(|share| (1..=1_000).contains(share));
     share.ok_or("write a share from 0.1% to 100%, or `none`")
 }
 

@@ -5,23 +5,26 @@ use serde_json::Value;
 use super::text;
 
 /// No lines for a node of the first release, or for one that listens on loopback.
-pub(super) fn lines(it: &Value) -> Vec<String> {
-    if it.is_null() || it["ipv4"]["kind"] == "loopback" || it["ipv6"]["kind"] == "loopback" {
+pub(super) fn lines(report: &Value) -> Vec<String> {
+    if report.is_null()
+        || report["ipv4"]["kind"] == "loopback"
+        || report["ipv6"]["kind"] == "loopback"
+    {
         return Vec::new();
     }
     let parts = [
-        ("NAT", nat(it)),
-        ("mapping", mapping(&it["mapping"])),
-        ("IPv4", ipv4(it)),
-        ("IPv6", ipv6(&it["ipv6"])),
+        ("NAT", nat(report)),
+        ("mapping", mapping(&report["mapping"])),
+        ("IPv4", ipv4(report)),
+        ("IPv6", ipv6(&report["ipv6"])),
     ];
     parts
         .map(|(subject, what)| format!("{subject:11}{what}"))
         .into()
 }
 
-fn nat(it: &Value) -> String {
-    let nat = &it["nat"];
+fn nat(report: &Value) -> String {
+    let nat = &report["nat"];
     let (kind, result) = match nat["kind"].as_str() {
         Some("none") => (
             "none",
@@ -37,7 +40,7 @@ fn nat(it: &Value) -> String {
         ),
         _ => return "unknown until two neighbours outside this network have seen this node".into(),
     };
-    let result = if it["mapping"]["state"] == "mapped" {
+    let result = if report["mapping"]["state"] == "mapped" {
         "others can dial the mapped port"
     } else {
         result
@@ -52,9 +55,9 @@ fn nat(it: &Value) -> String {
     )
 }
 
-fn mapping(it: &Value) -> String {
-    let (outside, protocol) = (text(it.get("outside")), text(it.get("protocol")));
-    match it["state"].as_str() {
+fn mapping(report: &Value) -> String {
+    let (outside, protocol) = (text(report.get("outside")), text(report.get("protocol")));
+    match report["state"].as_str() {
         Some("mapped") => format!("the router forwards {outside} to this node ({protocol})"),
         Some("not-public") => {
             format!("the router forwards {outside} ({protocol}), but it is behind another NAT")
@@ -66,8 +69,8 @@ fn mapping(it: &Value) -> String {
     }
 }
 
-fn ipv4(it: &Value) -> String {
-    let what = match (it["ipv4"]["kind"].as_str(), it["nat64"].as_str()) {
+fn ipv4(report: &Value) -> String {
+    let what = match (report["ipv4"]["kind"].as_str(), report["nat64"].as_str()) {
         (None, Some(prefix)) => {
             return format!("none: IPv4 peers are dialled through NAT64 ({prefix})");
         }
@@ -76,18 +79,18 @@ fn ipv4(it: &Value) -> String {
         (Some("ds-lite"), _) => "carried over IPv6 to the provider's NAT (DS-Lite or 464XLAT)",
         (Some(kind), _) => kind,
     };
-    format!("{}, {what}", text(it["ipv4"].get("address")))
+    format!("{}, {what}", text(report["ipv4"].get("address")))
 }
 
-fn ipv6(it: &Value) -> String {
-    let what = match it["kind"].as_str() {
+fn ipv6(report: &Value) -> String {
+    let what = match report["kind"].as_str() {
         None => return "none: peers that have only IPv6 may need a relay".into(),
         Some("public") => "public: peers try it first",
         Some("6to4") => "a 6to4 tunnel: peers try IPv4 first",
         Some("teredo") => "a Teredo tunnel: peers try IPv4 first",
         Some(_) => "valid only in the local network",
     };
-    format!("{}, {what}", text(it.get("address")))
+    format!("{}, {what}", text(report.get("address")))
 }
 
 #[cfg(test)]

@@ -1,0 +1,139 @@
+//! The end of a dial, and who is told.
+
+use alloc::collections::BTreeSet;
+use alloc::string::String;
+use alloc::{format, vec::Vec};
+
+use tom_core::api::{Input, LinkEvent};
+use tom_core::identity::{Keys, PublicKey};
+
+use super::{Attempt, CAPACITY, Purpose, RESOLVE_INTERVAL, Style};
+use crate::api::{Event, RequestError};
+use crate::join::Motive;
+use crate::{Engine, Link, Output, Peer, TransportKind};
+
+/// Returns whether the key is new. A full set forgets one, which costs only a needless dial or report.
+fn insert_bounded(set: &mut BTreeSet<PublicKey>, key: PublicKey) -> bool {
+    if set.len() >= CAPACITY && !set.contains(&key) {
+        set.pop_first();
+    }
+    set.insert(key)
+}
+
+impl<K: Keys> Engine<K> {
+    pub(in crate::links) fn dial_succeeded(&mut self, link: &Link) {
+        let peer = link.peer;
+        let fallback = self.dialer.fallbacks.remove(&peer);
+        self.dialer.reported.remove(&peer);
+        if link.transport != TransportKind::Noise {
+            insert_bounded(&mut self.dialer.speak_transport, peer);
+            if let Some(noise) = &mut self.noise {
+                noise.endpoint.abandon(&peer);
+            }
+        } else if self.dialer.transport.is_some()
+            && link.dialed
+            && (fallback.is_some() || self.is_kept(&peer))
+        {
+            // The peer may have started between the transport's last try and that of Noise.
+            self.outputs.push_back(Output::Dial {
+                peer,
+                addrs: [link.remote].into(),
+                upgrade: true,
+            });
+        }
+        self.end_attempts(&peer, true);
+    }
+
+    pub(in crate::links) fn transport_dial_failed(&mut self, peer: PublicKey, reason: String) {
+        self.dialer.speak_transport.remove(&peer);
+        let fallback = self.dialer.fallbacks.remove(&peer);
+        if self.links.has(&peer) {
+            return;
+        }
+        match (self.dialer.kept.get(&peer), &mut self.noise) {
+            (Some(kept), _) => self.fall_back(peer, Style::Kept, kept.addrs.clone()),
+            (None, Some(noise)) if fallback.is_some() => noise.endpoint.abandon(&peer),
+            (None, _) => {}
+        }
+        self.dial_failed(peer, Some(reason));
+    }
+
+    pub(in crate::links) fn noise_dial_failed(&mut self, peer: PublicKey) {
+        // Beside a transport, that one's failure ends the dial.
+        if self.dialer.transport.is_none() {
+            let reason = "no answer over Noise; the node is down, the address is stale, UDP is blocked on the way, \
+                          or the node accepts only QUIC, as releases before 0.3 do without `--link quic,noise`";
+            self.dial_failed(peer, Some(reason.into()));
+        }
+    }
+
+    /// This may run while an output of the core is carried out, so it must not drain the core. `reason` is `None` if
+    /// there was no address to try.
+    pub(super) fn dial_failed(&mut self, peer: PublicKey, reason: Option<String>) {
+        self.feed(Input::Link(LinkEvent::DialFailed { peer }));
+        if let Some(reason) = reason {
+            let asked = |attempt: &Attempt| {
+                attempt.peer.address == peer && matches!(attempt.purpose, Purpose::Request(_))
+            };
+            self.report_unreachable(peer, reason, self.dialer.attempts.iter().any(asked));
+            self.end_attempts(&peer, false);
+        }
+    }
+
+    pub(super) fn report_unresolved(&mut self, peer: &Peer, asked: bool) {
+        let reason = if self.dialer.resolver {
+            format!("no host name in `{}` resolves", peer.place)
+        } else {
+            format!(
+                "`{}` has no IP address, and this node resolves no host names",
+                peer.place
+            )
+        };
+        self.report_unreachable(peer.address, reason, asked);
+    }
+
+    /// Tells the application once of a peer that it wants.
+    fn report_unreachable(&mut self, peer: PublicKey, reason: String, asked: bool) {
+        let wanted = asked || self.is_kept(&peer) || self.seeker.is_friend(&peer);
+        if wanted && !self.links.has(&peer) && insert_bounded(&mut self.dialer.reported, peer) {
+            self.outputs.push_back(Output::Event(Event::Unreachable {
+                peer: peer.into(),
+                reason,
+            }));
+        }
+    }
+
+    fn end_attempts(&mut self, peer: &PublicKey, linked: bool) {
+        let waits = |attempt: &mut Attempt| !attempt.resolving && attempt.peer.address == *peer;
+        for attempt in self
+            .dialer
+            .attempts
+            .extract_if(.., waits)
+            .collect::<Vec<_>>()
+        {
+            // A new link to a stranger may end once the node has other neighbours.
+            let searched = matches!(
+                attempt.purpose,
+                Purpose::Search(Motive::Missing | Motive::Visit)
+            );
+            if linked && searched && !self.seeker.is_friend(peer) {
+                self.rest.mark_spare(*peer, self.now);
+            }
+            self.attempt_ended(&attempt.peer, attempt.purpose, linked);
+        }
+    }
+
+    pub(super) fn attempt_ended(&mut self, peer: &Peer, purpose: Purpose, linked: bool) {
+        match purpose {
+            Purpose::Search(motive) => self.seeker.dial_ended(peer, motive, linked, self.now),
+            Purpose::Request(id) => self.reply_linked(id, linked),
+            Purpose::Keep(Some(id)) => self.reply_done(id, Err(RequestError::TooManyPeers)),
+            Purpose::Keep(None) => {
+                if let Some(kept) = self.dialer.kept.get_mut(&peer.address) {
+                    kept.resolve_at = Some(self.now.plus(RESOLVE_INTERVAL));
+                }
+            }
+        }
+        self.wake();
+    }
+}
