@@ -1,5 +1,6 @@
-// A node that relays, prints what it receives, and sends each line of its input to TO, or else to the first writer.
-// It ends with its input. With --store, its address and its unproven messages survive a restart.
+// A full member that prints its invite and what it receives. It sends each line of its input to TO, or else to the
+// maker of the invite that it joins by, or else to the first writer. It ends with its input. With --store, its
+// address, its contacts and its unproven messages survive a restart.
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <poll.h>
@@ -12,7 +13,9 @@
 
 #include "store.h"
 
-#define USAGE "usage: chat [--listen IPV4:PORT] [--peer tom1...@IP:PORT] [--store FILE] [--open] [TO]"
+#define USAGE \
+    "usage: chat [--listen IPV4:PORT] [--join INVITE] [--peer tom1...@IP:PORT] [--name NAME] [--store FILE] " \
+    "[--closed] [TO]"
 #ifndef CLOCK_BOOTTIME // It also counts the time in suspend.
 #define CLOCK_BOOTTIME CLOCK_MONOTONIC
 #endif
@@ -20,7 +23,8 @@
 static tom_node *node;
 static int udp = -1;
 static const char *store, *to;
-static char first_writer[TOM_ADDRESS_SIZE];
+static char partner[TOM_ADDRESS_SIZE];
+static int invite_request = -1, join_request = -1;
 
 static int64_t millis(clockid_t clock) {
     struct timespec t;
@@ -49,16 +53,39 @@ static void show_event(const tom_output *out) {
     }
 }
 
+// Finds a field whose text has no escapes. A program that reads more of the replies needs a JSON library.
+static const char *field(const char *json, const char *name, int *len) {
+    char key[32];
+    int key_len = snprintf(key, sizeof key, "\"%s\":\"", name);
+    const char *found = strstr(json, key);
+    if (found) *len = (int)strcspn(found += key_len, "\"");
+    return found;
+}
+
+static void show_reply(int request, const char *json) {
+    int len;
+    const char *text;
+    if (request == invite_request && (text = field(json, "invite", &len))) {
+        printf("%.*s\n", len, text);
+    } else if (request == join_request && (text = field(json, "address", &len))) {
+        if (!to) to = memcpy(partner, text, TOM_ADDRESS_SIZE - 1);
+    } else if (request == join_request) {
+        fail(json);
+    } else {
+        puts(json);
+    }
+}
+
 static void drain(void) {
     tom_output out;
-    uint8_t data[TOM_BUFFER_SIZE];
+    static uint8_t data[TOM_LONG_BUFFER_SIZE];
     while (check(tom_poll(node, &out, data, sizeof data))) {
         switch (out.kind) {
         case TOM_OUT_PACKET:
             sendto(udp, data, out.len, 0, (struct sockaddr *)&out.to, out.to_len);
             break;
         case TOM_OUT_MESSAGE:
-            if (!to) to = strcpy(first_writer, out.peer);
+            if (!to) to = strcpy(partner, out.peer);
             printf("%s: ", out.peer);
             for (size_t i = 0; i < out.len; i++) putchar(iscntrl(data[i]) ? '?' : data[i]);
             if (putchar('\n') == EOF) fail("cannot print a message");
@@ -66,6 +93,12 @@ static void drain(void) {
             break;
         case TOM_OUT_EVENT:
             show_event(&out);
+            break;
+        case TOM_OUT_NOTICE:
+            puts((char *)data);
+            break;
+        case TOM_OUT_REPLY:
+            show_reply(out.value, (char *)data);
             break;
         case TOM_OUT_STORE:
             // Later changes may depend on this one, so the simplest safe answer to a failure is to stop.
@@ -79,21 +112,28 @@ static void drain(void) {
     }
 }
 
-// Reads one byte, and sends the line if it is complete. Returns false at the end of the input.
+static void send_line(const char *line, size_t len) {
+    int result = tom_send(node, now(), to, line, len, 0, NULL);
+    drain(); // This stores the message's record.
+    puts(!to ? "nobody has written yet" : result < 0 ? tom_strerror(result) : "accepted");
+}
+
+// Reads what has been typed, and sends each line that is complete. Returns false at the end of the input.
 static bool read_input(void) {
-    static char line[TOM_MAX_PAYLOAD + 1];
+    static char line[TOM_MAX_LONG_PAYLOAD + 1];
     static size_t len;
-    char byte;
-    bool more = read(STDIN_FILENO, &byte, 1) == 1;
-    if (more && byte != '\n') {
-        if (len < sizeof line) line[len++] = byte;
-    } else if (len > 0) {
-        int result = tom_send(node, now(), to, line, len, 0, NULL);
-        drain(); // This stores the message's record.
-        puts(!to ? "nobody has written yet" : result < 0 ? tom_strerror(result) : "accepted");
-        len = 0;
+    char typed[4096];
+    ssize_t count = read(STDIN_FILENO, typed, sizeof typed);
+    for (ssize_t i = 0; i < count; i++) {
+        if (typed[i] != '\n') {
+            if (len < sizeof line) line[len++] = typed[i];
+        } else if (len > 0) {
+            send_line(line, len);
+            len = 0;
+        }
     }
-    return more;
+    if (count <= 0 && len > 0) send_line(line, len);
+    return count > 0;
 }
 
 static void listen_at(const char *wanted) {
@@ -110,7 +150,17 @@ static void listen_at(const char *wanted) {
     snprintf(place, sizeof place, "%s:%d", ip, ntohs(addr.sin_port));
     printf("%s@%s\n", tom_address(node), place);
     drain();
-    if (addr.sin_addr.s_addr != INADDR_ANY) check(tom_advertise(node, now(), place));
+    if (addr.sin_addr.s_addr == INADDR_ANY) return;
+    check(tom_advertise(node, now(), place));
+    check(tom_call(node, now(), "{\"do\":\"invite\"}", &invite_request));
+}
+
+static void join(const char *invite) {
+    char request[2048];
+    // An invite is a URI, so nothing in it needs an escape.
+    int len = snprintf(request, sizeof request, "{\"do\":\"join\",\"invite\":\"%s\"}", invite);
+    if (strpbrk(invite, "\"\\") || len >= (int)sizeof request) fail("this is no invite");
+    check(tom_call(node, now(), request, &join_request));
 }
 
 static void run(void) {
@@ -136,25 +186,32 @@ static void run(void) {
 }
 
 int main(int argc, char **argv) {
-    const char *place = "127.0.0.1:0", *peer = NULL;
-    uint32_t flags = 0;
+    const char *place = "127.0.0.1:0", *peer = NULL, *invite = NULL;
+    tom_options options = {.size = sizeof options};
     for (int i = 1; i < argc; i++) {
         if (!strcmp(argv[i], "--listen") && i + 1 < argc) place = argv[++i];
         else if (!strcmp(argv[i], "--peer") && i + 1 < argc) peer = argv[++i];
         else if (!strcmp(argv[i], "--store") && i + 1 < argc) store = argv[++i];
-        else if (!strcmp(argv[i], "--open")) flags |= TOM_OPEN;
+        else if (!strcmp(argv[i], "--join") && i + 1 < argc) invite = argv[++i];
+        else if (!strcmp(argv[i], "--name") && i + 1 < argc) options.name = argv[++i];
+        else if (!strcmp(argv[i], "--closed")) options.flags |= TOM_CLOSED;
         else if (argv[i][0] != '-' && !to) to = argv[i];
         else fail(USAGE);
     }
     setvbuf(stdout, NULL, _IOLBF, 0);
 
     uint8_t secret[TOM_SECRET_SIZE];
-    if (store && !store_open(store, secret)) fail("cannot open the store, or another node uses it");
-    check(tom_new(&node, now(), flags | (store ? TOM_DURABLE : 0), store ? secret : NULL, NULL));
+    if (store) {
+        if (!store_open(store, secret)) fail("cannot open the store, or another node uses it");
+        options.secret = secret;
+        options.flags |= TOM_DURABLE;
+    }
+    check(tom_open(&node, now(), &options));
     check(tom_clock(node, now(), millis(CLOCK_REALTIME)));
     if (store && !store_restore(store, node, now(), drain)) fail("the store is damaged");
     listen_at(place);
     if (peer) check(tom_peer(node, now(), peer));
+    if (invite) join(invite);
     run();
     tom_free(node);
 }

@@ -32,7 +32,7 @@ int main(int argc, char **argv) {
     if (bind(udp, any, size) || getsockname(udp, any, &size)) fail("cannot bind to this IP address");
 
     tom_node *node;
-    check(tom_new(&node, now(), 0, NULL, NULL));
+    check(tom_open(&node, now(), NULL));
     check(tom_clock(node, now(), millis(CLOCK_REALTIME)));
     if (argc == 4) {
         check(tom_peer(node, now(), argv[2]));
@@ -44,7 +44,7 @@ int main(int argc, char **argv) {
     for (bool finished = false;;) {
         // Do all that the node asks for.
         tom_output out;
-        char data[TOM_BUFFER_SIZE];
+        static char data[TOM_LONG_BUFFER_SIZE];
         while (check(tom_poll(node, &out, data, sizeof data))) {
             if (out.kind == TOM_OUT_PACKET) {
                 sendto(udp, data, out.len, 0, (struct sockaddr *)&out.to, out.to_len);

@@ -15,7 +15,7 @@
 struct entry {
     tom_record record;
     uint32_t len;
-    uint8_t data[TOM_BUFFER_SIZE];
+    uint8_t data[TOM_LONG_BUFFER_SIZE];
 };
 
 static bool get(FILE *file, void *data, size_t len) { return fread(data, 1, len, file) == len; }

@@ -3,15 +3,14 @@
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::mem::MaybeUninit;
 use std::net::SocketAddr;
-use std::ptr::NonNull;
+use std::ptr::{self, NonNull};
 
 use socket2::{SockAddr, SockAddrStorage};
-use tom_core::api::RecordKey;
 use tom_core::time::Instant;
 
 use crate::errors::*;
-use crate::node::State;
-use crate::{tom_node, tom_record};
+use crate::node::{State, guarded};
+use crate::{tom_node, tom_options, tom_record};
 
 /// Runs a call on a node, and returns its result or its error's number.
 pub(crate) unsafe fn with<T: From<c_int>>(
@@ -22,6 +21,20 @@ pub(crate) unsafe fn with<T: From<c_int>>(
     let node = unsafe { node.as_ref() }.ok_or(TOM_ERR_NULL);
     node.and_then(|node| node.enter(call))
         .unwrap_or_else(T::from)
+}
+
+/// Writes a new node to `*node`, or null on failure.
+pub(crate) unsafe fn create(
+    node: *mut *mut tom_node,
+    make: impl FnOnce() -> Result<tom_node>,
+) -> c_int {
+    let made = guarded(|| {
+        // SAFETY: it is null or writable.
+        let node = unsafe { place(node) }?.write(ptr::null_mut());
+        *node = Box::into_raw(Box::new(make()?));
+        Ok(())
+    });
+    made.err().unwrap_or(TOM_OK)
 }
 
 pub(crate) fn millis(time: i64) -> Result<u64> {
@@ -61,11 +74,29 @@ pub(crate) unsafe fn text<'a>(text: *const c_char) -> Result<&'a [u8]> {
     Ok(unsafe { CStr::from_ptr(text) }.to_bytes())
 }
 
-pub(crate) unsafe fn key_and_version(record: *const tom_record) -> Result<(RecordKey, u32)> {
+pub(crate) unsafe fn read_record(record: *const tom_record) -> Result<tom_record> {
     // SAFETY: it is null or readable.
-    let record = unsafe { record.as_ref() }.ok_or(TOM_ERR_NULL)?;
-    let key = RecordKey::from_bytes(record.key).ok_or(TOM_ERR_BAD_RECORD)?;
-    Ok((key, record.version))
+    unsafe { record.as_ref() }.copied().ok_or(TOM_ERR_NULL)
+}
+
+/// A program with a later header passes a longer struct. It is refused only if it sets a field that is unknown here.
+pub(crate) unsafe fn read_options(options: *const tom_options) -> Result<tom_options> {
+    const KNOWN: usize = size_of::<tom_options>();
+    /// A larger size comes from a struct that was not initialised.
+    const LARGEST: usize = 1_024;
+    if options.is_null() {
+        return Ok(tom_options::default());
+    }
+    // SAFETY: every release's struct begins with its size.
+    let (size, must_be_zero) = match unsafe { options.cast::<u32>().read() } as usize {
+        0 => (KNOWN, 0..),
+        size @ KNOWN..=LARGEST => (size, KNOWN..),
+        _ => return Err(TOM_ERR_RANGE),
+    };
+    // SAFETY: it has `size` bytes, and no padding.
+    let (bytes, known) = unsafe { (buffer(options.cast(), size)?.as_ref(), options.read()) };
+    let is_understood = bytes[must_be_zero].iter().all(|byte| *byte == 0);
+    is_understood.then_some(known).ok_or(TOM_ERR_RANGE)
 }
 
 pub(crate) unsafe fn socket_address(from: *const c_void, len: usize) -> Result<SocketAddr> {

@@ -3,18 +3,46 @@
 use std::ffi::{c_char, c_int, c_void};
 use std::ptr;
 
-use tom_core::api::{Outgoing, Record};
+use tom_core::api::Outgoing;
 use tom_core::time::Span;
 
 use crate::addresses::{socket_addresses, split_peer};
 use crate::border::{
-    array, buffer, instant, key_and_version, millis, place, socket_address, text, with,
+    array, buffer, create, instant, millis, place, read_options, read_record, socket_address, text,
+    with,
 };
 use crate::errors::*;
 use crate::node::guarded;
-use crate::{TOM_BUFFER_SIZE, TOM_ID_SIZE, tom_node, tom_output, tom_record, tom_score_report};
+use crate::output::request_number;
+use crate::{TOM_ID_SIZE, tom_node, tom_options, tom_output, tom_record, tom_score_report};
 
 /// Makes a node and writes it to `*node`, or NULL on failure. Call tom_clock next.
+///
+/// With NULL or zeroed options it is a full member, like `tom node`: it joins the open network, punches holes
+/// through NATs, remembers its contacts and carries long messages.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_open(
+    node: *mut *mut tom_node,
+    now: i64,
+    options: *const tom_options,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        create(node, || {
+            let options = read_options(options)?;
+            let (secret, seed) = (array(options.secret), array(options.seed));
+            tom_node::member(
+                instant(now)?,
+                options.flags,
+                text(options.name).ok(),
+                secret,
+                seed,
+            )
+        })
+    }
+}
+
+/// Like tom_open, for a node with short messages that does only what its flags ask for.
 ///
 /// `secret` is the identity: TOM_SECRET_SIZE random bytes that you keep. With NULL the node gets a new identity,
 /// and cannot be durable.
@@ -29,20 +57,18 @@ pub unsafe extern "C" fn tom_new(
     seed: *const u8,
 ) -> c_int {
     // SAFETY: the crate's contract.
-    let (node, secret, seed) = unsafe { (place(node), array(secret), array(seed)) };
-    let made = guarded(|| {
-        let node = node?.write(ptr::null_mut());
-        *node = Box::into_raw(Box::new(tom_node::new(instant(now)?, flags, secret, seed)?));
-        Ok(())
-    });
-    made.err().unwrap_or(TOM_OK)
+    unsafe {
+        create(node, || {
+            tom_node::new(instant(now)?, flags, array(secret), array(seed))
+        })
+    }
 }
 
 /// Frees a node. No other call on it may be running or follow. NULL is ignored.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_free(node: *mut tom_node) {
     if !node.is_null() {
-        // SAFETY: it came from `tom_new`, and nobody uses it any more.
+        // SAFETY: it came from `create`, and nobody uses it any more.
         let node = unsafe { Box::from_raw(node) };
         let _nobody_to_tell = guarded(|| {
             drop(node);
@@ -145,8 +171,11 @@ pub unsafe extern "C" fn tom_deadline(node: *mut tom_node) -> i64 {
     }
 }
 
-/// Writes the next output to `out`, and its bytes to `data`, whose `size` is at least TOM_BUFFER_SIZE.
-/// Returns its kind, or 0 if none is left. Poll until then before you sleep.
+/// Writes the next output to `out`, and its bytes to `data`. Returns its kind, or 0 if none is left. Poll until
+/// then before you sleep.
+///
+/// `size` is at least TOM_LONG_BUFFER_SIZE after tom_open, and TOM_BUFFER_SIZE after tom_new. JSON can need more:
+/// after TOM_ERR_SHORT_BUFFER the output waits until you call again with `out->len` bytes.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_poll(
     node: *mut tom_node,
@@ -159,11 +188,8 @@ pub unsafe extern "C" fn tom_poll(
         with(node, |node| {
             let out = place(out)?.write(tom_output::default());
             let data = buffer(data, size)?.cast::<u8>().as_ptr();
-            if size < TOM_BUFFER_SIZE {
-                return Err(TOM_ERR_SHORT_BUFFER);
-            }
-            let bytes = node.poll(out);
-            data.copy_from(bytes.as_ptr(), bytes.len().min(size));
+            let bytes = node.poll(out, size)?;
+            data.copy_from(bytes.as_ptr(), bytes.len());
             Ok(out.kind)
         })
     }
@@ -198,6 +224,30 @@ pub unsafe extern "C" fn tom_send(
     }
 }
 
+/// Starts a request that is given as JSON, such as `{"do":"invite"}`. README.md lists them.
+///
+/// One TOM_OUT_REPLY follows, also if the text is no request. Unless `request` is NULL, it receives that output's
+/// `value`. From its first request on, a node from tom_new gives TOM_OUT_NOTICE and TOM_OUT_BROADCAST too.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_call(
+    node: *mut tom_node,
+    now: i64,
+    json: *const c_char,
+    request: *mut c_int,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let id = node.engine.call(instant(now)?, text(json)?).map_err(code)?;
+            node.has_called = true;
+            if let Ok(request) = place(request) {
+                request.write(request_number(id));
+            }
+            Ok(TOM_OK)
+        })
+    }
+}
+
 /// Confirms that you have the received message `id` safely. The sender then gets its proof.
 /// A durable node instead sends the proof once the record is stored, and repeats unconfirmed messages at a restart.
 #[unsafe(no_mangle)]
@@ -222,8 +272,12 @@ pub unsafe extern "C" fn tom_stored(
     // SAFETY: the crate's contract.
     unsafe {
         with(node, |node| {
-            let (key, version) = key_and_version(record)?;
-            status(node.engine.stored(instant(now)?, key, version, ok))
+            let record = read_record(record)?;
+            let key = node.store_key(record.key)?;
+            status(
+                node.engine
+                    .stored_any(instant(now)?, key, record.version, ok),
+            )
         })
     }
 }
@@ -241,14 +295,12 @@ pub unsafe extern "C" fn tom_restore(
     // SAFETY: the crate's contract.
     unsafe {
         with(node, |node| {
-            let (key, version) = key_and_version(record)?;
-            let bytes = buffer(data, len)?.as_ref();
-            let record = Record {
-                key,
-                version,
-                bytes,
-            };
-            status(node.engine.restore(instant(now)?, record))
+            let record = read_record(record)?;
+            let (key, bytes) = (node.store_key(record.key)?, buffer(data, len)?.as_ref());
+            status(
+                node.engine
+                    .restore_any(instant(now)?, key, record.version, bytes),
+            )
         })
     }
 }
@@ -260,7 +312,7 @@ pub unsafe extern "C" fn tom_role(node: *mut tom_node) -> c_int {
     unsafe { with(node, |node| Ok(node.engine.role().code().into())) }
 }
 
-/// Writes the node's score to `out`. Only a node with TOM_OPEN earns one.
+/// Writes the node's score to `out`. Only a node in the open network earns one.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_score(node: *mut tom_node, out: *mut tom_score_report) -> c_int {
     // SAFETY: the crate's contract.

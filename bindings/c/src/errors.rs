@@ -8,7 +8,7 @@ use tom_embed::Error;
 pub const TOM_OK: c_int = 0;
 /// A required pointer is NULL.
 pub const TOM_ERR_NULL: c_int = -1;
-/// A time, length, flag or count is out of range.
+/// A time, length, flag, count or name is out of range.
 pub const TOM_ERR_RANGE: c_int = -2;
 /// This is not a valid tom1... address.
 pub const TOM_ERR_ADDRESS: c_int = -3;
@@ -16,9 +16,9 @@ pub const TOM_ERR_ADDRESS: c_int = -3;
 pub const TOM_ERR_SOCKET_ADDRESS: c_int = -4;
 /// This is the node's own address.
 pub const TOM_ERR_OWN_ADDRESS: c_int = -5;
-/// The payload is longer than TOM_MAX_PAYLOAD.
+/// The payload is longer than this node carries, or than its recipient is known to accept.
 pub const TOM_ERR_TOO_LONG: c_int = -6;
-/// The buffer is shorter than TOM_BUFFER_SIZE.
+/// The buffer is too short; tom_poll has written the size that it needs to `len`.
 pub const TOM_ERR_SHORT_BUFFER: c_int = -7;
 /// The node has no wall time; call tom_clock first.
 pub const TOM_ERR_NO_CLOCK: c_int = -8;
@@ -63,12 +63,12 @@ pub(crate) const fn describe(code: c_int) -> &'static CStr {
     match code {
         TOM_OK.. => c"success",
         TOM_ERR_NULL => c"a required pointer is NULL",
-        TOM_ERR_RANGE => c"a time, length, flag or count is out of range",
+        TOM_ERR_RANGE => c"a time, length, flag, count or name is out of range",
         TOM_ERR_ADDRESS => c"this is not a valid tom1... address",
         TOM_ERR_SOCKET_ADDRESS => c"this is not an IPv4 or IPv6 address with a port",
         TOM_ERR_OWN_ADDRESS => c"this is the node's own address",
-        TOM_ERR_TOO_LONG => c"the payload is longer than TOM_MAX_PAYLOAD",
-        TOM_ERR_SHORT_BUFFER => c"the buffer is shorter than TOM_BUFFER_SIZE",
+        TOM_ERR_TOO_LONG => c"the payload is longer than this node carries, or than its recipient is known to accept",
+        TOM_ERR_SHORT_BUFFER => c"the buffer is too short; tom_poll has written the size that it needs to `len`",
         TOM_ERR_NO_CLOCK => c"the node has no wall time; call tom_clock first",
         TOM_ERR_BUSY => c"outputs are waiting; poll them, then call again",
         TOM_ERR_FULL => c"a table is full; try again later",

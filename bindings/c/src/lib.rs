@@ -3,7 +3,7 @@
 //! # Safety
 //!
 //! All functions share one contract. Each pointer is null, or valid for its stated size and disjoint from the
-//! others. Text ends with a NUL. A node comes from [`tom_new`] and has not been freed.
+//! others. Text ends with a NUL. A node comes from [`tom_open`] or [`tom_new`] and has not been freed.
 #![allow(non_camel_case_types, reason = "these are the names in C")]
 #![allow(
     clippy::missing_safety_doc,
@@ -18,6 +18,7 @@ mod calls;
 mod errors;
 mod node;
 mod numbers;
+mod output;
 mod structs;
 #[cfg(test)]
 mod tests;

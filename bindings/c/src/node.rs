@@ -1,19 +1,23 @@
 //! The node behind the opaque pointer.
 
-use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, TryLockError};
 
-use socket2::SockAddr;
-use tom_core::api::Event;
+use tom_core::api::RecordKey;
+use tom_core::config::Name;
 use tom_core::entropy::Seed;
 use tom_core::time::Instant;
-use tom_embed::{Engine, Identity, Options, Output};
+use tom_embed::tom_engine::StoreKey;
+use tom_embed::{Engine, Identity, Options};
 
 use crate::addresses::{Addresses, Text};
 use crate::errors::*;
 use crate::numbers::*;
-use crate::tom_output;
+use crate::output::Described;
+
+const COMMON_FLAGS: u32 = TOM_DURABLE | TOM_LEAF | TOM_SMALL | TOM_DUAL_STACK;
+
+type Secret<'a> = Option<&'a [u8; TOM_SECRET_SIZE]>;
 
 /// A node.
 #[derive(Debug)]
@@ -27,7 +31,12 @@ pub struct tom_node {
 pub(crate) struct State {
     pub(crate) engine: Engine,
     pub(crate) addresses: Addresses,
-    dual_stack: bool,
+    pub(crate) dual_stack: bool,
+    /// It comes from `tom_open`.
+    pub(crate) is_member: bool,
+    pub(crate) has_called: bool,
+    /// The output that has not fitted into the caller's buffer.
+    pub(crate) waiting: Option<Described>,
 }
 
 /// Turns a panic into an error.
@@ -39,25 +48,56 @@ impl tom_node {
     pub(crate) fn new(
         now: Instant,
         flags: u32,
-        secret: Option<&[u8; 32]>,
-        seed: Option<&[u8; 32]>,
+        secret: Secret<'_>,
+        seed: Secret<'_>,
     ) -> Result<Self> {
-        if flags & !(TOM_DURABLE | TOM_OPEN | TOM_LEAF | TOM_PUNCH | TOM_SMALL | TOM_DUAL_STACK)
-            != 0
-        {
+        if flags & !(COMMON_FLAGS | TOM_OPEN | TOM_PUNCH) != 0 {
             return Err(TOM_ERR_RANGE);
         }
         let mut options = Options::default();
-        options.durable = flags & TOM_DURABLE != 0;
         options.open = flags & TOM_OPEN != 0;
-        options.leaf = flags & TOM_LEAF != 0;
         options.punch = flags & TOM_PUNCH != 0;
+        Self::start(now, options, flags, secret, seed)
+    }
+
+    pub(crate) fn member(
+        now: Instant,
+        flags: u32,
+        name: Option<&[u8]>,
+        secret: Secret<'_>,
+        seed: Secret<'_>,
+    ) -> Result<Self> {
+        if flags & !(COMMON_FLAGS | TOM_CLOSED | TOM_NO_PUNCH) != 0 {
+            return Err(TOM_ERR_RANGE);
+        }
+        let checked = |name| {
+            str::from_utf8(name)
+                .ok()
+                .and_then(Name::new)
+                .ok_or(TOM_ERR_RANGE)
+        };
+        let mut options = Options::member();
+        options.open = flags & TOM_CLOSED == 0;
+        options.punch = flags & TOM_NO_PUNCH == 0;
+        options.name = name.map(checked).transpose()?;
+        Self::start(now, options, flags, secret, seed)
+    }
+
+    fn start(
+        now: Instant,
+        mut options: Options,
+        flags: u32,
+        secret: Secret<'_>,
+        seed: Secret<'_>,
+    ) -> Result<Self> {
+        options.durable = flags & TOM_DURABLE != 0;
+        options.leaf = flags & TOM_LEAF != 0;
         options.small = flags & TOM_SMALL != 0;
         // Records are useless to another identity.
         if options.durable && secret.is_none() {
             return Err(TOM_ERR_NULL);
         }
-        let or_random = |given: Option<&[u8; 32]>| match given {
+        let or_random = |given: Secret<'_>| match given {
             Some(bytes) => Ok(*bytes),
             None => tom_host::random().map_err(|_| TOM_ERR_ENTROPY),
         };
@@ -71,6 +111,9 @@ impl tom_node {
                 engine,
                 addresses,
                 dual_stack: flags & TOM_DUAL_STACK != 0,
+                is_member: options.remember,
+                has_called: false,
+                waiting: None,
             }),
         })
     }
@@ -85,69 +128,9 @@ impl tom_node {
 }
 
 impl State {
-    /// Describes the next output in `out`, which must be zeroed, and returns its bytes.
-    pub(crate) fn poll(&mut self, out: &mut tom_output) -> &[u8] {
-        let Some((output, bytes)) = self.engine.poll() else {
-            return &[];
-        };
-        out.len = bytes.len();
-        match output {
-            Output::Packet { mut to } => {
-                if let (true, SocketAddr::V4(v4)) = (self.dual_stack, to) {
-                    to.set_ip(v4.ip().to_ipv6_mapped().into());
-                }
-                let to = SockAddr::from(to);
-                out.kind = TOM_OUT_PACKET;
-                out.to_len = to.len() as _;
-                out.to = to.as_storage();
-            }
-            Output::Message {
-                id,
-                from,
-                in_session,
-            } => {
-                out.kind = TOM_OUT_MESSAGE;
-                out.id = id;
-                out.peer = self.addresses.text(from);
-                out.value = in_session.into();
-            }
-            Output::Event(event) => describe_event(event, &mut self.addresses, out),
-            Output::Store {
-                key,
-                version,
-                expires,
-            } => {
-                out.kind = TOM_OUT_STORE;
-                out.record.key = key.to_bytes();
-                out.record.version = version;
-                out.record.expires = expires
-                    .and_then(|at| at.as_secs().try_into().ok())
-                    .unwrap_or(0);
-            }
-            Output::Forget { key } => {
-                out.kind = TOM_OUT_FORGET;
-                out.record.key = key.to_bytes();
-            }
-        }
-        bytes
-    }
-}
-
-fn describe_event(event: Event, addresses: &mut Addresses, out: &mut tom_output) {
-    out.kind = TOM_OUT_EVENT;
-    out.event = event.code().into();
-    match event {
-        Event::Message { id, state } => (out.id, out.value) = (id.0, state.code().into()),
-        Event::Kept { id, holders } => (out.id, out.value) = (id.0, holders.into()),
-        Event::Session { peer }
-        | Event::NoPrekey { peer }
-        | Event::Neighbour { peer, .. }
-        | Event::NeighbourGone { peer }
-        | Event::Twin { by: peer } => out.peer = addresses.text(peer),
-        Event::Incompatible { peer, version } => {
-            (out.peer, out.value) = (addresses.text(peer), version.into())
-        }
-        Event::Role { role } => out.value = role.code().into(),
-        Event::Bug(_) | Event::AnchorSet { .. } | Event::AnchorRead { .. } | _ => {}
+    /// Only a member has records beside the core's.
+    pub(crate) fn store_key(&self, key: [u8; TOM_KEY_SIZE]) -> Result<StoreKey> {
+        let is_known = self.is_member || RecordKey::from_bytes(key).is_some();
+        is_known.then_some(StoreKey(key)).ok_or(TOM_ERR_BAD_RECORD)
     }
 }

@@ -10,10 +10,14 @@ pub const TOM_SECRET_SIZE: usize = 32;
 pub const TOM_ID_SIZE: usize = 16;
 /// The size of a record's key.
 pub const TOM_KEY_SIZE: usize = 17;
-/// The longest payload of a message.
+/// The longest payload of a message, on a node from tom_new.
 pub const TOM_MAX_PAYLOAD: usize = 1066;
-/// A buffer of this size holds any packet, payload or record.
+/// A buffer of this size holds any packet, and any payload or record of a node from tom_new.
 pub const TOM_BUFFER_SIZE: usize = 4096;
+/// The longest payload of a message, on a node from tom_open.
+pub const TOM_MAX_LONG_PAYLOAD: usize = 65399;
+/// A buffer of this size holds any payload or record of a node from tom_open.
+pub const TOM_LONG_BUFFER_SIZE: usize = 81920;
 
 /// Flag: keep records, so that messages and sessions survive a restart.
 pub const TOM_DURABLE: u32 = 1;
@@ -27,6 +31,10 @@ pub const TOM_PUNCH: u32 = 8;
 pub const TOM_SMALL: u32 = 16;
 /// Flag: the socket is AF_INET6, so IPv4 destinations come as mapped addresses.
 pub const TOM_DUAL_STACK: u32 = 32;
+/// Flag for tom_open: stay out of the open network.
+pub const TOM_CLOSED: u32 = 64;
+/// Flag for tom_open: punch no holes through NATs.
+pub const TOM_NO_PUNCH: u32 = 128;
 
 /// Send the buffer to `to` as one UDP packet. A failure counts as packet loss.
 pub const TOM_OUT_PACKET: c_int = 1;
@@ -38,6 +46,12 @@ pub const TOM_OUT_EVENT: c_int = 3;
 pub const TOM_OUT_STORE: c_int = 4;
 /// Remove the record with the key in `record`, if it exists.
 pub const TOM_OUT_FORGET: c_int = 5;
+/// The buffer holds the reply to request `value` of tom_call, as JSON. A NUL follows its `len` bytes.
+pub const TOM_OUT_REPLY: c_int = 6;
+/// The buffer holds an event that has no TOM_EVENT_ number, as JSON. A NUL follows its `len` bytes.
+pub const TOM_OUT_NOTICE: c_int = 7;
+/// The buffer holds a broadcast, which the neighbour `peer` has forwarded. Its origin is not authenticated.
+pub const TOM_OUT_BROADCAST: c_int = 8;
 
 /// Your message `id` has reached the TOM_STATE_ in `value`.
 pub const TOM_EVENT_STATE: c_int = 1;

@@ -6,6 +6,22 @@ use socket2::SockAddrStorage;
 
 use crate::{TOM_ADDRESS_SIZE, TOM_ID_SIZE, TOM_KEY_SIZE};
 
+/// How tom_open sets up a node. Zero the fields that you do not set. Later releases add fields at the end.
+#[repr(C)]
+#[derive(Clone, Copy, Debug, Default)]
+pub struct tom_options {
+    /// `sizeof(tom_options)`. It may be 0 only if all other fields are.
+    pub size: u32,
+    /// Any of TOM_DURABLE, TOM_LEAF, TOM_SMALL, TOM_DUAL_STACK, TOM_CLOSED and TOM_NO_PUNCH.
+    pub flags: u32,
+    /// The identity: TOM_SECRET_SIZE random bytes that you keep. With NULL it is new, and the node cannot be durable.
+    pub secret: *const u8,
+    /// NULL for the system's entropy, or TOM_SECRET_SIZE random bytes that are fresh at every start.
+    pub seed: *const u8,
+    /// The name to claim in the open network and in invites: 1 to 32 bytes of UTF-8, without control characters.
+    pub name: *const c_char,
+}
+
 /// Describes a record. Its bytes come separately, and contain secrets.
 #[repr(C)]
 #[derive(Clone, Copy, Debug, Default)]

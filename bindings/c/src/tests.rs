@@ -1,6 +1,7 @@
 //! What a C program cannot check. The other tests are in `tests/`, and `.ci/c` runs them.
 
 use tom_core::api::{Event, LinkId, MessageState, Role};
+use tom_core::storage::Capacities;
 use tom_core::time::Instant;
 use tom_core::wire::MessageId;
 
@@ -15,7 +16,7 @@ fn assert_defined(name: &str, value: impl std::fmt::Display) {
     assert!(
         include_str!("../include/tom.h")
             .lines()
-            .any(|it| it == line),
+            .any(|defined| defined == line),
         "{line}"
     );
 }
@@ -40,6 +41,8 @@ fn a_second_thread_is_refused_while_a_call_runs() {
 fn the_header_has_the_numbers_of_the_engine() {
     assert_defined("MAX_PAYLOAD", tom_embed::MAX_PAYLOAD);
     assert_defined("BUFFER_SIZE", tom_embed::MAX_OUTPUT);
+    assert_defined("MAX_LONG_PAYLOAD", tom_embed::MAX_LONG_PAYLOAD);
+    const { assert!(Capacities::desktop().max_output() <= TOM_LONG_BUFFER_SIZE) };
     assert_defined("ADDRESS_SIZE", tom_core::identity::ADDRESS_LEN + 1);
     for state in MessageState::ALL {
         assert_defined(&format!("STATE_{}", state.name()), state.code());

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <tom.h>
 
+// Members send messages of up to LONG bytes: several packets, yet few enough to arrive now and then.
+enum { LONG = 3500, BLOB = 2 * TOM_BUFFER_SIZE };
 enum { NODES = 3, PACKETS = 32, RECORDS = 64, INBOX = 4096, ERRORS = 1 - TOM_ERR_PANIC };
 #define BIT(result) (1u << -(result))
 #define PICK(array) (array)[below(sizeof(array) / sizeof *(array))]
@@ -16,13 +18,14 @@ struct blob {
     int from;
     bool unanswered;
     size_t len;
-    uint8_t data[TOM_BUFFER_SIZE];
+    uint8_t data[BLOB];
 };
 
 static struct host {
     tom_node *node;
     uint32_t flags;
-    bool has_clock, running;
+    bool member, has_clock, running;
+    int requests;
     int packets, records, restored, last_kind, unconfirmed;
     struct blob packet[PACKETS], record[RECORDS];
     uint8_t inbox[INBOX][TOM_ID_SIZE];
@@ -30,7 +33,7 @@ static struct host {
 
 static uint64_t state;
 static int64_t now;
-static long calls, results[ERRORS], proven, restored;
+static long calls, results[ERRORS], proven, restored, replies;
 // The error that the call being prepared must return, or 0.
 static int wrong;
 
@@ -68,6 +71,7 @@ static int64_t or_bad_time(int64_t time) {
 #define EXPECT(call, allowed) expect(__LINE__, call, allowed)
 static bool expect(int line, int64_t result, unsigned allowed) {
     int error = result < 0 ? (int)result : TOM_OK;
+    if (error == TOM_ERR_BUSY) wrong = 0; // A busy node need not look at the arguments.
     if (-error >= ERRORS || (wrong ? error != wrong : !(allowed & BIT(error)))) fail(line, tom_strerror(error));
     calls++;
     results[-error]++;
@@ -81,15 +85,33 @@ static int by_key(const void *a, const void *b) {
     return memcmp(((const tom_record *)a)->key, ((const tom_record *)b)->key, TOM_KEY_SIZE);
 }
 
+static bool open_member(uint32_t flags, const uint8_t *secret, const uint8_t *seed) {
+    static const char *bad_names[] = {"", "a\nb", "\xff", "a name of thirty-three bytes, yes"};
+    static const uint32_t bad_sizes[] = {0, 4, sizeof(tom_options) - 1, UINT32_MAX};
+    // As a program with a later header has it.
+    struct { tom_options known; uint64_t later; } options = {{.seed = seed}, spoil(TOM_ERR_RANGE)};
+    options.known.size = options.later || below(2) ? sizeof options : sizeof options.known;
+    if (spoil(TOM_ERR_RANGE)) options.known.size = PICK(bad_sizes);
+    options.known.flags = spoil(TOM_ERR_RANGE) ? (below(2) ? TOM_OPEN : 256u << below(24)) : flags;
+    options.known.secret = flags & TOM_DURABLE ? OR_NULL(secret) : secret;
+    options.known.name = spoil(TOM_ERR_RANGE) ? PICK(bad_names) : below(2) ? "Zo\xc3\xab" : NULL;
+    return EXPECT(tom_open(OR_NULL(&host->node), NOW, &options.known), BIT(TOM_OK));
+}
+
+static bool open_plain(uint32_t flags, const uint8_t *secret, const uint8_t *seed) {
+    return EXPECT(tom_new(OR_NULL(&host->node), NOW, spoil(TOM_ERR_RANGE) ? 64u << below(26) : flags,
+                          flags & TOM_DURABLE ? OR_NULL(secret) : secret, seed), BIT(TOM_OK));
+}
+
 static void restart(void) {
     uint8_t secret[TOM_SECRET_SIZE] = {(uint8_t)self()}, seed[TOM_SECRET_SIZE];
     for (size_t i = 0; i < sizeof seed; i++) seed[i] = (uint8_t)below(256);
     tom_free(host->node);
-    uint32_t flags = host->flags = below(64);
-    while (!EXPECT(tom_new(OR_NULL(&host->node), NOW, spoil(TOM_ERR_RANGE) ? 64u << below(26) : flags,
-                           flags & TOM_DURABLE ? OR_NULL(secret) : secret, seed), BIT(TOM_OK))) {}
+    host->member = below(2);
+    host->flags = host->member ? below(256) & ~(TOM_OPEN | TOM_PUNCH) : below(64);
+    while (!(host->member ? open_member : open_plain)(host->flags, secret, seed)) {}
     host->has_clock = host->running = false;
-    host->restored = host->last_kind = host->unconfirmed = 0;
+    host->restored = host->last_kind = host->unconfirmed = host->requests = 0;
     qsort(host->record, (size_t)host->records, sizeof *host->record, by_key);
 }
 
@@ -137,29 +159,50 @@ static void advertise(void) {
 }
 
 static void send_message(void) {
-    uint8_t data[TOM_BUFFER_SIZE], id[TOM_ID_SIZE];
-    size_t len = below(TOM_MAX_PAYLOAD + 1);
+    static uint8_t data[TOM_LONG_BUFFER_SIZE];
+    uint8_t id[TOM_ID_SIZE];
+    size_t len = below(host->member && !below(8) ? LONG : TOM_MAX_PAYLOAD + 1);
     uint32_t lifetime = below(2) ? 0 : 1 + below(86100);
     int to = another();
     unsigned allowed = BIT(TOM_ERR_NO_CLOCK);
-    memset(data, (int)len, sizeof data);
+    memset(data, (int)len, len);
     if (host->has_clock) {
-        if (spoil(TOM_ERR_TOO_LONG)) len += TOM_MAX_PAYLOAD + 1;
+        if (spoil(TOM_ERR_TOO_LONG)) len += (host->member ? TOM_MAX_LONG_PAYLOAD : TOM_MAX_PAYLOAD) + 1;
         if (spoil(TOM_ERR_RANGE)) lifetime = below(2) ? 86101 : UINT32_MAX;
         if (spoil(TOM_ERR_OWN_ADDRESS)) to = self();
         allowed = BIT(TOM_OK) | BIT(TOM_ERR_FULL) | BIT(TOM_ERR_BUSY);
     } else if (host->running) {
         allowed |= BIT(TOM_OK) | BIT(TOM_ERR_FULL); // Neighbours may have told it the time.
     }
+    if (len > TOM_MAX_PAYLOAD) allowed |= BIT(TOM_ERR_TOO_LONG); // The recipient may be known to take less.
     if (spoil(TOM_ERR_RANGE)) len = SIZE_MAX;
     host->running |= EXPECT(tom_send(NODE, NOW, OR_NULL(address_of(to)), len ? OR_NULL(data) : NULL, len, lifetime,
                                      below(2) ? id : NULL), allowed);
 }
 
+static void call(void) {
+    static const char *forms[] = {
+        "{\"do\":\"status\"}", "{\"do\":\"outbox\"}", "{\"do\":\"peers\"}", "{\"do\":\"invite\"}",
+        "{\"do\":\"join\",\"invite\":\"tom://%s@192.0.2.%d:9\"}", "{\"do\":\"dial\",\"peer\":\"%s@192.0.2.%d:9\"}",
+        "{\"do\":\"submit\",\"to\":\"%s\",\"hex\":\"0%d\"}", "{\"do\":\"anchor\",\"of\":\"%s\"}",
+        "{\"do\":\"broadcast\",\"hex\":\"00\"}", "{\"do\":\"recall\",\"id\":\"0123456789abcdef\"}", "[", "",
+    };
+    char json[200];
+    int other = another(), request = 0;
+    int len = snprintf(json, sizeof json, PICK(forms), tom_address(hosts[other].node), other);
+    if (len && !below(10)) json[below((uint32_t)len)] = (char)below(256);
+    int result = tom_call(NODE, NOW, OR_NULL(json), below(2) ? &request : NULL);
+    if (!EXPECT(result, BIT(TOM_OK) | BIT(TOM_ERR_BUSY))) return;
+    host->running = true;
+    host->requests++;
+    REQUIRE(!request || request == host->requests);
+}
+
 // A copy of exactly the right size, so that valgrind sees an overrun. Some are damaged.
 static uint8_t *copy_of(const struct blob *blob, size_t *len, bool damage) {
+    damage &= blob->len > 0;
     *len = damage && below(2) ? 1 + below((uint32_t)blob->len) : blob->len;
-    uint8_t *copy = memcpy(malloc(*len), blob->data, *len);
+    uint8_t *copy = memcpy(malloc(*len + !*len), blob->data, *len);
     if (damage) copy[below((uint32_t)*len)] ^= 1;
     return copy;
 }
@@ -199,10 +242,25 @@ static void keep(const struct blob *blob, bool forget) {
 static void poll_once(void) {
     tom_output out;
     struct blob blob;
-    size_t size = spoil(TOM_ERR_SHORT_BUFFER) ? below(TOM_BUFFER_SIZE) : TOM_BUFFER_SIZE;
-    int kind = tom_poll(NODE, OR_NULL(&out), OR_NULL(blob.data), size);
+    static char data[1 << 20];
+    uint32_t least = host->member ? TOM_LONG_BUFFER_SIZE : TOM_BUFFER_SIZE;
+    size_t size = spoil(TOM_ERR_SHORT_BUFFER) ? below(least) : least;
+    int kind = tom_poll(NODE, OR_NULL(&out), OR_NULL(data), size);
+    if (kind == TOM_ERR_SHORT_BUFFER && !wrong) {
+        REQUIRE(out.len > size && out.len <= sizeof data);
+        kind = tom_poll(host->node, &out, data, size = out.len);
+        REQUIRE(kind == TOM_OUT_REPLY && out.len + 1 == size);
+    }
     if (!EXPECT(kind, BIT(TOM_OK))) return;
     REQUIRE(kind == out.kind && out.len <= size && out.event != TOM_EVENT_BUG);
+    REQUIRE(kind <= TOM_OUT_FORGET || host->member || host->requests);
+    if (kind == TOM_OUT_REPLY || kind == TOM_OUT_NOTICE) {
+        REQUIRE(strlen(data) == out.len && (kind == TOM_OUT_NOTICE || (out.value > 0 && out.value <= host->requests)));
+        replies += kind == TOM_OUT_REPLY;
+        return;
+    }
+    REQUIRE(out.len <= sizeof blob.data);
+    memcpy(blob.data, data, out.len);
     blob.record = out.record;
     blob.len = out.len;
     blob.from = self();
@@ -224,13 +282,22 @@ static void confirm(void) {
     if (!below(8)) EXPECT(tom_done(NODE, NOW, id), BIT(TOM_ERR_UNKNOWN_ID));
 }
 
+// Members also store confirmed ids and contacts.
+static bool is_foreign(const tom_record *record) {
+    return !host->member && (record->key[0] == 0 || record->key[0] == 0xfe);
+}
+
 static void answer(void) {
     if (!host->records) return;
     struct blob *blob = &host->record[below((uint32_t)host->records)];
     for (int i = 0; i < host->records && !blob->unanswered; i++)
         if (host->record[i].unanswered) blob = &host->record[i];
     tom_record record = blob->record;
-    if (spoil(TOM_ERR_BAD_RECORD)) record.key[0] = 0;
+    if (is_foreign(&record)) {
+        blob->unanswered = false;
+        return;
+    }
+    if (!host->member && spoil(TOM_ERR_BAD_RECORD)) record.key[0] = 0;
     int result = host->flags & TOM_DURABLE ? TOM_OK : TOM_ERR_ORDER;
     if (EXPECT(tom_stored(NODE, NOW, OR_NULL(&record), below(20)), BIT(result))) blob->unanswered = false;
 }
@@ -238,13 +305,14 @@ static void answer(void) {
 static void restore(void) {
     if (!host->records) return;
     struct blob *blob = &host->record[host->restored++ % host->records];
+    if (is_foreign(&blob->record)) return;
     size_t len;
     uint8_t *data = copy_of(blob, &len, !below(10));
     unsigned allowed = BIT(TOM_OK) | BIT(TOM_ERR_BAD_RECORD) | BIT(TOM_ERR_FULL);
     if (!host->has_clock) allowed |= BIT(TOM_ERR_NO_CLOCK);
     if (host->running || !(host->flags & TOM_DURABLE) || blob->record.key[0] < host->last_kind)
         allowed = BIT(TOM_ERR_ORDER);
-    if (EXPECT(tom_restore(NODE, NOW, OR_NULL(&blob->record), OR_NULL(data), len), allowed)) {
+    if (EXPECT(tom_restore(NODE, NOW, OR_NULL(&blob->record), len ? OR_NULL(data) : NULL, len), allowed)) {
         host->last_kind = blob->record.key[0];
         restored++;
     }
@@ -252,7 +320,7 @@ static void restore(void) {
 }
 
 static void step(void) {
-    static void (*const rare[])(void) = {set_clock, ask, peer, advertise, restore, send_message, send_message};
+    static void (*const rare[])(void) = {set_clock, ask, peer, advertise, restore, call, send_message, send_message};
     static void (*const common[])(void) = {poll_once, poll_once, poll_once, receive, receive, tick, confirm, answer};
     host = &PICK(hosts);
     if (!below(3000)) {
@@ -266,9 +334,30 @@ static void step(void) {
     }
 }
 
+// A reply that outgrows the buffer waits for a longer one.
+static void long_reply(void) {
+    static char data[1 << 20];
+    tom_node *node;
+    tom_output out;
+    int request, kind;
+    REQUIRE(!tom_open(&node, 0, &(tom_options){0}) && !tom_clock(node, 0, 1800000000000));
+    for (int count = 0; count < 600; count++) {
+        REQUIRE(!tom_send(node, 0, tom_address(hosts[0].node), NULL, 0, 0, NULL));
+        while (tom_poll(node, &out, data, sizeof data) > 0) {}
+    }
+    REQUIRE(!tom_call(node, 0, "{\"do\":\"outbox\"}", &request));
+    while ((kind = tom_poll(node, &out, data, TOM_LONG_BUFFER_SIZE)) > 0) {}
+    size_t needed = out.len;
+    REQUIRE(kind == TOM_ERR_SHORT_BUFFER && tom_poll(node, &out, data, needed - 1) == TOM_ERR_SHORT_BUFFER);
+    REQUIRE(tom_poll(node, &out, data, needed) == TOM_OUT_REPLY && out.value == request);
+    REQUIRE(out.len == needed - 1 && strlen(data) == out.len && data[out.len - 1] == ']');
+    tom_free(node);
+}
+
 // The layouts are part of the ABI.
 _Static_assert(offsetof(tom_record, key) == 12 && sizeof(tom_record) == 32, "tom_record");
 _Static_assert(offsetof(tom_output, to) == 16 && offsetof(tom_output, len) == 256, "tom_output");
+_Static_assert(offsetof(tom_options, secret) == 8, "tom_options");
 _Static_assert(sizeof(tom_score_report) == 20, "tom_score_report");
 
 int main(int argc, char **argv) {
@@ -276,12 +365,13 @@ int main(int argc, char **argv) {
     long count = atol(argv[1]);
     state = strtoull(argv[2], NULL, 10);
     for (host = hosts; host < hosts + NODES; host++) restart();
+    long_reply();
     while (calls < count) step();
     for (int i = 0; i < NODES; i++) tom_free(hosts[i].node);
     printf("%ld calls with seed %s: %ld refused, %ld messages proven, %ld records restored\n", calls, argv[2],
            calls - results[0], proven, restored);
     // A long run must have reached the depths, and every error that a mistake can cause.
     if (count < 1000000) return 0;
-    REQUIRE(proven > 1000 && restored > 100);
+    REQUIRE(proven > 1000 && restored > 100 && replies > 1000);
     for (int error = TOM_ERR_NULL; error >= TOM_ERR_ORDER; error--) REQUIRE(results[-error] || error == TOM_ERR_BUSY);
 }

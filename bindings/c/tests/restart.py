@@ -28,15 +28,20 @@ def main() -> None:
         alice.wait("^accepted$")
         alice.end()
 
-        alice = start("alice", "--peer", place)
+        alice = start("alice", "--join", bob.wait("^tom://"))
         bob.wait(f"^{address}: written before the crash$")
         alice.wait("^delivered$")
         bob.type("a reply")
         bob.wait("^delivered$")
+        alice.end(seats.PATIENCE)
+
+        alice = start("alice", place)
+        alice.type("to a contact " + "." * 60_000)
+        bob.wait(f"^{address}: to a contact [.]{{60000}}$")
         for node in alice, bob:
             node.end(seats.PATIENCE)
             assert node.exit() == 0
-    print("a stored message survives a restart and is proven")
+    print("a stored message and a contact survive a restart")
 
 
 if __name__ == "__main__":
