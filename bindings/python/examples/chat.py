@@ -1,7 +1,7 @@
-"""A chat on Noise links. Each line goes to TO, or else to whoever wrote last.
+"""A chat that prints its invite. Each line goes to TO, or else to whoever wrote last or made the invite.
 
 python chat.py --listen 127.0.0.1:4711
-python chat.py --listen 127.0.0.1:0 --peer tom1...@127.0.0.1:4711 tom1...
+python chat.py --listen 127.0.0.1:0 --join tom://tom1...@127.0.0.1:4711
 """
 
 import argparse
@@ -41,10 +41,11 @@ class Chat:
 
 
 async def main(arguments: argparse.Namespace) -> None:
-    host = arguments.listen.rpartition(":")[0]
-    async with Client(listen=f"{host}:0", noise=arguments.listen, peers=arguments.peer, open=False) as node:
-        print(f"{node.address}@{(await node.status()).noise}", flush=True)
+    async with Client(listen=arguments.listen, peers=arguments.peer, open=not arguments.closed) as node:
+        print(f"{node.address}@{(await node.status()).listen}", await node.invite(), sep="\n", flush=True)
         chat = Chat(node, arguments.to)
+        if arguments.join:
+            chat.last = await node.join(arguments.join)
         tasks = [asyncio.create_task(chat.show_messages()), asyncio.create_task(chat.show_links())]
         await chat.send_lines()
         for task in tasks:
@@ -54,6 +55,8 @@ async def main(arguments: argparse.Namespace) -> None:
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--listen", required=True, metavar="IP:PORT")
+    parser.add_argument("--join", metavar="INVITE")
+    parser.add_argument("--closed", action="store_true", help="stay out of the open network")
     parser.add_argument("--peer", action="append", default=[], metavar="ADDRESS@HOST:PORT")
     parser.add_argument("to", nargs="?", metavar="TO")
     asyncio.run(main(parser.parse_args()))

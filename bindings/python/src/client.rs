@@ -7,12 +7,14 @@ use pyo3::pybacked::PyBackedBytes;
 use tokio::sync::watch;
 use tom::{
     Client, Delivery, DeliveryId, Error, Handle, Invite, MessageId, Outgoing, Peer, Reference,
-    Report, Sending,
+    Report, Sending, api,
 };
 
 use crate::call::Call;
-use crate::convert::{Object, array, class, duration, invalid, make, parse, raised, score};
-use crate::events::Events;
+use crate::convert::{
+    Object, array, class, duration, id_at_recipient, invalid, make, parse, raised, score,
+};
+use crate::events::{Broadcasts, Events};
 
 #[pyclass(frozen, module = "tom_protocol._native")]
 pub(crate) struct Node(pub(crate) Client);
@@ -54,7 +56,25 @@ impl Node {
     }
 
     fn events(&self) -> Events {
-        Events(Arc::new(self.0.events().into()))
+        Events(Arc::new(self.0.api_events().into()))
+    }
+
+    fn broadcasts(&self) -> Broadcasts {
+        Broadcasts(Arc::new(self.0.broadcasts().into()))
+    }
+
+    fn call(&self, json: &str) -> PyResult<Call> {
+        let request = serde_json::from_str::<api::Request>(json);
+        let request = request.map_err(|why| invalid(format!("not a request: {why}")))?;
+        let client = self.0.clone();
+        Ok(Call::new(async move {
+            let reply = client.call(request).await.map_err(raised)?;
+            Ok(api::to_json(&Ok(reply)))
+        }))
+    }
+
+    fn message_id(&self, id: &[u8]) -> PyResult<[u8; 16]> {
+        id_at_recipient(self.0.address(), id)
     }
 
     fn mark_read(&self, sender: &str, handle: [u8; 8], reference: [u8; 8]) -> PyResult<Call> {
@@ -79,12 +99,12 @@ impl Node {
         let client = self.0.clone();
         Call::new(async move {
             let outbox = client.outbox().await.map_err(raised)?;
-            let outbox = outbox.iter().map(|it| {
+            let outbox = outbox.iter().map(|message| {
                 let fields = (
-                    it.id.0,
-                    it.to.to_string(),
-                    it.state().name(),
-                    it.left.as_secs_f64(),
+                    message.id.0,
+                    message.to.to_string(),
+                    message.state().name(),
+                    message.left.as_secs_f64(),
                 );
                 Python::attach(|py| make(py, "Unsettled", fields))
             });
@@ -117,7 +137,11 @@ impl Node {
 
 fn status(py: Python<'_>, report: Report) -> Object {
     let candidates: Vec<_> = report.candidates.iter().map(ToString::to_string).collect();
-    let neighbours: Vec<_> = report.links.iter().map(|it| it.peer.to_string()).collect();
+    let neighbours: Vec<_> = report
+        .links
+        .iter()
+        .map(|link| link.peer.to_string())
+        .collect();
     let fields = (
         report.name,
         report.listen.to_string(),
@@ -178,15 +202,20 @@ pub(crate) struct Held(Option<tom::Held>);
 #[pymethods]
 impl Held {
     fn message(&self, py: Python<'_>) -> Object {
-        let it = self
+        let message = self
             .0
             .as_ref()
             .ok_or_else(|| invalid("no message is held"))?;
-        let id = [it.id.sender.0, it.id.reference.0].concat();
+        let id = [message.id.sender.0, message.id.reference.0].concat();
         make(
             py,
             "Message",
-            (id, it.from.to_string(), &it.bytes[..], it.in_session),
+            (
+                id,
+                message.from.to_string(),
+                &message.bytes[..],
+                message.in_session,
+            ),
         )
     }
 

@@ -12,7 +12,7 @@ use pyo3::import_exception;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::{BoundObject, types::PyTuple};
-use tom::{Class, Error, Refusal};
+use tom::{Address, Class, DeliveryId, Error, MessageId, Refusal};
 
 import_exception!(tom_protocol._errors, ClosedError);
 import_exception!(tom_protocol._errors, RefusedError);
@@ -49,12 +49,24 @@ pub(crate) fn make<'py>(
     Ok(instance.unbind())
 }
 
-pub(crate) fn score(py: Python<'_>, it: tom::Score) -> Object {
+pub(crate) fn score(py: Python<'_>, score: tom::Score) -> Object {
     make(
         py,
         "Score",
-        (it.given, it.taken, it.balance, it.standing, it.probation),
+        (
+            score.given,
+            score.taken,
+            score.balance,
+            score.standing,
+            score.probation,
+        ),
     )
+}
+
+/// The `Message.id` that the recipient of an outgoing message sees.
+pub(crate) fn id_at_recipient(sender: Address, id: &[u8]) -> PyResult<[u8; 16]> {
+    let (sender, reference) = (sender.handle(), MessageId(array("an id", id)?).reference());
+    Ok(DeliveryId { sender, reference }.to_bytes())
 }
 
 pub(crate) fn invalid(why: impl Display) -> PyErr {
@@ -90,6 +102,7 @@ pub(crate) fn raised(error: Error) -> PyErr {
     let reason = match error {
         Error::Stopped => return ClosedError::new_err(error.to_string()),
         Error::Refused(Refusal::Misuse(_)) => return invalid(error),
+        Error::Request(ref why) if why.is_input() => return invalid(error),
         Error::Refused(Refusal::Backpressure) => "busy",
         Error::Refused(Refusal::NoClock) => "no_clock",
         Error::Refused(Refusal::Full(_)) | Error::TooManyPeers => "full",

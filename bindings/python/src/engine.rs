@@ -6,86 +6,114 @@ use std::time::Duration;
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 use pyo3::types::PyTuple;
-use tom_embed::tom_core::api::{Event, Outgoing, Record, RecordKey};
+use tom_embed::tom_core::api::{Outgoing, RecordKey};
+use tom_embed::tom_core::config::Name;
 use tom_embed::tom_core::entropy::Seed;
-use tom_embed::tom_core::time::{Instant, Span};
-use tom_embed::{Error, Identity, Options, Output};
+use tom_embed::tom_core::time::{Instant, Span, UnixTime};
+use tom_embed::tom_engine::{Output, StoreKey, api};
+use tom_embed::{Error, Identity, Options, Polled};
 
-use crate::convert::{Object, RefusedError, array, class, duration, invalid, make, parse, score};
+use crate::convert::{
+    Object, RefusedError, array, class, duration, id_at_recipient, invalid, make, parse, score,
+};
+use crate::events;
 
 /// A node without I/O. The caller owns the socket, the clock and the storage.
-#[pyclass(module = "tom_protocol.engine")]
-pub(crate) struct Engine(Box<tom_embed::Engine>);
+#[pyclass(subclass, module = "tom_protocol._native")]
+pub(crate) struct Engine {
+    inner: Box<tom_embed::Engine>,
+    is_member: bool,
+    has_called: bool,
+}
 
 #[pymethods]
 impl Engine {
     #[classattr]
     const MAX_PAYLOAD: usize = tom_embed::MAX_PAYLOAD;
+    #[classattr]
+    const MAX_LONG_PAYLOAD: usize = tom_embed::MAX_LONG_PAYLOAD;
 
     #[new]
-    #[pyo3(signature = (secret, now, *, durable=false, open=false, leaf=false, punch=false, small=false))]
+    #[pyo3(signature = (
+        secret, now, *, member=false, name=None, durable=false, open=None, leaf=false, punch=None, small=false
+    ))]
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "in Python they have names and defaults"
+    )]
     fn new(
         secret: &[u8],
         now: f64,
+        member: bool,
+        name: Option<&str>,
         durable: bool,
-        open: bool,
+        open: Option<bool>,
         leaf: bool,
-        punch: bool,
+        punch: Option<bool>,
         small: bool,
     ) -> PyResult<Self> {
-        let mut options = Options::default();
+        let mut options = if member {
+            Options::member()
+        } else {
+            Options::default()
+        };
+        options.name = name.map(claimed_name).transpose()?;
         options.durable = durable;
-        options.open = open;
+        options.open = open.unwrap_or(options.open);
         options.leaf = leaf;
-        options.punch = punch;
+        options.punch = punch.unwrap_or(options.punch);
         options.small = small;
         let identity = Identity::from_seed(array("a secret", secret)?);
         let seed = Seed::new(tom_host::random().map_err(std::io::Error::other)?);
         let engine = tom_embed::Engine::new(identity, options, &seed, instant(now)?);
-        Ok(Self(Box::new(engine.map_err(raised)?)))
+        Ok(Self {
+            inner: Box::new(engine.map_err(raised)?),
+            is_member: member,
+            has_called: false,
+        })
     }
 
     #[getter]
     fn address(&self) -> String {
-        self.0.address().to_string()
+        self.inner.address().to_string()
     }
 
     fn role(&mut self) -> &'static str {
-        self.0.role().name()
+        self.inner.role().name()
     }
 
     fn score(&mut self, py: Python<'_>) -> Object {
-        score(py, self.0.score())
+        score(py, self.inner.score())
     }
 
     fn deadline(&self) -> Option<f64> {
-        Some(Duration::from_millis(self.0.deadline()?.as_millis()).as_secs_f64())
+        Some(Duration::from_millis(self.inner.deadline()?.as_millis()).as_secs_f64())
     }
 
     fn clock(&mut self, now: f64, unix_time: f64) -> PyResult<()> {
-        self.0
+        self.inner
             .clock(instant(now)?, millis(unix_time)?)
             .map_err(raised)
     }
 
     fn restore(&mut self, now: f64, key: &[u8], version: u32, data: &[u8]) -> PyResult<()> {
-        let record = Record {
-            key: record_key(key)?,
-            version,
-            bytes: data,
-        };
-        self.0.restore(instant(now)?, record).map_err(raised)
+        let (now, key) = (instant(now)?, self.store_key(key)?);
+        self.inner
+            .restore_any(now, key, version, data)
+            .map_err(raised)
     }
 
     fn advertise(&mut self, now: f64, at: Vec<Bound<'_, PyTuple>>) -> PyResult<()> {
         let at = at.iter().map(socket_addr).collect::<PyResult<Vec<_>>>()?;
-        self.0.advertise(instant(now)?, &at).map_err(raised)
+        self.inner.advertise(instant(now)?, &at).map_err(raised)
     }
 
     fn peer(&mut self, now: f64, address: &str, at: Vec<Bound<'_, PyTuple>>) -> PyResult<()> {
         let at = at.iter().map(socket_addr).collect::<PyResult<Vec<_>>>()?;
         let address = parse("address", address)?;
-        self.0.peer(instant(now)?, &address, &at).map_err(raised)
+        self.inner
+            .peer(instant(now)?, &address, &at)
+            .map_err(raised)
     }
 
     fn packet(
@@ -95,13 +123,13 @@ impl Engine {
         source: &Bound<'_, PyTuple>,
     ) -> PyResult<()> {
         let (now, source) = (instant(now)?, socket_addr(source)?);
-        self.0
+        self.inner
             .packet(now, source, &mut data.to_vec())
             .map_err(raised)
     }
 
     fn tick(&mut self, now: f64) -> PyResult<()> {
-        self.0.tick(instant(now)?).map_err(raised)
+        self.inner.tick(instant(now)?).map_err(raised)
     }
 
     #[pyo3(signature = (now, to, data, *, lifetime=None, priority="normal"))]
@@ -116,62 +144,112 @@ impl Engine {
         let message = Outgoing::new(parse("address", to)?, &data)
             .lifetime(lifetime.map(millis).transpose()?.map(Span::from_millis))
             .class(class(priority)?);
-        Ok(self.0.send(instant(now)?, message).map_err(raised)?.0)
+        Ok(self.inner.send(instant(now)?, message).map_err(raised)?.0)
+    }
+
+    fn message_id(&self, id: &[u8]) -> PyResult<[u8; 16]> {
+        id_at_recipient(self.inner.address(), id)
+    }
+
+    #[pyo3(name = "_call")]
+    fn call(&mut self, now: f64, json: &str) -> PyResult<u64> {
+        let id = self
+            .inner
+            .call(instant(now)?, json.as_bytes())
+            .map_err(raised)?;
+        self.has_called = true;
+        Ok(id.0)
     }
 
     fn done(&mut self, now: f64, id: &[u8]) -> PyResult<()> {
-        self.0
+        self.inner
             .done(instant(now)?, array("an id", id)?)
             .map_err(raised)
     }
 
     #[pyo3(signature = (now, key, version, *, ok=true))]
     fn stored(&mut self, now: f64, key: &[u8], version: u32, ok: bool) -> PyResult<()> {
-        let (now, key) = (instant(now)?, record_key(key)?);
-        self.0.stored(now, key, version, ok).map_err(raised)
+        let (now, key) = (instant(now)?, self.store_key(key)?);
+        self.inner.stored_any(now, key, version, ok).map_err(raised)
     }
 
     fn poll(&mut self, py: Python<'_>) -> Object {
-        let Some((output, data)) = self.0.poll() else {
-            return Ok(py.None());
-        };
-        match output {
-            Output::Packet {
-                to: SocketAddr::V4(to),
-            } => make(py, "Packet", (data, (to.ip().to_string(), to.port()))),
-            Output::Packet {
-                to: SocketAddr::V6(to),
-            } => {
-                let to = (to.ip().to_string(), to.port(), 0, to.scope_id());
-                make(py, "Packet", (data, to))
+        while let Some(polled) = self.inner.poll_all() {
+            if let Some(output) = self.convert(py, polled) {
+                return output;
             }
-            Output::Message {
-                id,
-                from,
-                in_session,
-            } => make(py, "Message", (id, from.to_string(), data, in_session)),
-            Output::Event(it) => event(py, it),
+        }
+        Ok(py.None())
+    }
+}
+
+impl Engine {
+    /// Only a member has records beside the core's.
+    fn store_key(&self, bytes: &[u8]) -> PyResult<StoreKey> {
+        let key = array("a key", bytes)?;
+        let is_known = self.is_member || RecordKey::from_bytes(key).is_some();
+        is_known
+            .then_some(StoreKey(key))
+            .ok_or_else(|| invalid(Error::BadRecord))
+    }
+
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "the rest is for drivers with more than one socket"
+    )]
+    fn convert(&self, py: Python<'_>, polled: Polled) -> Option<Object> {
+        // Other programs may treat an unknown output as an error.
+        let knows_all_outputs = self.is_member || self.has_called;
+        let output = match polled {
+            Polled::Packet(to, data) => return Some(packet(py, to, &data)),
+            Polled::Output(output) => output,
+            _ => return None,
+        };
+        Some(match output {
+            Output::Message(message) => {
+                let (id, from) = (message.id.to_bytes(), message.from.to_string());
+                make(
+                    py,
+                    "Message",
+                    (id, from, message.payload, message.in_session),
+                )
+            }
+            Output::Event(event) if knows_all_outputs || event.to_core().is_some() => {
+                events::convert(py, &event)
+            }
+            Output::Broadcast {
+                payload, neighbour, ..
+            } if knows_all_outputs => make(py, "Broadcast", (payload, neighbour.to_string())),
+            Output::Reply { id, result, .. } => {
+                make(py, "Reply", (id.0, api::to_json(&result), result.is_ok()))
+            }
             Output::Store {
                 key,
                 version,
                 expires,
-            } => {
-                let expires = expires.map(|it| it.as_secs());
-                make(py, "Store", (key.to_bytes(), version, data, expires))
-            }
-            Output::Forget { key } => make(py, "Forget", (key.to_bytes(),)),
-        }
+                bytes,
+                ..
+            } => make(
+                py,
+                "Store",
+                (key.0, version, &bytes[..], expires.map(UnixTime::as_secs)),
+            ),
+            Output::Forget(key) => make(py, "Forget", (key.0,)),
+            _ => return None,
+        })
     }
 }
 
-#[expect(clippy::wildcard_enum_match_arm, reason = "the type can grow")]
-fn event(py: Python<'_>, event: Event) -> Object {
-    match event {
-        Event::Message { id, state } => make(py, "StateChanged", (id.0, state.name())),
-        Event::Neighbour { peer, .. } => make(py, "Neighbour", (peer.to_string(), true)),
-        Event::NeighbourGone { peer } => make(py, "Neighbour", (peer.to_string(), false)),
-        _ => make(py, "Notice", (event.name(), format!("{event:?}"))),
+fn packet(py: Python<'_>, to: SocketAddr, data: &[u8]) -> Object {
+    let host = to.ip().to_string();
+    match to {
+        SocketAddr::V4(to) => make(py, "Packet", (data, (host, to.port()))),
+        SocketAddr::V6(to) => make(py, "Packet", (data, (host, to.port(), 0, to.scope_id()))),
     }
+}
+
+fn claimed_name(text: &str) -> PyResult<Name> {
+    Name::new(text).ok_or_else(|| invalid("a name has 1 to 32 bytes and no control characters"))
 }
 
 /// Rounds to the nearest millisecond, so that a deadline is still due after its way through a float.
@@ -182,10 +260,6 @@ fn millis(seconds: f64) -> PyResult<u64> {
 
 fn instant(seconds: f64) -> PyResult<Instant> {
     millis(seconds).map(Instant::from_millis)
-}
-
-fn record_key(bytes: &[u8]) -> PyResult<RecordKey> {
-    RecordKey::from_bytes(array("a key", bytes)?).ok_or_else(|| invalid(Error::BadRecord))
 }
 
 /// Reads an address of the module `socket`.

@@ -18,7 +18,7 @@ mod _native {
         call::Call,
         client::{Held, Node, Progress},
         engine::Engine,
-        events::Events,
+        events::{Broadcasts, Events},
         worker::Worker,
     };
 

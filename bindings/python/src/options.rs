@@ -11,7 +11,7 @@ use crate::convert::{StartError, array, parse};
 #[derive(FromPyObject)]
 #[pyo3(from_item_all)]
 pub(crate) struct Options {
-    data: Option<PathBuf>,
+    pub(crate) data: Option<PathBuf>,
     secret: Option<PyBackedBytes>,
     listen: Option<String>,
     noise: Option<String>,

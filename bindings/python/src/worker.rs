@@ -1,6 +1,7 @@
 //! The thread on which one node runs, so that it relays and retries while Python is busy.
 
 use std::os::fd::RawFd;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::task::Poll;
 use std::thread::{self, JoinHandle};
@@ -9,7 +10,7 @@ use std::time::Duration;
 use pyo3::prelude::*;
 use tokio::runtime::{self, Handle};
 use tokio::sync::{oneshot, watch};
-use tom::{Builder, Client, Error};
+use tom::{Builder, Client, Error, local_api};
 
 use crate::call::{Call, Wakeups, lock};
 use crate::client::Node;
@@ -37,14 +38,23 @@ pub(crate) struct Worker {
 
 async fn run(
     builder: Builder,
+    data: Option<PathBuf>,
     started: oneshot::Sender<Result<Client, Error>>,
     stop: oneshot::Receiver<()>,
 ) {
     // A start is never interrupted, because only a shutdown waits for the store to close.
     let result = builder.start().await;
     let client = result.as_ref().ok().cloned();
+    // The program needs no local API itself, so a folder that cannot hold the socket is no error.
+    let control = client.clone().zip(data).and_then(|(client, dir)| {
+        let listener = local_api::claim(&dir).ok()?;
+        Some(local_api::serve(listener, &dir, client, None))
+    });
     let _ = started.send(result);
     let _ = stop.await;
+    if let Some(control) = control {
+        control.end().await;
+    }
     if let Some(client) = client {
         client.shutdown().await;
     }
@@ -54,6 +64,7 @@ async fn run(
 impl Worker {
     #[new]
     fn new(py: Python<'_>, options: Options) -> PyResult<Self> {
+        let data = options.data.clone();
         let builder = options.builder()?;
         let wakeups = Arc::new(Wakeups::new()?);
         let runtime = runtime::Builder::new_current_thread()
@@ -65,7 +76,7 @@ impl Worker {
         let (end, ended) = watch::channel(());
         let thread = thread::Builder::new().name("tom".into()).stack_size(STACK);
         let thread = thread.spawn(move || {
-            runtime.block_on(run(builder, tell, stop));
+            runtime.block_on(run(builder, data, tell, stop));
             runtime.shutdown_timeout(LINGER);
             drop(end);
         })?;

@@ -2,13 +2,14 @@
 
 import asyncio
 import gc
+import json
 import math
 import tempfile
 import unittest
 from pathlib import Path
 from typing import Any
 
-from tom_protocol import Client, ClosedError, StartError, StateChanged, UnprovenError
+from tom_protocol import Client, ClosedError, Notice, RefusedError, StartError, StateChanged, UnprovenError
 from tom_protocol.engine import Engine
 
 HERE = "127.0.0.1:0"
@@ -40,6 +41,7 @@ class Delivery(Nodes):
         send = alice.send(bob.address, bytearray(data), timeout=PATIENCE, priority="bulk")
         sending, message = await asyncio.gather(send, anext(bob.messages()))
         self.assertEqual((sending.state, message.sender, message.data), ("delivered", alice.address, data))
+        self.assertEqual(sending.message_id, message.id)
         events = alice.events()
         await bob.mark_read(message)
         while await asyncio.wait_for(anext(events), PATIENCE) != StateChanged(sending.id, "read"):
@@ -74,6 +76,20 @@ class Delivery(Nodes):
         with self.assertRaises(TimeoutError):
             await bob.receive(timeout=0)
 
+    async def test_a_message_that_is_set_aside_blocks_no_other_and_is_not_proven(self) -> None:
+        alice, bob = await self.pair()
+        bad = await alice.submit(bob.address, b"bad")
+        with self.assertRaises(KeyError):
+            async with bob.hold(timeout=PATIENCE, set_aside=0.01):
+                raise KeyError
+        with self.assertRaises(KeyError):
+            async with bob.hold(timeout=PATIENCE, set_aside=math.inf) as again:
+                raise KeyError
+        self.assertEqual(again.id, bad.message_id)
+        _, good = await asyncio.gather(alice.send(bob.address, b"good", timeout=PATIENCE), bob.receive())
+        self.assertEqual((good.data, (await bob.status()).inbox), (b"good", 1))
+        self.assertNotIn(bad.state, ("delivered", "read"))
+
     async def test_a_recalled_message_ends_the_wait_for_it(self) -> None:
         node = await self.node()
         sending = await node.submit(ABSENT, b"hi")
@@ -104,7 +120,62 @@ class Delivery(Nodes):
         self.assertEqual((node.address, await node.role(), score.given, score.standing), (ABSENT, "client", 0, None))
 
 
+class Requests(Nodes):
+    async def test_a_call_gives_its_answer_or_raises(self) -> None:
+        node = await self.node(advertise=[])
+        submitted = await node.call({"do": "submit", "to": ABSENT, "hex": "6869"})
+        self.assertEqual([message["id"] for message in await node.call({"do": "outbox"})], [submitted["id"]])
+        self.assertEqual((await node.call({"do": "status"}))["address"], node.address)
+        with self.assertRaises(ValueError):
+            await node.call({"do": "join", "invite": "none"})
+        with self.assertRaises(RefusedError):
+            await node.call({"do": "invite"})
+
+    async def test_a_broadcast_is_heard(self) -> None:
+        alice, bob = await self.pair()
+        heard = asyncio.ensure_future(anext(bob.broadcasts()))
+        # Nothing repeats one that leaves before the two are neighbours in the open network.
+        for _ in range(PATIENCE):
+            await alice.call({"do": "broadcast", "hex": b"all".hex()})
+            if (await asyncio.wait([heard], timeout=1))[0]:
+                break
+        self.assertEqual((heard.result().data, heard.result().neighbour), (b"all", alice.address))
+
+    async def test_a_peer_that_cannot_be_linked_is_reported(self) -> None:
+        alice, other = await self.node(), await self.node()
+        events = alice.events()
+        await alice.join(f"tom://{ABSENT}@{(await other.status()).listen}")
+        while True:
+            match await asyncio.wait_for(anext(events), PATIENCE):
+                case Notice("Unreachable", event={"peer": peer, "reason": str()}):
+                    return self.assertEqual(peer, ABSENT)
+
+
 class DataFolder(Nodes):
+    async def test_the_local_api_is_served_while_the_node_runs(self) -> None:
+        node = await self.node(data=self.data)
+        reader, writer = await asyncio.open_unix_connection(self.data / "control")
+        writer.write(b'{"do":"status"}\n')
+        self.assertEqual(json.loads(await reader.readline())["address"], node.address)
+        writer.close()
+        await node.close()
+        with self.assertRaises(OSError):
+            await asyncio.open_unix_connection(self.data / "control")
+
+    async def test_a_node_runs_although_it_cannot_serve_the_local_api(self) -> None:
+        (self.data / "control" / "in the way").mkdir(parents=True)
+        self.data.chmod(0o700)
+        self.assertEqual((await (await self.node(data=self.data)).status()).store, "works")
+
+    async def test_a_message_that_is_set_aside_comes_again_after_a_restart(self) -> None:
+        alice, bob = await self.pair(data=self.data)
+        await alice.send(bob.address, b"bad", timeout=PATIENCE)
+        with self.assertRaises(KeyError):
+            async with bob.hold(timeout=PATIENCE, set_aside=math.inf) as first:
+                raise KeyError
+        await bob.close()
+        self.assertEqual(await (await self.node(data=self.data)).receive(timeout=PATIENCE), first)
+
     async def test_identity_inbox_and_outbox_survive_a_restart(self) -> None:
         alice, bob = await self.pair(data=self.data)
         await alice.send(bob.address, b"in", timeout=PATIENCE)

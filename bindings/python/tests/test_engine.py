@@ -4,9 +4,10 @@ import math
 import random
 import unittest
 from collections.abc import Callable
+from typing import Any
 
-from tom_protocol import RefusedError
-from tom_protocol.engine import Endpoint, Engine, Forget, Message, Neighbour, Output, Packet, StateChanged, Store
+from tom_protocol import Broadcast, Notice, RefusedError, api
+from tom_protocol.engine import Endpoint, Engine, Forget, Message, Neighbour, Output, Packet, Reply, StateChanged, Store
 
 A, B, C = (("192.0.2.1", 4433), ("192.0.2.2", 4433), ("2001:db8::3", 4433, 0, 0))
 
@@ -18,8 +19,8 @@ class Engines(unittest.TestCase):
         self.outputs: list[Output] = []
         self.records: dict[bytes, Store] = {}
 
-    def start(self, at: Endpoint, durable: bool = False) -> Engine:
-        node = self.nodes[at] = Engine(at[0].encode().ljust(32), self.now, durable=durable, small=True)
+    def start(self, at: Endpoint, **options: Any) -> Engine:
+        node = self.nodes[at] = Engine(at[0].encode().ljust(32), self.now, small=True, **options)
         node.clock(self.now, 1_800_000_000 + self.now)
         return node
 
@@ -28,7 +29,7 @@ class Engines(unittest.TestCase):
         while output := node.poll():
             self.outputs.append(output)
             match output:
-                case Packet(data, to):
+                case Packet(data, to) if to in self.nodes:
                     self.nodes[to].packet(self.now, data, at)
                     self.drain(to)
                 case Message():
@@ -39,15 +40,35 @@ class Engines(unittest.TestCase):
                 case Forget(key):
                     self.records.pop(key, None)
 
-    def run_until(self, wanted: Output) -> None:
+    def run_until(self, wanted: Output | Callable[[], object]) -> None:
         for _ in range(1_000):
             for at, node in self.nodes.items():
                 node.tick(self.now)
                 self.drain(at)
-            if wanted in self.outputs:
+            if wanted() if callable(wanted) else wanted in self.outputs:
                 return
             self.now = max(self.now, min(node.deadline() or math.inf for node in self.nodes.values()))
         self.fail(f"no {wanted}")
+
+    def call(self, node: Engine, request: api.Request) -> Any:
+        number, earlier = node.call(self.now, request), len(self.outputs)
+
+        def replies() -> list[Reply]:
+            return [reply for reply in self.outputs[earlier:] if isinstance(reply, Reply) and reply.request == number]
+
+        self.run_until(replies)
+        return replies()[0].result()
+
+    def unreachable(self) -> list[api.Event]:
+        return [notice.event for notice in self.outputs if isinstance(notice, Notice) and notice.name == "Unreachable"]
+
+    def members(self, **alices: Any) -> tuple[Engine, Engine]:
+        alice, bob = self.start(A, member=True, **alices), self.start(B, member=True, name="Bob")
+        bob.advertise(self.now, [B])
+        invite = self.call(bob, {"do": "invite"})["invite"]
+        self.assertEqual(self.call(alice, {"do": "join", "invite": invite}), {"address": bob.address, "name": "Bob"})
+        self.run_until(Neighbour(bob.address, linked=True))
+        return alice, bob
 
     def received(self) -> list[tuple[str, bytes]]:
         return [(it.sender, it.data) for it in self.outputs if isinstance(it, Message)]
@@ -61,6 +82,44 @@ class Engines(unittest.TestCase):
         self.assertEqual(self.received(), [(alice.address, data)])
         self.assertIn(Neighbour(relay.address, linked=True), self.outputs)
         self.assertEqual((alice.role(), alice.score().given), ("client", 0))
+
+    def test_members_join_by_invite_and_prove_the_longest_message(self) -> None:
+        alice, bob = self.members()
+        data = random.Random(1).randbytes(Engine.MAX_LONG_PAYLOAD)
+        sent = alice.send(self.now, bob.address, data)
+        self.run_until(StateChanged(sent, "delivered"))
+        [message] = [output for output in self.outputs if isinstance(output, Message)]
+        self.assertEqual((message.id, message.data), (alice.message_id(sent), data))
+        self.call(bob, {"do": "read", "from": alice.address, "id": message.id[8:].hex()})
+        self.run_until(StateChanged(sent, "read"))
+
+    def test_a_member_hears_a_broadcast(self) -> None:
+        alice, _ = self.members()
+        settled = self.now + 30
+        self.run_until(lambda: self.now > settled)
+        self.call(alice, {"do": "broadcast", "hex": b"all".hex()})
+        self.run_until(Broadcast(b"all", alice.address))
+
+    def test_a_durable_member_finds_its_contact_after_a_restart(self) -> None:
+        alice, bob = self.members(durable=True)
+        self.run_until(lambda: any(bob.address.encode() in record.data for record in self.records.values()))
+        alice = self.start(A, member=True, durable=True)
+        for key, record in sorted(self.records.items()):
+            alice.restore(self.now, key, record.version, record.data)
+        self.run_until(StateChanged(alice.send(self.now, bob.address, b"hi"), "delivered"))
+
+    def test_only_a_program_that_asks_learns_of_an_unreachable_peer(self) -> None:
+        absent, later = Engine(bytes(32), 0).address, self.now + 120
+        self.start(A).peer(self.now, absent, [B])
+        self.run_until(lambda: self.now > later)
+        self.assertEqual(self.unreachable(), [])
+        self.assertEqual(self.call(self.start(A), {"do": "dial", "peer": f"{absent}@192.0.2.2:4433"}), {"ok": False})
+        self.assertEqual([dict(event)["peer"] for event in self.unreachable()], [absent])
+
+    def test_a_failed_request_raises(self) -> None:
+        node = self.start(A, member=True)
+        self.assertRaises(ValueError, self.call, node, {"do": "juggle"})
+        self.assertRaises(RefusedError, self.call, node, {"do": "invite"})
 
     def test_a_message_without_a_route_expires(self) -> None:
         sent = self.start(A).send(self.now, self.start(B).address, b"hi", lifetime=1)
@@ -103,6 +162,7 @@ class Engines(unittest.TestCase):
         calls: list[Callable[[], object]] = [
             lambda: Engine(b"short", 0),
             lambda: node.send(self.now, to, bytes(Engine.MAX_PAYLOAD + 1)),
+            lambda: Engine(bytes(32), 0, name=""),
             lambda: node.send(self.now, node.address, b""),
             lambda: node.peer(self.now, to, []),
             lambda: node.peer(self.now, to, [("a name", 1)]),

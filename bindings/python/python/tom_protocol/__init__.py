@@ -1,13 +1,28 @@
 """ToM, The Open Messaging: encrypted peer-to-peer messages with proof of delivery.
 
-`Client` is a complete node for asyncio. `tom_protocol.engine` is the same protocol without I/O.
+`Client` is a complete node for asyncio, and `tom_protocol.blocking` has the same for scripts. `tom_protocol.engine` is
+the protocol without I/O. `tom_protocol.api` has the types of requests, their answers and events.
 """
 
 from ._client import Client, Sending
 from ._errors import ClosedError, RefusedError, StartError, TomError, UnprovenError
-from ._types import Event, Message, Neighbour, Notice, Priority, Role, Score, State, StateChanged, Status, Unsettled
+from ._types import (
+    Broadcast,
+    Event,
+    Message,
+    Neighbour,
+    Notice,
+    Priority,
+    Role,
+    Score,
+    State,
+    StateChanged,
+    Status,
+    Unsettled,
+)
 
 __all__ = [
+    "Broadcast",
     "Client",
     "ClosedError",
     "Event",

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import asyncio
+import json
 import os
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import asynccontextmanager, suppress
+from typing import Any
 
+from . import api
 from ._bridge import Bridge, T, deadline_after
+from ._calls import AsyncCalls
 from ._errors import ClosedError, UnprovenError
 from ._native import Node, Progress, Worker
-from ._types import Event, Message, Priority, Role, Score, State, Status, Unsettled
+from ._types import Broadcast, Event, Message, Priority, Role, Score, State, Status, Unsettled
 
 _PROVEN = ("delivered", "read")
 
@@ -18,7 +23,7 @@ def _as_list(texts: str | Iterable[str]) -> list[str]:
     return [texts] if isinstance(texts, str) else list(texts)
 
 
-class Client:
+class Client(AsyncCalls):
     """A node. It runs inside `async with`, or from `start` to `close`.
 
     Args:
@@ -30,8 +35,8 @@ class Client:
         open: Whether to join the open network. Default: yes, unless only `peers` are given.
         lan: Whether to find nodes by multicast DNS. The local network then sees this node's address.
         name: The name that it claims in the open network and in invites.
-        listen: The `IP:PORT` for QUIC. Default: all addresses.
-        noise: An `IP:PORT` for Noise links, which plain engines need. Default: none.
+        listen: The `IP:PORT` for QUIC and Noise links. Default: all addresses.
+        noise: A separate `IP:PORT` for Noise links. Default: none.
         advertise: Each `IP:PORT` that others may dial. Default: those that the node detects.
         strict: Turns off port mapping, port search, QUIC 0-RTT data and links through 6to4 and Teredo.
     """
@@ -123,7 +128,7 @@ class Client:
             progress = await bridge.run(node.submit(to, data, lifetime, priority), deadline)
         except TimeoutError:
             raise UnprovenError("the node did not accept the message in time; see its outbox and status") from None
-        sending = Sending(bridge, progress)
+        sending = Sending(bridge, node, progress)
         await sending._wait(deadline)
         return sending
 
@@ -132,7 +137,7 @@ class Client:
     ) -> Sending:
         """Returns once the message is in the outbox, and on disk if there is a data folder. Waits for room."""
         bridge, node = self._started()
-        return Sending(bridge, await bridge.run(node.submit(to, data, lifetime, priority)))
+        return Sending(bridge, node, await bridge.run(node.submit(to, data, lifetime, priority)))
 
     def messages(self) -> AsyncIterator[Message]:
         """Confirms and yields messages until the node closes. Each message goes to one reader."""
@@ -145,21 +150,42 @@ class Client:
         events = node.events()
         return _Stream(lambda: bridge.run(events.next()))
 
+    def broadcasts(self) -> AsyncIterator[Broadcast]:
+        """Yields the open network's broadcasts from now on. A slow reader loses some."""
+        bridge, node = self._started()
+        broadcasts = node.broadcasts()
+        return _Stream(lambda: bridge.run(broadcasts.next()))
+
+    async def _call(self, request: api.Request) -> Any:
+        bridge, node = self._started()
+        answer = await bridge.run(node.call(json.dumps(request)))
+        return json.loads(answer)
+
     async def receive(self, *, timeout: float | None = None) -> Message:
         """Confirms and returns the next message, or raises `TimeoutError`. Cancelling it loses no message."""
         async with self.hold(timeout=timeout) as message:
             return message
 
     @asynccontextmanager
-    async def hold(self, *, timeout: float | None = None) -> AsyncIterator[Message]:
-        """Gives the next message, and confirms it when the block ends. After an exception it returns to the inbox."""
+    async def hold(self, *, timeout: float | None = None, set_aside: float = 0) -> AsyncIterator[Message]:
+        """Gives the next message, and confirms it when the block ends. After an exception it returns to the inbox.
+
+        If the block fails, the message stays unconfirmed but lets others pass for `set_aside` seconds. With
+        `math.inf` it does so until the node closes. A cancelled block returns it at once.
+        """
+        if not set_aside >= 0:
+            raise ValueError("set_aside must be 0 or more seconds")
         bridge, node = self._started()
         held = await bridge.run(node.hold(), deadline_after(timeout))
         try:
             yield held.message()
-            held.confirm()
-        finally:
-            held.release()
+        except BaseException as error:
+            if set_aside and isinstance(error, Exception):
+                asyncio.get_running_loop().call_later(set_aside, held.release)
+            else:
+                held.release()
+            raise
+        held.confirm()
 
     async def mark_read(self, message: Message) -> None:
         """Sends a read receipt."""
@@ -220,9 +246,10 @@ class _Stream(AsyncIterator[T]):
 class Sending:
     """The progress of an outgoing message. The node sends it whether or not this object is kept."""
 
-    def __init__(self, bridge: Bridge, progress: Progress) -> None:
+    def __init__(self, bridge: Bridge, node: Node, progress: Progress) -> None:
         self._bridge = bridge
         self._progress = progress
+        self._message_id = node.message_id(self.id)
 
     def __repr__(self) -> str:
         return f"<Sending {self.id.hex()}: {self.state}>"
@@ -231,6 +258,11 @@ class Sending:
     def id(self) -> bytes:
         """Its name in `Client.outbox` and for `Client.recall`."""
         return self._progress.now()[0]
+
+    @property
+    def message_id(self) -> bytes:
+        """The `Message.id` that its recipient sees."""
+        return self._message_id
 
     @property
     def state(self) -> State:

@@ -2,36 +2,38 @@ from collections.abc import Sequence
 from types import GenericAlias
 from typing import ClassVar, Generic, TypeVar, final
 
-from ._types import Endpoint, Event, Message, Output, Priority, Role, Score, State, Status, Unsettled
+from typing_extensions import Self, disjoint_base
 
-__all__ = ["Call", "Engine", "Events", "Held", "Node", "Progress", "Worker"]
+from ._types import Broadcast, Endpoint, Event, Message, Output, Priority, Role, Score, State, Status, Unsettled
+
+__all__ = ["Broadcasts", "Call", "Engine", "Events", "Held", "Node", "Progress", "Worker"]
 
 _T = TypeVar("_T")
 
-@final
+@disjoint_base
 class Engine:
-    """A node without I/O, on Noise links over UDP. Use it from one thread at a time.
-
-    `now` is in seconds on a monotonic clock. After each call that takes it, call `poll` until that returns `None`.
-    """
-
     MAX_PAYLOAD: ClassVar[int]
+    MAX_LONG_PAYLOAD: ClassVar[int]
+    """The longest payload of a member."""
 
     def __new__(
         cls,
         secret: bytes,
         now: float,
         *,
+        member: bool = False,
+        name: str | None = None,
         durable: bool = False,
-        open: bool = False,
+        open: bool | None = None,
         leaf: bool = False,
-        punch: bool = False,
+        punch: bool | None = None,
         small: bool = False,
-    ) -> Engine:
+    ) -> Self:
         """`secret` is the identity: 32 random bytes.
 
-        `durable` asks you to store records, `open` joins the open network, `leaf` relays nothing,
-        `punch` tries direct links through NATs, and `small` uses small tables.
+        A `member` carries long messages and remembers its contacts, and `open` and `punch` are its defaults.
+        `name` is claimed in the open network and in invites. `durable` asks you to store records, `open` joins the
+        open network, `leaf` relays nothing, `punch` tries direct links through NATs, and `small` uses small tables.
         """
     @property
     def address(self) -> str:
@@ -58,6 +60,9 @@ class Engine:
         self, now: float, to: str, data: bytes | bytearray, *, lifetime: float | None = None, priority: Priority = "normal"
     ) -> bytes:
         """Accepts a message and returns its id. `StateChanged` reports its progress."""
+    def message_id(self, id: bytes) -> bytes:
+        """The `Message.id` that the recipient sees, for an id from `send`."""
+    def _call(self, now: float, json: str) -> int: ...
     def done(self, now: float, id: bytes) -> None:
         """Confirms a `Message`. Unless this node is durable, the sender gets its proof only then."""
     def stored(self, now: float, key: bytes, version: int, *, ok: bool = True) -> None:
@@ -88,6 +93,9 @@ class Node:
     def submit(self, to: str, data: bytes | bytearray, lifetime: float | None, priority: Priority) -> Call[Progress]: ...
     def hold(self) -> Call[Held]: ...
     def events(self) -> Events: ...
+    def broadcasts(self) -> Broadcasts: ...
+    def call(self, json: str) -> Call[str]: ...
+    def message_id(self, id: bytes) -> bytes: ...
     def mark_read(self, sender: str, handle: bytes, reference: bytes) -> Call[object]: ...
     def recall(self, id: bytes) -> Call[object]: ...
     def outbox(self) -> Call[list[Unsettled]]: ...
@@ -103,6 +111,10 @@ class Progress:
 @final
 class Events:
     def next(self) -> Call[Event]: ...
+
+@final
+class Broadcasts:
+    def next(self) -> Call[Broadcast]: ...
 
 @final
 class Held:

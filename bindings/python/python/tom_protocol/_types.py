@@ -1,7 +1,11 @@
 """Plain values. The native module fills their fields by position, without calling `__init__`."""
 
+import json
 from dataclasses import dataclass, field
-from typing import Literal, TypeAlias
+from typing import Any, Literal, TypeAlias
+
+from . import api
+from ._errors import RefusedError
 
 State: TypeAlias = Literal["pending", "sent", "relayed", "passed", "delivered", "read", "expired"]
 Role: TypeAlias = Literal["client", "observer", "relay", "guardian", "validator"]
@@ -94,10 +98,43 @@ class Neighbour:
 
 @dataclass(frozen=True, slots=True)
 class Notice:
-    """Any other event, such as `Twin` or `StoreFails`. Its name is stable; the detail is for logs."""
+    """Any other event, such as `Unreachable` or `StoreFails`. Its name is stable; the detail is for logs."""
 
     name: str
     detail: str
+    _json: str = field(default="{}", repr=False, compare=False)
+
+    @property
+    def event(self) -> api.Event:
+        """Its fields, such as the `peer` and the `reason` of `Unreachable`."""
+        event: api.Event = json.loads(self._json)
+        return event
+
+
+@dataclass(frozen=True, slots=True)
+class Broadcast:
+    """Bytes for everybody in the open network. Their origin is not authenticated, and they may come twice."""
+
+    data: bytes
+    neighbour: str
+    """The node that forwarded them."""
+
+
+@dataclass(frozen=True, slots=True)
+class Reply:
+    """The answer to `Engine.call`."""
+
+    request: int
+    """The number that the call returned."""
+    _json: str
+    _ok: bool
+
+    def result(self) -> Any:
+        """The answer, whose type `tom_protocol.api` names. Raises `ValueError` or `RefusedError` after a failure."""
+        answer = json.loads(self._json)
+        if self._ok:
+            return answer
+        raise ValueError(answer["error"]) if answer["input"] else RefusedError(answer["error"], "other")
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,4 +156,4 @@ class Forget:
 
 
 Event: TypeAlias = StateChanged | Neighbour | Notice
-Output: TypeAlias = Packet | Message | Store | Forget | Event
+Output: TypeAlias = Packet | Message | Store | Forget | Reply | Broadcast | Event

@@ -1,6 +1,37 @@
 """The protocol without I/O: feed an `Engine` packets and time, and carry out what `Engine.poll` returns."""
 
-from ._native import Engine
-from ._types import Endpoint, Forget, Message, Neighbour, Notice, Output, Packet, StateChanged, Store
+import json
 
-__all__ = ["Endpoint", "Engine", "Forget", "Message", "Neighbour", "Notice", "Output", "Packet", "StateChanged", "Store"]
+from . import _native, api
+from ._types import Broadcast, Endpoint, Forget, Message, Neighbour, Notice, Output, Packet, Reply, StateChanged, Store
+
+__all__ = [
+    "Broadcast",
+    "Endpoint",
+    "Engine",
+    "Forget",
+    "Message",
+    "Neighbour",
+    "Notice",
+    "Output",
+    "Packet",
+    "Reply",
+    "StateChanged",
+    "Store",
+]
+
+
+class Engine(_native.Engine):
+    """A node without I/O, on Noise links over UDP. Use it from one thread at a time.
+
+    `now` is in seconds on a monotonic clock. After each call that takes it, call `poll` until that returns `None`.
+    """
+
+    __slots__ = ()
+
+    def call(self, now: float, request: api.Request) -> int:
+        """Starts a request. One `Reply` with the returned number follows.
+
+        From its first request on, an engine that is no member also gives `Broadcast` and every `Notice`.
+        """
+        return self._call(now, json.dumps(request))

@@ -1,0 +1,59 @@
+"""Blocking clients on loopback."""
+
+import math
+import signal
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import tom_protocol
+from tom_protocol import ClosedError
+from tom_protocol.blocking import Client, UnprovenError
+
+HERE = "127.0.0.1:0"
+PATIENCE = 60
+
+
+class Blocking(unittest.TestCase):
+    def setUp(self) -> None:
+        self.bob = Client(listen=HERE).start()
+        self.addCleanup(self.bob.close)
+        self.alice = Client(listen=HERE, join=self.bob.invite()).start()
+        self.addCleanup(self.alice.close)
+
+    def test_it_has_every_method_of_the_other_client(self) -> None:
+        self.assertEqual([name for name in dir(tom_protocol.Client) if name[0] != "_" and name not in dir(Client)], [])
+        self.assertEqual(self.bob.call({"do": "outbox"}), [])
+
+    def test_a_thread_reads_until_the_node_closes(self) -> None:
+        with ThreadPoolExecutor() as threads:
+            heard = threads.submit(list, self.bob.messages())
+            try:
+                sending = self.alice.send(self.bob.address, b"hi", timeout=PATIENCE)
+            finally:
+                self.bob.close()
+            self.assertEqual([message.id for message in heard.result(PATIENCE)], [sending.message_id])
+        self.assertRaises(ClosedError, self.bob.status)
+
+    def test_an_unproven_message_can_be_followed(self) -> None:
+        with self.assertRaises(UnprovenError) as caught:
+            self.alice.send(self.bob.address, b"hi", timeout=1)
+        self.bob.receive(timeout=PATIENCE)
+        if sending := caught.exception.sending:
+            sending.wait_delivered(timeout=PATIENCE)
+            self.assertEqual(sending.state, "delivered")
+
+    def test_only_a_failure_sets_a_message_aside(self) -> None:
+        self.alice.submit(self.bob.address, b"hi")
+        for error in KeyboardInterrupt, KeyError:
+            with self.assertRaises(error), self.bob.hold(timeout=PATIENCE, set_aside=math.inf):
+                raise error
+        self.assertRaises(TimeoutError, self.bob.receive, timeout=0)
+        self.assertEqual(self.bob.status().inbox, 1)
+
+    def test_an_interrupted_wait_takes_no_message(self) -> None:
+        self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, signal.default_int_handler))
+        with self.assertRaises(KeyboardInterrupt):
+            signal.setitimer(signal.ITIMER_REAL, 0.2)
+            self.bob.receive()
+        self.alice.submit(self.bob.address, b"hi")
+        self.assertEqual(self.bob.receive(timeout=PATIENCE).data, b"hi")
