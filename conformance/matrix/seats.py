@@ -52,7 +52,7 @@ class Process:
         with self._news:
             self._news.wait_for(lambda: found() or self._ended, PATIENCE)
             if not found():
-                raise Missing(f"{self._process.args}: no {pattern!r} in {self._lines}")
+                raise Missing(f"{self._process.args}: no {pattern[:200]!r} in {[line[:200] for line in self._lines]}")
             return found()[0]
 
     def type(self, line: str) -> None:
@@ -128,7 +128,7 @@ class C(Chat):
     """The example `chat` of the C library, over Noise."""
 
     name = "c"
-    command = [BUILT / "tom-c-chat"]
+    command = [BUILT / "tom-c-chat", "--closed"]
     subcommand = []
 
     def meet(self, peer: str) -> None:
@@ -140,7 +140,7 @@ class Wheel(Python):
     """The example `chat` of the Python package, over QUIC and Noise."""
 
     name = "wheel"
-    command = [BUILT.parent / "wheel/venv/bin/python", PORT.parents[3] / "bindings/python/examples/chat.py"]
+    command = [BUILT.parent / "wheel/venv/bin/python", PORT.parents[3] / "bindings/python/examples/chat.py", "--closed"]
     subcommand = []
 
 
