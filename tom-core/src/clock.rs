@@ -163,7 +163,7 @@ impl Clock {
 
     /// Compares the driver's clock with the neighbours' time `said`. The driver's clock wins if it
     /// is within `slack` seconds. Spec CON-15.
-    pub(crate) fn check(&mut self, now: Instant, (said, several): (u64, bool), slack: u64) {
+    pub(crate) fn check(&mut self, now: Instant, said: u64, several: bool, slack: u64) {
         let (Some(own), Some(unix)) = (self.own(now), self.unix(now)) else {
             return;
         };

@@ -138,7 +138,7 @@
 //!
 //! The protocol's logic is private, with one folder per concern: `session` (end-to-end keys),
 //! `delivery` (the state of each message), `routing` (the next hop), `neighbour` (HELLO, PING and
-//! time) and `open` (overlay, custody, accounts and more). `dispatch` passes inputs to them and
+//! time) and `open` (ring, custody, accounts and more). `dispatch` passes inputs to them and
 //! connects them. `src/concern.rs` defines what each concern offers, and which lower concerns it may
 //! borrow. The code cites the chapters and rules of the specification in `spec/`.
 //!

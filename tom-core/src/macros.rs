@@ -1,4 +1,33 @@
-//! Macros that declare the public types that can grow.
+//! Macros that declare numbered enums, setters and the keys of tables.
+
+/// Declares an enum whose variants have stable numbers.
+macro_rules! coded {
+    ($(#[$meta:meta])* pub enum $enum:ident { $($(#[$doc:meta])* $variant:ident = $code:literal,)* }) => {
+        $(#[$meta])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[repr(u8)]
+        pub enum $enum {
+            $($(#[$doc])* $variant = $code,)*
+        }
+
+        impl $enum {
+            /// The stable number.
+            #[must_use]
+            pub const fn code(self) -> u8 {
+                self as u8
+            }
+
+            /// The value with this number; `None` for unknown and reserved ones.
+            #[must_use]
+            pub const fn from_code(code: u8) -> Option<Self> {
+                match code {
+                    $($code => Some(Self::$variant),)*
+                    _ => None,
+                }
+            }
+        }
+    };
+}
 
 /// Declares an open enum whose variants have stable numbers and names.
 ///
@@ -9,32 +38,15 @@ macro_rules! numbered {
     ($(#[$meta:meta])* pub enum $enum:ident {
         $($(#[$doc:meta])* $variant:ident = $code:literal $(=> $name:literal)?,)*
     }) => {
-        $(#[$meta])*
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        #[repr(u8)]
-        #[non_exhaustive]
-        pub enum $enum {
-            $($(#[$doc])* $variant = $code,)*
+        coded! {
+            $(#[$meta])*
+            #[non_exhaustive]
+            pub enum $enum { $($(#[$doc])* $variant = $code,)* }
         }
 
         impl $enum {
             /// All values, in the order of their numbers.
             pub const ALL: &'static [Self] = &[$(Self::$variant),*];
-
-            /// The stable number.
-            #[must_use]
-            pub const fn code(self) -> u8 {
-                self as u8
-            }
-
-            /// The value with this number, if this release knows it.
-            #[must_use]
-            pub const fn from_code(code: u8) -> Option<Self> {
-                match code {
-                    $($code => Some(Self::$variant),)*
-                    _ => None,
-                }
-            }
 
             /// The stable name, as JSON output and metrics print it.
             #[must_use]
@@ -89,4 +101,17 @@ macro_rules! setters {
             self
         }
     )*};
+}
+
+/// Makes a type the entry of a table, with this key.
+macro_rules! keyed {
+    ($entry:ty, |$name:ident| -> $key:ty { $value:expr }) => {
+        impl $crate::bounded::Entry for $entry {
+            type Key = $key;
+            fn key(&self) -> $key {
+                let $name = self;
+                $value
+            }
+        }
+    };
 }

@@ -280,7 +280,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// All nodes whose peer record is stored here, oldest entry first. Spec OVL-9.
     #[cfg(feature = "open")]
     #[must_use]
-    pub fn known_peers(&mut self) -> alloc::vec::Vec<crate::open::overlay::PeerInfo> {
+    pub fn known_peers(&mut self) -> alloc::vec::Vec<crate::open::peers::PeerInfo> {
         self.world().peers()
     }
 

@@ -70,6 +70,12 @@ impl<const CAPACITY: u32> FixedBucket<CAPACITY> {
     }
 }
 
+impl<const CAPACITY: u32> Default for FixedBucket<CAPACITY> {
+    fn default() -> Self {
+        Self::FULL
+    }
+}
+
 /// One step of an exponential average with weight 1/4.
 pub(crate) fn smooth(old: Option<Span>, sample: Span) -> Span {
     match old {
@@ -92,4 +98,12 @@ pub(crate) fn median<T: Ord + Copy, const N: usize>(values: impl Iterator<Item =
     let mut all: heapless::Vec<T, N> = values.take(N).collect();
     all.sort_unstable();
     all.get(all.len().checked_sub(1)? / 2).copied()
+}
+
+/// Appends to a list. If it is full, its first entry gives way.
+pub(crate) fn push_evicting<T, const N: usize>(list: &mut heapless::Vec<T, N>, entry: T) {
+    if list.is_full() {
+        list.remove(0);
+    }
+    let _has_room = list.push(entry);
 }

@@ -8,11 +8,11 @@ pub use crate::legacy::report::{Attempt, Attempts, PathReport, Unsettled};
 #[cfg(feature = "open")]
 pub use crate::open::accounts::{Score, VitalSigns};
 #[cfg(feature = "open")]
-pub use crate::open::overlay::{NetworkStatus, PeerInfo};
-#[cfg(feature = "open")]
 pub use crate::open::presence::AnchorReport;
 #[cfg(feature = "open")]
 pub use crate::open::traversal::{NatKind, NatStatus};
+#[cfg(feature = "open")]
+pub use crate::open::{overlay::NetworkStatus, peers::PeerInfo};
 
 use crate::api::MessageState;
 use crate::error::TableName;

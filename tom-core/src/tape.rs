@@ -129,7 +129,7 @@ impl OwnedInput {
                 Self::Restored(record.key, record.version, record.bytes.to_vec())
             }
             Input::Persisted { key, version, ok } => Self::Persisted(*key, *version, *ok),
-            Input::Check(it) => Self::Check(it.socket, it.remote, it.bytes.to_vec()),
+            Input::Check(check) => Self::Check(check.socket, check.remote, check.bytes.to_vec()),
             Input::Moved { link, observed } => Self::Moved(*link, observed.to_vec()),
             Input::Speed {
                 link,

@@ -36,7 +36,7 @@ numbered! {
         Housekeeping = 3,
         /// The open network wants something done.
         Overlay = 4,
-        /// Something kept for somebody ends, or is to be seen to.
+        /// An envelope in custody expires or needs a check.
         Custody = 5,
         /// A hole punch sends checks or times out.
         Punch = 6,
@@ -54,7 +54,7 @@ pub(crate) enum Timer {
     Forward,
     /// Tables are purged.
     Housekeeping,
-    /// A chore of the overlay is due, or a lookup moves on.
+    /// A task of the overlay is due, or a lookup moves on.
     Overlay,
     /// A broadcast is announced or asked for.
     Gossip,

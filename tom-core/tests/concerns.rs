@@ -81,7 +81,7 @@ fn imports(folder: &Path) -> Vec<String> {
             let first = |path: &str| {
                 path.trim()
                     .chars()
-                    .take_while(char::is_ascii_alphabetic)
+                    .take_while(|letter| letter.is_ascii_alphanumeric() || *letter == '_')
                     .collect()
             };
             found.extend(paths.into_iter().map(first));
@@ -94,7 +94,8 @@ fn imports(folder: &Path) -> Vec<String> {
 fn no_concern_imports_upwards_and_no_two_import_each_other() {
     let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     let open = fs::read_dir(src.join("open")).unwrap().flatten();
-    let open = open.map(|it| it.path()).filter(|it| it.is_dir());
+    let open = open.map(|entry| entry.path());
+    let open = open.filter(|folder| folder.join("mod.rs").exists());
     let base = ["session", "routing", "delivery", "neighbour"].map(|name| src.join(name));
     let name = |folder: &Path| folder.file_name().unwrap().to_string_lossy().into_owned();
     let concerns: Vec<_> = open
@@ -112,6 +113,14 @@ fn no_concern_imports_upwards_and_no_two_import_each_other() {
                 "{name} and {other}"
             );
         }
+    }
+}
+
+/// A link carries `open::PerLink` without looking inside.
+#[test]
+fn what_lies_below_the_concerns_names_none_of_the_open_network() {
+    for line in lines_with("egress", "crate::open") {
+        assert!(line.contains("crate::open::PerLink"), "{line}");
     }
 }
 

@@ -264,6 +264,41 @@ impl<'a, T: Entry> Table<'a, T> {
         }
     }
 
+    /// The entries without their indices, oldest first.
+    #[inline]
+    pub(crate) fn values(&self) -> impl Iterator<Item = &T> + Clone {
+        self.iter().map(|(_, entry)| entry)
+    }
+
+    /// The entries that `which` selects, oldest first.
+    #[inline]
+    pub(crate) fn filter(
+        &self,
+        which: impl Fn(&T) -> bool + Clone,
+    ) -> impl Iterator<Item = &T> + Clone {
+        self.values().filter(move |entry| which(entry))
+    }
+
+    #[inline]
+    pub(crate) fn any(&self, which: impl FnMut(&T) -> bool) -> bool {
+        self.values().any(which)
+    }
+
+    /// The oldest entry that `which` selects.
+    pub(crate) fn position(&self, which: impl Fn(&T) -> bool) -> Option<Idx> {
+        Some(self.iter().find(|(_, entry)| which(entry))?.0)
+    }
+
+    #[inline]
+    pub(crate) fn by_key(&self, key: &T::Key) -> Option<&T> {
+        self.get(self.find(key)?)
+    }
+
+    #[inline]
+    pub(crate) fn by_key_mut(&mut self, key: &T::Key) -> Option<&mut T> {
+        self.get_mut(self.find(key)?)
+    }
+
     /// Keeps the entries for which `keep` returns true. It must not change their keys.
     pub(crate) fn retain(&mut self, mut keep: impl FnMut(&mut T) -> bool) {
         let mut next = self.oldest();
@@ -277,8 +312,8 @@ impl<'a, T: Entry> Table<'a, T> {
 
     /// Changes each entry, but not its key.
     pub(crate) fn for_each_mut(&mut self, mut change: impl FnMut(&mut T)) {
-        self.retain(|it| {
-            change(it);
+        self.retain(|entry| {
+            change(entry);
             true
         });
     }

@@ -90,7 +90,7 @@ impl Context<'_> {
         if self.config.open.is_some()
             && let Some(link) = self.out.link_mut(at)
         {
-            link.open.used = Some(self.now);
+            link.open.neighbours.used = Some(self.now);
         }
     }
 
@@ -103,7 +103,10 @@ impl Context<'_> {
     pub(crate) fn is_muted(&self, at: LinkRef) -> bool {
         #[cfg(feature = "open")]
         if self.config.open.is_some() {
-            return self.out.link(at).is_some_and(|link| link.open.muted);
+            return self
+                .out
+                .link(at)
+                .is_some_and(|link| link.open.accounts.muted);
         }
         false
     }

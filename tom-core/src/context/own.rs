@@ -41,7 +41,7 @@ impl Own {
             #[cfg(feature = "open")]
             twins: 0,
             #[cfg(feature = "open")]
-            ring_rtt: crate::open::overlay::RING_RTT,
+            ring_rtt: crate::open::ring::RING_RTT,
             candidates: CandidateList::new(),
             observed: heapless::Vec::new(),
         }

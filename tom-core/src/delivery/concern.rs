@@ -1,5 +1,6 @@
 //! How delivery plugs into the node.
 
+use super::RetryCause;
 use super::{Tables, record as messages};
 use crate::api::RecordKind;
 use crate::concern::Concern;
@@ -9,18 +10,6 @@ use crate::entropy::Drbg;
 use crate::timer::{Deadlines, Timer};
 
 impl Concern for Tables<'_> {
-    type Job = DeliveryJob;
-
-    fn encode(
-        &mut self,
-        cx: &mut Context<'_>,
-        at: LinkRef,
-        job: DeliveryJob,
-        space: &mut [u8],
-    ) -> Encoded {
-        self.encode_message(cx, at, job.idx, job.reference, space)
-    }
-
     #[inline]
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Delivery, self.timers.next().map(|(at, _)| at));
@@ -29,7 +18,7 @@ impl Concern for Tables<'_> {
     fn streams(&mut self, _: &mut impl FnMut(&mut Drbg)) {}
 
     fn on_link_down(&mut self, cx: &mut Context<'_>, at: LinkRef) {
-        self.retry_over(cx, at.id, true);
+        self.retry_sent_over(cx, at.id, RetryCause::LinkDown);
     }
 
     fn on_clock(&mut self, cx: &Context<'_>) {
@@ -50,5 +39,17 @@ impl Concern for Tables<'_> {
         let message = (kind == RecordKind::Outbox).then(|| messages::message_expiry(bytes));
         let decrypted = (kind == RecordKind::Opened).then(|| messages::decrypted_expiry(bytes));
         message.or(decrypted)?.map(u64::from)
+    }
+}
+
+impl Tables<'_> {
+    pub(crate) fn encode(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+        job: DeliveryJob,
+        space: &mut [u8],
+    ) -> Encoded {
+        self.encode_message(cx, at, job.idx, job.reference, space)
     }
 }

@@ -64,12 +64,7 @@ impl InboxEntry {
     }
 }
 
-impl Entry for InboxEntry {
-    type Key = [u8; 16];
-    fn key(&self) -> [u8; 16] {
-        self.delivery_id().to_bytes()
-    }
-}
+keyed! { InboxEntry, |entry| -> [u8; 16] { entry.delivery_id().to_bytes() } }
 
 /// A 0-RTT message that was decrypted. It is remembered until it expires, to prevent replay. Spec
 /// SES-7.
@@ -88,12 +83,7 @@ pub(crate) struct DecryptedEntry {
     pub(crate) answer: Option<Sid>,
 }
 
-impl Entry for DecryptedEntry {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.reference.0
-    }
-}
+keyed! { DecryptedEntry, |entry| -> [u8; 8] { entry.reference.0 } }
 
 /// A message delivered in session, so that its re-sealed copy is recognised.
 #[derive(Clone, Debug)]
@@ -104,12 +94,7 @@ pub(crate) struct DeliveredEntry {
     pub(crate) envelope: bool,
 }
 
-impl Entry for DeliveredEntry {
-    type Key = [u8; 16];
-    fn key(&self) -> [u8; 16] {
-        seen_key(self.sender, self.id)
-    }
-}
+keyed! { DeliveredEntry, |entry| -> [u8; 16] { seen_key(entry.sender, entry.id) } }
 
 fn seen_key(sender: Handle, reference: Reference) -> [u8; 16] {
     DeliveryId { sender, reference }.to_bytes()

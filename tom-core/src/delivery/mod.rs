@@ -27,7 +27,7 @@ pub(crate) use inbox::{Again, DecryptedEntry, DeliveredEntry, InboxEntry, Seen};
 pub(crate) use outbox::{Found, Message, NotProven, Proof, Purpose, Settled, keep_until};
 pub(crate) use persist::{OFFER_AGAIN, outbox_key};
 pub(crate) use receive::{Receipt, acknowledge};
-pub(crate) use retry::Why;
+pub(crate) use retry::RetryCause;
 pub(crate) use track::SEAL_OVERHEAD;
 pub(crate) use transmit::{FRAMING, attempts_spent};
 

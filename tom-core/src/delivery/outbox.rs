@@ -2,7 +2,7 @@
 
 use super::Tables;
 use crate::api::MessageState;
-use crate::bounded::{Chain, Entry, Idx};
+use crate::bounded::{Chain, Idx};
 use crate::egress::LinkRef;
 use crate::report::Transmissions;
 use crate::session::{ContactRef, Recover};
@@ -85,12 +85,7 @@ impl Message {
     }
 }
 
-impl Entry for Message {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.reference.0
-    }
-}
+keyed! { Message, |message| -> [u8; 8] { message.reference.0 } }
 
 /// Checks late proofs for an envelope that was replaced, or whose message has ended.
 #[derive(Clone, Debug)]
@@ -132,12 +127,7 @@ impl Proof {
     }
 }
 
-impl Entry for Proof {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.reference.0
-    }
-}
+keyed! { Proof, |proof| -> [u8; 8] { proof.reference.0 } }
 
 /// A message that a proof settled.
 #[derive(Clone, Copy, Debug)]

@@ -41,7 +41,10 @@ impl Tables<'_> {
         id: Reference,
         buf: &mut [u8],
     ) -> Option<Prepared> {
-        let message = self.outbox.get(idx).filter(|it| it.reference == id)?;
+        let message = self
+            .outbox
+            .get(idx)
+            .filter(|message| message.reference == id)?;
         let (version, name) = (message.version, message.id);
         let to = session.contacts.get(message.contact)?.key;
         let len = messages::write_message(message, &to, &cx.out.pool, buf).ok()?;

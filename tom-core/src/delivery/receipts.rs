@@ -60,7 +60,7 @@ impl Tables<'_> {
             let rtt = rtt.or_else(|| {
                 cx.out
                     .link(at)
-                    .filter(|link| link.open.routes && link.handle != dst)
+                    .filter(|link| link.routes() && link.handle != dst)
                     .map(|_| crate::time::Span::from_millis(cx.own.ring_rtt.into()))
             });
             let rtt = rtt.unwrap_or_default();

@@ -20,13 +20,13 @@ const RING_TRIES: u32 = 5;
 
 /// What triggers a retry.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Why {
+pub(crate) enum RetryCause {
     /// A new route was found.
     Route,
     /// A neighbour sent a NACK, or the link refused the copy.
     Refused,
     /// The out-link went down.
-    Lost,
+    LinkDown,
     /// The search for a route ended, so the scheduled attempt goes ahead. Spec DLV-9.
     Silence,
 }
@@ -47,7 +47,7 @@ impl Tables<'_> {
     fn retry(
         &mut self,
         cx: &Context<'_>,
-        why: Why,
+        cause: RetryCause,
         mut which: impl FnMut(&Message, &Egress<'_>) -> bool,
     ) {
         let mut next = self.outbox.oldest();
@@ -55,33 +55,34 @@ impl Tables<'_> {
             next = self.outbox.after(idx);
             let message = self.outbox.get(idx);
             if message.is_some_and(|message| which(message, &cx.out)) {
-                self.hasten(cx, idx, why);
+                self.hasten(cx, idx, cause);
             }
         }
     }
 
     /// Brings a retry forward to one second after the last copy, unless it is due earlier. If the
     /// first copy's link was lost, the retry is immediate. Spec DLV-13.
-    pub(crate) fn hasten(&mut self, cx: &Context<'_>, idx: Idx, why: Why) {
+    pub(crate) fn hasten(&mut self, cx: &Context<'_>, idx: Idx, cause: RetryCause) {
         let waiting = self.outbox.get_mut(idx);
         let Some(message) = waiting.filter(|message| !message.queued) else {
             return;
         };
-        let at_once = message.awaits_route || (why == Why::Lost && message.sends == 1);
+        let at_once = message.awaits_route || (cause == RetryCause::LinkDown && message.sends == 1);
         let sent = message.sent.filter(|_| !at_once);
         let at = sent.map_or(cx.now, |sent| sent.plus(EVENT_RETRY).max(cx.now));
         if self.timers.get(idx).is_none_or(|due| at < due) {
             // A message that waits for a route was already due.
-            let sooner = why == Why::Route || (why != Why::Silence && !message.awaits_route);
+            let sooner = cause == RetryCause::Route
+                || (cause != RetryCause::Silence && !message.awaits_route);
             message.hastened |= message.rounds > 0 && sooner;
             self.timers.set(idx, at);
         }
     }
 
     /// Retries messages to `dst` after a route was found or the search ended. Spec DLV-12, RTE-32.
-    pub(crate) fn retry_for(&mut self, cx: &Context<'_>, dst: Handle, why: Why) {
-        self.retry(cx, why, |message, _| {
-            message.contact.handle == dst && (message.awaits_route || why == Why::Route)
+    pub(crate) fn retry_for(&mut self, cx: &Context<'_>, dst: Handle, cause: RetryCause) {
+        self.retry(cx, cause, |message, _| {
+            message.contact.handle == dst && (message.awaits_route || cause == RetryCause::Route)
         });
     }
 
@@ -92,19 +93,22 @@ impl Tables<'_> {
         let others = links.filter(|(_, link)| link.relays && link.id != not);
         #[cfg(feature = "open")]
         let others = {
-            let early = self.outbox.get(idx).is_some_and(|it| it.sends < RING_TRIES);
-            others.filter(move |(_, link)| early || !link.open.routes)
+            let early = self
+                .outbox
+                .get(idx)
+                .is_some_and(|message| message.sends < RING_TRIES);
+            others.filter(move |(_, link)| early || !link.routes())
         };
-        let tried = self.outbox.get(idx).map_or(0, |it| it.hurried);
+        let tried = self.outbox.get(idx).map_or(0, |message| message.hurried);
         if usize::from(tried) < others.count() {
-            self.hasten(cx, idx, Why::Refused);
+            self.hasten(cx, idx, RetryCause::Refused);
         }
     }
 
     /// Lets stranded messages try a new neighbour: those with no out-link, or whose out-link is
     /// gone or does not relay. Spec DLV-28.
     pub(crate) fn retry_stranded(&mut self, cx: &Context<'_>) {
-        self.retry(cx, Why::Route, |message, out| {
+        self.retry(cx, RetryCause::Route, |message, out| {
             let leads = |link: &Link| {
                 link.relays || link.handle == message.contact.handle || planted!(NowhereSleeps)
             };
@@ -114,9 +118,9 @@ impl Tables<'_> {
         });
     }
 
-    /// Retries the messages that used a link. If it is `gone`, that is all of them. If it only
-    /// failed to send, it is those not yet taken.
-    pub(crate) fn retry_over(&mut self, cx: &Context<'_>, link: LinkId, gone: bool) {
+    /// Retries the messages that used a link: all of them if it is down, and otherwise those not yet taken.
+    pub(crate) fn retry_sent_over(&mut self, cx: &Context<'_>, link: LinkId, cause: RetryCause) {
+        let gone = cause == RetryCause::LinkDown;
         let mut next = self.outbox.oldest();
         while let Some(idx) = next {
             next = self.outbox.after(idx);
@@ -130,8 +134,7 @@ impl Tables<'_> {
                 self.timers.set(idx, cx.now);
             }
         }
-        let why = if gone { Why::Lost } else { Why::Refused };
-        self.retry(cx, why, |message, _| {
+        self.retry(cx, cause, |message, _| {
             let over = message.link.is_some_and(|last| last.id == link);
             over && (gone || !message.taken)
         });

@@ -6,8 +6,7 @@ use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{DeliveryJob, Encoded, LinkRef, queue};
 use crate::policy::backoff;
-use crate::routing;
-use crate::routing::{Choice, Wish};
+use crate::routing::{self, Choice, RouteQuery};
 use crate::time::Span;
 use crate::wire::{ENVELOPE_AT, MAX_ATTEMPT, Reference, Trailers, set_path, wrap_envelope};
 
@@ -58,8 +57,11 @@ impl Tables<'_> {
         let mut next = self.outbox.oldest();
         while let Some(idx) = next {
             next = self.outbox.after(idx);
-            let message = self.outbox.get(idx).filter(|it| it.link == Some(at));
-            if let Some(wait) = message.map(|it| it.patience(cx)) {
+            let message = self
+                .outbox
+                .get(idx)
+                .filter(|message| message.link == Some(at));
+            if let Some(wait) = message.map(|message| message.patience(cx)) {
                 self.wake_at(cx, idx, wait);
             }
         }
@@ -166,7 +168,7 @@ fn other_link(
     if message.direct_only(cx) {
         return None;
     }
-    let wish = Wish {
+    let query = RouteQuery {
         dst: message.contact.handle,
         from: None,
         last: message.link.map(|link| link.id),
@@ -174,7 +176,7 @@ fn other_link(
         frame: message.envelope.len() as usize + FRAMING,
         asked: true,
     };
-    match routing.choose(&cx.out, cx.now, wish) {
+    match routing.choose(&cx.out, cx.now, query) {
         Choice::Over(link) => Some(link).filter(|link| {
             let open = cx.out.link(*link).is_some_and(|link| !link.blocked);
             open && message.link != Some(*link)

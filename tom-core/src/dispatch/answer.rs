@@ -2,15 +2,17 @@
 //! delivery, "States"; routing, "Return routes"; session, "Answer".
 
 use super::World;
-use super::door::{Door, Traversal};
+use super::door::{Door, Prekeys, Relaying, Traversal};
 use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
+use crate::concern::Inputs;
 use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::{Found, NotProven, Purpose, Settled, outbox_key};
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::DropReason;
 use crate::identity::Keys;
+use crate::open::Concerns;
 use crate::session::ContactRef;
 use crate::wire::{Acks, Head, NOISE2_LEN, NackCode, Proof, Reference, Sid};
 
@@ -40,7 +42,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if let Some(found) = self.delivery.find(proof.reference) {
             return match self.delivery.prove(&found, &proof.secret, self.cx.now) {
                 Ok(settled) => {
-                    self.link_proved(link, proof.reference);
+                    Concerns::on_proof(self, link, proof.reference);
                     self.on_settled(settled, Some(link));
                     Ok(())
                 }
@@ -48,7 +50,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 Err(NotProven::Repeat) => Err(DropReason::AckRepeat),
             };
         }
-        let in_custody = self.custody_proof(link, proof)?;
+        let in_custody = self.claims_proof(link, proof)?;
         let step = self
             .routing
             .pass_proof::<C>(&mut self.cx, link, expiry, proof);
@@ -56,7 +58,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Ok(());
         }
         if step.is_ok() {
-            self.link_proved(link, proof.reference);
+            Concerns::on_proof(self, link, proof.reference);
         }
         step
     }
@@ -87,7 +89,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 }
             }
         }
-        self.message_settled(settled.id);
+        Concerns::on_message_settled(self, settled.id);
         if settled.purpose == Purpose::Application {
             self.cx.stats.delivered += 1;
             if settled.late {
@@ -157,7 +159,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         code: NackCode,
         arg: u32,
     ) -> Step {
-        if self.custody_nack(link, reference, code) {
+        if self.claims_nack(link, reference, code) {
             return Ok(None);
         }
         let Some(found) = self.delivery.find(reference) else {
@@ -216,7 +218,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         match self.delivery.find(reference) {
             Some(Found::Live(idx)) => self.delivery.on_passed(&mut self.cx, link, idx),
             Some(Found::Past(_)) => Ok(None),
-            None if self.is_probe(link, reference) => Ok(None),
+            None if self.is_relay_probe(link, reference) => Ok(None),
             None => self.routing.pass_passed(&mut self.cx, link, reference),
         }
     }

@@ -1,14 +1,16 @@
 //! From a datagram to the concern of each frame in it. Spec: link, "Frame".
 
 use super::World;
-use super::door::{Door, Traversal};
+use super::door::Relaying;
 use crate::api::LinkId;
+use crate::concern::{Inputs, NewCopy, UNKNOWN_FRAME};
 use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::Suite;
 use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::neighbour;
+use crate::open::Concerns;
 use crate::wire::{Body, Commit, ENVELOPE_AT, Envelope, Frame, FrameType, Frames, Head, Kind};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
@@ -20,7 +22,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let Some(link) = self.cx.out.find(link) else {
             return Err(self.cx.drop(DropReason::UnknownLink));
         };
-        self.link_heard(link);
+        Concerns::on_datagram(self, link);
         let mut first = None;
         let mut at = 0;
         // A HELLO of another version closes the link. Ignore the frames after it. Spec LNK-10.
@@ -47,6 +49,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return (Ok(None), usize::MAX);
         };
         let ftype = rest.first().copied().unwrap_or(0);
+        #[cfg(feature = "open")]
+        if FrameType::from_code(ftype).is_none() {
+            return self.open_frame(link, rest);
+        }
         let mut frames = Frames::new(rest);
         let parsed = frames.next();
         let used = rest.len() - frames.rest().len();
@@ -55,16 +61,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         let frame = match parsed {
             None => return (Ok(None), used.max(1)),
-            Some(Err(DropReason::UnknownFrame)) => {
-                let body = rest
-                    .get(crate::wire::FRAME_HEAD_LEN..used)
-                    .unwrap_or_default();
-                let step = self.open_frame(link, ftype, body);
-                if let Err(Fault::Dropped(reason)) = step {
-                    self.cx.stats.count(reason);
-                }
-                return (step, used.max(1));
-            }
+
             Some(Err(reason)) => {
                 if reason == DropReason::BadVersion && ftype == FrameType::Hello.code() {
                     let version = rest.get(3).copied().unwrap_or(0);
@@ -99,17 +96,35 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Frame::ReachAnswer(answer) => self.on_probe_answer(link, answer),
             Frame::Candidates(list) => self.on_observed(link, list),
             Frame::Ping(ping) if ping.reply => {
-                self.on_pong(link, ping);
+                Concerns::on_pong(self, link, ping);
                 Ok(None)
             }
-            Frame::Ping(ping) => {
-                neighbour::on_ping(&mut self.cx, link, ping).inspect(|_| self.ping_answered(link))
-            }
+            Frame::Ping(ping) => neighbour::on_ping(&mut self.cx, link, ping)
+                .inspect(|_| Concerns::on_ping_answered(self, link)),
         };
         if let Err(Fault::Dropped(reason)) = step {
             self.cx.stats.count(reason);
         }
         (step, used.max(1))
+    }
+
+    /// Gives the first frame to the concern of the open network that declares its type, and also returns its length.
+    #[cfg(feature = "open")]
+    #[inline(never)]
+    fn open_frame(&mut self, link: LinkRef, bytes: &[u8]) -> (Step, usize) {
+        let mut frames = Frames::new(bytes);
+        let frame = frames.next_unparsed();
+        let used = bytes.len() - frames.rest().len();
+        let step = match frame {
+            _ if used > self.cx.own.max_frame as usize => Err(DropReason::TooBig.into()),
+            Ok((ftype, body)) if self.open.0.is_some() => Concerns::frame(self, link, ftype, body),
+            Ok(_) => UNKNOWN_FRAME,
+            Err(reason) => Err(reason.into()),
+        };
+        if let Err(Fault::Dropped(reason)) = step {
+            self.cx.stats.count(reason);
+        }
+        (step, used)
     }
 
     /// Dispatches an envelope: it is an answer, a message for us, or a message to forward. Spec
@@ -167,12 +182,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !self.cx.config.forwards() {
             return Err(DropReason::NoRoute.into());
         }
-        self.copy_arrived(link, head.dst, bytes.len());
+        let (from, dst, len) = (link, head.dst, bytes.len());
+        Concerns::on_copy(self, NewCopy { from, dst, len });
         let copy = self
             .routing
             .admit(&mut self.cx, link, bytes, head, commit)?;
-        let guide = self.guide_copy(&copy.0, copy.1, bytes.len());
+        let hint = self.route_copy(&copy.arrival, copy.query, len);
         self.routing
-            .relay(&mut self.cx, copy, bytes, commit.is_some(), trace, guide)
+            .relay(&mut self.cx, copy, bytes, commit.is_some(), trace, hint)
     }
 }

@@ -1,13 +1,15 @@
 //! From a relay to a direct link. Spec: routing, "Introduction".
 
 use super::World;
-use super::door::{Door, Traversal};
+use super::door::Traversal;
 use super::send::Post;
+use crate::concern::Inputs;
 use crate::context::{CANDIDATES_LEN, Step};
 use crate::crypto::Suite;
 use crate::delivery::Purpose;
 use crate::error::{Misuse, Refusal};
 use crate::identity::{Keys, PublicKey};
+use crate::open::Concerns;
 use crate::session::{ContactRef, TELL_EVERY};
 use crate::wire::{Candidates, Class, ContentKind};
 
@@ -16,7 +18,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let bad = Refusal::Misuse(Misuse::Candidates);
         let parsed = Candidates::parse(list).map_err(|_| bad)?;
         self.cx.own.set_candidates(parsed);
-        self.candidates_set();
+        Concerns::on_candidates_set(self);
         Ok(None)
     }
 

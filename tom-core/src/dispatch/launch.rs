@@ -2,16 +2,16 @@
 //! routing, "Choice".
 
 use super::World;
-use super::door::{Door, Traversal};
+use super::door::{Relaying, Traversal};
 use super::send::Post;
 use crate::bounded::Idx;
 use crate::context::Step;
 use crate::crypto::Suite;
-use crate::delivery::{FRAMING, OFFER_AGAIN, Purpose, Why, attempts_spent, end_of};
+use crate::delivery::{FRAMING, OFFER_AGAIN, Purpose, RetryCause, attempts_spent, end_of};
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
-use crate::routing::{Asker, Choice, Guide, Outcome, Wish};
+use crate::routing::{Asker, Choice, Outcome, RouteQuery};
 use crate::session::ContactRef;
 use crate::time::Span;
 use crate::wire::{Class, ContentKind, ReachAnswer};
@@ -94,7 +94,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         }
         let dst = message.contact.handle;
-        let wish = Wish {
+        let query = RouteQuery {
             dst,
             from: None,
             last: message.link.map(|link| link.id),
@@ -102,12 +102,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             frame: message.envelope.len() as usize + FRAMING,
             asked,
         };
-        if let Guide::Over(link) = self.guide_own(idx, wish) {
+        if let Some(link) = self.route_own(idx, query) {
             return self.delivery.enqueue(&mut self.cx, idx, link);
         }
-        let asked = asked || !self.may_probe(dst);
-        let wish = Wish { asked, ..wish };
-        let mut choice = self.routing.choose(&self.cx.out, self.cx.now, wish);
+        let asked = asked || !self.may_probe_reach(dst);
+        let query = RouteQuery { asked, ..query };
+        let mut choice = self.routing.choose(&self.cx.out, self.cx.now, query);
         if choice == Choice::Probe {
             let until = self.cx.now.plus(self.cx.config.ask_wait);
             if self
@@ -122,9 +122,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             choice = self.routing.choose(
                 &self.cx.out,
                 self.cx.now,
-                Wish {
+                RouteQuery {
                     asked: true,
-                    ..wish
+                    ..query
                 },
             );
         }
@@ -209,7 +209,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         let asked = match self.session_request(at) {
             Some(request) => {
-                self.delivery.hasten(&self.cx, request, Why::Route);
+                self.delivery.hasten(&self.cx, request, RetryCause::Route);
                 true
             }
             None => self.ready_to_offer(at) && self.post(post).is_ok(),
@@ -227,7 +227,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     #[cfg_attr(not(feature = "heap"), inline(never))]
     pub(super) fn on_probe_answer(&mut self, at: LinkRef, answer: ReachAnswer) -> Step {
-        let answer = (answer.handle, answer.nonce, answer.distance);
         let outcome = self
             .routing
             .on_answer(&mut self.cx.out, self.cx.now, at, answer)
@@ -238,12 +237,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Resumes the messages and copies that waited for a probe.
     pub(super) fn probe_ended(&mut self, outcome: Outcome) {
-        let (dst, why) = match outcome {
+        let (dst, cause) = match outcome {
             Outcome::Pending => return,
-            Outcome::Found(dst) => (dst, Why::Route),
-            Outcome::Ended(dst) => (dst, Why::Silence),
+            Outcome::Found(dst) => (dst, RetryCause::Route),
+            Outcome::Ended(dst) => (dst, RetryCause::Silence),
         };
-        self.delivery.retry_for(&self.cx, dst, why);
+        self.delivery.retry_for(&self.cx, dst, cause);
         if self.cx.config.forwards() {
             self.routing.forward_waiting(&mut self.cx, dst);
         }

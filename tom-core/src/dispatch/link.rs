@@ -1,16 +1,17 @@
 //! Links that come and go, and what follows for each concern. Spec: link.
 
-use super::door::{Door, Traversal};
+use super::door::Door;
 use super::{World, each_concern};
 use crate::api::{Event, LinkEvent, LinkId};
-use crate::concern::Concern;
+use crate::concern::{Concern, Inputs};
 use crate::context::Step;
 use crate::crypto::Suite;
-use crate::delivery::Why;
+use crate::delivery::RetryCause;
 use crate::egress::{Link, LinkJob, LinkRef, LocalJob, Queue, Speed};
 use crate::error::{Full, Misuse, Refusal, TableName};
 use crate::identity::{Keys, PublicKey};
 use crate::neighbour;
+use crate::open::Concerns;
 use crate::wire::{Candidates, Handle, Hello};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
@@ -24,7 +25,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 max_frame,
                 dialed,
                 observed,
-            } => self.link_up(link, peer, (mtu, max_frame), dialed, observed),
+            } => self.link_up(link, peer, mtu, max_frame, dialed, observed),
             LinkEvent::Down { link } => {
                 self.link_down(link);
                 Ok(None)
@@ -54,7 +55,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             LinkEvent::DialFailed { peer } => {
                 self.session.dial_failed(&self.cx, &peer);
-                self.open_dial_failed(&peer);
+                Concerns::on_dial_failed(self, &peer);
                 Ok(None)
             }
         }
@@ -74,7 +75,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         &mut self,
         id: LinkId,
         peer: PublicKey,
-        (mtu, max_frame): (u32, u32),
+        mtu: u32,
+        max_frame: u32,
         dialed: bool,
         observed: &[u8],
     ) -> Step {
@@ -97,7 +99,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             if dialed {
                 self.session.dial_failed(&self.cx, &peer);
             }
-            self.link_refused(handle);
+            Concerns::on_dial_failed(self, &peer);
             return Err(Refusal::Full(Full {
                 table: TableName::Links,
                 capacity,
@@ -119,8 +121,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             None => self.routing.direct_up(handle, at),
         }
         self.session.on_direct_link(&mut self.cx, peer);
-        self.open_link_up(at);
-        self.delivery.retry_for(&self.cx, handle, Why::Route);
+        Concerns::on_link_up(self, at);
+        self.delivery.retry_for(&self.cx, handle, RetryCause::Route);
         self.delivery.retry_stranded(&self.cx);
         Ok(None)
     }
@@ -139,7 +141,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if go_dialed {
             self.close(go.id);
         } else {
-            self.second_link(peer);
+            Concerns::on_second_link(self, peer);
         }
     }
 
@@ -175,7 +177,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Some(at) => self.routing.direct_up(gone.handle, at),
             None => self.cx.out.notify(Event::NeighbourGone { peer }),
         }
-        self.open_link_down(&gone, successor);
+        Concerns::on_link_gone(self, &gone, successor);
     }
 
     #[cfg_attr(not(feature = "heap"), inline(never))]
@@ -185,12 +187,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         {
             self.clock_moved();
         }
-        self.clock_heard(at, &hello);
+        Concerns::on_clock_heard(self, at, &hello);
         let first = neighbour::on_hello(&mut self.cx, at, &hello)?;
         if first {
             self.delivery.retry_stranded(&self.cx);
         }
-        self.open_hello(at, &hello, first);
+        self.greet(at, &hello, first);
         Ok(None)
     }
 
@@ -202,9 +204,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Ok(None);
         }
         if let Some(peer) = self.cx.out.link(at).map(|link| link.handle) {
-            self.observed_at(at, list);
+            Concerns::on_address_observed(self, at, list);
             self.cx.own.observe(peer, list);
-            self.candidate_seen();
+            Concerns::on_address_noted(self);
         }
         Ok(None)
     }

@@ -18,20 +18,20 @@ mod report;
 mod send;
 mod tick;
 
+use core::marker::PhantomData;
+
 use crate::api::{Command, Input, SendResult, Verdict};
-use crate::concern::Concern;
+use crate::concern::{Concern, Inputs};
 use crate::context::{Context, Fault, HOUSEKEEPING, Step};
 use crate::crypto::Suite;
-use crate::egress::LocalJob;
-use crate::egress::Speed;
+use crate::egress::{LocalJob, Speed};
 use crate::entropy::Drbg;
 use crate::error::{Misuse, Refusal};
 use crate::identity::Keys;
-use crate::open::Network;
-use crate::session::{Me, session_key};
-use crate::{delivery, routing, session};
-use core::marker::PhantomData;
-use door::{Door, Traversal};
+use crate::open::{Concerns, Network};
+use crate::session::{self, Me, session_key};
+use crate::{delivery, routing};
+use door::{Door, NOT_OPEN, Traversal};
 
 /// Calls a method of [`Concern`] on every concern.
 macro_rules! each_concern {
@@ -68,13 +68,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 SendResult::Sent => Ok(None),
                 SendResult::Failed => {
                     // Without this the retry would wait for its timer. Spec DRV-10.
-                    self.delivery.retry_over(&self.cx, ticket.link, false);
+                    let cause = delivery::RetryCause::Refused;
+                    self.delivery.retry_sent_over(&self.cx, ticket.link, cause);
                     Ok(None)
                 }
             },
             Input::Clock { unix, error: _ } => {
                 self.cx.clock.set(self.cx.now, unix);
-                self.clock_fed();
+                Concerns::on_clock_fed(self);
                 self.clock_moved();
                 Ok(None)
             }
@@ -121,11 +122,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Command::Send(send) => self.send(send).map(Some),
             Command::Read { from, id } => self.send_read(from, id.reference),
             Command::Candidates(list) => self.set_candidates(list),
-            Command::LookUp(handle) => self.look_up(handle),
-            Command::Gossip(payload) => self.broadcast(payload),
+
             Command::Recall(id) => self.recall(id),
-            Command::SetAnchor(state) => self.set_anchor(state),
-            Command::ReadAnchor(of) => self.read_anchor(of),
+            Command::LookUp(_)
+            | Command::Gossip(_)
+            | Command::SetAnchor(_)
+            | Command::ReadAnchor(_) => Concerns::command(self, &command).unwrap_or(NOT_OPEN),
         }
     }
 

@@ -1,15 +1,14 @@
 //! From queued jobs to outputs: each job goes to the concern that encodes it. Spec: link, "Frame".
 
 use super::World;
-use super::door::{Door, Traversal};
+use super::door::{Door, Relaying};
 use crate::api::{Output, Transmit};
 use crate::concern::Concern;
 use crate::crypto::Suite;
 use crate::egress::{Encoded, LinkJob, LinkRef, LocalJob, Prepared, Queue, emit};
 use crate::identity::Keys;
 use crate::invariant::Bug;
-use crate::neighbour;
-use crate::neighbour::TWIN;
+use crate::neighbour::{self, TWIN};
 use crate::wire::{Frame, Proof};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
@@ -89,9 +88,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     .prepare_delivery(&self.cx, &self.session, idx, id, buf)
             }
             LocalJob::Dial(at) => self.session.prepare_dial(&self.cx, at, buf),
-            LocalJob::Visit(handle) => self.prepare_visit(handle, buf),
-            LocalJob::Punch => self.prepare_punch(buf),
-            LocalJob::Heard(id) => self.prepare_heard(id, buf),
+            LocalJob::Visit(_) | LocalJob::Punch | LocalJob::Heard(_) => {
+                self.open.prepare(&mut self.cx, job, buf)
+            }
             LocalJob::Persist(key) => {
                 let (version, len) = self.open.write_record(key, buf)?;
                 Some(Prepared::Persist(key, version, len))

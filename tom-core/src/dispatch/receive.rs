@@ -1,21 +1,23 @@
 //! An envelope for this node: `session` decrypts it, `delivery` stores it. Spec: delivery, "Receiving".
 
+use core::ops::Range;
+
 use super::World;
-use super::door::{Door, Traversal};
+use super::door::Prekeys;
+use crate::concern::Inputs;
 use crate::context::{Arrival, Step, Trace};
-use crate::crypto;
-use crate::crypto::Suite;
+use crate::crypto::{self, Suite};
 use crate::delivery::{DecryptedEntry, Receipt, Seen, acknowledge};
 use crate::egress::{Queue, SessionJob};
 use crate::error::DropReason;
 use crate::identity::Keys;
+use crate::open::Concerns;
 use crate::session::{DataRefused, Decrypted};
 use crate::time::Past;
-use crate::wire::{Commit, Content, ContentBody, NackCode, Reference, Sid};
-use core::ops::Range;
+use crate::wire::{Commit, Content, ContentBody, ContentKind, NackCode, Reference, Sid};
 
 /// The most references used from one read receipt.
-const READS: usize = 64;
+const MAX_READ_REFERENCES: usize = 64;
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// A 0-RTT message for this node. The costly checks come last. Spec SES-6, SES-8, CNT-3.
@@ -69,11 +71,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .out
                 .push(arrival.link, Queue::Control, SessionJob { sid });
         }
-        self.use_seal(arrival, decrypted, bytes, trace)
+        self.process_zero_rtt(arrival, decrypted, bytes, trace)
     }
 
     /// Uses a decrypted 0-RTT message, and remembers it against replay.
-    fn use_seal(
+    fn process_zero_rtt(
         &mut self,
         arrival: Arrival,
         decrypted: Decrypted,
@@ -102,7 +104,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         let seen = self.delivery.seen(sender, receipt.id);
         let step = match content {
-            Ok(_) => self.receive(&receipt, seen, bytes, decrypted.content, trace),
+            Ok(_) => self.deduplicate(&receipt, seen, bytes, decrypted.content, trace),
             Err(reason) => Err(reason.into()),
         };
         // Do not remember it, so that a later copy can succeed.
@@ -182,7 +184,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         // A new counter does not mean a new message: another envelope of it may have arrived.
         let seen = self.delivery.seen(receipt.contact.handle, receipt.id);
-        let step = self.receive(&receipt, seen, bytes, decrypted.content, trace);
+        let step = self.deduplicate(&receipt, seen, bytes, decrypted.content, trace);
         if step.is_ok() || step == Err(DropReason::AlreadyDelivered.into()) {
             self.cx.send_taken(arrival.link, arrival.reference);
         }
@@ -190,7 +192,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// Delivers an authenticated message, or arranges the ACK of a duplicate. Spec DLV-17.
-    fn receive(
+    fn deduplicate(
         &mut self,
         receipt: &Receipt,
         seen: Seen,
@@ -199,7 +201,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         trace: &Trace,
     ) -> Step {
         match seen {
-            Seen::No => self.accept(receipt, bytes, content, trace),
+            Seen::No => self.dispatch_content(receipt, bytes, content, trace),
             Seen::Yes => {
                 self.cx.stats.duplicates += 1;
                 self.delivery
@@ -222,7 +224,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// Passes a decrypted message to the application or to a concern, by its content type.
-    fn accept(
+    fn dispatch_content(
         &mut self,
         receipt: &Receipt,
         bytes: &[u8],
@@ -241,18 +243,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     trace,
                 );
                 if step.is_ok() {
-                    self.message_received(receipt, body, trace);
+                    Concerns::on_message_received(self, receipt, body, trace);
                 }
                 step
             }
             ContentBody::Pad(pad) => {
-                self.on_pad(receipt, pad);
+                Concerns::content(self, receipt, ContentKind::Pad, pad);
                 self.delivery
                     .protocol_done(&mut self.cx, &self.routing, receipt);
                 Ok(None)
             }
             ContentBody::Read(references) => {
-                for reference in references.take(READS) {
+                for reference in references.take(MAX_READ_REFERENCES) {
                     self.delivery
                         .on_read(&mut self.cx, receipt.contact, reference);
                 }
@@ -263,7 +265,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             ContentBody::Candidates(_) => {
                 let list = content.get(parsed.head().len()..).unwrap_or_default();
                 // A 0-RTT message is too weakly authenticated to make us dial.
-                if receipt.in_session && !self.on_signal(receipt, list) {
+                if receipt.in_session
+                    && !Concerns::content(self, receipt, ContentKind::Candidates, list)
+                {
                     self.on_candidates(receipt.contact, list);
                 }
                 self.delivery

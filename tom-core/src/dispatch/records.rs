@@ -3,20 +3,19 @@
 //! Records become durable in the order in which they are put out. Spec DRV-18.
 
 use super::World;
-use super::door::Door;
 use crate::api::{Record, RecordKey, RecordKind};
-use crate::concern::Concern;
+use crate::concern::{Concern, Inputs};
 use crate::config::MAX_SKEW;
 use crate::context::{BAD, Step};
 use crate::crypto::Suite;
 use crate::egress::Prepared;
 use crate::error::Refusal;
 use crate::identity::Keys;
-use crate::open::Network;
-use crate::session::{record as sessions, session_key};
+use crate::open::{Concerns, Network};
+use crate::session::{self, record as sessions, session_key};
 use crate::time::UnixTime;
 use crate::wire::{MessageId, Sid};
-use crate::{delivery, routing, session};
+use crate::{delivery, routing};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// A session's record also holds the newest ids that were delivered from its contact.
@@ -90,7 +89,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             | RecordKind::Presence
             | RecordKind::Anchor => {
                 if ok {
-                    self.open_persisted(key, version);
+                    Concerns::persisted(self, key, version);
                 }
             }
         }
@@ -112,7 +111,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     record.bytes,
                     record.version,
                 )?;
-                self.message_accepted();
+                Concerns::on_message_accepted(self);
                 Ok(id)
             }
             RecordKind::Inbox => self.delivery.restore_inbox(
@@ -126,7 +125,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             | RecordKind::Prekey
             | RecordKind::Accounts
             | RecordKind::Presence
-            | RecordKind::Anchor => self.open_restored(record),
+            | RecordKind::Anchor => Concerns::restored(self, record).ok_or(BAD)?,
         }
     }
 }

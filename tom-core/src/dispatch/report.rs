@@ -24,7 +24,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     next_attempt: self.delivery.timers.get(idx),
                     in_session: message.session.is_some(),
                     #[cfg(feature = "open")]
-                    holders: self.open.custody().map_or(0, |it| it.holders(id)),
+                    holders: self.open.custody().map_or(0, |custody| custody.holders(id)),
                     #[cfg(feature = "open")]
                     declared: self.declared_path(id),
                 })
@@ -62,7 +62,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     age: self.cx.now.since(message.accepted),
                     end: UnixTime::from_secs(message.expiry.into()),
                     len: message.envelope.len(),
-                    holders: self.open.custody().map_or(0, |it| it.holders(message.id)),
+                    holders: self
+                        .open
+                        .custody()
+                        .map_or(0, |custody| custody.holders(message.id)),
                 })
             })
             .collect()

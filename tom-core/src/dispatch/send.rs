@@ -1,17 +1,18 @@
 //! From the application's bytes to a sealed message in the outbox. Spec: delivery, "Sending".
 
 use super::World;
-use super::door::Door;
+use super::door::Prekeys;
 use crate::api::Outgoing;
 use crate::bounded::{BLOCK, Idx};
+use crate::concern::Inputs;
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Fault, Step, full};
-use crate::crypto;
-use crate::crypto::Suite;
+use crate::crypto::{self, Suite};
 use crate::delivery::{FRAMING, Purpose, SEAL_OVERHEAD};
 use crate::egress::LocalJob;
 use crate::error::{Misuse, Refusal, TableName};
 use crate::identity::{Keys, PublicKey};
+use crate::open::Concerns;
 use crate::session::{Recover, SealRequest, Sealed};
 use crate::time::Span;
 use crate::wire::{Class, ContentHead, ContentKind, MessageId, Reference};
@@ -172,7 +173,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             });
         }
         self.launch(idx);
-        self.message_accepted();
+        Concerns::on_message_accepted(self);
         Ok(id)
     }
 

@@ -3,10 +3,11 @@
 use super::door::Door;
 use super::{World, each_concern};
 use crate::api::Deadline;
-use crate::concern::Concern;
+use crate::concern::{Concern, Inputs};
 use crate::context::{HOUSEKEEPING, Step, WORK};
 use crate::crypto::Suite;
 use crate::identity::Keys;
+use crate::open::Concerns;
 use crate::session::ContactRef;
 use crate::time::Span;
 use crate::timer::{Deadlines, Timer};
@@ -35,7 +36,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 break;
             }
         }
-        self.open_tick();
+        Concerns::tick(self);
 
         if self.has_ageing() && self.cx.own.housekeeping <= self.cx.now {
             self.cx.own.housekeeping = self.cx.now.plus(HOUSEKEEPING);

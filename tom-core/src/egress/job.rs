@@ -92,7 +92,7 @@ pub(crate) enum OverlayJob {
         resend: bool,
     },
     /// A finished frame, by its serial number.
-    Parcel(u32),
+    QueuedFrame(u32),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -124,15 +124,18 @@ pub(crate) enum CustodyJob {
     HandOver(Handle),
 }
 
+/// Offers the envelopes with a serial number above `after`, and with `spare` those that have a budget to share. The
+/// newest `skip` are done.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct OfferJob {
+    pub(crate) after: u32,
+    pub(crate) spare: bool,
+    pub(crate) skip: u16,
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum EncounterJob {
-    /// The envelopes with a serial number above `after`, and with `spare` those that have a budget to share. The
-    /// newest `skip` are done.
-    Offer {
-        after: u32,
-        spare: bool,
-        skip: u16,
-    },
+    Offer(OfferJob),
     Want {
         reference: Reference,
         level: u8,

@@ -2,7 +2,6 @@
 
 use core::num::NonZeroU16;
 
-use super::open_link::OpenLink;
 use crate::api::LinkId;
 use crate::bounded::{Entry, Idx, List};
 use crate::config::CARRIED_BY_ALL;
@@ -75,12 +74,12 @@ pub(crate) struct Link {
     /// What the neighbour has reported about the time.
     pub(crate) told: Told,
     /// The peer's wall time at our monotonic zero, so that links can be compared.
-    pub(crate) epoch: u32,
+    pub(crate) clock_base: u32,
 
     /// The address at which we see the peer, as a candidate list to send to it.
     pub(crate) observed: heapless::Vec<u8, 24>,
     #[cfg(feature = "open")]
-    pub(crate) open: OpenLink,
+    pub(crate) open: crate::open::PerLink,
 }
 
 /// What the neighbour has reported about the time.
@@ -131,17 +130,17 @@ impl Link {
             seals: FixedBucket::FULL,
             pings: FixedBucket::FULL,
             told: Told::Nothing,
-            epoch: 0,
+            clock_base: 0,
 
             observed: heapless::Vec::new(),
             #[cfg(feature = "open")]
-            open: OpenLink::new(),
+            open: crate::open::PerLink::default(),
         }
     }
 
     /// The peer's wall time at our monotonic zero, if it reported one.
     pub(crate) fn time(&self) -> Option<u32> {
-        (self.told != Told::Nothing).then_some(self.epoch)
+        (self.told != Told::Nothing).then_some(self.clock_base)
     }
 
     /// Whether the link carries a frame of this length. Before the peer's HELLO, the limit is what

@@ -7,17 +7,15 @@
 mod encoded;
 mod job;
 mod link;
-mod open_link;
 
 pub(crate) use encoded::{Encoded, Prepared, emit};
 pub(crate) use job::*;
 pub(crate) use link::{FRAME_EXTRA, FRAME_FLOOR, Link, LinkRef, Speed, Told};
-pub(crate) use open_link::{Encounter, REFUSED, Twin};
 
 use crate::api::{Event, LinkId, Ticket};
 use crate::bounded::{List, Pool, Slab, Table};
 use crate::time::Instant;
-use crate::wire::{Class, Reference};
+use crate::wire::{Class, Ping, Reference};
 
 /// Which of a link's queues: lower numbers leave first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,6 +86,21 @@ impl Egress<'_> {
         self.links.get_mut(at.idx).filter(|link| link.id == at.id)
     }
 
+    /// Whether a link is up and passes a test.
+    #[inline]
+    pub(crate) fn link_is(&self, at: LinkRef, test: impl FnOnce(&Link) -> bool) -> bool {
+        self.link(at).is_some_and(test)
+    }
+
+    /// The links that `which` selects, oldest first.
+    pub(crate) fn links_where(
+        &self,
+        which: impl Fn(&Link) -> bool,
+    ) -> impl Iterator<Item = (LinkRef, &Link)> {
+        let links = self.links.iter().filter(move |(_, link)| which(link));
+        links.map(|(idx, link)| (LinkRef { idx, id: link.id }, link))
+    }
+
     /// The link the driver calls `id`.
     pub(crate) fn find(&self, id: LinkId) -> Option<LinkRef> {
         self.links.find(&id.0).map(|idx| LinkRef { idx, id })
@@ -97,6 +110,17 @@ impl Egress<'_> {
     #[inline(always)]
     pub(crate) fn push(&mut self, at: LinkRef, queue: Queue, job: impl Into<LinkJob>) -> bool {
         self.push_job(at, queue, job.into())
+    }
+
+    /// Queues a control frame, which leaves before all envelopes.
+    #[inline(always)]
+    pub(crate) fn push_control(&mut self, at: LinkRef, job: impl Into<LinkJob>) -> bool {
+        self.push(at, Queue::Control, job)
+    }
+
+    pub(crate) fn push_ping(&mut self, at: LinkRef, nonce: u32) {
+        let reply = false;
+        self.push_control(at, LinkJob::Ping(Ping { nonce, reply }));
     }
 
     fn push_job(&mut self, at: LinkRef, queue: Queue, job: LinkJob) -> bool {
@@ -203,8 +227,8 @@ impl Egress<'_> {
         let found = carried.is_some();
         self.jobs.retain(list, |job| {
             carried = carried
-                .map(|it| core::mem::replace(job, it))
-                .filter(|it| !it.is_copy(serial));
+                .map(|moved| core::mem::replace(job, moved))
+                .filter(|moved| !moved.is_copy(serial));
             true
         });
         found

@@ -70,7 +70,7 @@ pub(super) struct Rx {
     /// derivations.
     next: Option<Key>,
     /// `n / KEY_PACKETS` of the current key.
-    epoch: u32,
+    key_epoch: u32,
     /// The highest counter received plus one, or 0 if there is none.
     upto: u32,
     /// Bit i: the counter `upto - 1 - i` was received.
@@ -83,7 +83,7 @@ impl Rx {
             previous: None,
             current: key,
             next: None,
-            epoch: 0,
+            key_epoch: 0,
             upto: 0,
             seen: 0,
         }
@@ -127,12 +127,12 @@ impl Rx {
     }
 
     fn key_for<C: Suite>(&mut self, n: u32) -> Result<&Key, Reject> {
-        let epoch = n / KEY_PACKETS;
-        if epoch == self.epoch {
+        let key_epoch = n / KEY_PACKETS;
+        if key_epoch == self.key_epoch {
             Ok(&self.current)
-        } else if epoch == self.epoch + 1 {
+        } else if key_epoch == self.key_epoch + 1 {
             Ok(self.next.get_or_insert_with(|| self.current.next::<C>()))
-        } else if epoch > self.epoch {
+        } else if key_epoch > self.key_epoch {
             Err(Reject::TooFar)
         } else {
             // An older counter gets here only if it is in the window, so its key still exists.
@@ -150,13 +150,13 @@ impl Rx {
                 self.upto = n + 1;
             }
         }
-        if n / KEY_PACKETS > self.epoch
+        if n / KEY_PACKETS > self.key_epoch
             && let Some(next) = self.next.take()
         {
             self.previous = Some(core::mem::replace(&mut self.current, next));
-            self.epoch += 1;
+            self.key_epoch += 1;
         }
-        if self.upto >= self.epoch * KEY_PACKETS + WINDOW {
+        if self.upto >= self.key_epoch * KEY_PACKETS + WINDOW {
             self.previous = None;
         }
     }

@@ -12,6 +12,15 @@ const AHEAD: u32 = !0xff;
 /// The bit that says that its neighbours' clocks outvote it.
 const OUTVOTED: u32 = 2;
 
+/// Names this check in the list of concerns. A step of the time moves messages, so `dispatch` has its inputs.
+pub(crate) struct Clocks;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LinkState {
+    /// What the peer's own clock shows at our monotonic zero.
+    own_clock_base: u32,
+}
+
 /// What HELLO says of the driver's clock.
 pub(crate) const fn clock_bits(clock: &Clock) -> u32 {
     let ahead = (clock.ahead() as u32).wrapping_add(128) & AHEAD;
@@ -31,7 +40,7 @@ pub(crate) fn hear_own_clock(cx: &mut Context<'_>, at: LinkRef, hello: &Hello) {
         && hello.profile.forwards()
     {
         let own = unix.wrapping_add(hello.features & AHEAD);
-        link.open.own_epoch = own.wrapping_sub(uptime);
+        link.open.clocks.own_clock_base = own.wrapping_sub(uptime);
         link.told = if hello.features & OUTVOTED == 0 {
             Told::Clock
         } else {
@@ -48,10 +57,10 @@ pub(crate) fn compare_clocks(cx: &mut Context<'_>) -> Option<i64> {
     let uptime = now.as_secs() as u32;
     if let Some(own) = cx.clock.own(now)
         && let own = (own as u32).wrapping_sub(uptime)
-        && let Some((epoch, several)) = checked_epoch(&cx.out, own, slack as u32)
+        && let Some((clock_base, several)) = checked_clock_base(&cx.out, own, slack as u32)
     {
-        let said = u64::from(epoch.wrapping_add(uptime));
-        cx.clock.check(now, (said, several), slack);
+        let said = u64::from(clock_base.wrapping_add(uptime));
+        cx.clock.check(now, said, several, slack);
     }
     cx.clock.stepped(now, slack)
 }
@@ -71,9 +80,9 @@ pub(crate) fn greet_all(cx: &mut Context<'_>) {
 /// its own, show within `slack` seconds. A clock that is outvoted at its own node counts half. The
 /// times that neighbours use break a tie. A single neighbour is believed only if this node dialled
 /// it. Also returns whether several neighbours took part. Spec CON-15.
-fn checked_epoch(out: &Egress<'_>, own: u32, slack: u32) -> Option<(u32, bool)> {
+fn checked_clock_base(out: &Egress<'_>, own: u32, slack: u32) -> Option<(u32, bool)> {
     let voices = voices(out, |link| {
-        (link.told >= Told::Clock).then_some(link.open.own_epoch)
+        (link.told >= Told::Clock).then_some(link.open.clocks.own_clock_base)
     });
     if let [(only, _)] = voices.as_slice() {
         let mut links = out.links.iter().map(|(_, link)| link);

@@ -69,7 +69,7 @@ pub(crate) fn on_ping(cx: &mut Context<'_>, at: LinkRef, ping: Ping) -> Step {
     let allowed = cx.out.link_mut(at).is_some_and(|link| {
         // Spec RNG-31.
         #[cfg(feature = "open")]
-        if link.open.routes {
+        if link.routes() {
             return link.pings.take(now, 60);
         }
         link.pings.take(now, 8)
@@ -94,13 +94,13 @@ pub(crate) fn hear_time(cx: &mut Context<'_>, at: LinkRef, unix: u32) -> bool {
     cx.clock.hint(now, UnixTime::from_secs(u64::from(unix)));
     let uptime = now.as_secs() as u32;
     if let Some(link) = cx.out.link_mut(at) {
-        link.epoch = unix.wrapping_sub(uptime);
+        link.clock_base = unix.wrapping_sub(uptime);
         link.told = link.told.max(Told::Time);
     }
     if cx.clock.listens()
-        && let Some(epoch) = median_epoch(&cx.out)
+        && let Some(clock_base) = median_clock_base(&cx.out)
     {
-        let unix = u64::from(epoch.wrapping_add(uptime));
+        let unix = u64::from(clock_base.wrapping_add(uptime));
         cx.clock.agree(now, UnixTime::from_secs(unix));
         return true;
     }
@@ -109,11 +109,15 @@ pub(crate) fn hear_time(cx: &mut Context<'_>, at: LinkRef, unix: u32) -> bool {
 
 /// The median time of the oldest neighbours, as wall time at monotonic zero. Needs at least three.
 /// With an even number, the earlier middle value is used. Spec CON-14.
-fn median_epoch(out: &Egress<'_>) -> Option<u32> {
+fn median_clock_base(out: &Egress<'_>) -> Option<u32> {
     let said = voices(out, Link::time);
-    let earlier = |of: u32| said.iter().filter(|(_, epoch)| *epoch <= of).count();
-    let epochs = said.iter().map(|(_, epoch)| *epoch);
-    let upper = epochs.filter(|it| earlier(*it) * 2 >= said.len());
+    let earlier = |of: u32| {
+        said.iter()
+            .filter(|(_, clock_base)| *clock_base <= of)
+            .count()
+    };
+    let bases = said.iter().map(|(_, clock_base)| *clock_base);
+    let upper = bases.filter(|base| earlier(*base) * 2 >= said.len());
     upper.min().filter(|_| said.len() >= 3)
 }
 
@@ -124,9 +128,9 @@ fn voices<'o>(
 ) -> heapless::Vec<(&'o Link, u32), VOICES> {
     let mut voices = heapless::Vec::<(&Link, u32), VOICES>::new();
     for (_, link) in out.links.iter() {
-        if let Some(epoch) = said(link)
+        if let Some(clock_base) = said(link)
             && voices.iter().all(|(other, _)| other.handle != link.handle)
-            && voices.push((link, epoch)).is_err()
+            && voices.push((link, clock_base)).is_err()
         {
             break;
         }

@@ -2,7 +2,7 @@
 
 use crate::api::LinkId;
 use crate::context::{Context, Step};
-use crate::egress::{LinkJob, LinkRef, Queue};
+use crate::egress::{LinkJob, Queue};
 use crate::error::{Misuse, Refusal};
 use crate::wire::Candidates;
 
@@ -18,10 +18,4 @@ pub(crate) fn on_moved(cx: &mut Context<'_>, link: LinkId, address: &[u8]) -> St
     }
     cx.out.push(at, Queue::Control, LinkJob::Observed);
     Ok(None)
-}
-
-pub(crate) fn repeat(cx: &mut Context<'_>, at: LinkRef) {
-    if cx.config.punches() {
-        cx.out.push(at, Queue::Control, LinkJob::Observed);
-    }
 }

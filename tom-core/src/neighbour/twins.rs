@@ -3,9 +3,11 @@
 
 use super::TWIN;
 use crate::api::Event;
+use crate::concern::Inputs;
 use crate::context::Context;
-use crate::egress::{Link, LinkJob, LinkRef, Queue, Twin};
+use crate::egress::{LinkJob, LinkRef, Queue};
 use crate::identity::PublicKey;
+use crate::open::Node;
 use crate::time::{Instant, Span};
 use crate::wire::{Hello, Ping};
 
@@ -14,14 +16,47 @@ const SETTLE: Span = Span::from_secs(5);
 /// How long to wait for both links to answer.
 const ANSWER: Span = Span::from_secs(3);
 
-/// A peer that has dialled this node does so again, and the older link is still up.
-pub(crate) fn second_link(cx: &mut Context<'_>, peer: &PublicKey) {
-    each_of(cx, peer, |link| {
-        if link.open.twin != Twin::Told {
-            link.open.twin = Twin::Due;
+/// The progress of checking whether two links with one key lead to two nodes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Twin {
+    /// No check is running.
+    #[default]
+    None,
+    /// A PING is due.
+    Due,
+    /// A PING was sent.
+    Asked,
+    /// The PING was answered.
+    Here,
+    /// The twin was reported.
+    Told,
+}
+
+pub(crate) struct Twins;
+
+impl<'a, H: Node<'a>> Inputs<H> for Twins {
+    fn on_second_link(host: &mut H, peer: &PublicKey) {
+        let cx = host.context();
+        cx.out.links.for_each_mut(|link| {
+            if link.peer == *peer && link.open.twin != Twin::Told {
+                link.open.twin = Twin::Due;
+            }
+        });
+        check_in(cx, SETTLE);
+    }
+
+    /// The reply to any PING shows that the peer is alive on this link.
+    fn on_pong(host: &mut H, at: LinkRef, _: Ping) {
+        if let Some(link) = host.context().out.link_mut(at)
+            && link.open.twin == Twin::Asked
+        {
+            link.open.twin = Twin::Here;
         }
-    });
-    check_in(cx, SETTLE);
+    }
+
+    fn tick(host: &mut H) {
+        check_links(host.context());
+    }
 }
 
 fn check_in(cx: &mut Context<'_>, wait: Span) {
@@ -35,16 +70,6 @@ pub(crate) fn deadline(cx: &Context<'_>) -> Option<Instant> {
     (due > 0).then(|| Instant::ZERO.plus(Span::from_secs(due)))
 }
 
-fn each_of(cx: &mut Context<'_>, peer: &PublicKey, mut what: impl FnMut(&mut Link)) {
-    let mut next = cx.out.links.oldest();
-    while let Some(idx) = next {
-        next = cx.out.links.after(idx);
-        if let Some(link) = cx.out.links.get_mut(idx).filter(|it| it.peer == *peer) {
-            what(link);
-        }
-    }
-}
-
 /// Whether the peer has another link whose state satisfies `is`.
 fn has_other(cx: &Context<'_>, at: LinkRef, peer: &PublicKey, is: impl Fn(Twin) -> bool) -> bool {
     let mut links = cx.out.links.iter();
@@ -52,7 +77,7 @@ fn has_other(cx: &Context<'_>, at: LinkRef, peer: &PublicKey, is: impl Fn(Twin) 
 }
 
 /// Pings all suspect links. Later, warns each peer that answered on two.
-pub(crate) fn tick(cx: &mut Context<'_>) {
+fn check_links(cx: &mut Context<'_>) {
     if deadline(cx).is_none_or(|due| due > cx.now) || !cx.out.has_room() {
         return;
     }
@@ -67,18 +92,11 @@ pub(crate) fn tick(cx: &mut Context<'_>) {
         let (at, peer, twin) = (LinkRef { idx, id: link.id }, link.peer, link.open.twin);
         let becomes = match twin {
             Twin::Due if has_other(cx, at, &peer, |_| true) => {
-                cx.out.push(
-                    at,
-                    Queue::Control,
-                    LinkJob::Ping(Ping {
-                        nonce,
-                        reply: false,
-                    }),
-                );
+                cx.out.push_ping(at, nonce);
                 check_in(cx, ANSWER);
                 Twin::Asked
             }
-            Twin::Here if has_other(cx, at, &peer, |it| it >= Twin::Here) => {
+            Twin::Here if has_other(cx, at, &peer, |other| other >= Twin::Here) => {
                 cx.out.push(at, Queue::Control, LinkJob::Twin);
                 Twin::Told
             }
@@ -89,15 +107,6 @@ pub(crate) fn tick(cx: &mut Context<'_>) {
         if let Some(link) = cx.out.link_mut(at) {
             link.open.twin = becomes;
         }
-    }
-}
-
-/// Records that the peer is alive on this link. The reply to any PING counts.
-pub(crate) fn on_pong(cx: &mut Context<'_>, at: LinkRef) {
-    if let Some(link) = cx.out.link_mut(at)
-        && link.open.twin == Twin::Asked
-    {
-        link.open.twin = Twin::Here;
     }
 }
 

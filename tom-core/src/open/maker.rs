@@ -1,7 +1,15 @@
-//! Allocates the tables of concerns that exist only on the heap.
+//! Declares and allocates the tables of concerns that exist only on the heap.
 
 use crate::bounded::{HeapPool, HeapTable, HeapTimers, Seed2};
 use crate::entropy::{Drbg, Seed};
+use crate::error::TableName;
+use crate::report::TableUsage;
+
+impl<T> HeapTable<T> {
+    pub(crate) fn usage(&self, name: TableName) -> TableUsage {
+        TableUsage::of(name, self.meta(), self.capacity())
+    }
+}
 
 /// Makes the tables of one concern.
 pub(crate) struct Maker {
@@ -43,4 +51,43 @@ impl Maker {
             HeapPool::new(blocks)
         }
     }
+}
+
+/// Declares a concern's `Store`, which owns its tables and its `State`, and its `Tables`, which borrow them for
+/// one input. What it `borrows` belongs to lower concerns, and is passed to `Store::view`.
+macro_rules! store {
+    (@heap Table<$entry:ty>) => { $crate::bounded::HeapTable<$entry> };
+    (@heap Timers) => { $crate::bounded::HeapTimers };
+    (@heap Pool) => { $crate::bounded::HeapPool };
+    (
+        tables { $($(#[$doc:meta])* $vis:vis $table:ident: $kind:ident $(<$entry:ty>)?),* $(,)? }
+        $state_vis:vis state: $state:ty;
+        $(borrows { $($lent:ident: $lent_type:ty),* $(,)? })?
+    ) => {
+        /// The memory of this concern.
+        #[derive(Debug)]
+        #[cfg_attr(feature = "sim-suites", derive(Clone))]
+        pub(crate) struct Store {
+            $($table: store!(@heap $kind $(<$entry>)?),)*
+            state: $state,
+        }
+
+        /// The concern's tables, lent for one input.
+        pub(crate) struct Tables<'a> {
+            $($(#[$doc])* $vis $table: $crate::bounded::$kind<'a $(, $entry)?>,)*
+            $state_vis state: &'a mut $state,
+            $($(pub(crate) $lent: $lent_type,)*)?
+        }
+
+        impl Store {
+            #[inline]
+            pub(crate) fn view<'a>(&'a mut self $($(, $lent: $lent_type)*)?) -> Tables<'a> {
+                Tables { $($table: self.$table.view(),)* state: &mut self.state, $($($lent,)*)? }
+            }
+
+            pub(crate) fn give_back(&mut self) {
+                $(self.$table.give_back();)*
+            }
+        }
+    };
 }

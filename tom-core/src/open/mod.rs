@@ -1,28 +1,56 @@
 //! The open network: the concerns of nodes that find each other. Feature `open`.
 //!
-//! The list below is the only one. Each concern in it gets its memory, frames, ticks, records and
-//! reseeding from here. `stand_in.rs` replaces this module when the feature is off.
+//! The list below is the only one. Each concern in it gets its memory, frames, contents, commands, notifications,
+//! records and reseeding from here. `stand_in.rs` replaces this module when the feature is off.
+
+#[macro_use]
+mod maker;
 
 pub(crate) mod accounts;
+pub(crate) mod audits;
+pub(crate) mod compat_0_1;
 pub(crate) mod custody;
 pub(crate) mod encounters;
 pub(crate) mod gossip;
-mod maker;
+pub(crate) mod neighbours;
 mod network;
+pub(crate) mod notices;
 pub(crate) mod overlay;
+pub(crate) mod peers;
 pub(crate) mod prekeys;
 pub(crate) mod presence;
+pub(crate) mod ring;
+mod tasks;
 pub(crate) mod traversal;
 
-pub(crate) use network::{Network, Node, Stores};
+pub(crate) use network::{Concerns, Network, Node, Stores, assert_disjoint};
+
+use crate::neighbour::{clocks, twins};
 
 /// Gives `$make` the concerns in the order of their ticks, each with its variant of `OpenJob` if it has one.
+/// Those after the semicolon have inputs too, but keep their state in the overlay's store or in the links.
 macro_rules! concerns {
     ($make:ident) => {
         $make! {
-            overlay: Overlay, gossip: Gossip, custody: Custody, prekeys, traversal,
-            accounts: Accounts, presence, encounters
+            overlay: Overlay, gossip: Gossip, notices, custody: Custody, prekeys, traversal,
+            accounts: Accounts, presence, encounters;
+            super::ring::Store, super::audits::Store, super::compat_0_1::Store,
+            super::clocks::Clocks, super::twins::Twins
         }
     };
 }
 use concerns;
+
+/// What each concern notes about one link. It lies in the link's entry, and so goes with the link.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PerLink {
+    pub(crate) peers: peers::LinkState,
+    pub(crate) neighbours: neighbours::LinkState,
+    pub(crate) ring: ring::LinkState,
+    pub(crate) accounts: accounts::LinkState,
+    pub(crate) custody: custody::LinkState,
+    pub(crate) traversal: traversal::LinkState,
+    pub(crate) encounter: encounters::Encounter,
+    pub(crate) clocks: clocks::LinkState,
+    pub(crate) twin: twins::Twin,
+}

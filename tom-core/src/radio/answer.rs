@@ -54,7 +54,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let trail = self
             .trails
             .iter()
-            .rposition(|it| it.carried && it.name() == [n0, n1]);
+            .rposition(|trail| trail.carried && trail.name() == [n0, n1]);
         self.pass_back(
             trail.ok_or(DropReason::RespUnknown)?,
             first,
@@ -69,7 +69,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let at = self
             .trails
             .iter()
-            .position(|it| it.name() == name && it.is_proven_by::<C>(&secret));
+            .position(|trail| trail.name() == name && trail.is_proven_by::<C>(&secret));
         let Some((at, trail)) = at.and_then(|at| Some((at, *self.trails.get(at)?))) else {
             return if arrival.direct {
                 Err(DropReason::AckUnknown)
@@ -81,7 +81,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let ours = id_of_ack(&trail, &secret);
         if let Some(at) = self
             .queue
-            .find(|it| it.id == ours && it.peer == arrival.to && it.patience > 0)
+            .find(|item| item.id == ours && item.peer == arrival.to && item.patience > 0)
         {
             self.queue.remove(at);
         }
@@ -122,7 +122,10 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
 
     /// Answers a copy of an envelope that is proven already. Returns false if it is not. Spec RAD-28.
     pub(super) fn answer_again(&mut self, at: usize, arrival: Arrival) -> bool {
-        let Some((trail, secret)) = self.trails.get(at).and_then(|it| Some((*it, it.secret?)))
+        let Some((trail, secret)) = self
+            .trails
+            .get(at)
+            .and_then(|trail| Some((*trail, trail.secret?)))
         else {
             return false;
         };
@@ -159,7 +162,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let id = self.queue.items.get(at)?.id;
         if self
             .queue
-            .find(|it| it.id == id && it.peer == to && it.stage != Stage::Idle)
+            .find(|item| item.id == id && item.peer == to && item.stage != Stage::Idle)
             .is_some()
         {
             self.queue.remove(at);
@@ -174,7 +177,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let trail = self
             .trails
             .get_mut(at)
-            .filter(|it| Some(it.back) != from.map(Back::Air))?;
+            .filter(|trail| Some(trail.back) != from.map(Back::Air))?;
         trail.pass(first).then_some(())?;
         let trail = *trail;
         match trail.back {
@@ -210,8 +213,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let (reference, rest) = match body {
             Body::Ack(proofs) => {
                 for proof in proofs {
-                    let proves = |it: &Trail| {
-                        it.reference == proof.reference && it.is_proven_by::<C>(&proof.secret)
+                    let proves = |trail: &Trail| {
+                        trail.reference == proof.reference && trail.is_proven_by::<C>(&proof.secret)
                     };
                     if let Some(at) = self.trails.iter().position(proves) {
                         self.settle(at, proof.secret, true);
@@ -225,7 +228,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             } if code != NackCode::NoRoute => (reference, rest.get(..1)?),
             Body::Nack { .. } | Body::Seal { .. } | Body::Data { .. } => return None,
         };
-        let from_air = |it: &Trail| it.reference == reference && matches!(it.back, Back::Air(_));
+        let from_air =
+            |trail: &Trail| trail.reference == reference && matches!(trail.back, Back::Air(_));
         self.pass_back(
             self.trails.iter().position(from_air)?,
             head.kind.vt(),

@@ -21,7 +21,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let known = self
             .trails
             .iter()
-            .rposition(|it| it.id == id && (waiting.is_some() || now.since(it.at) < HOUR));
+            .rposition(|trail| trail.id == id && (waiting.is_some() || now.since(trail.at) < HOUR));
         let Some(trail) = known else {
             return false;
         };
@@ -35,7 +35,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         } else if self
             .trails
             .get(trail)
-            .is_some_and(|it| it.back != Back::Air(arrival.from))
+            .is_some_and(|trail| trail.back != Back::Air(arrival.from))
             && let Some((at, (item, _))) = waiting.and_then(|at| Some((at, self.queue.get(at)?)))
         {
             if item.patience == 1 || (item.insists && item.count == 1) {
@@ -52,12 +52,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
 
     /// A whole routed item has arrived, and is held at `at`. It stays only if it has further business.
     pub(super) fn on_routed(&mut self, keys: &impl Keys, at: usize, arrival: Arrival) -> Step {
-        let id = self.queue.items.get(at).map(|it| it.id);
+        let id = self.queue.items.get(at).map(|item| item.id);
         let step = self.route(keys, at, arrival);
         // Other items may have left the queue meanwhile.
         if let Some(at) = self
             .queue
-            .find(|it| Some(it.id) == id && it.stage == Stage::Idle)
+            .find(|item| Some(item.id) == id && item.stage == Stage::Idle)
         {
             self.queue.finish(at);
         }
@@ -80,7 +80,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             let seen = self
                 .trails
                 .get(old)
-                .is_some_and(|it| it.attempts & bit != 0 && now.since(it.at) < HOUR);
+                .is_some_and(|trail| trail.attempts & bit != 0 && now.since(trail.at) < HOUR);
             if (arrival.direct || !seen) && self.answer_again(old, arrival) {
                 return Ok(());
             }
@@ -162,7 +162,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             .queue
             .items
             .iter()
-            .rposition(|it| it.id == id && it.stage == Stage::Idle);
+            .rposition(|item| item.id == id && item.stage == Stage::Idle);
         if let Some((item, bytes)) = at.and_then(|at| self.queue.get(at)) {
             item.count = if bytes.len() <= whole {
                 1
@@ -230,9 +230,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             && self.budget.when(half, Lane::Messages) > self.now;
         let to = self.next_hop(head.dst).filter(|_| waits)?;
         let mut queued = self.queue.items.iter();
-        let first =
-            queued.find(|it| it.stage == Stage::Queued && it.peer == to && it.due > self.now);
-        Some(first.map_or(self.after(self.times.round_trip), |it| it.due))
+        let first = queued
+            .find(|item| item.stage == Stage::Queued && item.peer == to && item.due > self.now);
+        Some(first.map_or(self.after(self.times.round_trip), |item| item.due))
     }
 
     /// Queues a routed item that starts at this node.

@@ -150,12 +150,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.joining
             .guests
             .iter()
-            .filter(|it| !it.leaves)
-            .map(|it| &it.key)
+            .filter(|guest| !guest.leaves)
+            .map(|guest| &guest.key)
     }
 
     pub(super) fn joining_at(&self) -> Instant {
-        let guests = self.joining.guests.iter().map(|it| it.until);
+        let guests = self.joining.guests.iter().map(|guest| guest.until);
         guests.fold(
             self.joining.call_at.min(self.joining.beacon_at),
             Instant::min,
@@ -196,7 +196,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                 );
             }
         }
-        for guest in self.joining.guests.iter_mut().filter(|it| it.until <= now) {
+        for guest in self
+            .joining
+            .guests
+            .iter_mut()
+            .filter(|guest| guest.until <= now)
+        {
             (guest.leaves, guest.until) = (true, NEVER);
         }
     }
@@ -285,9 +290,13 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     fn admit(&mut self, key: PublicKey, unix: u32) -> Step {
         let age = self.unix().and_then(|now| now.checked_sub(unix));
         let (guests, handle) = (&mut self.joining.guests, key.handle());
-        let known = guests.iter().position(|it| it.key == key && !it.leaves);
+        let known = guests
+            .iter()
+            .position(|guest| guest.key == key && !guest.leaves);
         if age.is_none_or(|age| u64::from(age) > 2 * HOUR.as_secs())
-            || guests.iter().any(|it| it.key == key && it.unix >= unix)
+            || guests
+                .iter()
+                .any(|guest| guest.key == key && guest.unix >= unix)
         {
             return Err(DropReason::Replay);
         }
@@ -317,11 +326,14 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.joining
             .guests
             .iter_mut()
-            .find(|it| it.handle == handle)
+            .find(|guest| guest.handle == handle)
     }
 
     pub(super) fn is_guest(&self, handle: Handle) -> bool {
-        self.joining.guests.iter().any(|it| it.handle == handle)
+        self.joining
+            .guests
+            .iter()
+            .any(|guest| guest.handle == handle)
     }
 
     pub(super) fn guest_awaited(&mut self, handle: Handle) {

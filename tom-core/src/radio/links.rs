@@ -84,8 +84,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                 continue;
             };
             match Envelope::parse(bytes) {
-                Ok(it) if it.head.kind.is_answer() => {
-                    let _or_repeated = self.answer_from_node(&it.head, it.body, bytes);
+                Ok(envelope) if envelope.head.kind.is_answer() => {
+                    let _or_repeated = self.answer_from_node(&envelope.head, envelope.body, bytes);
                 }
                 Ok(_) if self.send_envelope(link, bytes).is_some() => {}
                 Ok(_) | Err(_) => self.stats.refused = self.stats.refused.wrapping_add(1),
@@ -96,8 +96,11 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     /// The node has closed or refused one of the mesh's links. It is offered again in a minute.
     pub fn close(&mut self, now: Instant, link: LinkId) {
         self.tick(now);
-        let guests = self.joining.guests.iter_mut().map(|it| &mut it.offer);
-        if let Some(offer) = guests.chain([&mut self.channel]).find(|it| it.link == link) {
+        let guests = self.joining.guests.iter_mut().map(|guest| &mut guest.offer);
+        if let Some(offer) = guests
+            .chain([&mut self.channel])
+            .find(|offer| offer.link == link)
+        {
             offer.next = Next::Up(self.now.plus(OFFER_AGAIN));
         }
     }
@@ -113,7 +116,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn poll_input<'b>(&mut self, buf: &'b mut [u8]) -> Option<Input<'b>> {
         let now = self.now;
-        while let Some(at) = self.joining.guests.iter().position(|it| it.leaves) {
+        while let Some(at) = self.joining.guests.iter().position(|guest| guest.leaves) {
             let offer = self.joining.guests.remove(at).offer;
             if offer.up_at().is_none() {
                 return Some(Input::Link(LinkEvent::Down { link: offer.link }));
@@ -123,10 +126,10 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             .joining
             .guests
             .iter_mut()
-            .map(|it| (&mut it.offer, it.key));
+            .map(|guest| (&mut guest.offer, guest.key));
         let mut offers = core::iter::once((&mut self.channel, CHANNEL)).chain(guests);
         if let Some((next, link, peer)) =
-            offers.find_map(|(it, peer)| Some((it.step(now)?, it.link, peer)))
+            offers.find_map(|(offer, peer)| Some((offer.step(now)?, offer.link, peer)))
         {
             return self.offer(next, link, peer, buf);
         }
@@ -185,7 +188,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     /// Frames the next envelope that waits for the node.
     fn next_envelope(&mut self, buf: &mut [u8]) -> Option<(LinkId, usize)> {
         loop {
-            let at = self.queue.find(|it| it.for_node.is_some())?;
+            let at = self.queue.find(|item| item.for_node.is_some())?;
             let (item, bytes) = self.queue.get(at)?;
             let (link, len) = (item.for_node.take()?, frame(buf, &[bytes]));
             if item.stage == Stage::Idle {
@@ -202,7 +205,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let trail = self
             .trails
             .iter_mut()
-            .find(|it| it.tell_taken || it.tell_proof)?;
+            .find(|trail| trail.tell_taken || trail.tell_proof)?;
         let link = if let Back::Node(link) = trail.back {
             link
         } else {
@@ -226,7 +229,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     }
 
     pub(super) fn offers_at(&self) -> Instant {
-        let guests = self.joining.guests.iter().map(|it| &it.offer);
+        let guests = self.joining.guests.iter().map(|guest| &guest.offer);
         guests
             .chain([&self.channel])
             .filter_map(Offer::up_at)
@@ -244,7 +247,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                     .0
                     .wrapping_add(self.joining.numbered.into()),
             );
-            if self.joining.guests.iter().all(|it| it.offer.link != link) {
+            if self
+                .joining
+                .guests
+                .iter()
+                .all(|guest| guest.offer.link != link)
+            {
                 return link;
             }
         }

@@ -171,11 +171,11 @@ impl MeshSettings {
     /// One is out of range.
     pub fn check(&self) -> Result<(), MeshError> {
         let sound = match self.medium {
-            Medium::Lora(it) => {
-                (7..=12).contains(&it.spreading)
-                    && (7_800..=1_625_000).contains(&it.bandwidth)
-                    && (5..=8).contains(&it.coding)
-                    && it.preamble >= 6
+            Medium::Lora(lora) => {
+                (7..=12).contains(&lora.spreading)
+                    && (7_800..=1_625_000).contains(&lora.bandwidth)
+                    && (5..=8).contains(&lora.coding)
+                    && lora.preamble >= 6
             }
             Medium::Line { bytes_per_second } => bytes_per_second >= 4,
         };

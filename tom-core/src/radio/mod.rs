@@ -183,14 +183,14 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     /// When [`tick`](Self::tick) is due, or the mesh [wants the air](Self::wants_air).
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        let items = self.queue.items.iter().map(|it| {
-            if it.stage == Stage::Sent {
-                it.due.min(it.until)
+        let items = self.queue.items.iter().map(|item| {
+            if item.stage == Stage::Sent {
+                item.due.min(item.until)
             } else {
-                it.until
+                item.until
             }
         });
-        let trails = self.trails.iter().map(|it| it.at.plus(MAX_LIFE));
+        let trails = self.trails.iter().map(|trail| trail.at.plus(MAX_LIFE));
         let others = [self.air_at(), self.joining_at(), self.offers_at()];
         items
             .chain(trails)
@@ -205,12 +205,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.now = now;
         for at in (0..self.queue.items.len()).rev() {
             match self.queue.items.get(at) {
-                Some(it) if it.until <= now => self.queue.remove(at),
-                Some(it) if it.stage == Stage::Sent && it.due <= now => self.unanswered(at),
+                Some(item) if item.until <= now => self.queue.remove(at),
+                Some(item) if item.stage == Stage::Sent && item.due <= now => self.unanswered(at),
                 Some(_) | None => {}
             }
         }
-        self.trails.retain(|it| now.since(it.at) < MAX_LIFE);
+        self.trails.retain(|trail| now.since(trail.at) < MAX_LIFE);
         self.tick_joining();
     }
 
@@ -235,7 +235,11 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     /// The bytes of the items that it holds.
     #[must_use]
     pub fn held(&self) -> usize {
-        self.queue.items.iter().map(|it| usize::from(it.len)).sum()
+        self.queue
+            .items
+            .iter()
+            .map(|item| usize::from(item.len))
+            .sum()
     }
 
     fn short(&self) -> Short {

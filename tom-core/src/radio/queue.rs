@@ -106,7 +106,7 @@ impl<const N: usize, const BYTES: usize> Queue<N, BYTES> {
     pub(super) fn push(&mut self, item: Item) -> Option<usize> {
         let len = usize::from(item.len);
         while self.items.is_full() || self.bytes.len() + len > BYTES {
-            self.remove(self.find(|it| it.stage == Stage::Gathering)?);
+            self.remove(self.find(|item| item.stage == Stage::Gathering)?);
         }
         self.bytes.resize(self.bytes.len() + len, 0).ok()?;
         self.items.push(item).ok()?;
@@ -118,7 +118,7 @@ impl<const N: usize, const BYTES: usize> Queue<N, BYTES> {
     }
 
     pub(super) fn outgoing(&self, id: Id) -> Option<usize> {
-        self.find(|it| it.id == id && it.is_outgoing())
+        self.find(|item| item.id == id && item.is_outgoing())
     }
 
     fn range(&self, at: usize) -> Option<core::ops::Range<usize>> {
@@ -126,7 +126,7 @@ impl<const N: usize, const BYTES: usize> Queue<N, BYTES> {
             .items
             .iter()
             .take(at)
-            .map(|it| usize::from(it.len))
+            .map(|item| usize::from(item.len))
             .sum();
         Some(start..start + usize::from(self.items.get(at)?.len))
     }
@@ -160,9 +160,9 @@ impl<const N: usize, const BYTES: usize> Queue<N, BYTES> {
         let waiting = || {
             self.items
                 .iter()
-                .filter(|it| it.lane == Lane::Messages && it.is_outgoing())
+                .filter(|item| item.lane == Lane::Messages && item.is_outgoing())
         };
         waiting().count() < N * 5 / 8
-            && waiting().map(|it| usize::from(it.len)).sum::<usize>() + len <= BYTES / 2
+            && waiting().map(|item| usize::from(item.len)).sum::<usize>() + len <= BYTES / 2
     }
 }

@@ -144,7 +144,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     fn on_got(&mut self, id: Id, from: Short) {
         if let Some(at) = self
             .queue
-            .find(|it| it.id == id && it.peer == from && it.is_outgoing())
+            .find(|item| item.id == id && item.peer == from && item.is_outgoing())
         {
             self.queue.finish(at);
             self.window = (self.window / 2).max(LEAST_WINDOW);
@@ -230,7 +230,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let name = (Stage::Gathering, frag.id, frag.len, frag.count);
         let known = self
             .queue
-            .find(|it| (it.stage, it.id, it.len, it.count) == name);
+            .find(|item| (item.stage, item.id, item.len, item.count) == name);
         known
             .or_else(|| {
                 // A sender that has spent its airtime goes on within an hour.

@@ -66,7 +66,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             self.queue
                 .items
                 .iter()
-                .find(|it| it.wants(lane) && it.due <= now)
+                .find(|item| item.wants(lane) && item.due <= now)
         };
         // A message that is due may leave with a GOT, so that forwarding takes one packet.
         let affordable = self
@@ -103,7 +103,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             let Some((item, bytes)) = self
                 .queue
                 .get(at)
-                .filter(|(it, _)| it.wants(lane) && it.due <= now && it.peer == to)
+                .filter(|(item, _)| item.wants(lane) && item.due <= now && item.peer == to)
             else {
                 continue;
             };
@@ -177,7 +177,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         };
         // Time for the slowest repeat of a flood, or for a request for parts after a silence.
         let echo = times.reply + 3 * times.packet + 24 * times.slot + jitter;
-        for item in self.queue.items.iter_mut().filter(|it| it.due == NEVER) {
+        for item in self.queue.items.iter_mut().filter(|item| item.due == NEVER) {
             item.due = match item.stage {
                 Stage::Gathering if item.flood && (1..=FLOOD_REPEATS).contains(&item.tries) => {
                     after(echo)
@@ -191,7 +191,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                 Stage::Sent if item.count > 1 => after(times.reply + 3 * times.packet + 2 * jitter),
                 Stage::Sent => after(times.reply + times.packet + (jitter << item.tries.min(2))),
             };
-            let trail = self.trails.iter_mut().find(|it| it.id == item.id);
+            let trail = self.trails.iter_mut().find(|trail| trail.id == item.id);
             if let Some(trail) =
                 trail.filter(|_| item.stage == Stage::Sent && item.lane == Lane::Messages)
             {
@@ -241,8 +241,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             .queue
             .items
             .iter()
-            .filter(|it| it.wants(lane))
-            .map(|it| it.due);
+            .filter(|item| item.wants(lane))
+            .map(|item| item.due);
         let Some(due) = items.chain(owes.then_some(Instant::ZERO)).min() else {
             return NEVER;
         };
@@ -260,18 +260,18 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     /// The airtime of a packet with all that waits in a lane. The mesh waits for that much, since one full packet
     /// is cheaper than several short ones.
     fn next_airtime(&self, lane: Lane) -> Span {
-        let size = |it: &Item| {
-            if it.stage == Stage::Gathering {
+        let size = |item: &Item| {
+            if item.stage == Stage::Gathering {
                 MISSING
             } else {
-                FRAG_HEAD + usize::from(it.len)
+                FRAG_HEAD + usize::from(item.len)
             }
         };
         let items: usize = self
             .queue
             .items
             .iter()
-            .filter(|it| it.wants(lane))
+            .filter(|item| item.wants(lane))
             .map(size)
             .sum();
         self.settings
@@ -286,9 +286,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             .items
             .iter()
             .take(ahead)
-            .filter(|it| it.wants(Lane::Messages));
-        let left = |it: &Item| {
-            usize::from(it.len) * it.parts().count_ones() as usize / usize::from(it.count)
+            .filter(|item| item.wants(Lane::Messages));
+        let left = |item: &Item| {
+            usize::from(item.len) * item.parts().count_ones() as usize / usize::from(item.count)
         };
         let bytes = len + waiting.map(left).sum::<usize>();
         let (medium, part) = (self.settings.medium, self.part_size());
@@ -312,7 +312,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let id = self.trails.get(self.trail(reference)?)?.id;
         let at = self
             .queue
-            .find(|it| it.id == id && it.stage == Stage::Queued)?;
+            .find(|item| item.id == id && item.stage == Stage::Queued)?;
         let due = self.queue.items.get(at)?.due;
         Some(self.departure(at + 1, 0).max(due).since(now))
     }

@@ -98,11 +98,13 @@ impl Trail {
 
 impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, BYTES, GUESTS, C> {
     pub(super) fn trail(&self, reference: Reference) -> Option<usize> {
-        self.trails.iter().position(|it| it.reference == reference)
+        self.trails
+            .iter()
+            .position(|trail| trail.reference == reference)
     }
 
     pub(super) fn trail_of(&mut self, id: Id) -> Option<&mut Trail> {
-        self.trails.iter_mut().rfind(|it| it.id == id)
+        self.trails.iter_mut().rfind(|trail| trail.id == id)
     }
 
     /// Records a new copy. An older one that still waits for the air is dropped. Spec RAD-38.
@@ -114,17 +116,17 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             self.queue.finish(at);
         }
         if self.trails.is_full() {
-            let worth = |it: &Trail| {
+            let worth = |trail: &Trail| {
                 (
-                    self.queue.outgoing(it.id).is_some(),
-                    it.carried && it.commit.is_some() && it.secret.is_none(),
+                    self.queue.outgoing(trail.id).is_some(),
+                    trail.carried && trail.commit.is_some() && trail.secret.is_none(),
                 )
             };
             let least = self
                 .trails
                 .iter()
                 .enumerate()
-                .min_by_key(|(_, it)| worth(it));
+                .min_by_key(|(_, trail)| worth(trail));
             if let Some((at, _)) = least {
                 self.trails.remove(at);
             }
@@ -148,7 +150,10 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
 
     /// The neighbour that leads to a destination.
     pub(super) fn next_hop(&self, dst: Handle) -> Option<Short> {
-        self.routes.iter().find(|it| it.0 == dst).map(|it| it.1)
+        self.routes
+            .iter()
+            .find(|route| route.0 == dst)
+            .map(|route| route.1)
     }
 
     /// Spec RAD-24.
@@ -161,6 +166,6 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     }
 
     pub(super) fn forget(&mut self, dst: Handle) {
-        self.routes.retain(|it| it.0 != dst);
+        self.routes.retain(|route| route.0 != dst);
     }
 }

@@ -1,6 +1,6 @@
 //! How routing plugs into the node.
 
-use super::{Choice, PROBES_PER_MINUTE, Tables, Wish};
+use super::{Choice, PROBES_PER_MINUTE, RouteQuery, Tables};
 use crate::concern::Concern;
 use crate::context::{Context, Step, WORK};
 use crate::egress::{Encoded, FRAME_FLOOR, LinkRef, Queue, RoutingJob, emit};
@@ -15,35 +15,6 @@ const RETURN_LIFE: Span = Span::from_secs(24 * 3600);
 const ROUTE_LIFE: Span = Span::from_secs(6 * 3600);
 
 impl Concern for Tables<'_> {
-    type Job = RoutingJob;
-
-    fn encode(
-        &mut self,
-        cx: &mut Context<'_>,
-        at: LinkRef,
-        job: RoutingJob,
-        space: &mut [u8],
-    ) -> Encoded {
-        let frame = match job {
-            RoutingJob::Forward { idx, serial } => {
-                return self.encode_forward(cx, at, idx, serial, space);
-            }
-            RoutingJob::Probe { handle, nonce, ttl } => {
-                Frame::ReachAsk(ReachAsk { handle, nonce, ttl })
-            }
-            RoutingJob::Answer {
-                handle,
-                nonce,
-                distance,
-            } => Frame::ReachAnswer(ReachAnswer {
-                handle,
-                nonce,
-                distance,
-            }),
-        };
-        emit(&frame, space)
-    }
-
     #[inline]
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Probe, self.probe_timers.next().map(|(at, _)| at));
@@ -71,6 +42,33 @@ impl Concern for Tables<'_> {
 }
 
 impl Tables<'_> {
+    pub(crate) fn encode(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+        job: RoutingJob,
+        space: &mut [u8],
+    ) -> Encoded {
+        let frame = match job {
+            RoutingJob::Forward { idx, serial } => {
+                return self.encode_forward(cx, at, idx, serial, space);
+            }
+            RoutingJob::Probe { handle, nonce, ttl } => {
+                Frame::ReachAsk(ReachAsk { handle, nonce, ttl })
+            }
+            RoutingJob::Answer {
+                handle,
+                nonce,
+                distance,
+            } => Frame::ReachAnswer(ReachAnswer {
+                handle,
+                nonce,
+                distance,
+            }),
+        };
+        emit(&frame, space)
+    }
+
     /// Handles a neighbour's probe. A forwarded probe times out before the asker's does. Spec
     /// RTE-17.
     #[cfg_attr(not(feature = "heap"), inline(never))]
@@ -103,8 +101,8 @@ impl Tables<'_> {
         }
         let wait = cx.config.ask_wait.times(3).as_millis() / 4;
         let wait = Span::from_millis(wait);
-        let question = (ask.handle, ask.nonce, ask.ttl);
-        self.on_probe(&mut cx.out, now, wait, me, at, question);
+
+        self.on_probe(&mut cx.out, now, wait, me, at, ask);
         Ok(None)
     }
 
@@ -121,7 +119,7 @@ impl Tables<'_> {
 
     /// The neighbour that leads to a destination, if one is known to.
     pub(crate) fn known_hop(&self, cx: &Context<'_>, dst: Handle) -> Option<LinkRef> {
-        let wish = Wish {
+        let query = RouteQuery {
             dst,
             from: None,
             last: None,
@@ -130,7 +128,7 @@ impl Tables<'_> {
             asked: true,
         };
         let known = self.has_route(&cx.out, dst);
-        match self.choose(&cx.out, cx.now, wish) {
+        match self.choose(&cx.out, cx.now, query) {
             Choice::Over(at) if known => Some(at),
             Choice::Over(_) | Choice::Probe | Choice::Nowhere => None,
         }

@@ -70,12 +70,7 @@ pub(crate) struct Return {
     pub(crate) passed: bool,
 }
 
-impl Entry for Return {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.reference.0
-    }
-}
+keyed! { Return, |route| -> [u8; 8] { route.reference.0 } }
 
 /// Whether a copy is a duplicate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

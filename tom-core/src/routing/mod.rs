@@ -19,7 +19,7 @@ mod standby;
 mod waiting;
 
 pub(crate) use forward::{Copy, Forward, Return};
-pub(crate) use policy::{Choice, Guide, Wish};
+pub(crate) use policy::{Choice, RouteHint, RouteQuery};
 pub(crate) use probe::{Asker, Outcome, PROBES_PER_MINUTE, Probe};
 pub(crate) use routes::{Route, Source};
 

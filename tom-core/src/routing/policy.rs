@@ -21,9 +21,9 @@ pub(crate) enum Choice {
 
 /// What the open network says about the next hop. Spec RNG-21.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Guide {
+pub(crate) enum RouteHint {
     /// Nothing, so the usual choice applies.
-    Open,
+    None,
     Over(LinkRef),
     /// The copy waits here for its destination.
     Hold,
@@ -31,7 +31,7 @@ pub(crate) enum Guide {
 
 /// What the choice depends on.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Wish {
+pub(crate) struct RouteQuery {
     pub(crate) dst: Handle,
     /// The in-link, which is never chosen.
     pub(crate) from: Option<LinkId>,
@@ -46,10 +46,10 @@ pub(crate) struct Wish {
 
 impl Tables<'_> {
     /// The next hop for an envelope. Spec RTE-2, RTE-39, RTE-1.
-    pub(crate) fn choose(&self, out: &Egress<'_>, now: Instant, wish: Wish) -> Choice {
-        match self.choose_known(out, wish) {
+    pub(crate) fn choose(&self, out: &Egress<'_>, now: Instant, query: RouteQuery) -> Choice {
+        match self.choose_known(out, query) {
             Ok(link) => Choice::Over(link),
-            Err(direct) => match (self.choose_unknown(out, now, wish), direct) {
+            Err(direct) => match (self.choose_unknown(out, now, query), direct) {
                 (Choice::Nowhere, Some(direct)) => Choice::Over(direct),
                 (choice, _) => choice,
             },
@@ -61,20 +61,20 @@ impl Tables<'_> {
     pub(crate) fn choose_known(
         &self,
         out: &Egress<'_>,
-        wish: Wish,
+        query: RouteQuery,
     ) -> Result<LinkRef, Option<LinkRef>> {
         let usable = |at: LinkRef| {
             out.link(at)
-                .filter(|link| Some(at.id) != wish.from && link.carries(wish.frame))
+                .filter(|link| Some(at.id) != query.from && link.carries(query.frame))
         };
-        let route = self.route(wish.dst);
+        let route = self.route(query.dst);
         let direct = route
             .and_then(|route| route.direct)
             .filter(|at| usable(*at).is_some());
-        let avoid = |id: LinkId| wish.attempt > 0 && wish.last == Some(id);
+        let avoid = |id: LinkId| query.attempt > 0 && query.last == Some(id);
         // The direct link gets the first two attempts. After that it alternates with other routes.
         if let Some(direct) = direct
-            && (wish.attempt < 2 || !avoid(direct.id))
+            && (query.attempt < 2 || !avoid(direct.id))
         {
             return Ok(direct);
         }
@@ -84,18 +84,18 @@ impl Tables<'_> {
                 .iter()
                 .filter(|via| usable(via.link).is_some() && !avoid(via.link.id))
                 // After two attempts, a failed route is no better than an untried neighbour.
-                .filter(|via| wish.attempt < 2 || via.rank > RANK_FAILED)
+                .filter(|via| query.attempt < 2 || via.rank > RANK_FAILED)
                 .max_by_key(|via| (via.source == Source::Proof, via.rank))
         });
         best.map(|via| via.link).ok_or(direct)
     }
 
     /// No next hop is known, or the known one has just failed. Spec RTE-3.
-    fn choose_unknown(&self, out: &Egress<'_>, now: Instant, wish: Wish) -> Choice {
-        let from = wish.from.and_then(|id| out.link(out.find(id)?));
+    fn choose_unknown(&self, out: &Egress<'_>, now: Instant, query: RouteQuery) -> Choice {
+        let from = query.from.and_then(|id| out.link(out.find(id)?));
         let from = from.map(|link| link.handle);
         let open = |link: &crate::egress::Link| {
-            Some(link.handle) != from && link.relays && link.carries(wish.frame)
+            Some(link.handle) != from && link.relays && link.carries(query.frame)
         };
         let mut candidates = 0u32;
         let mut others = 0u32;
@@ -105,7 +105,7 @@ impl Tables<'_> {
                 continue;
             }
             candidates += 1;
-            if wish.last != Some(link.id) || wish.attempt == 0 {
+            if query.last != Some(link.id) || query.attempt == 0 {
                 others += 1;
                 only = Some(idx);
             } else if only.is_none() {
@@ -123,20 +123,20 @@ impl Tables<'_> {
         if candidates == 1 {
             return reference(only);
         }
-        let route = self.route(wish.dst);
+        let route = self.route(query.dst);
         let quiet = route
             .and_then(|route| route.quiet_until)
             .is_some_and(|until| now < until);
-        if !wish.asked && !quiet {
+        if !query.asked && !quiet {
             return Choice::Probe;
         }
         // Walk: the attempt number rotates through the neighbours, skipping the last one tried.
-        let turn = u32::from(wish.attempt) % candidates;
+        let turn = u32::from(query.attempt) % candidates;
         let mut at = None;
         let mut first = None;
         let open_links = out.links.iter().filter(|(_, link)| open(link));
         for (slot, (idx, link)) in (0u32..).zip(open_links) {
-            if wish.attempt > 0 && wish.last == Some(link.id) && others > 0 {
+            if query.attempt > 0 && query.last == Some(link.id) && others > 0 {
                 continue;
             }
             first = first.or(Some(idx));

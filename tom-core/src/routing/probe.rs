@@ -2,11 +2,11 @@
 
 use super::{Source, Tables};
 use crate::api::LinkId;
-use crate::bounded::{Entry, Idx};
+use crate::bounded::Idx;
 use crate::egress::{Egress, LinkRef, Queue, RoutingJob};
 use crate::entropy::Draw;
 use crate::time::{Instant, Span};
-use crate::wire::{Handle, MAX_REACH_TTL, REACH_UNKNOWN};
+use crate::wire::{Handle, MAX_REACH_TTL, REACH_UNKNOWN, ReachAnswer, ReachAsk};
 
 /// The most probes accepted per neighbour and minute. Spec LNK-24.
 pub(crate) const PROBES_PER_MINUTE: u32 = 8;
@@ -38,12 +38,7 @@ pub(crate) enum Asker {
     Neighbour(LinkRef, u32),
 }
 
-impl Entry for Probe {
-    type Key = u32;
-    fn key(&self) -> u32 {
-        self.nonce
-    }
-}
+keyed! { Probe, |probe| -> u32 { probe.nonce } }
 
 /// The state of a probe after an answer or a timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,7 +136,7 @@ impl Tables<'_> {
         wait: Span,
         me: Handle,
         from: LinkRef,
-        (handle, nonce, ttl): (Handle, u32, u8),
+        ReachAsk { handle, nonce, ttl }: ReachAsk,
     ) {
         let distance = if handle == me {
             0
@@ -202,8 +197,13 @@ impl Tables<'_> {
         out: &mut Egress<'_>,
         now: Instant,
         from: LinkRef,
-        (handle, nonce, distance): (Handle, u32, u8),
+        answer: ReachAnswer,
     ) -> Option<Outcome> {
+        let ReachAnswer {
+            handle,
+            nonce,
+            distance,
+        } = answer;
         let idx = self.probes.find(&nonce)?;
         let ask = self
             .probes

@@ -1,6 +1,6 @@
 //! Relaying: from an envelope for another node to a frame for the next hop. Spec: routing, "Forwarding".
 
-use super::{Asker, Choice, Copy, Forward, Guide, Return, Tables, Wish};
+use super::{Asker, Choice, Copy, Forward, Return, RouteHint, RouteQuery, Tables};
 use crate::bounded::Idx;
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Arrival, Context, Fault, Step, Trace};
@@ -19,6 +19,13 @@ fn refuse(cx: &mut Context<'_>, arrival: Arrival) -> DropReason {
     DropReason::ForwardFull
 }
 
+/// A copy that may be forwarded, and what the choice of its next hop depends on.
+#[derive(Clone, Copy)]
+pub(crate) struct AdmittedCopy {
+    pub(crate) arrival: Arrival,
+    pub(crate) query: RouteQuery,
+}
+
 impl Tables<'_> {
     /// Accepts an envelope for another node, once per attempt, and notes its return route. Spec RTE-5.
     #[inline]
@@ -29,7 +36,7 @@ impl Tables<'_> {
         bytes: &mut [u8],
         head: &Head,
         commit: Option<Commit>,
-    ) -> Result<(Arrival, Wish), DropReason> {
+    ) -> Result<AdmittedCopy, DropReason> {
         if head.hop == 0 {
             return Err(DropReason::NoHops);
         }
@@ -63,7 +70,7 @@ impl Tables<'_> {
             }
         };
         set_path(bytes, head.attempt, head.hop - 1);
-        let wish = Wish {
+        let query = RouteQuery {
             dst: head.dst,
             from: Some(link.id),
             last: last.map(|last| last.id),
@@ -75,7 +82,7 @@ impl Tables<'_> {
         if let Some(last) = last {
             self.failed(head.dst, last, false);
         }
-        Ok((arrival, wish))
+        Ok(AdmittedCopy { arrival, query })
     }
 
     /// Forwards an admitted copy, or holds it. Tells the neighbour if it was taken.
@@ -83,27 +90,23 @@ impl Tables<'_> {
     pub(crate) fn relay(
         &mut self,
         cx: &mut Context<'_>,
-        (arrival, wish): (Arrival, Wish),
+        copy: AdmittedCopy,
         bytes: &[u8],
         tell: bool,
         trace: &Trace,
-        guide: Guide,
+        hint: RouteHint,
     ) -> Step {
-        let Arrival {
-            link,
-            head,
-            reference,
-        } = arrival;
-        let step = if guide == Guide::Hold {
+        let (arrival, link) = (copy.arrival, copy.arrival.link);
+        let step = if hint == RouteHint::Hold {
             let held = self.hold(cx, arrival, bytes, tell, trace, None);
             held.map(|_| None).map_err(Fault::from)
         } else {
-            self.forward_by(cx, (arrival, wish), bytes, tell, trace, guide)
+            self.forward_by(cx, copy, bytes, tell, trace, hint)
         };
         if step.is_err() {
-            self.unnote_copy(reference, head.attempt);
+            self.unnote_copy(arrival.reference, arrival.head.attempt);
         } else if !cx.is_muted(link) {
-            cx.send_taken(link, reference);
+            cx.send_taken(link, arrival.reference);
         }
         step
     }
@@ -113,20 +116,20 @@ impl Tables<'_> {
     fn forward_by(
         &mut self,
         cx: &mut Context<'_>,
-        (arrival, wish): (Arrival, Wish),
+        AdmittedCopy { arrival, query }: AdmittedCopy,
         bytes: &[u8],
         tell: bool,
         trace: &Trace,
-        guide: Guide,
+        hint: RouteHint,
     ) -> Step {
-        let mut choice = match guide {
-            Guide::Over(to) => Choice::Over(to),
-            Guide::Open | Guide::Hold => self.choose(&cx.out, cx.now, wish),
+        let mut choice = match hint {
+            RouteHint::Over(to) => Choice::Over(to),
+            RouteHint::None | RouteHint::Hold => self.choose(&cx.out, cx.now, query),
         };
         if choice == Choice::Probe {
             let until = cx.now.plus(cx.config.ask_wait);
-            let asked = self.is_probing(wish.dst)
-                || self.probe(&mut cx.out, cx.now, wish.dst, Asker::Here, 2, until);
+            let asked = self.is_probing(query.dst)
+                || self.probe(&mut cx.out, cx.now, query.dst, Asker::Here, 2, until);
             if asked {
                 self.hold(cx, arrival, bytes, tell, trace, None)?;
                 return Ok(None);
@@ -134,9 +137,9 @@ impl Tables<'_> {
             choice = self.choose(
                 &cx.out,
                 cx.now,
-                Wish {
+                RouteQuery {
                     asked: true,
-                    ..wish
+                    ..query
                 },
             );
         }

@@ -149,7 +149,7 @@ impl Tables<'_> {
             let crowded = self.forwards.len() > self.forwards.capacity() / 2;
             let stuck = |back| {
                 self.is_jammed(cx, back)
-                    || crowded && cx.out.link(back).is_some_and(|it| it.blocked)
+                    || crowded && cx.out.link(back).is_some_and(|link| link.blocked)
             };
             let Some(back) = back.filter(|back| !stuck(*back)) else {
                 continue;

@@ -2,7 +2,6 @@
 
 use super::Tables;
 use crate::api::LinkId;
-use crate::bounded::Entry;
 use crate::egress::LinkRef;
 use crate::policy::smooth;
 use crate::time::{Instant, Short, Span};
@@ -29,12 +28,7 @@ pub(crate) struct Route {
     pub(crate) quiet_until: Option<Instant>,
 }
 
-impl Entry for Route {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.dst.0
-    }
-}
+keyed! { Route, |route| -> [u8; 8] { route.dst.0 } }
 
 /// One next hop for one destination.
 #[derive(Clone, Copy, Debug)]

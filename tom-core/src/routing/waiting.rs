@@ -1,6 +1,6 @@
 //! Copies that wait at a relay, for a route or for a blocked link. Spec: routing, "Forwarding".
 
-use super::{Choice, Tables, Wish};
+use super::{Choice, RouteQuery, Tables};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{LinkJob, LinkRef, Queue, RoutingJob};
@@ -42,7 +42,7 @@ impl Tables<'_> {
         while let Some(idx) = next {
             next = self.forwards.after(idx);
             let held = self.forwards.get(idx);
-            if held.is_some_and(|it| it.reference == reference && !it.dst.is_none()) {
+            if held.is_some_and(|copy| copy.reference == reference && !copy.dst.is_none()) {
                 self.release(cx, idx);
             }
         }
@@ -63,7 +63,7 @@ impl Tables<'_> {
                 continue;
             }
             // The probe's answers are newer than the previous attempt's failure, so avoid no link.
-            let wish = Wish {
+            let query = RouteQuery {
                 dst,
                 from: Some(forward.from.id),
                 last: None,
@@ -73,7 +73,7 @@ impl Tables<'_> {
             };
             let (reference, attempt, from) = (forward.reference, forward.attempt, forward.from);
             let (flags, expiry) = (forward.flags, forward.expiry);
-            let sent = match self.choose(&cx.out, cx.now, wish) {
+            let sent = match self.choose(&cx.out, cx.now, query) {
                 Choice::Over(to) if self.is_jammed(cx, to) => {
                     self.release(cx, idx);
                     false
@@ -131,15 +131,15 @@ impl Tables<'_> {
 
     /// Drops a copy to make room for another. Spec ACC-11.
     pub(crate) fn evict(&mut self, cx: &mut Context<'_>, idx: Idx) {
-        if let Some(it) = self.forwards.get(idx).cloned() {
+        if let Some(copy) = self.forwards.get(idx).cloned() {
             self.unqueue(cx, idx);
             self.release(cx, idx);
             self.not_forwarded(
                 cx,
-                it.reference,
-                it.attempt,
-                it.from,
-                it.expiry,
+                copy.reference,
+                copy.attempt,
+                copy.from,
+                copy.expiry,
                 NackCode::Full,
             );
         }
@@ -147,10 +147,10 @@ impl Tables<'_> {
 
     /// Takes a copy's job off its link, where it would keep other copies out.
     fn unqueue(&self, cx: &mut Context<'_>, idx: Idx) {
-        if let Some(it) = self.forwards.get(idx)
-            && let Some(to) = it.to
+        if let Some(copy) = self.forwards.get(idx)
+            && let Some(to) = copy.to
         {
-            cx.out.withdraw_copy(to, it.serial);
+            cx.out.withdraw_copy(to, copy.serial);
         }
     }
 

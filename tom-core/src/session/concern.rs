@@ -13,18 +13,6 @@ use crate::timer::Deadlines;
 use crate::wire::{ENVELOPE_AT, Head, Kind, Sid, Trailers, emit_resp_head, wrap_envelope};
 
 impl Concern for Tables<'_> {
-    type Job = SessionJob;
-
-    fn encode(
-        &mut self,
-        _: &mut Context<'_>,
-        _: LinkRef,
-        job: SessionJob,
-        space: &mut [u8],
-    ) -> Encoded {
-        self.encode_resp(job.sid, space)
-    }
-
     /// Sessions expire during housekeeping.
     fn deadlines(&mut self, _: &mut Deadlines) {}
 
@@ -47,6 +35,16 @@ impl Concern for Tables<'_> {
 }
 
 impl Tables<'_> {
+    pub(crate) fn encode(
+        &mut self,
+        _: &mut Context<'_>,
+        _: LinkRef,
+        job: SessionJob,
+        space: &mut [u8],
+    ) -> Encoded {
+        self.encode_resp(job.sid, space)
+    }
+
     /// Encodes a session's RESP, unless the session is already confirmed. Spec ENV-13.
     fn encode_resp(&self, sid: Sid, space: &mut [u8]) -> Encoded {
         let session = self

@@ -1,7 +1,7 @@
 //! The identities a node has dealt with.
 
 use super::SESSIONS_PER_CONTACT;
-use crate::bounded::{Chain, Entry, Idx, Table};
+use crate::bounded::{Chain, Idx, Table};
 use crate::error::{DropReason, Full, Refusal, TableName};
 use crate::identity::{PublicKey, SharedSecret, XPublic};
 use crate::time::{Instant, Span};
@@ -65,12 +65,7 @@ impl Contact {
     }
 }
 
-impl Entry for Contact {
-    type Key = [u8; 32];
-    fn key(&self) -> [u8; 32] {
-        *self.key.as_bytes()
-    }
-}
+keyed! { Contact, |contact| -> [u8; 32] { *contact.key.as_bytes() } }
 
 /// A reference to a contact. It does not match a later contact in the same slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

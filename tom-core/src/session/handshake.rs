@@ -59,7 +59,8 @@ impl Tables<'_> {
         let current = idx.and_then(|idx| self.sessions.get(idx));
         let worn = current.is_some_and(|session| session.rx.is_worn());
         // Its RESP was lost, and a punch waits for it. Spec NAT-35.
-        let lost = config.punches() && offer.explicit && current.is_some_and(|it| it.resp.live);
+        let lost =
+            config.punches() && offer.explicit && current.is_some_and(|session| session.resp.live);
         if recent && !worn && !lost {
             return None;
         }

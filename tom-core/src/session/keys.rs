@@ -15,7 +15,7 @@ use crate::crypto::{Key, Suite};
 use crate::time::Span;
 
 /// Messages per epoch.
-pub(crate) const EPOCH_LEN: u32 = 64;
+pub(crate) const KEY_EPOCH_LEN: u32 = 64;
 
 /// How many epochs ahead of the newest one a message may be.
 pub(crate) const MAX_AHEAD: u32 = 16;
@@ -62,7 +62,7 @@ impl TxChain {
         let n = self.next;
         self.next = n.checked_add(1)?;
         let key = self.key.clone();
-        if self.next.is_multiple_of(EPOCH_LEN) {
+        if self.next.is_multiple_of(KEY_EPOCH_LEN) {
             // Rekey now, so that an idle session holds no spent key.
             self.key = self.key.next::<C>();
         }
@@ -72,7 +72,7 @@ impl TxChain {
     /// Skips counters that may have been used before a restart. Returns `false` and changes nothing
     /// if `n` is in the past, or too far ahead for a receiver.
     pub(crate) fn skip_to<C: Suite>(&mut self, n: u32) -> bool {
-        let ahead = (n / EPOCH_LEN).saturating_sub(self.next / EPOCH_LEN);
+        let ahead = (n / KEY_EPOCH_LEN).saturating_sub(self.next / KEY_EPOCH_LEN);
         if n < self.next || ahead > MAX_AHEAD {
             return false;
         }

@@ -162,12 +162,7 @@ pub(crate) struct Pending {
     pub(crate) created: Instant,
 }
 
-impl Entry for Pending {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.reference.0
-    }
-}
+keyed! { Pending, |pending| -> [u8; 8] { pending.reference.0 } }
 
 /// This node's session parameters.
 pub(crate) fn own_terms(config: &Settings) -> Terms {

@@ -166,7 +166,7 @@ impl Storage for Heap {
 
     #[cfg(feature = "open")]
     fn open_usage(&self) -> alloc::vec::Vec<TableUsage> {
-        self.open.iter().flat_map(|it| it.usage()).collect()
+        self.open.iter().flat_map(|stores| stores.usage()).collect()
     }
 
     fn give_back(&mut self) {

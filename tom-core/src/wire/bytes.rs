@@ -143,7 +143,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Truncates the output to `len` bytes.
-    pub(super) fn back_to(&mut self, len: usize) {
+    pub(super) fn truncate(&mut self, len: usize) {
         self.at = self.at.min(len);
     }
 }

@@ -12,37 +12,17 @@ pub(super) const ASKS_ACK: u8 = 0x80;
 pub(super) const HAS_ORIG: u8 = 0x40;
 pub(super) const KIND: u8 = 0x3F;
 
-/// The type of a content. Numbers 4 (PREKEY) and 5 (ACKMAP) are reserved.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-pub enum ContentKind {
-    /// Padding. Its bytes are ignored.
-    Pad = 0,
-    /// Application data.
-    Bytes = 1,
-    /// References of messages the application has read.
-    Read = 2,
-    /// Where the sender may be reached.
-    Candidates = 3,
-}
-
-impl ContentKind {
-    /// The kind with this number; `None` for unknown and reserved ones.
-    #[must_use]
-    pub const fn from_code(code: u8) -> Option<Self> {
-        match code {
-            0 => Some(Self::Pad),
-            1 => Some(Self::Bytes),
-            2 => Some(Self::Read),
-            3 => Some(Self::Candidates),
-            _ => None,
-        }
-    }
-
-    /// The kind's number.
-    #[must_use]
-    pub const fn code(self) -> u8 {
-        self as u8
+coded! {
+    /// The type of a content. Numbers 4 (PREKEY) and 5 (ACKMAP) are reserved.
+    pub enum ContentKind {
+        /// Padding. Its bytes are ignored.
+        Pad = 0,
+        /// Application data.
+        Bytes = 1,
+        /// References of messages the application has read.
+        Read = 2,
+        /// Where the sender may be reached.
+        Candidates = 3,
     }
 }
 

@@ -6,42 +6,23 @@ mod tests;
 /// The protocol version this code speaks, in the high half of an envelope's first byte.
 pub const VERSION: u8 = 1;
 
-/// What an envelope carries.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-pub enum Kind {
-    /// A 0-RTT message, which is sealed to a public key and needs no session.
-    Seal = 1,
-    /// The answer to a SEAL that offered a session.
-    Resp = 2,
-    /// A message in a session.
-    Data = 3,
-    /// Proofs of delivery.
-    Ack = 4,
-    /// A hint that an envelope got no further.
-    Nack = 5,
+coded! {
+    /// What an envelope carries.
+    pub enum Kind {
+        /// A 0-RTT message, which is sealed to a public key and needs no session.
+        Seal = 1,
+        /// The answer to a SEAL that offered a session.
+        Resp = 2,
+        /// A message in a session.
+        Data = 3,
+        /// Proofs of delivery.
+        Ack = 4,
+        /// A hint that an envelope got no further.
+        Nack = 5,
+    }
 }
 
 impl Kind {
-    /// The kind with this number; `None` for unknown and reserved ones.
-    #[must_use]
-    pub const fn from_code(code: u8) -> Option<Self> {
-        match code {
-            1 => Some(Self::Seal),
-            2 => Some(Self::Resp),
-            3 => Some(Self::Data),
-            4 => Some(Self::Ack),
-            5 => Some(Self::Nack),
-            _ => None,
-        }
-    }
-
-    /// The kind's number, 1..=5.
-    #[must_use]
-    pub const fn code(self) -> u8 {
-        self as u8
-    }
-
     /// The envelope's first byte for this kind.
     #[must_use]
     pub const fn vt(self) -> u8 {

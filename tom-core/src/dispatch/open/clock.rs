@@ -1,24 +1,43 @@
 //! What follows when this node's time steps. Spec: conventions, "A clock that is wrong".
 
+use crate::concern::Inputs;
 use crate::crypto::Suite;
 use crate::dispatch::World;
-use crate::dispatch::door::Door;
+use crate::egress::LinkRef;
 use crate::identity::Keys;
-use crate::neighbour::clocks;
-use crate::open::overlay;
+use crate::neighbour::clocks::{self, Clocks};
+use crate::open::Concerns;
+use crate::open::ring::note_change;
+use crate::wire::Hello;
+
+impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for Clocks {
+    fn on_clock_fed(world: &mut World<'_, K, C>) {
+        let lately = world.cx.clock.stepped_lately(world.cx.now);
+        if !world.check_clock() && lately {
+            // A neighbour that missed the last HELLO would keep the old time for the life of the
+            // link.
+            clocks::greet_all(&mut world.cx);
+        }
+    }
+
+    fn on_clock_heard(world: &mut World<'_, K, C>, at: LinkRef, hello: &Hello) {
+        clocks::hear_own_clock(&mut world.cx, at, hello);
+        world.check_clock();
+    }
+}
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Compares this node's clock with its neighbours'. True: its time has stepped. Spec CON-15, CON-16.
-    pub(super) fn check_clock(&mut self) -> bool {
+    fn check_clock(&mut self) -> bool {
         let Some(by) = clocks::compare_clocks(&mut self.cx) else {
             return false;
         };
         self.move_ends(by);
-        if let Some(overlay) = self.open.overlay() {
+        if let Some(ring) = self.open.ring() {
             // The peer record has the wrong time, and would block one with an earlier time.
-            overlay.state.own.clear();
+            ring.peers.state.own.clear();
         }
-        overlay::changed(self);
+        note_change(self);
         clocks::greet_all(&mut self.cx);
         true
     }
@@ -35,6 +54,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 custody.withdraw(&mut self.cx, id);
             }
         }
-        self.message_accepted();
+        Concerns::on_message_accepted(self);
     }
 }

@@ -3,25 +3,19 @@
 use crate::api::MessageState;
 use crate::bounded::Idx;
 use crate::context::Step;
-use crate::crypto::Suite;
-use crate::delivery::{Found, Receipt, Settled, Why};
+use crate::crypto::{self, Suite};
+use crate::delivery::{self, Found, Settled};
 use crate::dispatch::World;
-use crate::dispatch::door::Door;
+use crate::dispatch::door::Prekeys;
 use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::identity::Keys;
-use crate::open::custody;
-use crate::open::custody::{Deposit, Due, Host as _, LATER, Proven};
-use crate::open::overlay::{Aim, Via};
-use crate::time::{Instant, Span};
+use crate::open::custody::{self, Deposit, Due, Host as _, LATER, Proven};
+use crate::open::encounters::Host as _;
+use crate::open::ring::Via;
+use crate::time::Instant;
 use crate::wire::open::{CustodyFrame, CustodyFrameType};
-use crate::wire::{MessageId, Proof, Reference, Secret};
-use crate::{crypto, delivery};
-
-/// The body of the PAD that is a return notice.
-const BACK: &[u8] = b"back";
-/// A run of messages from one sender draws one notice in this time.
-const NOTICE_AGAIN: Span = Span::from_secs(10);
+use crate::wire::{MessageId, Proof};
 
 impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
     #[inline]
@@ -32,15 +26,15 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
             custody.view(),
             &mut self.cx,
             &mut self.routing,
-            overlay.view(),
+            overlay.view().ring,
         ))
     }
 
     fn custody_frame(&mut self, via: Via, kind: CustodyFrameType, body: &[u8]) -> Option<Step> {
         let stores = self.open.0.as_mut()?;
-        let (mut custody, mut overlay, mut accounts) = (
+        let (mut custody, mut ring, mut accounts) = (
             stores.custody.as_mut()?.view(),
-            stores.overlay.as_mut()?.view(),
+            stores.overlay.as_mut()?.view().ring,
             stores.accounts.as_mut()?.view(),
         );
         let frame = CustodyFrame::parse(kind, body).map_err(Into::into);
@@ -48,7 +42,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
             custody.on_frame(
                 &mut self.cx,
                 &self.routing,
-                &mut overlay,
+                &mut ring,
                 &mut accounts,
                 via,
                 frame,
@@ -64,20 +58,21 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
         while let Some(idx) = next {
             next = self.delivery.outbox.after(idx);
             let both = self.open.custody().zip(self.delivery.outbox.get(idx));
-            let again =
-                match both.map_or(Due::Done, |(it, message)| it.deposit_due(&self.cx, message)) {
-                    Due::Done => None,
-                    Due::At(at) => Some(at),
-                    // Continue in the next tick, unless this one made no progress.
-                    Due::Now if left == 0 && made == 0 => Some(now.plus(LATER)),
-                    Due::Now if left == 0 => Some(now),
-                    Due::Now => {
-                        left -= 1;
-                        let found_room = self.deposit(idx) != Deposit::NoRoom;
-                        made += u32::from(found_room);
-                        (!found_room).then(|| now.plus(LATER))
-                    }
-                };
+            let again = match both.map_or(Due::Done, |(custody, message)| {
+                custody.deposit_due(&self.cx, message)
+            }) {
+                Due::Done => None,
+                Due::At(at) => Some(at),
+                // Continue in the next tick, unless this one made no progress.
+                Due::Now if left == 0 && made == 0 => Some(now.plus(LATER)),
+                Due::Now if left == 0 => Some(now),
+                Due::Now => {
+                    left -= 1;
+                    let found_room = self.deposit(idx) != Deposit::NoRoom;
+                    made += u32::from(found_room);
+                    (!found_room).then(|| now.plus(LATER))
+                }
+            };
             deposit_at = deposit_at.into_iter().chain(again).min();
         }
         if let Some(custody) = self.open.custody() {
@@ -86,7 +81,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
         left
     }
 
-    fn remember_own(&mut self, reference: Reference, (id, secret): (MessageId, Secret)) -> bool {
+    fn remember_own(&mut self, id: MessageId, Proof { reference, secret }: Proof) -> bool {
         let Some(Found::Live(idx)) = self.delivery.find_id(id) else {
             return false;
         };
@@ -115,39 +110,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         {
             let current = false;
             self.on_settled(Settled { current, ..settled }, Some(link));
-        } else if let Some((mut custody, cx, _, mut overlay)) = self.custody() {
-            custody.accept_proof(cx, &mut overlay, link, proof, (place, dst));
+        } else if let Some((mut custody, cx, _, mut ring)) = self.custody() {
+            custody.accept_proof(cx, &mut ring, link, proof, place, dst);
         }
         Ok(true)
-    }
-
-    /// Tells the sender of a message from custody that this node is back. Spec: custody, "Coming back".
-    pub(crate) fn send_return_notice(&mut self, receipt: &Receipt) -> Option<()> {
-        let (sender, now) = (receipt.contact.handle, self.cx.now);
-        let overlay = self.open.overlay()?;
-        let told = |(to, at)| to == sender && now.since(at) < NOTICE_AGAIN;
-        if !self.cx.out.link(receipt.arrival.link)?.open.routes
-            || self.routing.linked_to(&self.cx, sender).is_some()
-            || overlay.state.notice.is_some_and(told)
-        {
-            return None;
-        }
-        overlay.state.notice = Some((sender, now));
-        let aim = Aim {
-            anywhere: true,
-            ..Aim::at_node(sender, 0)
-        };
-        let at = overlay.first_hop(&self.cx, aim)?;
-        let key = self.session.contacts.get(receipt.contact)?.key;
-        self.send_pad_once(at, &key, BACK).map(drop)
-    }
-
-    /// Retries the messages for a PAD's sender, if it is a return notice.
-    pub(crate) fn note_return_notice(&mut self, receipt: &Receipt, pad: &[u8]) {
-        if pad == BACK {
-            self.delivery
-                .retry_for(&self.cx, receipt.contact.handle, Why::Route);
-        }
     }
 
     /// Seals a message as a 0-RTT message, which needs no session, and gives that to custody.
@@ -180,7 +146,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if deposit == Deposit::Made {
             let proof = delivery::Proof::of(message, sealed.id.reference(), sealed.secret);
             self.delivery.remember(proof);
-            self.offer_deposit();
+            if let Some((mut encounters, cx, mut custody, _)) = self.encounters() {
+                encounters.offer_all(cx, &mut custody);
+            }
         }
         deposit
     }

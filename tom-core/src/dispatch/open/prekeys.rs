@@ -1,12 +1,16 @@
 //! Prekeys come with peer records, and `session` seals and decrypts with them. Spec: prekeys.
 
+use crate::api::Event;
+use crate::bounded::Idx;
 use crate::context::Arrival;
 use crate::crypto::Suite;
 use crate::dispatch::World;
+use crate::dispatch::door::Prekeys;
 use crate::error::DropReason;
 use crate::identity::Keys;
+use crate::open::ring::note_change;
 use crate::open::{overlay, prekeys};
-use crate::session::{Contact, ContactRef, Decrypted, Me, Recover};
+use crate::session::{Contact, ContactRef, Decrypted, Me, Recover, SealRequest, Sealed};
 use crate::wire::Handle;
 use crate::wire::open::{Beat, Prekey};
 
@@ -14,17 +18,60 @@ impl<'a, K: Keys, C: Suite> prekeys::Host<'a> for World<'a, K, C> {
     type Suite = C;
 
     fn prekey_ready(&mut self) {
-        overlay::changed(self);
+        note_change(self);
+    }
+}
+
+impl<K: Keys, C: Suite> Prekeys for World<'_, K, C> {
+    fn with_prekey(&mut self, request: SealRequest) -> SealRequest {
+        let prekey = self.prekey_for(request.contact, request.expiry);
+        SealRequest { prekey, ..request }
+    }
+
+    fn note_sealed(&mut self, request: &SealRequest, sealed: &Sealed) {
+        let at = request.contact;
+        if request.prekey.is_none()
+            && matches!(sealed.recover, Recover::Seal(_))
+            && let Some(mut prekeys) = self.open.prekeys()
+            && prekeys.is_news(at.handle)
+            && let Some(contact) = self.session.contacts.get(at)
+        {
+            let peer = contact.key;
+            self.cx.out.notify(Event::NoPrekey { peer });
+        }
+    }
+
+    fn prekey_lost(&mut self, idx: Idx, at: ContactRef) {
+        let message = self.delivery.outbox.get(idx);
+        let head = message.and_then(|message| self.cx.out.pool.parts(message.envelope).next());
+        let kid = head.and_then(|head| head.get(crate::wire::KID_AT));
+        if kid.is_none_or(|kid| *kid == 0) {
+            return;
+        }
+        if let Some(mut prekeys) = self.open.prekeys() {
+            prekeys.lost(at.handle);
+        }
+        self.session.contacts.allow_renewal(at);
+    }
+
+    fn decrypt_by_prekey(
+        &mut self,
+        bytes: &mut [u8],
+        arrival: &Arrival,
+        evicted: &mut Option<Contact>,
+    ) -> Option<Result<Decrypted, DropReason>> {
+        let kid = *bytes.get(crate::wire::KID_AT)?;
+        (kid != 0).then(|| self.decrypt_with(kid, bytes, arrival, evicted))
     }
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Stores the prekey in a contact's peer record. Spec PRE-4.
-    pub(super) fn remember_prekey(&mut self, handle: Handle, record: &Beat<'_>) {
-        if let Some(prekey) = record.prekey
-            && self.session.contacts.0.find(&record.key).is_some()
+    pub(super) fn remember_prekey(&mut self, handle: Handle, peer_record: &Beat<'_>) {
+        if let Some(prekey) = peer_record.prekey
+            && self.session.contacts.0.find(&peer_record.key).is_some()
             && let Some(mut prekeys) = self.open.prekeys()
-            && prekeys.remember(handle, prekey, record.head.time)
+            && prekeys.remember(handle, prekey, peer_record.head.time)
         {
             self.seal_to_prekey(handle);
         }
@@ -49,26 +96,23 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    pub(super) fn prekey_for(&mut self, contact: ContactRef, expiry: u32) -> Option<Prekey> {
+    fn prekey_for(&mut self, contact: ContactRef, expiry: u32) -> Option<Prekey> {
         let handle = contact.handle;
         let stores = self.open.0.as_mut()?;
         let mut prekeys = stores.prekeys.as_mut()?.view();
         // It may have become a contact after its peer record came.
         if let Some(overlay) = stores.overlay.as_mut().map(overlay::Store::view)
-            && let Some(peer) = overlay
-                .peers
-                .find(&handle.0)
-                .and_then(|idx| overlay.peers.get(idx))
-            && let Some(record) = peer.record()
-            && let Some(prekey) = record.prekey
+            && let Some(peer) = overlay.ring.peers.get(handle)
+            && let Some(peer_record) = peer.peer_record()
+            && let Some(prekey) = peer_record.prekey
         {
-            prekeys.remember(handle, prekey, record.head.time);
+            prekeys.remember(handle, prekey, peer_record.head.time);
         }
         prekeys.of(handle, u64::from(expiry) + self.cx.config.skew.as_secs())
     }
 
     /// Decrypts a 0-RTT message with the prekey it names. Spec PRE-6.
-    pub(super) fn decrypt_with(
+    fn decrypt_with(
         &mut self,
         kid: u8,
         bytes: &mut [u8],
@@ -77,7 +121,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     ) -> Result<Decrypted, DropReason> {
         let (head, reference) = (&arrival.head, arrival.reference);
         let prekeys = self.open.prekeys();
-        let own = prekeys.as_ref().and_then(|it| it.own(kid));
+        let own = prekeys.as_ref().and_then(|prekeys| prekeys.own(kid));
         let (keys, x) = own
             .ok_or(DropReason::UnknownKid)?
             .opener::<K, C>(self.me.keys);

@@ -1,171 +1,156 @@
 //! Where envelopes meet the ring. Spec: ring, "Messages".
 
+use crate::api::LinkId;
 use crate::bounded::Idx;
+use crate::concern::{Concern, NewCopy};
 use crate::context::Arrival;
 use crate::crypto::{self, Suite};
-use crate::delivery::{Purpose, Settled};
-use crate::dispatch::World;
-use crate::egress::LinkRef;
+use crate::delivery::{Purpose, RetryCause, Settled};
+use crate::dispatch::door::Relaying;
+use crate::dispatch::{World, each_concern};
+use crate::egress::{Encoded, LinkRef, Queue, RoutingJob};
 use crate::identity::{Keys, PublicKey};
-use crate::open::overlay::{Aim, dial_relays, dial_towards, find_shortcut};
-use crate::routing::{Asker, Guide, Wish};
+use crate::open::neighbours::head;
+use crate::open::ring::{self, dial_relays, find_shortcut};
+use crate::routing::{RouteHint, RouteQuery};
 use crate::session::SealRequest;
 use crate::wire::{
-    Class, ContentHead, ContentKind, ENVELOPE_AT, MAX_HOPS, Proof, Reference, Trailers, set_path,
-    wrap_envelope,
+    Class, ContentHead, ContentKind, ENVELOPE_AT, Handle, MAX_HOPS, Proof, Reference, Trailers,
+    set_path, wrap_envelope,
 };
 
-/// From this attempt on, a sender also looks for a shortcut. Spec OVL-22.
-const SHORTCUT_FROM: u8 = 2;
 /// From this session counter on, a conversation is worth a lasting link. Spec ACC-20.
 const SUBNET_FROM: u32 = 8;
 /// The lifetime of a probe in seconds. Its recipient has to remember it for that long.
-const PROBE_LIFE: u64 = 60;
+const RELAY_PROBE_LIFE: u64 = 60;
+
+impl<'a, K: Keys, C: Suite> ring::Host<'a> for World<'a, K, C> {
+    #[inline]
+    fn ring(&mut self) -> Option<ring::Borrowed<'_, 'a>> {
+        Some((self.open.ring()?, &mut self.cx, &mut self.routing))
+    }
+
+    fn look_up_among_old_nodes(&mut self, target: Handle, relays: u8) {
+        if let Some(mut overlay) = self.open.overlay() {
+            let (ring, cx) = (&mut overlay.ring, &self.cx);
+            overlay
+                .compat
+                .look_up(ring, cx, &self.routing, target, relays);
+        }
+    }
+
+    fn neighbours_changed(&mut self) {
+        each_concern!(self.on_neighbours(&mut self.cx));
+    }
+
+    /// The route is a guess, like the answer to a reachability probe.
+    fn route_found(&mut self, dst: Handle, at: LinkRef) {
+        if let Some(ring) = self.open.ring() {
+            self.routing
+                .keep_routes(dst, |over| ring.is_last_relay(&self.cx, over, dst));
+        }
+        self.routing.answered(dst, at, 2, self.cx.now);
+        self.delivery.retry_for(&self.cx, dst, RetryCause::Route);
+        if let Some(mut custody) = self.open.custody() {
+            custody.on_route(&mut self.cx, dst, at);
+        }
+        if self.cx.config.forwards() {
+            self.routing.forward_waiting(&mut self.cx, dst);
+        }
+    }
+
+    fn listed(&mut self, at: LinkRef, heads: &[u32]) {
+        let named = |dst: Handle| heads.contains(&head(dst));
+        let (copies, outbox) = (&self.routing.forwards, &self.delivery.outbox);
+        let held = copies.filter(|copy| copy.to.is_none() && copy.from != at);
+        let own = outbox.values().map(|message| message.contact.handle);
+        let mut waiting = heapless::Vec::<Handle, 16>::new();
+        for dst in held.map(|copy| copy.dst).chain(own) {
+            if named(dst) && !self.routing.reaches(&self.cx, dst) && !waiting.contains(&dst) {
+                let _the_others_retry = waiting.push(dst);
+            }
+        }
+        for dst in waiting {
+            self.route_found(dst, at);
+        }
+        if let Some(mut custody) = self.open.custody() {
+            custody.on_sighted(&self.cx, named);
+        }
+    }
+
+    fn send_relay_probe(&mut self, at: LinkRef, to: &PublicKey) -> Option<Proof> {
+        self.send_pad_once(at, to, &[])
+    }
+
+    fn close_link(&mut self, id: LinkId) {
+        self.close(id);
+    }
+}
+
+impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
+    #[inline]
+    fn route_own(&mut self, idx: Idx, query: RouteQuery) -> Option<LinkRef> {
+        self.cx.config.open.as_ref()?;
+        let message = self.delivery.outbox.get(idx)?;
+        let (reference, taken_by) = (message.reference, message.link.filter(|_| message.taken));
+        ring::route_own(self, reference, query, taken_by)
+    }
+
+    #[inline]
+    fn route_copy(&mut self, arrival: &Arrival, query: RouteQuery, len: usize) -> RouteHint {
+        if self.cx.config.open.is_none() {
+            return RouteHint::None;
+        }
+        let hint = ring::route_copy(self, arrival, query);
+        if let Some(RouteHint::Over(to)) = hint {
+            // The copy needs room on a blocked link. Spec ACC-11.
+            let (from, dst, cx, routing) =
+                (arrival.link, query.dst, &mut self.cx, &mut self.routing);
+            let new = NewCopy { from, dst, len };
+            while routing.is_jammed(cx, to)
+                && cx.out.has_room()
+                && let Some(mut accounts) = self.open.accounts()
+                && accounts.give_way(cx, routing, new, |copy| copy.to == Some(to))
+            {}
+        }
+        hint.unwrap_or(RouteHint::None)
+    }
+
+    #[inline]
+    fn encode_copy(
+        &mut self,
+        at: LinkRef,
+        queue: Queue,
+        job: RoutingJob,
+        space: &mut [u8],
+    ) -> Option<Encoded> {
+        let mut accounts = self.open.accounts()?;
+        accounts.encode_in_turn(&mut self.cx, &mut self.routing, at, queue, job, space)
+    }
+
+    fn is_relay_probe(&mut self, at: LinkRef, reference: Reference) -> bool {
+        self.open
+            .ring()
+            .is_some_and(|ring| ring.is_relay_probe(at, reference))
+    }
+
+    fn proven_over_relay(&mut self, settled: &Settled, at: LinkRef) -> bool {
+        self.credit_proof(settled, at);
+        self.shorten_route(settled, at)
+    }
+
+    fn may_probe_reach(&mut self, dst: Handle) -> bool {
+        self.open.ring().is_none_or(|mut ring| {
+            self.routing.reaches(&self.cx, dst) || ring.peers.may_probe_reach(dst, self.cx.now)
+        })
+    }
+}
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// The first hop of a message. Spec RNG-22.
-    #[inline(never)]
-    pub(super) fn route_own(&mut self, idx: Idx, wish: Wish) -> Option<LinkRef> {
-        let message = self.delivery.outbox.get(idx)?;
-        let (reference, last) = (message.reference, message.link.filter(|_| message.taken));
-        self.seek_beside_ring(wish);
-        // A second copy over the same link lets the relays behind it find out which of them lost the first.
-        let overlay = self.open.overlay()?;
-        let again = wish.attempt % 2 == 1
-            && !overlay.is_small()
-            && last.is_some_and(|at| {
-                overlay.neighbour(at).is_some() && !overlay.is_named_by(at, wish.dst)
-            });
-        self.next_hop(reference, wish, MAX_HOPS, last.filter(|_| again))
-    }
-
-    /// The next hop of a copy. Spec RNG-21.
-    #[inline(never)]
-    pub(super) fn route_copy(&mut self, arrival: &Arrival, wish: Wish) -> Guide {
-        // A node outside the open network cannot look by itself.
-        let outsider = self
-            .cx
-            .out
-            .link(arrival.link)
-            .is_some_and(|link| link.greeted && !link.open.takes_part);
-        let sought = outsider && self.seek_beside_ring(wish);
-        if let Some(to) = self.next_hop(arrival.reference, wish, arrival.head.hop - 1, None) {
-            return Guide::Over(to);
-        }
-        let Some(overlay) = self
-            .open
-            .overlay()
-            .filter(|_| self.routing.linked_to(&self.cx, wish.dst).is_none())
-        else {
-            return Guide::Open;
-        };
-        let (old, enclosed) = (overlay.is_old_node(wish.dst), overlay.is_enclosed());
-        let waits = enclosed || sought && overlay.is_among_old_nodes();
-        if old {
-            // Spec BRG-3.
-            dial_towards(self, wish.dst, 2);
-        }
-        if waits && !self.routing.reaches(&self.cx, wish.dst) {
-            Guide::Hold
-        } else {
-            Guide::Open
-        }
-    }
-
-    /// A direct link, a route that has not failed, `preferred`, or the ring's choice.
-    fn next_hop(
-        &mut self,
-        reference: Reference,
-        wish: Wish,
-        hops: u8,
-        preferred: Option<LinkRef>,
-    ) -> Option<LinkRef> {
-        let mut overlay = self.open.overlay()?;
-        let last = wish.last.filter(|_| wish.attempt > 0);
-        let direct = self.routing.linked_to(&self.cx, wish.dst);
-        let known = self.routing.choose_known(&self.cx.out, wish).ok();
-        let known =
-            known.filter(|at| Some(*at) == direct || !self.routing.has_failed(wish.dst, at.id));
-        let aim = Aim {
-            from: wish.from,
-            avoid: last,
-            hops,
-            anywhere: wish.from.is_none() && !overlay.is_small(),
-            ..Aim::at_node(wish.dst, wish.frame)
-        };
-        let along_ring = || {
-            overlay
-                .next_hop(&self.cx, aim)
-                .filter(|at| !overlay.is_small() || Some(at.id) != last)
-        };
-        let to = known
-            .or(preferred.filter(|at| Some(*at) != direct))
-            .or_else(along_ring)
-            .or_else(|| {
-                direct.filter(|at| {
-                    overlay.is_enclosed()
-                        && Some(at.id) != wish.from
-                        && self
-                            .cx
-                            .out
-                            .link(*at)
-                            .is_some_and(|it| it.carries(wish.frame))
-                })
-            })?;
-        overlay.expect_answer(&mut self.cx, to);
-        // After more attempts, the recipient was probably away.
-        if let Some(lost_on) = last
-            .and_then(|id| self.cx.out.find(id))
-            .filter(|at| *at != to && Some(*at) != direct)
-        {
-            overlay.note_retry(
-                reference,
-                Some(lost_on).filter(|_| wish.attempt <= SHORTCUT_FROM),
-                wish.from,
-            );
-        }
-        Some(to)
-    }
-
-    /// Looks for other ways if the ring has failed, or may not know the destination. Spec OVL-22.
-    fn seek_beside_ring(&mut self, wish: Wish) -> bool {
-        let Some(overlay) = self
-            .open
-            .overlay()
-            .filter(|_| !self.routing.reaches(&self.cx, wish.dst))
-        else {
-            return false;
-        };
-        let old = overlay
-            .peer(wish.dst)
-            .map_or_else(|| overlay.is_among_old_nodes(), |peer| !peer.routes);
-        if wish.attempt == 1
-            && !overlay.is_small()
-            && self
-                .cx
-                .out
-                .links
-                .iter()
-                .any(|(_, link)| link.greeted && link.relays && !link.open.takes_part)
-        {
-            // The destination may be behind a relay that is outside the open network.
-            let (now, wait) = (self.cx.now, self.cx.config.ask_wait);
-            self.routing.probe(
-                &mut self.cx.out,
-                now,
-                wish.dst,
-                Asker::Here,
-                2,
-                now.plus(wait),
-            );
-        }
-        (old || wish.attempt >= SHORTCUT_FROM) && find_shortcut(self, wish.dst, 2)
-    }
-
     /// Returns whether two nodes have talked enough for an introduction. If that has brought no link, they meet
     /// at the recipient's home. Spec RNG-23, OVL-22.
-    pub(super) fn shorten_route(&mut self, settled: &Settled, at: LinkRef) -> bool {
-        let Some(mut overlay) = self.open.overlay().filter(|it| !it.is_small()) else {
+    fn shorten_route(&mut self, settled: &Settled, at: LinkRef) -> bool {
+        let Some(mut ring) = self.open.ring().filter(|ring| !ring.is_small()) else {
             return true;
         };
         let dst = settled.contact.handle;
@@ -174,10 +159,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .session
             .filter(|_| settled.purpose == Purpose::Application)
             .map_or(0, |(_, n)| n);
-        if counter > 1 && !overlay.is_last_relay(&self.cx, at, dst) {
+        if counter > 1 && !ring.is_last_relay(&self.cx, at, dst) {
             find_shortcut(self, dst, 1);
         } else if counter >= SUBNET_FROM
-            && let Some(other) = overlay.join_subnet(&self.cx, at, dst)
+            && let Some(other) = ring.join_subnet(&self.cx, at, dst)
         {
             self.routing.keep_routes(dst, |over| over != at);
             dial_relays(self, dst, |_, relay| relay == other);
@@ -193,12 +178,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         to: &PublicKey,
         body: &[u8],
     ) -> Option<Proof> {
-        let expiry = u32::try_from(
-            self.cx
-                .unix()?
-                .saturating_add(PROBE_LIFE + self.cx.config.skew.as_secs()),
-        )
-        .ok()?;
+        let life = RELAY_PROBE_LIFE + self.cx.config.skew.as_secs();
+        let expiry = u32::try_from(self.cx.unix()?.saturating_add(life)).ok()?;
         let head = ContentHead {
             kind: ContentKind::Pad,
             asks_ack: body.is_empty(),
@@ -228,10 +209,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         envelope.copy_from_slice(cx.scratch.get(..sealed.len)?);
         set_path(envelope, 0, MAX_HOPS);
         let len = wrap_envelope(&mut frame, sealed.len, &Trailers::NONE).ok()?;
-        let sent = self
-            .open
-            .overlay()?
-            .post(&mut cx.out, cx.now, at, &[frame.get(..len)?]);
+        let mut neighbours = self.open.ring()?.neighbours;
+        let sent = neighbours.queue_frame(&mut cx.out, cx.now, at, &[frame.get(..len)?]);
         sent.then_some(Proof {
             reference: sealed.id.reference(),
             secret: sealed.secret,

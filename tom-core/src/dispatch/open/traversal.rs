@@ -7,7 +7,7 @@ use crate::crypto::Suite;
 use crate::delivery::{FRAMING, Message, Receipt};
 use crate::dispatch::World;
 use crate::dispatch::door::Traversal;
-use crate::egress::{LinkRef, Prepared};
+use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
 use crate::neighbour::observed;
@@ -21,61 +21,6 @@ use crate::wire::{CandidateList, Candidates};
 const LINK_WAIT: Span = Span::from_secs(10);
 
 impl<'a, K: Keys, C: Suite> Host<'a> for World<'a, K, C> {
-    fn session_missing(&mut self, peer: &PublicKey) {
-        if let Some(at) = self.session.contacts.find(peer) {
-            self.replace_lost_resp(at);
-        }
-    }
-
-    /// The driver may have other ways than UDP to reach these addresses. Spec NAT-22.
-    fn punch_failed(&mut self, peer: &PublicKey, candidates: &CandidateList) {
-        let Some(at) = self.session.contacts.find(peer) else {
-            return;
-        };
-        let mut list = [0; CANDIDATES_LEN];
-        if !self.linked(at)
-            && !candidates.as_slice().is_empty()
-            && let Some(list) = candidates
-                .emit(&mut list)
-                .ok()
-                .and_then(|len| list.get(..len))
-        {
-            self.session.note_candidates(&mut self.cx, at, list);
-            self.session.dial(&mut self.cx, at);
-        }
-        self.send_signal(at);
-    }
-}
-
-impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
-    fn offer_punch(&mut self, at: ContactRef) -> bool {
-        if !self.cx.config.punches() || self.linked(at) {
-            return false;
-        }
-        let both = self.open.traversal().zip(self.session.contacts.get(at));
-        let offered = both.is_some_and(|(mut it, contact)| it.offer(self.cx.now, contact.key));
-        self.send_signal(at);
-        offered
-    }
-
-    fn send_signal(&mut self, at: ContactRef) {
-        let mut list = [0; CANDIDATES_LEN];
-        if let Some(mut traversal) = self.open.traversal()
-            && let Some(peer) = self.session.contacts.get(at).map(|it| it.key)
-            && self
-                .session
-                .sending(self.cx.now, self.cx.config, at)
-                .is_some()
-            && let Some(signal) =
-                traversal.take_signal(&self.cx, &peer, self.routing.relayed_rtt(at.handle))
-            && let Ok(len) = signal.emit(self.cx.own.addresses().as_slice(), &mut list)
-            && let Some(list) = list.get(..len)
-        {
-            // If the outbox has no room, the punch fails as if the signal were lost.
-            self.post_candidates(peer, list);
-        }
-    }
-
     fn on_signal(&mut self, receipt: &Receipt, list: &[u8]) -> bool {
         let at = receipt.contact;
         let (Some(mut traversal), Some(contact), Some(signal), Ok(candidates)) = (
@@ -104,35 +49,75 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
         used
     }
 
-    fn on_check(&mut self, check: Check<'_>) -> Step {
-        let traversal = self.open.traversal().ok_or(DropReason::ReachUnknown);
-        let used = traversal.and_then(|mut it| it.on_check(&mut self.cx, check));
-        used.inspect_err(|reason| self.cx.stats.count(*reason))?;
-        Ok(None)
+    fn session_missing(&mut self, peer: &PublicKey) {
+        if let Some(at) = self.session.contacts.find(peer) {
+            self.replace_lost_resp(at);
+        }
     }
 
-    fn prepare_punch(&mut self, buf: &mut [u8]) -> Option<Prepared> {
-        self.open.traversal()?.prepare(&mut self.cx, buf)
+    /// The driver may have other ways than UDP to reach these addresses. Spec NAT-22.
+    fn punch_failed(&mut self, peer: &PublicKey, candidates: &CandidateList) {
+        let Some(at) = self.session.contacts.find(peer) else {
+            return;
+        };
+        let mut list = [0; CANDIDATES_LEN];
+        if !self.linked(at)
+            && !candidates.as_slice().is_empty()
+            && let Ok(len) = candidates.emit(&mut list)
+            && let Some(list) = list.get(..len)
+        {
+            self.session.note_candidates(&mut self.cx, at, list);
+            self.session.dial(&mut self.cx, at);
+        }
+        self.send_signal(at);
+    }
+}
+
+impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
+    fn offer_punch(&mut self, at: ContactRef) -> bool {
+        if !self.cx.config.punches() || self.linked(at) {
+            return false;
+        }
+        let both = self.open.traversal().zip(self.session.contacts.get(at));
+        let offered =
+            both.is_some_and(|(mut traversal, contact)| traversal.offer(self.cx.now, contact.key));
+        self.send_signal(at);
+        offered
+    }
+
+    fn send_signal(&mut self, at: ContactRef) {
+        let mut list = [0; CANDIDATES_LEN];
+        if let Some(mut traversal) = self.open.traversal()
+            && let Some(peer) = self.session.contacts.get(at).map(|contact| contact.key)
+            && self
+                .session
+                .sending(self.cx.now, self.cx.config, at)
+                .is_some()
+            && let Some(signal) =
+                traversal.take_signal(&self.cx, &peer, self.routing.relayed_rtt(at.handle))
+            && let Ok(len) = signal.emit(self.cx.own.addresses().as_slice(), &mut list)
+            && let Some(list) = list.get(..len)
+        {
+            // If the outbox has no room, the punch fails as if the signal were lost.
+            self.post_candidates(peer, list);
+        }
+    }
+
+    fn on_check(&mut self, check: Check<'_>) -> Step {
+        let traversal = self.open.traversal().ok_or(DropReason::ReachUnknown);
+        let used = traversal.and_then(|mut traversal| traversal.on_check(&mut self.cx, check));
+        used.inspect_err(|reason| self.cx.stats.count(*reason))?;
+        Ok(None)
     }
 
     fn on_moved(&mut self, link: LinkId, address: &[u8]) -> Step {
         observed::on_moved(&mut self.cx, link, address)
     }
 
-    fn ping_answered(&mut self, at: LinkRef) {
-        observed::repeat(&mut self.cx, at);
-    }
-
-    fn observed_at(&mut self, at: LinkRef, mut list: Candidates<'_>) {
-        if let Some((mut traversal, seen)) = self.open.traversal().zip(list.next()) {
-            traversal.observe(&mut self.cx, at, seen);
-        }
-    }
-
     fn launch_direct(&mut self, idx: Idx, at: ContactRef) {
         let message = self.delivery.outbox.get(idx);
-        let frame = message.map_or(0, |it| it.envelope.len() as usize + FRAMING);
-        let fits = |link: &LinkRef| self.cx.out.link(*link).is_some_and(|it| it.carries(frame));
+        let frame = message.map_or(0, |message| message.envelope.len() as usize + FRAMING);
+        let fits = |link: &LinkRef| self.cx.out.link_is(*link, |link| link.carries(frame));
         if let Some(link) = self.routing.linked_to(&self.cx, at.handle).filter(fits) {
             self.delivery.enqueue(&mut self.cx, idx, link);
             return;
@@ -160,7 +145,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(crate) fn nat(&mut self) -> NatStatus {
         self.open
             .traversal()
-            .map(|it| it.status(&self.cx))
+            .map(|traversal| traversal.status(&self.cx))
             .unwrap_or_default()
     }
 }

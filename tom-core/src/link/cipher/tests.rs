@@ -77,8 +77,8 @@ fn every_packet_is_received_once_across_a_change_of_key() {
 #[test]
 fn the_last_counter_is_used_and_none_after_it() {
     let mut rx = pair().1;
-    for epoch in 1..LIFE_PACKETS / KEY_PACKETS {
-        assert!(open(&mut rx, &at(epoch * KEY_PACKETS)).is_ok());
+    for key_epoch in 1..LIFE_PACKETS / KEY_PACKETS {
+        assert!(open(&mut rx, &at(key_epoch * KEY_PACKETS)).is_ok());
     }
     assert!(open(&mut rx, &at(LIFE_PACKETS - 1)).is_ok());
     let mut tx = Tx::new(Key::new([7; 32]));
@@ -98,7 +98,7 @@ fn a_forged_counter_one_key_ahead_changes_nothing() {
     assert_eq!(open(&mut rx, &forged), Err(Reject::BadTag));
     forged[5..9].copy_from_slice(&(2 * KEY_PACKETS).to_le_bytes());
     assert_eq!(open(&mut rx, &forged), Err(Reject::TooFar));
-    assert_eq!((rx.upto, rx.epoch, rx.seen), (0, 0, 0));
+    assert_eq!((rx.upto, rx.key_epoch, rx.seen), (0, 0, 0));
     assert_eq!(open(&mut rx, &first), Ok(b"first".to_vec()));
 }
 

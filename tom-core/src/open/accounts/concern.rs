@@ -3,42 +3,33 @@
 use super::record::KEY;
 use super::{HOUR, Store, Tables};
 use crate::api::{Record, RecordKey, RecordKind, Role};
-use crate::concern::{Concern, Inputs, Lend};
-use crate::context::{BAD, Context, Step};
-use crate::egress::{AccountsJob, Encoded, LinkRef, LocalJob, Queue};
+use crate::concern::{Concern, Inputs, Lend, NewCopy};
+use crate::context::{BAD, Context, Step, Trace};
+use crate::delivery::Receipt;
+use crate::egress::{AccountsJob, Encoded, LinkRef, LocalJob};
 use crate::entropy::Drbg;
-use crate::error::Refusal;
+use crate::error::{DropReason, Refusal};
+use crate::routing;
+use crate::session::ContactRef;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::open::{RoleFrame, RoleFrameType};
 
+/// The tables of the accounts, and those that they borrow.
+pub(crate) type Borrowed<'t, 'a> = (Tables<'t>, &'t mut Context<'a>, &'t mut routing::Tables<'a>);
+
+/// The node around the accounts.
+pub(crate) trait Host<'a>: Lend<'a, Store> {
+    fn accounts(&mut self) -> Option<Borrowed<'_, 'a>>;
+    /// Whether this node's application has written to a contact.
+    fn is_chosen(&self, contact: ContactRef) -> bool;
+}
+
 impl Concern for Tables<'_> {
-    type Job = AccountsJob;
-
-    fn encode(
-        &mut self,
-        cx: &mut Context<'_>,
-        at: LinkRef,
-        _: AccountsJob,
-        space: &mut [u8],
-    ) -> Encoded {
-        cx.out.link(at).map_or(Encoded::Gone, |link| {
-            RoleFrame::Vitals(self.vitals_for(link))
-                .emit(space)
-                .map_or(Encoded::NoRoom, Encoded::Done)
-        })
-    }
-
     #[inline]
     fn deadlines(&mut self, next: &mut Deadlines) {
-        next.add(
-            Timer::Accounts,
-            Some(
-                self.state
-                    .roles
-                    .due
-                    .map_or(self.state.step, |due| due.min(self.state.step)),
-            ),
-        );
+        let (role, step) = (self.state.roles.due, self.state.step);
+        let due = role.map_or(step, |role| role.min(step));
+        next.add(Timer::Accounts, Some(due));
     }
 
     fn streams(&mut self, visit: &mut impl FnMut(&mut Drbg)) {
@@ -58,41 +49,57 @@ impl Concern for Tables<'_> {
             let Some(link) = cx.out.links.get_mut(idx) else {
                 continue;
             };
-            if core::mem::replace(&mut link.open.has_account, link.open.active) || !link.open.active
-            {
+            let active = link.is_active();
+            if core::mem::replace(&mut link.open.accounts.has_account, active) || !active {
                 continue;
             }
             self.open_account(link.handle);
             let at = LinkRef { idx, id: link.id };
-            if link.open.has_roles {
-                cx.out.push(at, Queue::Control, AccountsJob);
+            if link.has_roles() {
+                cx.out.push_control(at, AccountsJob);
             }
             self.acted_as(cx, Role::Client);
         }
     }
 
     fn write_record(&mut self, key: RecordKey, buf: &mut [u8]) -> Option<(u32, usize)> {
-        Some((
-            self.state.stored.0,
-            (key == KEY).then(|| self.write(buf))?.ok()?,
-        ))
+        let len = (key == KEY).then(|| self.write(buf))?.ok()?;
+        Some((self.state.stored.0, len))
     }
 }
 
-impl<'a, H: Lend<'a, Store>> Inputs<H> for Store {
-    fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Option<Step> {
-        let (store, cx) = host.lend();
-        let mut accounts = store
-            .filter(|_| ftype == RoleFrameType::Vitals.code())?
-            .view();
-        let frame = RoleFrame::parse(RoleFrameType::Vitals, body);
-        if let Ok(RoleFrame::Vitals(vitals)) = frame
-            && let Some(link) = cx.out.link(at).filter(|it| it.open.active)
+impl<'a, H: Host<'a>> Inputs<H> for Store {
+    const FRAMES: &'static [u8] = &[RoleFrameType::Vitals.code()];
+
+    fn frame(host: &mut H, at: LinkRef, _: u8, body: &[u8]) -> Step {
+        let (mut accounts, cx, _) = host.accounts().ok_or(DropReason::UnknownFrame)?;
+        if let RoleFrame::Vitals(vitals) = RoleFrame::parse(RoleFrameType::Vitals, body)?
+            && let Some(link) = cx.out.link(at).filter(|link| link.is_active())
             && let Some(account) = accounts.node_mut(link.handle)
         {
             account.said = Some(vitals);
         }
-        Some(frame.map(|_| None).map_err(Into::into))
+        Ok(None)
+    }
+
+    #[inline]
+    fn on_copy(host: &mut H, copy: NewCopy) {
+        if let Some((mut accounts, cx, routing)) = host.accounts() {
+            accounts.charge_copy(cx, routing, copy);
+        }
+    }
+
+    /// A message's relay earns if this node chose the sender. Spec ACC-4.
+    #[inline]
+    fn on_message_received(host: &mut H, receipt: &Receipt, body: &[u8], _: &Trace) {
+        if host.accounts().is_some()
+            && host.is_chosen(receipt.contact)
+            && let Some((mut accounts, cx, _)) = host.accounts()
+            && let Some(link) = cx.out.link(receipt.arrival.link)
+            && link.handle != receipt.contact.handle
+        {
+            accounts.credit(link.handle, body.len());
+        }
     }
 
     fn tick(host: &mut H) {
@@ -108,7 +115,7 @@ impl<'a, H: Lend<'a, Store>> Inputs<H> for Store {
             let (store, cx) = host.lend();
             let hour = cx.unix().ok_or(Refusal::NoClock)? / HOUR.as_secs();
             store
-                .map_or(Some(()), |it| it.view().restore(record, hour))
+                .map_or(Some(()), |store| store.view().restore(record, hour))
                 .ok_or(BAD)?;
             Ok(None)
         })
@@ -116,6 +123,20 @@ impl<'a, H: Lend<'a, Store>> Inputs<H> for Store {
 }
 
 impl Tables<'_> {
+    pub(crate) fn encode(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+        _: AccountsJob,
+        space: &mut [u8],
+    ) -> Encoded {
+        cx.out.link(at).map_or(Encoded::Gone, |link| {
+            RoleFrame::Vitals(self.vitals_for(link))
+                .emit(space)
+                .map_or(Encoded::NoRoom, Encoded::Done)
+        })
+    }
+
     fn tick(&mut self, cx: &mut Context<'_>) {
         if self.state.roles.due.is_some_and(|due| due <= cx.now) {
             self.review_role(cx);

@@ -3,10 +3,10 @@
 use super::Tables;
 use super::queue::Tally;
 use crate::api::Role;
-use crate::bounded::{Entry, Idx};
+use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};
-use crate::open::overlay::block_of;
+use crate::open::neighbours::block_of;
 use crate::time::Instant;
 use crate::wire::Handle;
 use crate::wire::open::{MAX_LISTED, Vitals};
@@ -79,12 +79,7 @@ pub(super) struct Account {
     pub(super) tally: Tally,
 }
 
-impl Entry for Account {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.name
-    }
-}
+keyed! { Account, |account| -> [u8; 8] { account.name } }
 
 impl Account {
     /// Lets hours pass, and returns whether the account is still worth keeping.
@@ -124,11 +119,11 @@ impl Payer {
 
 impl Tables<'_> {
     pub(super) fn node(&self, handle: Handle) -> Option<&Account> {
-        self.nodes.get(self.nodes.find(&handle.0)?)
+        self.nodes.by_key(&handle.0)
     }
 
     pub(super) fn node_mut(&mut self, handle: Handle) -> Option<&mut Account> {
-        self.nodes.get_mut(self.nodes.find(&handle.0)?)
+        self.nodes.by_key_mut(&handle.0)
     }
 
     pub(super) fn account(&mut self, payer: Payer) -> &mut Account {
@@ -165,17 +160,17 @@ impl Tables<'_> {
 
     /// A neighbour's standing in percent, and whether it is on probation. Spec ACC-17.
     pub(super) fn standing(&self, link: &Link) -> (u8, bool) {
-        if let Some(node) = self.node(link.handle).filter(|it| it.hours >= PROBATION) {
+        if let Some(node) = self
+            .node(link.handle)
+            .filter(|node| node.hours >= PROBATION)
+        {
             return (
                 (node.amounts.weight() * 100).div_ceil(FULL_WEIGHT) as u8,
                 false,
             );
         }
-        let block = self
-            .blocks
-            .find(&block_of(link))
-            .and_then(|idx| self.blocks.get(idx));
-        let weight = block_weight(block.map_or(0, |it| it.amounts.took));
+        let block = self.blocks.by_key(&block_of(link));
+        let weight = block_weight(block.map_or(0, |block| block.amounts.took));
         ((weight * 100).div_ceil(BLOCK_WEIGHT) as u8, true)
     }
 
@@ -194,7 +189,7 @@ impl Tables<'_> {
                 && let Some((idx, _)) = self
                     .nodes
                     .iter()
-                    .min_by_key(|(_, it)| (it.linked, it.hours, u16::MAX - it.absent))
+                    .min_by_key(|(_, node)| (node.linked, node.hours, u16::MAX - node.absent))
             {
                 self.nodes.discard(idx);
             }
@@ -228,18 +223,18 @@ impl Tables<'_> {
             let took = &mut self.account(payer).amounts.took;
             *took = took.saturating_add(units(len));
         }
-        link.open.payer = node
-            .filter(|it| self.account(*it).hours >= PROBATION)
+        link.open.accounts.payer = node
+            .filter(|payer| self.account(*payer).hours >= PROBATION)
             .or(block)
             .unwrap_or_default();
-        link.open.payer
+        link.open.accounts.payer
     }
 
     /// Another node has carried an envelope for this one. Spec ACC-4.
     pub(crate) fn credit(&mut self, by: Handle, len: usize) {
         self.state.own.took = self.state.own.took.saturating_add(units(len));
-        if let Some(it) = self.node_mut(by) {
-            it.amounts.gave = it.amounts.gave.saturating_add(units(len));
+        if let Some(relay) = self.node_mut(by) {
+            relay.amounts.gave = relay.amounts.gave.saturating_add(units(len));
         }
     }
 
@@ -252,33 +247,28 @@ impl Tables<'_> {
     /// The hourly step. More than one hour has passed if the device slept. Spec ACC-5, ACC-6.
     pub(super) fn pass_hours(&mut self, cx: &Context<'_>, hours: u64) {
         self.state.own.decay(hours);
-        self.blocks.retain(|it| {
-            it.amounts.decay(hours);
-            it.amounts.took > 0
+        self.blocks.retain(|block| {
+            block.amounts.decay(hours);
+            block.amounts.took > 0
         });
-        self.nodes.retain(|it| it.age(hours) || it.linked);
+        self.nodes.retain(|node| node.age(hours) || node.linked);
         let mut newcomers = heapless::Vec::<(_, _, _, Handle), MAX_LISTED>::new();
-        for (n, (_, link)) in cx
-            .out
-            .links
-            .iter()
-            .filter(|(_, it)| it.open.active)
-            .enumerate()
-        {
+        for (n, link) in cx.out.links.filter(Link::is_active).enumerate() {
             self.open_account(link.handle);
-            if let Some(it) = self.node(link.handle).filter(|it| it.hours < PROBATION)
+            if let Some(node) = self.node(link.handle).filter(|node| node.hours < PROBATION)
                 && newcomers.iter().all(|(.., handle)| *handle != link.handle)
             {
-                let _room = newcomers.push((block_of(link), PROBATION - it.hours, n, link.handle));
+                let _room =
+                    newcomers.push((block_of(link), PROBATION - node.hours, n, link.handle));
             }
         }
         newcomers.sort_unstable();
         for block in newcomers.chunk_by(|a, b| a.0 == b.0) {
-            if let Some(it) = block
+            if let Some(node) = block
                 .first()
                 .and_then(|(.., handle)| self.node_mut(*handle))
             {
-                it.hours += 1;
+                node.hours += 1;
             }
         }
     }

@@ -11,12 +11,12 @@ mod role;
 mod tests;
 mod vitals;
 
+pub(crate) use concern::{Borrowed, Host};
 pub(crate) use ledger::{BLOCK_WEIGHT, FULL_WEIGHT, Payer};
 pub(crate) use queue::load;
 pub use vitals::{Score, VitalSigns};
 
 use super::maker::Maker;
-use crate::bounded::{HeapTable, Table};
 use crate::config::Settings;
 use crate::entropy::Drbg;
 use crate::error::TableName;
@@ -48,20 +48,22 @@ struct State {
     stored: (u32, u32),
 }
 
-/// The memory of this concern.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
-pub(crate) struct Store {
-    nodes: HeapTable<Account>,
-    blocks: HeapTable<Account>,
-    state: State,
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LinkState {
+    /// Whether the accounts know that the link is active.
+    has_account: bool,
+    /// Whether its copies get no receipts, because they are part of a flood.
+    pub(crate) muted: bool,
+    /// Who paid for its latest envelope.
+    payer: Payer,
 }
 
-/// The concern's tables, lent by the storage for one input.
-pub(crate) struct Tables<'a> {
-    nodes: Table<'a, Account>,
-    blocks: Table<'a, Account>,
-    state: &'a mut State,
+store! {
+    tables {
+        nodes: Table<Account>,
+        blocks: Table<Account>,
+    }
+    state: State;
 }
 
 impl Store {
@@ -87,23 +89,8 @@ impl Store {
 
     pub(crate) fn usage(&self) -> [TableUsage; 2] {
         [
-            (TableName::Accounts, &self.nodes),
-            (TableName::AddressBlocks, &self.blocks),
+            self.nodes.usage(TableName::Accounts),
+            self.blocks.usage(TableName::AddressBlocks),
         ]
-        .map(|(name, it)| TableUsage::of(name, it.meta(), it.capacity()))
-    }
-
-    #[inline]
-    pub(crate) fn view(&mut self) -> Tables<'_> {
-        Tables {
-            nodes: self.nodes.view(),
-            blocks: self.blocks.view(),
-            state: &mut self.state,
-        }
-    }
-
-    pub(crate) fn give_back(&mut self) {
-        self.nodes.give_back();
-        self.blocks.give_back();
     }
 }

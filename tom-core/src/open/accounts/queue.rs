@@ -5,8 +5,9 @@
 use super::Tables;
 use super::ledger::{FULL_WEIGHT, Payer, units};
 use crate::bounded::Idx;
+use crate::concern::NewCopy;
 use crate::context::Context;
-use crate::egress::{LinkRef, Queue, queue};
+use crate::egress::{Encoded, LinkRef, Queue, RoutingJob, queue};
 use crate::error::DropReason;
 use crate::policy::FixedBucket;
 use crate::routing::{self, Forward};
@@ -69,7 +70,9 @@ impl Destinations {
 }
 
 fn payer_on(cx: &Context<'_>, at: LinkRef) -> Payer {
-    cx.out.link(at).map_or(Payer::Nobody, |it| it.open.payer)
+    cx.out
+        .link(at)
+        .map_or(Payer::Nobody, |link| link.open.accounts.payer)
 }
 
 /// The waiting copies that `which` selects, oldest first. Answers are nobody's.
@@ -81,8 +84,8 @@ fn waiting<'t>(
     let copies = routing
         .forwards
         .iter()
-        .filter(move |(_, it)| !it.dst.is_none() && which(it));
-    copies.map(|(idx, it)| (idx, it, payer_on(cx, it.from)))
+        .filter(move |(_, copy)| !copy.dst.is_none() && which(copy));
+    copies.map(|(idx, copy)| (idx, copy, payer_on(cx, copy.from)))
 }
 
 /// Units divided by a weight, as a fixed-point number. Spec ACC-11, CUS-17.
@@ -100,16 +103,16 @@ impl Tables<'_> {
     fn tally<'t>(&mut self, copies: impl Iterator<Item = (Idx, &'t Forward, Payer)>) {
         for (_, copy, payer) in copies {
             let sparse = self.account(payer).sparse;
-            let (it, units) = (
+            let (tally, units) = (
                 &mut self.account(payer).tally,
                 units(copy.envelope_len as usize),
             );
-            it.units = it.units.saturating_add(units);
-            it.longest = it.longest.max(units);
-            it.waited = if sparse {
+            tally.units = tally.units.saturating_add(units);
+            tally.longest = tally.longest.max(units);
+            tally.waited = if sparse {
                 u32::MAX
             } else {
-                it.waited.max(copy.waited)
+                tally.waited.max(copy.waited)
             };
         }
     }
@@ -125,13 +128,69 @@ impl Tables<'_> {
         })
     }
 
-    /// Drops one of the copies that `which` selects, in favour of a new one with this in-link, destination and
-    /// length. False: the new one has to go itself. Spec ACC-11.
+    /// Charges a new copy, and makes room for it among those that wait. Spec ACC-3, ACC-11.
+    #[inline(never)]
+    pub(super) fn charge_copy(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &mut routing::Tables<'_>,
+        new: NewCopy,
+    ) {
+        let payer = self.charge(cx, new.from, new.len);
+        self.ration(cx, new.from, payer);
+        while !routing.has_room(cx, new.from, new.len) && cx.out.has_room() {
+            let any = routing.is_within_share(cx, new.from);
+            if !self.give_way(cx, routing, new, |copy| any || copy.from == new.from) {
+                break;
+            }
+        }
+    }
+
+    /// Encodes the copy at the front of a queue, or the one whose turn it is. Spec ACC-12.
+    #[inline(never)]
+    pub(crate) fn encode_in_turn(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &mut routing::Tables<'_>,
+        to: LinkRef,
+        queue: Queue,
+        job: RoutingJob,
+        space: &mut [u8],
+    ) -> Option<Encoded> {
+        let RoutingJob::Forward { idx: front, serial } = job else {
+            return None;
+        };
+        let copy = routing.forwards.get(front);
+        copy.filter(|copy| copy.serial == serial && !copy.dst.is_none())?;
+        // Only a copy that has had to wait has a timer.
+        let contested = routing.forward_timers.get(front).is_some();
+        let next = contested
+            .then(|| self.next_copy(cx, routing, to, queue))
+            .flatten();
+        let promoted = next.filter(|idx| {
+            let copy = routing.forwards.get(*idx);
+            copy.is_some_and(|copy| cx.out.promote(to, queue, copy.serial))
+        });
+        let idx = promoted.unwrap_or(front);
+        let copy = routing.forwards.get(idx)?;
+        let (serial, from, len) = (copy.serial, copy.from, copy.envelope_len);
+        let encoded = routing.encode(cx, to, RoutingJob::Forward { idx, serial }, space);
+        if let Encoded::Part(_) = encoded {
+            self.carried(cx, len as usize);
+            if contested {
+                Self::end_turn(cx, routing, from, to, queue);
+            }
+        }
+        Some(encoded)
+    }
+
+    /// Drops one of the copies that `which` selects, in favour of a new one. False: the new one has to go itself.
+    /// Spec ACC-11.
     pub(crate) fn give_way(
         &mut self,
         cx: &mut Context<'_>,
         routing: &mut routing::Tables<'_>,
-        (from, dst, len): (LinkRef, Handle, usize),
+        NewCopy { from, dst, len }: NewCopy,
         which: impl Fn(&Forward) -> bool + Copy,
     ) -> bool {
         let (copies, own) = (waiting(cx, routing, which), payer_on(cx, from));
@@ -160,7 +219,7 @@ impl Tables<'_> {
         };
         let its = copies
             .filter(|(.., payer)| *payer == loser)
-            .map(|(idx, it, _)| (Some(idx), it.dst));
+            .map(|(idx, copy, _)| (Some(idx), copy.dst));
         let its = its.chain((loser == own).then_some((None, dst)));
         let counts = Destinations::of(its.clone().map(|(_, dst)| dst));
         let lost = its
@@ -181,7 +240,7 @@ impl Tables<'_> {
         to: LinkRef,
         lane: Queue,
     ) -> Option<Idx> {
-        let which = move |it: &Forward| it.to == Some(to) && queue(it.flags.class()) == lane;
+        let which = move |copy: &Forward| copy.to == Some(to) && queue(copy.flags.class()) == lane;
         let copies = waiting(cx, routing, which);
         self.tally(copies.clone());
         let (mut node, mut block, mut weights) = (None, None, 0);
@@ -203,7 +262,10 @@ impl Tables<'_> {
                 .chain([turn])
                 .min_by_key(|(wait, ..)| *wait);
         }
-        let together = copies.clone().map(|(_, it, _)| it.blocks_waited).max()?;
+        let together = copies
+            .clone()
+            .map(|(_, copy, _)| copy.blocks_waited)
+            .max()?;
         let blocks = block.map(|(_, payer, units)| {
             (wait(units, weights.min(ALL_BLOCKS), together), payer, units)
         });
@@ -212,21 +274,21 @@ impl Tables<'_> {
             .chain(blocks)
             .min_by_key(|(wait, ..)| *wait)?;
         let its = copies.filter(|(.., payer)| *payer == winner);
-        let counts = Destinations::of(its.clone().map(|(_, it, _)| it.dst));
-        let (next, ..) = its.min_by_key(|(_, it, _)| counts.count(it.dst))?;
+        let counts = Destinations::of(its.clone().map(|(_, copy, _)| copy.dst));
+        let (next, ..) = its.min_by_key(|(_, copy, _)| counts.count(copy.dst))?;
         // All copies of a payer get its time, so that it keeps its place when the oldest are given up.
         self.tally(waiting(cx, routing, which));
-        routing.forwards.for_each_mut(|it| {
-            let Some(payer) = which(it).then(|| payer_on(cx, it.from)) else {
+        routing.forwards.for_each_mut(|copy| {
+            let Some(payer) = which(copy).then(|| payer_on(cx, copy.from)) else {
                 return;
             };
             let more = block
                 .filter(|_| payer.is_block())
                 .map_or(passed, |(wait, ..)| {
-                    it.blocks_waited = together.saturating_add(passed);
+                    copy.blocks_waited = together.saturating_add(passed);
                     wait
                 });
-            it.waited = self.account(payer).tally.waited.saturating_add(more);
+            copy.waited = self.account(payer).tally.waited.saturating_add(more);
         });
         self.tallies(waiting(cx, routing, which).map(|(.., payer)| payer))
             .for_each(drop);
@@ -242,30 +304,30 @@ impl Tables<'_> {
         lane: Queue,
     ) {
         let payer = payer_on(cx, from);
-        routing.forwards.for_each_mut(|it| {
-            let here = it.to == Some(to) && queue(it.flags.class()) == lane;
-            if here && payer_on(cx, it.from) == payer {
-                it.waited = 0;
+        routing.forwards.for_each_mut(|copy| {
+            let here = copy.to == Some(to) && queue(copy.flags.class()) == lane;
+            if here && payer_on(cx, copy.from) == payer {
+                copy.waited = 0;
             }
             if here && payer.is_block() {
-                it.blocks_waited = 0;
+                copy.blocks_waited = 0;
             }
         });
     }
 
     /// Decides whether the copy that has just come gets receipts, or goes first. Spec ACC-23, ACC-25.
     pub(crate) fn ration(&mut self, cx: &mut Context<'_>, from: LinkRef, payer: Payer) {
-        let (now, lost, it) = (
+        let (now, lost, overload) = (
             cx.now,
             cx.stats.drops(DropReason::ForwardFull),
             &mut self.state.overload,
         );
-        if !(core::mem::replace(&mut it.lost, lost)..lost)
-            .all(|_| it.budget.take(now, LOSSES_PER_MINUTE))
+        if !(core::mem::replace(&mut overload.lost, lost)..lost)
+            .all(|_| overload.budget.take(now, LOSSES_PER_MINUTE))
         {
-            it.until = now.plus(LATELY);
+            overload.until = now.plus(LATELY);
         }
-        let rationed = now < it.until && payer.is_block();
+        let rationed = now < overload.until && payer.is_block();
         let account = self.account(payer);
         let pause = account
             .latest
@@ -273,7 +335,7 @@ impl Tables<'_> {
             .map_or(SPARSE, |latest| now.since(latest));
         account.sparse = rationed && pause >= SPARSE;
         if let Some(link) = cx.out.link_mut(from) {
-            link.open.muted = rationed && pause < LATELY;
+            link.open.accounts.muted = rationed && pause < LATELY;
         }
     }
 }

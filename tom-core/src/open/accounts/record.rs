@@ -16,11 +16,11 @@ pub(super) const KEY: RecordKey = RecordKey {
 const STORED: usize = 64;
 
 fn rounded(amounts: Amounts) -> [u8; 2] {
-    [amounts.took, amounts.gave].map(|it| (u32::BITS - it.leading_zeros()) as u8)
+    [amounts.took, amounts.gave].map(|amount| (u32::BITS - amount.leading_zeros()) as u8)
 }
 
 fn amounts(digits: [u8; 2]) -> Amounts {
-    let [took, gave] = digits.map(|it| (1u64 << it.min(32) >> 1) as u32);
+    let [took, gave] = digits.map(|digit| (1u64 << digit.min(32) >> 1) as u32);
     Amounts { took, gave }
 }
 
@@ -29,18 +29,14 @@ impl Tables<'_> {
         let mut w = RecordWriter::new(out)?;
         w.put(&self.state.stored.1.to_le_bytes())?
             .put(&rounded(self.state.own))?;
-        let mut all: heapless::Vec<&Account, { super::NODES as usize }> = self
-            .nodes
-            .iter()
-            .map(|(_, it)| it)
-            .filter(|it| it.hours > 0)
-            .collect();
-        all.sort_unstable_by_key(|it| (PROBATION - it.hours, it.absent, it.name));
-        for it in all.iter().take(STORED) {
-            w.put(&it.name)?
-                .put(&rounded(it.amounts))?
-                .put(&[it.hours])?
-                .put(&it.absent.to_le_bytes())?;
+        let mut all: heapless::Vec<&Account, { super::NODES as usize }> =
+            self.nodes.filter(|node| node.hours > 0).collect();
+        all.sort_unstable_by_key(|node| (PROBATION - node.hours, node.absent, node.name));
+        for node in all.iter().take(STORED) {
+            w.put(&node.name)?
+                .put(&rounded(node.amounts))?
+                .put(&[node.hours])?
+                .put(&node.absent.to_le_bytes())?;
         }
         Ok(w.finish())
     }

@@ -3,8 +3,9 @@
 use super::Tables;
 use super::ledger::{FULL_WEIGHT, PROBATION};
 use crate::context::Context;
-use crate::egress::{AccountsJob, Link, Queue};
-use crate::open::overlay::{self, Advice, block_of};
+use crate::egress::{AccountsJob, Link};
+use crate::open::neighbours::block_of;
+use crate::open::ring::{self, Advice};
 use crate::policy::median;
 use crate::time::Span;
 use crate::wire::open::{MAX_LISTED, Vitals};
@@ -145,8 +146,8 @@ impl Tables<'_> {
         field: impl Fn(Vitals) -> Option<T>,
     ) -> Option<T> {
         let mut voices = heapless::LinearMap::<[u8; 8], T, MAX_LISTED>::new();
-        for (_, link) in cx.out.links.iter().filter(|(_, it)| it.open.active) {
-            if let Some(value) = self.node(link.handle).and_then(|it| field(it.said?))
+        for link in cx.out.links.filter(|link| link.is_active()) {
+            if let Some(value) = self.node(link.handle).and_then(|node| field(node.said?))
                 && !voices.contains_key(&block_of(link))
             {
                 let _room = voices.insert(block_of(link), value);
@@ -159,30 +160,30 @@ impl Tables<'_> {
     fn signs(&self, cx: &Context<'_>) -> Vitals {
         let own = self.state.signs.measured(TRUSTED);
         Vitals {
-            prompt: own.prompt.or_else(|| self.said(cx, |it| it.prompt)),
-            delay: own.delay.or_else(|| self.said(cx, |it| it.delay)),
-            lost: own.lost.or_else(|| self.said(cx, |it| it.lost)),
+            prompt: own.prompt.or_else(|| self.said(cx, |vitals| vitals.prompt)),
+            delay: own.delay.or_else(|| self.said(cx, |vitals| vitals.delay)),
+            lost: own.lost.or_else(|| self.said(cx, |vitals| vitals.lost)),
             ..own
         }
     }
 
     /// Tells the neighbours, and acts on the signs. Spec ACC-13, ACC-17, ACC-19.
-    pub(crate) fn end_epoch(&mut self, cx: &mut Context<'_>, overlay: &mut overlay::Tables<'_>) {
+    pub(crate) fn end_epoch(&mut self, cx: &mut Context<'_>, ring: &mut ring::Tables<'_>) {
         let (mut least, mut debtor, mut stayed) = (IN_DEBT, None, 0);
-        for at in overlay.neighbour_links() {
-            let Some((link, neighbour)) = cx.out.link(at).zip(overlay.neighbour(at)) else {
+        for at in ring.neighbours.links() {
+            let Some((link, neighbour)) = cx.out.link(at).zip(ring.neighbours.get(at)) else {
                 continue;
             };
             let weight = self
                 .node(link.handle)
-                .filter(|it| it.hours >= PROBATION)
-                .map_or(FULL_WEIGHT, |it| it.amounts.weight());
-            if weight < least && overlay.can_hold_mail(link.handle) {
+                .filter(|node| node.hours >= PROBATION)
+                .map_or(FULL_WEIGHT, |node| node.amounts.weight());
+            if weight < least && ring.peers.can_hold_mail(link.handle) {
                 (least, debtor) = (weight, Some(link.handle));
             }
             stayed += u32::from(neighbour.position.is_some());
-            if link.open.has_roles {
-                cx.out.push(at, Queue::Control, AccountsJob);
+            if link.has_roles() {
+                cx.out.push_control(at, AccountsJob);
             }
         }
         // The losses are spread among the others, so that a server's latest 32 samples are typical.
@@ -194,13 +195,13 @@ impl Tables<'_> {
                 .add((n * lost % (lost + stayed) < lost).into());
         }
         let signs = self.signs(cx);
-        cx.own.ring_rtt = signs.delay.map_or(overlay::RING_RTT, |it| {
-            (u16::from(it) * DELAY_UNIT).clamp(100, 1_000)
+        cx.own.ring_rtt = signs.delay.map_or(ring::RING_RTT, |delay| {
+            (u16::from(delay) * DELAY_UNIT).clamp(100, 1_000)
         });
-        overlay.advise(
+        ring.advise(
             cx,
             Advice {
-                strained: signs.prompt.is_some_and(|it| it < 15),
+                strained: signs.prompt.is_some_and(|prompt| prompt < 15),
                 more_holders: (signs.lost.unwrap_or(0) / 2).clamp(1, 4) - 1,
                 debtor,
             },
@@ -214,8 +215,10 @@ impl Tables<'_> {
             given: own.gave,
             taken: own.took,
             balance: own.balance(),
-            standing: self.said(cx, |it| Some(it.standing)),
-            probation: self.said(cx, |it| Some(it.probation)).unwrap_or(false),
+            standing: self.said(cx, |vitals| Some(vitals.standing)),
+            probation: self
+                .said(cx, |vitals| Some(vitals.probation))
+                .unwrap_or(false),
         }
     }
 
@@ -227,9 +230,9 @@ impl Tables<'_> {
             prompt: signs.prompt.map(percent),
             delay: signs
                 .delay
-                .map(|it| Span::from_millis((u16::from(it) * DELAY_UNIT).into())),
+                .map(|delay| Span::from_millis((u16::from(delay) * DELAY_UNIT).into())),
             lost: signs.lost.map(percent),
-            balance: self.said(cx, |it| Some(it.balance)),
+            balance: self.said(cx, |vitals| Some(vitals.balance)),
             ..VitalSigns::default()
         }
     }

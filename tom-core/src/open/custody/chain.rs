@@ -5,50 +5,50 @@ use crate::bounded::{Idx, Table};
 
 /// One of the two lists that every item is in.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Along {
+pub(super) enum ItemList {
     Place,
     Source,
 }
 
 /// An item's neighbours in a list.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Knot {
+pub(super) struct ListNode {
     before: Idx,
     after: Idx,
 }
 
 /// The oldest and the newest item of a list.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Ends {
+pub(super) struct ListEnds {
     pub(super) first: Idx,
     pub(super) last: Idx,
 }
 
 impl Item {
     /// The next item in a list.
-    pub(super) const fn next(&self, along: Along) -> Idx {
+    pub(super) const fn next(&self, along: ItemList) -> Idx {
         match along {
-            Along::Place => self.in_place.after,
-            Along::Source => self.in_source.after,
+            ItemList::Place => self.in_place.after,
+            ItemList::Source => self.in_source.after,
         }
     }
 
-    const fn knot(&mut self, along: Along) -> &mut Knot {
+    const fn knot(&mut self, along: ItemList) -> &mut ListNode {
         match along {
-            Along::Place => &mut self.in_place,
-            Along::Source => &mut self.in_source,
+            ItemList::Place => &mut self.in_place,
+            ItemList::Source => &mut self.in_source,
         }
     }
 }
 
-impl Ends {
+impl ListEnds {
     pub(super) const NONE: Self = Self {
         first: Idx::NONE,
         last: Idx::NONE,
     };
 
     /// Puts an item at the end.
-    pub(super) fn append(&mut self, items: &mut Table<'_, Item>, along: Along, idx: Idx) {
+    pub(super) fn append(&mut self, items: &mut Table<'_, Item>, along: ItemList, idx: Idx) {
         let last = core::mem::replace(&mut self.last, idx);
         if last.is_none() {
             self.first = idx;
@@ -65,12 +65,13 @@ impl Ends {
     pub(super) fn remove(
         &mut self,
         items: &mut Table<'_, Item>,
-        along: Along,
-        (idx, item): (Idx, &Item),
+        along: ItemList,
+        idx: Idx,
+        item: &Item,
     ) {
         let knot = match along {
-            Along::Place => item.in_place,
-            Along::Source => item.in_source,
+            ItemList::Place => item.in_place,
+            ItemList::Source => item.in_source,
         };
         if let Some(before) = items.get_mut(knot.before) {
             before.knot(along).after = knot.after;

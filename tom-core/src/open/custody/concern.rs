@@ -4,59 +4,37 @@ use super::persist::{reference_of, restore};
 use super::timers::run_timers;
 use super::{Store, Tables};
 use crate::api::{Record, RecordKey, RecordKind};
-use crate::concern::{Concern, Inputs, Lend};
+use crate::concern::{Concern, Inputs, Lend, UNKNOWN_FRAME};
 use crate::context::{Context, Step};
 use crate::egress::{CustodyJob, Encoded, LinkRef};
 use crate::entropy::Drbg;
-use crate::open::overlay;
+use crate::open::ring::{self, Via};
 use crate::routing;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::open::CustodyFrameType;
-use crate::wire::{MessageId, Reference, Secret};
+use crate::wire::{MessageId, Proof};
 
 /// Custody's tables and those it borrows.
 pub(crate) type Borrowed<'t, 'a> = (
     Tables<'t>,
     &'t mut Context<'a>,
     &'t mut routing::Tables<'a>,
-    overlay::Tables<'t>,
+    ring::Tables<'t>,
 );
 
 /// The node around custody.
-pub(crate) trait Host<'a>: overlay::Host<'a> + Lend<'a, Store> {
+pub(crate) trait Host<'a>: ring::Host<'a> + Lend<'a, Store> {
     /// `None`: the node holds no envelopes.
     fn custody(&mut self) -> Option<Borrowed<'_, 'a>>;
     /// Gives custody a frame, and lends it the accounts for that.
-    fn custody_frame(
-        &mut self,
-        via: overlay::Via,
-        kind: CustodyFrameType,
-        body: &[u8],
-    ) -> Option<Step>;
+    fn custody_frame(&mut self, via: Via, kind: CustodyFrameType, body: &[u8]) -> Option<Step>;
     /// Deposits the messages of the outbox that are due, at most `seals`. Returns what is left of `seals`.
     fn deposit_due(&mut self, seals: u32) -> u32;
     /// A deposited envelope was read back, and can prove its message. False: the message is settled.
-    fn remember_own(&mut self, reference: Reference, own: (MessageId, Secret)) -> bool;
+    fn remember_own(&mut self, id: MessageId, proof: Proof) -> bool;
 }
 
 impl Concern for Tables<'_> {
-    type Job = CustodyJob;
-
-    fn encode(
-        &mut self,
-        cx: &mut Context<'_>,
-        at: LinkRef,
-        job: CustodyJob,
-        space: &mut [u8],
-    ) -> Encoded {
-        match job {
-            CustodyJob::Check { place, from } => self.encode_check(cx, at, (place, from), space),
-            CustodyJob::Store { nonce, reference } => self.encode_store(nonce, reference, space),
-            CustodyJob::Stored { nonce, reference } => self.encode_stored(nonce, reference, space),
-            CustodyJob::HandOver(place) => self.encode_hand_over(cx, at, place, space),
-        }
-    }
-
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Custody, self.wake());
     }
@@ -77,10 +55,29 @@ impl Concern for Tables<'_> {
 }
 
 impl<'a, H: Host<'a>> Inputs<H> for Store {
+    const FRAMES: &'static [u8] = &[
+        CustodyFrameType::Check.code(),
+        CustodyFrameType::Store.code(),
+        CustodyFrameType::Stored.code(),
+    ];
+
     /// Spec CUS-2.
-    fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Option<Step> {
-        let kind = CustodyFrameType::from_code(ftype)?;
-        host.custody_frame(overlay::Via::Link(at), kind, body)
+    fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Step {
+        let kind = CustodyFrameType::from_code(ftype);
+        kind.and_then(|kind| host.custody_frame(Via::Link(at), kind, body))
+            .unwrap_or(UNKNOWN_FRAME)
+    }
+
+    fn on_message_accepted(host: &mut H) {
+        if let (Some(store), cx) = host.lend() {
+            store.view().deposit_soon(cx);
+        }
+    }
+
+    fn on_message_settled(host: &mut H, id: MessageId) {
+        if let Some((mut custody, cx, _, mut ring)) = host.custody() {
+            custody.on_settled(cx, &mut ring, id);
+        }
     }
 
     fn tick(host: &mut H) {
@@ -89,5 +86,22 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
 
     fn restored(host: &mut H, record: Record<'_>) -> Option<Step> {
         (record.key.kind == RecordKind::Custody).then(|| restore(host, record))
+    }
+}
+
+impl Tables<'_> {
+    pub(crate) fn encode(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+        job: CustodyJob,
+        space: &mut [u8],
+    ) -> Encoded {
+        match job {
+            CustodyJob::Check { place, from } => self.encode_check(cx, at, place, from, space),
+            CustodyJob::Store { nonce, reference } => self.encode_store(nonce, reference, space),
+            CustodyJob::Stored { nonce, reference } => self.encode_stored(nonce, reference, space),
+            CustodyJob::HandOver(place) => self.encode_hand_over(cx, at, place, space),
+        }
     }
 }

@@ -1,11 +1,11 @@
 //! This node gives its unproven messages to holders. Spec CUS-3.
 
 use super::persist::{forgets, persist};
-use super::{New, Tables};
+use super::{NewItem, Tables};
 use crate::context::Context;
 use crate::delivery::{Message, Purpose, SEAL_OVERHEAD};
 use crate::open::accounts::FULL_WEIGHT;
-use crate::open::overlay;
+use crate::open::ring;
 use crate::session::Sealed;
 use crate::time::{Instant, Span};
 use crate::wire::open::place_of;
@@ -84,7 +84,7 @@ impl Tables<'_> {
             return Deposit::Impossible;
         };
         let place = place_of(dst, expiry);
-        let new = New {
+        let new = NewItem {
             reference,
             place,
             dst,
@@ -106,7 +106,7 @@ impl Tables<'_> {
 
     /// Drops a message's deposited envelope after its expiry moved, so that it is deposited again.
     pub(crate) fn withdraw(&mut self, cx: &mut Context<'_>, id: MessageId) {
-        let deposited = self.of_own(id).map(|(reference, _)| reference);
+        let deposited = self.own_deposit(id).map(|proof| proof.reference);
         let item = deposited.and_then(|reference| self.items.find(&reference.0));
         let gone = item.and_then(|idx| self.forget(idx));
         let mut forget = forgets(cx.config, &mut cx.out);
@@ -117,12 +117,12 @@ impl Tables<'_> {
     pub(crate) fn on_settled(
         &mut self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         id: MessageId,
     ) {
-        let proof = self.of_own(id);
-        if let Some(place) = proof.and_then(|proof| self.mark_done(cx, proof)) {
-            self.tell_soon(cx, overlay, place);
+        let proof = self.own_deposit(id);
+        if let Some(place) = proof.and_then(|proof| self.mark_proven(cx, proof)) {
+            self.tell_soon(cx, ring, place);
         }
     }
 }

@@ -14,7 +14,8 @@ impl Tables<'_> {
         &mut self,
         cx: &mut Context<'_>,
         at: LinkRef,
-        (place, from): (Handle, u16),
+        place: Handle,
+        from: u16,
         space: &mut [u8],
     ) -> Encoded {
         let Some(nonce) = self.place(place).map(|place| place.nonce) else {
@@ -23,7 +24,7 @@ impl Tables<'_> {
         let Ok(mut frame) = CheckWriter::start(space, nonce) else {
             return Encoded::NoRoom;
         };
-        let mut items = self.of(place).skip(usize::from(from)).peekable();
+        let mut items = self.items_of(place).skip(usize::from(from)).peekable();
         if items.peek().is_none() {
             return Encoded::Gone;
         }
@@ -54,8 +55,7 @@ impl Tables<'_> {
         reference: Reference,
         space: &mut [u8],
     ) -> Encoded {
-        let item = self.items.find(&reference.0);
-        let Some(item) = item.and_then(|idx| self.items.get(idx)) else {
+        let Some(item) = self.items.by_key(&reference.0) else {
             return Encoded::Gone;
         };
         CustodyFrame::store(space, nonce, |space| {
@@ -71,8 +71,7 @@ impl Tables<'_> {
         reference: Reference,
         space: &mut [u8],
     ) -> Encoded {
-        let item = self.items.find(&reference.0);
-        let item = item.and_then(|idx| self.items.get(idx));
+        let item = self.items.by_key(&reference.0);
         let proof = item.map_or([0; 8], |item| {
             proof_of(nonce, self.pool.parts(item.envelope))
         });
@@ -93,15 +92,12 @@ impl Tables<'_> {
             return Encoded::Gone;
         };
         let link = cx.out.link(at);
-        let carried = |len: u32| link.is_some_and(|it| it.carries(ENVELOPE_AT + len as usize));
+        let carried = |len: u32| link.is_some_and(|link| link.carries(ENVELOPE_AT + len as usize));
         let due = |item: &&Item| {
             item.own.is_none() && item.handed != round && carried(item.envelope.len())
         };
-        let Some((reference, envelope)) = self
-            .of(name)
-            .find(due)
-            .map(|item| (item.reference, item.envelope))
-        else {
+        let next = self.items_of(name).find(due);
+        let Some((reference, envelope)) = next.map(|item| (item.reference, item.envelope)) else {
             return Encoded::Gone;
         };
         let copied = space
@@ -118,9 +114,7 @@ impl Tables<'_> {
             let attempt = round.wrapping_sub(1) as u8 & MAX_ATTEMPT;
             set_path(envelope, attempt, MAX_HOPS);
         }
-        if let Some(idx) = self.items.find(&reference.0)
-            && let Some(item) = self.items.get_mut(idx)
-        {
+        if let Some(item) = self.items.by_key_mut(&reference.0) {
             item.handed = round;
         }
         cx.carried(at);

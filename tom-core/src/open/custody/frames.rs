@@ -3,23 +3,32 @@
 use super::persist::{forgets, persist};
 use super::routed::is_nearest;
 use super::timers::{SPREAD, TURN};
-use super::{New, Tables};
+use super::{NewItem, Tables};
 use crate::api::Event;
+use crate::concern::UNKNOWN_FRAME;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, Step};
-use crate::crypto::Suite;
-use crate::egress::{CustodyJob, LinkRef, Queue};
+use crate::crypto::{self, Suite};
+use crate::egress::{CustodyJob, Link, LinkRef, Queue};
 use crate::error::DropReason;
-use crate::open::overlay::{Via, may_request};
-use crate::open::{accounts, overlay};
+use crate::open::accounts;
+use crate::open::neighbours::may_request;
+use crate::open::ring::{self, Via};
+use crate::routing;
 use crate::wire::open::{Checked, CustodyFrame, STORED_ENVELOPE_AT, place_of, proof_of};
 use crate::wire::{Envelope, Handle, Kind, MessageId, NackCode, Proof, Reference, message_id};
-use crate::{crypto, routing};
 
 /// The most STOREs handled per neighbour and minute. Spec CUS-10.
 pub(crate) const STORES_PER_MINUTE: u32 = 600;
 /// The most proofs of possession checked per neighbour and minute. Spec CUS-10.
 pub(crate) const PROOFS_PER_MINUTE: u32 = 1_200;
+
+/// The fields of STORED.
+struct Stored {
+    nonce: u32,
+    reference: Reference,
+    proof: [u8; 8],
+}
 
 /// What a proof is for.
 pub(crate) enum Proven {
@@ -40,17 +49,28 @@ impl Tables<'_> {
         &mut self,
         cx: &mut Context<'_>,
         routing: &routing::Tables<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         accounts: &mut accounts::Tables<'_>,
         via: Via,
         frame: CustodyFrame<'_>,
     ) -> Step {
         match (frame, via) {
             (CustodyFrame::Check { nonce, references }, Via::Link(_) | Via::Route(..)) => {
-                self.on_check(cx, overlay, via, nonce, references)
+                self.on_check(cx, ring, via, nonce, references)
             }
             (CustodyFrame::Store { nonce, envelope }, Via::Link(_) | Via::Route(..)) => {
-                self.on_store(cx, routing, overlay, accounts, via, (nonce, envelope))
+                let link = cx.out.link_mut(via.link()).ok_or(DropReason::UnknownLink)?;
+                // A ROUTE has been charged already.
+                let routed = matches!(via, Via::Route(..));
+                if !routed && !link.open.neighbours.stores.take(cx.now, STORES_PER_MINUTE) {
+                    return Err(DropReason::RateLimited.into());
+                }
+                // Spec CUS-6.
+                let reference = self.hold(cx, routing, ring, accounts, via, envelope)?;
+                if !self.tell_proof(cx, ring, via, reference) {
+                    self.tell_stored(cx, ring, via, nonce, reference);
+                }
+                Ok(None)
             }
             (
                 CustodyFrame::Stored {
@@ -59,8 +79,15 @@ impl Tables<'_> {
                     proof,
                 },
                 Via::Link(_) | Via::Reply(..),
-            ) => self.on_stored(cx, overlay, accounts, via, (nonce, reference, proof)),
-            _ => Err(DropReason::UnknownFrame.into()),
+            ) => {
+                let stored = Stored {
+                    nonce,
+                    reference,
+                    proof,
+                };
+                self.on_stored(cx, ring, accounts, via, stored)
+            }
+            _ => UNKNOWN_FRAME,
         }
     }
 
@@ -69,7 +96,7 @@ impl Tables<'_> {
     fn on_check(
         &mut self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         via: Via,
         nonce: u32,
         references: Checked<'_>,
@@ -77,55 +104,27 @@ impl Tables<'_> {
         if let Via::Link(at) = via {
             may_request(cx, at)?;
         }
-        let from = cx
-            .out
-            .link(via.link())
-            .filter(|_| matches!(via, Via::Link(_)));
-        let from_leaf = from.is_some_and(|link| overlay.leaf_set().contains(&link.handle));
+        let in_leaf_set = |link: &Link| ring.leaf_set().contains(&link.handle);
+        let from_leaf_set = matches!(via, Via::Link(at) if cx.out.link_is(at, in_leaf_set));
         let now = cx.now;
-        let wait = overlay.about(TURN);
+        let wait = ring.jitter(TURN);
         for reference in references {
-            if self.tell_proof(cx, overlay, via, reference) {
+            if self.tell_proof(cx, ring, via, reference) {
                 continue;
             }
-            if let Some(idx) = self.items.find(&reference.0)
-                && let Some(item) = self.items.get(idx)
+            if let Some(item) = self.items.by_key(&reference.0)
                 && let Some(place) = self.places.find(&item.place.0)
-                && self.places.get(place).is_some_and(|it| {
-                    from_leaf
-                        && it.tries == 0
-                        && !it.is_sender()
-                        && !it.has_news()
-                        && !is_nearest(cx, overlay, it.dst)
+                && self.places.get(place).is_some_and(|place| {
+                    from_leaf_set
+                        && place.tries == 0
+                        && !place.is_sender()
+                        && !place.has_news()
+                        && !is_nearest(cx, ring, place.dst)
                 })
             {
                 self.turns.set(place, now.plus(wait));
             }
-            self.tell_stored(cx, overlay, via, nonce, reference);
-        }
-        Ok(None)
-    }
-
-    /// Handles STORE, and answers whether the envelope is now held. Spec CUS-6.
-    fn on_store(
-        &mut self,
-        cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
-        overlay: &mut overlay::Tables<'_>,
-        accounts: &mut accounts::Tables<'_>,
-        via: Via,
-        (nonce, bytes): (u32, &[u8]),
-    ) -> Step {
-        let now = cx.now;
-        let link = cx.out.link_mut(via.link()).ok_or(DropReason::UnknownLink)?;
-        // A ROUTE has been charged already.
-        let routed = matches!(via, Via::Route(..));
-        if !routed && !link.open.stores.take(now, STORES_PER_MINUTE) {
-            return Err(DropReason::RateLimited.into());
-        }
-        let reference = self.hold(cx, routing, overlay, accounts, via, bytes)?;
-        if !self.tell_proof(cx, overlay, via, reference) {
-            self.tell_stored(cx, overlay, via, nonce, reference);
+            self.tell_stored(cx, ring, via, nonce, reference);
         }
         Ok(None)
     }
@@ -136,13 +135,13 @@ impl Tables<'_> {
         &mut self,
         cx: &mut Context<'_>,
         routing: &routing::Tables<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         accounts: &mut accounts::Tables<'_>,
         via: Via,
         bytes: &[u8],
     ) -> Result<Reference, DropReason> {
         let (now, routed) = (cx.now, matches!(via, Via::Route(..)));
-        let routes = cx.out.link(via.link()).is_some_and(|it| it.open.routes);
+        let routes = cx.out.link_is(via.link(), |link| link.routes());
         let payer = accounts.charge(cx, via.link(), bytes.len());
         let envelope = Envelope::parse(bytes)?;
         let head = envelope.head;
@@ -157,7 +156,7 @@ impl Tables<'_> {
         let end = cx.clock.when(u64::from(head.expiry));
         let end = end.unwrap_or(now.plus(MAX_LIFE)).min(now.plus(MAX_LIFE));
         if let Some(commit) = envelope.body.commit().filter(|_| wanted) {
-            let new = New {
+            let new = NewItem {
                 reference,
                 place,
                 dst: head.dst,
@@ -172,8 +171,8 @@ impl Tables<'_> {
             if self.put(&new, forgets(cx.config, &mut cx.out)) {
                 persist(cx, reference);
                 accounts.carried(cx, bytes.len());
-                let passes_on = routed || !routes || is_nearest(cx, overlay, head.dst);
-                let wait = overlay.about(if passes_on { SPREAD } else { TURN });
+                let passes_on = routed || !routes || is_nearest(cx, ring, head.dst);
+                let wait = ring.jitter(if passes_on { SPREAD } else { TURN });
                 self.plan_turn(cx, place, wait);
                 if let Some(to) = routing.linked_to(cx, head.dst) {
                     self.hand_over_more(cx, place, to);
@@ -187,12 +186,12 @@ impl Tables<'_> {
     fn on_stored(
         &mut self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         accounts: &mut accounts::Tables<'_>,
         via: Via,
-        (nonce, reference, proof): (u32, Reference, [u8; 8]),
+        stored: Stored,
     ) -> Step {
-        let at = via.link();
+        let (nonce, reference, at) = (stored.nonce, stored.reference, via.link());
         let idx = self.items.find(&reference.0);
         let idx = idx.ok_or(DropReason::ReceiptUnknown)?;
         let item = self.items.get(idx).ok_or(DropReason::ReceiptUnknown)?;
@@ -212,18 +211,18 @@ impl Tables<'_> {
         } else {
             cx.out.link(at).map(|link| link.handle)
         };
-        let asked = place.asked.iter().position(|it| Some(*it) == from);
+        let asked = place.asked.iter().position(|asked| Some(*asked) == from);
         let asked = asked.filter(|_| place.nonce == nonce);
         let bit = 1u8 << asked.ok_or(DropReason::ReceiptUnknown)?;
         let item = self.items.get_mut(idx).ok_or(DropReason::ReceiptUnknown)?;
-        if proof == [0; 8] {
+        if stored.proof == [0; 8] {
             // Send it only once per turn, because a full node will keep answering that it lacks it.
             let frame = STORED_ENVELOPE_AT + envelope.len() as usize;
-            let carried = cx.out.link(at).is_some_and(|link| link.carries(frame));
+            let carried = cx.out.link_is(at, |link| link.carries(frame));
             if item.given & bit == 0 && carried {
                 item.given |= bit;
                 if matches!(via, Via::Reply(..)) {
-                    self.route_store(cx, overlay, nonce, idx);
+                    self.route_store(cx, ring, nonce, idx);
                 } else {
                     let job = CustodyJob::Store { nonce, reference };
                     cx.out.push(at, Queue::Bulk, job);
@@ -236,10 +235,10 @@ impl Tables<'_> {
         }
         // Each costs a hash over the envelope.
         let link = cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
-        if !link.open.proofs.take(cx.now, PROOFS_PER_MINUTE) {
+        if !link.open.custody.proofs.take(cx.now, PROOFS_PER_MINUTE) {
             return Err(DropReason::RateLimited.into());
         }
-        if proof_of(nonce, self.pool.parts(envelope)) != proof {
+        if proof_of(nonce, self.pool.parts(envelope)) != stored.proof {
             return Err(DropReason::BadProof.into());
         }
         item.held |= bit;
@@ -287,10 +286,9 @@ impl Tables<'_> {
     /// Checks a proof against the envelopes held here. Spec CUS-8.
     pub(crate) fn check_proof<C: Suite>(&mut self, proof: Proof) -> Result<Proven, DropReason> {
         let Proof { reference, secret } = proof;
-        let idx = self.items.find(&reference.0);
-        let Some(item) = idx.and_then(|idx| self.items.get(idx)) else {
-            self.known_elsewhere(reference);
-            let done = self.done.find(&reference.0);
+        let Some(item) = self.items.by_key(&reference.0) else {
+            self.mark_announced(reference);
+            let done = self.proofs.find(&reference.0);
             return Ok(done.map_or(Proven::Nothing, |_| Proven::Before));
         };
         let (dst, expiry, commit) = (item.dst, item.expiry, item.commit);
@@ -305,21 +303,21 @@ impl Tables<'_> {
     pub(crate) fn accept_proof(
         &mut self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         link: LinkRef,
         proof: Proof,
-        (place, dst): (Handle, Handle),
+        place: Handle,
+        dst: Handle,
     ) {
         let from = cx.out.link(link).map(|link| link.handle);
-        let Proof { reference, secret } = proof;
-        let over = self.place(place).and_then(|it| it.over);
-        if let Some(place) = self.mark_done(cx, (reference, secret)) {
+        let over = self.place(place).and_then(|place| place.over);
+        if let Some(place) = self.mark_proven(cx, proof) {
             // The holder that handed it over tells the nearest member, which tells its leaf set.
-            if from == Some(dst) || over == Some(link) || is_nearest(cx, overlay, dst) {
-                self.tell_soon(cx, overlay, place);
+            if from == Some(dst) || over == Some(link) || is_nearest(cx, ring, dst) {
+                self.tell_soon(cx, ring, place);
             } else {
                 // The node that sent us the proof also tells the others.
-                self.known_elsewhere(reference);
+                self.mark_announced(proof.reference);
             }
         }
     }

@@ -34,8 +34,7 @@ impl Tables<'_> {
     /// Whether other nodes' envelopes wait here for `dst`.
     pub(crate) fn holds_for(&self, dst: Handle) -> bool {
         self.places
-            .iter()
-            .any(|(_, it)| it.dst == dst && it.is_holder())
+            .any(|place| place.dst == dst && place.is_holder())
     }
 
     /// Plans a turn for the recipients that seem to be back. Their homes get the first try. Spec CUS-7.
@@ -44,7 +43,7 @@ impl Tables<'_> {
         for (idx, _) in self
             .places
             .iter()
-            .filter(|(_, it)| it.is_holder() && which(it.dst))
+            .filter(|(_, place)| place.is_holder() && which(place.dst))
         {
             self.turns
                 .set(idx, self.turns.get(idx).map_or(at, |due| due.min(at)));
@@ -53,7 +52,7 @@ impl Tables<'_> {
 
     /// Hands over a new envelope to a connected recipient, without repeating the others.
     pub(super) fn hand_over_more(&mut self, cx: &mut Context<'_>, place: Handle, at: LinkRef) {
-        if self.place(place).and_then(|it| it.over) == Some(at) {
+        if self.place(place).and_then(|place| place.over) == Some(at) {
             cx.out.push(at, Queue::Bulk, CustodyJob::HandOver(place));
         } else {
             self.hand_over(cx, place, at);
@@ -63,13 +62,13 @@ impl Tables<'_> {
     /// Sends a place's envelopes to its recipient over this link. Returns the delay until the next
     /// try.
     pub(super) fn hand_over(&mut self, cx: &mut Context<'_>, place: Handle, at: LinkRef) -> Span {
-        let Some(it) = self.place(place) else {
+        let Some(entry) = self.place(place) else {
             return TURN;
         };
-        it.over = Some(at);
-        it.round = it.round.wrapping_add(1);
-        it.tries = it.tries.saturating_add(1);
-        let wait = backoff(AGAIN, TURN, it.tries);
+        entry.over = Some(at);
+        entry.round = entry.round.wrapping_add(1);
+        entry.tries = entry.tries.saturating_add(1);
+        let wait = backoff(AGAIN, TURN, entry.tries);
         cx.out.push(at, Queue::Bulk, CustodyJob::HandOver(place));
         self.plan_turn(cx, place, wait);
         wait

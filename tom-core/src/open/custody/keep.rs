@@ -1,14 +1,14 @@
 //! Stores and removes envelopes. Spec CUS-6, CUS-11.
 
-use super::chain::{Along, Ends, Knot};
-use super::{Item, Mine, Place, Tables, Travel};
+use super::chain::{ItemList, ListEnds, ListNode};
+use super::{Item, OwnDeposit, Place, Tables, Travel};
 use crate::bounded::Idx;
 use crate::time::Instant;
-use crate::wire::{Commit, Handle, MessageId, PATH_AT, Reference, Secret};
+use crate::wire::{Commit, Handle, MessageId, PATH_AT, Proof, Reference, Secret};
 
 /// An envelope to store.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct New<'a> {
+pub(crate) struct NewItem<'a> {
     pub(crate) reference: Reference,
     pub(crate) place: Handle,
     pub(crate) dst: Handle,
@@ -30,13 +30,13 @@ impl Place {
         Self {
             place,
             dst,
-            all: Ends::NONE,
+            all: ListEnds::NONE,
             count: 0,
             short: 0,
             long: 0,
             own: 0,
-            untold: 0,
-            last_done: Idx::NONE,
+            unannounced: 0,
+            newest_proof: Idx::NONE,
             nonce: 0,
             asked: heapless::Vec::new(),
             turns: 0,
@@ -52,12 +52,12 @@ impl Place {
 impl Tables<'_> {
     /// Stores an envelope, and calls `gone` for each one that it evicts. Returns `false` and
     /// changes nothing if there is no room. Spec CUS-10.
-    pub(crate) fn put(&mut self, new: &New<'_>, gone: impl FnMut(Reference)) -> bool {
+    pub(crate) fn put(&mut self, new: &NewItem<'_>, gone: impl FnMut(Reference)) -> bool {
         if self.items.find(&new.reference.0).is_some() {
             return true;
         }
         // Never store an envelope that is already proven.
-        if self.done.find(&new.reference.0).is_some() || !self.make_room(new, gone) {
+        if self.proofs.find(&new.reference.0).is_some() || !self.make_room(new, gone) {
             return false;
         }
         // The path byte is always stored as 0.
@@ -81,8 +81,8 @@ impl Tables<'_> {
             told: 0,
             handed: 0,
             travel: Travel::default(),
-            in_place: Knot::default(),
-            in_source: Knot::default(),
+            in_place: ListNode::default(),
+            in_source: ListNode::default(),
         };
         let Ok(idx) = self.items.insert(item) else {
             self.pool.free(envelope);
@@ -92,18 +92,15 @@ impl Tables<'_> {
         self.credit(idx, new);
         if let Some((id, secret)) = new.own {
             let reference = new.reference;
-            let _as_many_as_items = self.mine.insert(Mine {
-                id,
-                reference,
-                secret,
-            });
+            let proof = Proof { reference, secret };
+            let _as_many_as_items = self.mine.insert(OwnDeposit { id, proof });
         }
         self.chain(idx, new);
         true
     }
 
     /// Appends an item to its place's list, creating the place if necessary.
-    fn chain(&mut self, idx: Idx, new: &New<'_>) {
+    fn chain(&mut self, idx: Idx, new: &NewItem<'_>) {
         let place = match self.places.find(&new.place.0) {
             Some(place) => place,
             None => match self.places.insert(Place::new(new.place, new.dst)) {
@@ -113,12 +110,12 @@ impl Tables<'_> {
             },
         };
         if let Some(place) = self.places.get_mut(place) {
-            place.all.append(&mut self.items, Along::Place, idx);
+            place.all.append(&mut self.items, ItemList::Place, idx);
             place.count += 1;
             place.grown = true;
             place.own += u32::from(new.own.is_some());
             let len = u32::try_from(new.envelope.len()).unwrap_or(0);
-            *place.like(len) += len;
+            *place.bytes_of_class(len) += len;
         }
     }
 
@@ -133,15 +130,14 @@ impl Tables<'_> {
         {
             self.mine.discard(mine);
         }
-        let place = self.places.find(&item.place.0);
-        if let Some(place) = place.and_then(|place| self.places.get_mut(place)) {
+        if let Some(place) = self.places.by_key_mut(&item.place.0) {
             place
                 .all
-                .remove(&mut self.items, Along::Place, (idx, &item));
+                .remove(&mut self.items, ItemList::Place, idx, &item);
             place.count = place.count.saturating_sub(1);
             place.own = place.own.saturating_sub(u32::from(item.own.is_some()));
             let len = item.envelope.len();
-            *place.like(len) -= len;
+            *place.bytes_of_class(len) -= len;
         }
         self.close(item.place);
         Some(item.reference)

@@ -13,12 +13,12 @@
 mod chain;
 mod concern;
 mod deposit;
-mod done;
 mod encode;
 mod frames;
 mod hand_over;
 mod keep;
 mod persist;
+mod proofs;
 mod record;
 mod replicate;
 mod routed;
@@ -29,22 +29,22 @@ mod timers;
 
 pub(crate) use concern::{Borrowed, Host};
 pub(crate) use deposit::{Deposit, Due, LATER};
-pub(crate) use done::Done;
 pub(crate) use frames::{PROOFS_PER_MINUTE, Proven, STORES_PER_MINUTE};
-pub(crate) use keep::New;
+pub(crate) use keep::NewItem;
+pub(crate) use proofs::StoredProof;
 pub(crate) use record::{Restored, custody_end, read as read_record};
 pub(crate) use share::Source;
 
-use chain::{Along, Ends, Knot};
-
 use super::maker::Maker;
-use crate::bounded::{Chain, Entry, HeapPool, HeapTable, HeapTimers, Idx, Pool, Table, Timers};
+use crate::bounded::{Chain, Idx};
 use crate::config::Settings;
 use crate::egress::LinkRef;
 use crate::error::TableName;
+use crate::policy::FixedBucket;
 use crate::report::TableUsage;
 use crate::time::Instant;
-use crate::wire::{Commit, Handle, MessageId, Reference, Secret};
+use crate::wire::{Commit, Handle, MessageId, Proof, Reference};
+use chain::{ItemList, ListEnds, ListNode};
 
 /// The most nodes asked about a place. Each has one bit in a mask. Spec CUS-4.
 pub(crate) const ASKED: usize = 8;
@@ -74,8 +74,8 @@ pub(crate) struct Item {
     pub(crate) handed: u32,
     pub(crate) travel: Travel,
     /// Its links in the lists of its place and its source.
-    in_place: Knot,
-    in_source: Knot,
+    in_place: ListNode,
+    in_source: ListNode,
 }
 
 /// What encounters note about an envelope. Custody does not look inside. Spec: encounters, "Copies".
@@ -89,19 +89,14 @@ pub(crate) struct Travel {
     pub(crate) taker: [u8; 4],
 }
 
-impl Entry for Item {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.reference.0
-    }
-}
+keyed! { Item, |item| -> [u8; 8] { item.reference.0 } }
 
 /// The envelopes for one recipient and day.
 #[derive(Clone, Debug)]
 pub(crate) struct Place {
     pub(crate) place: Handle,
     pub(crate) dst: Handle,
-    all: Ends,
+    all: ListEnds,
     count: u32,
     /// The bytes of short envelopes (which every relay carries) and of long ones. Separate quotas
     /// keep long messages from blocking short ones.
@@ -110,9 +105,9 @@ pub(crate) struct Place {
     /// How many of the envelopes are this node's own.
     own: u32,
     /// How many proofs the other holders do not know yet.
-    untold: u32,
+    unannounced: u32,
     /// Its newest proof.
-    last_done: Idx,
+    newest_proof: Idx,
     /// The nonce of the current CHECK, and the nodes it went to. `Handle::NONE` stands for the ring.
     pub(crate) nonce: u32,
     pub(crate) asked: heapless::Vec<Handle, ASKED>,
@@ -129,17 +124,12 @@ pub(crate) struct Place {
     pub(crate) tries: u32,
 }
 
-impl Entry for Place {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.place.0
-    }
-}
+keyed! { Place, |place| -> [u8; 8] { place.place.0 } }
 
 impl Item {
     /// The next item of the same place.
     pub(crate) const fn after(&self) -> Idx {
-        self.next(Along::Place)
+        self.next(ItemList::Place)
     }
 }
 
@@ -151,7 +141,7 @@ impl Place {
 
     /// Whether there are proofs to announce to the other holders.
     pub(crate) const fn has_news(&self) -> bool {
-        self.untold > 0
+        self.unannounced > 0
     }
 
     /// Whether the place has envelopes of this node.
@@ -160,24 +150,18 @@ impl Place {
     }
 
     const fn is_over(&self) -> bool {
-        self.count == 0 && self.untold == 0
+        self.count == 0 && self.unannounced == 0
     }
 }
 
 /// One of this node's messages that is in custody.
 #[derive(Clone, Debug)]
-pub(crate) struct Mine {
+pub(crate) struct OwnDeposit {
     pub(crate) id: MessageId,
-    reference: Reference,
-    secret: Secret,
+    proof: Proof,
 }
 
-impl Entry for Mine {
-    type Key = [u8; 16];
-    fn key(&self) -> [u8; 16] {
-        self.id.0
-    }
-}
+keyed! { OwnDeposit, |mine| -> [u8; 16] { mine.id.0 } }
 
 /// The concern's small state.
 #[derive(Clone, Debug)]
@@ -186,42 +170,32 @@ pub(crate) struct State {
     pub(crate) deposit_at: Option<Instant>,
 }
 
-/// The memory of this concern.
-#[derive(Clone, Debug)]
-pub(crate) struct Store {
-    items: HeapTable<Item>,
-    ends: HeapTimers,
-    places: HeapTable<Place>,
-    turns: HeapTimers,
-    resends: HeapTimers,
-    done: HeapTable<Done>,
-    done_ends: HeapTimers,
-    mine: HeapTable<Mine>,
-    sources: HeapTable<Source>,
-    heaviest: HeapTimers,
-    pool: HeapPool,
-    state: State,
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LinkState {
+    /// The budget of frames that cost a hash to check: STORED and CARRY.
+    pub(crate) proofs: FixedBucket<512>,
 }
 
-/// The concern's tables, lent by the storage for one input.
-pub(crate) struct Tables<'a> {
-    pub(crate) items: Table<'a, Item>,
-    /// When each item expires.
-    pub(crate) ends: Timers<'a>,
-    pub(crate) places: Table<'a, Place>,
-    /// When each place has its next turn.
-    pub(crate) turns: Timers<'a>,
-    /// When each place's answers from the ring are overdue.
-    resends: Timers<'a>,
-    pub(crate) done: Table<'a, Done>,
-    /// When each proof expires.
-    pub(crate) done_ends: Timers<'a>,
-    mine: Table<'a, Mine>,
-    sources: Table<'a, Source>,
-    /// Sources, largest first. This reuses the timer heap with loads as keys.
-    heaviest: Timers<'a>,
-    pub(crate) pool: Pool<'a>,
-    pub(crate) state: &'a mut State,
+store! {
+    tables {
+        pub(crate) items: Table<Item>,
+        /// When each item expires.
+        pub(crate) ends: Timers,
+        pub(crate) places: Table<Place>,
+        /// When each place has its next turn.
+        pub(crate) turns: Timers,
+        /// When each place's answers from the ring are overdue.
+        resends: Timers,
+        pub(crate) proofs: Table<StoredProof>,
+        /// When each proof expires.
+        pub(crate) proof_ends: Timers,
+        mine: Table<OwnDeposit>,
+        sources: Table<Source>,
+        /// Sources, largest first. This reuses the timer heap with loads as keys.
+        heaviest: Timers,
+        pub(crate) pool: Pool,
+    }
+    pub(crate) state: State;
 }
 
 impl Store {
@@ -232,11 +206,7 @@ impl Store {
     }
 
     pub(crate) fn usage(&self) -> [TableUsage; 1] {
-        [TableUsage::of(
-            TableName::Custody,
-            self.items.meta(),
-            self.items.capacity(),
-        )]
+        [self.items.usage(TableName::Custody)]
     }
 
     fn new(capacity: u32, mut make: Maker) -> Self {
@@ -247,45 +217,14 @@ impl Store {
             places: make.table(capacity),
             turns: make.timers(capacity),
             resends: make.timers(capacity),
-            done: make.table(capacity),
-            done_ends: make.timers(capacity),
+            proofs: make.table(capacity),
+            proof_ends: make.timers(capacity),
             mine: make.table(capacity),
             sources: make.table(capacity),
             heaviest: make.timers(capacity),
             pool: make.pool(blocks),
             state: State { deposit_at: None },
         }
-    }
-
-    pub(crate) fn view(&mut self) -> Tables<'_> {
-        Tables {
-            items: self.items.view(),
-            ends: self.ends.view(),
-            places: self.places.view(),
-            turns: self.turns.view(),
-            resends: self.resends.view(),
-            done: self.done.view(),
-            done_ends: self.done_ends.view(),
-            mine: self.mine.view(),
-            sources: self.sources.view(),
-            heaviest: self.heaviest.view(),
-            pool: self.pool.view(),
-            state: &mut self.state,
-        }
-    }
-
-    pub(crate) fn give_back(&mut self) {
-        self.items.give_back();
-        self.ends.give_back();
-        self.places.give_back();
-        self.turns.give_back();
-        self.resends.give_back();
-        self.done.give_back();
-        self.done_ends.give_back();
-        self.mine.give_back();
-        self.sources.give_back();
-        self.heaviest.give_back();
-        self.pool.give_back();
     }
 }
 
@@ -294,7 +233,7 @@ impl Tables<'_> {
     pub(crate) fn wake(&self) -> Option<Instant> {
         let timers = [
             self.ends.next(),
-            self.done_ends.next(),
+            self.proof_ends.next(),
             self.turns.next(),
             self.resends.next(),
         ];
@@ -304,7 +243,7 @@ impl Tables<'_> {
 
     /// The place with this name.
     pub(crate) fn place(&mut self, place: Handle) -> Option<&mut Place> {
-        self.places.get_mut(self.places.find(&place.0)?)
+        self.places.by_key_mut(&place.0)
     }
 
     /// Whether one of this node's messages is in custody.
@@ -314,8 +253,8 @@ impl Tables<'_> {
 
     /// How many others have shown that they hold a message of this node.
     pub(crate) fn holders(&self, id: MessageId) -> u8 {
-        let mine = self.mine.find(&id.0).and_then(|idx| self.mine.get(idx));
-        let item = mine.and_then(|mine| self.items.find(&mine.reference.0));
+        let mine = self.mine.by_key(&id.0);
+        let item = mine.and_then(|mine| self.items.find(&mine.proof.reference.0));
         item.and_then(|idx| self.items.get(idx)).map_or(0, |item| {
             item.told
                 .max(u8::try_from(item.held.count_ones()).unwrap_or(0))
@@ -324,7 +263,7 @@ impl Tables<'_> {
 
     /// The number and total bytes of envelopes held for other nodes.
     pub(crate) fn for_others(&self) -> (u32, u64) {
-        let items = self.items.iter().map(|(_, item)| item);
+        let items = self.items.values();
         let others = items.filter(|item| item.own.is_none());
         others.fold((0, 0), |(count, bytes), item| {
             (count + 1, bytes + u64::from(item.envelope.len()))
@@ -332,7 +271,7 @@ impl Tables<'_> {
     }
 
     /// A place's envelopes, oldest first.
-    pub(crate) fn of(&self, place: Handle) -> impl Iterator<Item = &Item> {
+    pub(crate) fn items_of(&self, place: Handle) -> impl Iterator<Item = &Item> {
         let mut next = self.first_of(place);
         core::iter::from_fn(move || {
             let item = self.items.get(next)?;
@@ -348,6 +287,6 @@ impl Tables<'_> {
     }
 
     fn place_at(&self, place: Handle) -> Option<&Place> {
-        self.places.get(self.places.find(&place.0)?)
+        self.places.by_key(&place.0)
     }
 }

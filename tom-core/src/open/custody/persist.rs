@@ -2,17 +2,17 @@
 
 use super::concern::Host;
 use super::timers::TURN;
-use super::{New, Restored, Tables, read_record};
+use super::{NewItem, Restored, Tables, read_record};
 use crate::api::{Record, RecordKey, RecordKind};
 use crate::config::{MAX_LIFE, Settings};
 use crate::context::{BAD, Context, Step};
 use crate::delivery::keep_until;
 use crate::egress::{Egress, LocalJob};
 use crate::open::accounts::{BLOCK_WEIGHT, FULL_WEIGHT};
-use crate::open::overlay;
+use crate::open::ring;
 use crate::time::Instant;
 use crate::wire::open::place_of;
-use crate::wire::{Envelope, Handle, Reference, Secret, message_id};
+use crate::wire::{Envelope, Handle, Proof, Reference, message_id};
 
 /// The record key of an envelope in custody, and of the proof that replaces it.
 const fn custody_key(reference: Reference) -> RecordKey {
@@ -50,9 +50,10 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
         } => {
             let until = proof_end(cx, expiry);
 
-            store.is_some_and(|it| {
-                it.view()
-                    .restore_done(reference, (place, expiry, secret), until)
+            store.is_some_and(|store| {
+                store
+                    .view()
+                    .restore_proof(reference, place, expiry, secret, until)
             })
         }
         Restored::Held {
@@ -65,7 +66,7 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
             let commit = parsed.body.commit().filter(|_| named == Some(reference));
             let (dst, expiry) = (parsed.head.dst, parsed.head.expiry);
             let end = cx.clock.when(u64::from(expiry));
-            let new = New {
+            let new = NewItem {
                 reference,
                 place: place_of(dst, expiry),
                 dst,
@@ -78,11 +79,11 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
                 end: end.unwrap_or(cx.now.plus(MAX_LIFE)),
             };
             new.end > cx.now
-                && own.is_none_or(|own| host.remember_own(reference, own))
+                && own.is_none_or(|(id, secret)| host.remember_own(id, Proof { reference, secret }))
                 && host
                     .custody()
-                    .is_some_and(|(mut custody, cx, _, mut overlay)| {
-                        custody.hold_again(cx, &mut overlay, &new)
+                    .is_some_and(|(mut custody, cx, _, mut ring)| {
+                        custody.hold_again(cx, &mut ring, &new)
                     })
         }
     };
@@ -94,16 +95,12 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
 
 impl Tables<'_> {
     /// Replaces a delivered envelope by its proof. Returns its place.
-    pub(super) fn mark_done(
-        &mut self,
-        cx: &mut Context<'_>,
-        proof: (Reference, Secret),
-    ) -> Option<Handle> {
-        let expiry = self.items.get(self.items.find(&proof.0.0)?)?.expiry;
+    pub(super) fn mark_proven(&mut self, cx: &mut Context<'_>, proof: Proof) -> Option<Handle> {
+        let expiry = self.items.by_key(&proof.reference.0)?.expiry;
         let until = proof_end(cx, expiry);
         let gone = forgets(cx.config, &mut cx.out);
-        let place = self.finish(proof, until, gone)?;
-        persist(cx, proof.0);
+        let place = self.replace_with_proof(proof, until, gone)?;
+        persist(cx, proof.reference);
         Some(place)
     }
 
@@ -111,11 +108,11 @@ impl Tables<'_> {
     fn hold_again(
         &mut self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
-        new: &New<'_>,
+        ring: &mut ring::Tables<'_>,
+        new: &NewItem<'_>,
     ) -> bool {
         let stored = self.put(new, forgets(cx.config, &mut cx.out));
-        let wait = overlay.about(TURN);
+        let wait = ring.jitter(TURN);
         self.plan_turn(cx, new.place, wait);
         stored
     }

@@ -1,6 +1,6 @@
 //! Custody's records. Spec: driver, "Records".
 
-use super::{Done, Item, Tables};
+use super::{Item, StoredProof, Tables};
 use crate::config::MAX_LIFE;
 use crate::record::{RecordReader, RecordWriter};
 use crate::wire::{Envelope, Handle, MessageId, Reference, Secret, TooShort};
@@ -26,11 +26,10 @@ impl Tables<'_> {
     /// Writes an envelope's record and returns its version and length. Returns `None` if it is gone
     /// or `out` is too short.
     pub(crate) fn write(&self, reference: Reference, out: &mut [u8]) -> Option<(u32, usize)> {
-        let item = self.items.find(&reference.0);
-        if let Some(item) = item.and_then(|idx| self.items.get(idx)) {
+        if let Some(item) = self.items.by_key(&reference.0) {
             return Some((1, self.write_item(item, out).ok()?));
         }
-        let done = self.done.get(self.done.find(&reference.0)?)?;
+        let done = self.proofs.by_key(&reference.0)?;
         Some((2, write_done(done, out).ok()?))
     }
 
@@ -38,7 +37,7 @@ impl Tables<'_> {
         let mut w = RecordWriter::new(out)?;
         let mine = item.own.and_then(|id| self.mine.find(&id.0));
         match mine.and_then(|idx| self.mine.get(idx)) {
-            Some(mine) => w.put(&[1])?.put(&mine.id.0)?.put(&mine.secret.0)?,
+            Some(mine) => w.put(&[1])?.put(&mine.id.0)?.put(&mine.proof.secret.0)?,
             None => w.put(&[0])?,
         };
         w.put(&item.source.0)?;
@@ -48,7 +47,7 @@ impl Tables<'_> {
     }
 }
 
-fn write_done(done: &Done, out: &mut [u8]) -> Result<usize, TooShort> {
+fn write_done(done: &StoredProof, out: &mut [u8]) -> Result<usize, TooShort> {
     let mut w = RecordWriter::new(out)?;
     w.put(&[2])?
         .put(&done.place.0)?

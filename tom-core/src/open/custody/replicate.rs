@@ -5,8 +5,7 @@ use super::routed::is_nearest;
 use super::{ASKED, Tables};
 use crate::context::Context;
 use crate::egress::{CustodyJob, LinkRef, Queue};
-use crate::open::overlay;
-use crate::open::overlay::Via;
+use crate::open::ring::{self, Via};
 use crate::routing;
 use crate::time::Span;
 use crate::wire::Handle;
@@ -24,46 +23,37 @@ impl Tables<'_> {
         &mut self,
         cx: &mut Context<'_>,
         routing: &routing::Tables<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         place: Handle,
     ) {
-        let nonce = overlay.nonce();
-        let proven = self.to_tell::<TOLD>(place);
-        let Some(it) = self.place(place) else {
+        let nonce = ring.draw_nonce();
+        let proven = self.unannounced_proofs::<TOLD>(place);
+        let Some(entry) = self.place(place) else {
             return;
         };
-        let dst = it.dst;
-        let nearest = is_nearest(cx, overlay, dst);
-        let ring = (!nearest).then_some(Handle::NONE);
-        let leaves = overlay.leaf_set().into_iter().filter(|_| nearest);
-        let more = overlay.more_holders(dst).filter(|_| nearest);
-        let debtor = overlay.state.ring.advice.debtor.filter(|_| it.is_sender());
-        let homes = overlay
+        let dst = entry.dst;
+        let nearest = is_nearest(cx, ring, dst);
+        let along_ring = (!nearest).then_some(Handle::NONE);
+        let leaf_set = ring.leaf_set().into_iter().filter(|_| nearest);
+        let more = ring.more_holders(dst).filter(|_| nearest);
+        let debtor = ring.state.advice.debtor.filter(|_| entry.is_sender());
+        let homes = ring
             .homes()
             .into_iter()
-            .filter(|_| it.is_sender() || overlay.is_small());
+            .filter(|_| entry.is_sender() || ring.is_small());
         // Whoever was asked before needs the proofs.
-        let before = it
-            .asked
-            .iter()
-            .copied()
-            .filter(|it| !proven.is_empty() && !it.is_none());
+        let before = entry.asked.iter().copied();
+        let before = before.filter(|asked| !proven.is_empty() && !asked.is_none());
         let mut asked = heapless::Vec::<Handle, ASKED>::new();
-        for handle in ring
-            .into_iter()
-            .chain(debtor)
-            .chain(leaves)
-            .chain(homes)
-            .chain(more)
-            .chain(before)
-        {
+        let first = along_ring.into_iter().chain(debtor).chain(leaf_set);
+        for handle in first.chain(homes).chain(more).chain(before) {
             if handle != dst && !asked.contains(&handle) {
                 let _room = asked.push(handle);
             }
         }
-        (it.nonce, it.grown) = (nonce, false);
-        it.resends = if nearest { 0 } else { RESENDS };
-        it.asked.clone_from(&asked);
+        (entry.nonce, entry.grown) = (nonce, false);
+        entry.resends = if nearest { 0 } else { RESENDS };
+        entry.asked.clone_from(&asked);
         let mut next = self.first_of(place);
         while let Some(item) = self.items.get_mut(next) {
             (item.held, item.given) = (0, 0);
@@ -72,21 +62,21 @@ impl Tables<'_> {
         for handle in &asked {
             if let Some(at) = routing.linked_to(cx, *handle) {
                 for reference in &proven {
-                    self.tell_proof(cx, overlay, Via::Link(at), *reference);
+                    self.tell_proof(cx, ring, Via::Link(at), *reference);
                 }
                 cx.out
                     .push(at, Queue::Bulk, CustodyJob::Check { place, from: 0 });
             }
         }
         if !nearest {
-            self.route_round(cx, overlay, (place, dst), nonce, &proven);
+            self.route_round(cx, ring, place, dst, nonce, &proven);
         }
         if !cx.out.links.is_empty() {
             for reference in proven {
-                self.known_elsewhere(reference);
+                self.mark_announced(reference);
             }
-            if self.place(place).is_some_and(|it| it.has_news()) {
-                self.tell_soon(cx, overlay, place);
+            if self.place(place).is_some_and(|place| place.has_news()) {
+                self.tell_soon(cx, ring, place);
             }
         }
     }
@@ -95,19 +85,19 @@ impl Tables<'_> {
     pub(crate) fn ask_also(
         &mut self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         place: Handle,
         at: LinkRef,
     ) {
-        let latest = core::iter::successors(self.done.newest(), |idx| self.done.before(*idx));
-        let proofs = latest.filter_map(|idx| self.done.get(idx));
-        for done in proofs.filter(|it| it.place == place).take(TOLD) {
-            self.tell_proof(cx, overlay, Via::Link(at), done.reference);
+        let latest = core::iter::successors(self.proofs.newest(), |idx| self.proofs.before(*idx));
+        let proofs = latest.filter_map(|idx| self.proofs.get(idx));
+        for proof in proofs.filter(|proof| proof.place == place).take(TOLD) {
+            self.tell_proof(cx, ring, Via::Link(at), proof.reference);
         }
-        if let Some((it, link)) = self.place(place).zip(cx.out.link(at))
-            && link.handle != it.dst
-            && !it.asked.contains(&link.handle)
-            && it.asked.push(link.handle).is_ok()
+        if let Some((entry, link)) = self.place(place).zip(cx.out.link(at))
+            && link.handle != entry.dst
+            && !entry.asked.contains(&link.handle)
+            && entry.asked.push(link.handle).is_ok()
         {
             cx.out
                 .push(at, Queue::Bulk, CustodyJob::Check { place, from: 0 });
@@ -117,10 +107,10 @@ impl Tables<'_> {
     pub(super) fn tell_soon(
         &mut self,
         cx: &Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         place: Handle,
     ) {
-        let wait = overlay.about(TELL);
+        let wait = ring.jitter(TELL);
         self.plan_turn(cx, place, wait);
     }
 }

@@ -3,9 +3,8 @@
 use super::Tables;
 use crate::bounded::Idx;
 use crate::context::Context;
-use crate::egress::{CustodyJob, Encoded, LinkJob, Queue};
-use crate::open::overlay;
-use crate::open::overlay::{Aim, Origin, Via, point};
+use crate::egress::{CustodyJob, Encoded, LinkJob};
+use crate::open::ring::{self, Aim, Requester, Via, point};
 use crate::time::Span;
 use crate::wire::open::{
     CheckWriter, CustodyFrameType, MAX_CHECKED, ROUTE_HEAD_LEN, ROUTE_HOPS, RingFrame,
@@ -22,8 +21,8 @@ const RESEND: Span = Span::from_secs(5);
 const RING: u8 = 1;
 
 /// Whether no way leads nearer to a recipient's handle.
-pub(super) fn is_nearest(cx: &Context<'_>, overlay: &overlay::Tables<'_>, dst: Handle) -> bool {
-    overlay.first_hop(cx, Aim::at(point(dst), 0)).is_none()
+pub(super) fn is_nearest(cx: &Context<'_>, ring: &ring::Tables<'_>, dst: Handle) -> bool {
+    ring.first_hop(cx, Aim::at(point(dst), 0)).is_none()
 }
 
 impl Tables<'_> {
@@ -31,29 +30,29 @@ impl Tables<'_> {
     pub(super) fn route_round(
         &mut self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
-        (place, dst): (Handle, Handle),
+        ring: &mut ring::Tables<'_>,
+        place: Handle,
+        dst: Handle,
         nonce: u32,
         proven: &[Reference],
     ) -> Option<()> {
         let aim = Aim::at(point(dst), 0);
         let mut out = [0; 8 + 8 * MAX_CHECKED];
         for reference in proven {
-            overlay.request(
-                cx,
-                aim,
-                Origin::Notice,
-                self.ack_frame(*reference, &mut out)?,
-            );
+            let ack = self.ack_frame(*reference, &mut out)?;
+            ring.request(cx, aim, Requester::Notice, ack);
         }
         self.resends
             .set(self.places.find(&place.0)?, cx.now.plus(RESEND));
-        let mut items = self.of(place).filter(|it| it.held & RING == 0).peekable();
+        let mut items = self
+            .items_of(place)
+            .filter(|item| item.held & RING == 0)
+            .peekable();
         while items.peek().is_some() {
             let mut frame = CheckWriter::start(&mut out, nonce).ok()?;
             while items.next_if(|item| frame.push(item.reference)).is_some() {}
             let len = frame.finish().ok()?;
-            overlay.request(cx, aim, Origin::Mail, out.get(..len)?);
+            ring.request(cx, aim, Requester::Mail, out.get(..len)?);
         }
         Some(())
     }
@@ -62,36 +61,36 @@ impl Tables<'_> {
     pub(super) fn resend(
         &mut self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         idx: Idx,
     ) -> Option<()> {
         self.resends.clear(idx);
-        let it = self.places.get_mut(idx)?;
-        it.resends = it.resends.checked_sub(1)?;
-        let (place, dst, nonce) = (it.place, it.dst, it.nonce);
-        self.of(place).find(|it| it.held & RING == 0)?;
+        let entry = self.places.get_mut(idx)?;
+        entry.resends = entry.resends.checked_sub(1)?;
+        let (place, dst, nonce) = (entry.place, entry.dst, entry.nonce);
+        self.items_of(place).find(|item| item.held & RING == 0)?;
         let mut next = self.first_of(place);
         while let Some(item) = self.items.get_mut(next) {
             item.given &= !RING;
             next = item.after();
         }
-        self.route_round(cx, overlay, (place, dst), nonce, &[])
+        self.route_round(cx, ring, place, dst, nonce, &[])
     }
 
     /// Sends an envelope to the member nearest to its recipient.
     pub(super) fn route_store(
         &self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         nonce: u32,
         idx: Idx,
     ) -> Option<()> {
         let item = self.items.get(idx)?;
         let len = STORED_ENVELOPE_AT + item.envelope.len() as usize;
-        let to = overlay.first_hop(cx, Aim::at(point(item.dst), ROUTE_HEAD_LEN + len))?;
+        let to = ring.first_hop(cx, Aim::at(point(item.dst), ROUTE_HEAD_LEN + len))?;
         cx.scratch.complete();
         let copied = self.pool.copy_out(item.envelope, &mut cx.scratch)?;
-        let request = overlay.nonce();
+        let request = ring.draw_nonce();
         let parts: [&[u8]; 5] = [
             &RingFrame::wrapper(RingFrameType::Route, request, ROUTE_HOPS, item.dst.0, len).ok()?,
             &[CustodyFrameType::Store.code()],
@@ -99,8 +98,8 @@ impl Tables<'_> {
             &nonce.to_le_bytes(),
             cx.scratch.get(..copied)?,
         ];
-        overlay.lay_trail(cx.now, request, Origin::Mail, to);
-        overlay.post(&mut cx.out, cx.now, to, &parts);
+        ring.note_request(cx.now, request, Requester::Mail, to);
+        ring.neighbours.queue_frame(&mut cx.out, cx.now, to, &parts);
         cx.scratch.get_mut(..copied)?.fill(0);
         Some(())
     }
@@ -109,7 +108,7 @@ impl Tables<'_> {
     pub(super) fn tell_stored(
         &self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         via: Via,
         nonce: u32,
         reference: Reference,
@@ -117,9 +116,9 @@ impl Tables<'_> {
         let mut frame = [0; FRAME_HEAD_LEN + 20];
         if let Via::Link(at) = via {
             cx.out
-                .push(at, Queue::Control, CustodyJob::Stored { nonce, reference });
+                .push_control(at, CustodyJob::Stored { nonce, reference });
         } else if let Encoded::Done(_) = self.encode_stored(nonce, reference, &mut frame) {
-            overlay.reply(cx, via, &frame);
+            ring.reply(cx, via, &frame);
         }
     }
 
@@ -127,37 +126,29 @@ impl Tables<'_> {
     pub(crate) fn tell_proof(
         &self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         via: Via,
         reference: Reference,
     ) -> bool {
-        let Some(done) = self
-            .done
-            .find(&reference.0)
-            .and_then(|idx| self.done.get(idx))
-        else {
+        let Some(proof) = self.proofs.by_key(&reference.0) else {
             return false;
         };
         if let Via::Link(at) = via {
-            let (secret, expiry) = (done.secret, done.expiry);
-            cx.out.push(
-                at,
-                Queue::Control,
-                LinkJob::Ack {
-                    reference,
-                    secret,
-                    expiry,
-                },
-            );
+            let ack = LinkJob::Ack {
+                reference,
+                secret: proof.secret,
+                expiry: proof.expiry,
+            };
+            cx.out.push_control(at, ack);
         } else if let Some(frame) = self.ack_frame(reference, &mut [0; 64]) {
-            overlay.reply(cx, via, frame);
+            ring.reply(cx, via, frame);
         }
         true
     }
 
     fn ack_frame<'o>(&self, reference: Reference, out: &'o mut [u8]) -> Option<&'o [u8]> {
-        let done = self.done.get(self.done.find(&reference.0)?)?;
-        let (head, secret) = (Head::answer(Kind::Ack, done.expiry), done.secret);
+        let proof = self.proofs.by_key(&reference.0)?;
+        let (head, secret) = (Head::answer(Kind::Ack, proof.expiry), proof.secret);
         let ack = AckWriter::start(
             out.get_mut(ENVELOPE_AT..)?,
             &head,

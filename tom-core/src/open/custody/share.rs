@@ -1,8 +1,8 @@
 //! Quotas for the room in custody. Spec CUS-10.
 
-use super::chain::{Along, Ends};
-use super::{BLOCKS_EACH, Item, New, Place, Tables};
-use crate::bounded::{Entry, Idx};
+use super::chain::{ItemList, ListEnds};
+use super::{BLOCKS_EACH, Item, NewItem, Place, Tables};
+use crate::bounded::Idx;
 use crate::config::CARRIED_BY_ALL;
 use crate::open::accounts::{FULL_WEIGHT, load};
 use crate::time::Instant;
@@ -17,22 +17,17 @@ const LONG_PER_RECIPIENT: u32 = 131_072;
 #[derive(Clone, Debug)]
 pub(crate) struct Source {
     handle: Handle,
-    all: Ends,
+    all: ListEnds,
     count: u32,
     blocks: u32,
     weight: u32,
 }
 
-impl Entry for Source {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.handle.0
-    }
-}
+keyed! { Source, |source| -> [u8; 8] { source.handle.0 } }
 
 impl Place {
     /// The byte count, short or long, that an envelope of this length belongs to.
-    pub(super) const fn like(&mut self, len: u32) -> &mut u32 {
+    pub(super) const fn bytes_of_class(&mut self, len: u32) -> &mut u32 {
         if len > CARRIED_BY_ALL {
             &mut self.long
         } else {
@@ -79,12 +74,12 @@ impl Source {
 
 impl Tables<'_> {
     /// Charges an item to its source.
-    pub(super) fn credit(&mut self, idx: Idx, new: &New<'_>) {
+    pub(super) fn credit(&mut self, idx: Idx, new: &NewItem<'_>) {
         let source = match self.sources.find(&new.source.0) {
             Some(source) => source,
             None => match self.sources.insert(Source {
                 handle: new.source,
-                all: Ends::NONE,
+                all: ListEnds::NONE,
                 count: 0,
                 blocks: 0,
                 weight: new.weight,
@@ -94,14 +89,14 @@ impl Tables<'_> {
                 Err(_) => return,
             },
         };
-        if let Some(it) = self.sources.get_mut(source) {
-            it.all.append(&mut self.items, Along::Source, idx);
-            it.count += 1;
-            it.weight = new.weight;
-            it.blocks += blocks(new.envelope.len() as u32);
+        if let Some(entry) = self.sources.get_mut(source) {
+            entry.all.append(&mut self.items, ItemList::Source, idx);
+            entry.count += 1;
+            entry.weight = new.weight;
+            entry.blocks += blocks(new.envelope.len() as u32);
             // This node's own envelopes are never evicted.
             if new.own.is_none() {
-                self.heaviest.set(source, it.rank());
+                self.heaviest.set(source, entry.rank());
             }
         }
     }
@@ -111,17 +106,19 @@ impl Tables<'_> {
         let Some(source) = self.sources.find(&item.source.0) else {
             return;
         };
-        let Some(it) = self.sources.get_mut(source) else {
+        let Some(entry) = self.sources.get_mut(source) else {
             return;
         };
-        it.all.remove(&mut self.items, Along::Source, (idx, item));
-        it.count = it.count.saturating_sub(1);
-        it.blocks = it.blocks.saturating_sub(blocks(item.envelope.len()));
-        if it.count == 0 {
+        entry
+            .all
+            .remove(&mut self.items, ItemList::Source, idx, item);
+        entry.count = entry.count.saturating_sub(1);
+        entry.blocks = entry.blocks.saturating_sub(blocks(item.envelope.len()));
+        if entry.count == 0 {
             self.heaviest.clear(source);
             self.sources.discard(source);
         } else if item.own.is_none() {
-            self.heaviest.set(source, it.rank());
+            self.heaviest.set(source, entry.rank());
         }
     }
 
@@ -134,12 +131,16 @@ impl Tables<'_> {
     }
 
     /// Evicts envelopes to make room, if the quotas allow the new one.
-    pub(super) fn make_room(&mut self, new: &New<'_>, mut gone: impl FnMut(Reference)) -> bool {
+    pub(super) fn make_room(&mut self, new: &NewItem<'_>, mut gone: impl FnMut(Reference)) -> bool {
         let len = new.envelope.len() as u32;
         let Some(share) = self.share_with(new.source, len, new.own.is_some()) else {
             return false;
         };
-        if new.own.is_none() && self.place_at(new.place).is_some_and(|it| !it.takes(len)) {
+        if new.own.is_none()
+            && self
+                .place_at(new.place)
+                .is_some_and(|place| !place.takes(len))
+        {
             return false;
         }
         while self.lacks(len) {
@@ -154,9 +155,8 @@ impl Tables<'_> {
 
     /// A source's share with one more envelope, or `None` if that exceeds its quota.
     fn share_with(&self, source: Handle, len: u32, own: bool) -> Option<u32> {
-        let source = self.sources.find(&source.0);
-        let source = source.and_then(|idx| self.sources.get(idx));
-        let (count, used) = source.map_or((0, 0), |it| (it.count, it.blocks));
+        let source = self.sources.by_key(&source.0);
+        let (count, used) = source.map_or((0, 0), |source| (source.count, source.blocks));
         let need = blocks(len);
         // This node's own envelopes may use half the room.
         let shares = if own { 2 } else { 1 };

@@ -3,10 +3,10 @@ use std::vec::Vec;
 
 use proptest::prelude::*;
 
-use super::{New, Restored, Store, Tables, custody_end, read_record};
+use super::{NewItem, Restored, Store, Tables, custody_end, read_record};
 use crate::entropy::Seed;
 use crate::testing::now;
-use crate::wire::{Commit, Handle, MessageId, Reference, Secret};
+use crate::wire::{Commit, Handle, MessageId, Proof, Reference, Secret};
 
 const ROOM: u32 = 64;
 /// An envelope of three blocks, which is above the average allowed for.
@@ -25,8 +25,8 @@ const fn handle(number: u32) -> Handle {
 }
 
 /// The `number`th envelope, that `source` gave for `dst`.
-fn new(number: u32, source: u32, dst: u32, envelope: &[u8]) -> New<'_> {
-    New {
+fn new(number: u32, source: u32, dst: u32, envelope: &[u8]) -> NewItem<'_> {
+    NewItem {
         weight: crate::open::accounts::BLOCK_WEIGHT,
         reference: Reference(handle(number).0),
         place: handle(dst),
@@ -40,7 +40,7 @@ fn new(number: u32, source: u32, dst: u32, envelope: &[u8]) -> New<'_> {
     }
 }
 
-fn put(custody: &mut Tables<'_>, new: New<'_>) -> bool {
+fn put(custody: &mut Tables<'_>, new: NewItem<'_>) -> bool {
     custody.put(&new, |_| {})
 }
 
@@ -52,6 +52,10 @@ fn of_source(custody: &Tables<'_>, source: u32) -> usize {
 }
 
 /// CUS-10, CUS-17.
+const fn proof(reference: Reference, secret: Secret) -> Proof {
+    Proof { reference, secret }
+}
+
 #[test]
 fn one_payer_may_fill_the_room_until_another_takes_its_share_by_weight() {
     let mut store = store(ROOM);
@@ -77,7 +81,7 @@ fn the_proofs_of_a_place_are_found_when_one_in_their_chain_is_gone() {
     let named = |number| Reference(handle(number).0);
     let prove = |custody: &mut Tables<'_>, number, place| {
         assert!(put(custody, new(number, 1, place, &[1; 20])));
-        custody.finish((named(number), Secret([1; 16])), now(9), |_| {});
+        custody.replace_with_proof(proof(named(number), Secret([1; 16])), now(9), |_| {});
     };
     // The free slot stays empty, goes to another place, or goes to the same place and closes a loop.
     for (heir, expected) in [
@@ -88,12 +92,12 @@ fn the_proofs_of_a_place_are_found_when_one_in_their_chain_is_gone() {
         let mut store = store(ROOM);
         let mut custody = store.view();
         (0..3).for_each(|number| prove(&mut custody, number, 7));
-        custody.drop_done(custody.done.find(&named(1).0).unwrap());
+        custody.drop_proof(custody.proofs.find(&named(1).0).unwrap());
         if let Some(place) = heir {
             prove(&mut custody, 3, place);
         }
         let expected: Vec<_> = expected.iter().copied().map(named).collect();
-        assert_eq!(custody.to_tell::<16>(handle(7))[..], expected);
+        assert_eq!(custody.unannounced_proofs::<16>(handle(7))[..], expected);
     }
 }
 
@@ -160,7 +164,7 @@ fn what_is_of_this_node_gives_way_to_nobody() {
     let mut store = store(ROOM);
     let mut custody = store.view();
     for number in 0..ROOM {
-        let own = New {
+        let own = NewItem {
             own: Some((MessageId([number as u8; 16]), Secret([0; 16]))),
             ..new(number, 0, number, &[1; 20])
         };
@@ -179,13 +183,18 @@ fn the_oldest_proof_makes_room_for_the_newest() {
     let mut gone = Vec::new();
     for number in 0..ROOM + 3 {
         assert!(put(&mut custody, new(number, 1, number, &[1; 20])));
-        let proof = (Reference(handle(number).0), Secret([1; 16]));
+        let proof = proof(Reference(handle(number).0), Secret([1; 16]));
         assert!(
             custody
-                .finish(proof, now(5_000), |it| gone.push(it))
+                .replace_with_proof(proof, now(5_000), |it| gone.push(it))
                 .is_some()
         );
-        assert!(custody.finish(proof, now(5_000), |_| {}).is_none(), "once");
+        assert!(
+            custody
+                .replace_with_proof(proof, now(5_000), |_| {})
+                .is_none(),
+            "once"
+        );
     }
     let first: Vec<_> = (0..3).map(|number| Reference(handle(number).0)).collect();
     assert_eq!(gone, first);
@@ -218,7 +227,7 @@ fn what_is_kept_comes_back_from_its_record() {
     assert!(put(&mut custody, given));
     assert!(put(
         &mut custody,
-        New {
+        NewItem {
             own: Some(own),
             ..new(2, 3, 4, &envelope)
         }
@@ -242,7 +251,7 @@ fn what_is_kept_comes_back_from_its_record() {
         );
     }
     let (reference, secret) = (given.reference, Secret([8; 16]));
-    custody.finish((reference, secret), now(9), |_| {});
+    custody.replace_with_proof(proof(reference, secret), now(9), |_| {});
     let (version, len) = custody.write(reference, &mut record).unwrap();
     let (place, expiry) = (given.place, given.expiry);
     let read = Restored::Done {
@@ -300,12 +309,12 @@ proptest! {
                     }
                 }
                 Deed::Finish(number) => {
-                    custody.finish((named(number), Secret([0; 16])), now(9), |_| {});
+                    custody.replace_with_proof(proof(named(number), Secret([0; 16])), now(9), |_| {});
                 }
-                Deed::Told(number) => custody.known_elsewhere(named(number)),
+                Deed::Told(number) => custody.mark_announced(named(number)),
                 Deed::Expire(number) => {
-                    if let Some(idx) = custody.done.find(&named(number).0) {
-                        custody.drop_done(idx);
+                    if let Some(idx) = custody.proofs.find(&named(number).0) {
+                        custody.drop_proof(idx);
                     }
                 }
             }
@@ -318,7 +327,7 @@ proptest! {
                 *blocks += item.envelope.len().div_ceil(256);
             }
             for (place, all) in &places {
-                let known: Vec<_> = custody.of(*place).map(|item| item.reference).collect();
+                let known: Vec<_> = custody.items_of(*place).map(|item| item.reference).collect();
                 prop_assert_eq!(&known, all);
             }
             prop_assert_eq!(custody.sources.len() as usize, sources.len());
@@ -326,18 +335,18 @@ proptest! {
             let shares = sources.values().map(|(entries, blocks)| *entries.max(blocks));
             prop_assert_eq!(most.map(|it| it.share()), shares.max());
             prop_assert_eq!(custody.ends.len(), custody.items.len());
-            prop_assert_eq!(custody.done_ends.len(), custody.done.len());
+            prop_assert_eq!(custody.proof_ends.len(), custody.proofs.len());
             for (_, place) in custody.places.iter() {
-                let told: heapless::Vec<_, 99> = custody.to_tell(place.place);
-                prop_assert_eq!(place.untold as usize, told.len());
-                prop_assert!(places.contains_key(&place.place) || place.untold > 0);
+                let told: heapless::Vec<_, 99> = custody.unannounced_proofs(place.place);
+                prop_assert_eq!(place.unannounced as usize, told.len());
+                prop_assert!(places.contains_key(&place.place) || place.unannounced > 0);
             }
         }
         while let Some(idx) = custody.items.oldest() {
             custody.forget(idx);
         }
-        while let Some(idx) = custody.done.oldest() {
-            custody.drop_done(idx);
+        while let Some(idx) = custody.proofs.oldest() {
+            custody.drop_proof(idx);
         }
         prop_assert!(custody.places.is_empty() && custody.sources.is_empty());
         prop_assert_eq!(custody.pool.free_blocks(), custody.pool.capacity());

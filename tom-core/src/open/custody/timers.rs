@@ -8,7 +8,7 @@ use super::persist::forgets;
 use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, WORK};
-use crate::open::overlay;
+use crate::open::ring;
 use crate::policy::backoff;
 use crate::time::Span;
 use crate::wire::Handle;
@@ -23,7 +23,7 @@ pub(super) const SPREAD: Span = Span::from_millis(500);
 pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
     let mut seals = WORK;
     for _ in 0..WORK {
-        let Some((mut custody, cx, _, mut overlay)) = host.custody() else {
+        let Some((mut custody, cx, _, mut ring)) = host.custody() else {
             return;
         };
         let now = cx.now;
@@ -33,13 +33,13 @@ pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
         if let Some(idx) = custody.ends.due(now) {
             let gone = custody.forget(idx);
             gone.into_iter().for_each(forgets(cx.config, &mut cx.out));
-        } else if let Some(idx) = custody.done_ends.due(now) {
-            let gone = custody.drop_done(idx);
+        } else if let Some(idx) = custody.proof_ends.due(now) {
+            let gone = custody.drop_proof(idx);
             gone.into_iter().for_each(forgets(cx.config, &mut cx.out));
         } else if let Some(idx) = custody.turns.due(now) {
             turn(host, idx);
         } else if let Some(idx) = custody.resends.due(now) {
-            custody.resend(cx, &mut overlay, idx);
+            custody.resend(cx, &mut ring, idx);
         } else if seals > 0 && custody.state.deposit_at.take_if(|at| *at <= now).is_some() {
             seals = host.deposit_due(seals);
         } else {
@@ -51,7 +51,7 @@ pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
 /// A place's turn: it is handed over if its recipient is in sight, and its other holders are asked.
 /// Spec CUS-7, CUS-9.
 fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
-    let (mut custody, cx, routing, mut overlay) = host.custody()?;
+    let (mut custody, cx, routing, mut ring) = host.custody()?;
     custody.turns.clear(idx);
     let place = custody.places.get_mut(idx)?;
     let (name, dst, holds, news) = (place.place, place.dst, place.is_holder(), place.has_news());
@@ -62,13 +62,13 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     } else {
         TURN
     };
-    custody.turns.set(idx, cx.now.plus(overlay.about(wait)));
+    custody.turns.set(idx, cx.now.plus(ring.jitter(wait)));
     let here = routing.linked_to(cx, dst);
     let route = here
-        .or_else(|| overlay.naming(cx, dst))
+        .or_else(|| ring.naming(cx, dst))
         .or_else(|| routing.known_hop(cx, dst));
     let handing = route.filter(|_| holds).map(|at| {
-        overlay.expect_answer(cx, at);
+        ring.expect_answer(cx, at);
         custody.hand_over(cx, name, at)
     });
     // A hand-over may keep failing, so the others are asked anyway about new envelopes, and in slow turns.
@@ -77,13 +77,14 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     if repeats && !news || cx.unix().is_none() {
         return None;
     }
-    custody.ask_holders(cx, routing, &mut overlay, name);
+    custody.ask_holders(cx, routing, &mut ring, name);
     // Spec BRG-7, BRG-8.
-    if (sends || news) && overlay.is_among_old_nodes() {
-        overlay.look_up_among_old_nodes(cx, routing, name, 0);
+    let for_old_node = holds && ring.peers.is_old_node(dst);
+    if (sends || news) && ring.peers.is_among_old_nodes() {
+        host.look_up_among_old_nodes(name, 0);
     }
-    if holds && overlay.is_old_node(dst) {
-        overlay::find_shortcut(host, dst, 2);
+    if for_old_node {
+        ring::find_shortcut(host, dst, 2);
     }
     Some(())
 }

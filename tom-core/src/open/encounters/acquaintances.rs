@@ -34,37 +34,33 @@ pub(super) struct Acquaintance {
     pub(super) since: Instant,
 }
 
-impl Entry for Acquaintance {
-    type Key = u32;
-    fn key(&self) -> u32 {
-        u32::from_be_bytes(head(self.handle))
-    }
-}
+keyed! { Acquaintance, |acquaintance| -> u32 { u32::from_be_bytes(head(acquaintance.handle)) } }
 
 impl Tables<'_> {
     /// The level of the node whose handle starts with these bytes.
     pub(super) fn level(&self, head: [u8; 4]) -> u8 {
-        let idx = self.known.find(&u32::from_be_bytes(head));
-        let known = idx.and_then(|idx| self.known.get(idx));
-        known.map_or(0, |it| (u8::BITS - it.count.leading_zeros()) as u8)
+        let known = self.known.by_key(&u32::from_be_bytes(head));
+        known.map_or(0, |known| (u8::BITS - known.count.leading_zeros()) as u8)
     }
 
     pub(super) fn acquaintance(&mut self, handle: Handle) -> Option<&mut Acquaintance> {
         let idx = self.known.find(&u32::from_be_bytes(head(handle)))?;
-        self.known.get_mut(idx).filter(|it| it.handle == handle)
+        self.known
+            .get_mut(idx)
+            .filter(|known| known.handle == handle)
     }
 
     /// Notes that an encounter begins.
     pub(super) fn note_pace(&mut self, now: Instant) {
-        let pause = self.state.pace.map_or(LONGEST_PAUSE, |it| {
-            let sample = now.since(it.latest).min(LONGEST_PAUSE);
-            Span::from_millis((7 * it.pause.as_millis() + sample.as_millis()) / 8)
+        let pause = self.state.pace.map_or(LONGEST_PAUSE, |pace| {
+            let sample = now.since(pace.latest).min(LONGEST_PAUSE);
+            Span::from_millis((7 * pace.pause.as_millis() + sample.as_millis()) / 8)
         });
         self.state.pace = Some(Pace { latest: now, pause });
     }
 
     pub(super) fn seldom_meets(&self) -> bool {
-        self.state.pace.is_none_or(|it| it.pause >= SELDOM)
+        self.state.pace.is_none_or(|pace| pace.pause >= SELDOM)
     }
 
     /// Counts an encounter.
@@ -86,12 +82,12 @@ impl Tables<'_> {
 
     /// Halves the counts that are due, and forgets those that are gone.
     pub(super) fn fade(&mut self, now: Instant) {
-        self.known.retain(|it| {
-            while it.count > 0 && it.fades <= now {
-                it.count /= 2;
-                it.fades = it.fades.plus(HALF_LIFE);
+        self.known.retain(|known| {
+            while known.count > 0 && known.fades <= now {
+                known.count /= 2;
+                known.fades = known.fades.plus(HALF_LIFE);
             }
-            it.count > 0
+            known.count > 0
         });
     }
 }

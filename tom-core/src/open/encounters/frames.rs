@@ -5,7 +5,8 @@ use crate::context::{Context, Step};
 use crate::egress::{Encoded, EncounterJob, LinkRef, Queue};
 use crate::error::DropReason;
 use crate::open::custody::{self, PROOFS_PER_MINUTE, STORES_PER_MINUTE};
-use crate::open::overlay::{self, Via, may_request};
+use crate::open::neighbours::may_request;
+use crate::open::ring::{self, Via};
 use crate::time::{Instant, Span};
 use crate::wire::Reference;
 use crate::wire::open::{CARRIED_ENVELOPE_AT, EncounterFrame, MAX_BUDGET, Offers};
@@ -25,8 +26,8 @@ pub(super) fn admit(
     }
     let allowed = match frame {
         EncounterFrame::Offer(_) => return may_request(cx, at),
-        EncounterFrame::Want { .. } => link.open.stores.take(cx.now, STORES_PER_MINUTE),
-        EncounterFrame::Carry { .. } => link.open.proofs.take(cx.now, PROOFS_PER_MINUTE),
+        EncounterFrame::Want { .. } => link.open.neighbours.stores.take(cx.now, STORES_PER_MINUTE),
+        EncounterFrame::Carry { .. } => link.open.custody.proofs.take(cx.now, PROOFS_PER_MINUTE),
     };
     allowed.then_some(()).ok_or(DropReason::RateLimited)
 }
@@ -37,14 +38,14 @@ impl Tables<'_> {
         &mut self,
         cx: &mut Context<'_>,
         custody: &custody::Tables<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         at: LinkRef,
         offers: Offers<'_>,
     ) {
-        let gateway = cx.out.links.iter().any(|(_, link)| link.open.active);
+        let gateway = cx.out.links.any(|link| link.is_active());
         for offer in offers {
             let (reference, level) = (offer.reference, self.level(offer.head));
-            if !custody.tell_proof(cx, overlay, Via::Link(at), reference)
+            if !custody.tell_proof(cx, ring, Via::Link(at), reference)
                 && (gateway || level >= offer.bar)
                 && cx.unix().is_some()
                 && custody.items.find(&reference.0).is_none()
@@ -59,7 +60,8 @@ impl Tables<'_> {
     /// False: the envelope is expected already. Who joins a group is offered the same by several at once.
     fn starts_to_expect(&mut self, reference: Reference, now: Instant) -> bool {
         let wanted = &mut self.state.wanted;
-        let expected = |(it, at): &(_, Instant)| *it == reference && now.since(*at) < EXPECTED;
+        let expected =
+            |(asked, at): &(_, Instant)| *asked == reference && now.since(*at) < EXPECTED;
         if wanted.iter().any(expected) {
             return false;
         }
@@ -75,12 +77,12 @@ impl Tables<'_> {
         cx: &mut Context<'_>,
         custody: &mut custody::Tables<'_>,
         at: LinkRef,
-        (reference, level): (Reference, u8),
+        reference: Reference,
+        level: u8,
     ) -> Step {
         self.number(custody);
         let link = cx.out.link(at).ok_or(DropReason::UnknownLink)?;
-        let idx = custody.items.find(&reference.0);
-        let item = idx.and_then(|idx| custody.items.get_mut(idx));
+        let item = custody.items.by_key_mut(&reference.0);
         // Spec ENC-10.
         let item = item.filter(|_| cx.unix().is_some());
         let item = item.ok_or(DropReason::ReceiptUnknown)?;
@@ -108,7 +110,9 @@ impl Tables<'_> {
         cx: &mut Context<'_>,
         custody: &mut custody::Tables<'_>,
         at: LinkRef,
-        (reference, budget, mark): (Reference, u8, u8),
+        reference: Reference,
+        budget: u8,
+        mark: u8,
     ) -> Option<()> {
         let before = self.state.serial;
         let serial = self.number(custody);
@@ -138,9 +142,7 @@ impl Tables<'_> {
         space: &mut [u8],
     ) -> Option<Encoded> {
         let written = match job {
-            EncounterJob::Offer { after, spare, skip } => {
-                return self.encode_offer(cx, custody, at, (after, spare, skip), space);
-            }
+            EncounterJob::Offer(job) => return self.encode_offer(cx, custody, at, job, space),
             EncounterJob::Want { reference, level } => {
                 EncounterFrame::want(space, reference, level)
             }
@@ -149,7 +151,7 @@ impl Tables<'_> {
                 budget,
                 mark,
             } => {
-                let item = custody.items.get(custody.items.find(&reference.0)?)?;
+                let item = custody.items.by_key(&reference.0)?;
                 EncounterFrame::carry(space, budget, mark, |space| {
                     custody.pool.copy_out(item.envelope, space)
                 })

@@ -26,6 +26,25 @@ pub(crate) const ROAMS: u32 = 64;
 /// How many of its latest WANTs a node remembers.
 const WANTED: usize = 32;
 
+/// Whether a link is an encounter. Spec ENC-1.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Encounter {
+    /// This end does not propose it.
+    #[default]
+    No,
+    /// This end proposes it, and the peer's HELLO has not arrived.
+    Proposed,
+    Agreed,
+    Declined,
+}
+
+impl Encounter {
+    /// Whether the link is one, or can still become one.
+    pub(crate) const fn is_possible(self) -> bool {
+        matches!(self, Self::Proposed | Self::Agreed)
+    }
+}
+
 /// The concern's small state.
 #[derive(Clone, Debug, Default)]
 struct State {
@@ -52,17 +71,15 @@ pub(crate) struct Tables<'a> {
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
     pub(crate) fn join(settings: &Settings, mut make: Maker, _: Instant) -> Option<Self> {
-        let rules = settings.open.filter(|it| it.roaming && it.custody > 0)?;
+        let rules = settings
+            .open
+            .filter(|rules| rules.roaming && rules.custody > 0)?;
         Some(Self(Box::new((make.table(rules.peers), State::default()))))
     }
 
     pub(crate) fn usage(&self) -> [TableUsage; 1] {
         let (known, _) = &*self.0;
-        [TableUsage::of(
-            TableName::Acquaintances,
-            known.meta(),
-            known.capacity(),
-        )]
+        [known.usage(TableName::Acquaintances)]
     }
 
     pub(crate) fn view(&mut self) -> Tables<'_> {

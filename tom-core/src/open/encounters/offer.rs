@@ -1,10 +1,10 @@
 //! When an encounter begins, and what is offered on it. Spec ENC-1, ENC-2, ENC-5.
 
-use super::{ROAMS, Tables, head};
+use super::{Encounter, ROAMS, Tables, head};
 use crate::context::Context;
-use crate::egress::{Encoded, Encounter, EncounterJob, LinkRef, Queue};
+use crate::egress::{Encoded, EncounterJob, LinkRef, OfferJob, Queue};
 use crate::open::custody::{self, Item};
-use crate::open::overlay::greet_again;
+use crate::open::neighbours::greet_again;
 use crate::time::Span;
 use crate::wire::Hello;
 use crate::wire::open::{EncounterFrame, MAX_BUDGET, MAX_OFFERED, Offered};
@@ -24,7 +24,8 @@ impl Tables<'_> {
         custody: &mut custody::Tables<'_>,
         at: LinkRef,
     ) {
-        if let Some(link) = cx.out.link_mut(at).filter(|link| !link.open.ours) {
+        let link = cx.out.link_mut(at);
+        if let Some(link) = link.filter(|link| !link.open.peers.requested) {
             (link.open.encounter, link.relays) = (Encounter::Proposed, false);
             self.offer(cx, custody, at, true);
         }
@@ -55,10 +56,10 @@ impl Tables<'_> {
             self.state.round.get_or_insert(cx.now.plus(ROUND));
         } else if !begins
             && greet_again(cx, at)
-            && let Some(it) = self.acquaintance(handle)
+            && let Some(known) = self.acquaintance(handle)
         {
             // It lacks this node's HELLO, and so the offer that came with it.
-            it.offered = 0;
+            known.offered = 0;
         }
         self.offer(cx, custody, at, false);
         true
@@ -70,7 +71,7 @@ impl Tables<'_> {
         while let Some(idx) = next {
             next = cx.out.links.after(idx);
             let link = cx.out.links.get(idx);
-            if let Some(link) = link.filter(|it| it.open.encounter == Encounter::Agreed) {
+            if let Some(link) = link.filter(|link| link.open.encounter == Encounter::Agreed) {
                 self.offer(cx, custody, LinkRef { idx, id: link.id }, false);
             }
         }
@@ -98,14 +99,14 @@ impl Tables<'_> {
         spare: bool,
     ) -> Option<()> {
         let serial = self.number(custody);
-        let it = self.acquaintance(cx.out.link(at)?.handle)?;
-        if cx.now.since(it.since) >= AGAIN {
-            (it.offered, it.since) = (0, cx.now);
+        let known = self.acquaintance(cx.out.link(at)?.handle)?;
+        if cx.now.since(known.since) >= AGAIN {
+            (known.offered, known.since) = (0, cx.now);
         }
-        let (after, skip) = (it.offered, 0);
-        let job = EncounterJob::Offer { after, spare, skip };
+        let (after, skip) = (known.offered, 0);
+        let job = EncounterJob::Offer(OfferJob { after, spare, skip });
         if (spare || after != serial) && cx.out.push(at, Queue::Bulk, job) {
-            it.offered = serial;
+            known.offered = serial;
         }
         Some(())
     }
@@ -142,7 +143,7 @@ impl Tables<'_> {
         cx: &mut Context<'_>,
         custody: &custody::Tables<'_>,
         at: LinkRef,
-        (after, spare, skip): (u32, bool, u16),
+        OfferJob { after, spare, skip }: OfferJob,
         space: &mut [u8],
     ) -> Option<Encoded> {
         let link = cx.out.link(at)?;
@@ -152,13 +153,13 @@ impl Tables<'_> {
         let mut due = (0..)
             .zip(newest.take(NEWEST).filter_map(|idx| items.get(idx)))
             .skip(usize::from(skip))
-            .filter(|(_, it)| it.travel.serial > after || spare && it.travel.budget > 1)
-            .filter(|(_, it)| it.dst != peer);
+            .filter(|(_, item)| item.travel.serial > after || spare && item.travel.budget > 1)
+            .filter(|(_, item)| item.dst != peer);
         let entries: heapless::Vec<Offered, MAX_OFFERED> = (due.by_ref().take(MAX_OFFERED))
-            .map(|(_, it)| Offered {
-                reference: it.reference,
-                head: head(it.dst),
-                bar: self.bar(it),
+            .map(|(_, item)| Offered {
+                reference: item.reference,
+                head: head(item.dst),
+                bar: self.bar(item),
             })
             .collect();
         entries.first()?;
@@ -166,7 +167,7 @@ impl Tables<'_> {
             return Some(Encoded::NoRoom);
         };
         if let Some((skip, _)) = due.next() {
-            let job = EncounterJob::Offer { after, spare, skip };
+            let job = EncounterJob::Offer(OfferJob { after, spare, skip });
             cx.out.push(at, Queue::Bulk, job);
         }
         Some(Encoded::Done(len))

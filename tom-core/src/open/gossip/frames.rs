@@ -3,7 +3,7 @@
 use super::spread::wall_clock;
 use super::{LinkState, Message, Tables, patience};
 use crate::context::{Context, Step};
-use crate::egress::{GossipJob, LinkRef, LocalJob, Queue};
+use crate::egress::{GossipJob, LinkRef, LocalJob};
 use crate::error::DropReason;
 use crate::identity::PublicKey;
 use crate::wire::open::{GossipFrame, GossipId, Haves};
@@ -125,7 +125,7 @@ impl Tables<'_> {
             link_state.graft(serial);
         }
         if cached {
-            cx.out.push(at, Queue::Control, GossipJob::Gossip(id));
+            cx.out.push_control(at, GossipJob::Gossip(id));
         }
         self.spread(cx, false);
         Ok(None)
@@ -136,7 +136,7 @@ impl Tables<'_> {
         let serial = self.state.serial;
         if let Some(link_state) = self.link_state(at.id) {
             link_state.graft(serial);
-            cx.out.push(at, Queue::Control, GossipJob::Graft(id));
+            cx.out.push_control(at, GossipJob::Graft(id));
         }
     }
 
@@ -144,14 +144,14 @@ impl Tables<'_> {
     pub(super) fn prune(&mut self, cx: &mut Context<'_>, at: LinkRef) {
         if let Some(link_state) = self.link_state(at.id) {
             link_state.lazy = true;
-            cx.out.push(at, Queue::Control, GossipJob::Prune);
+            cx.out.push_control(at, GossipJob::Prune);
         }
     }
 
     /// Copies out a broadcast for the application. Returns the neighbour it came from, and its
     /// length.
     pub(crate) fn heard(&mut self, id: GossipId, buf: &mut [u8]) -> Option<(PublicKey, usize)> {
-        let cached = self.cached.get_mut(self.cached.find(&id.0)?)?;
+        let cached = self.cached.by_key_mut(&id.0)?;
         cached.unheard = false;
         let (_, neighbour) = cached.from?;
         let len = cached.payload.len();

@@ -1,6 +1,5 @@
 //! A neighbour's state in the broadcast tree.
 
-use crate::bounded::Entry;
 use crate::egress::LinkRef;
 use crate::policy::Bucket;
 use crate::time::Instant;
@@ -54,12 +53,7 @@ pub(crate) struct LinkState {
     words: Bucket,
 }
 
-impl Entry for LinkState {
-    type Key = u32;
-    fn key(&self) -> u32 {
-        self.at.id.0
-    }
-}
+keyed! { LinkState, |link| -> u32 { link.at.id.0 } }
 
 impl LinkState {
     /// A new neighbour. It starts eager, and gets the ids of cached broadcasts from `oldest` on.

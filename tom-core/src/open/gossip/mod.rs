@@ -8,7 +8,7 @@
 //! Each cached broadcast has a serial number, and a neighbour's [`LinkState`] records how far it
 //! was served. So each link needs only one job.
 //!
-//! The overlay decides which nodes are neighbours.
+//! The ring decides which nodes are neighbours.
 
 mod concern;
 mod frames;
@@ -21,11 +21,10 @@ pub(crate) use link_state::{LinkState, Meter};
 
 use super::maker::Maker;
 use crate::api::LinkId;
-use crate::bounded::{Entry, HeapTable, HeapTimers, Idx, Table, Timers};
+use crate::bounded::Idx;
 use crate::config::{NetworkSettings, Settings};
 use crate::egress::LinkRef;
-use crate::error::DropReason;
-use crate::error::TableName;
+use crate::error::{DropReason, TableName};
 use crate::identity::PublicKey;
 use crate::report::TableUsage;
 use crate::time::{Instant, Span};
@@ -60,12 +59,7 @@ pub(crate) struct Known {
     pub(crate) from: Option<LinkId>,
 }
 
-impl Entry for Known {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.id.0
-    }
-}
+keyed! { Known, |known| -> [u8; 8] { known.id.0 } }
 
 /// A broadcast with its payload, for forwarding and for requests.
 #[derive(Clone, Debug)]
@@ -82,12 +76,7 @@ pub(crate) struct Cached {
     pub(crate) payload: heapless::Vec<u8, MAX_GOSSIP>,
 }
 
-impl Entry for Cached {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.id.0
-    }
-}
+keyed! { Cached, |cached| -> [u8; 8] { cached.id.0 } }
 
 /// An id that came without its broadcast.
 #[derive(Clone, Debug)]
@@ -98,12 +87,7 @@ pub(crate) struct Awaited {
     asked: usize,
 }
 
-impl Entry for Awaited {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.id.0
-    }
-}
+keyed! { Awaited, |awaited| -> [u8; 8] { awaited.id.0 } }
 
 impl Awaited {
     /// An announcer whose path is enough shorter than `round` to change the tree. Spec GSP-8.
@@ -124,25 +108,15 @@ pub(crate) struct State {
     pub(crate) own: Meter,
 }
 
-/// The memory of this concern.
-#[derive(Clone, Debug)]
-pub(crate) struct Store {
-    known: HeapTable<Known>,
-    cached: HeapTable<Cached>,
-    awaited: HeapTable<Awaited>,
-    timers: HeapTimers,
-    links: HeapTable<LinkState>,
-    state: State,
-}
-
-/// The concern's tables, lent by the storage for one input.
-pub(crate) struct Tables<'a> {
-    pub(crate) known: Table<'a, Known>,
-    pub(crate) cached: Table<'a, Cached>,
-    pub(crate) awaited: Table<'a, Awaited>,
-    pub(crate) timers: Timers<'a>,
-    pub(crate) links: Table<'a, LinkState>,
-    pub(crate) state: &'a mut State,
+store! {
+    tables {
+        pub(crate) known: Table<Known>,
+        pub(crate) cached: Table<Cached>,
+        pub(crate) awaited: Table<Awaited>,
+        pub(crate) timers: Timers,
+        pub(crate) links: Table<LinkState>,
+    }
+    pub(crate) state: State;
 }
 
 /// A broadcast on its way in.
@@ -182,11 +156,7 @@ impl Store {
     }
 
     pub(crate) fn usage(&self) -> [TableUsage; 1] {
-        [TableUsage::of(
-            TableName::Heard,
-            self.known.meta(),
-            self.known.capacity(),
-        )]
+        [self.known.usage(TableName::Heard)]
     }
 
     fn new(rules: NetworkSettings, mut make: Maker) -> Self {
@@ -202,25 +172,6 @@ impl Store {
                 own: Meter::new(),
             },
         }
-    }
-
-    pub(crate) fn view(&mut self) -> Tables<'_> {
-        Tables {
-            known: self.known.view(),
-            cached: self.cached.view(),
-            awaited: self.awaited.view(),
-            timers: self.timers.view(),
-            links: self.links.view(),
-            state: &mut self.state,
-        }
-    }
-
-    pub(crate) fn give_back(&mut self) {
-        self.known.give_back();
-        self.cached.give_back();
-        self.awaited.give_back();
-        self.timers.give_back();
-        self.links.give_back();
     }
 }
 
@@ -239,15 +190,15 @@ impl Tables<'_> {
 
     /// A broadcast that came before.
     pub(crate) fn known(&self, id: GossipId) -> Option<&Known> {
-        self.known.get(self.known.find(&id.0)?)
+        self.known.by_key(&id.0)
     }
 
     pub(crate) fn cached(&self, id: GossipId) -> Option<&Cached> {
-        self.cached.get(self.cached.find(&id.0)?)
+        self.cached.by_key(&id.0)
     }
 
     pub(crate) fn link_state(&mut self, link: LinkId) -> Option<&mut LinkState> {
-        self.links.get_mut(self.links.find(&link.0)?)
+        self.links.by_key_mut(&link.0)
     }
 
     /// Records that a neighbour has a broadcast and needs no announcement.

@@ -86,19 +86,19 @@ impl Tables<'_> {
             next = self.links.after(idx);
             let at = self.links.get(idx).map(|link_state| link_state.at);
             let link = at.and_then(|at| cx.out.link(at));
-            if !link.is_some_and(|link| link.open.active) {
+            if !link.is_some_and(|link| link.is_active()) {
                 self.links.discard(idx);
             }
         }
         let mut links = cx.out.links.iter();
-        if links.any(|(_, link)| link.open.active && self.links.find(&link.id.0).is_none()) {
+        if links.any(|(_, link)| link.is_active() && self.links.find(&link.id.0).is_none()) {
             // Do not announce expired broadcasts to a new neighbour.
             self.tidy(cx);
         }
         let serial = self.state.serial;
         let oldest = self.cached.iter().next().map(|(_, cached)| cached.serial);
         for (idx, link) in cx.out.links.iter() {
-            if link.open.active && self.links.find(&link.id.0).is_none() {
+            if link.is_active() && self.links.find(&link.id.0).is_none() {
                 let at = LinkRef { idx, id: link.id };
                 let link_state = LinkState::new(at, oldest.unwrap_or(serial), serial);
                 let _more_are_no_part_of_the_tree = self.links.insert(link_state);
@@ -143,8 +143,7 @@ impl Tables<'_> {
     /// Encodes the next broadcast for a neighbour, or the ids of all that follow. Spec GSP-5, GSP-6.
     pub(super) fn spread_frame(&mut self, at: LinkRef, space: &mut [u8]) -> Encoded {
         let serial = self.state.serial;
-        let idx = self.links.find(&at.id.0);
-        let Some(link_state) = idx.and_then(|idx| self.links.get_mut(idx)) else {
+        let Some(link_state) = self.links.by_key_mut(&at.id.0) else {
             return Encoded::Gone;
         };
         let begin = link_state.next;

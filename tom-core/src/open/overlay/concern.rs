@@ -1,28 +1,36 @@
-//! How the overlay plugs into the node: its frames, its timers, and what it needs from others.
+//! How the overlay plugs into the node: its frames, its tasks, and what it needs from others.
 
-use super::active::on_neighbour;
-use super::bridge::{advance_lookups, on_found};
-use super::exchange::{learn, on_meet, on_peers};
-use super::links::{may_request, tidy};
+use super::exchange::{ask_to_be_dialled, learn, on_meet, on_peers};
+use super::links::{link_down, link_up, tidy};
+use super::old_nodes::{advance_lookups, on_found};
 use super::publish::{publish, sign};
-use super::{Chore, Store, Tables, Via, ring};
-use crate::api::{LinkId, Role};
-use crate::concern::{Concern, Inputs};
+use super::requests::{on_reply, on_route};
+use super::{Store, Tables};
+use crate::api::{Command, Role};
+use crate::concern::{Concern, Inputs, UNKNOWN_FRAME};
 use crate::context::{Context, Step};
 use crate::crypto::Suite;
-use crate::egress::{Encoded, LinkRef, OverlayJob};
+use crate::egress::{Link, LinkRef, LocalJob, Prepared};
 use crate::entropy::Drbg;
-use crate::error::DropReason;
+use crate::error::{DropReason, Refusal};
 use crate::identity::{Keys, PublicKey};
+use crate::open::compat_0_1::visit_old_holders;
+use crate::open::neighbours::may_request;
+use crate::open::peers::SETTLE;
+use crate::open::ring::{self, Requester, RouteHead, Via, note_change, point, send_relay_probes};
+use crate::open::tasks::PeriodicTask;
 use crate::routing;
 use crate::time::Span;
 use crate::timer::{Deadlines, Timer};
-use crate::wire::open::{Beat, OpenFrame, Prekey, RingFrameType, RoleFrame};
-use crate::wire::{Handle, Proof};
+use crate::wire::Handle;
+use crate::wire::open::{Beat, OpenFrame, OpenFrameType, Prekey, RingFrame, RingFrameType};
+
+/// The delay before holders are asked for news a second time. Spec CUS-12.
+const COLLECT_AGAIN: Span = Span::from_secs(60);
 
 /// The node around the overlay. These calls may come back into the overlay, so its tables are borrowed
 /// again after each.
-pub(crate) trait Host<'a> {
+pub(crate) trait Host<'a>: ring::Host<'a> {
     type Keys: Keys + 'a;
     type Suite: Suite;
 
@@ -31,6 +39,8 @@ pub(crate) trait Host<'a> {
     fn keys(&self) -> &'a Self::Keys;
     /// The prekey to name in this node's peer record.
     fn prekey(&mut self) -> Option<Prekey>;
+    /// Whether both ends have just agreed to dial each other.
+    fn is_introduced(&mut self, peer: &PublicKey) -> bool;
     /// This node has done the work of a role.
     fn acted_as(&mut self, role: Role);
     /// Whether this node is in the ring.
@@ -39,139 +49,176 @@ pub(crate) trait Host<'a> {
     fn member_lost(&mut self);
     /// The neighbours are about to get their news of the epoch.
     fn epoch_ended(&mut self);
-    /// The active neighbours may have changed.
-    fn neighbours_changed(&mut self);
     /// A peer record has arrived.
-    fn learnt(&mut self, handle: Handle, record: &Beat<'_>);
-    /// The neighbour on this link relays to `dst`.
-    fn route_found(&mut self, dst: Handle, at: LinkRef);
-    /// This neighbour's list has new entries, with these heads of handles.
-    fn listed(&mut self, at: LinkRef, heads: &[u32]);
+    fn learnt(&mut self, handle: Handle, peer_record: &Beat<'_>);
     fn leaf_set_changed(&mut self);
     /// A frame that came along the ring is not the overlay's own.
     fn mail(&mut self, via: Via, frame: &[u8]) -> Step;
     fn holds_mail_for(&mut self, dst: Handle) -> bool;
     /// A lookup has ended at this link's peer. Its target may be a place of custody.
     fn holder_found(&mut self, place: Handle, at: LinkRef);
-    /// Sends an empty message over a link, and returns the proof that it is to bring.
-    fn send_probe(&mut self, at: LinkRef, to: &PublicKey) -> Option<Proof>;
     /// It is time to ask holders for news of this node's messages.
     fn collect(&mut self);
     /// It is time to forget what has expired.
     fn tidy(&mut self);
-    fn close_link(&mut self, id: LinkId);
 }
 
 impl Concern for Tables<'_> {
-    type Job = OverlayJob;
-
-    fn encode(
-        &mut self,
-        cx: &mut Context<'_>,
-        at: LinkRef,
-        job: OverlayJob,
-        space: &mut [u8],
-    ) -> Encoded {
-        self.encode_frame(cx, at, job, space)
-    }
-
     fn deadlines(&mut self, next: &mut Deadlines) {
-        next.add(Timer::Overlay, self.wake());
+        next.add(Timer::Overlay, self.ring.tasks.next_deadline());
     }
 
     fn streams(&mut self, visit: &mut impl FnMut(&mut Drbg)) {
-        visit(&mut self.state.rng);
+        visit(self.ring.rng);
+    }
+
+    fn prepare(&mut self, _: &mut Context<'_>, job: LocalJob, buf: &mut [u8]) -> Option<Prepared> {
+        let LocalJob::Visit(handle) = job else {
+            return None;
+        };
+        self.ring.peers.prepare_dial(handle, buf)
     }
 }
 
 impl<'a, H: Host<'a>> Inputs<H> for Store {
-    fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Option<Step> {
+    const FRAMES: &'static [u8] = &[
+        OpenFrameType::Peers.code(),
+        OpenFrameType::Meet.code(),
+        OpenFrameType::Found.code(),
+        OpenFrameType::Keep.code(),
+        RingFrameType::Route.code(),
+        RingFrameType::Reply.code(),
+    ];
+
+    /// Spec OVL-2.
+    fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Step {
         if let Some(kind) = RingFrameType::from_code(ftype) {
-            return Some(ring::on_frame(host, at, kind, body));
+            host.ring().ok_or(DropReason::UnknownFrame)?;
+            return match RingFrame::parse(kind, body)? {
+                RingFrame::Route {
+                    nonce,
+                    hop,
+                    target,
+                    frame,
+                } => on_route(host, at, RouteHead::new(nonce, hop, target), frame),
+                RingFrame::Reply {
+                    nonce,
+                    hop,
+                    from,
+                    frame,
+                } => on_reply(host, at, RouteHead::new(nonce, hop, point(from)), frame),
+                RingFrame::Links(..) | RingFrame::Near | RingFrame::Members(_) => UNKNOWN_FRAME,
+            };
         }
-        if let Some(kind) = ring::audit_type(ftype).filter(|_| host.overlay().is_some()) {
-            // Spec AUD-1.
-            return Some(Err(RoleFrame::parse(kind, body)
-                .err()
-                .unwrap_or(DropReason::WrongLink)
-                .into()));
+        let frame = OpenFrame::parse(ftype, body)?;
+        let (_, cx, _) = host.ring().ok_or(DropReason::UnknownFrame)?;
+        if !matches!(frame, OpenFrame::Found { .. }) {
+            may_request(cx, at)?;
         }
-        match OpenFrame::parse(ftype, body) {
-            Ok(frame) => Some(on_frame(host, at, frame)),
-            Err(DropReason::UnknownFrame) => None,
-            Err(reason) => Some(Err(reason.into())),
+        match frame {
+            OpenFrame::Peers { wanted, beats } => on_peers(host, at, wanted, beats),
+            OpenFrame::Meet { by, beat } => on_meet(host, at, by, &beat),
+            OpenFrame::Found {
+                nonce,
+                beats,
+                contacts,
+            } => on_found(host, at, nonce, beats, contacts),
+            OpenFrame::Keep(beat) => Ok(learn(host, at, &beat).map(|_| None)?),
+            OpenFrame::Neighbour(_) | OpenFrame::Find { .. } => UNKNOWN_FRAME,
         }
     }
 
+    fn command(host: &mut H, command: &Command<'_>) -> Option<Step> {
+        let &Command::LookUp(handle) = command else {
+            return None;
+        };
+        let (mut ring, cx, _) = host.ring()?;
+        if !cx.out.links.any(Link::takes_part) {
+            return Some(Err(Refusal::Backpressure.into()));
+        }
+        ring.find_peer_record(cx, handle, Requester::Find(handle, 0));
+        host.look_up_among_old_nodes(handle, 0);
+        Some(Ok(None))
+    }
+
     fn tick(host: &mut H) {
-        for _ in Chore::ALL {
-            let Some((mut overlay, cx, _)) = host.overlay() else {
+        for _ in PeriodicTask::ALL {
+            let Some((mut ring, cx, _)) = host.ring().filter(|(_, cx, _)| cx.out.has_room()) else {
                 return;
             };
-            if !cx.out.has_room() {
-                return;
-            }
-            match overlay.due(cx.now) {
-                Some(Chore::Review) => ring::review(host),
-                Some(Chore::Watch) => ring::watch(host),
-                Some(Chore::LookUp) => advance_lookups(host),
-                Some(Chore::Meet) => overlay.ask_to_be_dialled(cx),
-                Some(Chore::Sign) => sign(host),
-                Some(Chore::Publish) => publish(host),
-                Some(Chore::Tidy) => tidy(host),
-                Some(Chore::Collect) => collect(host),
+            match ring.tasks.take_due(cx.now) {
+                Some(PeriodicTask::Review) => review(host),
+                Some(PeriodicTask::Watch) => ring::watch(host),
+                Some(PeriodicTask::LookUp) => advance_lookups(host),
+                Some(PeriodicTask::Meet) => ask_to_be_dialled(&mut ring, cx),
+                Some(PeriodicTask::Sign) => sign(host),
+                Some(PeriodicTask::Publish) => publish(host),
+                Some(PeriodicTask::Tidy) => tidy(host),
+                Some(PeriodicTask::Collect) => {
+                    if !core::mem::replace(&mut ring.state.collected, true) {
+                        ring.tasks
+                            .schedule(PeriodicTask::Collect, cx.now.plus(COLLECT_AGAIN));
+                    }
+                    visit_old_holders(host);
+                    host.collect();
+                }
                 None => break,
             }
         }
     }
-}
 
-/// Answers a frame of the overlay. Spec OVL-2.
-fn on_frame<'a>(host: &mut impl Host<'a>, at: LinkRef, frame: OpenFrame<'_>) -> Step {
-    let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
-    match frame {
-        OpenFrame::Neighbour(what) => on_neighbour(host, at, what),
-        OpenFrame::Peers {
-            wanted,
-            beats: records,
-        } => {
-            may_request(cx, at)?;
-            on_peers(host, at, wanted, records)
+    fn on_link_up(host: &mut H, at: LinkRef) {
+        link_up(host, at);
+    }
+
+    fn on_link_gone(host: &mut H, gone: &Link, successor: Option<LinkRef>) {
+        link_down(host, gone, successor);
+    }
+
+    /// Earlier dials say nothing about the new addresses.
+    fn on_candidates_set(host: &mut H) {
+        if let Some((ring, cx, _)) = host.ring()
+            && !ring.peers.state.own.is_empty()
+        {
+            cx.out
+                .links
+                .for_each_mut(|link| link.open.peers.by_stranger = false);
+            ring.peers.state.meets_sent = 0;
+            ring.tasks.schedule(PeriodicTask::Sign, cx.now.plus(SETTLE));
+            ring.tasks
+                .schedule(PeriodicTask::Meet, cx.now.plus(SETTLE.times(2)));
         }
-        OpenFrame::Meet { by, beat: record } => {
-            may_request(cx, at)?;
-            on_meet(host, at, by, &record)
-        }
-        OpenFrame::Find { nonce, handle } => {
-            may_request(cx, at)?;
-            overlay.on_find(cx, at, nonce, handle);
-            Ok(None)
-        }
-        OpenFrame::Found {
-            nonce,
-            beats: records,
-            contacts,
-        } => on_found(host, at, nonce, records, contacts),
-        OpenFrame::Keep(record) => {
-            may_request(cx, at)?;
-            learn(host, at, &record)?;
-            Ok(None)
-        }
+    }
+
+    fn on_address_noted(host: &mut H) {
+        note_change(host);
     }
 }
 
-/// The delays before the first and second request for news from holders, once a node has a neighbour.
-/// Spec CUS-12.
-pub(super) const COLLECT: Span = Span::from_secs(1);
-const COLLECT_AGAIN: Span = Span::from_secs(60);
-
-fn collect<'a>(host: &mut impl Host<'a>) {
-    let Some((mut overlay, cx, routing)) = host.overlay() else {
+/// Reviews the ring's links and the audits, and tells the neighbours what has changed.
+fn review<'a>(host: &mut impl Host<'a>) {
+    let keys = host.keys();
+    let Some((overlay, cx, routing)) = host.overlay() else {
         return;
     };
-    if !core::mem::replace(&mut overlay.state.collected, true) {
-        overlay.soon(Chore::Collect, cx.now.plus(COLLECT_AGAIN));
+    let (mut ring, audits) = (overlay.ring, overlay.audits);
+    ring.review_links(cx, routing);
+    audits.order_audits(&mut ring, cx, keys);
+    audits.validate(&mut ring, cx, routing);
+    let released = ring.release_unneeded(cx);
+    let moved = ring.leaf_set_changed(cx);
+    let member = ring.state.position.is_some();
+    host.set_member(member);
+    if released {
+        note_change(host);
     }
-    overlay.visit_old_holders(cx, routing);
-    host.collect();
+    if moved {
+        host.leaf_set_changed();
+    }
+    send_relay_probes(host);
+    if let Some((mut ring, cx, _)) = host.ring() {
+        ring.neighbours
+            .update_list(cx, ring.state.position.is_some());
+        ring.send_lists(cx);
+    }
 }

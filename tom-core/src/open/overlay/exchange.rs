@@ -1,17 +1,25 @@
 //! Neighbours exchange peer records. Spec OVL-6, OVL-8, OVL-12.
 
-use super::concern::Host;
-use super::{Neighbour, Tables, head, may_send_record};
+use super::Host;
+use super::old_nodes::on_old_peer_record;
 use crate::api::Role;
 use crate::context::{Context, Step};
-use crate::egress::{LinkRef, OverlayJob, Queue};
+use crate::egress::{Link, LinkRef, OverlayJob};
 use crate::error::DropReason;
+use crate::identity::handle_of;
+use crate::open::neighbours::may_send_peer_record;
+use crate::open::peers::{PHONE, SETTLE, scatter};
+use crate::open::ring;
+use crate::open::tasks::PeriodicTask;
 use crate::time::Span;
 use crate::wire::Handle;
 use crate::wire::open::{Beat, Beats};
 
-/// A node with fewer peer records than this asks for more whenever it can.
-const FEW: u32 = 16;
+/// The pauses, in seconds, after each of a node's first requests to be dialled. Spec OVL-34.
+const MEET_PAUSES: [u64; 3] = [3, 12, 45];
+const MEET_CALM: Span = Span::from_secs(3_600);
+/// Among fewer members than this, a request may fail for lack of a stranger.
+const FEW_STRANGERS: u64 = 32;
 /// A neighbour is a newcomer for this long. Spec ACC-15.
 const NEWCOMER: Span = Span::from_secs(60);
 
@@ -19,27 +27,29 @@ const NEWCOMER: Span = Span::from_secs(60);
 pub(super) fn learn<'a, H: Host<'a>>(
     host: &mut H,
     at: LinkRef,
-    record: &Beat<'_>,
+    peer_record: &Beat<'_>,
 ) -> Result<Option<Handle>, DropReason> {
-    let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
+    let (mut ring, cx, _) = host.ring().ok_or(DropReason::UnknownFrame)?;
     let (now, me, skew) = (cx.now, cx.me, cx.config.skew);
     let Some(unix) = cx.unix() else {
         return Ok(None);
     };
-    may_send_record(cx, at)?;
+    may_send_peer_record(cx, at)?;
     let from = cx.out.link(at).ok_or(DropReason::UnknownLink)?.handle;
-    let known = overlay.time_of(crate::identity::handle_of(&record.key));
-    let learnt = overlay.put(record, (me, unix, skew), |record| {
-        record.verify::<H::Suite>()
-    })?;
+    let known = ring.peers.signed_at(handle_of(&peer_record.key));
+    let learnt = ring
+        .peers
+        .insert(peer_record, me, unix, skew, |peer_record| {
+            peer_record.verify::<H::Suite>()
+        })?;
     if let Some(handle) = learnt {
-        let newer = overlay.time_of(handle) > known;
-        if handle == from && overlay.needs(handle) {
-            overlay.soon(super::Chore::Sign, now.plus(super::publish::SETTLE));
+        let newer = ring.peers.signed_at(handle) > known;
+        if handle == from && ring.needs_link(handle) {
+            ring.tasks.schedule(PeriodicTask::Sign, now.plus(SETTLE));
         }
-        host.learnt(handle, record);
-        if newer && !record.routes {
-            super::bridge::on_old_record(host, handle, from);
+        host.learnt(handle, peer_record);
+        if newer && !peer_record.routes {
+            on_old_peer_record(host, handle, from);
         }
     }
     Ok(learnt)
@@ -49,11 +59,11 @@ pub(super) fn learn<'a, H: Host<'a>>(
 pub(super) fn learn_all<'a>(
     host: &mut impl Host<'a>,
     at: LinkRef,
-    records: Beats<'_>,
+    peer_records: Beats<'_>,
 ) -> Result<(), DropReason> {
     let mut first = Ok(());
-    for record in records {
-        if let Err(reason) = learn(host, at, &record) {
+    for peer_record in peer_records {
+        if let Err(reason) = learn(host, at, &peer_record) {
             first = first.and(Err(reason));
         }
     }
@@ -64,14 +74,14 @@ pub(super) fn on_peers<'a>(
     host: &mut impl Host<'a>,
     at: LinkRef,
     wanted: bool,
-    records: Beats<'_>,
+    peer_records: Beats<'_>,
 ) -> Step {
-    let learnt = learn_all(host, at, records);
-    let (mut overlay, cx, _) = host.overlay().ok_or(DropReason::UnknownFrame)?;
+    let learnt = learn_all(host, at, peer_records);
+    let (mut ring, cx, _) = host.ring().ok_or(DropReason::UnknownFrame)?;
     if wanted {
-        overlay.tell_peers(cx, at, false);
+        ring.send_peers(cx, at, false);
     }
-    overlay.review_soon(cx);
+    ring.review_soon(cx);
     learnt?;
     Ok(None)
 }
@@ -81,14 +91,14 @@ pub(super) fn on_meet<'a>(
     host: &mut impl Host<'a>,
     at: LinkRef,
     by: Handle,
-    record: &Beat<'_>,
+    peer_record: &Beat<'_>,
 ) -> Step {
-    let Some(who) = learn(host, at, record)? else {
+    let Some(who) = learn(host, at, peer_record)? else {
         return Ok(None);
     };
-    let (mut overlay, cx, routing) = host.overlay().ok_or(DropReason::UnknownFrame)?;
+    let (mut ring, cx, routing) = host.ring().ok_or(DropReason::UnknownFrame)?;
     if by == cx.me {
-        overlay.visit(cx, routing, who, None);
+        ring.peers.dial_peer(cx, routing, who, None);
         return Ok(None);
     }
     let from = cx.out.link(at).map(|link| link.handle);
@@ -97,63 +107,61 @@ pub(super) fn on_meet<'a>(
         return Err(DropReason::WrongLink.into());
     }
     // A member pays for the dial if there is one, since other neighbours may be phones.
-    let large = !overlay.is_small();
-    if let Some((to, by)) = overlay.any_neighbour(|it| {
-        it.handle != who && it.names(who).is_none() && (!large || it.position.is_some())
+    let large = !ring.is_small();
+    if let Some((to, by)) = ring.any_neighbour(|other| {
+        other.handle != who && other.names(who).is_none() && (!large || other.position.is_some())
     }) {
-        cx.out
-            .push(to, Queue::Control, OverlayJob::Meet { by, who });
+        cx.out.push_control(to, OverlayJob::Meet { by, who });
     }
-    if overlay.neighbour(at).is_some_and(|it| it.urgent)
-        && cx
-            .out
-            .link(at)
-            .is_some_and(|it| cx.now.since(it.open.since) < NEWCOMER)
-    {
+    let is_new = |link: &Link| cx.now.since(link.open.neighbours.since) < NEWCOMER;
+    if ring.neighbours.is(at, |neighbour| neighbour.urgent) && cx.out.link_is(at, is_new) {
         host.acted_as(Role::Guardian);
     }
     Ok(None)
 }
 
-impl Tables<'_> {
-    /// Queues PEERS. `wanted` asks for a sample in return.
-    pub(super) fn tell_peers(&mut self, cx: &mut Context<'_>, at: LinkRef, wanted: bool) {
-        let salt = self.state.rng.next_u64() as u32;
-        cx.out
-            .push(at, Queue::Control, OverlayJob::Peers { wanted, salt });
+/// Asks for a stranger's dial, unless one has shown that this node serves. Spec OVL-34.
+pub(super) fn ask_to_be_dialled(ring: &mut ring::Tables<'_>, cx: &mut Context<'_>) {
+    let now = cx.now;
+    if ring.rules.service == 0 {
+        return;
     }
-
-    /// Exchanges peer records with one neighbour.
-    pub(super) fn shuffle(&mut self, cx: &mut Context<'_>) {
-        if let Some((at, _)) = self
-            .any_neighbour(|it| !it.urgent)
-            .or_else(|| self.any_neighbour(|_| true))
-        {
-            self.tell_peers(cx, at, true);
-        }
+    if cx.out.links.any(|link| link.open.peers.by_stranger) {
+        ring.peers.state.reached_at = Some(now);
     }
-
-    pub(super) fn knows_few(&self) -> bool {
-        self.peers.len() < FEW
+    if let Some(reached) = ring.peers.state.reached_at
+        && let check = reached.plus(ring.rules.epoch)
+        && now < check
+    {
+        ring.peers.state.meets_sent = 0;
+        return ring.tasks.schedule(PeriodicTask::Meet, check);
     }
-
-    /// Asks a neighbour for the records of nodes that it has listed, so that a small network knows itself.
-    pub(super) fn ask_about(&mut self, cx: &mut Context<'_>, at: LinkRef, heads: &[u32]) {
-        let known = |it: &u32| {
-            *it == head(cx.me) || self.peers.iter().any(|(_, peer)| head(peer.handle) == *it)
-        };
-        if self.knows_few() && self.state.ring.size < FEW.into() && !heads.iter().all(known) {
-            self.tell_peers(cx, at, true);
-        }
-    }
-
-    /// A random active neighbour among those that `which` selects.
-    pub(super) fn any_neighbour(
-        &mut self,
-        which: impl Fn(&Neighbour) -> bool,
-    ) -> Option<(LinkRef, Handle)> {
-        let mut all = self.neighbours.iter().filter(|(_, it)| which(it));
-        let turn = self.state.rng.below(all.clone().count() as u64) as usize;
-        all.nth(turn).map(|(_, it)| (it.at, it.handle))
-    }
+    let salt = ring.rng.next_u64();
+    let links = cx.out.links_where(Link::takes_part);
+    let drawn =
+        links.min_by_key(|(_, link)| (!link.is_active(), scatter(salt ^ u64::from(link.id.0))));
+    let Some((at, _)) = drawn else {
+        ring.peers.state.meets_sent = 0;
+        return;
+    };
+    cx.out.push_control(
+        at,
+        OverlayJob::Meet {
+            by: Handle::NONE,
+            who: cx.me,
+        },
+    );
+    // Only a small ring needs phones.
+    let needed = ring.rules.service != PHONE || ring.is_small();
+    let calm = if needed && ring.state.size < FEW_STRANGERS {
+        ring.rules.epoch
+    } else {
+        MEET_CALM
+    };
+    let pause = MEET_PAUSES
+        .get(ring.peers.state.meets_sent as usize)
+        .copied();
+    let pause = ring.jitter(pause.map_or(calm, Span::from_secs));
+    ring.peers.state.meets_sent = ring.peers.state.meets_sent.saturating_add(1);
+    ring.tasks.schedule(PeriodicTask::Meet, now.plus(pause));
 }

@@ -6,7 +6,7 @@ use crate::api::{Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend};
 use crate::context::{BAD, Context, Step};
 use crate::crypto::Suite;
-use crate::egress::{Encoded, LinkRef, LocalJob};
+use crate::egress::LocalJob;
 use crate::entropy::Drbg;
 use crate::error::Refusal;
 use crate::timer::Deadlines;
@@ -20,12 +20,6 @@ pub(crate) trait Host<'a>: Lend<'a, Store> {
 }
 
 impl Concern for Tables<'_> {
-    type Job = core::convert::Infallible;
-
-    fn encode(&mut self, _: &mut Context<'_>, _: LinkRef, job: Self::Job, _: &mut [u8]) -> Encoded {
-        match job {}
-    }
-
     fn deadlines(&mut self, _: &mut Deadlines) {}
 
     fn streams(&mut self, visit: &mut impl FnMut(&mut Drbg)) {
@@ -47,7 +41,8 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
             let (store, cx) = host.lend();
             let restored = super::read_record(record.bytes).ok_or(BAD)?;
             let unix = cx.unix().ok_or(Refusal::NoClock)?;
-            if !store.is_some_and(|it| it.view().restore::<H::Suite>(restored, (cx.now, unix))) {
+            if !store.is_some_and(|store| store.view().restore::<H::Suite>(restored, cx.now, unix))
+            {
                 cx.out.push_local(LocalJob::Forget(record.key));
             }
             Ok(None)
@@ -58,7 +53,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     /// peer record. Spec PRE-2.
     fn persisted(host: &mut H, key: RecordKey, _: u32) {
         if let Some(kid) = kid_of(key)
-            && host.lend().0.is_some_and(|it| it.view().written(kid))
+            && host.lend().0.is_some_and(|store| store.view().written(kid))
         {
             host.prekey_ready();
         }

@@ -13,11 +13,12 @@ pub(crate) use concern::Host;
 pub(crate) use record::{prekey_end, read as read_record};
 
 use super::maker::Maker;
-use crate::bounded::{Entry, HeapTable, Idx, Table};
+use crate::bounded::Idx;
 use crate::config::Settings;
 use crate::crypto::{Key, Suite};
 use crate::entropy::{Draw, Drbg};
 use crate::identity::{Keys, PublicKey, SharedSecret, Signature, WeakKey, XPublic};
+use crate::policy::push_evicting;
 use crate::report::TableUsage;
 use crate::time::Instant;
 use crate::wire::Handle;
@@ -56,12 +57,7 @@ pub(crate) struct Known {
     told: bool,
 }
 
-impl Entry for Known {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.handle.0
-    }
-}
+keyed! { Known, |known| -> [u8; 8] { known.handle.0 } }
 
 /// The concern's small state.
 #[derive(Debug)]
@@ -71,18 +67,11 @@ pub(crate) struct State {
     pub(crate) rng: Drbg,
 }
 
-/// The memory of this concern.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
-pub(crate) struct Store {
-    known: HeapTable<Known>,
-    state: State,
-}
-
-/// The concern's tables, lent by the storage for one input.
-pub(crate) struct Tables<'a> {
-    known: Table<'a, Known>,
-    pub(crate) state: &'a mut State,
+store! {
+    tables {
+        known: Table<Known>,
+    }
+    pub(crate) state: State;
 }
 
 impl Store {
@@ -103,17 +92,6 @@ impl Store {
             known,
             state: State { own, rng: make.rng },
         }
-    }
-
-    pub(crate) fn view(&mut self) -> Tables<'_> {
-        Tables {
-            known: self.known.view(),
-            state: &mut self.state,
-        }
-    }
-
-    pub(crate) fn give_back(&mut self) {
-        self.known.give_back();
     }
 }
 
@@ -149,10 +127,7 @@ impl Tables<'_> {
 
     /// Adds one of our prekeys. Evicts the oldest if necessary.
     fn add(&mut self, own: Own) {
-        if self.state.own.is_full() {
-            self.state.own.remove(0);
-        }
-        let _there_is_room = self.state.own.push(own);
+        push_evicting(&mut self.state.own, own);
     }
 
     /// Wipes one expired prekey and returns its number. Spec PRE-3.
@@ -198,7 +173,7 @@ impl Tables<'_> {
     pub(crate) fn remember(&mut self, handle: Handle, prekey: Prekey, time: u32) -> bool {
         let known = self.known.find(&handle.0);
         let before = known.and_then(|idx| self.known.get(idx));
-        let is_newer = before.is_none_or(|it| it.prekey.created < prekey.created);
+        let is_newer = before.is_none_or(|known| known.prekey.created < prekey.created);
         if !is_newer || prekey.created > time || prekey.kid == 0 {
             return false;
         }
@@ -220,15 +195,14 @@ impl Tables<'_> {
     /// A contact's prekey, if it is still alive at `until`. That time should include the skew. Spec
     /// PRE-5.
     pub(crate) fn of(&self, handle: Handle, until: u64) -> Option<Prekey> {
-        let known = self.known.get(self.known.find(&handle.0)?)?;
+        let known = self.known.by_key(&handle.0)?;
         let alive = until < u64::from(known.prekey.created) + LIFE;
         (alive && !known.lost).then_some(known.prekey)
     }
 
     /// Marks a contact's prekey as lost, after the contact failed to decrypt with it. Spec PRE-6.
     pub(crate) fn lost(&mut self, handle: Handle) {
-        let known = self.known.find(&handle.0);
-        if let Some(known) = known.and_then(|idx| self.known.get_mut(idx)) {
+        if let Some(known) = self.known.by_key_mut(&handle.0) {
             known.lost = true;
         }
     }
@@ -236,8 +210,7 @@ impl Tables<'_> {
     /// Whether to report that a message went without a prekey. True once per known prekey. Spec
     /// PRE-7.
     pub(crate) fn is_news(&mut self, handle: Handle) -> bool {
-        let known = self.known.find(&handle.0);
-        let known = known.and_then(|idx| self.known.get_mut(idx));
+        let known = self.known.by_key_mut(&handle.0);
         known.is_some_and(|known| !core::mem::replace(&mut known.told, true))
     }
 }

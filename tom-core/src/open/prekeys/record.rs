@@ -24,7 +24,8 @@ impl Tables<'_> {
     pub(crate) fn restore<C: Suite>(
         &mut self,
         restored: Restored,
-        (now, unix): (Instant, u64),
+        now: Instant,
+        unix: u64,
     ) -> bool {
         let Restored {
             kid,

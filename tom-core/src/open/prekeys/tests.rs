@@ -55,7 +55,7 @@ fn no_number_is_given_twice_after_a_clock_that_was_ahead() {
         let mut record = [0; 64];
         let len = old.write(kid, &mut record).unwrap();
         let restored = read_record(&record[..len]).unwrap();
-        assert!(new.restore::<Tom1>(restored, (hours(0), NOON)));
+        assert!(new.restore::<Tom1>(restored, hours(0), NOON));
     }
     assert_eq!(new.newest(NOON).unwrap().kid, good);
     assert_eq!(new.renew::<Tom1>(hours(0), NOON), None);
@@ -146,7 +146,7 @@ fn they_outlive_a_restart_and_end_all_the_same() {
     for (day, record) in records.iter().enumerate().rev() {
         let restored = read_record(record).unwrap();
         assert_eq!(
-            new.restore::<Tom1>(restored, (hours(0), unix)),
+            new.restore::<Tom1>(restored, hours(0), unix),
             day > 0,
             "the first is over"
         );

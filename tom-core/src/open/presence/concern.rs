@@ -2,15 +2,16 @@
 
 use super::entry::{Claims, Entry};
 use super::{HOUR, Store, Tables, day_of, owner, send};
-use crate::api::{Record, RecordKey, RecordKind};
+use crate::api::{Command, Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend};
 use crate::context::{BAD, Context, Step};
 use crate::crypto::Suite;
-use crate::egress::{Encoded, LinkRef};
+use crate::egress::LinkRef;
 use crate::entropy::Drbg;
 use crate::error::{DropReason, Refusal};
 use crate::identity::PublicKey;
-use crate::open::overlay::{self, may_request, may_send_record};
+use crate::open::neighbours::{may_request, may_send_peer_record};
+use crate::open::{overlay, ring};
 use crate::routing;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::open::{Presence, RoleFrame, RoleFrameType};
@@ -20,7 +21,7 @@ pub(crate) type Borrowed<'t, 'a> = (
     Tables<'t>,
     &'t mut Context<'a>,
     &'t routing::Tables<'a>,
-    overlay::Tables<'t>,
+    ring::Tables<'t>,
 );
 
 /// The node around presence.
@@ -29,12 +30,6 @@ pub(crate) trait Host<'a>: overlay::Host<'a> + Lend<'a, Store> {
 }
 
 impl Concern for Tables<'_> {
-    type Job = core::convert::Infallible;
-
-    fn encode(&mut self, _: &mut Context<'_>, _: LinkRef, job: Self::Job, _: &mut [u8]) -> Encoded {
-        match job {}
-    }
-
     #[inline]
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Presence, Some(self.state.wake));
@@ -55,32 +50,47 @@ impl Concern for Tables<'_> {
 }
 
 impl<'a, H: Host<'a>> Inputs<H> for Store {
-    fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Option<Step> {
-        let kind = RoleFrameType::from_code(ftype)
-            .filter(|it| matches!(it, RoleFrameType::PresenceAsk | RoleFrameType::Presence))?;
-        let (mut presence, cx, _, mut overlay) = host.presence()?;
-        Some(presence.on_frame::<H::Suite>(cx, &mut overlay, at, kind, body))
+    const FRAMES: &'static [u8] = &[
+        RoleFrameType::PresenceAsk.code(),
+        RoleFrameType::Presence.code(),
+    ];
+
+    fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Step {
+        let kind = RoleFrameType::from_code(ftype).ok_or(DropReason::UnknownFrame)?;
+        let (mut presence, cx, _, mut ring) = host.presence().ok_or(DropReason::UnknownFrame)?;
+        presence.on_frame::<H::Suite>(cx, &mut ring, at, kind, body)
+    }
+
+    fn command(host: &mut H, command: &Command<'_>) -> Option<Step> {
+        let (mut presence, cx, ..) = host.presence()?;
+        if let Command::SetAnchor(state) = *command {
+            return Some(presence.set_anchor(cx, state));
+        }
+        let Command::ReadAnchor(of) = *command else {
+            return None;
+        };
+        Some(presence.read_anchor(cx, of))
     }
 
     fn tick(host: &mut H) {
         let (store, cx) = host.lend();
-        if store.is_none_or(|it| cx.now < it.state.wake) || !cx.out.has_room() {
+        if store.is_none_or(|store| cx.now < store.state.wake) || !cx.out.has_room() {
             return;
         }
         let keys = host.keys();
-        let Some((mut presence, cx, routing, mut overlay)) = host.presence() else {
+        let Some((mut presence, cx, routing, mut ring)) = host.presence() else {
             return;
         };
         let Some(today) = cx.unix().map(day_of) else {
-            presence.state.wake = cx.now.plus(overlay.rules.epoch);
+            presence.state.wake = cx.now.plus(ring.rules.epoch);
             return;
         };
         presence.state.wake = cx.now.plus(HOUR);
-        presence.advance_readings(cx, routing, &mut overlay, today);
+        presence.advance_readings(cx, routing, &mut ring, today);
         presence.advance_change(cx);
-        presence.claim(cx, routing, &mut overlay, keys, today);
-        presence.purge(cx, &overlay, today);
-        presence.spread(cx, &mut overlay);
+        presence.claim(cx, routing, &mut ring, keys, today);
+        presence.purge(cx, &ring, today);
+        presence.spread(cx, &mut ring);
     }
 
     fn restored(host: &mut H, record: Record<'_>) -> Option<Step> {
@@ -119,7 +129,7 @@ impl Tables<'_> {
     fn on_frame<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         at: LinkRef,
         kind: RoleFrameType,
         body: &[u8],
@@ -127,19 +137,15 @@ impl Tables<'_> {
         let frame = RoleFrame::parse(kind, body)?;
         if let RoleFrame::PresenceAsk(key) = frame {
             may_request(cx, at)?;
-            send(cx, overlay, at, RoleFrame::Presence(self.held(&key)));
+            send(cx, ring, at, RoleFrame::Presence(self.held(&key)));
         }
         let (RoleFrame::Presence(told), Some(unix)) = (frame, cx.unix()) else {
             return Ok(None);
         };
-        may_send_record(cx, at)?;
+        may_send_peer_record(cx, at)?;
         let known = self.held(&told.key).claims;
-        for claim in told
-            .claims
-            .iter()
-            .filter(|it| !known.contains(it))
-            .flatten()
-        {
+        let new = told.claims.iter().filter(|claim| !known.contains(claim));
+        for claim in new.flatten() {
             if claim.day > day_of(unix.saturating_add(cx.config.skew.as_secs())) {
                 return Err(DropReason::StaleBeat.into());
             }
@@ -152,7 +158,7 @@ impl Tables<'_> {
             self.state.wake_by(self.state.owner.due());
         }
         self.on_answer(cx, at, &told, day_of(unix));
-        self.observe(cx, overlay, Some(at), &told, day_of(unix));
+        self.observe(cx, ring, Some(at), &told, day_of(unix));
         Ok(None)
     }
 }

@@ -2,6 +2,7 @@
 
 use super::HOUR;
 use crate::identity::handle_of;
+use crate::policy::push_evicting;
 use crate::time::Instant;
 use crate::wire::Handle;
 use crate::wire::open::{Claim, Presence};
@@ -23,11 +24,8 @@ pub(super) struct Claims {
 impl Claims {
     /// Adds the claims of a frame, whose signatures are valid. Spec PRS-9.
     pub(super) fn merge(&mut self, told: &Presence, today: u16) {
-        let new = told
-            .claims
-            .iter()
-            .flatten()
-            .filter(|it| is_recent(it, today));
+        let claims = told.claims.iter().flatten();
+        let new = claims.filter(|claim| is_recent(claim, today));
         let old = self.current;
         let all = old.iter().chain(new.clone());
         let pairs = all.clone().flat_map(|a| all.clone().map(move |b| [*a, *b]));
@@ -38,8 +36,9 @@ impl Claims {
             .evidence
             .or_else(|| conflicts.min_by_key(|[a, b]| a.day.min(b.day)));
         for claim in new {
-            if self.current.is_none_or(|it| {
-                claim.version > it.version || claim.day > it.day && same_anchor(claim, &it)
+            if self.current.is_none_or(|current| {
+                claim.version > current.version
+                    || claim.day > current.day && same_anchor(claim, &current)
             }) {
                 self.current = Some(*claim);
             }
@@ -47,7 +46,7 @@ impl Claims {
     }
 
     pub(super) fn frame(&self, key: [u8; 32]) -> Presence {
-        let [a, b] = self.evidence.map_or([None; 2], |it| it.map(Some));
+        let [a, b] = self.evidence.map_or([None; 2], |pair| pair.map(Some));
         Presence {
             key,
             first: 0,
@@ -91,12 +90,7 @@ pub(super) struct Entry {
     pub(super) stored: u32,
 }
 
-impl crate::bounded::Entry for Entry {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.handle.0
-    }
-}
+keyed! { Entry, |entry| -> [u8; 8] { entry.handle.0 } }
 
 impl Entry {
     pub(super) fn new(key: [u8; 32], source: [u8; 8], made: Instant, today: u16) -> Self {
@@ -128,41 +122,37 @@ impl Entry {
     pub(super) fn update(
         &mut self,
         told: &Presence,
-        leaf: Option<u32>,
+        leaf_sector: Option<u32>,
         now: Instant,
         today: u16,
     ) -> bool {
         let before = self.frame();
         self.claims.merge(told, today);
-        if self.counted < today && told.claims.iter().flatten().any(|it| it.day == today) {
+        if self.counted < today && told.claims.iter().flatten().any(|claim| claim.day == today) {
             (self.counted, self.days) = (today, self.days.saturating_add(1));
         }
-        if let Some(sector) = leaf.filter(|_| told.days > 0) {
-            self.votes.retain(|it| it.sector != sector);
-            if self.votes.is_full() {
-                self.votes.remove(0);
-            }
-            let _room = self.votes.push(Vote {
-                sector,
-                first: told.first,
-                days: told.days,
-            });
+        if let Some(sector) = leaf_sector.filter(|_| told.days > 0) {
+            self.votes.retain(|vote| vote.sector != sector);
+            push_evicting(
+                &mut self.votes,
+                Vote {
+                    sector,
+                    first: told.first,
+                    days: told.days,
+                },
+            );
             let vouchers = if now.since(self.made) < HOUR { 2 } else { 3 };
             let vouched = |by: &dyn Fn(&Vote) -> bool| {
-                self.votes.iter().filter(|it| by(it)).count() >= vouchers
+                self.votes.iter().filter(|vote| by(vote)).count() >= vouchers
             };
-            self.first = self
-                .votes
-                .iter()
-                .map(|it| it.first)
-                .filter(|first| vouched(&|it| it.first <= *first))
+            let firsts = self.votes.iter().map(|vote| vote.first);
+            self.first = firsts
+                .filter(|first| vouched(&|vote| vote.first <= *first))
                 .fold(self.first, u16::min);
             let most = today.saturating_sub(self.first).saturating_add(1);
-            self.days = self
-                .votes
-                .iter()
-                .map(|it| it.days.min(most))
-                .filter(|days| vouched(&|it| it.days >= *days))
+            let counts = self.votes.iter().map(|vote| vote.days.min(most));
+            self.days = counts
+                .filter(|days| vouched(&|vote| vote.days >= *days))
                 .fold(self.days, u16::max);
         }
         self.days = self.days.min(

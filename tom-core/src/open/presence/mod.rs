@@ -13,12 +13,11 @@ pub(crate) use concern::{Borrowed, Host};
 pub use reader::AnchorReport;
 
 use super::maker::Maker;
-use super::overlay;
-use crate::bounded::{HeapTable, Table};
 use crate::config::Settings;
 use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::error::TableName;
+use crate::open::ring;
 use crate::report::TableUsage;
 use crate::time::{Instant, Span};
 use crate::wire::open::RoleFrame;
@@ -39,19 +38,12 @@ struct State {
     wake: Instant,
 }
 
-/// The memory of this concern.
-#[derive(Clone, Debug)]
-pub(crate) struct Store {
-    entries: HeapTable<Entry>,
-    readings: HeapTable<Reading>,
-    state: State,
-}
-
-/// The concern's tables, lent by the storage for one input.
-pub(crate) struct Tables<'a> {
-    entries: Table<'a, Entry>,
-    readings: Table<'a, Reading>,
-    state: &'a mut State,
+store! {
+    tables {
+        entries: Table<Entry>,
+        readings: Table<Reading>,
+    }
+    state: State;
 }
 
 impl Store {
@@ -73,31 +65,9 @@ impl Store {
 
     pub(crate) fn usage(&self) -> [TableUsage; 2] {
         [
-            TableUsage::of(
-                TableName::Presence,
-                self.entries.meta(),
-                self.entries.capacity(),
-            ),
-            TableUsage::of(
-                TableName::Readings,
-                self.readings.meta(),
-                self.readings.capacity(),
-            ),
+            self.entries.usage(TableName::Presence),
+            self.readings.usage(TableName::Readings),
         ]
-    }
-
-    #[inline]
-    pub(crate) fn view(&mut self) -> Tables<'_> {
-        Tables {
-            entries: self.entries.view(),
-            readings: self.readings.view(),
-            state: &mut self.state,
-        }
-    }
-
-    pub(crate) fn give_back(&mut self) {
-        self.entries.give_back();
-        self.readings.give_back();
     }
 }
 
@@ -114,10 +84,12 @@ fn day_of(unix: u64) -> u16 {
 /// Sends a frame, unless the other end would not know it. Spec ACC-1.
 fn send(
     cx: &mut Context<'_>,
-    overlay: &mut overlay::Tables<'_>,
+    ring: &mut ring::Tables<'_>,
     to: LinkRef,
     frame: RoleFrame<'_>,
 ) -> bool {
-    cx.out.link(to).is_some_and(|link| link.open.has_roles)
-        && overlay.post(&mut cx.out, cx.now, to, &[&frame.to_bytes()])
+    cx.out.link_is(to, |link| link.has_roles())
+        && ring
+            .neighbours
+            .queue_frame(&mut cx.out, cx.now, to, &[&frame.to_bytes()])
 }

@@ -6,10 +6,11 @@ use crate::api::{Record, RecordKey, RecordKind};
 use crate::context::Context;
 use crate::egress::{LinkRef, LocalJob};
 use crate::identity::handle_of;
-use crate::open::overlay::{self, Stretch, block_of};
+use crate::open::neighbours::block_of;
+use crate::open::ring::{self, RingArc};
 use crate::record::{RecordReader, RecordWriter};
 use crate::time::{Instant, Span};
-use crate::wire::open::{Presence, RoleFrame, RoleFrameType};
+use crate::wire::open::{Claim, Presence, RoleFrame, RoleFrameType};
 use crate::wire::{FRAME_HEAD_LEN, Handle};
 
 /// A leaf gets so many entries at a time, with this pause. Spec PRS-11.
@@ -21,7 +22,7 @@ const HOURS: u8 = 6;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Observer {
     /// The link to each leaf, and when it gets all entries. Its place here is its bit in `Entry::unsent`.
-    leaves: [Option<(LinkRef, Instant)>; 4],
+    leaf_set: [Option<(LinkRef, Instant)>; 4],
     /// Nothing is sent before this moment.
     pause: Instant,
     /// When entries are next checked for their age.
@@ -37,7 +38,7 @@ fn record_key(handle: Handle) -> RecordKey {
 
 /// Has an entry stored if it has an anchor. Spec PRS-12.
 fn persist(cx: &mut Context<'_>, entry: &mut Entry) {
-    if cx.config.keeps_records() && entry.claims.current.is_some_and(|it| it.version > 0) {
+    if cx.config.keeps_records() && entry.claims.current.is_some_and(|claim| claim.version > 0) {
         entry.stored = entry.stored.saturating_add(1);
         cx.out
             .push_local(LocalJob::Persist(record_key(entry.handle)));
@@ -71,61 +72,57 @@ pub(super) fn entry_end(bytes: &[u8]) -> Option<u64> {
 impl Tables<'_> {
     pub(super) fn entry(&self, key: &[u8; 32]) -> Option<&Entry> {
         self.entries
-            .get(self.entries.find(&handle_of(key).0)?)
-            .filter(|it| it.key == *key)
+            .by_key(&handle_of(key).0)
+            .filter(|entry| entry.key == *key)
     }
 
     /// The number of entries, and of those with evidence.
     pub(crate) fn counts(&self) -> (u32, u32) {
-        (
-            self.entries.len(),
-            self.entries
-                .iter()
-                .filter(|(_, it)| it.claims.evidence.is_some())
-                .count() as u32,
-        )
+        let with_evidence = self.entries.filter(|entry| entry.claims.evidence.is_some());
+        (self.entries.len(), with_evidence.count() as u32)
     }
 
     /// Takes in a checked frame from a link, or else this node's own claim. Spec PRS-8.
     pub(super) fn observe(
         &mut self,
         cx: &mut Context<'_>,
-        overlay: &overlay::Tables<'_>,
+        ring: &ring::Tables<'_>,
         from: Option<LinkRef>,
         told: &Presence,
         today: u16,
     ) -> Option<()> {
         let handle = handle_of(&told.key);
-        let leaf = overlay
-            .leaves()
+        let leaf_sector = ring
+            .leaf_set_links()
             .find(|(at, _)| Some(*at) == from)
             .map(|(_, sector)| sector);
         let idx = self.entries.find(&handle.0).or_else(|| {
             let link = from.and_then(|at| cx.out.link(at));
             let source = link.map_or(cx.me.0, block_of);
-            let entitled = leaf.is_some() || link.is_none_or(|it| it.handle == handle);
-            let day = told
-                .claims
-                .iter()
-                .flatten()
-                .find(|it| entitled && is_recent(it, today))?
+            let entitled = leaf_sector.is_some() || link.is_none_or(|link| link.handle == handle);
+            let mut claims = told.claims.iter().flatten();
+            let day = claims
+                .find(|claim| entitled && is_recent(claim, today))?
                 .day;
-            let stretch = overlay.observed().filter(|it| it.contains(handle))?;
-            self.make_room(cx, stretch, (source, leaf.is_some()), day)?;
+            let arc = ring.observed().filter(|arc| arc.contains(handle))?;
+            self.make_room(cx, arc, source, leaf_sector.is_some(), day)?;
             self.entries
                 .insert(Entry::new(told.key, source, cx.now, today))
                 .ok()
         })?;
-        let entry = self.entries.get_mut(idx).filter(|it| it.key == told.key)?;
-        let changed = entry.update(told, leaf, cx.now, today);
+        let entry = self
+            .entries
+            .get_mut(idx)
+            .filter(|entry| entry.key == told.key)?;
+        let changed = entry.update(told, leaf_sector, cx.now, today);
         if changed {
             entry.unsent = 0b1111;
             persist(cx, entry);
             self.state.wake_by(self.state.observer.pause.max(cx.now));
         }
-        let mut places = self.state.observer.leaves.iter();
+        let mut places = self.state.observer.leaf_set.iter();
         if entry.frame() == *told
-            && let Some(n) = places.position(|it| it.is_some_and(|(at, _)| Some(at) == from))
+            && let Some(n) = places.position(|place| place.is_some_and(|(at, _)| Some(at) == from))
         {
             entry.unsent &= !(1 << n);
         }
@@ -140,48 +137,46 @@ impl Tables<'_> {
     fn make_room(
         &mut self,
         cx: &mut Context<'_>,
-        stretch: Stretch,
-        (source, leaf): ([u8; 8], bool),
+        arc: RingArc,
+        source: [u8; 8],
+        from_leaf_set: bool,
         day: u16,
     ) -> Option<()> {
-        let young = self.entries.iter().filter(|(_, it)| it.days <= 1);
         let capacity = self.entries.capacity();
+        let counts = |entry: &Entry| entry.source == source && (entry.days <= 1 || !from_leaf_set);
         if self.entries.len() >= capacity / 2
-            && self
-                .entries
-                .iter()
-                .filter(|(_, it)| it.source == source && (it.days <= 1 || !leaf))
-                .count() as u32
-                >= capacity.div_ceil(16)
+            && self.entries.filter(counts).count() as u32 >= capacity.div_ceil(16)
         {
             return None;
         }
         if self.entries.is_full() {
-            let astray = self
-                .entries
-                .iter()
-                .filter(|(_, it)| !stretch.contains(it.handle));
-            let older = young.filter(|(_, it)| it.claims.current.is_none_or(|it| it.day < day));
-            let (idx, _) = astray.chain(older).next()?;
+            let astray = self.entries.position(|entry| !arc.contains(entry.handle));
+            let older = |entry: &Entry| {
+                entry.days <= 1 && entry.claims.current.is_none_or(|claim| claim.day < day)
+            };
+            let idx = astray.or_else(|| self.entries.position(older))?;
             forget(cx, &self.entries.remove(idx)?);
         }
         Some(())
     }
 
     /// Gives each new leaf a place.
-    pub(crate) fn on_leaf_set(&mut self, cx: &Context<'_>, overlay: &overlay::Tables<'_>) {
+    pub(crate) fn on_leaf_set(&mut self, cx: &Context<'_>, ring: &ring::Tables<'_>) {
         let due = cx
             .now
-            .plus(Span::from_millis(overlay.rules.epoch.as_millis() / 2));
-        let places = &mut self.state.observer.leaves;
+            .plus(Span::from_millis(ring.rules.epoch.as_millis() / 2));
+        let places = &mut self.state.observer.leaf_set;
         for place in places.iter_mut() {
-            place.take_if(|(old, _)| overlay.leaves().all(|(at, _)| at != *old));
+            place.take_if(|(old, _)| ring.leaf_set_links().all(|(at, _)| at != *old));
         }
-        for (at, _) in overlay.leaves() {
+        for (at, _) in ring.leaf_set_links() {
             if places.iter().flatten().all(|(old, _)| *old != at)
-                && let Some((n, free)) = places.iter_mut().enumerate().find(|(_, it)| it.is_none())
+                && let Some((n, free)) = places
+                    .iter_mut()
+                    .enumerate()
+                    .find(|(_, place)| place.is_none())
             {
-                self.entries.for_each_mut(|it| it.unsent &= !(1 << n));
+                self.entries.for_each_mut(|entry| entry.unsent &= !(1 << n));
                 *free = Some((at, due));
                 self.state.wake = self.state.wake.min(due);
             }
@@ -189,18 +184,18 @@ impl Tables<'_> {
     }
 
     /// Sends the leaves what they are due. Spec PRS-11.
-    pub(super) fn spread(&mut self, cx: &mut Context<'_>, overlay: &mut overlay::Tables<'_>) {
+    pub(super) fn spread(&mut self, cx: &mut Context<'_>, ring: &mut ring::Tables<'_>) {
         if cx.now < self.state.observer.pause {
             return self.state.wake_by(self.state.observer.pause);
         }
-        self.on_leaf_set(cx, overlay);
-        let Some(stretch) = overlay.observed() else {
+        self.on_leaf_set(cx, ring);
+        let Some(arc) = ring.observed() else {
             return;
         };
-        for (n, place) in self.state.observer.leaves.iter_mut().enumerate() {
+        for (n, place) in self.state.observer.leaf_set.iter_mut().enumerate() {
             let Some((at, due)) = place
                 .as_mut()
-                .filter(|(at, _)| cx.out.link(*at).is_some_and(|it| it.open.has_roles))
+                .filter(|(at, _)| cx.out.link_is(*at, |link| link.has_roles()))
             else {
                 continue;
             };
@@ -208,13 +203,13 @@ impl Tables<'_> {
             if all {
                 *due = cx.now.plus(HOUR.times(HOURS.into()));
             }
-            self.entries.for_each_mut(|it| {
-                if (all || it.unsent & bit != 0) && stretch.contains(it.handle) {
-                    let sent = left > 0 && send(cx, overlay, *at, RoleFrame::Presence(it.frame()));
-                    (it.unsent, left) = if sent {
-                        (it.unsent & !bit, left - 1)
+            self.entries.for_each_mut(|entry| {
+                if (all || entry.unsent & bit != 0) && arc.contains(entry.handle) {
+                    let sent = left > 0 && send(cx, ring, *at, RoleFrame::Presence(entry.frame()));
+                    (entry.unsent, left) = if sent {
+                        (entry.unsent & !bit, left - 1)
                     } else {
-                        (it.unsent | bit, 0)
+                        (entry.unsent | bit, 0)
                     };
                 }
             });
@@ -229,32 +224,23 @@ impl Tables<'_> {
     }
 
     /// Forgets old entries and old evidence, once an hour. Spec PRS-12.
-    pub(super) fn purge(
-        &mut self,
-        cx: &mut Context<'_>,
-        overlay: &overlay::Tables<'_>,
-        today: u16,
-    ) {
+    pub(super) fn purge(&mut self, cx: &mut Context<'_>, ring: &ring::Tables<'_>, today: u16) {
         if self.state.observer.purge <= cx.now {
             self.state.observer.purge = cx.now.plus(HOUR);
-            let stretch = overlay.observed();
-            self.entries.retain(|it| {
+            let arc = ring.observed();
+            self.entries.retain(|entry| {
                 if !cx.out.has_room() {
                     return true;
                 }
-                let astray = stretch.is_some_and(|stretch| !stretch.contains(it.handle));
-                it.astray = if astray { it.astray + 1 } else { 0 };
-                let stays =
-                    it.astray <= HOURS && it.claims.current.is_some_and(|it| is_recent(&it, today));
+                let astray = arc.is_some_and(|arc| !arc.contains(entry.handle));
+                entry.astray = if astray { entry.astray + 1 } else { 0 };
+                let (current, evidence) = (entry.claims.current, &mut entry.claims.evidence);
+                let recent = |claim: &Claim| is_recent(claim, today);
+                let stays = entry.astray <= HOURS && current.as_ref().is_some_and(recent);
                 if !stays {
-                    forget(cx, it);
-                } else if it
-                    .claims
-                    .evidence
-                    .take_if(|pair| !pair.iter().all(|it| is_recent(it, today)))
-                    .is_some()
-                {
-                    persist(cx, it);
+                    forget(cx, entry);
+                } else if evidence.take_if(|pair| !pair.iter().all(recent)).is_some() {
+                    persist(cx, entry);
                 }
                 stays
             });
@@ -263,9 +249,7 @@ impl Tables<'_> {
     }
 
     pub(super) fn write_entry(&self, key: RecordKey, out: &mut [u8]) -> Option<(u32, usize)> {
-        let entry = self
-            .entries
-            .get(self.entries.find(key.id.first_chunk()?)?)?;
+        let entry = self.entries.by_key(key.id.first_chunk()?)?;
         let frame = RoleFrame::Presence(entry.frame()).to_bytes();
         let mut w = RecordWriter::new(out).ok()?;
         w.put(&entry.counted.to_le_bytes())
@@ -284,7 +268,7 @@ impl Tables<'_> {
     ) -> Option<()> {
         let (counted, told) = read(record.bytes)?;
         let mut entry = Some(Entry::new(told.key, cx.me.0, cx.now, told.first))
-            .filter(|it| record_key(it.handle) == record.key)?;
+            .filter(|entry| record_key(entry.handle) == record.key)?;
         (entry.counted, entry.days, entry.stored) = (counted, told.days, record.version.max(1));
         entry.claims.merge(&told, today);
         if self.entry(&told.key).is_none()

@@ -6,7 +6,7 @@ use crate::api::{Event, Record, RecordKey, RecordKind};
 use crate::context::{Context, Step};
 use crate::egress::LocalJob;
 use crate::identity::Keys;
-use crate::open::overlay;
+use crate::open::ring;
 use crate::policy::backoff;
 use crate::record::{RecordReader, RecordWriter};
 use crate::routing;
@@ -70,7 +70,9 @@ impl Owner {
                     self.change = Some((Change::Reading(state), now));
                 }
                 self.persist(cx);
-            } else if claim.version == self.anchor.0 && self.tries.take_if(|it| *it > 0).is_some() {
+            } else if claim.version == self.anchor.0
+                && self.tries.take_if(|tries| *tries > 0).is_some()
+            {
                 self.due = now.plus(HOUR);
             }
         }
@@ -172,7 +174,7 @@ impl Tables<'_> {
         &mut self,
         cx: &mut Context<'_>,
         routing: &routing::Tables<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         keys: &impl Keys,
         today: u16,
     ) {
@@ -183,22 +185,22 @@ impl Tables<'_> {
                 evidence: None,
             }
             .frame(key);
-            self.observe(cx, overlay, None, &told, today);
-            let homes = overlay.homes();
+            self.observe(cx, ring, None, &told, today);
+            let homes = ring.homes();
             // The observers that were just read get a new anchor too, in case both homes withhold it.
             let others = self
                 .answered(cx.public)
-                .filter(|it| self.state.owner.tries == Some(0) && !homes.contains(it));
+                .filter(|observer| self.state.owner.tries == Some(0) && !homes.contains(observer));
             let mut sent = false;
             for handle in homes.iter().copied().chain(others) {
                 if let Some(at) = routing.linked_to(cx, handle) {
-                    sent |= send(cx, overlay, at, RoleFrame::Presence(told))
-                        && send(cx, overlay, at, RoleFrame::PresenceAsk(key));
+                    sent |= send(cx, ring, at, RoleFrame::Presence(told))
+                        && send(cx, ring, at, RoleFrame::PresenceAsk(key));
                 }
             }
             let owner = &mut self.state.owner;
-            owner.tries = owner.tries.map(|it| it.saturating_add(1));
-            let calm = overlay.about(if sent { HOUR } else { overlay.rules.epoch });
+            owner.tries = owner.tries.map(|tries| tries.saturating_add(1));
+            let calm = ring.jitter(if sent { HOUR } else { ring.rules.epoch });
             owner.due = cx.now.plus(
                 owner
                     .tries

@@ -3,12 +3,11 @@
 use super::entry::{Claims, same_anchor};
 use super::{DAY_SECS, READINGS, Tables, send};
 use crate::api::Event;
-use crate::bounded::Entry;
 use crate::context::{Context, Step, full};
 use crate::egress::LinkRef;
 use crate::error::{Refusal, TableName};
 use crate::identity::PublicKey;
-use crate::open::overlay::{self, point};
+use crate::open::ring::{self, point};
 use crate::policy::median;
 use crate::routing;
 use crate::time::{Instant, Span, UnixTime};
@@ -87,12 +86,7 @@ pub(super) struct Reading {
     report: Option<AnchorReport>,
 }
 
-impl Entry for Reading {
-    type Key = [u8; 32];
-    fn key(&self) -> [u8; 32] {
-        *self.key.as_bytes()
-    }
-}
+keyed! { Reading, |reading| -> [u8; 32] { *reading.key.as_bytes() } }
 
 impl Reading {
     fn merge(&mut self, told: &Presence, today: u16) -> Answer {
@@ -104,13 +98,13 @@ impl Reading {
         Answer {
             first: told.first,
             days: told.days,
-            holds: same.map(|(it, _)| it.version),
+            holds: same.map(|(claim, _)| claim.version),
             has_evidence: last.is_some(),
         }
     }
 
-    fn add(&mut self, (position, handle): (u64, Handle), since: Instant, scout: bool) {
-        if self.asked.iter().all(|it| it.position != position) {
+    fn add(&mut self, position: u64, handle: Handle, since: Instant, scout: bool) {
+        if self.asked.iter().all(|asked| asked.position != position) {
             let _room = self.asked.push(Asked {
                 position,
                 handle,
@@ -127,75 +121,72 @@ impl Reading {
         &mut self,
         cx: &mut Context<'_>,
         routing: &routing::Tables<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
     ) -> Option<heapless::Vec<u64, 8>> {
-        let (now, target, small) = (cx.now, point(self.key.handle()), overlay.is_small());
+        let (now, target, small) = (cx.now, point(self.key.handle()), ring.is_small());
         if self.started.is_none() && !small {
-            overlay.survey(cx, target, None);
-            for scout in (0..SCOUTS).filter_map(|_| overlay.any_member(cx)) {
-                self.add(scout, now, true);
+            ring.survey(cx, target, None);
+            for (position, handle) in (0..SCOUTS).filter_map(|_| ring.any_member(cx)) {
+                self.add(position, handle, now, true);
             }
         }
         let age = now.since(*self.started.get_or_insert(now));
-        let wanted = overlay.observers_of(target, |position| {
-            let asked = self.asked.iter().find(|it| it.position == position);
-            asked.map_or(!self.asked.is_full(), |it| !it.is_silent(now))
+        let wanted = ring.observers_of(target, |position| {
+            let asked = self.asked.iter().find(|asked| asked.position == position);
+            asked.map_or(!self.asked.is_full(), |asked| !asked.is_silent(now))
         });
-        for member in wanted.iter().filter(|_| small || age >= HEAD_START) {
-            self.add(*member, now, false);
+        for (position, handle) in wanted.iter().filter(|_| small || age >= HEAD_START) {
+            self.add(*position, *handle, now, false);
         }
-        for it in self
-            .asked
-            .iter_mut()
-            .filter(|it| it.answer.is_none() && !it.is_silent(now))
-        {
-            if it.sent.is_none_or(|at| now.since(at) >= AGAIN)
-                && let Some(at) = overlay.reach_member(cx, routing, it.position)
+        let all = self.asked.iter_mut();
+        for asked in all.filter(|asked| asked.answer.is_none() && !asked.is_silent(now)) {
+            if asked.sent.is_none_or(|at| now.since(at) >= AGAIN)
+                && let Some(at) = ring.reach_member(cx, routing, asked.position)
             {
-                if it.sent.replace(now).is_none() && it.scout {
-                    overlay.survey(cx, target, Some(at));
+                if asked.sent.replace(now).is_none() && asked.scout {
+                    ring.survey(cx, target, Some(at));
                 }
-                overlay.ask_who_is_near(cx, at, target);
-                send(
-                    cx,
-                    overlay,
-                    at,
-                    RoleFrame::PresenceAsk(*self.key.as_bytes()),
-                );
+                ring.ask_who_is_near(cx, at, target);
+                send(cx, ring, at, RoleFrame::PresenceAsk(*self.key.as_bytes()));
             }
         }
         let answered = |position| {
             self.asked
                 .iter()
-                .any(|it| it.position == position && it.answer.is_some())
+                .any(|asked| asked.position == position && asked.answer.is_some())
         };
-        let complete = wanted.iter().all(|(it, _)| answered(*it))
+        let complete = wanted.iter().all(|(position, _)| answered(*position))
             && (small && !wanted.is_empty() || age >= SHORTEST);
-        (complete || age >= LONGEST).then(|| wanted.iter().map(|(it, _)| *it).collect())
+        (complete || age >= LONGEST).then(|| wanted.iter().map(|(position, _)| *position).collect())
     }
 
     /// Spec PRS-14.
     fn conclude(&self, own: Option<Answer>) -> AnchorReport {
-        let answers = self.asked.iter().filter_map(|it| it.answer).chain(own);
-        let entries = answers.clone().filter(|it| it.days > 0);
+        let answers = self.asked.iter().filter_map(|asked| asked.answer);
+        let answers = answers.chain(own);
+        let entries = answers.clone().filter(|answer| answer.days > 0);
         let current = self.claims.current;
         let start = |day: u16| UnixTime::from_secs(u64::from(day) * DAY_SECS);
         let (version, state) = current
-            .filter(|it| it.version > 0)
-            .map(|it| (it.version, it.state))
+            .filter(|claim| claim.version > 0)
+            .map(|claim| (claim.version, claim.state))
             .unwrap_or_default();
         AnchorReport {
             version,
             state,
             known_since: current
-                .and(median::<_, MOST>(entries.clone().map(|it| it.first)))
+                .and(median::<_, MOST>(
+                    entries.clone().map(|answer| answer.first),
+                ))
                 .map(start),
             days: current
-                .and(median::<_, MOST>(entries.map(|it| it.days)))
+                .and(median::<_, MOST>(entries.map(|answer| answer.days)))
                 .unwrap_or(0),
-            last_seen: current.map(|it| start(it.day)),
+            last_seen: current.map(|claim| start(claim.day)),
             answered: answers.clone().count() as u8,
-            agree: answers.filter(|it| it.holds == Some(version)).count() as u8,
+            agree: answers
+                .filter(|answer| answer.holds == Some(version))
+                .count() as u8,
             evidence: self.claims.evidence,
         }
     }
@@ -203,7 +194,7 @@ impl Reading {
 
 impl Tables<'_> {
     fn reading(&self, key: &PublicKey) -> Option<&Reading> {
-        self.readings.get(self.readings.find(key.as_bytes())?)
+        self.readings.by_key(key.as_bytes())
     }
 
     pub(crate) fn report(&self, key: &PublicKey) -> Option<AnchorReport> {
@@ -214,26 +205,23 @@ impl Tables<'_> {
     pub(super) fn answered(&self, key: &PublicKey) -> impl Iterator<Item = Handle> + use<'_> {
         self.reading(key)
             .into_iter()
-            .flat_map(|it| &it.asked)
-            .filter(|it| it.answer.is_some())
-            .map(|it| it.handle)
+            .flat_map(|reading| &reading.asked)
+            .filter(|asked| asked.answer.is_some())
+            .map(|asked| asked.handle)
     }
 
     /// Starts a reading, unless one of this key is under way. The oldest report makes room.
     pub(crate) fn read_anchor(&mut self, cx: &Context<'_>, key: PublicKey) -> Step {
         cx.unix().ok_or(Refusal::NoClock)?;
-        if self.reading(&key).is_some_and(|it| it.report.is_none()) {
+        if self
+            .reading(&key)
+            .is_some_and(|reading| reading.report.is_none())
+        {
             return Ok(None);
         }
-        let ended = self
-            .readings
-            .iter()
-            .find(|(_, it)| it.report.is_some() && self.readings.is_full());
-        if let Some(idx) = self
-            .readings
-            .find(key.as_bytes())
-            .or(ended.map(|(idx, _)| idx))
-        {
+        let ended = self.readings.position(|reading| reading.report.is_some());
+        let ended = ended.filter(|_| self.readings.is_full());
+        if let Some(idx) = self.readings.find(key.as_bytes()).or(ended) {
             self.readings.discard(idx);
         }
         let reading = Reading {
@@ -260,14 +248,12 @@ impl Tables<'_> {
     ) -> Option<()> {
         let reading = self
             .readings
-            .get_mut(self.readings.find(&told.key)?)
-            .filter(|it| it.report.is_none())?;
+            .by_key_mut(&told.key)
+            .filter(|reading| reading.report.is_none())?;
         let (from, answer) = (cx.out.link(at)?.handle, reading.merge(told, today));
-        reading
-            .asked
-            .iter_mut()
-            .find(|it| it.handle == from && it.sent.is_some())?
-            .answer = Some(answer);
+        let mut all = reading.asked.iter_mut();
+        let asked = all.find(|asked| asked.handle == from && asked.sent.is_some())?;
+        asked.answer = Some(answer);
         Some(())
     }
 
@@ -275,12 +261,15 @@ impl Tables<'_> {
         &mut self,
         cx: &mut Context<'_>,
         routing: &routing::Tables<'_>,
-        overlay: &mut overlay::Tables<'_>,
+        ring: &mut ring::Tables<'_>,
         today: u16,
     ) {
-        let under_way = self.readings.iter().filter(|(_, it)| it.report.is_none());
+        let under_way = self
+            .readings
+            .iter()
+            .filter(|(_, reading)| reading.report.is_none());
         for (idx, peer) in under_way
-            .map(|(idx, it)| (idx, it.key))
+            .map(|(idx, reading)| (idx, reading.key))
             .collect::<heapless::Vec<_, { READINGS as usize }>>()
         {
             let held = self.held(peer.as_bytes());
@@ -288,35 +277,34 @@ impl Tables<'_> {
                 continue;
             };
             let Some(observers) = reading
-                .step(cx, routing, overlay)
+                .step(cx, routing, ring)
                 .filter(|_| cx.out.has_room())
             else {
                 self.state.wake_by(cx.now.plus(STEP));
                 continue;
             };
-            let silent = reading
+            let all = reading.asked.iter();
+            let silent = all.filter(|asked| asked.answer.is_none()).count();
+            reading
                 .asked
-                .iter()
-                .filter(|it| it.answer.is_none())
-                .count();
-            reading.asked.retain(|it| observers.contains(&it.position));
+                .retain(|asked| observers.contains(&asked.position));
             // A member that reaches none of the others has not learnt anything.
             let cut_off =
-                reading.asked.iter().all(|it| it.answer.is_none()) && overlay.knows_members();
+                reading.asked.iter().all(|asked| asked.answer.is_none()) && ring.knows_members();
             let observes = !cut_off
-                && overlay
+                && ring
                     .observed()
-                    .is_some_and(|it| it.contains(peer.handle()));
+                    .is_some_and(|arc| arc.contains(peer.handle()));
             let own = Some(reading.merge(&held, today)).filter(|_| observes);
             let report = *reading.report.insert(reading.conclude(own));
             cx.out.notify(Event::AnchorRead { peer });
-            for it in reading.asked.iter().filter(|it| {
-                report.evidence.is_some() && it.answer.is_some_and(|it| !it.has_evidence)
+            for asked in reading.asked.iter().filter(|asked| {
+                report.evidence.is_some() && asked.answer.is_some_and(|answer| !answer.has_evidence)
             }) {
-                if let Some(at) = routing.linked_to(cx, it.handle) {
+                if let Some(at) = routing.linked_to(cx, asked.handle) {
                     send(
                         cx,
-                        overlay,
+                        ring,
                         at,
                         RoleFrame::Presence(reading.claims.frame(*peer.as_bytes())),
                     );

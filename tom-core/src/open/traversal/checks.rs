@@ -14,7 +14,7 @@ use crate::time::{Instant, Span};
 use crate::wire::punch::{CHECK_LEN, Signal, check};
 use crate::wire::{Candidate, MAX_CANDIDATES};
 
-const ROUND: Span = Span::from_millis(20);
+const ROUND_INTERVAL: Span = Span::from_millis(20);
 /// The first round of a search, and the checks that it adds to each round.
 const SEARCH_FROM: u16 = 15;
 const SEARCH_PER_ROUND: u16 = 32;
@@ -23,22 +23,22 @@ const ROUNDS: u16 = 75;
 const ROUNDS_WITH_SEARCH: u16 = 150;
 const REPLY_EVERY: Span = Span::from_millis(100);
 /// The budgets. Spec NAT-20.
-pub(super) const PER_MINUTE: u32 = 1_024;
+pub(super) const CHECKS_PER_MINUTE: u32 = 1_024;
 pub(super) const SEARCH_BURST: u32 = 4_096;
 /// The most outputs that wait for the driver: one round.
-pub(super) const QUEUED: usize = MAX_CANDIDATES + SEARCH_PER_ROUND as usize;
+pub(super) const MAX_QUEUED_OUTPUTS: usize = MAX_CANDIDATES + SEARCH_PER_ROUND as usize;
 
 /// An output that waits for the driver.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Queued {
+pub(super) enum QueuedOutput {
     Check(Path, [u8; CHECK_LEN]),
     Connect(Path, PublicKey),
 }
 
 fn has_global_v6(list: &[Candidate]) -> bool {
-    let global = |it: &Candidate| {
+    let global = |candidate: &Candidate| {
         matches!(
-            it,
+            candidate,
             Candidate::V6 {
                 address: [0x20..=0x3F, ..],
                 ..
@@ -82,7 +82,7 @@ impl Tables<'_> {
                 if round == SEARCH_FROM {
                     self.ask_observers(cx);
                 }
-                self.enter(idx, Phase::Round(round + 1), cx.now.plus(ROUND));
+                self.enter(idx, Phase::Round(round + 1), cx.now.plus(ROUND_INTERVAL));
             }
             Phase::Heard { path, end } if cx.now < end => {
                 self.send(cx, &punch.ours, path);
@@ -95,19 +95,23 @@ impl Tables<'_> {
         None
     }
 
-    /// Spec NAT-11, NAT-12.
+    /// Checks at 0, 100 and 200 ms, then every 500 ms. Round 0 skips hairpin addresses, and IPv4 if both ends have
+    /// IPv6. Spec NAT-11, NAT-12.
     fn check_candidates(&mut self, cx: &mut Context<'_>, punch: &Punch, round: u16) {
         if !(matches!(round, 5 | 10) || round.is_multiple_of(25)) {
             return;
         }
         let listed = punch.candidates.as_slice();
-        let outside = punch.theirs.and_then(|it| it.outside).map(SocketAddr::V4);
+        let outside = punch
+            .theirs
+            .and_then(|theirs| theirs.outside)
+            .map(SocketAddr::V4);
         let outside = outside.filter(|at| !listed.contains(&(*at).into()));
         let nat = self.status(cx);
         let router = nat.outside.filter(|_| nat.kind != NatKind::None);
         let prefer_v6 = has_global_v6(listed) && has_global_v6(cx.own.given());
         for remote in listed.iter().map(|at| SocketAddr::from(*at)).chain(outside) {
-            let hairpin = router.is_some_and(|it| it.ip() == remote.ip());
+            let hairpin = router.is_some_and(|router| router.ip() == remote.ip());
             if round > 0 || !(hairpin || prefer_v6 && remote.is_ipv4()) {
                 let socket = SocketId::LISTENER;
                 self.send(cx, &punch.ours, Path { socket, remote });
@@ -122,38 +126,48 @@ impl Tables<'_> {
         };
         let first = done * SEARCH_PER_ROUND;
         for path in (first..first + SEARCH_PER_ROUND).map_while(|i| search.path(i)) {
-            if self.state.search_budget.take(cx.now, PER_MINUTE) {
-                self.queue(cx, Queued::Check(path, check(ours.token, dials(ours))));
+            if self.state.search_budget.take(cx.now, CHECKS_PER_MINUTE) {
+                self.queue(
+                    cx,
+                    QueuedOutput::Check(path, check(ours.token, dials(ours))),
+                );
             }
         }
     }
 
     fn send(&mut self, cx: &mut Context<'_>, ours: &Signal, path: Path) {
-        if self.state.check_budget.take(cx.now, PER_MINUTE) {
-            self.queue(cx, Queued::Check(path, check(ours.token, dials(ours))));
+        if self.state.check_budget.take(cx.now, CHECKS_PER_MINUTE) {
+            self.queue(
+                cx,
+                QueuedOutput::Check(path, check(ours.token, dials(ours))),
+            );
         }
     }
 
     /// One job stands for all queued outputs, so a round cannot crowd out messages.
-    fn queue(&mut self, cx: &mut Context<'_>, output: Queued) {
+    fn queue(&mut self, cx: &mut Context<'_>, output: QueuedOutput) {
         if !self.state.outputs.is_empty() || cx.out.push_local(LocalJob::Punch) {
             let _callers_made_room = self.state.outputs.push_back(output);
         }
     }
 
     /// The next queued output.
-    pub(crate) fn prepare(&mut self, cx: &mut Context<'_>, buf: &mut [u8]) -> Option<Prepared> {
+    pub(crate) fn prepare_output(
+        &mut self,
+        cx: &mut Context<'_>,
+        buf: &mut [u8],
+    ) -> Option<Prepared> {
         let output = self.state.outputs.pop_front()?;
         if !self.state.outputs.is_empty() {
             // The job that led here has just freed its cell.
             cx.out.push_local(LocalJob::Punch);
         }
         Some(match output {
-            Queued::Check(path, bytes) => {
+            QueuedOutput::Check(path, bytes) => {
                 *buf.first_chunk_mut()? = bytes;
                 Prepared::Check(path.socket, path.remote)
             }
-            Queued::Connect(path, peer) => Prepared::Connect(peer, path.socket, path.remote),
+            QueuedOutput::Connect(path, peer) => Prepared::Connect(peer, path.socket, path.remote),
         })
     }
 
@@ -184,7 +198,7 @@ impl Tables<'_> {
         match (punch.phase, dials(&punch.ours)) {
             (Phase::Heard { .. }, true) => {}
             (_, true) => {
-                self.queue(cx, Queued::Connect(path, punch.peer));
+                self.queue(cx, QueuedOutput::Connect(path, punch.peer));
                 self.enter(idx, heard(end), end);
             }
             (Phase::Heard { end, .. }, false) => {

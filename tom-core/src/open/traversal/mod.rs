@@ -19,7 +19,7 @@ use core::net::SocketAddr;
 
 use super::maker::Maker;
 use crate::api::SocketId;
-use crate::bounded::{Entry, HeapTable, Idx, Table};
+use crate::bounded::Idx;
 use crate::config::Settings;
 use crate::egress::Link;
 use crate::entropy::Drbg;
@@ -77,12 +77,7 @@ struct Punch {
     waited: bool,
 }
 
-impl Entry for Punch {
-    type Key = [u8; 8];
-    fn key(&self) -> [u8; 8] {
-        self.peer.handle().0
-    }
-}
+keyed! { Punch, |punch| -> [u8; 8] { punch.peer.handle().0 } }
 
 /// What a punch needs from the rest of the node.
 enum Need {
@@ -104,25 +99,22 @@ struct State {
     /// The newest comes last.
     observations: heapless::Vec<outside::Observation, { outside::OBSERVATIONS }>,
     next_ask: Instant,
-    outputs: heapless::Deque<checks::Queued, { checks::QUEUED }>,
+    outputs: heapless::Deque<checks::QueuedOutput, { checks::MAX_QUEUED_OUTPUTS }>,
     check_budget: Bucket,
     search_budget: Bucket,
     /// The punch that is due first.
     next: Option<(Instant, Idx)>,
 }
 
-/// The memory of this concern.
-#[derive(Debug)]
-#[cfg_attr(feature = "sim-suites", derive(Clone))]
-pub(crate) struct Store {
-    punches: HeapTable<Punch>,
-    state: Box<State>,
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LinkState {
+    /// Whether the link was punched through an extra socket.
+    extra_socket: bool,
 }
 
-/// The concern's tables, lent by the storage for one input.
-pub(crate) struct Tables<'a> {
-    punches: Table<'a, Punch>,
-    state: &'a mut State,
+store! {
+    tables { punches: Table<Punch> }
+    state: Box<State>;
 }
 
 impl Store {
@@ -137,7 +129,7 @@ impl Store {
                 observations: heapless::Vec::new(),
                 next_ask: now,
                 outputs: heapless::Deque::new(),
-                check_budget: Bucket::full(checks::PER_MINUTE),
+                check_budget: Bucket::full(checks::CHECKS_PER_MINUTE),
                 search_budget: Bucket::full(checks::SEARCH_BURST),
                 next: None,
             }),
@@ -145,29 +137,14 @@ impl Store {
     }
 
     pub(crate) fn usage(&self) -> [TableUsage; 1] {
-        [TableUsage::of(
-            TableName::Punches,
-            self.punches.meta(),
-            PUNCHES,
-        )]
-    }
-
-    pub(crate) fn view(&mut self) -> Tables<'_> {
-        Tables {
-            punches: self.punches.view(),
-            state: &mut self.state,
-        }
-    }
-
-    pub(crate) fn give_back(&mut self) {
-        self.punches.give_back();
+        [self.punches.usage(TableName::Punches)]
     }
 }
 
 impl Tables<'_> {
     fn find(&self, peer: &PublicKey) -> Option<(Idx, &Punch)> {
         let idx = self.punches.find(&peer.handle().0)?;
-        let punch = self.punches.get(idx).filter(|it| it.peer == *peer)?;
+        let punch = self.punches.get(idx).filter(|punch| punch.peer == *peer)?;
         Some((idx, punch))
     }
 
@@ -182,18 +159,23 @@ impl Tables<'_> {
         let timed = self
             .punches
             .iter()
-            .filter(|(_, it)| it.phase != Phase::Backoff);
+            .filter(|(_, punch)| punch.phase != Phase::Backoff);
         self.state.next = timed
-            .map(|(idx, it)| (it.due, idx))
+            .map(|(idx, punch)| (punch.due, idx))
             .min_by_key(|(due, _)| *due);
     }
 
-    /// A link has come up. True: it ends a punch. Spec NAT-21, NAT-32.
-    pub(crate) fn on_link_up(&mut self, link: &mut Link) -> bool {
-        if let Some(Phase::Heard { path, .. }) = self.find(&link.peer).map(|(_, it)| it.phase) {
-            link.open.extra_socket = path.socket != SocketId::LISTENER;
+    pub(crate) fn has_punch(&self, peer: &PublicKey) -> bool {
+        self.find(peer).is_some()
+    }
+
+    /// A link has come up, which ends the punch with its peer. Spec NAT-21, NAT-32.
+    fn end_punch(&mut self, link: &mut Link) {
+        if let Some(Phase::Heard { path, .. }) = self.find(&link.peer).map(|(_, punch)| punch.phase)
+        {
+            link.open.traversal.extra_socket = path.socket != SocketId::LISTENER;
         }
-        self.forget(&link.peer)
+        self.forget(&link.peer);
     }
 
     /// Forgets the punch with a peer. False: there was none.
@@ -206,13 +188,8 @@ impl Tables<'_> {
 
     /// Forgets the oldest punch in back-off. False: there is none.
     fn evict(&mut self) -> bool {
-        let oldest = self
-            .punches
-            .iter()
-            .find(|(_, it)| it.phase == Phase::Backoff);
-        oldest
-            .map(|(idx, _)| idx)
-            .is_some_and(|idx| self.punches.discard(idx))
+        let oldest = self.punches.position(|punch| punch.phase == Phase::Backoff);
+        oldest.is_some_and(|idx| self.punches.discard(idx))
     }
 
     /// This node has new addresses, so what failed may work now. Spec NAT-24.

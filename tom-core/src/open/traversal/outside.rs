@@ -5,7 +5,7 @@ use core::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use super::Tables;
 use crate::api::LinkId;
 use crate::context::Context;
-use crate::egress::{LinkJob, LinkRef, Queue};
+use crate::egress::{LinkJob, LinkRef};
 use crate::time::Span;
 use crate::wire::punch::Mapping;
 use crate::wire::{Candidate, Handle, Ping};
@@ -69,16 +69,19 @@ pub(super) fn is_public(ip: &Ipv4Addr) -> bool {
 impl Tables<'_> {
     /// Notes the address at which a neighbour sees this node. Spec NAT-1, NAT-31, NAT-32.
     pub(crate) fn observe(&mut self, cx: &mut Context<'_>, link: LinkRef, seen: Candidate) {
-        let reporter = cx.out.link(link).filter(|it| !it.open.extra_socket);
-        let (Some(by), SocketAddr::V4(at)) = (reporter.map(|it| it.handle), seen.into()) else {
+        let reporter = cx
+            .out
+            .link(link)
+            .filter(|link| !link.open.traversal.extra_socket);
+        let (Some(by), SocketAddr::V4(at)) = (reporter.map(|link| link.handle), seen.into()) else {
             return;
         };
         let before = self.outside().map(|at| *at.ip());
         let all = &mut self.state.observations;
-        if let Some(slot) = all.iter().position(|it| it.by == by) {
+        if let Some(slot) = all.iter().position(|seen| seen.by == by) {
             let old = all.remove(slot).at;
             if old != at {
-                cx.own.forget(|it| it == old.into());
+                cx.own.forget(|address| address == old.into());
             }
         }
         if is_public(at.ip()) || !cx.own.given().contains(&seen) {
@@ -93,7 +96,7 @@ impl Tables<'_> {
                 self.state
                     .observations
                     .iter()
-                    .any(|it| at == SocketAddr::V4(it.at))
+                    .any(|seen| at == SocketAddr::V4(seen.at))
             };
             cx.own.forget(|at| at.is_ipv4() && !current(at));
             self.forget_backoffs();
@@ -103,14 +106,14 @@ impl Tables<'_> {
     /// How many neighbours report this IP address, and how many this port too.
     fn observers(&self, at: &SocketAddrV4) -> (usize, usize) {
         let all = self.state.observations.iter();
-        let same_ip = all.filter(|it| it.at.ip() == at.ip());
-        let same_port = same_ip.clone().filter(|it| it.at == *at);
+        let same_ip = all.filter(|seen| seen.at.ip() == at.ip());
+        let same_port = same_ip.clone().filter(|seen| seen.at == *at);
         (same_ip.count(), same_port.count())
     }
 
     /// Spec NAT-2.
     pub(super) fn outside(&self) -> Option<SocketAddrV4> {
-        let all = self.state.observations.iter().map(|it| it.at);
+        let all = self.state.observations.iter().map(|seen| seen.at);
         all.max_by_key(|at| (is_public(at.ip()), self.observers(at)))
     }
 
@@ -141,12 +144,11 @@ impl Tables<'_> {
             return;
         }
         self.state.next_ask = cx.now.plus(ASK_EVERY);
-        let relays = cx.out.links.iter().filter(|(_, link)| link.relays);
-        let relays = relays.map(|(idx, link)| LinkRef { idx, id: link.id });
+        let relays = cx.out.links_where(|link| link.relays).map(|(at, _)| at);
         for at in relays.take(ASKED).collect::<heapless::Vec<_, ASKED>>() {
             let (nonce, reply) = (0, false);
             cx.out
-                .push(at, Queue::Control, LinkJob::Ping(Ping { nonce, reply }));
+                .push_control(at, LinkJob::Ping(Ping { nonce, reply }));
         }
     }
 }

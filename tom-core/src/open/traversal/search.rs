@@ -48,7 +48,11 @@ pub(super) struct Search {
 impl Search {
     /// `None`: these two do not search. Spec NAT-17, NAT-18.
     pub(super) fn plan(ours: Signal, theirs: Signal) -> Option<Self> {
-        let outside = |it: Signal| it.outside.filter(|at| it.search && is_public(at.ip()));
+        let outside = |signal: Signal| {
+            signal
+                .outside
+                .filter(|at| signal.search && is_public(at.ip()))
+        };
         let (here, peer) = (outside(ours)?, outside(theirs)?);
         let hard = ours.mapping.max(theirs.mapping) != Mapping::Stable;
         let scans = match (ours.mapping.cmp(&theirs.mapping), ours.mapping) {

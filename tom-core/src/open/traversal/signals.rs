@@ -20,7 +20,9 @@ const BACKOFF_MAX: Span = Span::from_secs(600);
 impl Tables<'_> {
     /// Replaces the punch with a peer by one whose signal is still to be sent. `None`: there is no room.
     fn begin(&mut self, now: Instant, peer: PublicKey) -> Option<&mut Punch> {
-        let earlier = self.find(&peer).map(|(_, it)| (it.failures, it.next_offer));
+        let earlier = self
+            .find(&peer)
+            .map(|(_, punch)| (punch.failures, punch.next_offer));
         let (failures, next_offer) = earlier.unwrap_or((0, now));
         if !self.forget(&peer) && self.punches.is_full() {
             self.evict();
@@ -43,7 +45,7 @@ impl Tables<'_> {
 
     /// Prepares an offer if one is due. False: there is no room for this peer. Spec NAT-6, NAT-9.
     pub(crate) fn offer(&mut self, now: Instant, peer: PublicKey) -> bool {
-        let busy = |(_, it): (Idx, &Punch)| it.phase != Phase::Backoff || now < it.due;
+        let busy = |(_, punch): (Idx, &Punch)| punch.phase != Phase::Backoff || now < punch.due;
         self.find(&peer).is_some_and(busy) || self.begin(now, peer).is_some()
     }
 
@@ -105,7 +107,7 @@ impl Tables<'_> {
     ) -> Option<Signal> {
         let (idx, punch) = self
             .find(peer)
-            .filter(|(_, it)| it.phase == Phase::Unsent)?;
+            .filter(|(_, punch)| punch.phase == Phase::Unsent)?;
         let mut ours = Signal {
             search: self.state.settings.search,
             low: self.state.settings.low_ports,

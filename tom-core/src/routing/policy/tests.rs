@@ -3,7 +3,7 @@ use crate::routing::testing::{DST, MAX_FRAME, Net, link, now};
 use crate::time::{Instant, Span};
 
 /// A first attempt at an envelope that all links carry.
-const FIRST: Wish = Wish {
+const FIRST: RouteQuery = RouteQuery {
     dst: DST,
     from: None,
     last: None,
@@ -13,8 +13,8 @@ const FIRST: Wish = Wish {
 };
 
 /// The attempt after one over `last`.
-const fn after(last: u32, attempt: u8) -> Wish {
-    Wish {
+const fn after(last: u32, attempt: u8) -> RouteQuery {
+    RouteQuery {
         last: Some(LinkId(last)),
         attempt,
         ..FIRST
@@ -22,16 +22,16 @@ const fn after(last: u32, attempt: u8) -> Wish {
 }
 
 /// The link chosen, if one was.
-fn over(net: &mut Net, wish: Wish) -> Option<u32> {
-    match choose(net, wish) {
+fn over(net: &mut Net, query: RouteQuery) -> Option<u32> {
+    match choose(net, query) {
         Choice::Over(link) => Some(link.id.0),
         Choice::Probe | Choice::Nowhere => None,
     }
 }
 
-fn choose(net: &mut Net, wish: Wish) -> Choice {
+fn choose(net: &mut Net, query: RouteQuery) -> Choice {
     let (tables, out) = net.parts();
-    tables.choose(&out, now(0), wish)
+    tables.choose(&out, now(0), query)
 }
 
 /// Adds proven routes over these links. A link named twice ranks higher.
@@ -103,7 +103,7 @@ fn a_proven_way_comes_before_a_better_ranked_answer() {
 /// RTE-2: never back over the in-link of that copy.
 #[test]
 fn nothing_goes_back_where_it_came_from() {
-    let back = Wish {
+    let back = RouteQuery {
         from: Some(LinkId(1)),
         ..FIRST
     };
@@ -131,13 +131,13 @@ fn nothing_walks_back_to_whom_it_came_from() {
     let first = net.at(1);
     let peer = net.parts().1.link(first).expect("a link").handle;
     net.change(2, |link| link.handle = peer);
-    let back = Wish {
+    let back = RouteQuery {
         from: Some(LinkId(1)),
         ..FIRST
     };
     assert_eq!(choose(&mut net, back), Choice::Nowhere);
     // From a link that went down meanwhile.
-    let gone = Wish {
+    let gone = RouteQuery {
         from: Some(LinkId(9)),
         ..FIRST
     };
@@ -147,11 +147,11 @@ fn nothing_walks_back_to_whom_it_came_from() {
 /// A link with too low a frame limit is skipped, even if it has a route.
 #[test]
 fn a_link_that_does_not_carry_it_is_passed_over() {
-    let exact = Wish {
+    let exact = RouteQuery {
         frame: MAX_FRAME as usize,
         ..FIRST
     };
-    let long = Wish {
+    let long = RouteQuery {
         frame: MAX_FRAME as usize + 1,
         ..FIRST
     };
@@ -243,9 +243,9 @@ fn the_walk_turns_with_the_attempt() {
     for ids in [[1, 2, 3], [3, 1, 2]] {
         let mut net = Net::with(ids);
         for attempt in 0..16 {
-            let wish = Wish { attempt, ..FIRST };
+            let query = RouteQuery { attempt, ..FIRST };
             let number = usize::from(attempt) % 3;
-            assert_eq!(over(&mut net, wish), Some(ids[number]), "{attempt}");
+            assert_eq!(over(&mut net, query), Some(ids[number]), "{attempt}");
         }
     }
 }
@@ -282,10 +282,10 @@ fn the_walk_counts_those_that_forward() {
     net.change(1, |link| link.relays = false);
     net.change(3, |link| link.max_frame = 500);
     for (attempt, next) in [(0, 2), (1, 4), (2, 2), (3, 4)] {
-        let wish = Wish { attempt, ..FIRST };
-        assert_eq!(over(&mut net, wish), Some(next), "{attempt}");
+        let query = RouteQuery { attempt, ..FIRST };
+        assert_eq!(over(&mut net, query), Some(next), "{attempt}");
     }
-    let from = Wish {
+    let from = RouteQuery {
         from: Some(LinkId(2)),
         ..FIRST
     };
@@ -297,7 +297,7 @@ fn the_walk_counts_those_that_forward() {
 /// With several neighbours and no route there is one probe, unless the quiet period is running.
 #[test]
 fn several_that_might_know_are_asked() {
-    let unasked = Wish {
+    let unasked = RouteQuery {
         asked: false,
         ..FIRST
     };
@@ -306,7 +306,7 @@ fn several_that_might_know_are_asked() {
     net.up(2);
     assert_eq!(choose(&mut net, unasked), Choice::Probe);
     assert_eq!(over(&mut net, FIRST), Some(1), "they were");
-    let again = Wish {
+    let again = RouteQuery {
         asked: false,
         ..after(1, 3)
     };

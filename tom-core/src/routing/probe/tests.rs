@@ -21,14 +21,26 @@ fn probe(net: &mut Net, dst: Handle, ms: u64) -> bool {
 fn asked(net: &mut Net, from: u32, dst: Handle, ttl: u8, ms: u64) {
     let from = net.at(from);
     let (mut tables, mut out) = net.parts();
-    tables.on_probe(&mut out, now(ms), WAIT, ME, from, (dst, 99, ttl));
+    tables.on_probe(&mut out, now(ms), WAIT, ME, from, ask(dst, 99, ttl));
 }
 
 /// A neighbour answers the probe with this nonce.
 fn answers(net: &mut Net, from: u32, nonce: u32, distance: u8) -> Option<Outcome> {
     let from = net.at(from);
     let (mut tables, mut out) = net.parts();
-    tables.on_answer(&mut out, now(0), from, (DST, nonce, distance))
+    tables.on_answer(&mut out, now(0), from, reply(DST, nonce, distance))
+}
+
+const fn ask(handle: Handle, nonce: u32, ttl: u8) -> ReachAsk {
+    ReachAsk { handle, nonce, ttl }
+}
+
+const fn reply(handle: Handle, nonce: u32, distance: u8) -> ReachAnswer {
+    ReachAnswer {
+        handle,
+        nonce,
+        distance,
+    }
 }
 
 /// Ends a probe.
@@ -190,7 +202,7 @@ fn what_is_reached_is_answered_at_once() {
     let neighbour = net.at(2);
     let (mut tables, mut out) = net.parts();
     let from = out.find(LinkId(1)).expect("a link");
-    tables.on_probe(&mut out, now(0), WAIT, DST, from, (DST, 5, 2));
+    tables.on_probe(&mut out, now(0), WAIT, DST, from, ask(DST, 5, 2));
     assert_eq!(answer(&mut net, 1), Some((5, 0)));
     net.parts().0.direct_up(DST, neighbour);
     asked(&mut net, 1, DST, 2, 0);

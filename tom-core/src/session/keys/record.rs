@@ -7,7 +7,7 @@
 //! ```
 
 use super::rx::{DONE_WORDS, RxChain, Window, done_bit};
-use super::{EPOCH_LEN, GAP_LIFE, MAX_BEHIND};
+use super::{GAP_LIFE, KEY_EPOCH_LEN, MAX_BEHIND};
 use crate::crypto::Key;
 use crate::time::{Instant, Span};
 
@@ -63,20 +63,20 @@ impl<const P: usize> RxChain<P> {
         for word in self.done {
             out.put(&word.to_le_bytes())?;
         }
-        out.put(&self.epoch.to_le_bytes())?;
+        out.put(&self.key_epoch.to_le_bytes())?;
         out.put(&self.bits.to_le_bytes())?;
         out.put(self.key.as_bytes())?;
         out.put(&[u8::try_from(self.old().count()).ok()?])?;
         let mut below = u32::MAX;
         let older = |below| {
-            let older = self.old().filter(move |window| window.epoch < below);
-            older.max_by_key(|window| window.epoch)
+            let older = self.old().filter(move |window| window.key_epoch < below);
+            older.max_by_key(|window| window.key_epoch)
         };
         while let Some(window) = older(below) {
-            below = window.epoch;
+            below = window.key_epoch;
             let left = window.drop_at.since(now).as_millis();
             let left = u32::try_from(left).unwrap_or(u32::MAX);
-            out.put(&window.epoch.to_le_bytes())?;
+            out.put(&window.key_epoch.to_le_bytes())?;
             out.put(&window.bits.to_le_bytes())?;
             out.put(&left.to_le_bytes())?;
             out.put(window.key.as_bytes())?;
@@ -101,14 +101,14 @@ impl<const P: usize> RxChain<P> {
         for word in &mut done {
             *word = bytes.u64()?;
         }
-        let epoch = bytes.u32()?;
+        let key_epoch = bytes.u32()?;
         let bits = bytes.u64()?;
-        let newest = highest.map_or(0, |n| n / EPOCH_LEN);
-        let complete = newest + 1 == epoch && bits == 0 && highest.is_some();
-        if epoch > u32::MAX / EPOCH_LEN || (epoch != newest && !complete) {
+        let newest = highest.map_or(0, |n| n / KEY_EPOCH_LEN);
+        let complete = newest + 1 == key_epoch && bits == 0 && highest.is_some();
+        if key_epoch > u32::MAX / KEY_EPOCH_LEN || (key_epoch != newest && !complete) {
             return None;
         }
-        let mut chain = Self::at(epoch, Key::new(bytes.take()?));
+        let mut chain = Self::at(key_epoch, Key::new(bytes.take()?));
         chain.highest = highest;
         chain.bits = bits;
         chain.done = done;
@@ -117,25 +117,29 @@ impl<const P: usize> RxChain<P> {
     }
 
     fn read_old(&mut self, bytes: &mut Reader<'_>, now: Instant) -> Option<()> {
-        let mut below = self.epoch;
+        let mut below = self.key_epoch;
         let count = bytes.u8()?;
         let mut parked = self.parked.iter_mut();
         for _ in 0..count {
-            let (epoch, bits, left) = (bytes.u32()?, bytes.u64()?, bytes.u32()?);
-            let (word, mask) = done_bit(epoch);
+            let (key_epoch, bits, left) = (bytes.u32()?, bytes.u64()?, bytes.u32()?);
+            let (word, mask) = done_bit(key_epoch);
             let is_done = self.done.get(word)? & mask != 0;
-            if epoch >= below || self.epoch - epoch >= MAX_BEHIND || bits == u64::MAX || is_done {
+            if key_epoch >= below
+                || self.key_epoch - key_epoch >= MAX_BEHIND
+                || bits == u64::MAX
+                || is_done
+            {
                 return None;
             }
-            below = epoch;
+            below = key_epoch;
             let life = Span::from_millis(u64::from(left)).min(GAP_LIFE);
-            let slot = if epoch + 1 == self.epoch {
+            let slot = if key_epoch + 1 == self.key_epoch {
                 &mut self.previous
             } else {
                 parked.next()?
             };
             *slot = Some(Window {
-                epoch,
+                key_epoch,
                 bits,
                 key: Key::new(bytes.take()?),
                 drop_at: now.plus(life),

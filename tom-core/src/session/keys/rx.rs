@@ -4,7 +4,7 @@
 //! complete. An older epoch with gaps keeps its key for at most 24 h. A complete epoch loses its
 //! key at once, and one bit remains to recognise replays.
 
-use super::{EPOCH_LEN, GAP_LIFE, MAX_AHEAD, MAX_BEHIND, RENEW_AT};
+use super::{GAP_LIFE, KEY_EPOCH_LEN, MAX_AHEAD, MAX_BEHIND, RENEW_AT};
 use crate::crypto::{Key, Suite};
 use crate::error::DropReason;
 use crate::time::Instant;
@@ -22,7 +22,7 @@ pub(super) const DONE_WORDS: usize = (MAX_BEHIND / 64) as usize;
 /// An older epoch with gaps.
 #[derive(Clone, Debug)]
 pub(super) struct Window {
-    pub(super) epoch: u32,
+    pub(super) key_epoch: u32,
     /// Bit `n % 64` is set when `n` was received; never all of them.
     pub(super) bits: u64,
     pub(super) key: Key,
@@ -79,7 +79,7 @@ pub(crate) enum Seen {
 pub(crate) struct RxChain<const P: usize = 16> {
     /// The highest authenticated counter.
     pub(super) highest: Option<u32>,
-    pub(super) epoch: u32,
+    pub(super) key_epoch: u32,
     pub(super) bits: u64,
     pub(super) key: Key,
     /// The epoch before the newest, when it has gaps.
@@ -93,14 +93,14 @@ pub(crate) struct RxChain<const P: usize = 16> {
 }
 
 /// The word and bit of an epoch in the ring of complete epochs.
-pub(super) const fn done_bit(epoch: u32) -> (usize, u64) {
-    let index = epoch % MAX_BEHIND;
+pub(super) const fn done_bit(key_epoch: u32) -> (usize, u64) {
+    let index = key_epoch % MAX_BEHIND;
     ((index / 64) as usize, 1 << (index % 64))
 }
 
 /// The bit of a counter in its epoch's bitmap.
 const fn bit(n: u32) -> u64 {
-    1 << (n % EPOCH_LEN)
+    1 << (n % KEY_EPOCH_LEN)
 }
 
 impl<const P: usize> RxChain<P> {
@@ -109,10 +109,10 @@ impl<const P: usize> RxChain<P> {
         Self::at(0, key)
     }
 
-    pub(super) const fn at(epoch: u32, key: Key) -> Self {
+    pub(super) const fn at(key_epoch: u32, key: Key) -> Self {
         Self {
             highest: None,
-            epoch,
+            key_epoch,
             bits: 0,
             key,
             previous: None,
@@ -145,18 +145,18 @@ impl<const P: usize> RxChain<P> {
 
     /// What is known about counter `n`. Spec SES-23.
     pub(crate) fn seen(&self, n: u32) -> Seen {
-        let epoch = n / EPOCH_LEN;
-        let bits = if epoch == self.epoch {
+        let key_epoch = n / KEY_EPOCH_LEN;
+        let bits = if key_epoch == self.key_epoch {
             self.bits
-        } else if epoch > self.epoch {
-            return if epoch - self.epoch > MAX_AHEAD {
+        } else if key_epoch > self.key_epoch {
+            return if key_epoch - self.key_epoch > MAX_AHEAD {
                 Seen::TooFarAhead
             } else {
                 Seen::New
             };
-        } else if let Some(window) = self.old().find(|window| window.epoch == epoch) {
+        } else if let Some(window) = self.old().find(|window| window.key_epoch == key_epoch) {
             window.bits
-        } else if self.is_done(epoch) {
+        } else if self.is_done(key_epoch) {
             return Seen::Received;
         } else {
             return Seen::TooOld;
@@ -182,11 +182,11 @@ impl<const P: usize> RxChain<P> {
             Seen::TooOld => return Err(Unusable::TooOld(n)),
             Seen::TooFarAhead => return Err(Unusable::TooFarAhead(n)),
         }
-        let epoch = n / EPOCH_LEN;
-        let key = if epoch >= self.epoch {
-            self.key_ahead::<C>(epoch)
+        let key_epoch = n / KEY_EPOCH_LEN;
+        let key = if key_epoch >= self.key_epoch {
+            self.key_ahead::<C>(key_epoch)
         } else {
-            let window = self.old().find(|window| window.epoch == epoch);
+            let window = self.old().find(|window| window.key_epoch == key_epoch);
             window.ok_or(Unusable::TooOld(n))?.key.clone()
         };
         Ok(Located { n, key })
@@ -199,18 +199,18 @@ impl<const P: usize> RxChain<P> {
         if self.seen(n) != Seen::New {
             return false;
         }
-        let epoch = n / EPOCH_LEN;
+        let key_epoch = n / KEY_EPOCH_LEN;
         // Bounded: `seen` refuses what is more than 16 epochs ahead.
-        while self.epoch < epoch {
+        while self.key_epoch < key_epoch {
             self.advance::<C>(now);
         }
-        if epoch == self.epoch {
+        if key_epoch == self.key_epoch {
             self.bits |= bit(n);
-            if self.bits == u64::MAX && self.epoch < u32::MAX / EPOCH_LEN {
+            if self.bits == u64::MAX && self.key_epoch < u32::MAX / KEY_EPOCH_LEN {
                 self.advance::<C>(now);
             }
         } else {
-            self.fill_gap(epoch, n);
+            self.fill_gap(key_epoch, n);
         }
         self.highest = self.highest.max(Some(n));
         true
@@ -219,7 +219,7 @@ impl<const P: usize> RxChain<P> {
     /// Whether the sender has nearly used up this session's counters.
     pub(crate) fn is_worn(&self) -> bool {
         self.highest
-            .is_some_and(|n| n >= RENEW_AT - MAX_AHEAD * EPOCH_LEN)
+            .is_some_and(|n| n >= RENEW_AT - MAX_AHEAD * KEY_EPOCH_LEN)
     }
 
     /// Gives up epochs whose gaps stayed open for 24 h.
@@ -238,15 +238,15 @@ impl<const P: usize> RxChain<P> {
         self.previous.iter().chain(self.parked.iter().flatten())
     }
 
-    fn is_done(&self, epoch: u32) -> bool {
-        let (word, mask) = done_bit(epoch);
-        epoch < self.epoch
-            && self.epoch - epoch < MAX_BEHIND
+    fn is_done(&self, key_epoch: u32) -> bool {
+        let (word, mask) = done_bit(key_epoch);
+        key_epoch < self.key_epoch
+            && self.key_epoch - key_epoch < MAX_BEHIND
             && self.done.get(word).is_some_and(|word| word & mask != 0)
     }
 
-    fn set_done(&mut self, epoch: u32, to: bool) {
-        let (word, mask) = done_bit(epoch);
+    fn set_done(&mut self, key_epoch: u32, to: bool) {
+        let (word, mask) = done_bit(key_epoch);
         if let Some(word) = self.done.get_mut(word) {
             *word = if to { *word | mask } else { *word & !mask };
         }
@@ -261,29 +261,30 @@ impl<const P: usize> RxChain<P> {
         }
     }
 
-    fn fill_gap(&mut self, epoch: u32, n: u32) {
+    fn fill_gap(&mut self, key_epoch: u32, n: u32) {
         let mut slots = core::iter::once(&mut self.previous).chain(&mut self.parked);
-        let Some(slot) = slots.find(|slot| slot.as_ref().is_some_and(|w| w.epoch == epoch)) else {
+        let Some(slot) = slots.find(|slot| slot.as_ref().is_some_and(|w| w.key_epoch == key_epoch))
+        else {
             return;
         };
         let Some(window) = slot else { return };
         window.bits |= bit(n);
         if window.bits == u64::MAX {
             *slot = None;
-            self.set_done(epoch, true);
+            self.set_done(key_epoch, true);
         }
     }
 
     /// The key of an epoch from the newest to 16 ahead of it.
-    fn key_ahead<C: Suite>(&mut self, epoch: u32) -> Key {
+    fn key_ahead<C: Suite>(&mut self, key_epoch: u32) -> Key {
         let nearest = (self.ahead.iter().flatten())
-            .filter(|(at, _)| *at <= epoch)
+            .filter(|(at, _)| *at <= key_epoch)
             .max_by_key(|(at, _)| *at);
         let (mut at, mut key) = match nearest {
             Some((at, key)) => (*at, key.clone()),
-            None => (self.epoch, self.key.clone()),
+            None => (self.key_epoch, self.key.clone()),
         };
-        while at < epoch {
+        while at < key_epoch {
             at += 1;
             key = key.next::<C>();
             if at.is_multiple_of(STRIDE) {
@@ -298,20 +299,20 @@ impl<const P: usize> RxChain<P> {
 
     /// Makes the next epoch the newest one.
     fn advance<C: Suite>(&mut self, now: Instant) {
-        let key = self.key_ahead::<C>(self.epoch + 1);
+        let key = self.key_ahead::<C>(self.key_epoch + 1);
         let last = Window {
-            epoch: self.epoch,
+            key_epoch: self.key_epoch,
             bits: core::mem::take(&mut self.bits),
             key: core::mem::replace(&mut self.key, key),
             drop_at: now.plus(GAP_LIFE),
         };
-        self.epoch += 1;
-        let epoch = self.epoch;
+        self.key_epoch += 1;
+        let key_epoch = self.key_epoch;
         // This epoch's bit in the ring still describes the epoch 512 earlier.
-        self.set_done(epoch, false);
-        self.retain(|window| epoch - window.epoch < MAX_BEHIND);
+        self.set_done(key_epoch, false);
+        self.retain(|window| key_epoch - window.key_epoch < MAX_BEHIND);
         for slot in &mut self.ahead {
-            if slot.as_ref().is_some_and(|(at, _)| *at <= epoch) {
+            if slot.as_ref().is_some_and(|(at, _)| *at <= key_epoch) {
                 *slot = None;
             }
         }
@@ -321,7 +322,7 @@ impl<const P: usize> RxChain<P> {
             self.previous = None;
         }
         if last.bits == u64::MAX {
-            self.set_done(last.epoch, true);
+            self.set_done(last.key_epoch, true);
         } else {
             self.previous = Some(last);
         }
@@ -330,7 +331,7 @@ impl<const P: usize> RxChain<P> {
     /// Parks an epoch with gaps. Evicts the oldest if necessary.
     fn park(&mut self, window: Window) {
         // An empty slot sorts before every epoch.
-        let oldest = (self.parked.iter_mut()).min_by_key(|slot| slot.as_ref().map(|w| w.epoch));
+        let oldest = (self.parked.iter_mut()).min_by_key(|slot| slot.as_ref().map(|w| w.key_epoch));
         if let Some(slot) = oldest {
             *slot = Some(window);
         }

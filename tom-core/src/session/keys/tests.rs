@@ -52,8 +52,8 @@ impl Suite for Counting {
 }
 
 /// The key of an epoch, derived from the start.
-fn key_of(epoch: u32) -> Key {
-    (0..epoch).fold(Key::new(ROOT), |key, _| key.next::<Tom1>())
+fn key_of(key_epoch: u32) -> Key {
+    (0..key_epoch).fold(Key::new(ROOT), |key, _| key.next::<Tom1>())
 }
 
 /// Messages `0..count` as a sender makes them: counter, ciphertext of the counter, tag.
@@ -177,7 +177,7 @@ fn a_gap_keeps_its_own_epoch_open_and_no_other() {
     for message in messages[..=200].iter().filter(|message| message.0 != 70) {
         receive(&mut rx, *message).unwrap();
     }
-    let window: Vec<u32> = rx.old().map(|window| window.epoch).collect();
+    let window: Vec<u32> = rx.old().map(|window| window.key_epoch).collect();
     assert_eq!(window, [1]);
     receive(&mut rx, messages[70]).unwrap();
     assert_eq!(rx.old().count(), 0);
@@ -239,9 +239,9 @@ fn too_far_ahead_is_refused_at_the_exact_epoch() {
     assert!(!rx.commit::<Tom1>(u32::from(last) + 1, NOW));
     assert!(rx.commit::<Tom1>(last.into(), NOW));
     // Every epoch that was jumped over can still be received, up to what is parked.
-    for epoch in 1..17 {
-        let located = rx.locate::<Tom1>((epoch * 64 + 5) as u16).unwrap();
-        assert_eq!(located.key.as_bytes(), key_of(epoch).as_bytes());
+    for key_epoch in 1..17 {
+        let located = rx.locate::<Tom1>((key_epoch * 64 + 5) as u16).unwrap();
+        assert_eq!(located.key.as_bytes(), key_of(key_epoch).as_bytes());
     }
     assert_eq!(rx.locate::<Tom1>(5).unwrap().key.as_bytes(), &ROOT);
 }
@@ -250,11 +250,13 @@ fn too_far_ahead_is_refused_at_the_exact_epoch() {
 #[test]
 fn the_oldest_gap_gives_way_when_there_is_no_room() {
     let mut rx = RxChain::<2>::new(Key::new(ROOT));
-    for epoch in 0..6 {
-        assert!(rx.commit::<Tom1>(epoch * 64, NOW));
+    for key_epoch in 0..6 {
+        assert!(rx.commit::<Tom1>(key_epoch * 64, NOW));
     }
     // Newest 5, previous 4, parked 3 and 2.
-    let seen: Vec<Seen> = (0..6).map(|epoch| rx.seen(epoch * 64 + 1)).collect();
+    let seen: Vec<Seen> = (0..6)
+        .map(|key_epoch| rx.seen(key_epoch * 64 + 1))
+        .collect();
     let gone = Seen::TooOld;
     assert_eq!(
         seen,
@@ -264,8 +266,8 @@ fn the_oldest_gap_gives_way_when_there_is_no_room() {
     assert!(!rx.commit::<Tom1>(1, NOW));
 
     let mut none = RxChain::<0>::new(Key::new(ROOT));
-    for epoch in 0..4 {
-        assert!(none.commit::<Tom1>(epoch * 64, NOW));
+    for key_epoch in 0..4 {
+        assert!(none.commit::<Tom1>(key_epoch * 64, NOW));
     }
     assert_eq!((none.seen(65), none.seen(129)), (Seen::TooOld, Seen::New));
 }
@@ -299,14 +301,14 @@ fn complete_epochs_are_remembered_for_512_epochs() {
         assert_eq!(rx.widen(n as u16), n);
         assert!(rx.commit::<Tom1>(n, NOW));
     }
-    assert_eq!(rx.epoch, 700);
-    for epoch in 0..700 {
-        let expected = if 700 - epoch < MAX_BEHIND {
+    assert_eq!(rx.key_epoch, 700);
+    for key_epoch in 0..700 {
+        let expected = if 700 - key_epoch < MAX_BEHIND {
             Seen::Received
         } else {
             Seen::TooOld
         };
-        assert_eq!(rx.seen(epoch * 64 + 9), expected, "{epoch}");
+        assert_eq!(rx.seen(key_epoch * 64 + 9), expected, "{key_epoch}");
     }
     let error = rx.locate::<Tom1>((64 * 700 - 30_000) as u16).unwrap_err();
     assert_eq!(error, Unusable::Replay(64 * 700 - 30_000));
@@ -320,10 +322,10 @@ fn a_gap_does_not_outlive_512_epochs_nor_pass_for_the_epoch_before() {
     for n in (0..64 * 512 + 64).filter(|n| !gaps.contains(n)) {
         assert!(rx.commit::<Tom1>(n, NOW));
     }
-    assert_eq!((rx.epoch, rx.seen(65)), (512, Seen::New));
+    assert_eq!((rx.key_epoch, rx.seen(65)), (512, Seen::New));
     assert!(rx.commit::<Tom1>(64 * 513, NOW));
     assert_eq!((rx.seen(65), rx.seen(66)), (Seen::TooOld, Seen::TooOld));
-    let old: Vec<u32> = rx.old().map(|window| window.epoch).collect();
+    let old: Vec<u32> = rx.old().map(|window| window.key_epoch).collect();
     assert_eq!(old, [512]);
     rx.expire(NOW.plus(GAP_LIFE));
     assert_eq!(rx.seen(512 * 64 + 1), Seen::TooOld);

@@ -87,10 +87,10 @@ fn a_peer_with_a_worn_session_is_answered_at_once() {
         // As a record would bring it back.
         let mut record = [0; RxChain::<PARKED>::EXPORT_MAX];
         let len = rx.export(NOW, &mut record).unwrap();
-        let epoch: u32 = n / 64;
+        let key_epoch: u32 = n / 64;
         record[1] = 1;
         record[2..6].copy_from_slice(&n.to_le_bytes());
-        record[70..74].copy_from_slice(&epoch.to_le_bytes());
+        record[70..74].copy_from_slice(&key_epoch.to_le_bytes());
         *rx = RxChain::import(&record[..len], NOW).unwrap();
         assert_eq!(offer(&mut a, &mut b, NOW).is_some(), answered, "{n}");
     }

@@ -231,8 +231,8 @@ fn the_longest_record_fits_in_the_length_announced() {
     let (mut a, _b, ours, _) = met();
     let mut tables = a.tables();
     let rx = &mut tables.session(ours).rx;
-    for epoch in 0..u32::try_from(PARKED).unwrap() + 5 {
-        assert!(rx.commit::<Tom1>(epoch * 64, NOW));
+    for key_epoch in 0..u32::try_from(PARKED).unwrap() + 5 {
+        assert!(rx.commit::<Tom1>(key_epoch * 64, NOW));
     }
     let (record, _) = written_with(&mut a, NOW, ours, &most_known());
     assert!((SESSION_RECORD - 64..=SESSION_RECORD).contains(&record.len()));

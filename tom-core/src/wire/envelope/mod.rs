@@ -171,37 +171,17 @@ impl Body<'_> {
     }
 }
 
-/// Why an envelope got no further.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-pub enum NackCode {
-    /// The recipient has no key for it: an unknown session or prekey.
-    NoKey = 1,
-    /// It is longer than the next link carries.
-    TooBig = 2,
-    /// There was no room.
-    Full = 3,
-    /// No route to the destination is known.
-    NoRoute = 4,
-}
-
-impl NackCode {
-    /// The code with this number; `None` for unknown ones.
-    #[must_use]
-    pub const fn from_code(code: u8) -> Option<Self> {
-        match code {
-            1 => Some(Self::NoKey),
-            2 => Some(Self::TooBig),
-            3 => Some(Self::Full),
-            4 => Some(Self::NoRoute),
-            _ => None,
-        }
-    }
-
-    /// The code's number.
-    #[must_use]
-    pub const fn code(self) -> u8 {
-        self as u8
+coded! {
+    /// Why an envelope got no further.
+    pub enum NackCode {
+        /// The recipient has no key for it: an unknown session or prekey.
+        NoKey = 1,
+        /// It is longer than the next link carries.
+        TooBig = 2,
+        /// There was no room.
+        Full = 3,
+        /// No route to the destination is known.
+        NoRoute = 4,
     }
 }
 

@@ -28,49 +28,25 @@ pub const MAX_FRAMED_ENVELOPE: usize = 65_533;
 /// The most references one TAKEN names.
 pub const MAX_TAKEN: usize = 255;
 
-/// The type of a frame. Numbers 9 (FRAG) and 10 (BUNDLE) are reserved.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-pub enum FrameType {
-    /// The first frame from each side.
-    Hello = 1,
-    /// An envelope with optional trailers.
-    Envelope = 2,
-    /// Envelopes that the neighbour has accepted.
-    Taken = 3,
-    /// An envelope the neighbour handed to the recipient's link.
-    Passed = 4,
-    /// A reachability probe.
-    ReachAsk = 5,
-    /// The answer to a reachability probe.
-    ReachAnswer = 6,
-    /// The receiver's own addresses as the sender sees them.
-    Candidates = 7,
-    /// A liveness check, or its reply.
-    Ping = 8,
-}
-
-impl FrameType {
-    /// The type with this number; `None` for unknown and reserved ones.
-    #[must_use]
-    pub const fn from_code(code: u8) -> Option<Self> {
-        match code {
-            1 => Some(Self::Hello),
-            2 => Some(Self::Envelope),
-            3 => Some(Self::Taken),
-            4 => Some(Self::Passed),
-            5 => Some(Self::ReachAsk),
-            6 => Some(Self::ReachAnswer),
-            7 => Some(Self::Candidates),
-            8 => Some(Self::Ping),
-            _ => None,
-        }
-    }
-
-    /// The type's number.
-    #[must_use]
-    pub const fn code(self) -> u8 {
-        self as u8
+coded! {
+    /// The type of a frame. Numbers 9 (FRAG) and 10 (BUNDLE) are reserved.
+    pub enum FrameType {
+        /// The first frame from each side.
+        Hello = 1,
+        /// An envelope with optional trailers.
+        Envelope = 2,
+        /// Envelopes that the neighbour has accepted.
+        Taken = 3,
+        /// An envelope the neighbour handed to the recipient's link.
+        Passed = 4,
+        /// A reachability probe.
+        ReachAsk = 5,
+        /// The answer to a reachability probe.
+        ReachAnswer = 6,
+        /// The receiver's own addresses as the sender sees them.
+        Candidates = 7,
+        /// A liveness check, or its reply.
+        Ping = 8,
     }
 }
 

@@ -29,6 +29,21 @@ impl<'a> Frames<'a> {
     pub const fn rest(&self) -> &'a [u8] {
         self.rest
     }
+
+    /// The type and the body of the next frame.
+    #[inline(always)]
+    pub(crate) fn next_unparsed(&mut self) -> Result<(u8, &'a [u8]), DropReason> {
+        let bytes = core::mem::take(&mut self.rest);
+        let Some((&[ftype, l0, l1], behind)) = bytes.split_first_chunk::<FRAME_HEAD_LEN>() else {
+            return Err(DropReason::Truncated);
+        };
+        let len = usize::from(u16::from_le_bytes([l0, l1]));
+        let Some((body, rest)) = behind.split_at_checked(len) else {
+            return Err(DropReason::BadLength);
+        };
+        self.rest = rest;
+        Ok((ftype, body))
+    }
 }
 
 impl<'a> Iterator for Frames<'a> {
@@ -38,16 +53,8 @@ impl<'a> Iterator for Frames<'a> {
         if self.rest.is_empty() {
             return None;
         }
-        let bytes = core::mem::take(&mut self.rest);
-        let Some((&[ftype, l0, l1], behind)) = bytes.split_first_chunk::<FRAME_HEAD_LEN>() else {
-            return Some(Err(DropReason::Truncated));
-        };
-        let len = usize::from(u16::from_le_bytes([l0, l1]));
-        let Some((body, rest)) = behind.split_at_checked(len) else {
-            return Some(Err(DropReason::BadLength));
-        };
-        self.rest = rest;
-        Some(Frame::parse(ftype, body))
+        let frame = self.next_unparsed();
+        Some(frame.and_then(|(ftype, body)| Frame::parse(ftype, body)))
     }
 }
 

@@ -89,7 +89,7 @@ impl<'w, 'a> ContactsWriter<'w, 'a> {
             .put(key)
             .and_then(|()| candidates::emit(self.out, list));
         if written.is_err() {
-            self.out.back_to(before);
+            self.out.truncate(before);
             return false;
         }
         self.count += 1;

@@ -17,34 +17,15 @@ pub const STORED_ENVELOPE_AT: usize = FRAME_HEAD_LEN + 4;
 /// A day in seconds. A place is valid for one day.
 const DAY: u32 = 86_400;
 
-/// The type of a custody frame.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-pub enum CustodyFrameType {
-    /// Asks whether the receiver holds these envelopes.
-    Check = 21,
-    /// Asks the receiver to hold an envelope.
-    Store = 22,
-    /// Says whether the sender holds an envelope.
-    Stored = 23,
-}
-
-impl CustodyFrameType {
-    /// The type with this number.
-    #[must_use]
-    pub const fn from_code(code: u8) -> Option<Self> {
-        match code {
-            21 => Some(Self::Check),
-            22 => Some(Self::Store),
-            23 => Some(Self::Stored),
-            _ => None,
-        }
-    }
-
-    /// The type's number.
-    #[must_use]
-    pub const fn code(self) -> u8 {
-        self as u8
+coded! {
+    /// The type of a custody frame.
+    pub enum CustodyFrameType {
+        /// Asks whether the receiver holds these envelopes.
+        Check = 21,
+        /// Asks the receiver to hold an envelope.
+        Store = 22,
+        /// Says whether the sender holds an envelope.
+        Stored = 23,
     }
 }
 

@@ -10,43 +10,21 @@ use crate::wire::ids::Handle;
 /// The maximum number of peer records in a list.
 pub const MAX_BEATS: usize = 8;
 
-/// The type of a frame of the open network.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-pub enum OpenFrameType {
-    /// Negotiates whether two nodes stay neighbours.
-    Neighbour = 11,
-    /// A sample of peer records.
-    Peers = 12,
-    /// A node asks to be dialled.
-    Meet = 13,
-    /// A lookup request.
-    Find = 14,
-    /// The answer to a lookup request.
-    Found = 15,
-    /// A peer record to store for future lookups.
-    Keep = 16,
-}
-
-impl OpenFrameType {
-    /// The type with this number.
-    #[must_use]
-    pub const fn from_code(code: u8) -> Option<Self> {
-        match code {
-            11 => Some(Self::Neighbour),
-            12 => Some(Self::Peers),
-            13 => Some(Self::Meet),
-            14 => Some(Self::Find),
-            15 => Some(Self::Found),
-            16 => Some(Self::Keep),
-            _ => None,
-        }
-    }
-
-    /// The type's number.
-    #[must_use]
-    pub const fn code(self) -> u8 {
-        self as u8
+coded! {
+    /// The type of a frame of the open network.
+    pub enum OpenFrameType {
+        /// Negotiates whether two nodes stay neighbours.
+        Neighbour = 11,
+        /// A sample of peer records.
+        Peers = 12,
+        /// A node asks to be dialled.
+        Meet = 13,
+        /// A lookup request.
+        Find = 14,
+        /// The answer to a lookup request.
+        Found = 15,
+        /// A peer record to store for future lookups.
+        Keep = 16,
     }
 }
 

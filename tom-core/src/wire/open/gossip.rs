@@ -14,37 +14,17 @@ pub const MAX_GOSSIP: usize = 1_000;
 /// The maximum number of ids in an IHAVE.
 pub const MAX_HAVES: usize = 64;
 
-/// The type of a frame of the broadcast tree.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-pub enum GossipFrameType {
-    /// A broadcast.
-    Gossip = 17,
-    /// Announces the ids of broadcasts that the sender has.
-    Have = 18,
-    /// Requests a broadcast, and all future ones in full.
-    Graft = 19,
-    /// Asks for only the ids of future broadcasts.
-    Prune = 20,
-}
-
-impl GossipFrameType {
-    /// The type with this number.
-    #[must_use]
-    pub const fn from_code(code: u8) -> Option<Self> {
-        match code {
-            17 => Some(Self::Gossip),
-            18 => Some(Self::Have),
-            19 => Some(Self::Graft),
-            20 => Some(Self::Prune),
-            _ => None,
-        }
-    }
-
-    /// The type's number.
-    #[must_use]
-    pub const fn code(self) -> u8 {
-        self as u8
+coded! {
+    /// The type of a frame of the broadcast tree.
+    pub enum GossipFrameType {
+        /// A broadcast.
+        Gossip = 17,
+        /// Announces the ids of broadcasts that the sender has.
+        Have = 18,
+        /// Requests a broadcast, and all future ones in full.
+        Graft = 19,
+        /// Asks for only the ids of future broadcasts.
+        Prune = 20,
     }
 }
 

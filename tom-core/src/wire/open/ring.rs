@@ -16,43 +16,24 @@ pub const ROUTE_HOPS: u8 = 16;
 /// The length of a ROUTE or REPLY without the frame inside it.
 pub const ROUTE_HEAD_LEN: usize = FRAME_HEAD_LEN + 13;
 
-/// The type of a frame of the ring.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-#[non_exhaustive]
-pub enum RingFrameType {
-    /// A node describes itself and its neighbours.
-    Links = 24,
-    /// A request that travels to a point on the ring.
-    Route = 25,
-    /// An answer that travels back.
-    Reply = 26,
-    /// Asks for the members near the target of its ROUTE.
-    Near = 27,
-    /// The answer to NEAR.
-    Members = 28,
+coded! {
+    /// The type of a frame of the ring.
+    #[non_exhaustive]
+    pub enum RingFrameType {
+        /// A node describes itself and its neighbours.
+        Links = 24,
+        /// A request that travels to a point on the ring.
+        Route = 25,
+        /// An answer that travels back.
+        Reply = 26,
+        /// Asks for the members near the target of its ROUTE.
+        Near = 27,
+        /// The answer to NEAR.
+        Members = 28,
+    }
 }
 
 impl RingFrameType {
-    /// The type with this number.
-    #[must_use]
-    pub const fn from_code(code: u8) -> Option<Self> {
-        match code {
-            24 => Some(Self::Links),
-            25 => Some(Self::Route),
-            26 => Some(Self::Reply),
-            27 => Some(Self::Near),
-            28 => Some(Self::Members),
-            _ => None,
-        }
-    }
-
-    /// The type's number.
-    #[must_use]
-    pub const fn code(self) -> u8 {
-        self as u8
-    }
-
     /// Its name in the specification.
     #[must_use]
     pub const fn name(self) -> &'static str {

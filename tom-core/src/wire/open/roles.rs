@@ -51,10 +51,11 @@ pub struct Vitals {
 
 impl Vitals {
     fn read(r: &mut Reader<'_>) -> Result<Self, DropReason> {
-        let standing = byte(r, |it| it & 0x7f <= 100)?;
-        let balance = byte(r, |it| it.cast_signed().unsigned_abs() <= 100)?.cast_signed();
+        let standing = byte(r, |value| value & 0x7f <= 100)?;
+        let balance = byte(r, |value| value.cast_signed().unsigned_abs() <= 100)?.cast_signed();
         let mut sign = |most| {
-            byte(r, |it| it <= most || it == UNKNOWN).map(|it| (it != UNKNOWN).then_some(it))
+            byte(r, |value| value <= most || value == UNKNOWN)
+                .map(|value| (value != UNKNOWN).then_some(value))
         };
         Ok(Self {
             standing: standing & 0x7f,
@@ -69,7 +70,7 @@ impl Vitals {
 
 fn byte(r: &mut Reader<'_>, valid: impl Fn(u8) -> bool) -> Result<u8, DropReason> {
     Some(r.u8()?)
-        .filter(|it| valid(*it))
+        .filter(|value| valid(*value))
         .ok_or(DropReason::BadCount)
 }
 
@@ -136,7 +137,7 @@ pub struct Presence {
 impl Presence {
     fn read(r: &mut Reader<'_>) -> Result<Self, DropReason> {
         let (key, first, days) = (r.array()?, r.u16()?, r.u16()?);
-        let count = byte(r, |it| usize::from(it) <= MAX_CLAIMS)?;
+        let count = byte(r, |count| usize::from(count) <= MAX_CLAIMS)?;
         let mut claims = [None; MAX_CLAIMS];
         for claim in claims.iter_mut().take(count.into()) {
             *claim = Some(Claim {
@@ -271,7 +272,7 @@ impl<'a> RoleFrame<'a> {
             }),
             RoleFrameType::Audited => Self::Audited {
                 point: u64::from_be_bytes(r.array()?),
-                passed: byte(&mut r, |it| it <= 1)? == 1,
+                passed: byte(&mut r, |flag| flag <= 1)? == 1,
             },
         };
         r.end()?;
@@ -297,16 +298,18 @@ impl<'a> RoleFrame<'a> {
     pub fn emit(&self, out: &mut [u8]) -> Result<usize, TooShort> {
         let mut w = open(out, self.kind().code())?;
         match self {
-            Self::Vitals(it) => {
+            Self::Vitals(vitals) => {
                 w.put(&[
-                    it.standing | u8::from(it.probation) << 7,
-                    it.balance.cast_unsigned(),
+                    vitals.standing | u8::from(vitals.probation) << 7,
+                    vitals.balance.cast_unsigned(),
                 ])?;
-                w.put(&[it.prompt, it.delay, it.lost].map(|sign| sign.unwrap_or(UNKNOWN)))?;
+                w.put(
+                    &[vitals.prompt, vitals.delay, vitals.lost].map(|sign| sign.unwrap_or(UNKNOWN)),
+                )?;
             }
             Self::PresenceAsk(key) => w.put(key)?,
-            Self::Presence(it) => it.write(&mut w)?,
-            Self::Audit(it) => it.write_after(&it.signature, &mut w)?,
+            Self::Presence(presence) => presence.write(&mut w)?,
+            Self::Audit(order) => order.write_after(&order.signature, &mut w)?,
             Self::Audited { point, passed } => {
                 w.put(&point.to_be_bytes())?;
                 w.u8(u8::from(*passed))?;

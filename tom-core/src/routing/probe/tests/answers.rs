@@ -37,7 +37,7 @@ fn only_those_asked_are_heard_and_once() {
     assert_eq!(answers(&mut net, 3, nonce, 1), None, "not asked");
     let from = net.at(1);
     let (mut tables, mut out) = net.parts();
-    let other = tables.on_answer(&mut out, now(0), from, (OTHER, nonce, 1));
+    let other = tables.on_answer(&mut out, now(0), from, reply(OTHER, nonce, 1));
     assert_eq!(other, None, "another handle");
     assert!(net.parts().0.route(DST).is_none());
     assert_eq!(

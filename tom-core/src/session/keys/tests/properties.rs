@@ -12,8 +12,11 @@ struct Model {
 }
 
 impl Model {
-    fn complete(&self, epoch: u32) -> bool {
-        self.received.range(epoch * 64..=epoch * 64 + 63).count() == 64
+    fn complete(&self, key_epoch: u32) -> bool {
+        self.received
+            .range(key_epoch * 64..=key_epoch * 64 + 63)
+            .count()
+            == 64
     }
 
     fn commit(&mut self, n: u32) {
@@ -56,7 +59,7 @@ proptest! {
         }
         prop_assert!((0..130).all(|n| rx.seen(n) == Seen::Received));
         prop_assert_eq!(rx.old().count(), 0);
-        prop_assert_eq!(rx.epoch, 2);
+        prop_assert_eq!(rx.key_epoch, 2);
     }
 
     #[test]
@@ -66,8 +69,8 @@ proptest! {
         // At most 14 epochs in all, so that 16 places lose nothing.
         let mut rx = RxChain::<16>::new(Key::new(ROOT));
         let mut model = Model::default();
-        for (epoch, start, count) in steps {
-            for n in (epoch * 64 + start..).take(count as usize) {
+        for (key_epoch, start, count) in steps {
+            for n in (key_epoch * 64 + start..).take(count as usize) {
                 let expected = model.seen(n);
                 prop_assert_eq!(rx.seen(n), expected, "{}", n);
                 prop_assert_eq!(rx.commit::<Tom1>(n, NOW), expected == Seen::New);
@@ -75,10 +78,10 @@ proptest! {
                     model.commit(n);
                 }
             }
-            prop_assert_eq!(rx.epoch, model.newest);
-            let gaps = (0..model.newest).filter(|epoch| !model.complete(*epoch)).count();
+            prop_assert_eq!(rx.key_epoch, model.newest);
+            let gaps = (0..model.newest).filter(|key_epoch| !model.complete(*key_epoch)).count();
             prop_assert_eq!(rx.old().count(), gaps);
-            prop_assert!(rx.old().all(|w| w.key.as_bytes() == key_of(w.epoch).as_bytes()));
+            prop_assert!(rx.old().all(|w| w.key.as_bytes() == key_of(w.key_epoch).as_bytes()));
         }
         for n in 0..64 * 40 {
             prop_assert_eq!(rx.seen(n), model.seen(n), "{}", n);

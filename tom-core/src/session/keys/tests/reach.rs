@@ -17,9 +17,9 @@ fn a_chain_is_worn_while_its_sender_still_has_counters() {
 #[test]
 fn keys_derived_ahead_are_the_ones_of_their_epochs() {
     let mut rx = RxChain::<16>::new(Key::new(ROOT));
-    for epoch in [16, 5, 9, 1] {
-        let key = rx.locate::<Tom1>(epoch * 64).unwrap().key;
-        assert_eq!(key.as_bytes(), key_of(epoch.into()).as_bytes());
+    for key_epoch in [16, 5, 9, 1] {
+        let key = rx.locate::<Tom1>(key_epoch * 64).unwrap().key;
+        assert_eq!(key.as_bytes(), key_of(key_epoch.into()).as_bytes());
     }
     let kept = |rx: &RxChain<16>| -> Vec<u32> {
         let mut epochs: Vec<u32> = rx.ahead.iter().flatten().map(|(at, _)| *at).collect();
@@ -48,6 +48,6 @@ fn the_ring_of_complete_epochs_tells_of_511_and_no_more() {
         assert_eq!(rx.seen(n), Seen::New);
         assert!(rx.commit::<Tom1>(n, NOW));
     }
-    assert_eq!(rx.epoch, newest + 1);
+    assert_eq!(rx.key_epoch, newest + 1);
     assert_eq!(rx.seen(newest * 64 + 9), Seen::Received);
 }

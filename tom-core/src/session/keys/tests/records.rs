@@ -39,9 +39,9 @@ fn a_record_has_the_layout_that_is_documented() {
     let later = NOW.plus(Span::from_millis(1_234));
     let record = exported(&chain::<2>(&[3, 70, 300]), later);
     let word = u64::to_le_bytes;
-    let window = |epoch: u32, bits: u64, left: u32| {
-        let key = key_of(epoch);
-        [&le(epoch)[..], &word(bits), &le(left), key.as_bytes()].concat()
+    let window = |key_epoch: u32, bits: u64, left: u32| {
+        let key = key_of(key_epoch);
+        [&le(key_epoch)[..], &word(bits), &le(left), key.as_bytes()].concat()
     };
     let left = 24 * 3_600_000 - 1_234;
     let expected = [
@@ -101,9 +101,9 @@ fn the_newest_epoch_belongs_to_the_highest_counter() {
 
     let complete: Vec<u32> = (0..64).collect();
     let rx = chain::<2>(&complete);
-    assert_eq!((rx.epoch, rx.bits), (1, 0));
+    assert_eq!((rx.key_epoch, rx.bits), (1, 0));
     let again = RxChain::<2>::import(&exported(&rx, NOW), NOW).unwrap();
-    assert_eq!((again.epoch, again.highest()), (1, Some(63)));
+    assert_eq!((again.key_epoch, again.highest()), (1, Some(63)));
     assert!(refused(&rx, BITS_AT, &[1]));
     assert!(refused(&rx, EPOCH_AT, &le(2)));
     // Nothing received: epoch 1 cannot have come of a complete epoch 0.
@@ -148,8 +148,12 @@ fn older_epochs_are_in_reach_in_order_and_have_gaps() {
         assert!(!refused(&rx, old(index) + 4, &[0xFE; 8]));
     }
     // An epoch cannot both be complete and have gaps.
-    for (epoch, contradicts) in [(0, false), (1, true), (2, true), (3, true), (4, false)] {
-        assert_eq!(refused(&rx, DONE_AT, &[1 << epoch]), contradicts, "{epoch}");
+    for (key_epoch, contradicts) in [(0, false), (1, true), (2, true), (3, true), (4, false)] {
+        assert_eq!(
+            refused(&rx, DONE_AT, &[1 << key_epoch]),
+            contradicts,
+            "{key_epoch}"
+        );
     }
 }
 
@@ -176,7 +180,7 @@ fn an_older_epoch_is_less_than_512_behind() {
 fn as_many_older_epochs_come_back_as_there_are_places() {
     let three = exported(&chain::<2>(&[0, 64, 128, 192]), NOW);
     let back = RxChain::<2>::import(&three, NOW).unwrap();
-    let epochs: Vec<u32> = back.old().map(|window| window.epoch).collect();
+    let epochs: Vec<u32> = back.old().map(|window| window.key_epoch).collect();
     assert_eq!(epochs, [2, 1, 0]);
     assert!(RxChain::<3>::import(&three, NOW).is_some());
     assert!(RxChain::<1>::import(&three, NOW).is_none());
@@ -216,8 +220,8 @@ fn a_gaps_life_goes_on_where_it_stood_and_never_beyond_a_day() {
 fn the_longest_record_is_as_long_as_announced() {
     fn fill<const P: usize>() -> (usize, usize) {
         let mut rx = RxChain::<P>::new(Key::new(ROOT));
-        for epoch in 0..P as u32 + 3 {
-            assert!(rx.commit::<Tom1>(epoch * 64, NOW));
+        for key_epoch in 0..P as u32 + 3 {
+            assert!(rx.commit::<Tom1>(key_epoch * 64, NOW));
         }
         let mut out = vec![0; RxChain::<P>::EXPORT_MAX];
         (rx.export(NOW, &mut out).unwrap(), RxChain::<P>::EXPORT_MAX)
@@ -283,14 +287,14 @@ proptest! {
         record[at] ^= change;
         if let Some(mut chain) = RxChain::<2>::import(&record, NOW) {
             let n = chain.highest().unwrap_or(0);
-            prop_assert!(chain.epoch == n / 64 || (chain.epoch == n / 64 + 1 && chain.bits == 0));
-            let mut above = chain.epoch;
+            prop_assert!(chain.key_epoch == n / 64 || (chain.key_epoch == n / 64 + 1 && chain.bits == 0));
+            let mut above = chain.key_epoch;
             for window in chain.old() {
-                prop_assert!(window.epoch < above && chain.epoch - window.epoch < MAX_BEHIND);
-                let word = chain.done[window.epoch as usize % 512 / 64];
-                prop_assert!(window.bits != u64::MAX && word >> (window.epoch % 64) & 1 == 0);
+                prop_assert!(window.key_epoch < above && chain.key_epoch - window.key_epoch < MAX_BEHIND);
+                let word = chain.done[window.key_epoch as usize % 512 / 64];
+                prop_assert!(window.bits != u64::MAX && word >> (window.key_epoch % 64) & 1 == 0);
                 prop_assert!(window.drop_at <= NOW.plus(GAP_LIFE));
-                above = window.epoch;
+                above = window.key_epoch;
             }
             let _new = chain.commit::<Tom1>(n.saturating_add(after), NOW);
             chain.expire(NOW.plus(GAP_LIFE));

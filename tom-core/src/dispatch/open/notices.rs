@@ -1,0 +1,138 @@
+//! Tells the sender of a message which relays it passed, or that this node is back.
+//! Spec: content, "Path receipt"; custody, "Coming back".
+
+use crate::concern::{ContentPattern, Inputs};
+use crate::context::Trace;
+use crate::crypto::Suite;
+use crate::delivery::{Found, Purpose, Receipt, RetryCause};
+use crate::dispatch::World;
+use crate::dispatch::send::Post;
+use crate::identity::Keys;
+use crate::open::notices;
+use crate::open::ring::Aim;
+use crate::session::{Contact, ContactRef};
+use crate::time::Span;
+use crate::wire::{self, Class, ContentKind, MAX_TRACE_LEN, MessageId, Reference};
+
+/// The first bytes of a PAD that is a path receipt.
+const PATH: &[u8] = b"path";
+const MAX_LEN: usize = PATH.len() + Reference::LEN + MAX_TRACE_LEN;
+const LIFETIME: Span = Span::from_secs(30);
+/// The body of the PAD that is a return notice.
+const BACK: &[u8] = b"back";
+/// A run of messages from one sender draws one notice in this time.
+const NOTICE_AGAIN: Span = Span::from_secs(10);
+
+impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for notices::Store {
+    const CONTENTS: &'static [ContentPattern] = &[
+        ContentPattern {
+            kind: ContentKind::Pad,
+            prefix: PATH,
+        },
+        ContentPattern {
+            kind: ContentKind::Pad,
+            prefix: BACK,
+        },
+    ];
+
+    fn content(world: &mut World<'_, K, C>, receipt: &Receipt, _: ContentKind, pad: &[u8]) -> bool {
+        world.note_path_receipt(receipt.contact, pad);
+        if pad == BACK {
+            let sender = receipt.contact.handle;
+            world
+                .delivery
+                .retry_for(&world.cx, sender, RetryCause::Route);
+        }
+        true
+    }
+
+    #[inline]
+    fn on_message_received(
+        world: &mut World<'_, K, C>,
+        receipt: &Receipt,
+        body: &[u8],
+        trace: &Trace,
+    ) {
+        if body.is_empty() {
+            world.send_path_receipt(receipt, trace);
+        }
+        if !receipt.in_session && receipt.id != receipt.arrival.reference {
+            world.send_return_notice(receipt);
+        }
+    }
+}
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    fn send_path_receipt(&mut self, receipt: &Receipt, trace: &Trace) {
+        let asked = receipt.arrival.head.flags.wants_trace() && !trace.is_empty();
+        // Strangers must not fill the outbox.
+        let room = self.delivery.outbox.len() < self.delivery.outbox.capacity() / 4;
+        if !asked || !room || self.cx.config.open.is_none() {
+            return;
+        }
+        let Some(&Contact { key: to, .. }) = self.session.contacts.get(receipt.contact) else {
+            return;
+        };
+        let mut body = heapless::Vec::<u8, MAX_LEN>::new();
+        for part in [PATH, &receipt.id.0, trace] {
+            let _fits = body.extend_from_slice(part);
+        }
+        let _only_a_hint = self.post(Post {
+            to,
+            kind: ContentKind::Pad,
+            body: &body,
+            class: Class::Normal,
+            trace: false,
+            lifetime: LIFETIME,
+            purpose: Purpose::Protocol,
+        });
+    }
+
+    /// Keeps the path in a PAD, if it is a receipt for a message to its sender.
+    fn note_path_receipt(&mut self, from: ContactRef, pad: &[u8]) -> Option<()> {
+        let (id, trace) = pad.strip_prefix(PATH)?.split_first_chunk()?;
+        let trace = Trace::from_slice(wire::Trace::parse(trace).ok()?.as_bytes()).ok()?;
+        let id = Reference(*id);
+        let to = match self.delivery.find_named(id)? {
+            Found::Live(idx) => self.delivery.outbox.get(idx)?.contact,
+            Found::Past(idx) => self.delivery.proofs.get(idx)?.contact,
+        };
+        let paths = &mut self.open.notices()?.state.paths;
+        if to != from || paths.iter().any(|(known, _)| *known == id) {
+            return None;
+        }
+        if paths.is_full() {
+            paths.remove(0);
+        }
+        paths.push((id, trace)).ok()
+    }
+
+    /// Tells the sender of a message from custody that this node is back. Spec: custody, "Coming back".
+    fn send_return_notice(&mut self, receipt: &Receipt) -> Option<()> {
+        let (sender, now) = (receipt.contact.handle, self.cx.now);
+        let last = &mut self.open.notices()?.state.last_return_notice;
+        let told = |(to, at)| to == sender && now.since(at) < NOTICE_AGAIN;
+        if !self.cx.out.link(receipt.arrival.link)?.routes()
+            || self.routing.linked_to(&self.cx, sender).is_some()
+            || last.is_some_and(told)
+        {
+            return None;
+        }
+        *last = Some((sender, now));
+        let aim = Aim {
+            anywhere: true,
+            ..Aim::at_node(sender, 0)
+        };
+        let at = self.open.ring()?.first_hop(&self.cx, aim)?;
+        let key = self.session.contacts.get(receipt.contact)?.key;
+        self.send_pad_once(at, &key, BACK).map(drop)
+    }
+
+    /// The trace that came back for a message; empty if none did.
+    pub(crate) fn declared_path(&mut self, id: MessageId) -> Trace {
+        let notices = self.open.notices();
+        let mut paths = notices.iter().flat_map(|notices| &notices.state.paths);
+        let found = paths.find(|(known, _)| *known == id.reference());
+        found.map(|(_, trace)| trace.clone()).unwrap_or_default()
+    }
+}

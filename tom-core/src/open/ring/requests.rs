@@ -1,0 +1,231 @@
+//! Sends ROUTE and REPLY, and remembers the way back. Spec: ring, "Requests".
+
+use super::members::nearest;
+use super::{Aim, Tables, gap, point};
+use crate::context::Context;
+use crate::egress::{Link, LinkRef};
+use crate::open::neighbours::Neighbour;
+use crate::time::{Instant, Span};
+use crate::wire::open::{MAX_MEMBERS, ROUTE_HEAD_LEN, ROUTE_HOPS, RingFrame, RingFrameType};
+use crate::wire::{Handle, TooShort};
+
+/// How long a request waits for replies. Spec RNG-25.
+const LIFE: Span = Span::from_secs(5);
+/// The most replies to one request. Spec RNG-25.
+const REPLIES: u8 = 16;
+
+/// Who wants the replies to a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Requester {
+    /// The node that the request came from.
+    Link(LinkRef),
+    /// This node, which looks for members.
+    Near,
+    /// This node, for the long link in this slot.
+    Long(u8),
+    /// This node, which wants a peer record and will dial so many of its relays.
+    Find(Handle, u8),
+    /// A node of release 0.1, which sent FIND with this nonce and handle.
+    Bridge(LinkRef, u32, Handle),
+    /// Custody.
+    Mail,
+    /// Nobody: the request has no reply.
+    Notice,
+}
+
+/// How a frame came, and so how it is answered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Via {
+    Link(LinkRef),
+    /// In a ROUTE with this nonce and hop.
+    Route(LinkRef, u32, u8),
+    /// In a REPLY from this node.
+    Reply(LinkRef, Handle),
+}
+
+impl Via {
+    pub(crate) const fn link(self) -> LinkRef {
+        match self {
+            Self::Link(at) | Self::Route(at, ..) | Self::Reply(at, _) => at,
+        }
+    }
+}
+
+/// What ROUTE and REPLY put before the frame that they carry.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RouteHead {
+    pub(crate) nonce: u32,
+    pub(crate) hop: u8,
+    /// The target of a ROUTE, or the sender of a REPLY.
+    pub(crate) point: u64,
+}
+
+impl RouteHead {
+    pub(crate) const fn new(nonce: u32, hop: u8, point: u64) -> Self {
+        Self { nonce, hop, point }
+    }
+}
+
+/// The way back for the replies to a request.
+#[derive(Clone, Debug)]
+pub(crate) struct PendingRequest {
+    nonce: u32,
+    origin: Requester,
+    to: LinkRef,
+    at: Instant,
+    replies: u8,
+}
+
+keyed! { PendingRequest, |request| -> u32 { request.nonce } }
+
+impl Tables<'_> {
+    /// The first hop of this node's own request. `None`: it ends here. Spec RNG-24.
+    pub(crate) fn first_hop(&self, cx: &Context<'_>, aim: Aim) -> Option<LinkRef> {
+        let anywhere = aim.anywhere || self.state.position.is_none();
+        self.next_hop(cx, Aim { anywhere, ..aim }).or_else(|| {
+            let usable = |link: &Link| anywhere && link.routes() && link.relays;
+            let best = cx.out.links_where(usable).min_by_key(|(_, link)| {
+                let avoided = Some(link.id) == aim.avoid;
+                (avoided, link.open.ring.silence, !link.dialed)
+            });
+            Some(best?.0)
+        })
+    }
+
+    /// Sends a request along the ring. False: it ends here, or there is no room.
+    pub(crate) fn request(
+        &mut self,
+        cx: &mut Context<'_>,
+        aim: Aim,
+        origin: Requester,
+        frame: &[u8],
+    ) -> bool {
+        let len = ROUTE_HEAD_LEN + frame.len();
+        let to = self.first_hop(cx, Aim { frame: len, ..aim });
+        to.is_some_and(|to| self.request_over(cx, to, aim.target, origin, frame))
+    }
+
+    pub(crate) fn request_over(
+        &mut self,
+        cx: &mut Context<'_>,
+        to: LinkRef,
+        target: u64,
+        origin: Requester,
+        frame: &[u8],
+    ) -> bool {
+        let nonce = self.draw_nonce();
+        if origin != Requester::Notice {
+            self.expect_answer(cx, to);
+        }
+        self.note_request(cx.now, nonce, origin, to);
+        let head = RouteHead::new(nonce, ROUTE_HOPS, target);
+        self.send_wrapped(cx, to, RingFrameType::Route, head, frame)
+    }
+
+    /// Sends NEAR, over the given link or else the best one.
+    pub(super) fn ask_near(
+        &mut self,
+        cx: &mut Context<'_>,
+        target: u64,
+        over: Option<LinkRef>,
+        origin: Requester,
+    ) -> bool {
+        let aim = Aim {
+            anywhere: true,
+            ..Aim::at(target, 0)
+        };
+        over.or_else(|| self.first_hop(cx, aim))
+            .is_some_and(|to| self.request_over(cx, to, target, origin, &RingFrame::NEAR))
+    }
+
+    /// Answers a request that came in a ROUTE.
+    pub(crate) fn reply(&mut self, cx: &mut Context<'_>, via: Via, frame: &[u8]) {
+        if let Via::Route(to, nonce, hop) = via {
+            let head = RouteHead::new(nonce, hop, point(cx.me));
+            self.send_wrapped(cx, to, RingFrameType::Reply, head, frame);
+        }
+    }
+
+    pub(crate) fn send_wrapped(
+        &mut self,
+        cx: &mut Context<'_>,
+        to: LinkRef,
+        kind: RingFrameType,
+        RouteHead { nonce, hop, point }: RouteHead,
+        frame: &[u8],
+    ) -> bool {
+        RingFrame::wrapper(kind, nonce, hop, point.to_be_bytes(), frame.len()).is_ok_and(|head| {
+            self.neighbours
+                .queue_frame(&mut cx.out, cx.now, to, &[&head, frame])
+        })
+    }
+
+    /// Remembers where the replies to a request go. The oldest request makes room.
+    pub(crate) fn note_request(&mut self, at: Instant, nonce: u32, origin: Requester, to: LinkRef) {
+        let oldest = self.requests.oldest().filter(|_| self.requests.is_full());
+        if let Some(idx) = self.requests.find(&nonce).or(oldest) {
+            self.requests.discard(idx);
+        }
+        let _room = self.requests.insert(PendingRequest {
+            nonce,
+            origin,
+            to,
+            at,
+            replies: 0,
+        });
+    }
+
+    /// Counts a reply, and returns who wants it. Spec RNG-25.
+    pub(crate) fn match_reply(
+        &mut self,
+        now: Instant,
+        nonce: u32,
+        over: LinkRef,
+    ) -> Option<Requester> {
+        let request = self.requests.by_key_mut(&nonce)?;
+        let most = if matches!(request.origin, Requester::Link(_) | Requester::Mail) {
+            REPLIES
+        } else {
+            1
+        };
+        (request.to == over && request.replies < most && now.since(request.at) < LIFE).then(|| {
+            request.replies += 1;
+            request.origin
+        })
+    }
+
+    pub(crate) fn knows_request(&self, nonce: u32) -> bool {
+        self.requests.find(&nonce).is_some()
+    }
+
+    pub(crate) fn purge_requests(&mut self, now: Instant) {
+        while let Some(idx) = self.requests.oldest()
+            && let Some(request) = self.requests.get(idx)
+            && now.since(request.at) >= LIFE
+        {
+            self.requests.discard(idx);
+        }
+    }
+
+    /// Writes MEMBERS with the nearest among this node and the neighbours that it trusts.
+    pub(crate) fn members_near(
+        &self,
+        cx: &Context<'_>,
+        target: u64,
+        out: &mut [u8],
+    ) -> Result<usize, TooShort> {
+        let own = self.state.position;
+        let neighbours = self.neighbours.values();
+        let all = neighbours
+            .filter_map(Neighbour::trusted_position)
+            .chain(own);
+        let near = nearest::<MAX_MEMBERS>(all, |position| gap(position, target));
+        let entries = near
+            .iter()
+            .filter_map(|position| match self.member(*position) {
+                Some(member) => Some((member.key, member.locator()?)),
+                None => Some((*cx.public.as_bytes(), self.own_locator()?)),
+            });
+        RingFrame::members(out, entries)
+    }
+}
