@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """Counts Rust functions over 70 lines and Rust files over 400. Fails if a count exceeds that in .ci/sizes.json.
 
+Also counts the hooks in the core's door, and the methods of each type in the core that has over 40.
+The door may have 25 hooks, and no such type may have more methods than .ci/sizes.json records.
+
 A function is measured from `fn` to its closing brace, with comments and blank lines.
 Also fails on a test file that its tests/main.rs does not list, because that file would never run.
 """
@@ -10,6 +13,7 @@ import json
 import re
 import subprocess
 import sys
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -17,6 +21,13 @@ ROOT = Path(__file__).resolve().parents[1]
 ALLOWED = ROOT / ".ci/sizes.json"
 FUNCTION_LINES = 70
 FILE_LINES = 400
+CORE = Path("tom-core/src")
+DOOR = CORE / "dispatch/door.rs"
+HOOKS = 25
+METHODS = 40
+LARGE_TYPES = f"types with over {METHODS} methods"
+# rustfmt puts the ends of a block that is not nested in the first column.
+IMPL = re.compile(r"^impl\b(?P<head>[^{]*)\{\n(?P<body>.*?)^\}", re.MULTILINE | re.DOTALL)
 # Comments and literals are matched so that the brackets in them are skipped.
 TOKEN = re.compile(
     r"""//[^\n]* | /\*.*?\*/ | \b[bc]?r(?P<hashes>\#*)".*?"(?P=hashes) | "(?:\\.|[^"\\])*" | '(?:\\.|[^'\\])'
@@ -53,6 +64,39 @@ def too_long(sources: dict[Path, str]) -> dict[str, list[tuple[int, str]]]:
     }
 
 
+def type_name(head: str) -> str:
+    """The type that an `impl` is for, given the text between that word and its brace."""
+    head, found = head.split("where")[0], 1
+    while found:
+        head, found = re.subn(r"<[^<>]*>", "", head)
+    return re.split(r"\s|::", head.strip())[-1]
+
+
+def large_types(sources: dict[Path, str]) -> dict[str, int]:
+    """The methods of each large type of the core, in all its files. Each concern has a `Tables` of its own."""
+    methods: Counter[str] = Counter()
+    for path, source in sources.items():
+        if not path.is_relative_to(CORE) or any(part.startswith("test") for part in path.parts):
+            continue
+        parts = path.relative_to(CORE).with_suffix("").parts
+        module = "::".join(parts[:2] if parts[0] == "open" else parts[:1])
+        for block in IMPL.finditer(source):
+            if " for " not in block["head"]:
+                methods[f"{module}::{type_name(block['head'])}"] += len(list(functions(block["body"])))
+    return {name: count for name, count in sorted(methods.items()) if count > METHODS}
+
+
+def hub_errors(hooks: int, types: dict[str, int], allowed: dict[str, int]) -> Iterator[str]:
+    print(f"hooks in {DOOR.name}: {hooks}, {HOOKS} allowed")
+    if hooks > HOOKS:
+        yield f"too many hooks in {DOOR}: one that only notifies belongs in `Inputs`"
+    for name, count in types.items():
+        most = allowed.get(name, METHODS)
+        print(f"methods of {name}: {count}, {most} allowed")
+        if count > most:
+            yield f"{name} has more methods than before: give some of its state a type of its own"
+
+
 def unlisted_tests(sources: dict[Path, str]) -> Iterator[Path]:
     for path in sources:
         main = path.with_name("main.rs")
@@ -69,8 +113,10 @@ def main() -> None:
     args = parser.parse_args()
     sources = read_sources()
     found = too_long(sources)
+    types = large_types(sources)
     if args.update:
-        ALLOWED.write_text(json.dumps({kind: len(items) for kind, items in found.items()}, indent=2) + "\n")
+        counts = {kind: len(items) for kind, items in found.items()}
+        ALLOWED.write_text(json.dumps({**counts, LARGE_TYPES: types}, indent=2) + "\n")
     allowed = json.loads(ALLOWED.read_text())
     errors = [f"{path} never runs: add `mod {path.stem};` to main.rs beside it" for path in unlisted_tests(sources)]
     for kind, items in found.items():
@@ -82,6 +128,7 @@ def main() -> None:
             errors.append(f"more {kind} than before: split the one that grew")
         elif len(items) < allowed[kind]:
             print("note: lower the limit with `.ci/sizes.py --update`")
+    errors += hub_errors(len(list(functions(sources[DOOR]))), types, allowed[LARGE_TYPES])
     if errors:
         sys.exit("\n".join(f"error: {error}" for error in errors))
 
