@@ -42,7 +42,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     }
 
     /// Looks up the nodes nearest to a handle in the open network. Their peer records appear in
-    /// [`Node::known_peers`] for a while.
+    /// `Node::known_peers` for a while.
     ///
     /// # Errors
     /// The node takes no part in an open network, or knows nobody to ask. Nothing changed.
