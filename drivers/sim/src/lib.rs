@@ -1,7 +1,8 @@
 //! `tom-sim`: thousands of ToM nodes from one seed, faults included.
 //!
 //! The nodes run the real core. This crate is their driver, network, clocks and disks, and knows
-//! the truth about every message. The same scenario and seed give the same run on every machine.
+//! the truth about every message. A scenario with the table `[engine]` runs whole engines instead of
+//! cores: see [`load::Loaded::run`]. The same scenario and seed give the same run on every machine.
 //!
 //! ```
 //! use tom_sim::load::Loaded;
@@ -45,6 +46,7 @@ pub mod check;
 pub mod cli;
 pub mod draw;
 pub mod engine;
+mod hosts;
 pub mod load;
 pub mod net;
 pub mod oracle;

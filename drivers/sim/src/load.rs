@@ -6,9 +6,12 @@ use std::sync::Arc;
 use anyhow::Context;
 
 use crate::net::latency::Table;
+use crate::run::{Outcome, QueueKind};
+use crate::scenario::error::Bad;
 use crate::scenario::model::{Latency, Pattern, SuiteKind};
-use crate::scenario::parse::parse_text;
-use crate::scenario::{Files, Scenario, ScenarioError, Schedule, expand, parse};
+use crate::scenario::{
+    EngineOptions, Event, Files, Plan, Scenario, ScenarioError, Schedule, expand,
+};
 use crate::world::Setup;
 
 /// A scenario, read once, for any number of seeds.
@@ -19,10 +22,15 @@ pub struct Loaded {
     /// The data files it names.
     pub files: Files,
     table: Arc<Table>,
+    /// What errors call its file.
+    name: String,
+    engine: Option<EngineOptions>,
+    events: Vec<Event>,
 }
 
 impl Loaded {
-    /// Reads and checks a scenario file and its data files. `suite` overrides the scenario's suite.
+    /// Reads and checks a scenario file and its data files. `suite` overrides the scenario's suite,
+    /// except that whole engines always run the real one.
     ///
     /// # Errors
     /// A file cannot be read, or is wrong.
@@ -57,8 +65,12 @@ impl Loaded {
             }
             error
         };
-        let mut scenario = parse(text, &called).map_err(renamed)?;
-        if let Some(suite) = suite {
+        let Plan {
+            mut scenario,
+            engine,
+            events,
+        } = Plan::parse(text, &called).map_err(renamed)?;
+        if let (Some(suite), None) = (suite, engine) {
             scenario.scenario.suite = suite;
         }
         let files = Files::of(&place);
@@ -67,7 +79,37 @@ impl Loaded {
             scenario: Arc::new(scenario),
             files,
             table: Arc::new(table),
+            name: name.to_owned(),
+            engine,
+            events,
         })
+    }
+
+    /// Everything that its file says.
+    #[must_use]
+    pub fn plan(&self) -> Plan {
+        Plan {
+            scenario: (*self.scenario).clone(),
+            engine: self.engine,
+            events: self.events.clone(),
+        }
+    }
+
+    /// Plays it with this seed: with whole engines if it has the table `[engine]`, and else with cores.
+    ///
+    /// # Errors
+    /// A data file cannot be read, or there are too many events.
+    pub fn run(&self, seed: u64, queue: QueueKind) -> Result<Outcome, ScenarioError> {
+        let setup = self.setup_of(seed, expand(&self.scenario, seed, &self.files)?);
+        Ok(match self.engine {
+            Some(options) => crate::hosts::run(&setup, options, &self.events, queue),
+            None => crate::run::run(&setup, queue),
+        })
+    }
+
+    /// Whether a [`Setup`] holds all of it. Only then can a run be saved, traced and shrunk.
+    pub(crate) const fn fits_setup(&self) -> bool {
+        self.engine.is_none() && self.events.is_empty()
     }
 
     /// Scales the scenario to this number of nodes, if one is given.
@@ -76,7 +118,8 @@ impl Loaded {
     /// The scenario is invalid with this many nodes.
     pub fn of_size(mut self, nodes: Option<u32>) -> Result<Self, ScenarioError> {
         if let Some(nodes) = nodes {
-            let mut scenario = (*self.scenario).clone();
+            let mut plan = self.plan();
+            let scenario = &mut plan.scenario;
             let before = u64::from(scenario.topology.nodes.max(1));
             for traffic in &mut scenario.traffic {
                 // Each node keeps its number of correspondents.
@@ -87,8 +130,7 @@ impl Loaded {
             }
             scenario.topology.nodes = nodes;
             let name = format!("{} with {nodes} nodes", scenario.scenario.name);
-            let scenario = parse_text(&scenario.to_toml(), &name)?;
-            self.scenario = Arc::new(scenario);
+            self.scenario = Arc::new(Plan::parse_text(&plan.to_toml(), &name)?.scenario);
         }
         Ok(self)
     }
@@ -111,8 +153,13 @@ impl Loaded {
     /// Prepares a run with this seed.
     ///
     /// # Errors
-    /// A data file cannot be read, or there are too many events.
+    /// A data file cannot be read, or there are too many events. Or the file has `[engine]` or
+    /// `[[event]]`, which only [`run`](Self::run) plays.
     pub fn setup(&self, seed: u64) -> Result<Setup, ScenarioError> {
+        if !self.fits_setup() {
+            let problem = "a run with [engine] or [[event]] cannot be saved, traced or shrunk";
+            return Err(Bad::new(problem, "only run or sweep it").at(&self.name, 1));
+        }
         let schedule = expand(&self.scenario, seed, &self.files)?;
         Ok(self.setup_of(seed, schedule))
     }

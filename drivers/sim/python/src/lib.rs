@@ -8,7 +8,7 @@ use pyo3::exceptions::PyValueError;
 use pyo3::import_exception;
 use pyo3::prelude::*;
 use tom_sim::load::{self, Loaded};
-use tom_sim::run::{QueueKind, run as play, suite_name};
+use tom_sim::run::{QueueKind, suite_name};
 use tom_sim::scenario::model::Assert;
 use tom_sim::scenario::{self, ScenarioError as Wrong, Schedule};
 
@@ -47,9 +47,8 @@ fn queue_of(name: Option<&str>) -> PyResult<QueueKind> {
 fn one(py: Python<'_>, loaded: &Loaded, seed: u64, queue: QueueKind) -> PyResult<String> {
     py.check_signals()?;
     py.detach(|| {
-        let setup = loaded.setup(seed).map_err(raised)?;
-        serde_json::to_string(&play(&setup, queue))
-            .map_err(|error| PyValueError::new_err(error.to_string()))
+        let outcome = loaded.run(seed, queue).map_err(raised)?;
+        serde_json::to_string(&outcome).map_err(|error| PyValueError::new_err(error.to_string()))
     })
 }
 

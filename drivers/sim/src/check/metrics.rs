@@ -307,7 +307,7 @@ fn growth(values: &[f64]) -> Option<f64> {
 }
 
 /// The value below which a share of the values lies (the nearest rank).
-fn quantile(values: impl Iterator<Item = f64>, share: f64) -> Option<f64> {
+pub(crate) fn quantile(values: impl Iterator<Item = f64>, share: f64) -> Option<f64> {
     let mut sorted: Vec<f64> = values.collect();
     sorted.sort_by(f64::total_cmp);
     let rank = (sorted.len() as f64 * share).ceil() as usize;

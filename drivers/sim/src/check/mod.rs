@@ -24,8 +24,8 @@ use tom_core::wire::{Handle, MessageId, Reference};
 use crate::time::{Span, Time};
 
 pub use crate::scenario::names::{Invariant, Metric, Situation};
-pub(crate) use metrics::window_of;
 pub use metrics::{Figures, Judged, OnLinks, judge};
+pub(crate) use metrics::{quantile, window_of};
 pub(crate) use pace::EVERY;
 pub use spent::{Spent, Upkeep};
 pub use tally::Tally;

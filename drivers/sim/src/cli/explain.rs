@@ -19,6 +19,7 @@ pub(super) struct Args {
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let loaded = Loaded::new(&args.scenario, None)?;
     let text = crate::scenario::explain(&loaded.scenario, args.seed, &loaded.files, args.all)?;
+    let text = text + &loaded.plan().own_tables();
     say::line(text.trim_end());
     Ok(0)
 }

@@ -44,22 +44,23 @@ pub(super) struct Args {
 
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let loaded = Loaded::new(&args.scenario, args.suite)?.of_size(args.nodes)?;
-    let setup = loaded.setup(args.seed)?;
     let queue = if args.heap {
         QueueKind::Heap
     } else {
         QueueKind::Wheel
     };
     let outcome = match &args.restore[..] {
-        [] => trace::run(&args.look, &setup, queue)?,
-        restores => crate::run::run_with_restores(&setup, queue, restores),
+        [] => trace::run(&args.look, &loaded, args.seed, queue)?,
+        restores => crate::run::run_with_restores(&loaded.setup(args.seed)?, queue, restores),
     };
     if let Some(dir) = &args.out {
         let path = dir.join(format!("{}-{}.json", outcome.scenario, outcome.seed));
         std::fs::create_dir_all(dir)
             .and_then(|()| std::fs::write(&path, json(&outcome)))
             .with_context(|| format!("{}: cannot be written", path.display()))?;
-        if let Some(path) = super::replay::keep(dir, &setup, &outcome)? {
+        if loaded.fits_setup()
+            && let Some(path) = super::replay::keep(dir, &loaded.setup(args.seed)?, &outcome)?
+        {
             say::error(&format!(
                 "to play it again: tom-sim replay {}",
                 path.display()
@@ -127,9 +128,12 @@ fn print(outcome: &Outcome) {
             None => say::line(&format!("  {name:<24} {value:.6}")),
         }
     }
-    let figures = outcome.asserts.iter().filter(|it| it.starts_with("metric"));
+    let figures = outcome
+        .asserts
+        .iter()
+        .filter(|words| words.starts_with("metric"));
     for (assert, measured) in figures.zip(&outcome.measured) {
-        let measured = measured.map_or_else(|| "nothing".to_owned(), |it| format!("{it:.4}"));
+        let measured = measured.map_or_else(|| "nothing".to_owned(), |value| format!("{value:.4}"));
         say::line(&format!("  {assert}: {measured}"));
     }
     let spent: Vec<String> = outcome
@@ -147,5 +151,7 @@ fn print(outcome: &Outcome) {
         .filter(|(_, times)| **times > 0)
         .map(|(name, times)| format!("{name} {times}"))
         .collect();
-    say::line(&format!("  came up: {}", came_up.join(", ")));
+    if !outcome.situations.is_empty() {
+        say::line(&format!("  came up: {}", came_up.join(", ")));
+    }
 }

@@ -10,7 +10,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 
 use super::load::{Loaded, suite};
 use super::{code, say};
-use crate::run::{Outcome, QueueKind, Verdict, run as play};
+use crate::run::{Outcome, QueueKind, Verdict};
 use crate::scenario::model::{Assert, SuiteKind};
 
 #[derive(Debug, clap::Args)]
@@ -108,13 +108,15 @@ fn sweep(
 
 /// Runs one seed, with both queues if requested. A failure is saved.
 fn one(loaded: &Loaded, seed: u64, args: &Args) -> anyhow::Result<Outcome> {
-    let setup = loaded.setup(seed)?;
-    let mut outcome = play(&setup, QueueKind::Wheel);
+    let mut outcome = loaded.run(seed, QueueKind::Wheel)?;
     if args.twice {
-        crate::shrink::compare_queues(&setup, &mut outcome);
+        crate::shrink::compare_with_heap(&mut outcome, &loaded.run(seed, QueueKind::Heap)?);
     }
-    if let Some(dir) = &args.out {
-        super::replay::keep(dir, &setup, &outcome)?;
+    if let Some(dir) = &args.out
+        && loaded.fits_setup()
+        && !outcome.wrong.is_empty()
+    {
+        super::replay::keep(dir, &loaded.setup(seed)?, &outcome)?;
     }
     Ok(outcome)
 }
@@ -133,7 +135,10 @@ fn judge(args: &Args, loaded: &Loaded, outcomes: &[Outcome]) -> u8 {
                 ));
             }
         }
-        if let (Some(dir), false) = (&args.out, outcome.wrong.is_empty()) {
+        if let Some(dir) = &args.out
+            && loaded.fits_setup()
+            && !outcome.wrong.is_empty()
+        {
             let path = dir.join(crate::repro::file_name(&head.name, outcome.seed));
             if head.xfail.is_none() || !args.quiet {
                 say::line(&format!(
@@ -177,7 +182,7 @@ fn judge(args: &Args, loaded: &Loaded, outcomes: &[Outcome]) -> u8 {
 fn table(name: &str, outcomes: &[Outcome], situations: &BTreeMap<&str, u64>) {
     let passed = outcomes
         .iter()
-        .filter(|o| o.verdict == Verdict::Passed)
+        .filter(|outcome| outcome.verdict == Verdict::Passed)
         .count();
     let events: u64 = outcomes.iter().map(|outcome| outcome.events).sum();
     let cpu: f64 = outcomes.iter().map(|outcome| outcome.cpu_s).sum();
@@ -186,24 +191,29 @@ fn table(name: &str, outcomes: &[Outcome], situations: &BTreeMap<&str, u64>) {
         outcomes.len()
     ));
     for metric in ["proven_rate", "latency_p50", "latency_p99", "overhead"] {
-        spread(&format!("{metric:<14}"), outcomes, |it| {
-            it.metrics.get(metric).copied()
+        spread(&format!("{metric:<14}"), outcomes, |outcome| {
+            outcome.metrics.get(metric).copied()
         });
     }
     let asserts = outcomes.iter().take(1).flat_map(|first| &first.asserts);
-    for (index, assert) in asserts.filter(|it| it.starts_with("metric ")).enumerate() {
-        spread(&format!("{assert}:"), outcomes, |it| {
-            *it.measured.get(index)?
+    for (index, assert) in asserts
+        .filter(|words| words.starts_with("metric "))
+        .enumerate()
+    {
+        spread(&format!("{assert}:"), outcomes, |outcome| {
+            *outcome.measured.get(index)?
         });
     }
     let came_up: Vec<String> = situations
         .iter()
         .map(|(name, seeds)| format!("{name} {seeds}"))
         .collect();
-    say::line(&format!(
-        "  seeds in which it came up: {}",
-        came_up.join(", ")
-    ));
+    if !came_up.is_empty() {
+        say::line(&format!(
+            "  seeds in which it came up: {}",
+            came_up.join(", ")
+        ));
+    }
 }
 
 /// Prints the median and the range of a value over all seeds.

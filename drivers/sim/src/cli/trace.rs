@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 
 use super::say;
+use crate::load::Loaded;
 use crate::report::{page, perfetto, watch};
-use crate::run::{Outcome, QueueKind, run as play};
-use crate::world::Setup;
+use crate::run::{Outcome, QueueKind};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Look {
@@ -22,12 +22,17 @@ pub(super) struct Look {
     trace_limit: usize,
 }
 
-/// Runs a setup and writes the exports.
-pub(super) fn run(args: &Look, setup: &Setup, queue: QueueKind) -> anyhow::Result<Outcome> {
+/// Runs a scenario and writes the exports.
+pub(super) fn run(
+    args: &Look,
+    loaded: &Loaded,
+    seed: u64,
+    queue: QueueKind,
+) -> anyhow::Result<Outcome> {
     if args.html.is_none() && args.perfetto.is_none() {
-        return Ok(play(setup, queue));
+        return Ok(loaded.run(seed, queue)?);
     }
-    let (outcome, film) = watch(setup, queue, args.trace_limit);
+    let (outcome, film) = watch(&loaded.setup(seed)?, queue, args.trace_limit);
     let Some(film) = film else {
         say::error("the run did not begin: there is nothing to look at");
         return Ok(outcome);

@@ -8,33 +8,43 @@ use super::defaults;
 use super::error::{Bad, ScenarioError};
 use super::files::find;
 use super::format::{Item, read};
-use super::model::{Churn, Latency, Pattern, Scenario, Shape};
-use super::valid;
+use super::model::{Churn, Latency, Pattern, Scenario, Shape, SuiteKind, Transport};
+use super::{Plan, valid};
 
 /// Parses and validates a scenario. `name` is its path. Data files are looked for beside it, then in
 /// the directory `TOM_SIM_DATA`.
 ///
 /// # Errors
 /// The first thing that is wrong, with its line; `absent` when it is only that a data file is not
-/// there.
+/// there. A file with `[engine]` or `[[event]]` needs [`Plan::parse`].
 pub fn parse(text: &str, name: &str) -> Result<Scenario, ScenarioError> {
     let source = Source::new(text, name)?;
     let scenario = source.scenario()?;
-    for (path, file) in named_files(&scenario) {
-        if find(Path::new(name), file).is_none() {
-            let problem = format!("there is no file `{file}`");
-            let remedy = "put it beside the scenario or into the directory TOM_SIM_DATA names";
-            let mut error = source.error(&path, Bad::new(problem, remedy));
-            error.absent = true;
-            return Err(error);
-        }
-    }
+    source.find_files(&scenario)?;
     Ok(scenario)
 }
 
 /// Reads a scenario without looking for the files it names.
 pub(crate) fn parse_text(text: &str, name: &str) -> Result<Scenario, ScenarioError> {
     Source::new(text, name)?.scenario()
+}
+
+impl Plan {
+    /// Parses and validates any scenario file. `name` is its path.
+    ///
+    /// # Errors
+    /// Those of [`parse()`].
+    pub fn parse(text: &str, name: &str) -> Result<Self, ScenarioError> {
+        let source = Source::new(text, name)?;
+        let plan = source.plan()?;
+        source.find_files(&plan.scenario)?;
+        Ok(plan)
+    }
+
+    /// Reads a plan without looking for the files it names.
+    pub(crate) fn parse_text(text: &str, name: &str) -> Result<Self, ScenarioError> {
+        Source::new(text, name)?.plan()
+    }
 }
 
 /// A file that is valid TOML.
@@ -55,17 +65,47 @@ impl<'a> Source<'a> {
         Ok(Self { text, name, root })
     }
 
-    fn scenario(&self) -> Result<Scenario, ScenarioError> {
-        let mut scenario = read::scenario(&self.root)
-            .map_err(|(at, bad)| bad.at(self.name, line(self.text, at)))?;
-        if self.get("topology.nodes").is_err() {
+    fn plan(&self) -> Result<Plan, ScenarioError> {
+        let mut plan =
+            read::plan(&self.root).map_err(|(at, bad)| bad.at(self.name, line(self.text, at)))?;
+        let lacks = |path| self.get(path).is_err();
+        if lacks("topology.nodes") {
             return Err(self.error("topology", Bad::missing("[topology]", "nodes")));
         }
-        if self.get("topology.shape").is_err() {
-            scenario.topology.shape = defaults::shape(scenario.topology.nodes);
+        let (head, topology) = (&mut plan.scenario.scenario, &mut plan.scenario.topology);
+        if plan.engine.is_some() {
+            if lacks("scenario.suite") {
+                head.suite = SuiteKind::Real;
+            }
+            if lacks("topology.transport") {
+                topology.transport = Transport::Noise;
+            }
+        } else if lacks("topology.shape") {
+            topology.shape = defaults::shape(topology.nodes);
         }
-        valid::check(&scenario).map_err(|(path, bad)| self.error(&path, bad))?;
-        Ok(scenario)
+        valid::plan::check(&plan).map_err(|(path, bad)| self.error(&path, bad))?;
+        Ok(plan)
+    }
+
+    fn scenario(&self) -> Result<Scenario, ScenarioError> {
+        if let Some(key) = read::PLAN_TABLES.iter().find(|key| self.get(key).is_ok()) {
+            let problem = format!("a `Scenario` cannot hold [{key}]");
+            return Err(self.error(key, Bad::new(problem, "read the file as a `Plan`")));
+        }
+        Ok(self.plan()?.scenario)
+    }
+
+    fn find_files(&self, scenario: &Scenario) -> Result<(), ScenarioError> {
+        for (path, file) in named_files(scenario) {
+            if find(Path::new(self.name), file).is_none() {
+                let problem = format!("there is no file `{file}`");
+                let remedy = "put it beside the scenario or into the directory TOM_SIM_DATA names";
+                let mut error = self.error(&path, Bad::new(problem, remedy));
+                error.absent = true;
+                return Err(error);
+            }
+        }
+        Ok(())
     }
 
     /// The value at a path such as `churn[0].at`, or else the nearest value around it.

@@ -1,6 +1,7 @@
 //! Validates a scenario's ranges, sums, names and times. Each finding has the path of its key.
 
 mod events;
+pub(super) mod plan;
 
 use std::fmt::Display;
 use std::ops::RangeInclusive;

@@ -27,6 +27,7 @@ use crate::world::Setup;
 pub(crate) use edit::with_externals;
 use edit::{until, whole_second, with_scenario, with_schedule};
 use hunt::Hunt;
+pub(crate) use predicate::compare_with_heap;
 pub use predicate::{Predicate, compare_queues};
 use units::{Grouping, groups};
 pub use units::{nodes_of, units};

@@ -120,7 +120,11 @@ impl Predicate {
 
 /// Plays a run with the plain heap as well: the two queues have to agree.
 pub fn compare_queues(setup: &Setup, outcome: &mut Outcome) {
-    let again = run(setup, QueueKind::Heap);
+    compare_with_heap(outcome, &run(setup, QueueKind::Heap));
+}
+
+/// Fails an outcome unless the same run with the plain heap has its hash.
+pub(crate) fn compare_with_heap(outcome: &mut Outcome, again: &Outcome) {
     if again.hash != outcome.hash {
         outcome.verdict = Verdict::Safety;
         outcome.wrong.push(crate::run::Wrong {

@@ -295,7 +295,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     }
 }
 
-const fn class(priority: Priority) -> Class {
+pub(crate) const fn class(priority: Priority) -> Class {
     match priority {
         Priority::Control => Class::Control,
         Priority::Interactive => Class::Interactive,

@@ -11,7 +11,7 @@ use crate::suite::SimSuite;
 use crate::time::{Span, Time};
 
 /// How long a write takes.
-const WRITE: Span = Span::from_millis(2);
+pub(crate) const WRITE_TIME: Span = Span::from_millis(2);
 
 /// A node's disk. It survives a crash; what was not durable by then does not.
 #[derive(Clone, Debug, Default)]
@@ -120,7 +120,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             .and_then(|member| member.disk.as_mut())
             .map(|disk| disk.push(write));
         if let Some(slot) = slot {
-            let at = self.now.plus(WRITE);
+            let at = self.now.plus(WRITE_TIME);
             self.due(By::Node(node), at, node, What::Stored { slot });
         }
     }

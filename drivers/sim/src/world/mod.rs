@@ -47,6 +47,8 @@ use crate::time::Time;
 use crate::trace::{Fact, Trace};
 
 pub use build::Setup;
+pub(crate) use deeds::class;
+pub(crate) use disk::WRITE_TIME;
 pub use ears::Said;
 pub use item::{Item, What};
 pub(crate) use member::EndState;

@@ -58,7 +58,7 @@ pub(super) const fn is_small(size: Size) -> bool {
     limits(size).scratch == CARRIED_BY_ALL
 }
 
-pub(super) fn settings(profile: &model::Profile, open: Option<model::Open>) -> Settings {
+pub(crate) fn settings(profile: &model::Profile, open: Option<model::Open>) -> Settings {
     let small = is_small(profile.size);
     Settings::default()
         .profile(match (profile.relays, profile.size) {

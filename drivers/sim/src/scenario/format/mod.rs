@@ -15,7 +15,7 @@ pub(super) type Item<'a> = Spanned<DeValue<'a>>;
 /// The key that selects the variant in the table called `key`, if it has variants.
 fn tag(key: &str) -> Option<&'static str> {
     match key {
-        "shape" | "churn" | "fault" | "traffic" | "adversary" => Some("kind"),
+        "shape" | "churn" | "fault" | "traffic" | "adversary" | "event" => Some("kind"),
         "latency" | "jitter" | "loss" => Some("model"),
         _ => None,
     }

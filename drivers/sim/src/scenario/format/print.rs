@@ -4,28 +4,55 @@ use serde::Serialize;
 use toml::de::DeValue;
 
 use super::{Item, entries, shorthand, tag};
-use crate::scenario::model::Scenario;
+use crate::scenario::{EngineOptions, Event, Plan, Scenario};
 
 impl Scenario {
     /// The scenario as TOML, with all defaults. Reading it gives the same scenario.
     #[must_use]
     pub fn to_toml(&self) -> String {
-        let mut text = String::new();
-        self.serialize(toml::ser::ValueSerializer::new(&mut text))
-            .expect("every type of the model has a TOML form");
-        let root = DeValue::parse(&text).expect("toml reads what it wrote");
-        let mut tables = Vec::new();
-        for (key, item) in entries(&root) {
-            let body = |item| pairs(&text, key, item).join("\n");
-            match item.get_ref().as_array() {
-                Some(all) => {
-                    tables.extend(all.iter().map(|it| format!("[[{key}]]\n{}\n", body(it))))
-                }
-                None => tables.push(format!("[{key}]\n{}\n", body(item))),
-            }
-        }
-        tables.join("\n")
+        tables(self)
     }
+}
+
+impl Plan {
+    /// The plan as TOML, with all defaults. Reading it gives the same plan.
+    #[must_use]
+    pub fn to_toml(&self) -> String {
+        self.scenario.to_toml() + &self.own_tables()
+    }
+
+    /// The tables that its scenario lacks, after an empty line.
+    pub(crate) fn own_tables(&self) -> String {
+        #[derive(Serialize)]
+        struct Own<'a> {
+            engine: Option<EngineOptions>,
+            event: &'a [Event],
+        }
+        let (engine, event) = (self.engine, &self.events[..]);
+        match tables(&Own { engine, event }) {
+            text if text.is_empty() => text,
+            text => format!("\n{text}"),
+        }
+    }
+}
+
+fn tables(file: &impl Serialize) -> String {
+    let mut text = String::new();
+    file.serialize(toml::ser::ValueSerializer::new(&mut text))
+        .expect("every type of the model has a TOML form");
+    let root = DeValue::parse(&text).expect("toml reads what it wrote");
+    let mut tables = Vec::new();
+    for (key, item) in entries(&root) {
+        let body = |item| pairs(&text, key, item).join("\n");
+        match item.get_ref().as_array() {
+            Some(all) => tables.extend(
+                all.iter()
+                    .map(|table| format!("[[{key}]]\n{}\n", body(table))),
+            ),
+            None => tables.push(format!("[{key}]\n{}\n", body(item))),
+        }
+    }
+    tables.join("\n")
 }
 
 /// Each entry of a table as `key = value`. serde's `{ variant = { .. } }` becomes a tag and fields.

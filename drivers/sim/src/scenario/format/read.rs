@@ -3,26 +3,41 @@
 //! serde's `tag` and `flatten` attributes buffer their input and lose its spans, and `flatten` does
 //! not work with `deny_unknown_fields`. So the model uses neither, and tags are resolved here.
 
+use std::marker::PhantomData;
+
 use serde::de::{self, DeserializeSeed, Deserializer, Error as _, IntoDeserializer, Visitor};
 use toml::de::DeValue;
 
 use super::{Item, entries, shorthand, tag};
+use crate::scenario::Plan;
 use crate::scenario::error::{Bad, did_you_mean};
-use crate::scenario::model::Scenario;
 use crate::scenario::units::{Unit, read_number};
 
 type Names = &'static [&'static str];
 type Result<T, E = Error> = std::result::Result<T, E>;
 
+/// The tables that a [`Plan`] has beside those of its scenario.
+pub(crate) const PLAN_TABLES: [&str; 2] = ["engine", "event"];
+
 /// Reads a whole file. An error comes with its byte offset.
-pub(crate) fn scenario<'a>(item: &'a Item<'a>) -> Result<Scenario, (usize, Bad)> {
+pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
     let root = Value {
         item,
         key: "",
         title: String::new(),
-        used: Vec::new(),
+        used: PLAN_TABLES.into(),
     };
-    de::Deserialize::deserialize(&root).map_err(|error| root.locate(error))
+    let table = |key| Some(root.child(key, item.get_ref().get(key)?));
+    let read = || {
+        let [engine, events] = PLAN_TABLES.map(table);
+        let events = events.map(|events| events.read(PhantomData));
+        Ok(Plan {
+            scenario: de::Deserialize::deserialize(&root)?,
+            engine: engine.map(|table| table.read(PhantomData)).transpose()?,
+            events: events.transpose()?.unwrap_or_default(),
+        })
+    };
+    read().map_err(|error| root.locate(error))
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -298,7 +313,10 @@ impl<'de> de::SeqAccess<'de> for Children<'_> {
     type Error = Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
-        self.0.pop_front().map(|(_, it)| it.read(seed)).transpose()
+        self.0
+            .pop_front()
+            .map(|(_, child)| child.read(seed))
+            .transpose()
     }
 }
 

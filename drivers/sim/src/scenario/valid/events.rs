@@ -53,7 +53,7 @@ pub(super) fn until(s: &Scenario, path: &str, from: Span, until: Option<Span>) -
     )
 }
 
-fn node(s: &Scenario, path: &str, node: u32) -> Check {
+pub(super) fn node(s: &Scenario, path: &str, node: u32) -> Check {
     let most = s.topology.nodes.saturating_sub(1);
     ensure(
         node <= most,

@@ -1,0 +1,253 @@
+//! What truly became of each message, against which the engines' reports are checked.
+
+use std::collections::BTreeMap;
+
+use tom_core::api::MessageState;
+use tom_core::identity::PublicKey;
+use tom_core::wire::MessageId;
+
+use crate::check::{Invariant, Judged, Metric, PAYLOAD_LEAST, quantile, window_of};
+use crate::draw::Stream;
+use crate::run::Outcome;
+use crate::scenario::Scenario;
+use crate::scenario::model::Assert;
+use crate::time::Time;
+
+/// What every run of whole engines checks.
+pub(crate) const INVARIANTS: [Invariant; 6] = [
+    Invariant::NoFalseDelivered,
+    Invariant::NoFalseExpired,
+    Invariant::NoDuplicateDelivery,
+    Invariant::NothingForged,
+    Invariant::NoBug,
+    Invariant::NoLivelock,
+];
+
+/// What such a run measures.
+pub(crate) const METRICS: [Metric; 9] = [
+    Metric::DeliveryRate,
+    Metric::ProvenRate,
+    Metric::LatencyP50,
+    Metric::LatencyP99,
+    Metric::LatencyMax,
+    Metric::ProofLatencyP50,
+    Metric::ProofLatencyP99,
+    Metric::Duplicates,
+    Metric::Overhead,
+];
+
+/// The invariant that is violated, if any, and how.
+pub(super) type Check = Result<(), (Invariant, String)>;
+
+struct Message {
+    sender: PublicKey,
+    recipient: u32,
+    size: u32,
+    accepted: Time,
+    /// Each time that the application got it, and in which of the recipient's starts.
+    receipts: Vec<(Time, u32)>,
+    proven: Option<Time>,
+}
+
+pub(super) struct Ledger {
+    seed: u64,
+    messages: Vec<Message>,
+    numbers: BTreeMap<MessageId, usize>,
+    /// The bytes of all packets, with their headers.
+    pub(super) bytes_sent: u64,
+}
+
+impl Ledger {
+    pub(super) const fn new(seed: u64) -> Self {
+        Self {
+            seed,
+            messages: Vec::new(),
+            numbers: BTreeMap::new(),
+            bytes_sent: 0,
+        }
+    }
+
+    /// The message's number, then bytes that follow from it. So nothing has to keep a copy.
+    fn payload(&self, number: usize, size: u32) -> Vec<u8> {
+        let mut payload = vec![0; PAYLOAD_LEAST.max(size as usize)];
+        Stream::new(self.seed, &format!("message {number}")).fill(&mut payload);
+        payload[..4].copy_from_slice(&(number as u32).to_le_bytes());
+        payload
+    }
+
+    /// The payload of the next message to be [accepted](Self::accepted).
+    pub(super) fn next_payload(&self, size: u32) -> Vec<u8> {
+        self.payload(self.messages.len(), size)
+    }
+
+    pub(super) fn accepted(
+        &mut self,
+        now: Time,
+        id: MessageId,
+        sender: PublicKey,
+        recipient: u32,
+        size: u32,
+    ) {
+        self.numbers.insert(id, self.messages.len());
+        self.messages.push(Message {
+            sender,
+            recipient,
+            size: size.max(PAYLOAD_LEAST as u32),
+            accepted: now,
+            receipts: Vec::new(),
+            proven: None,
+        });
+    }
+
+    /// A node's application gets a message. `start` counts the node's starts.
+    pub(super) fn received(
+        &mut self,
+        now: Time,
+        node: u32,
+        start: u32,
+        sender: PublicKey,
+        payload: &[u8],
+    ) -> Check {
+        let number = payload
+            .first_chunk()
+            .map(|tag| u32::from_le_bytes(*tag) as usize);
+        let is_genuine = |&number: &usize| {
+            self.messages.get(number).is_some_and(|sent| {
+                (sent.sender, sent.recipient) == (sender, node)
+                    && self.payload(number, sent.size) == payload
+            })
+        };
+        let Some(number) = number.filter(is_genuine) else {
+            let what = format!("{sender} never sent it these {} bytes", payload.len());
+            return Err((Invariant::NothingForged, what));
+        };
+        let receipts = &mut self.messages[number].receipts;
+        if receipts.last().is_some_and(|(_, last)| *last == start) {
+            let what = format!("message {number} came twice without a restart");
+            return Err((Invariant::NoDuplicateDelivery, what));
+        }
+        receipts.push((now, start));
+        Ok(())
+    }
+
+    /// A sender reports a message's state.
+    pub(super) fn reported(&mut self, now: Time, id: MessageId, state: MessageState) -> Check {
+        let number = self.numbers.get(&id);
+        let message = number.map(|number| &mut self.messages[*number]);
+        match (state, message) {
+            (MessageState::Delivered | MessageState::Read, message) => {
+                let Some(message) = message.filter(|message| !message.receipts.is_empty()) else {
+                    let what = format!("{id:?} is called delivered, and its recipient lacks it");
+                    return Err((Invariant::NoFalseDelivered, what));
+                };
+                message.proven.get_or_insert(now);
+                Ok(())
+            }
+            (MessageState::Expired, Some(message)) if message.proven.is_some() => {
+                let what = format!("{id:?} is called expired after its proof");
+                Err((Invariant::NoFalseExpired, what))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// A metric over the messages that were accepted in the window.
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "only `METRICS` are measured"
+    )]
+    fn figure(&self, metric: Metric, (from, until): (Time, Time)) -> Option<f64> {
+        let in_window = |message: &&Message| (from..until).contains(&message.accepted);
+        let messages = || self.messages.iter().filter(in_window);
+        let seconds = |message: &Message, at: Time| at.since(message.accepted).0 as f64 / 1e9;
+        let deliveries =
+            messages().filter_map(|sent| Some(seconds(sent, sent.receipts.first()?.0)));
+        let proofs = messages().filter_map(|sent| Some(seconds(sent, sent.proven?)));
+        let ratio = |part: u64, whole: u64| (whole > 0).then(|| part as f64 / whole as f64);
+        let accepted = messages().count() as u64;
+        match metric {
+            Metric::DeliveryRate => ratio(deliveries.count() as u64, accepted),
+            Metric::ProvenRate => ratio(proofs.count() as u64, accepted),
+            Metric::LatencyP50 => quantile(deliveries, 0.5),
+            Metric::LatencyP99 => quantile(deliveries, 0.99),
+            Metric::LatencyMax => quantile(deliveries, 1.0),
+            Metric::ProofLatencyP50 => quantile(proofs, 0.5),
+            Metric::ProofLatencyP99 => quantile(proofs, 0.99),
+            Metric::Duplicates => {
+                Some(messages().filter(|sent| sent.receipts.len() > 1).count() as f64)
+            }
+            // Packets belong to no message, so this covers the whole run.
+            Metric::Overhead => {
+                let delivered = self
+                    .messages
+                    .iter()
+                    .filter(|sent| !sent.receipts.is_empty());
+                ratio(
+                    self.bytes_sent,
+                    delivered.map(|sent| u64::from(sent.size)).sum(),
+                )
+            }
+            _ => None,
+        }
+    }
+
+    /// Adds the metrics to an outcome, and the assertions that fail.
+    pub(super) fn judge(&self, scenario: &Scenario, outcome: &mut Outcome) {
+        for metric in METRICS {
+            if let Some(value) = self.figure(metric, window_of(scenario, None)) {
+                outcome.metrics.insert(metric.name().to_owned(), value);
+            }
+        }
+        outcome.spent.insert("packets".to_owned(), self.bytes_sent);
+        for assert in &scenario.assert {
+            let Assert::Metric {
+                metric,
+                window,
+                op,
+                value,
+                ..
+            } = assert
+            else {
+                continue;
+            };
+            let window = window_of(scenario, *window);
+            let measured = Metric::from_name(metric).and_then(|metric| self.figure(metric, window));
+            outcome.measured.push(measured);
+            if !measured.is_some_and(|measured| op.holds(measured, *value)) {
+                let assert = format!("{metric} {} {value}", op.sign());
+                outcome.wrong.push((&Judged { assert, measured }).into());
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tom_core::identity::{Keys, SoftKeys};
+
+    use super::*;
+
+    #[test]
+    fn each_false_report_violates_its_invariant() {
+        let key = |seed| *SoftKeys::from_seed([seed; 32]).public();
+        let violated = |check: Check| check.err().map(|(invariant, _)| invariant);
+        let (mut ledger, now, id) = (Ledger::new(1), Time::ZERO, MessageId([7; 16]));
+        let payload = ledger.next_payload(100);
+        ledger.accepted(now, id, key(0), 1, 100);
+
+        let early = ledger.reported(now, id, MessageState::Delivered);
+        assert_eq!(violated(early), Some(Invariant::NoFalseDelivered));
+        for (node, sender, len) in [(2, 0, 100), (1, 2, 100), (1, 0, 99), (1, 0, 0)] {
+            let forged = ledger.received(now, node, 1, key(sender), &payload[..len]);
+            assert_eq!(violated(forged), Some(Invariant::NothingForged));
+        }
+        let mut receive = |start| violated(ledger.received(now, 1, start, key(0), &payload));
+        let twice = Some(Invariant::NoDuplicateDelivery);
+        assert_eq!([receive(1), receive(1), receive(2)], [None, twice, None]);
+        assert_eq!(ledger.reported(now, id, MessageState::Delivered), Ok(()));
+        let late = ledger.reported(now, id, MessageState::Expired);
+        assert_eq!(violated(late), Some(Invariant::NoFalseExpired));
+        let all = (Time::ZERO, Time::NEVER);
+        assert_eq!(ledger.figure(Metric::Duplicates, all), Some(1.0));
+    }
+}

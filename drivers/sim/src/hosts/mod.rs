@@ -1,0 +1,287 @@
+//! Runs whole engines: real Noise packets over the network's model, and records on simulated disks.
+//!
+//! [`World`](crate::world::World) models links and joining around bare cores, which is what lets it run a million.
+//! Here that policy is the engine's own, and the simulator is only its sockets, timers and disks.
+
+mod driver;
+mod ledger;
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use tom_core::api::Outgoing;
+use tom_core::time as core_time;
+use tom_engine::api::request;
+
+use crate::check::{Invariant, Violation};
+use crate::draw::Stream;
+use crate::engine::hash::RunHash;
+use crate::engine::payload::{Handle, Payloads};
+use crate::engine::{Heap, Key, Queue, Wheel};
+use crate::net::Why;
+use crate::net::path::Path;
+use crate::run::{Outcome, QueueKind, Verdict, Wrong};
+use crate::scenario::model::SuiteKind;
+use crate::scenario::{Action, Deed, EngineOptions, Event};
+use crate::time::{Span, Time};
+use crate::world::{Setup, class};
+use driver::Host;
+use ledger::Ledger;
+pub(crate) use ledger::{INVARIANTS, METRICS};
+
+/// A run that has this many events at one moment will never reach the next.
+const MAX_EVENTS_AT_ONCE: u32 = 1_000_000;
+const HASH_WINDOW: Span = Span::from_secs(10);
+
+/// An entry of the queue.
+#[derive(Clone, Copy, Debug)]
+enum Due {
+    /// One of the plan's events, by its index.
+    Event(usize),
+    /// One of the schedule's external events, by its index.
+    External(usize),
+    /// An engine's deadline.
+    Wake(u32),
+    /// A disk may have finished a write.
+    Written(u32),
+    /// A packet reaches its receiver's access link.
+    Arrive(Packet),
+    /// It is through that link.
+    Receive(Packet),
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Packet {
+    node: u32,
+    from: SocketAddr,
+    to: SocketAddr,
+    bytes: Handle,
+}
+
+struct Hosts<'a, Q> {
+    setup: &'a Setup,
+    options: EngineOptions,
+    events: &'a [Event],
+    now: Time,
+    queue: Q,
+    /// Counts the queue's entries, so that those of one moment keep their order.
+    sequence: u32,
+    path: Path,
+    payloads: Payloads,
+    hosts: Vec<Host>,
+    /// The node that has or had each address. None is given out twice.
+    owners: BTreeMap<SocketAddr, u32>,
+    ledger: Ledger,
+    hash: RunHash,
+    /// The first violation, which ends the run.
+    violation: Option<Violation>,
+    /// The plan's events that could not happen or did not hold.
+    failures: Vec<Wrong>,
+}
+
+/// Plays a setup with whole engines, to its end or to the first violation.
+pub(crate) fn run(
+    setup: &Setup,
+    options: EngineOptions,
+    events: &[Event],
+    queue: QueueKind,
+) -> Outcome {
+    let started = crate::suite::cpu_ns();
+    let mut outcome = Outcome::blank(setup, SuiteKind::Real);
+    let played = catch_unwind(AssertUnwindSafe(|| match queue {
+        QueueKind::Wheel => Hosts::<Wheel<Due>>::new(setup, options, events).play(&mut outcome),
+        QueueKind::Heap => Hosts::<Heap<Due>>::new(setup, options, events).play(&mut outcome),
+    }));
+    if let Err(panic) = played {
+        outcome.crashed(panic.as_ref(), None);
+    }
+    outcome.cpu_s = crate::suite::cpu_ns().saturating_sub(started) as f64 / 1e9;
+    outcome
+}
+
+impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
+    fn new(setup: &'a Setup, options: EngineOptions, events: &'a [Event]) -> Self {
+        let (topology, profiles) = (&setup.scenario.topology, setup.scenario.profiles());
+        let profile = |node: u32| &profiles[usize::from(setup.schedule.profiles[node as usize])];
+        let mut bandwidth = |node| profile(node).bandwidth;
+        let path = Path::new(topology, setup.seed, &setup.table, &mut bandwidth);
+        let mut identities = Stream::new(setup.seed, "identities");
+        let host = |node| Host::new(&mut identities, profile(node), setup.scenario.open());
+        Self {
+            setup,
+            options,
+            events,
+            now: Time::ZERO,
+            queue: Q::default(),
+            sequence: 0,
+            path: path.expect("a loaded scenario has its latency table"),
+            payloads: Payloads::default(),
+            hosts: (0..topology.nodes).map(host).collect(),
+            owners: BTreeMap::new(),
+            ledger: Ledger::new(setup.seed),
+            hash: RunHash::new(topology.nodes as usize, HASH_WINDOW),
+            violation: None,
+            failures: Vec::new(),
+        }
+    }
+
+    fn play(mut self, outcome: &mut Outcome) {
+        for (index, external) in self.setup.schedule.externals.iter().enumerate() {
+            self.schedule(external.at, Due::External(index));
+        }
+        for (index, event) in self.events.iter().enumerate() {
+            self.schedule(Time(event.at.0), Due::Event(index));
+        }
+        self.start_all();
+        let end = Time(self.setup.scenario.scenario.duration.0);
+        let mut at_once = 0;
+        while self.violation.is_none() {
+            let Some((key, due)) = self.queue.pop_before(end) else {
+                self.now = end;
+                break;
+            };
+            at_once = if key.time == self.now { at_once + 1 } else { 0 };
+            self.now = key.time;
+            self.handle(key, due);
+            if let (Due::Wake(node), MAX_EVENTS_AT_ONCE..) = (due, at_once) {
+                let what = "its deadline does not move".to_owned();
+                self.check(node, Err((Invariant::NoLivelock, what)));
+            }
+        }
+        self.conclude(outcome);
+    }
+
+    fn schedule(&mut self, at: Time, due: Due) {
+        self.sequence = self.sequence.wrapping_add(1);
+        self.queue.push(Key::new(at, 0, self.sequence), due);
+    }
+
+    fn handle(&mut self, key: Key, due: Due) {
+        match due {
+            Due::Event(index) => {
+                let action = self.events[index].action;
+                if let Err(detail) = self.act(action) {
+                    self.fail(action.into(), None, detail);
+                }
+            }
+            Due::External(index) => {
+                let deed = self.setup.schedule.externals[index].deed.clone();
+                match Action::try_from(deed) {
+                    // Drawn traffic and churn do not know which nodes are down.
+                    Ok(action) => _ = self.act(action),
+                    Err(deed) => {
+                        self.path.befall(&deed);
+                        if deed == Deed::Calm {
+                            self.start_all();
+                        }
+                    }
+                }
+            }
+            Due::Wake(node) => self.wake(key, node),
+            Due::Written(node) => self.finish_write(key, node),
+            Due::Arrive(packet) => self.arrive(packet),
+            Due::Receive(packet) => self.receive(key, packet),
+        }
+    }
+
+    /// Carries out an action, or says why that fails.
+    fn act(&mut self, action: Action) -> Result<(), String> {
+        let now = self.instant();
+        match action {
+            Action::Start {
+                node,
+                moves,
+                forget,
+            } => self.start(node, moves, forget)?,
+            Action::Stop { node } => self.stop(node, true)?,
+            Action::Crash { node } => self.stop(node, false)?,
+            Action::Restart { node, moves } => {
+                self.stop(node, true)?;
+                self.start(node, moves, false)?;
+            }
+            Action::Join { node, inviter } => {
+                let join = request::Join::new(self.hosts[inviter as usize].invite.clone());
+                let asked = self.engine(node)?.request(now, join.into());
+                asked.map_err(|refusal| format!("node {node} refuses: {refusal}"))?;
+                self.drain(node);
+            }
+            Action::Send {
+                from,
+                to,
+                size,
+                lifetime,
+                priority,
+            } => {
+                let payload = self.ledger.next_payload(size);
+                let lifetime = lifetime.map(|span| core_time::Span::from_millis(span.as_millis()));
+                let message = Outgoing::new(self.hosts[to as usize].address(), &payload)
+                    .lifetime(lifetime)
+                    .class(class(priority));
+                let sent = self.engine(from)?.send(now, message);
+                let id = sent.map_err(|refusal| format!("node {from} refuses: {refusal}"))?;
+                let sender = self.hosts[from as usize].address();
+                self.ledger.accepted(self.now, id, sender, to, size);
+                self.drain(from);
+            }
+            Action::ExpectLink { node, peer } => {
+                for (from, to) in [(node, peer), (peer, node)] {
+                    let address = self.hosts[to as usize].address();
+                    let mut links = self.engine(from)?.links();
+                    if !links.any(|(_, link)| link.peer == address) {
+                        return Err(format!("node {from} has no link to node {to}"));
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn start_all(&mut self) {
+        for node in 0..self.setup.scenario.topology.nodes {
+            if self.engine(node).is_err()
+                && let Err(detail) = self.start(node, false, false)
+            {
+                self.fail("start", Some(node), detail);
+            }
+        }
+    }
+
+    fn fail(&mut self, what: &str, node: Option<u32>, detail: String) {
+        self.failures.push(Wrong {
+            what: what.to_owned(),
+            at_s: Some(self.now.0 as f64 / 1e9),
+            node,
+            detail,
+            message: None,
+        });
+    }
+
+    fn check(&mut self, node: u32, result: ledger::Check) {
+        if let Err((invariant, what)) = result {
+            self.violation.get_or_insert(Violation {
+                invariant,
+                at: self.now,
+                node,
+                what,
+                number: None,
+            });
+        }
+    }
+
+    fn conclude(self, outcome: &mut Outcome) {
+        outcome.hash = format!("{:016x}", self.hash.total());
+        outcome.events = self.hash.events();
+        outcome.simulated_s = self.now.0 as f64 / 1e9;
+        let lost = Why::ALL.map(|why| (why.name().to_owned(), self.path.counts().of(why)));
+        outcome.lost = lost.into();
+        outcome.wrong = self.failures;
+        self.ledger.judge(&self.setup.scenario, outcome);
+        if let Some(violation) = &self.violation {
+            outcome.verdict = Verdict::of(violation);
+            outcome.wrong = vec![violation.into()];
+        } else if !outcome.wrong.is_empty() {
+            outcome.verdict = Verdict::Failed;
+        }
+    }
+}

@@ -1,0 +1,108 @@
+//! Validates `[engine]` and `[[event]]`. What a run would ignore is an error.
+
+use super::{Check, ensure, events, in_range};
+use crate::hosts::{INVARIANTS, METRICS};
+use crate::scenario::model::{Assert, ClockModel, Fault, Profile, Shape, SuiteKind, Transport};
+use crate::scenario::names::{Invariant, Metric};
+use crate::scenario::{Action, Event, Plan, Scenario};
+
+/// Whole engines are large, and their cryptography is slow.
+const MAX_ENGINES: u32 = 10_000;
+
+/// Checks a whole plan.
+pub(in crate::scenario) fn check(plan: &Plan) -> Check {
+    super::check(&plan.scenario)?;
+    if plan.engine.is_some() {
+        engines(&plan.scenario)?;
+    }
+    for (index, event) in plan.events.iter().enumerate() {
+        self::event(plan, &format!("event[{index}]"), event)?;
+    }
+    Ok(())
+}
+
+fn event(plan: &Plan, path: &str, event: &Event) -> Check {
+    let scenario = &plan.scenario;
+    let key = |key: &str| format!("{path}.{key}");
+    let exists = |name, node| events::node(scenario, &key(name), node);
+    let pair = |(first, a), (second, b)| {
+        exists(first, a)?;
+        exists(second, b)?;
+        let problem = format!("`{first}` and `{second}` are the same node");
+        ensure(a != b, key(second), problem, "name another")
+    };
+    events::within(scenario, &key("at"), event.at)?;
+    let kind: &str = event.action.into();
+    ensure(
+        plan.engine.is_some(),
+        key("kind"),
+        format!("`{kind}` needs whole engines"),
+        "add the table [engine]",
+    )?;
+    match event.action {
+        Action::Start { node, .. }
+        | Action::Stop { node }
+        | Action::Crash { node }
+        | Action::Restart { node, .. } => exists("node", node),
+        Action::Join { node, inviter } => pair(("node", node), ("inviter", inviter)),
+        Action::ExpectLink { node, peer } => pair(("node", node), ("peer", peer)),
+        Action::Send { from, to, size, .. } => {
+            pair(("from", from), ("to", to))?;
+            in_range(key("size"), size, 0..=u16::MAX.into())
+        }
+    }
+}
+
+fn supported(path: &str, is_supported: bool) -> Check {
+    let problem = format!("a run of whole engines does not support this {path}");
+    ensure(is_supported, path, problem, "leave it out")
+}
+
+fn engines(scenario: &Scenario) -> Check {
+    let (head, topology) = (&scenario.scenario, &scenario.topology);
+    in_range("topology.nodes", topology.nodes, 2..=MAX_ENGINES)?;
+    supported("scenario.schema", !scenario.traversal())?;
+    supported("scenario.suite", head.suite == SuiteKind::Real)?;
+    supported("scenario.converge_within", head.converge_within.is_none())?;
+    supported("topology.shape", topology.shape == Shape::None)?;
+    supported("topology.transport", topology.transport == Transport::Noise)?;
+    supported("topology.clock", topology.clock == ClockModel::default())?;
+    supported("adversary", scenario.adversary.is_empty())?;
+    for (index, profile) in scenario.profile.iter().enumerate() {
+        let usual = Profile::default();
+        for (key, is_usual) in [
+            ("nat", profile.nat == usual.nat),
+            ("duty", profile.duty == usual.duty),
+            ("clock", profile.clock == usual.clock),
+            (
+                "takes_after",
+                profile.takes_after_ms == usual.takes_after_ms,
+            ),
+            ("reads", profile.reads == usual.reads),
+            ("radio", profile.radio == usual.radio),
+        ] {
+            supported(&format!("profile[{index}].{key}"), is_usual)?;
+        }
+    }
+    for (index, fault) in scenario.fault.iter().enumerate() {
+        let is_supported = matches!(
+            fault,
+            Fault::Partition { .. } | Fault::Weather { .. } | Fault::Mtu { .. }
+        );
+        supported(&format!("fault[{index}].kind"), is_supported)?;
+    }
+    for (index, assert) in scenario.assert.iter().enumerate() {
+        let is_supported = match assert {
+            Assert::Always(name) => {
+                Invariant::from_name(name).is_some_and(|named| INVARIANTS.contains(&named))
+            }
+            Assert::Sometimes(_) => false,
+            Assert::Metric { metric, class, .. } => {
+                class.is_none()
+                    && Metric::from_name(metric).is_some_and(|named| METRICS.contains(&named))
+            }
+        };
+        supported(&format!("assert[{index}]"), is_supported)?;
+    }
+    Ok(())
+}

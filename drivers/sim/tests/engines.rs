@@ -1,0 +1,117 @@
+//! Runs of whole engines pass their scenarios, and fail them once what they test is taken away.
+
+use std::process::Command;
+
+use tom_sim::load::Loaded;
+use tom_sim::run::{Outcome, QueueKind, Verdict};
+use tom_sim::scenario::{Plan, parse};
+
+const NAMES: [&str; 5] = [
+    "invites",
+    "friends-restart",
+    "friend-moves",
+    "long-messages",
+    "churn",
+];
+
+fn text(name: &str) -> String {
+    std::fs::read_to_string(format!("scenarios/engine/{name}.toml")).expect("a scenario")
+}
+
+fn run(text: &str, seed: u64, queue: QueueKind) -> Outcome {
+    let loaded = Loaded::of_text(text, "a.toml", None, None).expect("a valid scenario");
+    loaded.run(seed, queue).expect("a schedule")
+}
+
+#[test]
+fn each_scenario_passes_and_depends_on_its_seed_alone() {
+    for text in NAMES.map(text) {
+        let outcome = run(&text, 1, QueueKind::Wheel);
+        assert_eq!(outcome.verdict, Verdict::Passed, "{outcome:?}");
+        assert_eq!(outcome.hash, run(&text, 1, QueueKind::Heap).hash);
+        assert_ne!(outcome.hash, run(&text, 2, QueueKind::Wheel).hash);
+        let plan = Plan::parse(&text, "a.toml").unwrap();
+        assert_eq!(Plan::parse(&plan.to_toml(), "a.toml"), Ok(plan));
+    }
+}
+
+#[test]
+fn a_scenario_fails_without_what_it_tests() {
+    let (link, proof) = ("expect-link", "proven_rate >= 1");
+    let forgetful = "[engine]\ncontact_memory = false";
+    for (name, old, new, failure) in [
+        (
+            "invites",
+            "node = 3, inviter = 2",
+            "node = 1, inviter = 2",
+            link,
+        ),
+        ("friends-restart", "[engine]", forgetful, link),
+        (
+            "friends-restart",
+            "\"start\",",
+            "\"start\", forget = true,",
+            link,
+        ),
+        // The record is not durable yet.
+        ("friends-restart", "\"32s\"", "\"31001ms\"", proof),
+        ("friend-moves", "[engine]", forgetful, link),
+        // Neither knows where the other is.
+        ("friend-moves", "\"3min\"", "\"30s\"", link),
+        (
+            "long-messages",
+            "[engine]",
+            "[engine]\nfragments = false",
+            proof,
+        ),
+        ("invites", "from = 3, to = 2", "from = 2, to = 3", "send"),
+    ] {
+        let outcome = run(&text(name).replace(old, new), 1, QueueKind::Wheel);
+        assert_eq!(outcome.verdict, Verdict::Failed, "{new}: {outcome:?}");
+        let is_named = outcome.wrong.iter().any(|wrong| wrong.what == failure);
+        assert!(is_named, "{new}: {outcome:?}");
+    }
+}
+
+#[test]
+fn what_cannot_be_played_is_refused_with_its_line() {
+    let text = text("invites");
+    for (old, new, line, problem) in [
+        ("inviter = 0", "inviter = 4", 2, "there is no node 4"),
+        ("inviter = 0", "inviter = 1", 2, "the same node"),
+        ("\"stop\"", "\"stp\"", 7, "did you mean `stop`"),
+        ("to = 0", "to = 0, size = 70_000", 6, "cannot be 70000"),
+        ("\"3min\"", "\"5min\"", 11, "not before the end"),
+        ("[engine]", "", 2, "`join` needs whole engines"),
+        ("nodes = 4", "nodes = 4\nshape = 'ring'", 26, "not support"),
+        ("\"duplicates\"", "\"dials\"", 31, "not support"),
+    ] {
+        let error = Plan::parse(&text.replace(old, new), "a.toml").unwrap_err();
+        assert!(error.to_string().contains(problem), "{error}");
+        assert_eq!(error.line, line, "{error}");
+    }
+    assert!(parse(&text, "a.toml").unwrap_err().remedy.contains("Plan"));
+    let loaded = Loaded::of_text(&text, "a.toml", None, None).unwrap();
+    assert!(loaded.setup(1).is_err() && loaded.of_size(Some(3)).is_err());
+}
+
+#[test]
+fn a_sweep_reports_a_failure_and_offers_no_replay() {
+    let dir = tempfile::tempdir().unwrap();
+    let text = text("friend-moves").replace("[engine]", "[engine]\ncontact_memory = false");
+    std::fs::write(dir.path().join("a.toml"), text).unwrap();
+    let output = Command::new(env!("CARGO_BIN_EXE_tom-sim"))
+        .args(["sweep", "a.toml", "--seeds", "1", "--twice", "--out", "out"])
+        .current_dir(dir.path())
+        .output()
+        .unwrap();
+    let said = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(output.status.code(), Some(1), "{said}");
+    assert!(
+        said.contains("no link") && !said.contains("replay"),
+        "{said}"
+    );
+    let saved = std::fs::read(dir.path().join("out/outcomes.jsonl")).unwrap();
+    let outcome: Outcome = serde_json::from_slice(&saved).unwrap();
+    assert_eq!(outcome.verdict, Verdict::Failed);
+}
