@@ -14,19 +14,19 @@ const DEGREE: usize = 6;
 /// How many messages a node remembers.
 const RECENT: usize = 24;
 /// How long a message is, in bytes.
-const MESSAGE: usize = 200;
+const MESSAGE_LEN: usize = 200;
 /// The least time a packet takes.
-const LEAST: Span = Span::from_millis(2);
+const MIN_DELAY: Span = Span::from_millis(2);
 /// The maximum jitter.
 const JITTER: Span = Span::from_millis(10);
 /// How far apart two nodes are at most in each of two directions.
-const SIDE: Span = Span::from_millis(150);
+const MAX_AXIS_DELAY: Span = Span::from_millis(150);
 /// One in a hundred.
 const LOSS: Chance = Chance(42_949_673);
 /// A source that is not a node.
 const OUTSIDE: u32 = u32::MAX;
 /// How many events ahead to prefetch nodes.
-const AHEAD: usize = 8;
+const PREFETCH_DISTANCE: usize = 8;
 
 /// The parameters of a toy network.
 #[derive(Clone, Copy, Debug)]
@@ -141,7 +141,7 @@ impl Toy {
             });
             let mut any = |bound| graph.below(bound) as u32;
             network.known.push([(); DEGREE].map(|()| any(nodes)));
-            network.places.push([(); 2].map(|()| any(SIDE.0)));
+            network.places.push([(); 2].map(|()| any(MAX_AXIS_DELAY.0)));
             let first = Time(graph.below(self.ping.0));
             queue.push(Key::new(first, id, 0), event(id, id, Kind::Due));
         }
@@ -230,9 +230,9 @@ impl World<Event> for Network {
 impl Network {
     /// Prefetches the nodes that are due soon, so that their cache misses overlap.
     fn look_ahead<Q: Queue<Event>>(&mut self, queue: &Q) {
-        if self.events.is_multiple_of(AHEAD) {
+        if self.events.is_multiple_of(PREFETCH_DISTANCE) {
             let mut seen = 0;
-            for ahead in AHEAD..2 * AHEAD {
+            for ahead in PREFETCH_DISTANCE..2 * PREFETCH_DISTANCE {
                 if let Some(next) = queue.glance(ahead) {
                     let node = &self.nodes[next.to as usize];
                     seen ^= node.hash ^ u64::from(node.recent[RECENT - 1]);
@@ -253,7 +253,7 @@ impl Network {
         let first = drawn % u64::from(self.toy.nodes);
         let message = Event {
             message: self.started,
-            payload: Some(self.payloads.put(&[self.started as u8; MESSAGE])),
+            payload: Some(self.payloads.put(&[self.started as u8; MESSAGE_LEN])),
             ..event(first as u32, OUTSIDE, Kind::Message)
         };
         self.receive(key.time, message, queue);
@@ -316,7 +316,7 @@ impl Network {
         let jitter = Span(((drawn & 0xFFFF_FFFF) * JITTER.0) >> 32);
         // A square root is the same bits on every machine.
         let way = Span((x * x + y * y).sqrt() as u64);
-        let time = now.plus(LEAST).plus(way).plus(jitter);
+        let time = now.plus(MIN_DELAY).plus(way).plus(jitter);
         queue.push(Key::new(time, event.from, sequence), event);
     }
 }

@@ -13,7 +13,8 @@ const SIZES: [u32; 4] = [30, 300, 3_000, 30_000];
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Part {
     Strangers,
-    Holes,
+    #[value(name = "holes")]
+    BlackHoles,
     Rest,
     Friends,
 }
@@ -26,7 +27,7 @@ struct Measure {
     op: Op,
     limits: &'static [f64],
     /// The medians that release 0.1 measured.
-    released: &'static [f64],
+    baseline_0_1: &'static [f64],
 }
 
 impl Measure {
@@ -36,7 +37,7 @@ impl Measure {
             metric,
             op,
             limits: &[],
-            released: &[],
+            baseline_0_1: &[],
         }
     }
 
@@ -44,22 +45,27 @@ impl Measure {
         Self { limits, ..self }
     }
 
-    const fn released(self, released: &'static [f64]) -> Self {
-        Self { released, ..self }
+    const fn baseline_0_1(self, baseline_0_1: &'static [f64]) -> Self {
+        Self {
+            baseline_0_1,
+            ..self
+        }
     }
 
     fn row(&self, part: Part, nodes: u32, played: &Played<'_>) -> Row {
         let column = SIZES.iter().position(|size| *size == nodes);
         let of = |list: &[f64]| list.get(column?).copied();
         let limit = of(self.limits);
-        let mut published = limit.map_or("-".to_owned(), |it| format!("{} {it}", self.op.sign()));
-        published.extend(of(self.released).map(|it| format!(" (release 0.1: {it})")));
+        let mut published = limit.map_or("-".to_owned(), |limit| {
+            format!("{} {limit}", self.op.sign())
+        });
+        published.extend(of(self.baseline_0_1).map(|value| format!(" (release 0.1: {value})")));
         let what = format!("{}, {nodes} nodes: {}", part.name(), self.what);
         played.asserted(
             &what,
             &published,
             self.metric,
-            limit.map(|it| (self.op, it)),
+            limit.map(|limit| (self.op, limit)),
         )
     }
 }
@@ -76,15 +82,15 @@ const DELIVERED: Measure = Measure::new("delivered", "delivery_rate", Op::AtLeas
 const STRANGERS: &[Measure] = &[
     DELAY
         .limits(&[2.0, 3.0, 4.0, 5.0])
-        .released(&[2.3, 6.4, 13.5]),
+        .baseline_0_1(&[2.3, 6.4, 13.5]),
     BYTES
         .limits(&[25.0, 35.0, 45.0, 60.0])
-        .released(&[153.0, 306.0, 472.0]),
+        .baseline_0_1(&[153.0, 306.0, 472.0]),
     FIRST_TRY.limits(&[0.99, 0.98, 0.97, 0.93]),
     DELIVERED.limits(&[0.99; 4]),
     Measure::new("relays, mean", "relays_mean", Op::AtMost),
 ];
-const HOLES: &[Measure] = &[FIRST_TRY.limits(&[0.95; 3]), DELIVERED];
+const BLACK_HOLES: &[Measure] = &[FIRST_TRY.limits(&[0.95; 3]), DELIVERED];
 const REST: &[Measure] = &[
     Measure::new("B/s, phone", "bytes_per_s.mobile", Op::AtMost).limits(&[25.0; 4]),
     Measure::new("B/s, behind a home NAT", "bytes_per_s.home", Op::AtMost),
@@ -100,20 +106,20 @@ const REST: &[Measure] = &[
 const FRIENDS: &[Measure] = &[
     DELAY
         .limits(&[1.369, 1.369, 1.37])
-        .released(&[1.335, 1.362, 1.363]),
+        .baseline_0_1(&[1.335, 1.362, 1.363]),
     BYTES
         .limits(&[3.119, 3.238, 3.373])
-        .released(&[3.016, 3.224, 3.364]),
+        .baseline_0_1(&[3.016, 3.224, 3.364]),
     DELIVERED.limits(&[1.0, 1.0, 0.99992]),
 ];
 
 impl Part {
-    const ALL: [Self; 4] = [Self::Strangers, Self::Holes, Self::Rest, Self::Friends];
+    const ALL: [Self; 4] = [Self::Strangers, Self::BlackHoles, Self::Rest, Self::Friends];
 
     const fn name(self) -> &'static str {
         match self {
             Self::Strangers => "strangers",
-            Self::Holes => "strangers, 30 % swallow",
+            Self::BlackHoles => "strangers, 30 % drop everything",
             Self::Rest => "at rest",
             Self::Friends => "friends",
         }
@@ -122,7 +128,7 @@ impl Part {
     const fn plan(self) -> (File, &'static [Measure]) {
         match self {
             Self::Strangers => (file!("size"), STRANGERS),
-            Self::Holes => (file!("size-holes"), HOLES),
+            Self::BlackHoles => (file!("size-holes"), BLACK_HOLES),
             Self::Rest => (file!("size-rest"), REST),
             Self::Friends => (file!("talk"), FRIENDS),
         }
@@ -131,7 +137,7 @@ impl Part {
     /// The seeds to play, if any. A large run averages over many nodes, so it gets only the first.
     fn seeds(self, nodes: u32, seeds: &Seeds) -> Option<Seeds> {
         match (self, nodes) {
-            (Self::Holes | Self::Friends, 30_000..) => None,
+            (Self::BlackHoles | Self::Friends, 30_000..) => None,
             (_, 3_000..) => Some(*seeds.start()..=*seeds.start()),
             _ => Some(seeds.clone()),
         }
@@ -165,10 +171,10 @@ impl Curve {
             nodes,
             value: Estimate::exact(*value),
         };
-        let released = SIZES.into_iter().zip(self.measure.released);
+        let baseline = SIZES.into_iter().zip(self.measure.baseline_0_1);
         [
             self.rows.iter().filter_map(now).collect(),
-            released.map(then).collect(),
+            baseline.map(then).collect(),
         ]
     }
 }
@@ -231,11 +237,11 @@ impl Growth {
         let of = |metric: &'static str| {
             self.curves
                 .iter()
-                .filter(move |it| it.measure.metric == metric)
+                .filter(move |curve| curve.measure.metric == metric)
         };
-        let panels = [DELAY, BYTES].map(|it| Panel {
-            title: it.what,
-            lines: of(it.metric).flat_map(Curve::lines).collect(),
+        let panels = [DELAY, BYTES].map(|measure| Panel {
+            title: measure.what,
+            lines: of(measure.metric).flat_map(Curve::lines).collect(),
         });
         let pair = |(colour, curve): (usize, &Curve)| {
             [false, true].map(|released| Group {
