@@ -12,7 +12,7 @@ use crate::scenario::model::{Latency, Pattern, SuiteKind};
 use crate::scenario::{
     EngineOptions, Event, Files, Plan, Scenario, ScenarioError, Schedule, expand,
 };
-use crate::world::Setup;
+use crate::world::{Restores, Setup};
 
 /// A scenario, read once, for any number of seeds.
 #[derive(Debug)]
@@ -103,7 +103,7 @@ impl Loaded {
         let setup = self.setup_of(seed, expand(&self.scenario, seed, &self.files)?);
         Ok(match self.engine {
             Some(options) => crate::hosts::run(&setup, options, &self.events, queue),
-            None => crate::run::run(&setup, queue),
+            None => crate::run::run_with_events(&setup, queue, &self.events),
         })
     }
 
@@ -132,6 +132,18 @@ impl Loaded {
             let name = format!("{} with {nodes} nodes", scenario.scenario.name);
             self.scenario = Arc::new(Plan::parse_text(&plan.to_toml(), &name)?.scenario);
         }
+        Ok(self)
+    }
+
+    /// Adds restores to its events.
+    pub(crate) fn with_restores(mut self, restores: &[Restores]) -> anyhow::Result<Self> {
+        let is_supported = restores.is_empty() || self.engine.is_none();
+        anyhow::ensure!(
+            is_supported,
+            "whole engines cannot be restored; leave out --restore"
+        );
+        self.events
+            .extend(restores.iter().copied().map(Event::from));
         Ok(self)
     }
 

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::check::{Invariant, Judged, Metric, Situation, Violation, judge};
 use crate::engine::{Heap, Queue, Wheel};
 use crate::net::Why;
-use crate::scenario::Scenario;
 use crate::scenario::model::{Assert, SuiteKind};
+use crate::scenario::{Action, Event, Scenario};
 use crate::suite::{SimSuite, UnderSuite};
 use crate::time::Time;
 use crate::world::{Item, Restores, Setup, Stop, World};
@@ -163,11 +163,17 @@ pub fn run_under(setup: &Setup, queue: QueueKind, suite: SuiteKind) -> Outcome {
 /// and the situation `restored`.
 #[must_use]
 pub fn run_with_restores(setup: &Setup, queue: QueueKind, restores: &[Restores]) -> Outcome {
-    dispatch(setup, queue, setup.scenario.scenario.suite, restores)
+    let events: Vec<Event> = restores.iter().copied().map(Event::from).collect();
+    run_with_events(setup, queue, &events)
 }
 
-fn dispatch(setup: &Setup, queue: QueueKind, suite: SuiteKind, restores: &[Restores]) -> Outcome {
-    struct Job<'a>(&'a Setup, QueueKind, &'a [Restores]);
+/// Like [`run`], with a plan's events.
+pub(crate) fn run_with_events(setup: &Setup, queue: QueueKind, events: &[Event]) -> Outcome {
+    dispatch(setup, queue, setup.scenario.scenario.suite, events)
+}
+
+fn dispatch(setup: &Setup, queue: QueueKind, suite: SuiteKind, events: &[Event]) -> Outcome {
+    struct Job<'a>(&'a Setup, QueueKind, &'a [Event]);
     impl UnderSuite for Job<'_> {
         type Out = Outcome;
         fn run<C: SimSuite>(self) -> Outcome {
@@ -177,13 +183,13 @@ fn dispatch(setup: &Setup, queue: QueueKind, suite: SuiteKind, restores: &[Resto
             }
         }
     }
-    suite.run(Job(setup, queue, restores))
+    suite.run(Job(setup, queue, events))
 }
 
 /// A panic in a run is an outcome like any other: with its seed it can be played again.
-fn guarded<C: SimSuite, Q: Queue<Item>>(setup: &Setup, restores: &[Restores]) -> Outcome {
+fn guarded<C: SimSuite, Q: Queue<Item>>(setup: &Setup, events: &[Event]) -> Outcome {
     let started = crate::suite::cpu_ns();
-    let played = catch_unwind(AssertUnwindSafe(|| play::<C, Q>(setup, restores)));
+    let played = catch_unwind(AssertUnwindSafe(|| play::<C, Q>(setup, events)));
     let mut outcome = played.unwrap_or_else(|panic| {
         let mut outcome = Outcome::blank(setup, C::KIND);
         outcome.crashed(panic.as_ref(), None);
@@ -266,7 +272,7 @@ pub const fn suite_name(kind: SuiteKind) -> &'static str {
     }
 }
 
-fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup, restores: &[Restores]) -> Outcome {
+fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup, events: &[Event]) -> Outcome {
     let mut outcome = Outcome::blank(setup, C::KIND);
     let mut world: World<C, Q> = match setup.build() {
         Ok(world) => world,
@@ -282,7 +288,7 @@ fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup, restores: &[Restores]) -> Ou
             return outcome;
         }
     };
-    world.plan_restores(restores);
+    world.plan_events(events);
     let until = Time(setup.scenario.scenario.duration.0);
     let ran = catch_unwind(AssertUnwindSafe(|| world.run(until)));
     let stop = match ran {
@@ -296,7 +302,8 @@ fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup, restores: &[Restores]) -> Ou
         }
     };
     conclude(&mut outcome, &setup.scenario, &mut world, &stop);
-    if !restores.is_empty() {
+    let restores = |event: &Event| matches!(event.action, Action::Restore { .. });
+    if events.iter().any(restores) {
         let window = crate::check::window_of(&setup.scenario, None);
         if let Some(rate) = world.checks().taken_rate(window) {
             outcome.metrics.insert("taken_rate".to_owned(), rate);
@@ -351,7 +358,7 @@ pub fn conclude<C: SimSuite, Q: Queue<Item>>(
         Stop::Reached => checks.broken(),
     };
     let judged = judge(scenario, checks, &figures);
-    outcome.measured = judged.iter().map(|(it, _)| it.measured).collect();
+    outcome.measured = judged.iter().map(|(judged, _)| judged.measured).collect();
     match violation {
         Some(violation) => {
             outcome.verdict = Verdict::of(violation);
@@ -359,7 +366,9 @@ pub fn conclude<C: SimSuite, Q: Queue<Item>>(
         }
         None => {
             let failed = judged.iter().filter(|(_, holds)| !holds);
-            outcome.wrong.extend(failed.map(|(it, _)| Wrong::from(it)));
+            outcome
+                .wrong
+                .extend(failed.map(|(judged, _)| Wrong::from(judged)));
             if !outcome.wrong.is_empty() {
                 outcome.verdict = Verdict::Failed;
             }

@@ -2,6 +2,7 @@
 
 mod bad_input;
 mod engines;
+mod events;
 mod restores;
 mod suites_agree;
 mod tape_replays;

@@ -4,7 +4,7 @@ use tom_core::wire::{Reference, TakenWriter, message_id};
 
 use super::frames::split;
 use super::{Adversary, Doing, Scene};
-use crate::scenario::model::AdversaryKind;
+use crate::scenario::Behaviour;
 use crate::time::Span;
 
 impl Adversary {
@@ -15,7 +15,7 @@ impl Adversary {
                 let id = message_id(bytes)?;
                 let copy = (id.reference(), envelope.head.attempt);
                 let spared =
-                    self.kind == AdversaryKind::SELECTIVE && !scene.messages.contains_key(&copy);
+                    self.behaviour == Behaviour::Selective && !scene.messages.contains_key(&copy);
                 (!spared).then_some(id)
             });
             let Some(id) = id else {

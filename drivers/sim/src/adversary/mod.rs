@@ -17,6 +17,7 @@ use tom_core::identity::Handle;
 
 use crate::check::truth::Copies;
 use crate::draw::{Chance, Purpose, draw, happens};
+use crate::scenario::Behaviour;
 use crate::scenario::model::AdversaryKind;
 use crate::time::{Span, Time};
 
@@ -25,10 +26,11 @@ use seen::Seen;
 /// An adversary's state.
 #[derive(Clone, Debug)]
 pub struct Adversary {
-    /// What it does.
+    /// Its [behaviour](Self::behaviour) in the closed enum, or `Lie` if that cannot express it.
     pub kind: AdversaryKind,
     /// What it has done.
     pub did: Did,
+    behaviour: Behaviour,
     draws: u64,
     seen: Seen,
     replay: replay::Memory,
@@ -132,8 +134,19 @@ impl Adversary {
     /// Creates an adversary of this kind.
     #[must_use]
     pub fn new(kind: AdversaryKind, now: Time) -> Self {
+        Self::with_behaviour(kind.into(), now)
+    }
+
+    /// What it does.
+    #[must_use]
+    pub const fn behaviour(&self) -> Behaviour {
+        self.behaviour
+    }
+
+    pub(crate) fn with_behaviour(behaviour: Behaviour, now: Time) -> Self {
         Self {
-            kind,
+            kind: behaviour.try_into().unwrap_or(AdversaryKind::Lie),
+            behaviour,
             did: Did::default(),
             // A node that becomes an adversary twice gets different draws each time.
             draws: now.0,
@@ -147,20 +160,20 @@ impl Adversary {
     /// Handles an incoming datagram.
     pub(crate) fn incoming(&mut self, scene: Scene<'_>, link: u32, bytes: &[u8]) -> Doing {
         let mut doing = Doing::default();
-        match self.kind {
-            AdversaryKind::BlackHole | AdversaryKind::SELECTIVE => {
+        match self.behaviour {
+            Behaviour::BlackHole | Behaviour::Selective => {
                 self.swallow(scene, link, bytes, &mut doing)
             }
-            AdversaryKind::Lie => self.lie_inward(scene, link, bytes, &mut doing),
-            AdversaryKind::Replay(chance) => {
+            Behaviour::Lie => self.lie_inward(scene, link, bytes, &mut doing),
+            Behaviour::Replay(chance) => {
                 doing.inward = bytes.to_vec();
                 self.remember(scene, link, chance, bytes, &mut doing);
             }
-            AdversaryKind::Spam(_) => {
+            Behaviour::Spam(_) => {
                 self.seen.look(link, bytes);
                 doing.inward = bytes.to_vec();
             }
-            AdversaryKind::Delay(_) | AdversaryKind::Corrupt(_) => doing.inward = bytes.to_vec(),
+            Behaviour::Delay(_) | Behaviour::Corrupt(_) => doing.inward = bytes.to_vec(),
         }
         doing
     }
@@ -169,17 +182,17 @@ impl Adversary {
     pub(crate) fn outgoing(&mut self, scene: Scene<'_>, link: u32, bytes: &[u8]) -> Doing {
         let mut doing = Doing::default();
         let now = Span::ZERO;
-        match self.kind {
-            AdversaryKind::BlackHole | AdversaryKind::SELECTIVE | AdversaryKind::Spam(_) => {
+        match self.behaviour {
+            Behaviour::BlackHole | Behaviour::Selective | Behaviour::Spam(_) => {
                 doing.outward.push((now, link, bytes.to_vec()));
             }
-            AdversaryKind::Delay(span) => self.hold(scene, link, span, bytes, &mut doing),
-            AdversaryKind::Replay(chance) => {
+            Behaviour::Delay(span) => self.hold(scene, link, span, bytes, &mut doing),
+            Behaviour::Replay(chance) => {
                 doing.outward.push((now, link, bytes.to_vec()));
                 self.remember(scene, link, chance, bytes, &mut doing);
             }
-            AdversaryKind::Corrupt(chance) => self.damage(scene, link, chance, bytes, &mut doing),
-            AdversaryKind::Lie => self.lie_outward(scene, link, bytes, &mut doing),
+            Behaviour::Corrupt(chance) => self.damage(scene, link, chance, bytes, &mut doing),
+            Behaviour::Lie => self.lie_outward(scene, link, bytes, &mut doing),
         }
         doing
     }

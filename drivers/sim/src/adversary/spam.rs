@@ -10,7 +10,7 @@ use super::frames::{put, put_envelope, put_frame};
 use super::seen::{Passing, Seen};
 use super::{Adversary, Doing, Draws, Scene, draws, lie};
 use crate::net::clock::true_wall_ms;
-use crate::scenario::model::AdversaryKind;
+use crate::scenario::Behaviour;
 use crate::time::{Span, Time};
 
 /// When it sends next, and to whom.
@@ -24,7 +24,7 @@ impl Adversary {
     /// What a spammer sends now, and when it sends next: this many packets a second in all, to its neighbours in
     /// turn. `None`: nothing is due, or it is not a spammer.
     pub(crate) fn spam(&mut self, scene: Scene<'_>) -> Option<(Doing, Span)> {
-        let AdversaryKind::Spam(per_second) = self.kind else {
+        let Behaviour::Spam(per_second) = self.behaviour else {
             return None;
         };
         // If a node became a spammer twice, only the later schedule continues.

@@ -44,15 +44,13 @@ pub(super) struct Args {
 
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let loaded = Loaded::new(&args.scenario, args.suite)?.of_size(args.nodes)?;
+    let loaded = loaded.with_restores(&args.restore)?;
     let queue = if args.heap {
         QueueKind::Heap
     } else {
         QueueKind::Wheel
     };
-    let outcome = match &args.restore[..] {
-        [] => trace::run(&args.look, &loaded, args.seed, queue)?,
-        restores => crate::run::run_with_restores(&loaded.setup(args.seed)?, queue, restores),
-    };
+    let outcome = trace::run(&args.look, &loaded, args.seed, queue)?;
     if let Some(dir) = &args.out {
         let path = dir.join(format!("{}-{}.json", outcome.scenario, outcome.seed));
         std::fs::create_dir_all(dir)

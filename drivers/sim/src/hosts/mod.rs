@@ -233,6 +233,9 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
                     }
                 }
             }
+            Action::Restore { .. } | Action::Turn { .. } => {
+                return Err("this needs a run of cores".to_owned());
+            }
         }
         Ok(())
     }

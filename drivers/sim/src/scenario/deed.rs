@@ -15,7 +15,7 @@ pub struct External {
     pub deed: Deed,
 }
 
-/// What happens.
+/// What happens. This enum is closed; its successor is [`Action`](super::Action).
 #[derive(Clone, Debug, PartialEq, strum::IntoStaticStr, strum::VariantNames)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Deed {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use strum::VariantNames;
 
+use super::Behaviour;
 use super::deed::{Deed, External};
 use super::error::{Bad, ScenarioError};
 use super::model::{AdversaryKind, Loss, Priority};
@@ -93,25 +94,22 @@ impl fmt::Display for Deed {
             }
             Self::Turn { node, into } => {
                 write!(f, " {node} ")?;
-                adversary(f, *into)
+                adversary(f, into.map(Behaviour::from))
             }
             Self::Calm => Ok(()),
         }
     }
 }
 
-fn adversary(f: &mut fmt::Formatter<'_>, kind: Option<AdversaryKind>) -> fmt::Result {
-    if kind == Some(AdversaryKind::SELECTIVE) {
-        return f.write_str("selective");
-    }
-    f.write_str(kind.map_or("honest", Into::into))?;
-    match kind {
-        None | Some(AdversaryKind::BlackHole | AdversaryKind::Lie) => Ok(()),
-        Some(AdversaryKind::Delay(by)) => write!(f, " {}", show_span(by)),
-        Some(AdversaryKind::Replay(c) | AdversaryKind::Corrupt(c)) => {
-            write!(f, " {}", show_chance(c))
+fn adversary(f: &mut fmt::Formatter<'_>, behaviour: Option<Behaviour>) -> fmt::Result {
+    f.write_str(behaviour.map_or("honest", Into::into))?;
+    match behaviour {
+        None | Some(Behaviour::BlackHole | Behaviour::Lie | Behaviour::Selective) => Ok(()),
+        Some(Behaviour::Delay(by)) => write!(f, " {}", show_span(by)),
+        Some(Behaviour::Replay(chance) | Behaviour::Corrupt(chance)) => {
+            write!(f, " {}", show_chance(chance))
         }
-        Some(AdversaryKind::Spam(n)) => write!(f, " {n}"),
+        Some(Behaviour::Spam(rate)) => write!(f, " {rate}"),
     }
 }
 
@@ -346,7 +344,7 @@ fn weather(words: &mut Words<'_>) -> Result<Option<Loss>, LineError> {
 }
 
 fn turn(words: &mut Words<'_>) -> Result<Option<AdversaryKind>, LineError> {
-    let known = [&["honest"], AdversaryKind::VARIANTS, &["selective"]].concat();
+    let known = [&["honest"], Behaviour::VARIANTS].concat();
     Ok(Some(match words.next("what it turns into")? {
         "honest" => return Ok(None),
         "black-hole" => AdversaryKind::BlackHole,

@@ -1,5 +1,6 @@
 //! Scenarios: the file format, a builder, and their expansion into external events.
 
+mod behaviour;
 mod builder;
 mod churn;
 pub mod deed;
@@ -25,6 +26,7 @@ mod valid;
 #[cfg(test)]
 pub(crate) mod tests;
 
+pub use behaviour::Behaviour;
 pub use builder::Builder;
 pub use deed::{Deed, External};
 pub use error::ScenarioError;

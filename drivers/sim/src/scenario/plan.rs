@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use super::format::values;
 use super::model::{Priority, Scenario};
-use super::{Deed, defaults};
+use super::{Behaviour, Deed, defaults};
+use crate::draw::Chance;
 use crate::time::Span;
 
 /// Everything that a scenario file says.
@@ -133,6 +134,31 @@ pub enum Action {
         /// The other node.
         peer: u32,
     },
+    /// Durable nodes continue from older backups of their disks.
+    #[non_exhaustive]
+    Restore {
+        /// The age of the backups.
+        age: Span,
+        /// The share of all nodes that is affected. The seed chooses them.
+        fraction: Chance,
+        /// It repeats at this interval with newly chosen nodes, until faults end.
+        every: Option<Span>,
+    },
+    /// A node turns into an adversary, or back (`None`).
+    #[non_exhaustive]
+    Turn {
+        /// The node.
+        node: u32,
+        /// What it does from now on.
+        into: Option<Behaviour>,
+    },
+}
+
+impl Action {
+    /// Whether it belongs to runs of whole engines. The others belong to runs of cores.
+    pub(super) const fn needs_engines(self) -> bool {
+        !matches!(self, Self::Restore { .. } | Self::Turn { .. })
+    }
 }
 
 impl TryFrom<Deed> for Action {
@@ -161,6 +187,10 @@ impl TryFrom<Deed> for Action {
                 size: len,
                 lifetime,
                 priority,
+            },
+            Deed::Turn { node, into } => Self::Turn {
+                node,
+                into: into.map(Behaviour::from),
             },
             other => return Err(other),
         })

@@ -142,7 +142,7 @@ impl Setup {
             buf: vec![0; 4_096],
             follow: Vec::new(),
             outside: 0,
-            restores: super::restore::Plan::default(),
+            changes: super::events::Changes::default(),
             script: super::script::Script::default(),
             #[cfg(test)]
             sabotage: self.sabotage,
@@ -176,7 +176,7 @@ impl Setup {
                     Member::new(C::keys(identity()), place.unwrap_or(0), clock, durable);
                 let kind = profile_of(node).map_or(Nat::None, |profile| profile.nat);
                 member.nat = nat::gate(kind, topology.transport, node);
-                let has_ip = profile_of(node).is_none_or(|it| self.scenario.has_ip(it));
+                let has_ip = profile_of(node).is_none_or(|profile| self.scenario.has_ip(profile));
                 member.join = (self.scenario.seeds() > 0 && has_ip).then(Box::default);
                 member.absent = self.absent.binary_search(&node).is_ok();
                 member
@@ -222,7 +222,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         };
         let (has_ip, keeps) = (self.scenario.has_ip(profile), profile.durable && !forget);
         let config = size::settings(profile, self.scenario.open().filter(|_| has_ip));
-        let config = config.traversal(self.traversal.filter(|_| has_ip).map(|it| it.settings));
+        let config = config.traversal(self.traversal.filter(|_| has_ip).map(|nat| nat.settings));
         let roaming = matches!(self.scenario.topology.shape, Shape::Contacts { .. });
         let config = config.open(config.open.map(|open| open.roaming(roaming)));
         member.starts += 1;

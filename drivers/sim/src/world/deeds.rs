@@ -10,8 +10,8 @@ use super::{By, Item, What, World};
 use crate::adversary::Adversary;
 use crate::check::{PAYLOAD_LEAST, Told};
 use crate::engine::Queue;
-use crate::scenario::Deed;
-use crate::scenario::model::{AdversaryKind, Priority};
+use crate::scenario::model::Priority;
+use crate::scenario::{Behaviour, Deed};
 use crate::suite::SimSuite;
 use crate::time::{Span, Time};
 use crate::trace::Fact;
@@ -72,7 +72,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                     disk.fails = *fails;
                 }
             }
-            Deed::Turn { node, into } => self.turn(*node, *into),
+            Deed::Turn { node, into } => self.turn(*node, into.map(Behaviour::from)),
             Deed::Calm => {
                 self.air.befall(deed);
                 self.calm();
@@ -264,13 +264,14 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
-    fn turn(&mut self, node: u32, into: Option<AdversaryKind>) {
+    pub(super) fn turn(&mut self, node: u32, into: Option<Behaviour>) {
         let now = self.now;
         let Some(member) = self.members.get_mut(node as usize) else {
             return;
         };
-        let spams = matches!(into, Some(AdversaryKind::Spam(_)));
-        member.adversary = into.map(|kind| Box::new(Adversary::new(kind, now)));
+        let spams = matches!(into, Some(Behaviour::Spam(_)));
+        member.adversary =
+            into.map(|behaviour| Box::new(Adversary::with_behaviour(behaviour, now)));
         if spams {
             self.due(By::Node(node), now, node, What::Spam);
         }

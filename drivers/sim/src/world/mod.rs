@@ -11,6 +11,7 @@ mod deeds;
 mod disk;
 mod drive;
 mod ears;
+mod events;
 mod flight;
 mod handshake;
 mod item;
@@ -24,7 +25,6 @@ mod radio;
 pub mod recorder;
 mod redial;
 mod rest;
-mod restore;
 #[cfg(test)]
 pub(crate) mod sabotage;
 pub(crate) mod script;
@@ -50,11 +50,11 @@ pub use build::Setup;
 pub(crate) use deeds::class;
 pub(crate) use disk::WRITE_TIME;
 pub use ears::Said;
+pub use events::Restores;
 pub use item::{Item, What};
 pub(crate) use member::EndState;
 pub use member::Member;
 pub(crate) use radio::PACKET;
-pub use restore::Restores;
 pub(crate) use traversal::NO_LINK;
 pub use traversal::Traversal;
 
@@ -129,7 +129,7 @@ pub struct World<C: SimSuite, Q> {
     /// Inputs that an output asks for, fed once the outputs are drained.
     follow: Vec<drive::Follow>,
     outside: u32,
-    restores: restore::Plan,
+    changes: events::Changes,
     pub(crate) script: script::Script,
     #[cfg(test)]
     sabotage: Option<sabotage::Sabotage>,
@@ -230,7 +230,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     /// Plays all events up to and including `until`, or up to the first violation.
     pub fn run(&mut self, until: Time) -> Stop {
-        match self.run_restores(until) {
+        match self.run_changes(until) {
             Stop::Reached => self.run_events(until),
             violated @ Stop::Violated(_) => violated,
         }

@@ -1,6 +1,5 @@
 //! The TOML form of a scenario. Keys and defaults are serde attributes on the types in `model`.
 
-pub(super) mod adversary;
 pub(super) mod assertion;
 pub(super) mod print;
 pub(super) mod read;
@@ -15,7 +14,7 @@ pub(super) type Item<'a> = Spanned<DeValue<'a>>;
 /// The key that selects the variant in the table called `key`, if it has variants.
 fn tag(key: &str) -> Option<&'static str> {
     match key {
-        "shape" | "churn" | "fault" | "traffic" | "adversary" | "event" => Some("kind"),
+        "shape" | "churn" | "fault" | "traffic" | "adversary" | "event" | "into" => Some("kind"),
         "latency" | "jitter" | "loss" => Some("model"),
         _ => None,
     }

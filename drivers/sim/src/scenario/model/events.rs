@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Dist, Loss};
 use crate::draw::Chance;
+use crate::scenario::Behaviour;
 use crate::scenario::defaults;
-use crate::scenario::format::adversary::Written;
 use crate::scenario::format::values;
 use crate::time::Span;
 
@@ -299,9 +299,9 @@ pub struct Adversary {
     pub until: Option<Span>,
 }
 
-/// What an adversary does.
+/// What an adversary does. This enum is closed; its successor is [`Behaviour`].
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize)]
-#[serde(from = "Written", into = "Written")]
+#[serde(try_from = "Behaviour", into = "Behaviour")]
 #[derive(strum::IntoStaticStr, strum::VariantNames)]
 #[strum(serialize_all = "kebab-case")]
 pub enum AdversaryKind {
@@ -320,8 +320,6 @@ pub enum AdversaryKind {
 }
 
 impl AdversaryKind {
-    /// Swallows the messages of applications, but forwards probes. It never confuses the two.
-    ///
-    /// Scenarios call it `selective`. As this enum is closed, its value is a delay without end.
+    /// [`Behaviour::Selective`]. As this enum is closed, its value is a delay without end.
     pub const SELECTIVE: Self = Self::Delay(Span(u64::MAX));
 }

@@ -15,7 +15,8 @@ pub use events::{Adversary, AdversaryKind, Churn, Fault, Pattern, Pick, Priority
 pub use network::{Bandwidth, ClockModel, Jitter, Latency, Loss, Open, Shape, Topology, Transport};
 pub use profile::{Nat, Profile, Radio, Size};
 
-/// A scenario: everything a run needs but its seed.
+/// A scenario: everything a run of cores needs but its seed. This struct is closed; its successor is
+/// [`Plan`](super::Plan).
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {

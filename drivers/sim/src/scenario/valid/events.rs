@@ -24,7 +24,7 @@ pub(super) fn within(s: &Scenario, path: &str, at: Span) -> Check {
 }
 
 /// Within the run, and before faults are over.
-fn in_safety(s: &Scenario, path: &str, at: Span) -> Check {
+pub(super) fn in_safety(s: &Scenario, path: &str, at: Span) -> Check {
     within(s, path, at)?;
     let until = s.scenario.faults_until.unwrap_or(s.scenario.duration);
     ensure(
@@ -249,9 +249,9 @@ pub(super) fn assert(s: &Scenario, path: &str, assert: &Assert) -> Check {
     }
     if let Some(class) = metric.strip_prefix(CLASS_RATE) {
         let profiles = s.profiles();
-        let known = || profiles.iter().map(|it| it.class.as_str());
+        let known = || profiles.iter().map(|profile| profile.class.as_str());
         ensure(
-            known().any(|it| it == class),
+            known().any(|name| name == class),
             key("metric"),
             format!("there is no profile of class `{class}`"),
             did_you_mean(class, known()),

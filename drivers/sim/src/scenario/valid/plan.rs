@@ -5,6 +5,7 @@ use crate::hosts::{INVARIANTS, METRICS};
 use crate::scenario::model::{Assert, ClockModel, Fault, Profile, Shape, SuiteKind, Transport};
 use crate::scenario::names::{Invariant, Metric};
 use crate::scenario::{Action, Event, Plan, Scenario};
+use crate::time::Span;
 
 /// Whole engines are large, and their cryptography is slow.
 const MAX_ENGINES: u32 = 10_000;
@@ -31,19 +32,32 @@ fn event(plan: &Plan, path: &str, event: &Event) -> Check {
         let problem = format!("`{first}` and `{second}` are the same node");
         ensure(a != b, key(second), problem, "name another")
     };
-    events::within(scenario, &key("at"), event.at)?;
     let kind: &str = event.action.into();
-    ensure(
-        plan.engine.is_some(),
-        key("kind"),
-        format!("`{kind}` needs whole engines"),
-        "add the table [engine]",
-    )?;
+    if event.action.needs_engines() {
+        events::within(scenario, &key("at"), event.at)?;
+        let problem = format!("`{kind}` needs whole engines");
+        ensure(
+            plan.engine.is_some(),
+            key("kind"),
+            problem,
+            "add the table [engine]",
+        )?;
+    } else {
+        events::in_safety(scenario, &key("at"), event.at)?;
+        supported(&key("kind"), plan.engine.is_none())?;
+    }
     match event.action {
         Action::Start { node, .. }
         | Action::Stop { node }
         | Action::Crash { node }
+        | Action::Turn { node, .. }
         | Action::Restart { node, .. } => exists("node", node),
+        Action::Restore { every, .. } => ensure(
+            every.is_none_or(|every| every >= Span::from_secs(1)),
+            key("every"),
+            "this interval is too short",
+            "write 1s or more",
+        ),
         Action::Join { node, inviter } => pair(("node", node), ("inviter", inviter)),
         Action::ExpectLink { node, peer } => pair(("node", node), ("peer", peer)),
         Action::Send { from, to, size, .. } => {

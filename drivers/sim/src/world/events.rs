@@ -1,15 +1,13 @@
-//! Restores durable nodes from older backups of their disks.
-//!
-//! This fault is given to the world directly, because the released scenario types are closed.
+//! Plays a plan's events: restores from older backups, and nodes that turn into adversaries.
 
 use std::str::FromStr;
 
 use super::{Item, Stop, World};
 use crate::draw::{Chance, Stream};
 use crate::engine::Queue;
-use crate::scenario::LineError;
 use crate::scenario::graph::choose;
 use crate::scenario::units::{read_share, read_span};
+use crate::scenario::{Action, Behaviour, Event, LineError};
 use crate::suite::SimSuite;
 use crate::time::{Span, Time};
 
@@ -17,6 +15,7 @@ use crate::time::{Span, Time};
 ///
 /// At `AT`, that share of all nodes continues from a backup that is `AGE` old. With `EVERY`, this
 /// repeats with newly chosen nodes until faults end. Only durable nodes are chosen.
+/// A scenario file says the same with an [`Action::Restore`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Restores {
     at: Span,
@@ -46,56 +45,105 @@ impl FromStr for Restores {
     }
 }
 
-/// The restores of a run, in order: time, node and age of the backup.
+impl From<Restores> for Event {
+    fn from(restores: Restores) -> Self {
+        let action = Action::Restore {
+            age: restores.age,
+            fraction: restores.share,
+            every: restores.every,
+        };
+        Self {
+            at: restores.at,
+            action,
+        }
+    }
+}
+
+/// What an event does to one node.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Change {
+    /// With the age of the backup.
+    Restore(Span),
+    Turn(Option<Behaviour>),
+}
+
+/// The changes of a run in order, each with its time and node.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Plan {
-    all: Vec<(Time, u32, Span)>,
+pub(super) struct Changes {
+    all: Vec<(Time, u32, Change)>,
     done: usize,
+    restored: usize,
 }
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     /// Plans restores, which [`World::run`] applies. Call this once, before the first event.
     pub fn plan_restores(&mut self, all: &[Restores]) {
+        let events: Vec<Event> = all.iter().copied().map(Event::from).collect();
+        self.plan_events(&events);
+    }
+
+    /// Like [`Self::plan_restores`], for all events that need no whole engines.
+    pub(crate) fn plan_events(&mut self, events: &[Event]) {
         let head = &self.scenario.scenario;
         let calm = Time(head.faults_until.unwrap_or(head.duration).0);
-        let durable = (0..).zip(&self.members).filter(|(_, it)| it.disk.is_some());
+        let durable = (0..)
+            .zip(&self.members)
+            .filter(|(_, member)| member.disk.is_some());
         let durable: Vec<u32> = durable.map(|(node, _)| node).collect();
         // They draw like further entries of `[[fault]]`.
-        for (index, restores) in (self.scenario.fault.len()..).zip(all) {
+        for (index, event) in (self.scenario.fault.len()..).zip(events) {
+            let mut at = Time(event.at.0);
+            if let Action::Turn { node, into } = event.action {
+                self.changes.all.push((at, node, Change::Turn(into)));
+            }
+            let Action::Restore {
+                age,
+                fraction,
+                every,
+            } = event.action
+            else {
+                continue;
+            };
             let mut stream = Stream::new(self.seed, &format!("fault {index}"));
-            let count = libm::round(restores.share.as_unit() * f64::from(self.nodes())) as usize;
-            let mut at = Time(restores.at.0);
+            let count = libm::round(fraction.as_unit() * f64::from(self.nodes())) as usize;
             while at < calm {
                 for node in choose(&durable, count, &mut stream) {
-                    self.plan_restore(at, node, restores.age);
+                    self.plan_restore(at, node, age);
                 }
-                at = restores.every.map_or(Time::NEVER, |every| at.plus(every));
+                at = every.map_or(Time::NEVER, |every| at.plus(every));
             }
         }
-        self.restores.all.sort_by_key(|(at, ..)| *at);
+        self.changes.all.sort_by_key(|(at, ..)| *at);
     }
 
     pub(super) fn plan_restore(&mut self, at: Time, node: u32, age: Span) {
         if let Some(disk) = &mut self.members[node as usize].disk {
             disk.reach = disk.reach.max(age);
-            self.restores.all.push((at, node, age));
+            self.changes.all.push((at, node, Change::Restore(age)));
         }
     }
 
     /// The number of restores so far.
     #[must_use]
     pub const fn restored(&self) -> usize {
-        self.restores.done
+        self.changes.restored
     }
 
-    /// Runs up to the last restore that is due by `until`, or up to the first violation.
-    pub(super) fn run_restores(&mut self, until: Time) -> Stop {
-        while let Some(&(at, node, age)) = self.restores.all.get(self.restores.done)
+    /// Runs up to the last change that is due by `until`, or up to the first violation.
+    pub(super) fn run_changes(&mut self, until: Time) -> Stop {
+        while let Some(&(at, node, change)) = self.changes.all.get(self.changes.done)
             && at <= until
         {
             if self.run_events(at) == Stop::Reached {
-                self.restores.done += 1;
-                self.restore(node, age);
+                self.changes.done += 1;
+                match change {
+                    Change::Restore(age) => {
+                        self.changes.restored += 1;
+                        self.restore(node, age);
+                    }
+                    // Once faults are over, everybody stays honest.
+                    Change::Turn(into) => self.turn(node, into.filter(|_| !self.calm)),
+                }
             }
             if let Some(violation) = self.checks.broken() {
                 return Stop::Violated(Box::new(violation.clone()));
@@ -116,10 +164,10 @@ fn durable_nodes_are_restored_until_faults_are_over() {
         let mut world: World<crate::suite::Fast, crate::engine::Wheel<Item>> =
             setup.build().unwrap();
         world.plan_restores(&[restores.parse().unwrap()]);
-        assert_eq!(world.restores.all.len(), count);
-        for (_, node, age) in world.restores.all {
+        assert_eq!(world.changes.all.len(), count);
+        for (_, node, change) in world.changes.all {
             assert_eq!(setup.schedule.profiles[node as usize], 1);
-            assert_eq!(age, Span::from_secs(300));
+            assert_eq!(change, Change::Restore(Span::from_secs(300)));
         }
     }
     for wrong in ["10min,5min", "10min,5min,120%", "10min,5min,20%,0s"] {
