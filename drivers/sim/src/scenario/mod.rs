@@ -1,5 +1,6 @@
 //! Scenarios: the file format, a builder, and their expansion into external events.
 
+mod behaviour;
 mod builder;
 mod churn;
 pub mod deed;
@@ -16,6 +17,7 @@ pub(crate) mod line;
 pub mod model;
 pub mod names;
 pub(crate) mod parse;
+mod plan;
 mod readers;
 mod traffic;
 pub(crate) mod units;
@@ -24,6 +26,7 @@ mod valid;
 #[cfg(test)]
 pub(crate) mod tests;
 
+pub use behaviour::Behaviour;
 pub use builder::Builder;
 pub use deed::{Deed, External};
 pub use error::ScenarioError;
@@ -33,4 +36,5 @@ pub use files::Files;
 pub use line::{LineError, read_externals};
 pub use model::Scenario;
 pub use parse::parse;
+pub use plan::{Action, EngineOptions, Event, Plan};
 pub use readers::{Contact, Matrix, Point, UpDown, Write};
