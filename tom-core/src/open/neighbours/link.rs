@@ -34,16 +34,14 @@ pub(crate) const REFUSED: Span = Span::from_secs(30);
 pub(crate) struct LinkState {
     /// The peer takes part in the open network.
     pub(crate) takes_part: bool,
-    routes: bool,
-    has_roles: bool,
+    /// The lowest byte of the features in its HELLO.
+    features: u8,
     /// Both ends have agreed to keep the link.
     pub(crate) active: bool,
     /// Either end has said BYE on it.
     pub(crate) released: bool,
     /// When this end sent its request. `None` after an answer or a timeout.
     pub(crate) asked: Option<Instant>,
-    /// How often it has sent that request.
-    pub(crate) asks: u8,
     /// When the peer last said no.
     pub(crate) refused: Option<Instant>,
     /// When the link came up.
@@ -74,8 +72,7 @@ impl LinkState {
     /// Notes the features in the HELLO of a node that takes part.
     pub(crate) const fn note_features(&mut self, features: u32) {
         self.takes_part = true;
-        self.routes = features & ROUTES != 0;
-        self.has_roles = features & ROLES != 0;
+        self.features = features as u8;
     }
 
     pub(crate) fn may_ask(&self, now: Instant) -> bool {
@@ -95,12 +92,12 @@ impl Link {
 
     /// Whether the peer routes over the ring.
     pub(crate) const fn routes(&self) -> bool {
-        self.open.neighbours.routes
+        self.open.neighbours.features as u32 & ROUTES != 0
     }
 
     /// Whether the peer knows the frames of accounts, audits and anchors.
     pub(crate) const fn has_roles(&self) -> bool {
-        self.open.neighbours.has_roles
+        self.open.neighbours.features as u32 & ROLES != 0
     }
 }
 

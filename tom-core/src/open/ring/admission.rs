@@ -93,12 +93,12 @@ impl Tables<'_> {
         if asked.is_some_and(|asked| !self.is_due(cx, asked.plus(ANSWER))) {
             return;
         }
-        if link.open.neighbours.asks >= ASKS || !link.takes_part() {
+        if link.open.ring.asks >= ASKS || !link.takes_part() {
             return self.refused(cx, at);
         }
         if let Some(link) = cx.out.link_mut(at) {
             link.open.neighbours.asked = Some(cx.now);
-            link.open.neighbours.asks += 1;
+            link.open.ring.asks += 1;
         }
         say(cx, at, what);
         self.review_in(cx, ANSWER);
@@ -109,7 +109,8 @@ impl Tables<'_> {
             return;
         };
         let state = &mut link.open.neighbours;
-        (state.asked, state.asks, state.refused) = (None, 0, Some(cx.now));
+        (state.asked, state.refused) = (None, Some(cx.now));
+        link.open.ring.asks = 0;
         let handle = link.handle;
         self.note_full(cx, handle);
         if self.state.near.holds(handle) {
@@ -125,7 +126,7 @@ impl Tables<'_> {
         };
         let neighbour = Neighbour::new(at, link.handle, now);
         link.open.neighbours.active = self.neighbours.table.insert(neighbour).is_ok();
-        (link.open.neighbours.asked, link.open.neighbours.asks) = (None, 0);
+        (link.open.neighbours.asked, link.open.ring.asks) = (None, 0);
         if link.routes() {
             cx.out.push_control(at, OverlayJob::Links { resend: false });
         }

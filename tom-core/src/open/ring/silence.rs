@@ -17,6 +17,8 @@ const DEAD: u8 = 17;
 pub(crate) struct LinkState {
     /// For how many beats an answer has been outstanding.
     pub(super) silence: u8,
+    /// How often this end has sent its request to be neighbours.
+    pub(super) asks: u8,
 }
 
 pub(super) const fn is_silent(link: &Link) -> bool {
