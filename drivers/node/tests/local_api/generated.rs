@@ -19,6 +19,13 @@ fn check(name: &str, generated: impl FnOnce(&str) -> String) {
     }
 }
 
+/// Sorted, because the order of JSON keys depends on the features that other crates of a build turn on.
+fn vocabulary() -> Value {
+    let mut vocabulary = Value::Object(tom::api::schema());
+    vocabulary.sort_all_objects();
+    vocabulary
+}
+
 fn merge(into: &mut Value, from: Value) {
     match (into, from) {
         (Value::Object(into), Value::Object(from)) => {
@@ -33,11 +40,12 @@ fn merge(into: &mut Value, from: Value) {
 
 #[test]
 fn the_schema_is_up_to_date() {
-    let mut definitions = Value::Object(tom::api::schema());
+    let mut definitions = vocabulary();
     merge(
         &mut definitions,
         serde_json::from_str(include_str!("../../api/connection.json")).unwrap(),
     );
+    definitions.sort_all_objects();
     let all = |suffix: &str| -> Vec<Value> {
         let names = definitions
             .as_object()
@@ -53,7 +61,7 @@ fn the_schema_is_up_to_date() {
         "answer": { "anyOf": ([all("error"), all("_answer")].concat()) },
     });
     merge(&mut definitions, unions);
-    let schema = json!({
+    let mut schema = json!({
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "title": format!("The local API of tom, version {}", tom::api::VERSION),
         "description": "One line in either direction. NAME_request is followed by NAME_answer or by error. Later \
@@ -61,6 +69,7 @@ fn the_schema_is_up_to_date() {
         "anyOf": [{ "$ref": "#/$defs/request" }, { "$ref": "#/$defs/answer" }],
         "$defs": definitions,
     });
+    schema.sort_all_objects();
     check("schema.json", |_| format!("{schema:#}\n"));
 }
 
@@ -97,8 +106,12 @@ fn row(tag: &str, schema: &Value) -> Option<String> {
 
 #[test]
 fn the_manual_is_up_to_date() {
-    let schema = tom::api::schema();
-    let requests = schema.values().filter_map(|request| row("do", request));
+    let schema = vocabulary();
+    let requests = schema
+        .as_object()
+        .unwrap()
+        .values()
+        .filter_map(|request| row("do", request));
     let events = schema["event"]["oneOf"]
         .as_array()
         .unwrap()
