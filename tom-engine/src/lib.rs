@@ -56,7 +56,9 @@ mod testing;
 #[cfg(test)]
 mod tests;
 
-pub use engine::{Config, Engine, Message, Output, Recorder, StoreKey, Transmit, TransportConfig};
+pub use engine::{
+    Config, Engine, Message, Output, Recorder, StoreKey, Tamperer, Transmit, TransportConfig,
+};
 pub use invite::{Invite, InviteError, ParsePeerError, Peer, PeerError};
 pub use join::{Contacts, JoinConfig};
 pub use links::{Link, LinkEvent, TransportKind};

@@ -90,7 +90,7 @@ class Engines(unittest.TestCase):
         self.run_until(StateChanged(sent, "delivered"))
         [message] = [output for output in self.outputs if isinstance(output, Message)]
         self.assertEqual((message.id, message.data), (alice.message_id(sent), data))
-        self.call(bob, {"do": "read", "from": alice.address, "id": message.id[8:].hex()})
+        self.call(bob, {"do": "read", "from": alice.address, "id": message.id.hex()})
         self.run_until(StateChanged(sent, "read"))
 
     def test_a_member_hears_a_broadcast(self) -> None:

@@ -54,9 +54,11 @@ impl Adversary {
     fn is(&self, mischief: Mischief) -> bool {
         self.0.mode.load(Ordering::Relaxed) == mischief as u8
     }
+}
 
+impl tom_engine::Tamperer for Adversary {
     /// Filters input before the engine sees it. Edits `bytes` in place and returns the answer to send.
-    pub(crate) fn incoming(&self, me: Handle, bytes: &mut Vec<u8>) -> Vec<u8> {
+    fn incoming(&self, me: Handle, bytes: &mut Vec<u8>) -> Vec<u8> {
         if !self.is(Mischief::Swallow) {
             return Vec::new();
         }
@@ -98,7 +100,7 @@ impl Adversary {
     }
 
     /// Filters the engine's output.
-    pub(crate) fn outgoing(&self, bytes: &mut [u8]) {
+    fn outgoing(&self, bytes: &mut [u8]) {
         if !self.is(Mischief::Tamper) {
             return;
         }

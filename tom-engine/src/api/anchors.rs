@@ -43,8 +43,8 @@ struct ReadBack {
 struct Setter {
     id: RequestId,
     state: [u8; 32],
-    /// `None` if it is not to be read back.
-    timeout: Option<Instant>,
+    timeout: Instant,
+    reads_back: bool,
 }
 
 #[derive(Debug, Default)]
@@ -55,7 +55,7 @@ pub(super) struct Anchors {
 
 impl Anchors {
     pub(super) fn deadline(&self) -> Option<Instant> {
-        let setter = self.setter.as_ref().and_then(|setter| setter.timeout);
+        let setter = self.setter.as_ref().map(|setter| setter.timeout);
         self.readers
             .iter()
             .filter_map(|reader| reader.due)
@@ -106,8 +106,13 @@ impl<K: Keys> Engine<K> {
             return Err(Refusal::Backpressure.into());
         }
         self.command(Command::SetAnchor(state))?;
-        let timeout = (!request.unconfirmed).then(|| self.now.plus(SIGNING_TIMEOUT));
-        self.requests.anchors.setter = Some(Setter { id, state, timeout });
+        let (timeout, reads_back) = (self.now.plus(SIGNING_TIMEOUT), !request.unconfirmed);
+        self.requests.anchors.setter = Some(Setter {
+            id,
+            state,
+            timeout,
+            reads_back,
+        });
         self.wake();
         Ok(())
     }
@@ -132,7 +137,7 @@ impl<K: Keys> Engine<K> {
     pub(super) fn continue_anchors(&mut self) {
         let (now, anchors) = (self.now, &mut self.requests.anchors);
         let has_passed = |at: Option<Instant>| at.is_some_and(|at| at <= now);
-        let late = anchors.setter.take_if(|setter| has_passed(setter.timeout));
+        let late = anchors.setter.take_if(|setter| setter.timeout <= now);
         let due: Vec<_> = anchors
             .readers
             .extract_if(.., |reader| has_passed(reader.due))
@@ -204,11 +209,17 @@ impl<K: Keys> Engine<K> {
     }
 
     pub(crate) fn anchor_signed(&mut self, version: u32) {
-        let Some(Setter { id, state, timeout }) = self.requests.anchors.setter.take() else {
+        let Some(Setter {
+            id,
+            state,
+            reads_back,
+            ..
+        }) = self.requests.anchors.setter.take()
+        else {
             return;
         };
         let of = self.address();
-        if timeout.is_some() {
+        if reads_back {
             let read_back = Some(ReadBack {
                 version,
                 state,

@@ -3,7 +3,7 @@
 use alloc::string::{String, ToString};
 use alloc::{format, vec::Vec};
 
-use tom_core::api::{Command, DeliveryId, Outgoing};
+use tom_core::api::{Command, Outgoing};
 use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::report::UnsettledMessage;
@@ -108,10 +108,7 @@ impl<K: Keys> Engine<K> {
         Ok(Some(match request {
             Request::Submit(request) => self.submit(&request)?,
             Request::Read(request::Read { from, id }) => {
-                let id = DeliveryId {
-                    sender: from.0.handle(),
-                    reference: id.0,
-                };
+                let id = id.sent_by(from.0.handle());
                 self.carry_out_command(Command::Read { from: from.0, id })?
             }
             Request::Outbox(_) => self.list_outbox(),

@@ -24,7 +24,7 @@ pub use reply::Reply;
 pub use request::Request;
 #[cfg(feature = "schema")]
 pub use schema::schema;
-pub use values::{Address, Hex, Id, Role, State};
+pub use values::{Address, Hex, Id, ReceivedId, Role, State};
 
 /// The version of the vocabulary. A release that adds a request, a field or a value raises it.
 pub const VERSION: u32 = 2;

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Address, Hex, Id};
+use super::{Address, Hex, Id, ReceivedId};
 
 /// Declares each request: its name, its type, its reply, its required fields, and its optional ones in brackets.
 macro_rules! requests {
@@ -87,7 +87,7 @@ requests! {
         /// The sender of the message.
         from: Address,
         /// The message.
-        id: Id,
+        id: ReceivedId,
     }
     /// Lists the messages under way, oldest first.
     "outbox" Outbox -> Vec<reply::Unsettled> {}

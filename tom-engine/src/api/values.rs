@@ -6,8 +6,8 @@ use core::fmt;
 use core::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
-use tom_core::api::MessageState;
-use tom_core::identity::PublicKey;
+use tom_core::api::{DeliveryId, MessageState};
+use tom_core::identity::{Handle, PublicKey};
 use tom_core::wire::{MessageId, Reference};
 
 /// Wraps a type whose JSON is its text. The braces hold what its schema adds to `"type": "string"`.
@@ -61,6 +61,12 @@ text_value! {
 }
 
 text_value! {
+    /// A received message's id: an [`Id`], or the sender's handle and the reference, as the bindings give it.
+    #[derive(Copy)]
+    ReceivedId([[u8; 8]; 2]) { "pattern": "^([0-9a-fA-F]{16}){1,2}$" }
+}
+
+text_value! {
     /// The state of an outgoing message. Only `delivered` and `read` are proven.
     #[derive(Copy)]
     State(MessageState) { "examples": MessageState::ALL.iter().map(|state| state.name()).collect::<Vec<_>>() }
@@ -82,7 +88,7 @@ macro_rules! deserialize_from_text {
     )*};
 }
 
-deserialize_from_text!(Address, Hex, Id);
+deserialize_from_text!(Address, Hex, Id, ReceivedId);
 
 impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -164,9 +170,39 @@ impl FromStr for Id {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
+        text.parse()
+            .map(|ReceivedId([half, _])| Self(Reference(half)))
+    }
+}
+
+impl ReceivedId {
+    pub(super) fn sent_by(self, sender: Handle) -> DeliveryId {
+        let [first, second] = self.0;
+        let reference = Reference(if first == sender.0 { second } else { first });
+        DeliveryId { sender, reference }
+    }
+}
+
+impl From<Reference> for ReceivedId {
+    fn from(reference: Reference) -> Self {
+        Self([reference.0; 2])
+    }
+}
+
+impl fmt::Display for ReceivedId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(&Hex(self.0.concat()), f)
+    }
+}
+
+impl FromStr for ReceivedId {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
         let bytes = text.parse().map_or(Vec::new(), |Hex(bytes)| bytes);
         match bytes.as_chunks() {
-            ([half] | [half, _], []) => Ok(Self(Reference(*half))),
+            ([half], []) => Ok(Self([*half; 2])),
+            ([first, second], []) => Ok(Self([*first, *second])),
             _ => Err(format!(
                 "`{text}` is no id of a message: those have 32 digits"
             )),

@@ -47,6 +47,19 @@ pub trait Recorder: Send + Sync + UnwindSafe + RefUnwindSafe {
     fn output(&mut self, now: Instant, output: &core_api::Output<'_>);
 }
 
+/// Changes the datagrams between the core and its links, for a relay that misbehaves in a demonstration.
+#[doc(hidden)]
+pub trait Tamperer: Send + Sync + UnwindSafe + RefUnwindSafe {
+    /// Edits a datagram for the node `me`, and returns an answer to its sender, which may be empty.
+    fn incoming(
+        &self,
+        me: tom_core::identity::Handle,
+        bytes: &mut alloc::vec::Vec<u8>,
+    ) -> alloc::vec::Vec<u8>;
+    /// Edits a datagram from the node.
+    fn outgoing(&self, bytes: &mut [u8]);
+}
+
 /// A whole node without I/O. `K` holds its identity.
 ///
 /// `now` comes from a monotonic clock. An earlier one than the last counts as the last.
@@ -72,6 +85,7 @@ pub struct Engine<K: Keys> {
     /// When the engine's own timers are next looked at. The core and the Noise links have theirs.
     upkeep_at: Option<Instant>,
     recorder: Option<Box<dyn Recorder>>,
+    pub(crate) tamperer: Option<Box<dyn Tamperer>>,
     /// Holds any output of the core.
     scratch: Zeroizing<Vec<u8>>,
 }
@@ -106,6 +120,7 @@ impl<K: Keys> Engine<K> {
             wall: WallClock::default(),
             upkeep_at: Some(now),
             recorder: None,
+            tamperer: None,
             scratch: vec![0; node.max_output()].into(),
             node,
         }
@@ -137,6 +152,11 @@ impl<K: Keys> Engine<K> {
     /// Records the core's inputs and outputs from now on.
     pub fn record(&mut self, recorder: Box<dyn Recorder>) {
         self.recorder = Some(recorder);
+    }
+
+    #[doc(hidden)]
+    pub fn tamper(&mut self, tamperer: Box<dyn Tamperer>) {
+        self.tamperer = Some(tamperer);
     }
 
     /// Drops incoming datagrams while `paused`, for example because the disk is behind. Their senders repeat them.

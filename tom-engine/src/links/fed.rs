@@ -3,14 +3,14 @@
 use alloc::string::String;
 use core::net::SocketAddr;
 
-use tom_core::api::{self as core_api, Input, LinkId, SendResult};
+use tom_core::api::{self as core_api, Input, LinkId, SendResult, Ticket};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::Instant;
 
 use super::Link;
 use crate::{Engine, Output, Transmit};
 
-/// The most refused datagrams that wait for one link. Further ones are lost.
+/// The most refused datagrams that wait for one link. Further ones take another route.
 const MAX_REFUSED: usize = 64;
 
 /// What has happened to a link that the driver runs.
@@ -41,6 +41,7 @@ impl<K: Keys> Engine<K> {
         self.start(now);
         match event {
             LinkEvent::Up(id, link) => self.link_up(id, link),
+            LinkEvent::Early(..) if self.tamperer.is_some() => {}
             LinkEvent::Early(id, link) => self.admit_early(id, link),
             LinkEvent::Closed(id) => self.link_down(id, false),
             LinkEvent::Cut(id) => self.link_down(id, true),
@@ -65,6 +66,18 @@ impl<K: Keys> Engine<K> {
     /// Takes a datagram from a link that the driver runs, and decrypts it in place. An empty one is ignored.
     pub fn datagram(&mut self, now: Instant, link: LinkId, bytes: &mut [u8]) {
         self.start(now);
+        let Some(tamperer) = &self.tamperer else {
+            return self.take_datagram(link, bytes);
+        };
+        let mut kept = bytes.to_vec();
+        let answer = tamperer.incoming(self.address().handle(), &mut kept);
+        if !answer.is_empty() {
+            self.hand_to_link(link, &answer, None);
+        }
+        self.take_datagram(link, &mut kept);
+    }
+
+    fn take_datagram(&mut self, link: LinkId, bytes: &mut [u8]) {
         if bytes.is_empty() || self.paused {
             return;
         }
@@ -81,6 +94,8 @@ impl<K: Keys> Engine<K> {
         if let Some(link) = self.links.live.get_mut(&id) {
             if link.refused.len() < MAX_REFUSED {
                 link.refused.push(transmit);
+            } else {
+                self.lost(&transmit);
             }
             self.feed(Input::Link(core_api::LinkEvent::Blocked { link: id }));
         }
@@ -88,7 +103,11 @@ impl<K: Keys> Engine<K> {
 
     /// Reports that a datagram cannot be sent, so that its contents take another route.
     pub fn lost(&mut self, transmit: &Transmit) {
-        if let Some(ticket) = transmit.ticket {
+        self.send_failed(transmit.ticket);
+    }
+
+    pub(super) fn send_failed(&mut self, ticket: Option<Ticket>) {
+        if let Some(ticket) = ticket {
             self.feed(Input::Sent {
                 ticket,
                 result: SendResult::Failed,

@@ -231,14 +231,27 @@ impl<K: Keys> Engine<K> {
         if let Some(link) = self.links.live.get(&id) {
             self.rest.sent(&link.peer, bytes, self.now);
         }
-        if packets::is_noise(id) {
-            return self.transmit_over_noise(transmit);
+        let tampered = self.tamperer.as_ref().map(|tamperer| {
+            let mut copy = bytes.to_vec();
+            tamperer.outgoing(&mut copy);
+            copy
+        });
+        self.hand_to_link(
+            id,
+            tampered.as_deref().unwrap_or(bytes),
+            Some(transmit.ticket),
+        );
+    }
+
+    fn hand_to_link(&mut self, link: LinkId, bytes: &[u8], ticket: Option<core_api::Ticket>) {
+        if packets::is_noise(link) {
+            return self.transmit_over_noise(link, bytes, ticket);
         }
         self.outputs.push_back(Output::Transmit(Transmit {
-            link: id,
+            link,
             bytes: bytes.to_vec(),
             early: false,
-            ticket: Some(transmit.ticket),
+            ticket,
         }));
     }
 

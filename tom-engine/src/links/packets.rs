@@ -3,7 +3,7 @@
 use alloc::collections::VecDeque;
 use core::net::SocketAddr;
 
-use tom_core::api::{self as core_api, Check, Input, LinkEvent, LinkId, SendResult, SocketId};
+use tom_core::api::{Check, Input, LinkEvent, LinkId, SocketId, Ticket};
 use tom_core::entropy::Seed;
 use tom_core::error::Refusal;
 use tom_core::identity::Keys;
@@ -77,7 +77,9 @@ impl<K: Keys> NoiseLinks<K> {
         if let Some(link) = self.closed.pop_front() {
             return Some(self.ended(link, crate::LinkEvent::Closed));
         }
-        if let Some(link) = self.fragments.as_mut().and_then(Fragments::take_unblocked) {
+        if self.endpoint.has_room()
+            && let Some(link) = self.fragments.as_mut().and_then(Fragments::take_unblocked)
+        {
             return Some(crate::LinkEvent::Writable(in_engine(link)));
         }
         Some(match self.endpoint.event()? {
@@ -232,26 +234,23 @@ impl<K: Keys> Engine<K> {
         any
     }
 
-    pub(super) fn transmit_over_noise(&mut self, transmit: &core_api::Transmit<'_>) {
+    pub(super) fn transmit_over_noise(
+        &mut self,
+        link: LinkId,
+        bytes: &[u8],
+        ticket: Option<Ticket>,
+    ) {
         let Some(noise) = &mut self.noise else { return };
-        let link = in_endpoint(transmit.link);
         let sending = match &mut noise.fragments {
-            Some(fragments) => fragments.send(self.now, link, transmit.bytes, &mut noise.endpoint),
-            None => noise.endpoint.send(self.now, link, transmit.bytes),
+            Some(fragments) => {
+                fragments.send(self.now, in_endpoint(link), bytes, &mut noise.endpoint)
+            }
+            None => noise.endpoint.send(self.now, in_endpoint(link), bytes),
         };
         match sending {
             Sending::Taken => {}
-            Sending::Last => {
-                _ = self.feed(Input::Link(LinkEvent::Blocked {
-                    link: transmit.link,
-                }))
-            }
-            Sending::Gone => {
-                _ = self.feed(Input::Sent {
-                    ticket: transmit.ticket,
-                    result: SendResult::Failed,
-                })
-            }
+            Sending::Last => _ = self.feed(Input::Link(LinkEvent::Blocked { link })),
+            Sending::Gone => self.send_failed(ticket),
         }
     }
 }

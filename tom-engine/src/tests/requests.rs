@@ -57,6 +57,23 @@ fn a_message_is_submitted_traced_and_read_under_one_id() {
 }
 
 #[test]
+fn a_receipt_takes_the_id_that_the_bindings_give() {
+    let net = &mut network();
+    let id = net.send(2, 3, b"hi");
+    net.run(2);
+    let received = format!("{}{}", key(2).handle(), id.reference());
+    let from = key(2).to_string();
+    ask(
+        net,
+        3,
+        &json!({ "do": "read", "from": from, "id": received }),
+    );
+    net.run(2);
+    let mut events = net.host(2).events.iter();
+    assert!(events.any(|event| event.to_json().contains(r#""state":"read""#)));
+}
+
+#[test]
 fn a_broadcast_reaches_every_other_application() {
     let mut net = network();
     net.call(2, request::Broadcast::new(Hex(b"all".into())))

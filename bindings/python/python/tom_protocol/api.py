@@ -183,10 +183,12 @@ class KnownPeer(TypedDict):
 
 PeersAnswer: TypeAlias = list[KnownPeer]
 
+ReceivedId: TypeAlias = str
+
 _ReadRequest = TypedDict("_ReadRequest", {
     "do": Literal["read"],
     "from": Address,  # The sender of the message.
-    "id": Id,  # The message.
+    "id": ReceivedId,  # The message.
 })
 
 class ReadRequest(_ReadRequest):

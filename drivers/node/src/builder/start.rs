@@ -60,7 +60,10 @@ impl Builder {
             now,
         );
         (pump.store, pump.air, pump.bootstrap) = (store, air, bootstrap);
-        (pump.adversary, pump.identity_lock) = (self.adversary.take(), lock);
+        pump.identity_lock = lock;
+        if let Some(adversary) = self.adversary.take() {
+            pump.engine.tamper(Box::new(adversary));
+        }
         pump.detect_addresses(translator).await;
         #[cfg(feature = "port-mapping")]
         pump.addresses.allow_mapping(self.maps_ports());

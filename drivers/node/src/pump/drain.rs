@@ -123,15 +123,7 @@ impl Pump {
         if transmit.early {
             return self.media.send_early(link, &transmit.bytes);
         }
-        let tampered = self.adversary.as_ref().map(|adversary| {
-            let mut bytes = transmit.bytes.clone();
-            adversary.outgoing(&mut bytes);
-            bytes
-        });
-        match self
-            .media
-            .send(link, tampered.as_ref().unwrap_or(&transmit.bytes))
-        {
+        match self.media.send(link, &transmit.bytes) {
             SendOutcome::Queued => {}
             SendOutcome::Blocked => self.engine.blocked(transmit),
             SendOutcome::Gone | SendOutcome::TooLong => self.engine.lost(&transmit),

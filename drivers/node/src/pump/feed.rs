@@ -83,7 +83,6 @@ impl Pump {
     /// Only a link whose handshake still runs has events before it is up.
     fn notice_early(&mut self, link: tom_quinn::LinkId) {
         if self.engine.link(LinkId(link.0)).is_none()
-            && self.adversary.is_none()
             && let Some(early) = self.media.early(link)
             && let Ok(peer) = PublicKey::from_bytes(early.peer)
         {
@@ -101,12 +100,6 @@ impl Pump {
 
     fn received(&mut self, link: tom_quinn::LinkId, bytes: bytes::Bytes) {
         let mut bytes = Vec::from(bytes);
-        if let Some(adversary) = &self.adversary {
-            let answer = adversary.incoming(self.engine.address().handle(), &mut bytes);
-            if !answer.is_empty() {
-                let _lost_at_worst = self.media.send(link, &answer);
-            }
-        }
         self.engine.datagram(self.now, LinkId(link.0), &mut bytes);
     }
 }

@@ -39,7 +39,6 @@ use tom_engine::api::{Event, RequestId};
 use tom_host::clock;
 
 use crate::address::Addresses;
-use crate::adversary::Adversary;
 use crate::bootstrap::Bootstrap;
 use crate::event::Broadcast;
 use crate::media::{Engine, Media, QuicEvents};
@@ -70,7 +69,6 @@ pub(crate) struct Pump {
     pub(crate) store: Option<Store>,
     pub(crate) bootstrap: Bootstrap,
     pub(crate) addresses: Addresses,
-    pub(crate) adversary: Option<Adversary>,
     /// The identity's file, locked while the node runs.
     pub(crate) identity_lock: Option<File>,
     pub(crate) inbox: Arc<Inbox>,
@@ -103,7 +101,7 @@ pub(crate) struct Intake {
 }
 
 impl Pump {
-    /// A pump without store, tape or adversary.
+    /// A pump without store or tape.
     pub(crate) fn new(
         mut engine: Engine,
         media: Media,
@@ -121,7 +119,6 @@ impl Pump {
             store: None,
             bootstrap: Bootstrap::default(),
             addresses: Addresses::default(),
-            adversary: None,
             identity_lock: None,
             inbox,
             events: broadcast::channel(EVENTS).0,

@@ -48,7 +48,12 @@ impl Driver {
     pub(super) fn send_held(&mut self) {
         while let Some(request) = self.held.pop_front() {
             let SendRequest { to, bytes, settled } = &request;
-            match self.engine.send(self.now, Outgoing::new(*to, bytes)) {
+            let mut sent = self.engine.send(self.now, Outgoing::new(*to, bytes));
+            if sent == Err(Refusal::Backpressure) {
+                self.drain();
+                sent = self.engine.send(self.now, Outgoing::new(*to, bytes));
+            }
+            match sent {
                 Ok(id) => _ = self.watched.insert(id, request.settled),
                 // Room comes when something settles; whoever sends waits as long as they like.
                 Err(Refusal::Full(_) | Refusal::Backpressure) => {

@@ -175,6 +175,11 @@ impl<K: Keys> Endpoint<K> {
         if full { Sending::Last } else { Sending::Taken }
     }
 
+    /// Whether the queue for the socket is below its limit.
+    pub(crate) fn has_room(&self) -> bool {
+        self.outgoing.has_room()
+    }
+
     /// Call this before each batch to say whether more packets are waiting. If so, established sessions come
     /// first: one stranger per batch is asked for a cookie, and the others must retry.
     pub const fn hurry(&mut self, more: bool) {

@@ -229,7 +229,7 @@ impl Fragments {
                     id, round, asks, ..
                 } = fragment;
                 let (bitmap, whole) = self.reassemble(link, fragment);
-                if asks || whole.is_some() {
+                if (asks || whole.is_some()) && endpoint.has_room() {
                     let missing = Control::Missing { id, round, bitmap };
                     let _asked_again = endpoint.send(now, link, &missing.to_bytes());
                 }
@@ -352,7 +352,10 @@ impl Fragments {
             return self.release(key);
         }
         (outbound.asked_at, outbound.timeouts, outbound.due) = (now, 0, now.plus(state.timeout));
-        let _repeated_after_a_timeout = outbound.send(now, key, outbound.bitmap, endpoint);
+        // The peer decides how often this runs, so it must not add to a full queue.
+        if endpoint.has_room() {
+            let _repeated_after_a_timeout = outbound.send(now, key, outbound.bitmap, endpoint);
+        }
     }
 
     fn release(&mut self, key: (LinkId, u16)) {
@@ -382,7 +385,10 @@ impl Fragments {
             };
             state.timeout = state.timeout.times(2).min(LONGEST_TIMEOUT);
             outbound.due = now.plus(state.timeout);
-            let _repeated_again = outbound.send(now, key, 1 << outbound.bitmap.ilog2(), endpoint);
+            if endpoint.has_room() {
+                let _repeated_again =
+                    outbound.send(now, key, 1 << outbound.bitmap.ilog2(), endpoint);
+            }
         }
     }
 }
