@@ -16,6 +16,18 @@ declare -A INPUTS=(
     conformance/vectors conformance/transcripts conformance/ports/rust tom-core/src'
 )
 
+# These steps have fixed seeds and no real network, and their inputs hold all the code that they run.
+# With the same inputs they would give the same result, so skipping them loses nothing.
+CORE='rust-toolchain.toml Cargo.toml Cargo.lock .ci/build.sh tom-core/Cargo.toml tom-core/src'
+INPUTS+=(
+  [sim]="$CORE .ci/sim .ci/with_planted_bugs tom-core/tests drivers/sim drivers/tape :!*.md"
+  [coverage]="$CORE .ci/coverage tom-core/tests drivers/framing/src"
+  [mixed]="$CORE .ci/mixed"
+  [fuzz]="$CORE .ci/fuzz tom-core/tests/tape fuzz :!*.md"
+  [instructions]="$CORE .ci/instructions* tom-core/benches"
+  [benches]="$CORE tom-core/benches"
+)
+
 is_slow() { [ -n "${INPUTS[$1]:-}" ]; }
 
 # inputs_hash STEP: of the names and contents in the working tree, committed or not.
