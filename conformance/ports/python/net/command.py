@@ -30,7 +30,6 @@ WANTED, MOST = 2, 16  # homes, and neighbours
 ROOM = 1_024  # messages kept for others
 EXIT = {DELIVERED: 0, READ: 0, EXPIRED: 1}  # of `send`; 2 is misuse
 NOT_PROVEN = 3
-LONGEST_ENVELOPE = 1_200  # what every relay carries
 
 
 def place_of(text: str) -> Place:
@@ -153,7 +152,7 @@ async def run(asked: argparse.Namespace) -> int:
     speaker = Speaker(asked.json)
     me = Identity(secrets.token_bytes(32) if asked.seed_file is None else seed_of(asked.seed_file))
     part = None if asked.closed else Open(WANTED, MOST, custody=ROOM, prekeys=True)
-    config = Config(FULL, durable=asked.store is not None, most=LONGEST_ENVELOPE, open=part)
+    config = Config(FULL, durable=asked.store is not None, open=part)
     store = None if asked.store is None else Store(asked.store, me.pk)
     udp = Udp(me, config, secrets.token_bytes(32), asked.listen, speaker, store)
     try:
@@ -170,6 +169,7 @@ async def run(asked: argparse.Namespace) -> int:
     except asyncio.CancelledError:
         return 0 if asked.do == "listen" else NOT_PROVEN
     finally:
+        udp.driver.leave(moment())
         udp.close()
         if store is not None:
             store.close()

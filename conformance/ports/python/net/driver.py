@@ -11,11 +11,13 @@ from tom.candidates import Candidate, from_text
 from tom.drops import Drop, Reason, Refused
 from tom.entropy import Stream
 from tom.identity import Identity
+from tom.link import MAX_FRAME
 from tom.memory import Config
 from tom.message import PENDING
 from tom.node import Node
 from tom.noiselink import events
 from tom.noiselink.end import End
+from tom.noiselink.long.end import LongEnd
 from tom.outputs import (
     AnchorRead,
     AnchorSet,
@@ -40,7 +42,7 @@ from .clock import Gone, Moment
 from .drawn import Drawn
 from .kept import Keeper
 
-LONGEST = 1_400  # bytes of a frame: its packet fits what common paths carry
+PACKET = 1_207  # bytes of a datagram that one packet on UDP holds
 PROBES = 25_000  # milliseconds: a NAT forgets who is silent for half a minute, and a neighbour that restarted does not dial
 STEP = 500  # milliseconds: wall time that went another way than the monotonic clock was set (DRV-26)
 TELL = 60_000
@@ -90,7 +92,7 @@ class Driver:
         unix_ms = at.unix_ms if gone is None else gone.went_on(at)
         self.node = Node(me, config, at.now, unix_ms // 1_000)
         self.node.reseed(Stream(seed, "open").draw(32))
-        self.end = End(me, seed, config.room("links"), probes=PROBES)
+        self.end = LongEnd(End(me, seed, config.room("links"), probes=PROBES), PACKET)
         self.end.clock(at.now, at.unix_ms)
         self.drops: Counter[Reason] = Counter()
         self._ahead, self._told_at, self._start = at.ahead, at.now, at.start
@@ -131,6 +133,11 @@ class Driver:
             return self._new[-1]
 
         return self._do(at, accept)
+
+    def leave(self, at: Moment) -> None:
+        """The last call: neighbours need not wait for silence to tell them (NLK-48)."""
+        self.end.close_all(at.now)
+        self._send_packets()
 
     # What the medium and the clock bring
 
@@ -217,7 +224,7 @@ class Driver:
         elif isinstance(output, Close):
             pk = self._peers.pop(output.link, None)
             if pk is not None:
-                self.end.close(pk)
+                self.end.close(now, pk)
                 self._lost(now, pk)
         elif isinstance(output, Deliver):
             self._application.message(output)
@@ -286,13 +293,13 @@ class Driver:
         self._links += 1
         number = self._links
         try:
-            self._feed(now, lambda node: node.up(number, event.pk, LONGEST, event.dialled, _seen(event.at)))
+            self._feed(now, lambda node: node.up(number, event.pk, MAX_FRAME, event.dialled, _seen(event.at)))
         except Refused:  # no room: the driver closes it
-            self.end.close(event.pk)
+            self.end.close(now, event.pk)
             self._kept.lost(now, event.pk)
             return
         self._numbers[event.pk], self._peers[number] = number, event.pk
-        self._kept.up(event.pk)
+        self._kept.up(now, event.pk)
         self._application.link(event.pk, True)
 
     def _lost(self, now: int, pk: bytes) -> None:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from tom.noiselink.events import Address
 
 FIRST, LAST = 1_000, 60_000
+LASTING = 5_000  # a link that ends sooner was refused: a full neighbour closes it at once (NLK-48)
 
 
 @dataclass
@@ -14,6 +15,7 @@ class Kept:
     places: tuple[Address, ...]
     pause: int = FIRST
     dial_at: int | None = 0  # None: it is up, or being dialled
+    up_at: int | None = None
 
 
 class Keeper:
@@ -23,14 +25,17 @@ class Keeper:
     def add(self, pk: bytes, places: tuple[Address, ...]) -> None:
         self._peers[pk] = Kept(places)
 
-    def up(self, pk: bytes) -> None:
+    def up(self, now: int, pk: bytes) -> None:
         if pk in self._peers:
-            self._peers[pk].dial_at, self._peers[pk].pause = None, FIRST
+            self._peers[pk].dial_at, self._peers[pk].up_at = None, now
 
     def lost(self, now: int, pk: bytes) -> None:
-        """Again after a while, and longer each time it does not come up."""
+        """Again after a while, and longer each time it does not come up and last."""
         peer = self._peers.get(pk)
         if peer is not None and peer.dial_at is None:
+            if peer.up_at is not None and now - peer.up_at >= LASTING:
+                peer.pause = FIRST
+            peer.up_at = None
             peer.dial_at, peer.pause = now + peer.pause, min(2 * peer.pause, LAST)
 
     def due(self, now: int) -> list[tuple[bytes, tuple[Address, ...]]]:

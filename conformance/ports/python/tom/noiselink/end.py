@@ -68,7 +68,7 @@ class End:
         return True
 
     def close(self, pk: bytes) -> None:
-        """No packet says so: the other end finds out when nobody answers it."""
+        """Without the CLOSED of long frames, the other end finds out when nobody answers it."""
         peer = self._peers.pop(pk, None)
         if peer is not None:
             self._forget(peer)
