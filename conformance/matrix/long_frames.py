@@ -1,0 +1,52 @@
+"""The port in Python and each Rust driver prove a message of 60 kB to each other, over a Noise link on loopback.
+
+No packet holds such a message, so both ends need long frames. Each of the two dials once. Ends with 1 unless every
+message is proven and received whole.
+"""
+
+from __future__ import annotations
+
+import secrets
+import sys
+from contextlib import ExitStack
+
+from seats import Missing, Python, Seat, Smol, Tom, linked
+
+LENGTH = 60_000
+
+
+def prove(sender: Seat, recipient: Seat) -> None:
+    text = secrets.token_hex(LENGTH // 2)
+    sender.say(recipient.address, text)
+    if recipient.hear(text) != sender.address:
+        raise Missing("the message has another sender")
+
+
+def play(dialling: type[Seat], dialled: type[Seat]) -> None:
+    with ExitStack() as ends:
+        b = dialled()
+        ends.callback(b.end)
+        a = dialling(b.place, b.address)
+        ends.callback(a.end)
+        linked(a, b)
+        prove(a, b)
+        prove(b, a)
+
+
+def main() -> int:
+    failures = 0
+    pairs: list[tuple[type[Seat], type[Seat]]] = [(Python, Tom), (Tom, Python), (Python, Smol), (Smol, Python)]
+    for dialling, dialled in pairs:
+        try:
+            play(dialling, dialled)
+            result = "proven"
+        except Missing as why:
+            print(why, file=sys.stderr)
+            failures += 1
+            result = "MISSING"
+        print(f"60 kB each way: {dialling.name} dials {dialled.name}: {result}", flush=True)
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
