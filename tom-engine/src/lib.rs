@@ -36,7 +36,7 @@
 //! |---|---|
 //! | `engine/` | the loop around the core: inputs, outputs, time and records |
 //! | `api/` | requests, replies and events, and how each request is carried out |
-//! | `links/` | the table of links, dials, and links that the driver feeds: QUIC, streams, a radio |
+//! | `links/` | the table of links, dials, the fallback to TCP, and links that the driver feeds: QUIC, streams, a radio |
 //! | `noise/` | the Noise link over packets and streams |
 //! | `join/`, `invite/` | finding the first link, and friends |
 //! | `address/` | which addresses may be dialled |
@@ -61,4 +61,4 @@ pub use engine::{
 };
 pub use invite::{Invite, InviteError, ParsePeerError, Peer, PeerError};
 pub use join::{Contacts, JoinConfig};
-pub use links::{Link, LinkEvent, TransportKind};
+pub use links::{Link, LinkEvent, TcpFallback, TransportKind};

@@ -2,7 +2,7 @@
 
 use tom_core::time::Span;
 
-use crate::{JoinConfig, noise};
+use crate::{JoinConfig, TcpFallback, noise};
 
 /// How an engine is set up. By default it speaks Noise over packets, and carries messages of any length.
 #[derive(Clone, Debug)]
@@ -52,6 +52,8 @@ pub struct TransportConfig {
     pub max_kept: usize,
     /// The keep-alive interval of its links at rest. `None`: all links have the same.
     pub rest_interval: Option<Span>,
+    /// Where the driver dials over TCP if UDP stays silent. Default: nowhere.
+    pub tcp: TcpFallback,
 }
 
 impl Default for TransportConfig {
@@ -60,6 +62,7 @@ impl Default for TransportConfig {
             head_start: Span::from_secs(1),
             max_kept: 256,
             rest_interval: None,
+            tcp: TcpFallback::Off,
         }
     }
 }

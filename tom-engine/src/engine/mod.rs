@@ -27,7 +27,7 @@ use zeroize::Zeroizing;
 use crate::address::{candidate_list, may_be_dialled};
 use crate::api::Requests;
 use crate::join::Seeker;
-use crate::links::{Dialer, Links, NoiseLinks, Rest};
+use crate::links::{Dialer, Links, NoiseLinks, Rest, TcpSchedule};
 pub use config::{Config, TransportConfig};
 pub use output::{Message, Output, Transmit};
 use records::Records;
@@ -71,6 +71,7 @@ pub struct Engine<K: Keys> {
     pub(crate) links: Links,
     pub(crate) noise: Option<NoiseLinks<K>>,
     pub(crate) dialer: Dialer,
+    pub(crate) tcp: TcpSchedule,
     pub(crate) rest: Rest,
     pub(crate) seeker: Seeker,
     pub(crate) requests: Requests,
@@ -105,6 +106,7 @@ impl<K: Keys> Engine<K> {
                 .noise
                 .map(|links| NoiseLinks::new(keys, links, config.fragments, seed, now)),
             dialer: Dialer::new(&config),
+            tcp: TcpSchedule::new(config.transport.unwrap_or_default().tcp),
             rest: Rest::new(
                 config
                     .transport
@@ -234,11 +236,13 @@ impl<K: Keys> Engine<K> {
         self.continue_requests();
         self.continue_dials();
         self.seek_links();
+        self.continue_tcp_fallback();
         let deadlines = [
             self.links.deadline(),
             self.rest.deadline(),
             self.requests.deadline(),
             self.dialer.deadline(),
+            self.tcp.deadline(),
             self.seeker.deadline(),
         ];
         self.upkeep_at = deadlines.into_iter().flatten().min();

@@ -92,8 +92,17 @@ pub enum Output {
         peer: PublicKey,
         /// The addresses to try.
         addrs: Vec<SocketAddr>,
-        /// The peer has a Noise link already, which this one is to replace.
+        /// The peer has a Noise link or a stream already, which this one is to replace.
         upgrade: bool,
+    },
+    /// Dial once over TCP, and report a link or [`StreamDialFailed`](crate::LinkEvent::StreamDialFailed). This comes
+    /// only with [`TransportConfig::tcp`](crate::TransportConfig::tcp).
+    #[non_exhaustive]
+    DialStream {
+        /// The identity that must answer.
+        peer: PublicKey,
+        /// Its UDP addresses. Try only those that the setting [covers](crate::TcpFallback::covers).
+        addrs: Vec<SocketAddr>,
     },
     /// Stay linked over the driver's transport, and report every link and failure.
     #[non_exhaustive]

@@ -33,6 +33,8 @@ pub enum LinkEvent {
     Moved(LinkId, SocketAddr),
     /// A dial has ended without a link. The text says why, for people.
     DialFailed(PublicKey, String),
+    /// The same for [`Output::DialStream`].
+    StreamDialFailed(PublicKey, String),
 }
 
 impl<K: Keys> Engine<K> {
@@ -56,10 +58,9 @@ impl<K: Keys> Engine<K> {
                 }
             }
             LinkEvent::Moved(id, remote) => self.link_moved(id, remote),
-            LinkEvent::DialFailed(peer, reason) => {
-                self.withdraw(|_, link| link.dialed && link.peer == peer);
-                self.transport_dial_failed(peer, reason);
-            }
+            LinkEvent::DialFailed(peer, _) if self.tcp.absorbs_failure(&peer) => {}
+            LinkEvent::DialFailed(peer, reason) => self.transport_dial_failed(peer, reason),
+            LinkEvent::StreamDialFailed(peer, reason) => self.stream_dial_failed(peer, reason),
         }
     }
 

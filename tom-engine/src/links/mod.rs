@@ -9,6 +9,7 @@ mod fed;
 mod packets;
 mod radio;
 mod rest;
+mod tcp;
 mod transport;
 
 use alloc::collections::BTreeMap;
@@ -28,6 +29,8 @@ use early::EarlyLink;
 pub use fed::LinkEvent;
 pub(crate) use packets::NoiseLinks;
 pub(crate) use rest::Rest;
+pub(crate) use tcp::Schedule as TcpSchedule;
+pub use tcp::TcpFallback;
 pub use transport::TransportKind;
 
 /// The longest frame that the core makes: an envelope of 65,533 bytes with its header.
@@ -145,6 +148,7 @@ impl<K: Keys> Engine<K> {
         }
         self.links.cut_off.network_new(self.now);
         self.seeker.network_changed(self.now);
+        self.tcp.network_changed(self.now);
         self.wake();
     }
 
@@ -153,6 +157,9 @@ impl<K: Keys> Engine<K> {
     }
 
     fn link_up(&mut self, id: LinkId, mut link: Link) {
+        if !self.schedule_for_link(id, &link) {
+            return self.close(id);
+        }
         let peer = link.peer;
         link.since = self.now;
         self.withdraw_rivals(id, &peer);
@@ -160,6 +167,7 @@ impl<K: Keys> Engine<K> {
         self.links.cut_off.found(&peer);
         self.dial_succeeded(&link);
         if !self.promote(id, link.mtu) && !self.offer_link(id, &link) {
+            self.tcp.down(self.now, id);
             return self.close(id);
         }
         self.links.live.insert(id, link);
@@ -170,8 +178,7 @@ impl<K: Keys> Engine<K> {
     /// Tells the core of a link. Returns whether it had room.
     fn offer_link(&mut self, id: LinkId, link: &Link) -> bool {
         // A stream shows no UDP address. Spec NLK-38.
-        let over_udp = matches!(link.transport, TransportKind::Quic | TransportKind::Noise);
-        let observed = if over_udp {
+        let observed = if link.transport.is_udp() {
             candidate_list(&[link.remote])
         } else {
             Vec::new()
@@ -192,6 +199,7 @@ impl<K: Keys> Engine<K> {
         let Some(link) = self.links.live.remove(&id) else {
             return self.withdraw(|early, _| early == id);
         };
+        self.tcp.down(self.now, id);
         if !self.links.has(&link.peer) {
             self.seeker.unlinked(&link.peer, self.now);
             if cut {

@@ -17,6 +17,10 @@ pub enum TransportKind {
 }
 
 impl TransportKind {
+    pub(crate) const fn is_udp(self) -> bool {
+        matches!(self, Self::Quic | Self::Noise)
+    }
+
     /// Its stable name, as `tom --json status` prints it.
     #[must_use]
     pub const fn name(self) -> &'static str {

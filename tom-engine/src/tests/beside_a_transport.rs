@@ -4,10 +4,14 @@ use tom_core::api::LinkId;
 
 use super::*;
 use crate::api::request::Dial;
-use crate::{Link, LinkEvent, TransportConfig, TransportKind};
+use crate::{Link, LinkEvent, TcpFallback, Transmit, TransportConfig, TransportKind};
 
 fn dialling() -> Net {
-    let (mut net, transport) = (Net::new(), Some(TransportConfig::default()));
+    dialling_with(TransportConfig::default())
+}
+
+fn dialling_with(transport: TransportConfig) -> Net {
+    let (mut net, transport) = (Net::new(), Some(transport));
     net.start(
         1,
         Settings::default(),
@@ -98,4 +102,84 @@ fn dials_that_never_end_are_bounded() {
         net.drain();
     }
     assert_eq!(net.host(1).replies.len(), 601 - 512);
+}
+
+/// Node 2 is gone, and node 1 has just been told to try TCP.
+fn dialling_a_stream() -> Net {
+    let mut net = dialling_with(TransportConfig {
+        tcp: TcpFallback::Any,
+        ..TransportConfig::default()
+    });
+    net.hosts.remove(&2);
+    let is_stream_dial = |output: &Output| matches!(output, Output::DialStream { .. });
+    net.run_until(1, |net| net.hosts[&1].others.iter().any(is_stream_dial));
+    net.host(1).others.clear();
+    net
+}
+
+fn stream_up() -> LinkEvent {
+    let link = Link::new(key(2), addr(2), true, TransportKind::Tcp, 1_207);
+    LinkEvent::Up(LinkId(7), link)
+}
+
+#[test]
+fn a_peer_is_unreachable_only_when_tcp_has_failed_too() {
+    let mut net = dialling_a_stream();
+    report(&mut net, LinkEvent::DialFailed(key(2), "no UDP".into()));
+    net.run(1);
+    assert!(net.host(1).unreachable().is_empty());
+    report(
+        &mut net,
+        LinkEvent::StreamDialFailed(key(2), "no TCP".into()),
+    );
+    net.drain();
+    assert_eq!(net.host(1).unreachable(), ["no TCP"]);
+}
+
+#[test]
+fn a_stream_ends_the_dial_and_udp_is_tried_again_later() {
+    let mut net = dialling_a_stream();
+    report(&mut net, stream_up());
+    net.drain();
+    assert!(matches!(&net.host(1).replies[&RequestId(1)], Ok(Reply::Done(done)) if done.ok));
+    let is_upgrade = |output: &Output| matches!(output, Output::Dial { upgrade: true, .. });
+    net.run_until(11, |net| net.hosts[&1].others.iter().any(is_upgrade));
+}
+
+#[test]
+fn a_stream_that_comes_after_the_transport_is_closed() {
+    let mut net = dialling_a_stream();
+    report(&mut net, quic_up());
+    report(&mut net, stream_up());
+    net.drain();
+    let host = net.host(1);
+    assert!(host.engine.links().map(|(id, _)| id).eq([LinkId(1)]));
+    let is_close = |output: &Output| matches!(output, Output::Close(LinkId(7)));
+    assert!(host.others.iter().any(is_close));
+}
+
+#[test]
+fn a_blocked_link_gets_back_a_bounded_number_of_datagrams_in_order() {
+    let mut net = dialling();
+    report(&mut net, quic_up());
+    net.drain();
+    let host = net.host(1);
+    for number in 0..100 {
+        host.engine.blocked(Transmit {
+            link: LinkId(1),
+            bytes: vec![0, number],
+            early: false,
+            ticket: None,
+        });
+    }
+    host.others.clear();
+    report(&mut net, LinkEvent::Writable(LinkId(1)));
+    net.drain();
+    let again = net.host(1).others.iter().filter_map(|output| {
+        let Output::Transmit(Transmit { bytes, .. }) = output else {
+            return None;
+        };
+        (bytes[0] == 0).then_some(bytes[1])
+    });
+    assert!(again.eq(0..64));
 }

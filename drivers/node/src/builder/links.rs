@@ -68,6 +68,7 @@ impl Builder {
         let mut transport = TransportConfig::default();
         (transport.max_kept, transport.rest_interval) =
             (self.transport.max_kept, self.rest_interval());
+        transport.tcp = self.tcp.fallback;
         if self.noise.is_some() {
             transport.head_start = SHORT_HEAD_START;
         }

@@ -13,7 +13,7 @@ use crate::media::{HTTPS, Streams, TcpFallback};
 pub(super) struct TcpSettings {
     offer: bool,
     pub(super) listen: Vec<SocketAddr>,
-    fallback: TcpFallback,
+    pub(super) fallback: TcpFallback,
 }
 
 impl Builder {

@@ -7,13 +7,13 @@ mod quic;
 mod stream;
 mod transport;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
-use tom_engine::Link;
+use tom_engine::{Link, LinkEvent};
 use tom_host::{Identity, Translator};
 use tom_quinn::{DialError, Event, LinkId, SendOutcome, Transport};
 
@@ -26,9 +26,9 @@ pub(crate) use noise::NoiseSocket;
 pub(crate) use quic::QuicEvents;
 #[cfg(feature = "radio")]
 pub(crate) use stream::RADIO_LINKS;
-pub use stream::TcpFallback;
 use stream::is_stream;
 pub(crate) use stream::{HTTPS, Streams};
+pub use tom_engine::TcpFallback;
 pub use transport::{LinkTransport, TransportKind};
 
 pub(crate) type Engine = tom_engine::Engine<Identity>;
@@ -47,8 +47,6 @@ pub(crate) struct Media {
     /// The checks read in this round.
     checks: VecDeque<punch::Arrived>,
     streams: Streams,
-    /// The Noise links that the streams were told of.
-    noise_links: BTreeSet<LinkId>,
 }
 
 fn noise_links(engine: &Engine) -> impl Iterator<Item = (LinkId, &Link)> {
@@ -79,7 +77,6 @@ impl Media {
             noise,
             checks: VecDeque::new(),
             streams,
-            noise_links: BTreeSet::new(),
         }
     }
 
@@ -144,39 +141,23 @@ impl Media {
         }
     }
 
-    /// Dials over QUIC, and over streams if UDP stays silent and they are wanted.
-    pub(crate) fn dial(
-        &mut self,
-        now: Instant,
-        peer: &PublicKey,
-        addrs: Vec<SocketAddr>,
-        streams: bool,
-    ) -> Result<(), DialError> {
-        let addrs = dial_order(addrs, &self.translator);
-        self.quic
-            .get()
-            .ok_or(DialError::Closed)?
-            .dial(*peer.as_bytes(), addrs.clone())?;
-        if streams {
-            self.streams.want(now, peer, &addrs, false);
-        }
-        Ok(())
+    pub(crate) fn dial(&self, peer: &PublicKey, addrs: Vec<SocketAddr>) -> Result<(), DialError> {
+        let quic = self.quic.get().ok_or(DialError::Closed)?;
+        quic.dial(*peer.as_bytes(), dial_order(addrs, &self.translator))
     }
 
-    /// Whether a stream is still dialling this peer, so that this failure is not final.
-    pub(crate) fn is_dialled_still(&mut self, peer: &PublicKey) -> bool {
-        self.streams.absorbs_failure(peer)
+    pub(crate) fn dial_stream(&mut self, peer: PublicKey, addrs: Vec<SocketAddr>) {
+        // Lets a build without QUIC leave out the streams too.
+        if self.quic.get().is_some() {
+            self.streams
+                .dial(peer, &dial_order(addrs, &self.translator));
+        }
     }
 
     /// Keeps a peer linked. The engine asks for no more than there is room for.
-    pub(crate) fn keep(&mut self, now: Instant, peer: &PublicKey, addrs: Vec<SocketAddr>) {
-        let addrs = dial_order(addrs, &self.translator);
-        if self
-            .quic
-            .get()
-            .is_some_and(|quic| quic.keep(*peer.as_bytes(), addrs.clone()))
-        {
-            self.streams.want(now, peer, &addrs, true);
+    pub(crate) fn keep(&self, peer: &PublicKey, addrs: Vec<SocketAddr>) {
+        if let Some(quic) = self.quic.get() {
+            quic.keep(*peer.as_bytes(), dial_order(addrs, &self.translator));
         }
     }
 
@@ -187,23 +168,18 @@ impl Media {
         }
     }
 
-    pub(crate) fn close(&mut self, now: Instant, link: LinkId) {
-        self.streams.close(now, link);
+    pub(crate) fn close(&mut self, link: LinkId) {
+        self.streams.close(link);
         if let Some(quic) = self.quic.get() {
             quic.close(link);
         }
     }
 
-    pub(crate) fn network_changed(&mut self, now: Instant) {
+    pub(crate) fn network_changed(&self) {
         if let Some(quic) = self.quic.get() {
             quic.network_changed();
         }
-        self.streams.network_changed(now);
-    }
-
-    /// When [`work`](Self::work) is due if nothing arrives.
-    pub(crate) fn deadline(&self) -> Option<Instant> {
-        self.streams.deadline()
+        self.streams.network_changed();
     }
 
     /// Waits until there is something for [`work`](Self::work) to do. QUIC has a task of its own.
@@ -227,21 +203,11 @@ impl Media {
         if let Some(noise) = &mut self.noise {
             noise.read(now, engine, &self.translator, &mut self.checks);
         }
-        if let Some(quic) = self.quic.get() {
-            self.streams.work(now, events, quic);
-        }
-    }
-
-    /// Tells the streams which peers have Noise links, and so need none of theirs.
-    pub(crate) fn follow_noise_links(&mut self, now: Instant, engine: &Engine) {
-        let mut gone = std::mem::take(&mut self.noise_links);
-        for (id, link) in noise_links(engine) {
-            self.noise_links.insert(id);
-            if !gone.remove(&id) {
-                self.streams.udp_link_up(now, id, link.peer, link.remote);
+        if self.quic.get().is_some() {
+            for (peer, why) in self.streams.work(events) {
+                engine.link_event(now, LinkEvent::StreamDialFailed(peer, why.to_string()));
             }
         }
-        gone.into_iter().for_each(|id| self.streams.close(now, id));
     }
 
     /// Sends the engine's packets, and appends the ends of the streams that were closed here. Returns whether any

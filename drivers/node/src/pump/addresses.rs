@@ -41,7 +41,7 @@ impl Pump {
                 .network_changed(self.now, self.network.addresses());
         }
         if change == Change::New {
-            self.media.network_changed(self.now);
+            self.media.network_changed();
         }
         let moved = self.engine.links().filter_map(|(id, link)| {
             let remote = self.media.remote(tom_quinn::LinkId(id.0))?;
@@ -57,7 +57,6 @@ impl Pump {
     pub(super) fn follow_links(&mut self) {
         let changes = self.engine.link_changes();
         if std::mem::replace(&mut self.link_changes, changes) != changes {
-            self.media.follow_noise_links(self.now, &self.engine);
             self.advertise();
         }
     }

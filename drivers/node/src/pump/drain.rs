@@ -96,7 +96,7 @@ impl Pump {
                 tracing::debug!(%peer, socket = socket.0, %remote, "a check got through");
                 self.media.connect(&peer, socket, remote);
             }
-            Output::Close(link) => self.media.close(self.now, LinkId(link.0)),
+            Output::Close(link) => self.media.close(LinkId(link.0)),
             Output::Dial {
                 peer,
                 addrs,
@@ -104,12 +104,13 @@ impl Pump {
                 ..
             } => {
                 tracing::debug!(%peer, ?addrs, upgrade, "dialling");
-                if let Err(why) = self.media.dial(self.now, &peer, addrs, !upgrade) {
+                if let Err(why) = self.media.dial(&peer, addrs) {
                     self.engine
                         .link_event(self.now, LinkEvent::DialFailed(peer, why.to_string()));
                 }
             }
-            Output::Keep { peer, addrs, .. } => self.media.keep(self.now, &peer, addrs),
+            Output::DialStream { peer, addrs, .. } => self.media.dial_stream(peer, addrs),
+            Output::Keep { peer, addrs, .. } => self.media.keep(&peer, addrs),
             Output::KeepAlive { link, interval, .. } => {
                 let interval = interval.map(|span| Duration::from_millis(span.as_millis()));
                 self.media.relax(LinkId(link.0), interval);

@@ -40,7 +40,7 @@ impl Pump {
                 remote,
             } => {
                 let Ok(peer) = PublicKey::from_bytes(peer) else {
-                    return self.media.close(self.now, link);
+                    return self.media.close(link);
                 };
                 tracing::debug!(%peer, %link, %remote, dialed, mtu, "link up");
                 let transport = self.media.transport(link).kind;
@@ -70,9 +70,6 @@ impl Pump {
                     return;
                 };
                 tracing::info!(%peer, "{why}");
-                if self.media.is_dialled_still(&peer) {
-                    return;
-                }
                 LinkEvent::DialFailed(peer, why.to_string())
             }
         };

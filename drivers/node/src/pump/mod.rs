@@ -251,11 +251,7 @@ impl Pump {
     /// more than waking for nothing now and then.
     fn arm(&self, alarm: &mut Pin<Box<Sleep>>) {
         let air = self.air.as_ref().and_then(air::Air::deadline);
-        let wait = match [self.engine.deadline(), air, self.media.deadline()]
-            .into_iter()
-            .flatten()
-            .min()
-        {
+        let wait = match [self.engine.deadline(), air].into_iter().flatten().min() {
             // At least a millisecond, so that a deadline that does not move cannot spin.
             Some(at) => at.since(self.now).as_millis().max(1),
             None => u64::MAX,

@@ -208,7 +208,8 @@ impl<K: Keys> Engine<K> {
                 peer: key,
                 addrs: addrs.clone(),
             });
-            self.fall_back(key, Style::Kept, addrs.clone());
+            self.fall_back_to_noise(key, Style::Kept, addrs.clone());
+            self.fall_back_to_tcp(key, &addrs, true);
         } else if known != Some(&addrs) {
             self.dial_noise(&key, Style::Kept, &addrs)?;
         }
@@ -227,7 +228,8 @@ impl<K: Keys> Engine<K> {
     /// Dials once. The core is told the result, and so is every attempt for this peer.
     pub(crate) fn dial_at(&mut self, peer: PublicKey, addrs: Vec<SocketAddr>) {
         if self.dialer.transport.is_some() && !addrs.is_empty() {
-            self.fall_back(peer, Style::Once, addrs.clone());
+            self.fall_back_to_noise(peer, Style::Once, addrs.clone());
+            self.fall_back_to_tcp(peer, &addrs, false);
             self.outputs.push_back(Output::Dial {
                 peer,
                 addrs,
@@ -241,7 +243,7 @@ impl<K: Keys> Engine<K> {
     /// Dials over a punched path. A failure is not reported.
     pub(crate) fn connect(&mut self, peer: PublicKey, socket: SocketId, remote: SocketAddr) {
         if self.dialer.transport.is_some() {
-            self.fall_back(peer, Style::Punched, [remote].into());
+            self.fall_back_to_noise(peer, Style::Punched, [remote].into());
         } else if self.dial_noise(&peer, Style::Punched, &[remote]).is_err() {
             return;
         }
@@ -252,7 +254,7 @@ impl<K: Keys> Engine<K> {
         });
     }
 
-    fn fall_back(&mut self, peer: PublicKey, style: Style, mut addrs: Vec<SocketAddr>) {
+    fn fall_back_to_noise(&mut self, peer: PublicKey, style: Style, mut addrs: Vec<SocketAddr>) {
         let Dialer {
             transport: Some(transport),
             fallbacks,

@@ -45,13 +45,14 @@ impl<K: Keys> Engine<K> {
     }
 
     pub(in crate::links) fn transport_dial_failed(&mut self, peer: PublicKey, reason: String) {
+        self.withdraw(|_, link| link.dialed && link.peer == peer);
         self.dialer.speak_transport.remove(&peer);
         let fallback = self.dialer.fallbacks.remove(&peer);
         if self.links.has(&peer) {
             return;
         }
         match (self.dialer.kept.get(&peer), &mut self.noise) {
-            (Some(kept), _) => self.fall_back(peer, Style::Kept, kept.addrs.clone()),
+            (Some(kept), _) => self.fall_back_to_noise(peer, Style::Kept, kept.addrs.clone()),
             (None, Some(noise)) if fallback.is_some() => noise.endpoint.abandon(&peer),
             (None, _) => {}
         }

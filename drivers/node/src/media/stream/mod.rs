@@ -1,17 +1,16 @@
 //! Noise links over TCP and WebSocket, for networks that block UDP. Spec: link-noise, "Where UDP is blocked".
 //!
-//! Each connection is one link with its own task. It reports the same events as a QUIC link.
+//! Each connection is one link with its own task. It reports the same events as a QUIC link. The engine decides
+//! when to dial.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `fallback.rs` | when to try TCP, and when UDP again |
 //! | `dial.rs`, `listen.rs` | how a connection comes about |
 //! | `wire.rs`, `tls.rs` | the three framings |
 //! | `connection.rs` | the task that runs the Noise link of a connection |
 
 mod connection;
 mod dial;
-mod fallback;
 mod listen;
 #[cfg(test)]
 mod tests;
@@ -29,15 +28,13 @@ use tokio::task::JoinSet;
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
+use tom_engine::TcpFallback;
 use tom_host::{Identity, Translator};
-use tom_quinn::{DialError, DownReason, Event, LinkId, SendOutcome, Transport};
+use tom_quinn::{DialError, DownReason, Event, LinkId, SendOutcome};
 
 use super::LinkTransport;
 use connection::{Connection, Local, Queue};
-use fallback::{Dial, Fallback};
 use listen::{Permit, Quota};
-
-pub use fallback::TcpFallback;
 
 /// The port that firewalls are most likely to leave open.
 pub(crate) const HTTPS: u16 = 443;
@@ -97,7 +94,7 @@ pub(crate) struct Streams {
     shared: Arc<Shared>,
     own: PublicKey,
     notes: mpsc::Receiver<Note>,
-    fallback: Fallback,
+    scope: TcpFallback,
     pub(super) links: BTreeMap<LinkId, Link>,
     last_link: u32,
     /// Links closed here, which the pump has yet to hear of.
@@ -126,7 +123,7 @@ impl Streams {
                 notes: Notes(sender, Arc::default()),
             }),
             notes,
-            fallback: Fallback::new(scope),
+            scope,
             links: BTreeMap::new(),
             last_link: 0,
             closed: Vec::new(),
@@ -147,55 +144,21 @@ impl Streams {
         Ok(())
     }
 
-    /// A peer is being dialled over UDP: once, or from now on if it is `kept`.
-    pub(super) fn want(
-        &mut self,
-        now: Instant,
-        peer: &PublicKey,
-        addrs: &[SocketAddr],
-        kept: bool,
-    ) {
-        if *peer != self.own {
-            self.fallback.want(now, *peer, addrs, kept);
-        }
-    }
-
-    pub(super) fn udp_link_up(
-        &mut self,
-        now: Instant,
-        link: LinkId,
-        peer: PublicKey,
-        remote: SocketAddr,
-    ) {
-        self.fallback.up(now, link, peer, Some(remote));
-    }
-
-    pub(super) fn absorbs_failure(&mut self, peer: &PublicKey) -> bool {
-        self.fallback.absorbs_failure(peer)
-    }
-
     pub(super) fn send(&mut self, link: LinkId, bytes: &[u8]) -> SendOutcome {
         let link = self.links.get_mut(&link);
         link.map_or(SendOutcome::Gone, |link| link.queue.send(bytes))
     }
 
-    /// Call this for a link of any transport.
-    pub(super) fn close(&mut self, now: Instant, link: LinkId) {
-        self.fallback.down(now, link);
+    pub(super) fn close(&mut self, link: LinkId) {
         if self.links.remove(&link).is_some() {
             self.closed.push(link);
         }
     }
 
-    pub(super) fn network_changed(&mut self, now: Instant) {
-        self.fallback.network_changed(now);
+    pub(super) fn network_changed(&self) {
         for link in self.links.values() {
             link.queue.network_changed();
         }
-    }
-
-    pub(super) fn deadline(&self) -> Option<Instant> {
-        self.fallback.deadline()
     }
 
     pub(super) async fn ready(&self) {
@@ -204,33 +167,16 @@ impl Streams {
         }
     }
 
-    /// Reads this round's UDP `events`, appends those of the streams, and starts the dials that are due.
-    pub(super) fn work(&mut self, now: Instant, events: &mut Vec<Event>, quic: &Transport) {
-        for event in events.iter() {
-            if let Event::Up {
-                link, peer, remote, ..
-            } = *event
-                && let Ok(peer) = PublicKey::from_bytes(peer)
-            {
-                self.udp_link_up(now, link, peer, remote);
-            } else if let Event::Down { link, .. } = *event {
-                self.fallback.down(now, link);
-            }
-        }
+    /// Appends the events of the links, and returns the dials that have failed.
+    pub(super) fn work(&mut self, events: &mut Vec<Event>) -> Vec<(PublicKey, DialError)> {
+        let mut failed = Vec::new();
         for _ in 0..NOTES {
             let Ok(note) = self.notes.try_recv() else {
                 break;
             };
-            events.extend(self.note(now, note));
+            events.extend(self.note(note, &mut failed));
         }
-        while let Some(dial) = self.fallback.next(now) {
-            match dial {
-                Dial::Tcp(peer, candidates) => self.dial(peer, &candidates),
-                Dial::Udp(peer, candidates) => {
-                    let _again_later = quic.dial(*peer.as_bytes(), candidates);
-                }
-            }
-        }
+        failed
     }
 
     /// Appends the links that were closed here.
@@ -241,10 +187,10 @@ impl Streams {
         }
     }
 
-    fn dial(&mut self, peer: PublicKey, candidates: &[SocketAddr]) {
+    pub(super) fn dial(&mut self, peer: PublicKey, candidates: &[SocketAddr]) {
         let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
         let own: Vec<_> = interfaces.iter().map(if_addrs::Interface::ip).collect();
-        let targets = dial::targets(self.fallback.scope, candidates, &own);
+        let targets = dial::targets(self.scope, candidates, &own);
         let (shared, addresses) = (self.shared.clone(), candidates.len());
         while self.openers.try_join_next().is_some() {}
         self.openers.spawn(async move {
@@ -261,24 +207,17 @@ impl Streams {
         });
     }
 
-    fn note(&mut self, now: Instant, note: Note) -> Option<Event> {
+    fn note(&mut self, note: Note, failed: &mut Vec<(PublicKey, DialError)>) -> Option<Event> {
         match note {
             Note::Accepted(connection, permit) => {
                 // The source port says nothing about UDP. Spec NLK-38.
                 let udp = SocketAddr::new(connection.ends.remote.ip(), 0);
-                let link = self.free_id();
-                (connection.peer != self.own)
-                    .then(|| self.start(now, link, connection, udp, Some(permit)))
+                (connection.peer != self.own).then(|| self.start(connection, udp, Some(permit)))
             }
-            Note::Dialled(connection, udp) => {
-                let link = self.free_id();
-                let needed = self.fallback.connected(now, &connection.peer, link);
-                needed.then(|| self.start(now, link, connection, udp, None))
-            }
+            Note::Dialled(connection, udp) => Some(self.start(connection, udp, None)),
             Note::Failed(peer, why) => {
-                let both = self.fallback.failed(now, &peer);
-                let peer = *peer.as_bytes();
-                both.then_some(Event::DialFailed { peer, why })
+                failed.push((peer, why));
+                None
             }
             Note::Link(id, event) => {
                 let link = self.links.get_mut(&id)?;
@@ -286,7 +225,6 @@ impl Streams {
                     link.queue.blocked = false;
                 } else if let Event::Down { .. } = event {
                     self.links.remove(&id);
-                    self.fallback.down(now, id);
                 }
                 Some(event)
             }
@@ -306,12 +244,11 @@ impl Streams {
     /// Makes a link of a connection. An accepted one has a `permit`.
     fn start(
         &mut self,
-        now: Instant,
-        link: LinkId,
         mut connection: Box<Connection>,
         udp: SocketAddr,
         permit: Option<Permit>,
     ) -> Event {
+        let link = self.free_id();
         let (peer, rtt, dialed) = (connection.peer, connection.rtt, permit.is_none());
         let transport = LinkTransport {
             kind: connection.kind,
@@ -326,7 +263,6 @@ impl Streams {
                 rtt,
             },
         );
-        self.fallback.up(now, link, peer, None);
         let notes = self.shared.notes.clone();
         while self.connections.try_join_next().is_some() {}
         self.connections.spawn(async move {

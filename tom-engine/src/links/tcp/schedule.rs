@@ -1,15 +1,15 @@
-//! Decides when to try TCP, and when to try UDP again. It does no I/O.
-//!
-//! Only the end that dialled a stream retries UDP. It has then dialled both links, so the engine keeps the newer
-//! one and closes the stream (RTE-29).
+//! When a dial over TCP is due, and when one over UDP.
 
-use std::collections::BTreeMap;
-use std::net::{IpAddr, SocketAddr};
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
 
+use tom_core::api::LinkId;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
-use tom_host::{AddressKind, may_be_dialled};
-use tom_quinn::LinkId;
+
+use super::TcpFallback;
+use crate::address::AddressKind;
 
 /// The head start of UDP.
 const HEAD_START: Span = Span::from_millis(500);
@@ -24,35 +24,6 @@ const UNSETTLED: Span = Span::from_secs(10);
 pub(super) const MAX_PEERS: usize = 512;
 /// TCP dials at a time. Others wait.
 pub(super) const MAX_DIALS: usize = 32;
-
-/// The addresses at which a node tries TCP when UDP gets no answer.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum TcpFallback {
-    /// None.
-    Off,
-    /// Public addresses of other machines.
-    #[default]
-    Public,
-    /// Private and loopback addresses too.
-    Any,
-}
-
-impl TcpFallback {
-    pub(super) fn covers(self, addr: SocketAddr) -> bool {
-        let ip = addr.ip().to_canonical();
-        let example = match ip {
-            IpAddr::V4(ip) => ip.is_documentation(),
-            IpAddr::V6(ip) => matches!(ip.segments(), [0x2001, 0xdb8, ..]),
-        };
-        may_be_dialled(addr, true)
-            && match self {
-                Self::Off => false,
-                Self::Public => AddressKind::of(ip).is_public() && !example,
-                Self::Any => true,
-            }
-    }
-}
 
 /// A dial that is due.
 #[derive(Debug, PartialEq, Eq)]
@@ -83,7 +54,7 @@ struct Wanted {
     state: State,
     /// The pause before the next TCP dial.
     pause: Span,
-    /// The engine has yet to hear that UDP failed.
+    /// The failure of UDP is not reported yet.
     udp_failed: bool,
 }
 
@@ -93,7 +64,7 @@ impl Wanted {
         self.pause = self.pause.times(2).min(TCP_LONGEST);
     }
 
-    /// `room`: another TCP dial may start. QUIC redials kept peers by itself.
+    /// `room`: another TCP dial may start. The transport redials kept peers by itself.
     fn due(&self, room: bool) -> Option<Instant> {
         match self.state {
             State::Waiting(at) => room.then_some(at),
@@ -104,18 +75,19 @@ impl Wanted {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Fallback {
-    pub(super) scope: TcpFallback,
+pub(crate) struct Schedule {
+    scope: TcpFallback,
     wanted: BTreeMap<PublicKey, Wanted>,
     /// The peer of every live link, and whether the link shows that UDP works.
     links: BTreeMap<LinkId, (PublicKey, bool)>,
-    dials: usize,
+    /// The peer of each TCP dial that the driver runs.
+    dials: Vec<PublicKey>,
     /// Until then, links may be left over from another network.
     settled: Option<Instant>,
 }
 
-impl Fallback {
-    pub(super) fn new(scope: TcpFallback) -> Self {
+impl Schedule {
+    pub(crate) fn new(scope: TcpFallback) -> Self {
         Self {
             scope,
             ..Self::default()
@@ -137,7 +109,13 @@ impl Fallback {
             }
             return;
         }
-        let covered = candidates.iter().any(|at| self.scope.covers(*at));
+        // Only the driver can tell which IPv4 address is behind one of NAT64.
+        let translated = |at: &SocketAddr| {
+            self.scope != TcpFallback::Off && AddressKind::of(at.ip()) == AddressKind::Nat64
+        };
+        let covered = candidates
+            .iter()
+            .any(|at| self.scope.covers(*at) || translated(at));
         let linked = self.is_linked(&peer);
         if !covered || self.wanted.len() >= MAX_PEERS || !kept && (linked || self.udp_works(now)) {
             return;
@@ -163,8 +141,8 @@ impl Fallback {
         self.settled.is_none_or(|at| now >= at) && self.links.values().any(|(_, works)| *works)
     }
 
-    /// A UDP dial has failed. Returns true if the engine is not to hear of it, because TCP is up or may yet be.
-    pub(super) fn absorbs_failure(&mut self, peer: &PublicKey) -> bool {
+    /// A UDP dial has failed. Returns true if that is not final, because TCP is up or may yet be.
+    pub(in crate::links) fn absorbs_failure(&mut self, peer: &PublicKey) -> bool {
         let Some(wanted) = self.wanted.get_mut(peer) else {
             return false;
         };
@@ -173,10 +151,18 @@ impl Fallback {
         wanted.udp_failed || matches!(wanted.state, State::Streaming { .. })
     }
 
-    /// A TCP dial has succeeded. Returns false if another link came first.
+    fn end_dial(&mut self, peer: &PublicKey) -> bool {
+        let at = self.dials.iter().position(|other| other == peer);
+        at.map(|at| self.dials.swap_remove(at)).is_some()
+    }
+
+    /// This end has dialled a stream. Returns false if that was a fallback, and another link came first.
     pub(super) fn connected(&mut self, now: Instant, peer: &PublicKey, link: LinkId) -> bool {
-        self.dials = self.dials.saturating_sub(1);
-        let unlinked = |it: &&mut Wanted| matches!(it.state, State::Dialling | State::Waiting(_));
+        if !self.end_dial(peer) {
+            return true;
+        }
+        let unlinked =
+            |wanted: &&mut Wanted| matches!(wanted.state, State::Dialling | State::Waiting(_));
         let Some(wanted) = self.wanted.get_mut(peer).filter(unlinked) else {
             return false;
         };
@@ -188,14 +174,14 @@ impl Fallback {
         true
     }
 
-    /// A TCP dial has failed. Returns true if UDP had failed before, so that the engine has to hear of it now.
+    /// A TCP dial has failed. Returns true if UDP had failed before, so that the failure is final.
     pub(super) fn failed(&mut self, now: Instant, peer: &PublicKey) -> bool {
-        self.dials = self.dials.saturating_sub(1);
+        self.end_dial(peer);
         let wanted = self.wanted.get_mut(peer);
-        let Some(wanted) = wanted.filter(|it| it.state == State::Dialling) else {
+        let Some(wanted) = wanted.filter(|wanted| wanted.state == State::Dialling) else {
             return false;
         };
-        let both = std::mem::take(&mut wanted.udp_failed);
+        let both = core::mem::take(&mut wanted.udp_failed);
         if wanted.kept {
             wanted.wait(now);
         } else {
@@ -215,8 +201,9 @@ impl Fallback {
         let works = udp.is_some_and(|at| self.scope.covers(at));
         if works && !self.udp_works(now) {
             self.settled = None;
-            self.wanted
-                .retain(|_, it| it.kept || it.udp_failed || !matches!(it.state, State::Waiting(_)));
+            self.wanted.retain(|_, wanted| {
+                wanted.kept || wanted.udp_failed || !matches!(wanted.state, State::Waiting(_))
+            });
             self.retry_udp(now.plus(HEAD_START));
         }
         self.links.insert(link, (peer, works));
@@ -237,7 +224,7 @@ impl Fallback {
         }
     }
 
-    pub(super) fn down(&mut self, now: Instant, gone: LinkId) {
+    pub(in crate::links) fn down(&mut self, now: Instant, gone: LinkId) {
         let Some((peer, _)) = self.links.remove(&gone) else {
             return;
         };
@@ -264,7 +251,7 @@ impl Fallback {
     }
 
     /// What was known of the old network no longer counts.
-    pub(super) fn network_changed(&mut self, now: Instant) {
+    pub(in crate::links) fn network_changed(&mut self, now: Instant) {
         self.settled = Some(now.plus(UNSETTLED));
         self.retry_udp(now);
         for wanted in self.wanted.values_mut() {
@@ -283,26 +270,29 @@ impl Fallback {
         }
     }
 
-    pub(super) fn deadline(&self) -> Option<Instant> {
-        let room = self.dials < MAX_DIALS;
-        self.wanted.values().filter_map(|it| it.due(room)).min()
+    pub(crate) fn deadline(&self) -> Option<Instant> {
+        let room = self.dials.len() < MAX_DIALS;
+        self.wanted
+            .values()
+            .filter_map(|wanted| wanted.due(room))
+            .min()
     }
 
     /// The dial that has been due longest. A TCP dial must end in `connected` or `failed`.
     pub(super) fn next(&mut self, now: Instant) -> Option<Dial> {
         let due = self.deadline().filter(|due| *due <= now)?;
-        let room = self.dials < MAX_DIALS;
+        let room = self.dials.len() < MAX_DIALS;
         let (peer, wanted) = self
             .wanted
             .iter_mut()
-            .find(|(_, it)| it.due(room) == Some(due))?;
+            .find(|(_, wanted)| wanted.due(room) == Some(due))?;
         if let State::Streaming { since, retry, .. } = &mut wanted.state {
             // A pause as long as the stream's age doubles each time.
             *retry = now.plus(now.since(*since).clamp(UDP_FIRST, UDP_LONGEST));
             return Some(Dial::Udp(*peer, wanted.candidates.clone()));
         }
         wanted.state = State::Dialling;
-        self.dials += 1;
+        self.dials.push(*peer);
         Some(Dial::Tcp(*peer, wanted.candidates.clone()))
     }
 }
