@@ -3,17 +3,18 @@
 //! A long datagram leaves as fragments, the last of which asks what is missing. Only the sender has a timer. Two
 //! datagrams at most are under way on a link, so a burst cannot outrun the receiver's socket.
 
+mod carrier;
 mod wire;
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::{vec, vec::Vec};
 
 use tom_core::api::LinkId;
-use tom_core::identity::Keys;
 use tom_core::time::{Instant, Span};
 
-use super::{Config, Endpoint, Sending};
+use super::{Config, Sending};
 use crate::links::MAX_FRAME;
+use carrier::Carrier;
 use wire::{Control, FEATURE, FRAGMENT_HEAD, Fragment, MAX_FRAGMENTS, edit_hellos, is_control};
 
 /// The long datagrams under way on one link, in each direction. Spec NLK-47.
@@ -87,10 +88,6 @@ pub(crate) struct Fragments {
     unblocked: Vec<LinkId>,
 }
 
-fn fragment_len(config: &Config) -> usize {
-    config.mtu() - FRAGMENT_HEAD
-}
-
 fn of_link<T>(
     all: &BTreeMap<(LinkId, u16), T>,
     link: LinkId,
@@ -100,14 +97,14 @@ fn of_link<T>(
 
 impl Outbound {
     /// Sends these fragments. The last one asks what is missing.
-    fn send<K: Keys>(
+    fn send(
         &self,
         now: Instant,
         (link, id): (LinkId, u16),
         bitmap: u64,
-        endpoint: &mut Endpoint<K>,
+        carrier: &mut impl Carrier,
     ) -> Sending {
-        let parts = self.bytes.chunks(fragment_len(endpoint.config()));
+        let parts = self.bytes.chunks(carrier.fragment_len());
         let count = u8::try_from(parts.len()).unwrap_or(u8::MAX);
         let mut sending = Sending::Gone;
         for (index, bytes) in (0..count)
@@ -123,7 +120,7 @@ impl Outbound {
                 asks,
                 bytes,
             };
-            sending = endpoint.send(now, link, &Control::Fragment(fragment).to_bytes());
+            sending = carrier.send(now, link, &Control::Fragment(fragment).to_bytes());
         }
         sending
     }
@@ -139,7 +136,7 @@ impl Fragments {
             complete: VecDeque::new(),
         };
         self.links.insert(link, state);
-        let longest = (MAX_FRAGMENTS * fragment_len(config)).min(MAX_FRAME as usize);
+        let longest = (MAX_FRAGMENTS * (config.mtu() - FRAGMENT_HEAD)).min(MAX_FRAME as usize);
         // The feature makes a HELLO one byte longer.
         (config.mtu() - 1, longest.max(config.max_frame()))
     }
@@ -159,33 +156,28 @@ impl Fragments {
     }
 
     /// Spec NLK-48.
-    pub(crate) fn say_closed<K: Keys>(
-        &self,
-        now: Instant,
-        link: LinkId,
-        endpoint: &mut Endpoint<K>,
-    ) {
+    pub(crate) fn say_closed(&self, now: Instant, link: LinkId, carrier: &mut impl Carrier) {
         if self
             .links
             .get(&link)
             .is_some_and(|state| state.supported != Some(false))
         {
-            let _found_out_by_silence = endpoint.send(now, link, &Control::Closed.to_bytes());
+            let _found_out_by_silence = carrier.send(now, link, &Control::Closed.to_bytes());
         }
     }
 
-    pub(crate) fn send<K: Keys>(
+    pub(crate) fn send(
         &mut self,
         now: Instant,
         link: LinkId,
         datagram: &[u8],
-        endpoint: &mut Endpoint<K>,
+        carrier: &mut impl Carrier,
     ) -> Sending {
-        if datagram.len() <= endpoint.config().max_frame() {
+        if datagram.len() <= carrier.max_frame() {
             let announcing = edit_hellos(datagram, |hello| hello.features |= FEATURE);
-            return endpoint.send(now, link, announcing.as_deref().unwrap_or(datagram));
+            return carrier.send(now, link, announcing.as_deref().unwrap_or(datagram));
         }
-        let count = datagram.len().div_ceil(fragment_len(endpoint.config()));
+        let count = datagram.len().div_ceil(carrier.fragment_len());
         let Some(state) = self.links.get_mut(&link).filter(|_| count <= MAX_FRAGMENTS) else {
             return Sending::Gone;
         };
@@ -199,7 +191,7 @@ impl Fragments {
             timeouts: 0,
             due: now.plus(state.timeout),
         };
-        let sending = outbound.send(now, key, outbound.bitmap, endpoint);
+        let sending = outbound.send(now, key, outbound.bitmap, carrier);
         // Without room it has left all the same, but is not repaired.
         if sending == Sending::Gone || self.outbound.len() >= CAPACITY {
             return sending;
@@ -212,15 +204,15 @@ impl Fragments {
         }
     }
 
-    pub(crate) fn receive<K: Keys>(
+    pub(crate) fn receive(
         &mut self,
         now: Instant,
         link: LinkId,
         datagram: &[u8],
-        endpoint: &mut Endpoint<K>,
+        carrier: &mut impl Carrier,
     ) -> Received {
         if !is_control(datagram) {
-            let limited = self.limit_hellos(link, datagram, endpoint.config());
+            let limited = self.limit_hellos(link, datagram, carrier.max_frame());
             return limited.map_or(Received::AsItCame, Received::Datagram);
         }
         match Control::parse(datagram) {
@@ -229,20 +221,21 @@ impl Fragments {
                     id, round, asks, ..
                 } = fragment;
                 let (bitmap, whole) = self.reassemble(link, fragment);
-                if (asks || whole.is_some()) && endpoint.has_room() {
+                if (asks || whole.is_some()) && carrier.has_room() {
                     let missing = Control::Missing { id, round, bitmap };
-                    let _asked_again = endpoint.send(now, link, &missing.to_bytes());
+                    let _asked_again = carrier.send(now, link, &missing.to_bytes());
                 }
                 let limited = |whole: Vec<u8>| {
-                    self.limit_hellos(link, &whole, endpoint.config())
+                    self.limit_hellos(link, &whole, carrier.max_frame())
                         .unwrap_or(whole)
                 };
                 return whole
+                    .filter(|whole| !is_control(whole))
                     .map(limited)
                     .map_or(Received::Nothing, Received::Datagram);
             }
             Some(Control::Missing { id, round, bitmap }) => {
-                self.repair(now, (link, id), round, bitmap, endpoint)
+                self.repair(now, (link, id), round, bitmap, carrier)
             }
             Some(Control::Closed) => return Received::Closed,
             None => {}
@@ -251,13 +244,13 @@ impl Fragments {
     }
 
     /// A peer without the feature takes only what fits a packet, whatever its HELLO says. Spec NLK-43.
-    fn limit_hellos(&mut self, link: LinkId, datagram: &[u8], config: &Config) -> Option<Vec<u8>> {
+    fn limit_hellos(&mut self, link: LinkId, datagram: &[u8], max_frame: usize) -> Option<Vec<u8>> {
         let state = self.links.get_mut(&link)?;
         edit_hellos(datagram, |hello| {
             if !*state.supported.get_or_insert(hello.features & FEATURE != 0) {
                 hello.max_frame = hello
                     .max_frame
-                    .min(u32::try_from(config.max_frame()).unwrap_or(u32::MAX));
+                    .min(u32::try_from(max_frame).unwrap_or(u32::MAX));
             }
             hello.features &= !FEATURE;
         })
@@ -319,13 +312,13 @@ impl Fragments {
     }
 
     /// Spec NLK-46.
-    fn repair<K: Keys>(
+    fn repair(
         &mut self,
         now: Instant,
         key: (LinkId, u16),
         round: u8,
         missing: u64,
-        endpoint: &mut Endpoint<K>,
+        carrier: &mut impl Carrier,
     ) {
         let (Some(outbound), Some(state)) =
             (self.outbound.get_mut(&key), self.links.get_mut(&key.0))
@@ -342,10 +335,7 @@ impl Fragments {
                 .times(2)
                 .clamp(SHORTEST_TIMEOUT, LONGEST_TIMEOUT);
         }
-        let count = outbound
-            .bytes
-            .len()
-            .div_ceil(fragment_len(endpoint.config()));
+        let count = outbound.bytes.len().div_ceil(carrier.fragment_len());
         outbound.bitmap = missing & u64::MAX >> (MAX_FRAGMENTS - count);
         outbound.round += 1;
         if outbound.bitmap == 0 || outbound.round == MAX_ROUNDS {
@@ -353,8 +343,8 @@ impl Fragments {
         }
         (outbound.asked_at, outbound.timeouts, outbound.due) = (now, 0, now.plus(state.timeout));
         // The peer decides how often this runs, so it must not add to a full queue.
-        if endpoint.has_room() {
-            let _repeated_after_a_timeout = outbound.send(now, key, outbound.bitmap, endpoint);
+        if carrier.has_room() {
+            let _repeated_after_a_timeout = outbound.send(now, key, outbound.bitmap, carrier);
         }
     }
 
@@ -368,7 +358,7 @@ impl Fragments {
     }
 
     /// Repeats unanswered questions.
-    pub(crate) fn tick<K: Keys>(&mut self, now: Instant, endpoint: &mut Endpoint<K>) {
+    pub(crate) fn tick(&mut self, now: Instant, carrier: &mut impl Carrier) {
         while let Some((&key, outbound)) = self
             .outbound
             .iter_mut()
@@ -385,9 +375,9 @@ impl Fragments {
             };
             state.timeout = state.timeout.times(2).min(LONGEST_TIMEOUT);
             outbound.due = now.plus(state.timeout);
-            if endpoint.has_room() {
+            if carrier.has_room() {
                 let _repeated_again =
-                    outbound.send(now, key, 1 << outbound.bitmap.ilog2(), endpoint);
+                    outbound.send(now, key, 1 << outbound.bitmap.ilog2(), carrier);
             }
         }
     }
