@@ -26,6 +26,7 @@ struct Host {
     engine: TestEngine,
     at: SocketAddr,
     disk: BTreeMap<StoreKey, (u32, Vec<u8>)>,
+    disk_hangs: bool,
     received: Vec<Vec<u8>>,
     events: Vec<Event>,
     replies: BTreeMap<RequestId, Result<Reply, RequestError>>,
@@ -86,6 +87,7 @@ impl Net {
                 engine,
                 at,
                 disk,
+                disk_hangs: false,
                 received,
                 events,
                 replies,
@@ -222,6 +224,7 @@ impl Host {
                 }
                 Output::Event(event) => self.events.push(event),
                 Output::Reply { id, result } => assert!(self.replies.insert(id, result).is_none()),
+                Output::Store { .. } if self.disk_hangs => {}
                 Output::Store {
                     key,
                     version,

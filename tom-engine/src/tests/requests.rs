@@ -86,6 +86,24 @@ fn a_broadcast_reaches_every_other_application() {
 }
 
 #[test]
+fn an_anchor_that_is_never_stored_fails_after_a_minute() {
+    let (mut net, mut config) = (network(), Config::default());
+    config.join.seeds = vec![peer(1)];
+    net.start(7, open().durable(true), config);
+    net.run(60);
+    net.host(7).disk_hangs = true;
+    let asked = net.now;
+    let request = json!({ "do": "set_anchor", "hex": "07".repeat(32), "unconfirmed": true });
+    let reply = ask(&mut net, 7, &request);
+    assert_eq!(
+        reply["error"],
+        RequestError::NotSigned.to_string(),
+        "{reply}"
+    );
+    assert_eq!(net.now.since(asked), Span::from_secs(60));
+}
+
+#[test]
 fn an_anchor_is_set_read_back_and_read_by_another() {
     let (net, state) = (&mut network(), "07".repeat(32));
     let set = ask(net, 2, &json!({ "do": "set_anchor", "hex": state }));
