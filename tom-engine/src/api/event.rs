@@ -1,12 +1,13 @@
 //! What a node reports by itself.
 
-use alloc::string::String;
+use alloc::{string::String, vec::Vec};
 
 use serde::Serialize;
 use tom_core::api::{self as core_api, LinkId};
 use tom_core::invariant::Bug;
 use tom_core::wire::MessageId;
 
+use super::reply::Relay;
 use super::{Address, Id, Role, State};
 
 /// Something that happened. In JSON it is an object with its name in the field `event`.
@@ -34,6 +35,16 @@ pub enum Event {
         id: MessageId,
         /// How many have shown that they have it.
         holders: u8,
+    },
+    /// A message has come whose sender asked for a trace, and relays have named themselves. Nothing verifies this.
+    #[non_exhaustive]
+    Traced {
+        /// The message.
+        id: Id,
+        /// Its sender.
+        from: Address,
+        /// The relays, in the order in which it passed them.
+        relays: Vec<Relay>,
     },
     /// A session is ready.
     #[non_exhaustive]
@@ -174,6 +185,7 @@ impl Event {
             Self::AnchorSet { version } => Core::AnchorSet { version },
             Self::Bug { bug } => Core::Bug(bug),
             Self::Unreachable { .. }
+            | Self::Traced { .. }
             | Self::StoreFails
             | Self::StoreWorks
             | Self::Missed { .. } => return None,

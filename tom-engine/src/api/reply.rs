@@ -120,6 +120,7 @@ replies! {
         passed_ms: Option<u64>,
     }
     /// A relay on a declared path.
+    #[derive(PartialEq, Eq)]
     Relay {
         /// The first four bytes of its handle.
         relay: Hex,

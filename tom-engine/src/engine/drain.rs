@@ -9,7 +9,7 @@ use tom_core::time::{Span, UnixTime};
 use tom_core::wire::{Candidates, Trace};
 
 use super::{Engine, Message, Output};
-use crate::api::Event;
+use crate::api::{Event, Id};
 
 impl<K: Keys> Engine<K> {
     /// The next thing to do. Call it until it returns `None`, and then send the [packets](Self::packets).
@@ -92,6 +92,14 @@ impl<K: Keys> Engine<K> {
         // Most messages live for as long as they can.
         let lifetime = self.node.settings().max_lifetime().as_secs();
         let trace = Trace::parse(message.declared_path);
+        let relays = trace.map_or(Vec::new(), |trace| trace.entries().collect());
+        if !relays.is_empty() {
+            self.outputs.push_back(Output::Event(Event::Traced {
+                id: Id(message.id.reference),
+                from: message.from.into(),
+                relays: relays.iter().copied().map(Into::into).collect(),
+            }));
+        }
         self.outputs.push_back(Output::Message(Message {
             id: message.id,
             from: message.from,
@@ -99,7 +107,7 @@ impl<K: Keys> Engine<K> {
             in_session: message.in_session,
             class: message.class,
             neighbour: message.neighbour,
-            relays: trace.map_or(Vec::new(), |trace| trace.entries().collect()),
+            relays,
             written: UnixTime::from_secs(ends.saturating_sub(lifetime).min(now)),
             ends: UnixTime::from_secs(ends),
             expiry: self.now.plus(Span::from_secs(ends.saturating_sub(now))),

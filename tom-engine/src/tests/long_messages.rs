@@ -85,3 +85,28 @@ fn a_link_that_is_closed_ends_at_once_on_both_sides() {
     net.run_until(1, |net| !net.is_linked(1, 2) && !net.is_linked(2, 1));
     net.run_until(40, |net| net.is_linked(1, 2));
 }
+
+#[test]
+fn only_a_traced_message_tells_its_recipient_of_the_relay() {
+    let mut net = line([true; 3]);
+    net.send(1, 3, b"plain");
+    let (now, traced) = (net.now, Outgoing::new(key(3), b"traced").trace(true));
+    let id = net.host(1).engine.send(now, traced).unwrap();
+    net.run_until(5, |net| net.hosts[&3].received.len() == 2);
+    let events = net.host(3).events.iter();
+    let traces: Vec<_> = events
+        .filter(|event| matches!(event, Event::Traced { .. }))
+        .collect();
+    let [
+        Event::Traced {
+            id: seen,
+            from,
+            relays,
+        },
+    ] = traces[..]
+    else {
+        panic!("{traces:?}");
+    };
+    assert_eq!((*seen, from.0, relays.len()), (id.into(), key(1), 1));
+    assert_eq!(relays[0].relay.0, key(2).handle().0[..4]);
+}
