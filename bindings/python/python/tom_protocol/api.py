@@ -340,6 +340,16 @@ class KeptEvent(TypedDict):
     holders: int  # How many have shown that they have it.
     id: Id  # The message.
 
+_TracedEvent = TypedDict("_TracedEvent", {
+    "event": Literal["traced"],
+    "from": Address,  # Its sender.
+    "id": Id,  # The message.
+    "relays": list[Relay],  # The relays, in the order in which it passed them.
+})
+
+class TracedEvent(_TracedEvent):
+    """A message has come whose sender asked for a trace, and relays have named themselves. Nothing verifies this."""
+
 class SessionEvent(TypedDict):
     """A session is ready."""
     event: Literal["session"]
@@ -408,6 +418,7 @@ class MissedEvent(TypedDict):
 Event: TypeAlias = (
     MessageEvent
     | KeptEvent
+    | TracedEvent
     | SessionEvent
     | NoPrekeyEvent
     | NeighbourUpEvent
