@@ -272,10 +272,14 @@ impl Connection {
     pub(super) async fn run(
         &mut self,
         link: LinkId,
-        orders: mpsc::UnboundedReceiver<Order>,
+        mut orders: mpsc::UnboundedReceiver<Order>,
         notes: Notes,
     ) {
-        let reason = match self.serve(link, orders, &notes).await {
+        // The engine greets a link that it wants. One that it closes instead must stay unconfirmed.
+        let Some(greeting) = orders.recv().await else {
+            return;
+        };
+        let reason = match self.serve(link, greeting, orders, &notes).await {
             Ok(()) => {
                 let _best_effort = timeout(LINGER, self.io.close()).await;
                 return;
@@ -295,22 +299,12 @@ impl Connection {
     async fn serve(
         &mut self,
         link: LinkId,
+        greeting: Order,
         mut orders: mpsc::UnboundedReceiver<Order>,
         notes: &Notes,
     ) -> io::Result<()> {
-        let (mut batch, mut datagram) = (Vec::new(), self.first.take());
+        let (mut batch, mut datagram) = (vec![greeting], self.first.take());
         loop {
-            if let Some(bytes) = datagram.take() {
-                notes
-                    .send(Note::Link(link, Event::Received { link, bytes }))
-                    .await;
-            }
-            // A peer that reads nothing must not hold a closed link open.
-            let free = !self.io.link.has_packets() || orders.is_closed();
-            tokio::select! {
-                read = self.io.step() => datagram = read?,
-                count = orders.recv_many(&mut batch, BATCH), if free => if count == 0 { return Ok(()) },
-            }
             for order in batch.drain(..) {
                 match order {
                     Order::Send(bytes, _room) => self.io.link.send(clock::now(), &bytes),
@@ -322,6 +316,17 @@ impl Connection {
                     }
                     Order::NetworkChanged => self.io.link.check_liveness(clock::now()),
                 }
+            }
+            if let Some(bytes) = datagram.take() {
+                notes
+                    .send(Note::Link(link, Event::Received { link, bytes }))
+                    .await;
+            }
+            // A peer that reads nothing must not hold a closed link open.
+            let free = !self.io.link.has_packets() || orders.is_closed();
+            tokio::select! {
+                read = self.io.step() => datagram = read?,
+                count = orders.recv_many(&mut batch, BATCH), if free => if count == 0 { return Ok(()) },
             }
         }
     }

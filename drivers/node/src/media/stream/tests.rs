@@ -5,7 +5,7 @@ use futures_util::{SinkExt, StreamExt};
 use tokio::net::TcpStream;
 use tokio_util::codec::Decoder;
 
-use super::connection::{Order, QUEUE_BYTES};
+use super::connection::{Ends, Order, QUEUE_BYTES};
 use super::listen::{MAX_CONNECTIONS, MAX_PER_SOURCE};
 use super::wire::{Cobs, MAX_PACKET};
 use super::*;
@@ -113,6 +113,41 @@ async fn one_listener_reads_each_framing_up_to_the_longest_packet() {
             assert_eq!(seen, kind);
             assert_eq!(wire.next().await.unwrap().unwrap(), packet(MAX_PACKET));
             assert!(wire.next().await.unwrap().is_err());
+        };
+        tokio::join!(client, server);
+    }
+}
+
+#[tokio::test]
+async fn a_stream_that_is_closed_before_its_first_datagram_is_no_link_at_the_other_end() {
+    let (listener, tls) = (listen::bind(HERE).unwrap(), tls::acceptor().unwrap());
+    let to = listener.local_addr().unwrap();
+    let (identity, now) = (Identity::from_seed([2; 32]), tom_host::clock::now());
+    let (peer, streams) = (identity.address(), Streams::unused());
+    let local = Local::new(identity, &Seed::new([2; 32]), now);
+    for greets in [true, false] {
+        let client = async {
+            let tcp = TcpStream::connect(to).await.unwrap();
+            let ends = Ends::prepare(&tcp, to).unwrap();
+            let wire = (wire::open(tcp, to, Tcp).await.unwrap(), Tcp);
+            let own = streams.shared.local.clone();
+            let mut connection = Connection::handshake(own, Some(peer), wire, ends)
+                .await
+                .unwrap();
+            let (mut queue, orders) = Queue::new();
+            if greets {
+                assert_eq!(queue.send(b"hello"), SendOutcome::Queued);
+            }
+            drop(queue);
+            let notes = streams.shared.notes.clone();
+            connection.run(LinkId(0), orders, notes).await;
+        };
+        let server = async {
+            let (tcp, remote) = listener.accept().await.unwrap();
+            let ends = Ends::prepare(&tcp, remote).unwrap();
+            let wire = wire::accept(tcp, &tls).await.unwrap();
+            let linked = Connection::handshake(local.clone(), None, wire, ends).await;
+            assert_eq!(linked.is_ok(), greets);
         };
         tokio::join!(client, server);
     }
