@@ -5,8 +5,9 @@
 //! disappear once there is a link. Friends are the exception. They are the people this node has written to or was
 //! invited by, and it dials them for as long as it runs. In a large ring, a single relayed message makes no friend.
 //!
-//! Groups with different seeds merge as soon as one node knows both. A node of the open network visits each of its
-//! seeds once, even if it has neighbours, and later an occasional known peer.
+//! Groups with different seeds merge once a node knows both: mostly within seconds, and otherwise in about ten minutes.
+//! A node of the open network visits each of its seeds once, even if it has neighbours, and later an occasional
+//! known peer.
 
 mod backoff;
 mod bridge;

@@ -1,4 +1,5 @@
 use super::*;
+use crate::Peer;
 use crate::api::request;
 
 fn invite(net: &mut Net, number: u8) -> String {
@@ -110,4 +111,36 @@ fn the_local_network_is_searched_once_a_seed_has_been_silent() {
     assert_eq!(now.as_millis(), 3_000);
     net.host(1).engine.found_nearby(now, peer(2));
     net.run_until(1, |net| net.is_linked(1, 2));
+}
+
+/// The keys decide how soon. If the newcomer finds both its homes in one group, the groups meet only when a member
+/// dials a node that it remembers. Spec RNG-15.
+#[test]
+fn two_groups_become_one_network_when_somebody_knows_both() {
+    // At private addresses, positions follow the keys.
+    let at = |number| SocketAddr::from(([192, 168, 0, number], 4433));
+    let join = |net: &mut Net, number: u8, seeds: &[u8]| {
+        let seeds = seeds.iter().map(|&seed| Peer::at(key(seed), &[at(seed)]));
+        let mut config = Config::default();
+        config.join.seeds = seeds.collect();
+        net.start_at(number, at(number), open(), config);
+        net.run(1);
+    };
+    for first in (1..70).step_by(7) {
+        let mut net = Net::new();
+        let [one, other] = [first..first + 3, first + 3..first + 6];
+        for group in [one.clone(), other.clone()] {
+            let seed = group.start;
+            group.for_each(|number| join(&mut net, number, &[seed]));
+        }
+        let have_met = |net: &Net| {
+            let is_linked = |a| other.clone().any(|b| net.is_linked(a, b));
+            one.clone().any(is_linked)
+        };
+        assert!(!have_met(&net));
+        join(&mut net, first + 6, &[one.start, other.start]);
+        net.run_until(15 * 60, have_met);
+        let id = net.send(one.end - 1, other.end - 1, b"hello");
+        net.run_until(30, |net| net.is_proven(one.end - 1, id));
+    }
 }
