@@ -31,7 +31,8 @@ fn talk(dir: &str, to: &str, from: usize, stop: &AtomicBool) -> usize {
     })
 }
 
-/// Waits until all others know where a machine is now. Its neighbours are told, and the rest have to ask.
+/// Waits until all others know where a machine is now. They ask, since only its neighbours are told, and in
+/// one datagram that can be lost while the link migrates.
 fn found_at(dirs: &[Dir], nodes: &[Node], who: u8, net: u8) {
     let (address, at) = (nodes[usize::from(who)].address(), address(who, net, 2));
     let handle = &status(&dirs[usize::from(who)])["handle"];
@@ -44,10 +45,11 @@ fn found_at(dirs: &[Dir], nodes: &[Node], who: u8, net: u8) {
                     .lines()
                     .find(|peer| peer.contains(address))
                     .unwrap_or_default();
-                if !record.contains(r#""near":true"#) {
+                let knows = record.contains(&at);
+                if !knows {
                     look_up(dir, handle);
                 }
-                record.contains(&at)
+                knows
             },
         );
     }

@@ -168,14 +168,16 @@ fn happen(dice: &mut Dice, friends: &mut [Friend], off: Duration) {
     }
 }
 
-/// So many friends who have joined the first one, and their addresses.
+/// So many friends, and their addresses. Each is invited by all earlier ones: the ring alone does not link two nodes
+/// that are not its members.
 fn meet(many: usize, friend: impl FnMut(usize) -> Friend) -> (Vec<Friend>, Vec<String>) {
     let mut friends: Vec<Friend> = (0..many).map(friend).collect();
-    friends[0].start(&[]);
-    let invite = friends[0].invite();
-    friends[1..]
-        .iter_mut()
-        .for_each(|it| it.start(&["--join", &invite]));
+    let mut invites: Vec<String> = Vec::new();
+    for friend in &mut friends {
+        let joins = invites.iter().flat_map(|invite| ["--join", invite]);
+        friend.start(&joins.collect::<Vec<_>>());
+        invites.push(friend.invite());
+    }
     let people: Vec<String> = friends.iter().map(|it| it.address.clone()).collect();
     wait_for("all are linked at first", || all_linked(&friends, &people));
     (friends, people)
