@@ -146,6 +146,7 @@ fn whoever_comes_back_calls_a_neighbour_that_has_given_it_up() {
         return;
     };
     let two = Two::new(&lab);
+    two.hear_each_other("before");
     lab.moves(0, 1);
     two.hear_each_other("after the move");
     lab.deafen(1, 0);
