@@ -9,8 +9,9 @@ from __future__ import annotations
 import secrets
 import sys
 from contextlib import ExitStack
+from functools import partial
 
-from seats import Missing, Python, Seat, Smol, Tom, linked
+from seats import Missing, Python, Seat, Smol, Tom, linked, report
 
 LENGTH = 60_000
 
@@ -34,18 +35,9 @@ def play(dialling: type[Seat], dialled: type[Seat]) -> None:
 
 
 def main() -> int:
-    failures = 0
     pairs: list[tuple[type[Seat], type[Seat]]] = [(Python, Tom), (Tom, Python), (Python, Smol), (Smol, Python)]
-    for dialling, dialled in pairs:
-        try:
-            play(dialling, dialled)
-            result = "proven"
-        except Missing as why:
-            print(why, file=sys.stderr)
-            failures += 1
-            result = "MISSING"
-        print(f"60 kB each way: {dialling.name} dials {dialled.name}: {result}", flush=True)
-    return 1 if failures else 0
+    results = [report(f"60 kB each way: {a.name} dials {b.name}", partial(play, a, b)) for a, b in pairs]
+    return 0 if all(results) else 1
 
 
 if __name__ == "__main__":

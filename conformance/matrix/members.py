@@ -13,9 +13,10 @@ import subprocess
 import sys
 import tempfile
 from contextlib import ExitStack
+from functools import partial
 from itertools import permutations
 
-from seats import BUILT, HERE, PATIENCE, Missing, Process, Wheel
+from seats import BUILT, HERE, PATIENCE, Missing, Process, Wheel, report
 
 LENGTH = 60_000
 
@@ -94,18 +95,12 @@ def play(first: type[Member], middle: type[Member], last: type[Member]) -> None:
 
 
 def main() -> int:
-    failures = 0
     kinds: list[type[Member]] = [Rust, C, Python]
-    for first, middle, last in permutations(kinds):
-        try:
-            play(first, middle, last)
-            result = "proven"
-        except Missing as why:
-            print(why, file=sys.stderr)
-            failures += 1
-            result = "MISSING"
-        print(f"60 kB: {first.__name__} and {last.__name__} join {middle.__name__}: {result}", flush=True)
-    return 1 if failures else 0
+    results = [
+        report(f"60 kB: {first.__name__} and {last.__name__} join {middle.__name__}", partial(play, first, middle, last))
+        for first, middle, last in permutations(kinds)
+    ]
+    return 0 if all(results) else 1
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """Three drivers in two languages as sender, relay and recipient, in all orders, over sockets on loopback.
 
 A writes to B over the relay, B writes back, the two find a direct link, and the relay goes: what A writes then has no
-other way. `long_frames.py` follows. Ends with 1 unless everything was proven to its sender and read by the application it was for.
+other way. Ends with 1 unless everything was proven to its sender and read by the application it was for.
 """
 
 from __future__ import annotations
@@ -11,7 +11,6 @@ import time
 from contextlib import ExitStack
 from itertools import permutations
 
-import long_frames
 from seats import Missing, Python, Seat, Smol, Tom, linked
 
 ROW = "{:9} {:9} {:9} {:>9} {:>6} {:>8} {:>8} {:>8}"
@@ -58,7 +57,6 @@ def play(order: tuple[type[Seat], ...]) -> bool:
 def main() -> int:
     print(ROW.format("A", "relay", "B", "delivered", "proven", "there", "back", "direct"))
     results = [play(order) for order in permutations((Tom, Smol, Python))]
-    results.append(long_frames.main() == 0)
     return 0 if all(results) else 1
 
 

@@ -198,3 +198,15 @@ def linked(one: Seat, other: Seat) -> None:
         one, other = other, one
     assert not isinstance(one, Smol)
     one.meet(other.address)
+
+
+def report(row: str, play: Callable[[], None]) -> bool:
+    """Plays a row, and prints and returns whether all of it was proven."""
+    try:
+        play()
+    except Missing as why:
+        print(why, file=sys.stderr)
+        print(f"{row}: MISSING", flush=True)
+        return False
+    print(f"{row}: proven", flush=True)
+    return True
