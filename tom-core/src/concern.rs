@@ -8,6 +8,7 @@
 //! | `session` | contacts and end-to-end keys | |
 //! | `routing` | next hops, relaying, return routes | |
 //! | `delivery` | outbox, inbox, retries, proofs | `session`, `routing` |
+//! | `flow` | shares of the room, a window for each recipient. Its state is in the entries of the two it borrows | `session`, `delivery` |
 //! | `open::peers` | peer records, dials | `routing` |
 //! | `open::neighbours` | active neighbours, their lists and budgets | |
 //! | `open::ring` | members, the choice of neighbours and of the next hop | `routing`, `peers`, `neighbours` |

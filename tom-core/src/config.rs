@@ -202,6 +202,9 @@ pub struct Settings {
     /// Hole punching. The driver must carry [`Check`](crate::api::Check)s, so it is off by default.
     #[cfg(feature = "open")]
     pub traversal: Option<TraversalSettings>,
+    /// Whether a full node keeps windows. The conformance profiles describe one that does not. Spec FLW-7.
+    #[cfg(feature = "named-draws")]
+    pub windows: bool,
 }
 
 impl Default for Settings {
@@ -223,6 +226,8 @@ impl Default for Settings {
             tell_seen: true,
             #[cfg(feature = "open")]
             traversal: None,
+            #[cfg(feature = "named-draws")]
+            windows: true,
         }
     }
 }
@@ -278,6 +283,15 @@ impl Settings {
     /// Whether the node forwards envelopes for others.
     pub(crate) const fn forwards(&self) -> bool {
         cfg!(feature = "relay") && !matches!(self.profile, Profile::Leaf)
+    }
+
+    /// Whether the node keeps a window for each recipient. Spec FLW-7.
+    pub(crate) const fn has_windows(&self) -> bool {
+        #[cfg(feature = "named-draws")]
+        if !self.windows {
+            return false;
+        }
+        cfg!(feature = "heap") && matches!(self.profile, Profile::Full)
     }
 
     /// Whether the node has traversal.

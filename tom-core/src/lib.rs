@@ -137,7 +137,7 @@
 //! | [`bounded`] | containers of fixed capacity |
 //!
 //! The protocol's logic is private, with one folder per concern: `session` (end-to-end keys),
-//! `delivery` (the state of each message), `routing` (the next hop), `neighbour` (HELLO, PING and
+//! `delivery` (the state of each message), `flow` (shares and windows), `routing` (the next hop), `neighbour` (HELLO, PING and
 //! time) and `open` (ring, custody, accounts and more). `dispatch` passes inputs to them and
 //! connects them. `src/concern.rs` defines what each concern offers, and which lower concerns it may
 //! borrow. The code cites the chapters and rules of the specification in `spec/`.
@@ -218,6 +218,7 @@ mod context;
 mod delivery;
 mod dispatch;
 mod egress;
+mod flow;
 mod legacy;
 mod neighbour;
 #[cfg_attr(not(feature = "open"), path = "open/stand_in.rs")]

@@ -87,6 +87,27 @@ impl Short {
     }
 }
 
+/// A moment to come in four bytes, also as an `Option`: for entries there are many of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Soon(NonZeroU32);
+
+impl Soon {
+    /// It repeats every 2^31 ms, which is 24 days.
+    const MASK: u32 = u32::MAX >> 1;
+
+    pub(crate) const fn new(at: Instant) -> Self {
+        Self(NonZeroU32::MIN.saturating_add(at.as_millis() as u32 & Self::MASK))
+    }
+
+    /// The time until then, if it was at most `longest` away when it was made. Zero once it has passed.
+    pub(crate) fn left(self, now: Instant, longest: Span) -> Span {
+        let left = (self.0.get() - 1).wrapping_sub(now.as_millis() as u32) & Self::MASK;
+        Some(Span(left.into()))
+            .filter(|left| *left <= longest)
+            .unwrap_or_default()
+    }
+}
+
 /// A past moment in six bytes without alignment: for entries there are many of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Past([u8; 6]);

@@ -22,6 +22,7 @@ mod examples;
 mod failover;
 mod finding_a_way;
 mod first_contact;
+mod flow;
 mod full_tables;
 mod gossip;
 mod idle_nodes;

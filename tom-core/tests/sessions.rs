@@ -96,7 +96,11 @@ fn late_message_of_an_old_epoch_is_opened_once() {
     }));
     village.send(0, 1, b"late");
     let late = village.carried(0).pop().expect("sent");
-    village.meddler = None;
+    // Only its retries have this length.
+    let len = late.len();
+    village.meddler = Some(Box::new(move |_, _, bytes| {
+        lose_envelopes(bytes, |envelope| carries(envelope) && envelope.len() == len);
+    }));
     for n in 0..300u16 {
         village.send(0, 1, &n.to_le_bytes());
         village.run(Span::from_millis(1));
@@ -118,11 +122,12 @@ fn window_bounds_what_is_under_way_in_a_session() {
     for (profile, window) in [(Profile::Leaf, 128), (Profile::Full, 1_024)] {
         let mut village = Village::new(3);
         let limits = crate::common::small()
-            .outbox(1_500)
-            .proofs(3_000)
+            .outbox(2_000)
+            .proofs(4_000)
             .jobs(8_192)
             .blocks(4_096);
-        village.add_with(Settings::default(), limits);
+        // A full node would stop earlier. Spec FLW-7.
+        village.add_with(Settings::default().profile(Profile::Relay), limits);
         village.add(Settings::default().profile(profile));
         village.link(0, 1, Wire::default());
         village.run(Span::from_millis(100));

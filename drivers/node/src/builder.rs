@@ -67,6 +67,24 @@ pub struct Builder {
     radio: Option<(PathBuf, crate::RNodeSettings)>,
 }
 
+/// One party gets three quarters of a table. These let it have what the named size holds in all.
+fn default_capacities() -> Capacities {
+    if flavour::ROUTER {
+        Capacities::router()
+            .outbox(688)
+            .proofs(1_376)
+            .inbox(688)
+            .jobs(3_200)
+    } else {
+        Capacities::desktop()
+            .outbox(1_536)
+            .proofs(3_072)
+            .inbox(1_536)
+            .jobs(10_240)
+            .blocks(12_288)
+    }
+}
+
 impl Default for Builder {
     fn default() -> Self {
         Self {
@@ -79,11 +97,7 @@ impl Default for Builder {
             patience: Duration::from_secs(10),
             advertise: Advertise::Found,
             connectivity: Connectivity::default(),
-            capacities: if flavour::ROUTER {
-                Capacities::router()
-            } else {
-                Capacities::desktop()
-            },
+            capacities: default_capacities(),
             settings: Settings::default(),
             open: None,
             name: None,
@@ -233,7 +247,8 @@ impl Builder {
         self
     }
 
-    /// The capacities of the engine's tables, and so its memory. Default: [`Capacities::desktop`].
+    /// The capacities of the engine's tables, and so its memory. Default: [`Capacities::desktop`], with half
+    /// as much room again for messages.
     #[must_use]
     pub fn capacities(mut self, capacities: Capacities) -> Self {
         self.capacities = capacities;

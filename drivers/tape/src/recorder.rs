@@ -279,11 +279,13 @@ impl Recorder {
     }
 }
 
+/// A node keeps the name of its size if it only has more or less room for messages.
 fn name(limits: &Capacities) -> &'static str {
-    match *limits {
-        of if of == Capacities::desktop() => "desktop",
-        of if of == Capacities::server() => "server",
-        of if of == Capacities::minimum() => "minimum",
+    let peers = |of: Capacities| (of.links, of.contacts, of.sessions, of.routes);
+    match peers(*limits) {
+        of if of == peers(Capacities::desktop()) => "desktop",
+        of if of == peers(Capacities::server()) => "server",
+        of if of == peers(Capacities::minimum()) => "minimum",
         _ => "other",
     }
 }

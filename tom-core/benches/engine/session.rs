@@ -27,7 +27,7 @@ fn pair(payload: usize) -> Two {
     let mut b = node(11, quiet, crowded(), now);
     crowd(&mut a, now);
     crowd(&mut b, now);
-    fill_opened(&mut b, now, 4_000);
+    fill_opened(&mut b, now, 3_500);
     let mut two = Two::new(a, b, now, payload);
     two.connect();
     for n in 0..scaled(WAITING) {

@@ -291,9 +291,13 @@ pub(crate) fn fill_opened(node: &mut Node<Heap>, now: Instant, entries: u32) {
     }
 }
 
-/// Capacities for a node with many contacts.
+/// Capacities for a node with many contacts, whose waiting messages leave the others a full share.
 pub(crate) fn crowded() -> Capacities {
-    Capacities::desktop().contacts(16_384).sessions(16_384)
+    Capacities::desktop()
+        .contacts(16_384)
+        .sessions(16_384)
+        .outbox(1_536)
+        .proofs(3_072)
 }
 
 /// Capacities for a new node.

@@ -7,6 +7,7 @@ use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, WORK};
 use crate::egress::LocalJob;
+use crate::flow::SendQueue;
 use crate::session;
 use crate::time::Span;
 use crate::wire::{MAX_ATTEMPT, MessageId};
@@ -26,6 +27,13 @@ impl Tables<'_> {
         if let Some(sid) = message.session {
             let _outdated = session.settled(sid, None, false);
         }
+        SendQueue::leave(
+            cx,
+            self,
+            &mut session.contacts,
+            message.contact,
+            message.position,
+        );
         session.contacts.unpin(message.contact);
         if message.purpose == Purpose::Application {
             cx.stats.expired += 1;

@@ -14,6 +14,7 @@ mod expiry;
 mod inbox;
 mod outbox;
 mod persist;
+mod prove;
 mod receipts;
 mod receive;
 pub(crate) mod record;
@@ -24,8 +25,9 @@ mod transmit;
 
 pub(crate) use expiry::end_of;
 pub(crate) use inbox::{Again, DecryptedEntry, DeliveredEntry, InboxEntry, Seen};
-pub(crate) use outbox::{Found, Message, NotProven, Proof, Purpose, Settled, keep_until};
+pub(crate) use outbox::{Found, Message, Proof, Purpose, keep_until};
 pub(crate) use persist::{OFFER_AGAIN, outbox_key};
+pub(crate) use prove::{NotProven, Settled};
 pub(crate) use receive::{Receipt, acknowledge};
 pub(crate) use retry::RetryCause;
 pub(crate) use track::SEAL_OVERHEAD;

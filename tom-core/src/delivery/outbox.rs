@@ -4,6 +4,7 @@ use super::Tables;
 use crate::api::MessageState;
 use crate::bounded::{Chain, Idx};
 use crate::egress::LinkRef;
+use crate::flow::{IfHeap, Position};
 use crate::report::Transmissions;
 use crate::session::{ContactRef, Recover};
 use crate::time::{Instant, Span};
@@ -56,7 +57,7 @@ pub(crate) struct Message {
     pub(crate) hurried: u8,
     /// Waiting in a link's queue.
     pub(crate) queued: bool,
-    /// Whether it waits for a session, being too long for a 0-RTT message.
+    /// Whether it is not sealed yet: it waits for the window, or is too long for a 0-RTT message.
     pub(crate) held: bool,
     /// Whether a read receipt arrived before the proof.
     pub(crate) read: bool,
@@ -67,6 +68,7 @@ pub(crate) struct Message {
     pub(crate) version: u32,
     pub(crate) accepted: Instant,
     pub(crate) attempts: Transmissions,
+    pub(crate) position: IfHeap<Position>,
 }
 
 impl Message {
@@ -129,27 +131,6 @@ impl Proof {
 
 keyed! { Proof, |proof| -> [u8; 8] { proof.reference.0 } }
 
-/// A message that a proof settled.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Settled {
-    pub(crate) id: MessageId,
-    pub(crate) contact: ContactRef,
-    pub(crate) purpose: Purpose,
-    /// The session and counter it was sealed with.
-    pub(crate) session: Option<(Sid, u32)>,
-    /// The out-link of the last attempt.
-    pub(crate) link: Option<LinkRef>,
-    pub(crate) round_trip: Option<Span>,
-    pub(crate) accepted: Instant,
-    pub(crate) envelope: Option<Chain>,
-    /// The recipient had said that it was read.
-    pub(crate) read: bool,
-    /// The proof was for the envelope last under way, so its counter was seen.
-    pub(crate) current: bool,
-    /// It had already been reported as expired.
-    pub(crate) late: bool,
-}
-
 /// What a reference names.
 pub(crate) enum Found {
     /// A message under way.
@@ -187,9 +168,13 @@ impl Tables<'_> {
         if fits {
             return named;
         }
-        let mut outbox = self.outbox.iter().filter(|(_, message)| live(message));
+        // A message that was just sealed again is the newest.
+        let mut outbox =
+            core::iter::successors(self.outbox.newest(), |idx| self.outbox.before(*idx));
         let mut proofs = self.proofs.iter().filter(|(_, proof)| ended(proof));
-        let live = outbox.next().map(|(idx, _)| Found::Live(idx));
+        let live = outbox
+            .find(|idx| self.outbox.get(*idx).is_some_and(live))
+            .map(Found::Live);
         live.or_else(|| proofs.next().map(|(idx, _)| Found::Past(idx)))
     }
 
@@ -220,6 +205,7 @@ impl Tables<'_> {
             sends: message.sends,
             envelope: message.envelope,
             read: message.read,
+            position: message.position,
         };
         let proof = Proof {
             reference: message.reference,
@@ -260,105 +246,12 @@ impl Tables<'_> {
             self.proofs.discard(idx);
         }
     }
-
-    /// Checks an ACK secret for one of our envelopes, and settles its message. Spec DLV-1, CON-8.
-    ///
-    /// Fails if the secret is wrong or the message is already settled.
-    pub(crate) fn prove(
-        &mut self,
-        found: &Found,
-        secret: &Secret,
-        now: Instant,
-    ) -> Result<Settled, NotProven> {
-        use subtle::ConstantTimeEq;
-        match *found {
-            Found::Live(idx) => {
-                let message = self.outbox.get(idx).ok_or(NotProven::Repeat)?;
-                if !bool::from(message.secret.0.ct_eq(&secret.0)) && !planted!(StaleAck) {
-                    return Err(NotProven::Wrong);
-                }
-                self.settle(idx, MessageState::Delivered, now)
-                    .ok_or(NotProven::Repeat)
-            }
-            Found::Past(idx) => {
-                let proof = self.proofs.get(idx).ok_or(NotProven::Repeat)?;
-                if !bool::from(proof.secret.0.ct_eq(&secret.0)) {
-                    return Err(NotProven::Wrong);
-                }
-                // A proof of any of its envelopes settles the message.
-                match self.find_id(proof.id).ok_or(NotProven::Repeat)? {
-                    Found::Live(live) => self
-                        .settle(live, MessageState::Delivered, now)
-                        .map(|settled| Settled {
-                            current: false,
-                            ..settled
-                        })
-                        .ok_or(NotProven::Repeat),
-                    Found::Past(_) if planted!(StaleAck) => {
-                        let next = self.outbox.oldest().ok_or(NotProven::Repeat)?;
-                        self.settle(next, MessageState::Delivered, now)
-                            .ok_or(NotProven::Repeat)
-                    }
-                    Found::Past(last) => self.settle_late(last).ok_or(NotProven::Repeat),
-                }
-            }
-        }
-    }
-
-    /// A proof came for a message that had been reported as expired.
-    fn settle_late(&mut self, idx: Idx) -> Option<Settled> {
-        let proof = self.proofs.get_mut(idx)?;
-        if proof.end != Some(MessageState::Expired) {
-            return None;
-        }
-        proof.end = Some(MessageState::Delivered);
-        Some(Settled {
-            id: proof.id,
-            contact: proof.contact,
-            purpose: proof.purpose,
-            session: None,
-            link: None,
-            round_trip: None,
-            accepted: proof.accepted,
-            envelope: None,
-            read: false,
-            current: false,
-            late: true,
-        })
-    }
-
-    /// Settles a live message as delivered or read.
-    pub(crate) fn settle(
-        &mut self,
-        idx: Idx,
-        state: MessageState,
-        now: Instant,
-    ) -> Option<Settled> {
-        let ended = self.end(idx, state, now)?;
-        Some(Settled {
-            id: ended.id,
-            contact: ended.contact,
-            purpose: ended.purpose,
-            session: ended.session.zip(ended.n),
-            link: ended.link,
-            // An ACK does not say which of several copies it answers.
-            round_trip: ended
-                .sent
-                .filter(|_| ended.sends == 1)
-                .map(|sent| now.since(sent)),
-            accepted: ended.accepted,
-            envelope: Some(ended.envelope),
-            read: ended.read,
-            current: true,
-            late: false,
-        })
-    }
 }
 
 /// What the caller needs to clean up after a message has ended.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Ended {
-    accepted: Instant,
+    pub(super) accepted: Instant,
     pub(crate) id: MessageId,
     pub(crate) contact: ContactRef,
     pub(crate) purpose: Purpose,
@@ -370,20 +263,12 @@ pub(crate) struct Ended {
     pub(crate) sends: u32,
     pub(crate) envelope: Chain,
     pub(crate) read: bool,
+    pub(crate) position: IfHeap<Position>,
 }
 
 /// Until when, in Unix seconds, a proof of a message with this expiry is kept. Spec DLV-4.
 pub(crate) fn keep_until(expiry: u32) -> u64 {
     u64::from(expiry) + crate::config::MAX_LIFE.as_secs()
-}
-
-/// Why a secret settled nothing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NotProven {
-    /// It is not the envelope's secret.
-    Wrong,
-    /// The message was settled before.
-    Repeat,
 }
 
 #[cfg(test)]

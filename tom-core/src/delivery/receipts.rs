@@ -42,6 +42,7 @@ impl Tables<'_> {
             message.taken = true;
             let (rounds, dst) = (u32::from(message.rounds), message.contact.handle);
             let (hastened, patience) = (message.hastened, message.patience(cx));
+            let waits = message.position.waits();
             let sent = message.sent.unwrap_or(now);
             message.attempts.taken(now.since(sent));
             cx.out.saw_rtt(at, sent, now);
@@ -51,8 +52,8 @@ impl Tables<'_> {
             if peer != Some(dst) {
                 self.tell_state(cx, idx, MessageState::Relayed);
             }
-            // Do not postpone a retry that was brought forward (DLV-13).
-            if hastened {
+            // Do not postpone a retry that was brought forward (DLV-13), or that is due already.
+            if hastened || waits {
                 continue;
             }
             let rtt = routing.rtt(dst, at.id);

@@ -9,7 +9,7 @@ use crate::egress::{LinkJob, LinkRef, LocalJob, Prepared};
 use crate::error::{DropReason, Misuse, Refusal};
 use crate::session::ContactRef;
 use crate::wire::{NackCode, Reference, Secret};
-use crate::{routing, session};
+use crate::{flow, routing, session};
 
 /// An authenticated message and what its acknowledgement needs. Spec CNT-4, CNT-6.
 #[derive(Clone, Copy, Debug)]
@@ -47,6 +47,19 @@ impl Tables<'_> {
         trace: &Trace,
     ) -> Step {
         let arrival = receipt.arrival;
+        // In a session this is checked before the counter is spent.
+        if !receipt.in_session
+            && !flow::admits_incoming(
+                &cx.out,
+                self,
+                &mut session.contacts,
+                receipt.contact,
+                body.len(),
+            )
+        {
+            cx.nack(arrival, NackCode::Full, 0);
+            return Err(DropReason::InboxFull.into());
+        }
         let payload = cx.out.pool.store(&[body]).ok_or(DropReason::InboxFull)?;
         let entry = InboxEntry {
             id: receipt.id,
@@ -83,10 +96,11 @@ impl Tables<'_> {
         session: &mut session::Tables<'_>,
         entry: InboxEntry,
     ) -> Option<Idx> {
-        let contact = entry.contact;
+        let (contact, blocks) = (entry.contact, entry.payload.blocks());
         match self.inbox.insert(entry) {
             Ok(idx) => {
                 session.contacts.pin(contact);
+                flow::on_received(&mut cx.out, &mut session.contacts, contact, blocks);
                 Some(idx)
             }
             Err(entry) => {
@@ -147,6 +161,12 @@ impl Tables<'_> {
         let entry = self.inbox.remove(idx).ok_or(unknown)?;
         cx.out.pool.free(entry.payload);
         session.contacts.unpin(entry.contact);
+        flow::on_confirmed(
+            &mut cx.out,
+            &mut session.contacts,
+            entry.contact,
+            entry.payload.blocks(),
+        );
         if planted!(SkipDedup) {
             let decrypted = self.decrypted.find(&entry.reference.0);
             let _gone = decrypted.map(|idx| self.decrypted.discard(idx));

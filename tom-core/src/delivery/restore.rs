@@ -5,6 +5,7 @@ use crate::api::{LinkId, MessageState};
 use crate::bounded::Idx;
 use crate::context::{BAD, Context, Step};
 use crate::egress::{LinkRef, LocalJob};
+use crate::flow::{IfHeap, SendQueue};
 use crate::report::Transmissions;
 use crate::session;
 use crate::session::Recover;
@@ -65,6 +66,7 @@ impl Tables<'_> {
             version,
             accepted: cx.now,
             attempts: Transmissions::default(),
+            position: IfHeap::default(),
         };
         let idx = match self.outbox.insert(message) {
             Ok(idx) => idx,
@@ -74,6 +76,7 @@ impl Tables<'_> {
             }
         };
         session.contacts.pin(contact);
+        SendQueue::enter(cx, self, &mut session.contacts, idx, None);
         self.wake_at(cx, idx, Span::ZERO);
 
         Ok(Some(restored.id))

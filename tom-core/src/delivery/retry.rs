@@ -64,9 +64,11 @@ impl Tables<'_> {
     /// first copy's link was lost, the retry is immediate. Spec DLV-13.
     pub(crate) fn hasten(&mut self, cx: &Context<'_>, idx: Idx, cause: RetryCause) {
         let waiting = self.outbox.get_mut(idx);
-        let Some(message) = waiting.filter(|message| !message.queued) else {
+        let Some(message) = waiting.filter(|message| !message.queued && !message.position.waits())
+        else {
             return;
         };
+        message.position.note_lost();
         let at_once = message.awaits_route || (cause == RetryCause::LinkDown && message.sends == 1);
         let sent = message.sent.filter(|_| !at_once);
         let at = sent.map_or(cx.now, |sent| sent.plus(EVENT_RETRY).max(cx.now));
@@ -148,7 +150,7 @@ impl Tables<'_> {
             if self
                 .outbox
                 .get(idx)
-                .is_some_and(|m| m.held && m.contact == at)
+                .is_some_and(|m| m.held && m.contact == at && !m.position.waits())
             {
                 self.timers.set(idx, cx.now);
             }

@@ -75,6 +75,7 @@ pub(super) fn message(n: u8) -> Message {
         version: 0,
         accepted: now(0),
         attempts: Transmissions::default(),
+        position: crate::flow::IfHeap::default(),
     }
 }
 

@@ -7,6 +7,7 @@ use crate::context::{Context, Fault, full};
 use crate::crypto::Suite;
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::TableName;
+use crate::flow::{IfHeap, Position, SendQueue};
 use crate::report::Transmissions;
 use crate::session;
 use crate::session::{Recover, SealRequest, Sealed};
@@ -68,12 +69,15 @@ impl Tables<'_> {
             version: carried.version,
             accepted: carried.accepted,
             attempts: carried.attempts,
+            position: IfHeap::default(),
         };
         match self.outbox.insert(message) {
             Ok(idx) => {
                 if fresh {
                     session.contacts.pin(request.contact);
                 }
+                let old = (!fresh).then_some(carried.position);
+                SendQueue::enter(cx, self, &mut session.contacts, idx, old);
                 Ok(idx)
             }
             Err(message) => {
@@ -161,10 +165,11 @@ impl Tables<'_> {
             version: old.version.wrapping_add(1),
             accepted: old.accepted,
             attempts: core::mem::take(&mut old.attempts),
+            position: old.position,
         };
         let proof = Proof::of(old, old.reference, old.secret);
         let (contact, purpose, held) = (old.contact, old.purpose, old.held);
-        let (sid, envelope) = (old.session, old.envelope);
+        let (sid, envelope, position) = (old.session, old.envelope, old.position);
         // Drop it in place, so that no move leaves a copy of its keys.
         self.outbox.discard(idx);
         if let Some(sid) = sid {
@@ -190,6 +195,7 @@ impl Tables<'_> {
                 true
             }
             Err(_) => {
+                SendQueue::leave(cx, self, &mut session.contacts, contact, position);
                 session.contacts.unpin(contact);
                 cx.bug(crate::invariant::Bug::RoomVanished);
                 false
@@ -210,6 +216,7 @@ pub(crate) struct Carried {
     version: u32,
     accepted: Instant,
     attempts: Transmissions,
+    position: IfHeap<Position>,
 }
 
 impl Carried {
@@ -225,6 +232,7 @@ impl Carried {
             version: 1,
             accepted: now,
             attempts: Transmissions::default(),
+            position: IfHeap::default(),
         }
     }
 }

@@ -60,7 +60,7 @@ impl Tables<'_> {
             let message = self
                 .outbox
                 .get(idx)
-                .filter(|message| message.link == Some(at));
+                .filter(|message| message.link == Some(at) && !message.position.waits());
             if let Some(wait) = message.map(|message| message.patience(cx)) {
                 self.wake_at(cx, idx, wait);
             }
@@ -133,6 +133,7 @@ impl Tables<'_> {
             cx.stats.retries += 1;
         }
         message.count();
+        message.position.note_sent();
         message.sent = Some(now);
         let direct = peer == Some(message.contact.handle);
         message.attempts.add(

@@ -1,8 +1,8 @@
 //! ACK, RESP, NACK and PASSED: for a message of this node, or on their return route. Spec:
 //! delivery, "States"; routing, "Return routes"; session, "Answer".
 
-use super::World;
 use super::door::{Door, Prekeys, Relaying, Traversal};
+use super::{World, flow};
 use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
 use crate::concern::Inputs;
@@ -11,6 +11,7 @@ use crate::crypto::Suite;
 use crate::delivery::{Found, NotProven, Purpose, Settled, outbox_key};
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::DropReason;
+use crate::flow::SendQueue;
 use crate::identity::Keys;
 use crate::open::Concerns;
 use crate::session::ContactRef;
@@ -75,6 +76,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
         }
         if !settled.late {
+            let queue = SendQueue::of(
+                &mut self.delivery,
+                &mut self.session.contacts,
+                settled.contact,
+            );
+            if let Some((old, mut queue)) = settled.position.get().zip(queue) {
+                queue.on_proof(&mut self.cx, &settled, *old);
+            }
             self.session.contacts.unpin(settled.contact);
         }
         let dst = settled.contact.handle;
@@ -108,6 +117,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.cx
                 .out
                 .push_local(LocalJob::Forget(outbox_key(settled.id)));
+        }
+        if flow::queue(self, settled.contact).is_some_and(|queue| queue.first_waiting().is_some()) {
+            flow::release(self, settled.contact);
         }
     }
 
@@ -145,7 +157,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.session.persist(&mut self.cx, answered.sid);
         }
         self.send_signal(answered.contact);
-        self.delivery.session_ready(&self.cx, answered.contact);
+        flow::session_ready(self, answered.contact);
         Ok(None)
     }
 
@@ -170,10 +182,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let Found::Live(idx) = found else {
             return Err(DropReason::BadNack.into());
         };
-        let message = self.delivery.outbox.get(idx).ok_or(DropReason::BadNack)?;
+        let message = self
+            .delivery
+            .outbox
+            .get_mut(idx)
+            .ok_or(DropReason::BadNack)?;
         if message.sends == 0 || message.link.is_none_or(|last| last.id != link.id) {
             return Err(DropReason::BadNack.into());
         }
+        message.position.note_lost();
         let (contact, dst) = (message.contact, message.contact.handle);
         let in_session = message.session.is_some();
         match code {
@@ -197,6 +214,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             NackCode::TooBig | NackCode::Full | NackCode::NoRoute => {
                 self.routing.failed(dst, link, code == NackCode::NoRoute);
+                let queue = flow::queue(self, contact).filter(|_| code == NackCode::Full);
+                if queue.and_then(|mut queue| queue.on_full(idx)).is_some() {
+                    flow::let_wait(self, idx);
+                }
                 self.delivery.hasten_elsewhere(&self.cx, idx, link.id);
                 Ok(None)
             }

@@ -1,15 +1,16 @@
 //! A message's next transmission: it needs a route, and perhaps a session. Spec: delivery, "Sending";
 //! routing, "Choice".
 
-use super::World;
 use super::door::{Relaying, Traversal};
 use super::send::Post;
+use super::{World, flow};
 use crate::bounded::Idx;
 use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::{FRAMING, OFFER_AGAIN, Purpose, RetryCause, attempts_spent, end_of};
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::DropReason;
+use crate::flow::SendQueue;
 use crate::identity::{Keys, PublicKey};
 use crate::routing::{Asker, Choice, Outcome, RouteQuery};
 use crate::session::ContactRef;
@@ -32,6 +33,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.delivery.expire(&mut self.cx, &mut self.session, idx);
             return;
         }
+        if message.position.waits() {
+            let to = message.contact;
+            flow::let_wait(self, idx);
+            return flow::release(self, to);
+        }
         if !message.durable {
             // Storage did not take its record yet: offer it again.
             let id = message.reference;
@@ -50,10 +56,25 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let (contact, attempt, asked) = (message.contact, message.attempt, message.awaits_route);
         let waited = message.sent.is_some() && !message.awaits_route && attempt > 0;
         let (last, deaf) = (message.link.filter(|_| waited), !message.taken);
+        let mut waits = false;
+        if let Some(mut queue) =
+            SendQueue::of(&mut self.delivery, &mut self.session.contacts, contact)
+        {
+            if let Some(until) = queue.on_its_way_until(&self.cx, idx) {
+                return self
+                    .delivery
+                    .wake_at(&self.cx, idx, until.since(self.cx.now));
+            }
+            waits = queue.on_timeout(&self.cx, idx);
+        }
         if let Some(link) = last {
             self.routing.failed(contact.handle, link, deaf);
         }
         self.delivery.set_awaits_route(idx, false);
+        if waits {
+            flow::let_wait(self, idx);
+            return flow::release(self, contact);
+        }
         if attempts_spent(attempt) {
             if self.reseal(idx) {
                 return;
@@ -85,8 +106,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.delivery.wake_at(&self.cx, idx, OFFER_AGAIN);
             return;
         }
+        if message.position.waits() {
+            let to = message.contact;
+            flow::let_wait(self, idx);
+            return flow::wake(self, to);
+        }
         if message.held {
-            self.request_session(idx);
+            self.release_held(idx);
             return;
         }
         if message.direct_only(&self.cx) {
@@ -146,9 +172,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .session
             .carries(self.cx.now, self.cx.config, contact, length)
             .is_some();
-        if !(ready && self.reseal(idx)) {
-            self.request_session(idx);
+        if ready && self.reseal(idx) {
+            return;
         }
+        let now = self.cx.now;
+        let too_long = !ready && self.session.sending(now, self.cx.config, contact).is_some();
+        if let Some(mut queue) = flow::queue(self, contact).filter(|_| too_long) {
+            queue.exempt(now, idx);
+        }
+        self.request_session(idx);
     }
 
     /// Sends an empty 0-RTT message to get a session for a long message. Spec DLV-24.

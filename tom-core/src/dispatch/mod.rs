@@ -5,6 +5,7 @@
 
 mod answer;
 mod door;
+mod flow;
 mod frames;
 mod introduce;
 mod launch;
@@ -80,8 +81,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 Ok(None)
             }
             Input::Taken(id) => {
-                self.delivery
-                    .confirm(&mut self.cx, &mut self.session, &self.routing, id)
+                let step =
+                    (self.delivery).confirm(&mut self.cx, &mut self.session, &self.routing, id);
+                flow::resume_sender(self);
+                step
             }
             Input::Restored(_) if cfg!(not(feature = "records")) => {
                 Err(Refusal::Misuse(Misuse::BadRecord).into())

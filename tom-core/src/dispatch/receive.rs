@@ -10,6 +10,7 @@ use crate::crypto::{self, Suite};
 use crate::delivery::{DecryptedEntry, Receipt, Seen, acknowledge};
 use crate::egress::{Queue, SessionJob};
 use crate::error::DropReason;
+use crate::flow;
 use crate::identity::Keys;
 use crate::open::Concerns;
 use crate::session::{DataRefused, Decrypted};
@@ -30,7 +31,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         self.delivery
             .room_to_receive(&mut self.cx, arrival, bytes.len())?;
-        if !self.delivery.decrypted_room(None) {
+        // With shares it is decrypted all the same, since its sender needs a session. Spec FLW-6.
+        if !self.delivery.decrypted_room(None)
+            && flow::admits_zero_rtt(&self.delivery, false).is_none()
+        {
             self.cx.nack(arrival, NackCode::Full, 0);
             return Err(DropReason::OpenedFull.into());
         }
@@ -64,7 +68,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         self.cx.stats.seals_opened += 1;
         if decrypted.answer.is_some() {
-            self.delivery.session_ready(&self.cx, decrypted.contact);
+            super::flow::session_ready(self, decrypted.contact);
         }
         if let Some(sid) = decrypted.answer {
             self.cx
@@ -83,7 +87,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         trace: &Trace,
     ) -> Step {
         let sender = decrypted.contact.handle;
-        if !self.delivery.decrypted_room(Some(sender)) {
+        let stranger =
+            (self.session.contacts.get(decrypted.contact)).is_none_or(|contact| !contact.chosen);
+        if !self.delivery.decrypted_room(Some(sender))
+            || flow::admits_zero_rtt(&self.delivery, stranger) == Some(false)
+        {
             // Do not remember it, because a later copy may find room. The RESP lets the sender
             // switch to a session, which needs no entry.
             self.cx.nack(arrival, NackCode::Full, 0);
@@ -143,7 +151,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         commit: Option<Commit>,
         trace: &Trace,
     ) -> Step {
-        let room = !self.delivery.inbox.is_full() && self.cx.out.pool.room_for(bytes.len());
+        let session = self
+            .session
+            .sessions
+            .by_key(&sid.0)
+            .filter(|_| cfg!(feature = "heap"));
+        let room = session.map(|session| session.contact).is_none_or(|from| {
+            let contacts = &mut self.session.contacts;
+            flow::admits_incoming(&self.cx.out, &self.delivery, contacts, from, bytes.len())
+        });
+        let room = room && !self.delivery.inbox.is_full() && self.cx.out.pool.room_for(bytes.len());
         let decrypted = self.session.decrypt_data::<K, C>(
             self.cx.now,
             &self.me,

@@ -2,7 +2,7 @@
 //!
 //! Records become durable in the order in which they are put out. Spec DRV-18.
 
-use super::World;
+use super::{World, flow};
 use crate::api::{Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs};
 use crate::config::MAX_SKEW;
@@ -62,7 +62,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     let idx = self.session.sessions.find(&sid.0);
                     let contact = idx.and_then(|idx| self.session.sessions.get(idx));
                     if let Some(contact) = contact.map(|session| session.contact) {
-                        self.delivery.session_ready(&self.cx, contact);
+                        flow::session_ready(self, contact);
                         self.tell_owed_candidates(contact);
                     }
                 } else {

@@ -2,6 +2,7 @@
 
 use super::World;
 use super::door::Prekeys;
+use super::flow::must_hold;
 use crate::api::Outgoing;
 use crate::bounded::{BLOCK, Idx};
 use crate::concern::Inputs;
@@ -11,6 +12,7 @@ use crate::crypto::{self, Suite};
 use crate::delivery::{FRAMING, Purpose, SEAL_OVERHEAD};
 use crate::egress::LocalJob;
 use crate::error::{Misuse, Refusal, TableName};
+use crate::flow;
 use crate::identity::{Keys, PublicKey};
 use crate::open::Concerns;
 use crate::session::{Recover, SealRequest, Sealed};
@@ -97,9 +99,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             let capacity = self.delivery.outbox.capacity();
             return Err(full(TableName::Outbox, capacity));
         }
-        // Reserve a quarter for incoming messages. Otherwise two nodes with full pools would
+        check_share(self, post)?;
+        // Without rooms, reserve a quarter for incoming messages. Otherwise two nodes with full pools would
         // deadlock.
-        let reserve = self.cx.out.pool.capacity() as usize / 4 * BLOCK;
+        let quarter = self.cx.out.pool.capacity() as usize / 4 * BLOCK;
+        let reserve = if flow::is_shared(&self.cx.out) {
+            0
+        } else {
+            quarter
+        };
         if !self
             .cx
             .out
@@ -144,7 +152,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             #[cfg(feature = "open")]
             prekey: None,
         };
-        let sealed = self.seal(request)?;
+        let sealed = if must_hold(self, &request, post.purpose) {
+            self.session.hold(request)
+        } else {
+            self.seal(request)?
+        };
         crypto::scrub();
         let id = sealed.id;
         // Keep the last entry free for the session request that this message needs. Likewise keep
@@ -225,6 +237,30 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         self.delivery
             .replace(&mut self.cx, &mut self.session, idx, sealed, request)
+    }
+}
+
+/// Refuses a message whose recipient has its share of the room. A session request may use what is left. Spec FLW-2.
+#[inline]
+fn check_share<K, C>(world: &World<'_, K, C>, post: &Post<'_>) -> Result<(), Fault> {
+    if cfg!(not(feature = "heap")) {
+        return Ok(());
+    }
+    let (contacts, out) = (&world.session.contacts, &world.cx.out);
+    let is_own = post.purpose == Purpose::Application;
+    let to = contacts.find(&post.to).and_then(|at| contacts.get(at));
+    let stranger = !is_own && to.is_none_or(|contact| !contact.chosen);
+    let to = to.filter(|_| is_own || post.class != Class::Control);
+    match flow::admits_outgoing(
+        out,
+        &world.delivery,
+        to,
+        post.body.len() + SEAL_OVERHEAD,
+        stranger,
+    ) {
+        Ok(()) => Ok(()),
+        Err(TableName::Outbox) => Err(full(TableName::Outbox, world.delivery.outbox.capacity())),
+        Err(table) => Err(full(table, out.pool.capacity())),
     }
 }
 

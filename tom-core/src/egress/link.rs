@@ -77,7 +77,7 @@ pub(crate) struct Link {
     pub(crate) clock_base: u32,
 
     /// The address at which we see the peer, as a candidate list to send to it.
-    pub(crate) observed: heapless::Vec<u8, 24>,
+    pub(crate) observed: heapless::Vec<u8, 24, u8>,
     #[cfg(feature = "open")]
     pub(crate) open: crate::open::PerLink,
 }

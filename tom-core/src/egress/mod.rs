@@ -14,6 +14,7 @@ pub(crate) use link::{FRAME_EXTRA, FRAME_FLOOR, Link, LinkRef, Speed, Told};
 
 use crate::api::{Event, LinkId, Ticket};
 use crate::bounded::{List, Pool, Slab, Table};
+use crate::flow::{IfHeap, Rooms};
 use crate::time::Instant;
 use crate::wire::{Class, Ping, Reference};
 
@@ -39,6 +40,7 @@ pub(crate) struct EgressState {
     ready: List,
     local: List,
     next_ticket: u32,
+    pub(crate) rooms: IfHeap<Rooms>,
 }
 
 impl EgressState {
@@ -48,6 +50,7 @@ impl EgressState {
             ready: List::new(),
             local: List::new(),
             next_ticket: 0,
+            rooms: Rooms::EMPTY,
         }
     }
 }

@@ -6,6 +6,7 @@ use crate::config::CARRIED_BY_ALL;
 use crate::context::{Arrival, Context, Fault, Step, Trace};
 use crate::egress::{Encoded, LinkJob, LinkRef, Queue, RoutingJob, queue};
 use crate::error::DropReason;
+use crate::flow::{self, Room};
 use crate::wire::{
     Commit, ENVELOPE_AT, Flags, Head, MAX_TRACE_LEN, NackCode, Trace as Declared, Trailers,
     set_path, wrap_envelope,
@@ -266,7 +267,7 @@ impl Tables<'_> {
     /// Whether a copy of this length from this link can wait here.
     #[inline(always)]
     pub(crate) fn has_room(&self, cx: &Context<'_>, from: LinkRef, len: usize) -> bool {
-        cx.out.pool.room_for(len + MAX_TRACE_LEN)
+        flow::has_room(&cx.out, Room::Relaying, len + MAX_TRACE_LEN)
             && !self.forwards.is_full()
             && self.is_within_share(cx, from)
     }

@@ -3,12 +3,15 @@
 use super::SESSIONS_PER_CONTACT;
 use crate::bounded::{Chain, Idx, Table};
 use crate::error::{DropReason, Full, Refusal, TableName};
+use crate::flow::{ContactFlow, IfHeap};
 use crate::identity::{PublicKey, SharedSecret, XPublic};
 use crate::time::{Instant, Span};
 use crate::wire::{Handle, Sid};
 
 /// How many entries an eviction examines.
 const EVICT_STEPS: u32 = 8;
+/// The same in a table of at least 128, half of which strangers' unread messages may pin. Spec FLW-3.
+const SHARED_EVICT_STEPS: u32 = 1_024;
 /// At most one renewal of a session per peer in this time. Spec SES-32.
 const RENEW_EVERY: Span = Span::from_secs(10);
 
@@ -36,6 +39,7 @@ pub(crate) struct Contact {
     /// When an empty 0-RTT message last asked for a session.
     pub(crate) requested: Option<Instant>,
     pub(crate) intro: Introduction,
+    pub(crate) flow: IfHeap<ContactFlow>,
 }
 
 /// The progress towards a direct link.
@@ -140,6 +144,7 @@ impl Contacts<'_> {
             answered: None,
             requested: None,
             intro: Introduction::default(),
+            flow: IfHeap::default(),
         };
         let handle = contact.handle;
         let capacity = self.0.capacity();
@@ -155,7 +160,12 @@ impl Contacts<'_> {
     /// Evicts the least recently used contact that has no unsettled messages. Unless `any` is set,
     /// it must be a stranger.
     fn evict(&mut self, any: bool) -> Option<Contact> {
-        for _ in 0..EVICT_STEPS {
+        let shared = cfg!(feature = "heap") && self.0.capacity() >= 128;
+        for _ in 0..if shared {
+            SHARED_EVICT_STEPS
+        } else {
+            EVICT_STEPS
+        } {
             let idx = self.0.oldest()?;
             let contact = self.0.get(idx)?;
             if contact.held == 0 && (any || !contact.chosen) {

@@ -35,7 +35,7 @@ impl Tables<'_> {
             cx.out.pool.free(old);
         }
         // Candidates are optional, so they must not use room that messages need.
-        let spare = cx.out.pool.free_blocks() > cx.out.pool.capacity() / 2;
+        let spare = crate::flow::leaves_free(&cx.out, 1, 2);
         contact.intro.theirs = if spare {
             cx.out.pool.store(&[list])
         } else {

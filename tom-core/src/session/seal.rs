@@ -162,7 +162,7 @@ impl Tables<'_> {
 
     /// Leaves a long message unsealed, under a random id, until a session gives the recipient's
     /// size limit. Relays and the recipient might refuse it as a 0-RTT message. Spec ENV-8.
-    fn hold(&mut self, request: SealRequest) -> Sealed {
+    pub(crate) fn hold(&mut self, request: SealRequest) -> Sealed {
         let mut id = [0; 16];
         self.state.rng.draw(Draw::Id, &mut id);
         Sealed {

@@ -24,6 +24,7 @@ impl Village {
             link,
             wire,
             up: true,
+            busy_until: 0,
         };
         self.ends.insert((a, la.0), end(b, lb));
         self.ends.insert((b, lb.0), end(a, la));

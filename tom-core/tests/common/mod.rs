@@ -47,6 +47,8 @@ pub struct Wire {
     pub dup_percent: u64,
     pub mtu: u32,
     pub max_frame: u32,
+    /// In each direction, with a queue of any length. 0: no limit.
+    pub bytes_per_second: u64,
 }
 
 impl Default for Wire {
@@ -58,6 +60,7 @@ impl Default for Wire {
             dup_percent: 0,
             mtu: 1_200,
             max_frame: 65_538,
+            bytes_per_second: 0,
         }
     }
 }
@@ -130,6 +133,8 @@ struct End {
     link: LinkId,
     wire: Wire,
     up: bool,
+    /// When its queue will be empty, in microseconds.
+    busy_until: u64,
 }
 
 /// Sees each datagram in flight: (from, to, bytes). Emptied ones are lost.

@@ -159,9 +159,12 @@ impl Village {
     }
 
     fn fly(&mut self, house: usize, link: LinkId, mut bytes: Vec<u8>) {
-        let Some(end) = self.ends.get(&(house, link.0)).copied() else {
+        let Some(end) = self.ends.get_mut(&(house, link.0)) else {
             return;
         };
+        let transfer = (bytes.len() as u64 * 1_000_000).checked_div(end.wire.bytes_per_second);
+        end.busy_until = end.busy_until.max(self.now.as_millis() * 1_000) + transfer.unwrap_or(0);
+        let (end, left) = (*end, Instant::from_millis(end.busy_until / 1_000));
         if !end.up || self.rng.below(100) < end.wire.loss_percent {
             return;
         }
@@ -178,10 +181,7 @@ impl Village {
         };
         for _ in 0..copies {
             let jitter = self.rng.below(end.wire.jitter_ms + 1);
-            let at = self
-                .now
-                .plus(end.wire.delay)
-                .plus(Span::from_millis(jitter));
+            let at = left.plus(end.wire.delay).plus(Span::from_millis(jitter));
             self.number += 1;
             self.air
                 .insert((at, self.number), (end.house, end.link, bytes.clone()));

@@ -57,7 +57,8 @@ const UNNAMED: [u8; 32] = [0; 32];
 impl Seat {
     /// Creates the node that a `reset` describes.
     pub(crate) fn reset(ask: Ask<'_>) -> Result<Self, Not> {
-        let config = settings(ask)?;
+        let mut config = settings(ask)?;
+        config.windows = false;
         let limits = limits(ask.object("config")?, Capacities::desktop())?;
         let identity = ask.array("seed")?;
         let open = ask.object("config")?.maybe("open");

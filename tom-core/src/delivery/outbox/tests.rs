@@ -1,6 +1,7 @@
 use super::*;
 use crate::crypto::Key;
 use crate::delivery::testing::{contact, id, link, message, now, secret, small};
+use crate::delivery::{NotProven, Settled};
 use crate::storage::{Heap, Storage};
 use crate::wire::Handle;
 

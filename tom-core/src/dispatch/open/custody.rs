@@ -9,13 +9,29 @@ use crate::dispatch::World;
 use crate::dispatch::door::Prekeys;
 use crate::egress::LinkRef;
 use crate::error::DropReason;
+use crate::flow::SendQueue;
 use crate::identity::Keys;
 use crate::open::custody::{self, Deposit, Due, Host as _, LATER, Proven};
 use crate::open::encounters::Host as _;
 use crate::open::ring::Via;
-use crate::time::Instant;
+use crate::time::{Instant, Span};
 use crate::wire::open::{CustodyFrame, CustodyFrameType};
 use crate::wire::{MessageId, Proof};
+
+/// How often a queue that moves is checked for a stall.
+const LOOK_AGAIN: Span = Span::from_secs(1);
+
+/// Whether the recipient of a message is taking its queue. Spec FLW-15.
+fn is_moving<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> bool {
+    let to = world
+        .delivery
+        .outbox
+        .get(idx)
+        .map(|message| message.contact);
+    let queue =
+        to.and_then(|to| SendQueue::of(&mut world.delivery, &mut world.session.contacts, to));
+    queue.is_some_and(|queue| queue.is_moving(&world.cx))
+}
 
 impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
     #[inline]
@@ -63,6 +79,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
             }) {
                 Due::Done => None,
                 Due::At(at) => Some(at),
+                Due::Now if is_moving(self, idx) => Some(now.plus(LOOK_AGAIN)),
                 // Continue in the next tick, unless this one made no progress.
                 Due::Now if left == 0 && made == 0 => Some(now.plus(LATER)),
                 Due::Now if left == 0 => Some(now),

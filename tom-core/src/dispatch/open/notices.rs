@@ -6,6 +6,7 @@ use crate::context::Trace;
 use crate::crypto::Suite;
 use crate::delivery::{Found, Purpose, Receipt, RetryCause};
 use crate::dispatch::World;
+use crate::dispatch::flow::{self, BACK};
 use crate::dispatch::send::Post;
 use crate::identity::Keys;
 use crate::open::notices;
@@ -18,8 +19,6 @@ use crate::wire::{self, Class, ContentKind, MAX_TRACE_LEN, MessageId, Reference}
 const PATH: &[u8] = b"path";
 const MAX_LEN: usize = PATH.len() + Reference::LEN + MAX_TRACE_LEN;
 const LIFETIME: Span = Span::from_secs(30);
-/// The body of the PAD that is a return notice.
-const BACK: &[u8] = b"back";
 /// A run of messages from one sender draws one notice in this time.
 const NOTICE_AGAIN: Span = Span::from_secs(10);
 
@@ -38,7 +37,10 @@ impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for notices::Store {
     fn content(world: &mut World<'_, K, C>, receipt: &Receipt, _: ContentKind, pad: &[u8]) -> bool {
         world.note_path_receipt(receipt.contact, pad);
         if pad == BACK {
-            let sender = receipt.contact.handle;
+            let (sender, now) = (receipt.contact.handle, world.cx.now);
+            if let Some(mut queue) = flow::queue(world, receipt.contact) {
+                queue.resume(now);
+            }
             world
                 .delivery
                 .retry_for(&world.cx, sender, RetryCause::Route);

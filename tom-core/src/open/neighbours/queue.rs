@@ -1,9 +1,10 @@
 //! Finished frames that wait for their links.
 
 use super::Tables;
-use crate::bounded::{BLOCK, Chain};
+use crate::bounded::Chain;
 use crate::context::Context;
 use crate::egress::{Egress, Encoded, LinkRef, OverlayJob, Queue};
+use crate::flow;
 use crate::time::{Instant, Span};
 
 /// How long a frame waits. Spec RNG-25.
@@ -20,7 +21,7 @@ pub(crate) struct QueuedFrame {
 keyed! { QueuedFrame, |frame| -> u32 { frame.serial } }
 
 impl Tables<'_> {
-    /// Queues a finished frame. A quarter of the pool is left for messages.
+    /// Queues a finished frame. A quarter of the room for relaying is left for copies.
     pub(crate) fn queue_frame(
         &mut self,
         out: &mut Egress<'_>,
@@ -30,8 +31,7 @@ impl Tables<'_> {
     ) -> bool {
         let len: usize = parts.iter().map(|part| part.len()).sum();
         let blocked = out.link(to).is_some_and(|link| link.blocked);
-        let reserve = out.pool.capacity() as usize / if blocked { 2 } else { 4 } * BLOCK;
-        // Blocked links get only half the table and half the pool, so that the application can still send.
+        // Blocked links get only half the table and half that room.
         let crowded = self.queued.len() >= self.queued.capacity() / 2;
         let takes = out
             .link(to)
@@ -40,7 +40,7 @@ impl Tables<'_> {
         let serial = self.state.serial;
         takes
             && !self.queued.is_full()
-            && out.pool.room_for(len + reserve)
+            && flow::leaves_free(out, len, if blocked { 2 } else { 4 })
             && out.push(to, Queue::Normal, OverlayJob::QueuedFrame(serial))
             && out.pool.store(parts).is_some_and(|bytes| {
                 self.queued

@@ -9,7 +9,7 @@
 use super::rx::{DONE_WORDS, RxChain, Window, done_bit};
 use super::{GAP_LIFE, KEY_EPOCH_LEN, MAX_BEHIND};
 use crate::crypto::Key;
-use crate::time::{Instant, Span};
+use crate::time::{Instant, Soon, Span};
 
 const VERSION: u8 = 1;
 const HEAD_LEN: usize = 1 + 1 + 4 + 8 * DONE_WORDS + 44 + 1;
@@ -74,7 +74,7 @@ impl<const P: usize> RxChain<P> {
         };
         while let Some(window) = older(below) {
             below = window.key_epoch;
-            let left = window.drop_at.since(now).as_millis();
+            let left = window.drop_at.left(now, GAP_LIFE).as_millis();
             let left = u32::try_from(left).unwrap_or(u32::MAX);
             out.put(&window.key_epoch.to_le_bytes())?;
             out.put(&window.bits.to_le_bytes())?;
@@ -142,7 +142,7 @@ impl<const P: usize> RxChain<P> {
                 key_epoch,
                 bits,
                 key: Key::new(bytes.take()?),
-                drop_at: now.plus(life),
+                drop_at: Soon::new(now.plus(life)),
             });
         }
         Some(())

@@ -7,7 +7,7 @@
 use super::{GAP_LIFE, KEY_EPOCH_LEN, MAX_AHEAD, MAX_BEHIND, RENEW_AT};
 use crate::crypto::{Key, Suite};
 use crate::error::DropReason;
-use crate::time::Instant;
+use crate::time::{Instant, Soon, Span};
 
 /// Future keys are cached for every fourth epoch, so any epoch in reach takes at most three
 /// derivations. Small devices cache every eighth.
@@ -27,7 +27,7 @@ pub(super) struct Window {
     pub(super) bits: u64,
     pub(super) key: Key,
     /// When the gaps are given up.
-    pub(super) drop_at: Instant,
+    pub(super) drop_at: Soon,
 }
 
 /// A counter that was not received yet, and its key. The tag decides whether it is real.
@@ -224,13 +224,15 @@ impl<const P: usize> RxChain<P> {
 
     /// Gives up epochs whose gaps stayed open for 24 h.
     pub(crate) fn expire(&mut self, now: Instant) {
-        self.retain(|window| window.drop_at > now);
+        self.retain(|window| window.drop_at.left(now, GAP_LIFE) > Span::ZERO);
     }
 
     /// When [`expire`](Self::expire) next has something to do.
     #[cfg(test)]
-    pub(crate) fn deadline(&self) -> Option<Instant> {
-        self.old().map(|window| window.drop_at).min()
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
+        self.old()
+            .map(|window| now.plus(window.drop_at.left(now, GAP_LIFE)))
+            .min()
     }
 
     /// The older epochs that can still be received.
@@ -304,7 +306,7 @@ impl<const P: usize> RxChain<P> {
             key_epoch: self.key_epoch,
             bits: core::mem::take(&mut self.bits),
             key: core::mem::replace(&mut self.key, key),
-            drop_at: now.plus(GAP_LIFE),
+            drop_at: Soon::new(now.plus(GAP_LIFE)),
         };
         self.key_epoch += 1;
         let key_epoch = self.key_epoch;

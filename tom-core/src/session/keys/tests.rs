@@ -278,19 +278,19 @@ fn gaps_are_given_up_after_24_hours() {
     let mut rx = RxChain::<16>::new(Key::new(ROOT));
     let later = NOW.plus(Span::from_secs(3_600));
     assert!(rx.commit::<Tom1>(0, NOW));
-    assert_eq!(rx.deadline(), None);
+    assert_eq!(rx.deadline(NOW), None);
     assert!(rx.commit::<Tom1>(64, NOW));
     assert!(rx.commit::<Tom1>(128, later));
     let end = NOW.plus(GAP_LIFE);
-    assert_eq!(rx.deadline(), Some(end));
+    assert_eq!(rx.deadline(later), Some(end));
     rx.expire(Instant::from_millis(end.as_millis() - 1));
     assert_eq!(rx.seen(1), Seen::New);
     rx.expire(end);
     assert_eq!((rx.seen(1), rx.seen(65)), (Seen::TooOld, Seen::New));
-    assert_eq!(rx.deadline(), Some(later.plus(GAP_LIFE)));
+    assert_eq!(rx.deadline(end), Some(later.plus(GAP_LIFE)));
     rx.expire(later.plus(GAP_LIFE));
     assert_eq!((rx.seen(65), rx.seen(129)), (Seen::TooOld, Seen::New));
-    assert_eq!(rx.deadline(), None);
+    assert_eq!(rx.deadline(end), None);
 }
 
 /// SES-23: a repeated counter is known as such.

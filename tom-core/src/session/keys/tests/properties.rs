@@ -118,7 +118,7 @@ proptest! {
             }
         }
         let life = |deadline: Option<Instant>, now: Instant| deadline.map(|at| at.since(now));
-        prop_assert_eq!(life(again.deadline(), boot), life(rx.deadline(), now));
+        prop_assert_eq!(life(again.deadline(boot), boot), life(rx.deadline(now), now));
     }
 
     #[test]

@@ -203,7 +203,7 @@ fn a_gaps_life_goes_on_where_it_stood_and_never_beyond_a_day() {
     let rx = chain::<2>(&[0, 64]);
     let left = |record: &[u8]| {
         let rx = RxChain::<2>::import(record, NOW).unwrap();
-        rx.deadline().unwrap().since(NOW)
+        rx.deadline(NOW).unwrap().since(NOW)
     };
     let mut record = exported(&rx, NOW.plus(Span::from_secs(3_600)));
     assert_eq!(left(&record), Span::from_secs(23 * 3_600));
@@ -293,7 +293,7 @@ proptest! {
                 prop_assert!(window.key_epoch < above && chain.key_epoch - window.key_epoch < MAX_BEHIND);
                 let word = chain.done[window.key_epoch as usize % 512 / 64];
                 prop_assert!(window.bits != u64::MAX && word >> (window.key_epoch % 64) & 1 == 0);
-                prop_assert!(window.drop_at <= NOW.plus(GAP_LIFE));
+                prop_assert!(window.drop_at.left(NOW, GAP_LIFE.times(20)) <= GAP_LIFE);
                 above = window.key_epoch;
             }
             let _new = chain.commit::<Tom1>(n.saturating_add(after), NOW);

@@ -1,0 +1,179 @@
+//! Messages leave their recipient's queue: `flow` says which, and `session` seals them. Spec: flow.
+
+use super::World;
+use super::send::Post;
+use crate::bounded::Idx;
+use crate::config::{CARRIED_BY_ALL, MAX_LIFE};
+use crate::context::WORK;
+use crate::crypto::Suite;
+use crate::delivery::{OFFER_AGAIN, Purpose, RetryCause, SEAL_OVERHEAD, attempts_spent};
+use crate::egress::LocalJob;
+use crate::flow::SendQueue;
+use crate::identity::Keys;
+use crate::session::{ContactRef, SealRequest};
+use crate::time::Span;
+use crate::wire::{Class, ContentKind};
+
+/// The body of the PAD that makes its recipient retry at once. Spec: custody, "Coming back".
+pub(super) const BACK: &[u8] = b"back";
+/// A recipient may soon forget the key of a counter that is so far behind the highest it has seen. Spec SES-25.
+const FAR_BEHIND: u32 = 512;
+const NOTICE_LIFETIME: Span = Span::from_secs(60);
+
+#[inline(always)]
+pub(super) fn queue<'b, 'a, K, C>(
+    world: &'b mut World<'a, K, C>,
+    to: ContactRef,
+) -> Option<SendQueue<'b, 'a>> {
+    SendQueue::of(&mut world.delivery, &mut world.session.contacts, to)
+}
+
+/// Whether a new message is to wait unsealed. One that a session carries is sealed at once, unless an earlier one
+/// could not be: counters then stay in the order of writing. Spec FLW-8, FLW-16.
+#[inline]
+pub(super) fn must_hold<K, C>(
+    world: &mut World<'_, K, C>,
+    request: &SealRequest,
+    purpose: Purpose,
+) -> bool {
+    let World {
+        cx,
+        session,
+        delivery,
+        ..
+    } = world;
+    let to = request.contact;
+    let queue = SendQueue::of(delivery, &mut session.contacts, to);
+    let Some(queue) = queue.filter(|queue| {
+        SendQueue::applies_to(cx, purpose, request.class) && queue.is_closed(false)
+    }) else {
+        return false;
+    };
+    let (behind_held, stalled) = (queue.ends_with_held(), queue.stalled_first(cx));
+    if let Some(first) = stalled {
+        delivery.hasten(cx, first, RetryCause::Refused);
+    }
+    behind_held
+        || session
+            .carries(cx.now, cx.config, to, request.content_len)
+            .is_none()
+}
+
+/// Releases the messages that waited for a session with this contact.
+#[inline]
+pub(super) fn session_ready<K, C>(world: &mut World<'_, K, C>, with: ContactRef) {
+    world.delivery.session_ready(&world.cx, with);
+    wake(world, with);
+}
+
+#[inline]
+pub(super) fn wake<K, C>(world: &mut World<'_, K, C>, to: ContactRef) {
+    let now = world.cx.now;
+    if let Some(mut queue) = queue(world, to) {
+        queue.wake(now);
+    }
+}
+
+/// Leaves a waiting message no timer but its expiry, once its record is stored.
+pub(super) fn let_wait<K, C>(world: &mut World<'_, K, C>, idx: Idx) {
+    let Some(message) = world.delivery.outbox.get(idx) else {
+        return;
+    };
+    let wait = if message.durable {
+        MAX_LIFE
+    } else {
+        OFFER_AGAIN
+    };
+    if !message.durable && world.cx.now.since(message.accepted) >= OFFER_AGAIN {
+        let id = message.reference;
+        world.cx.out.push_local(LocalJob::PersistOutbox { idx, id });
+    }
+    world.delivery.wake_at(&world.cx, idx, wait);
+}
+
+/// Sends the oldest waiting messages, as far as the window allows. Bounded work. Spec FLW-7, FLW-8.
+#[inline(never)]
+pub(super) fn release<K: Keys, C: Suite>(world: &mut World<'_, K, C>, to: ContactRef) {
+    for _ in 0..WORK {
+        if !world.cx.out.has_room() {
+            break;
+        }
+        if release_first(world, to).is_none() {
+            return;
+        }
+    }
+    wake(world, to);
+}
+
+fn release_first<K: Keys, C: Suite>(world: &mut World<'_, K, C>, to: ContactRef) -> Option<()> {
+    let mut idx = queue(world, to)?.first_waiting()?;
+    let message = world.delivery.outbox.get(idx)?;
+    let session = world.session.sending(world.cx.now, world.cx.config, to);
+    let (held, spent) = (message.held, attempts_spent(message.attempt));
+    let len = message.envelope.len() as usize;
+    let (seal, sealed) = match session {
+        // One that is too long for the session finds that out when it is launched.
+        Some(session) if held => (
+            len + SEAL_OVERHEAD <= session.peer.max_envelope.bytes() as usize,
+            true,
+        ),
+        Some(session) => {
+            let far_behind = message
+                .recover
+                .n()
+                .is_some_and(|n| session.floor.saturating_sub(n) > FAR_BEHIND);
+            (
+                spent || far_behind || message.session != Some(session.sid),
+                true,
+            )
+        }
+        None if (held || spent) && awaits_record(world, to) => return None,
+        None if held => (len + SEAL_OVERHEAD <= CARRIED_BY_ALL as usize, false),
+        None => {
+            let lost = message.session.is_some() && world.session.contacts.get(to)?.renew;
+            (spent || lost, !spent && !lost)
+        }
+    };
+    queue(world, to)
+        .filter(|queue| queue.may_release(sealed))?
+        .release(idx);
+    if seal && world.reseal(idx) {
+        idx = world.delivery.outbox.newest()?;
+    } else if spent && !held {
+        // It found no room to be sealed in. Its timer goes on trying.
+        world.delivery.wake_at(&world.cx, idx, Span::ZERO);
+        return Some(());
+    }
+    world.launch(idx);
+    Some(())
+}
+
+/// Whether the session with a contact only waits for its record. The answer of the store wakes the queue. Spec SES-20.
+fn awaits_record<K, C>(world: &World<'_, K, C>, with: ContactRef) -> bool {
+    let contact = world
+        .session
+        .contacts
+        .get(with)
+        .filter(|contact| !contact.renew);
+    let session = contact.and_then(|contact| world.session.sessions.by_key(&contact.send?.0));
+    session.is_some_and(|session| {
+        session.tx.peek() >= session.reserved
+            && (session.persist_queued || session.reserving > session.reserved)
+    })
+}
+
+/// Tells a sender that was refused that the reader has made room. Spec FLW-5.
+#[inline]
+pub(super) fn resume_sender<K: Keys, C: Suite>(world: &mut World<'_, K, C>) -> Option<()> {
+    let sender = world.cx.out.state.rooms.get_mut()?.take_resumed()?;
+    let notice = Post {
+        to: world.session.contacts.0.get(sender)?.key,
+        kind: ContentKind::Pad,
+        body: BACK,
+        class: Class::Control,
+        trace: false,
+        lifetime: NOTICE_LIFETIME,
+        purpose: Purpose::Protocol,
+    };
+    world.post(notice).ok().map(drop)
+}

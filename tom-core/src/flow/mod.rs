@@ -1,0 +1,63 @@
+//! What keeps overload from stopping a node: a share of the room for each party, and a window for each recipient.
+//! Spec: flow.
+//!
+//! The state lives in the entries of contacts and messages. A build without a heap leaves all of it out.
+
+mod queue;
+mod shares;
+mod waits;
+mod window;
+
+pub(crate) use queue::{Position, SendQueue};
+pub(crate) use shares::{
+    Room, Rooms, admits_incoming, admits_outgoing, admits_zero_rtt, has_room, is_shared,
+    leaves_free, on_confirmed, on_received,
+};
+
+/// The state for one contact.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct ContactFlow {
+    outgoing: queue::Outgoing,
+    incoming: shares::Incoming,
+}
+
+/// How much of a room some messages take.
+#[derive(Clone, Copy, Debug, Default)]
+struct Usage {
+    messages: u32,
+    blocks: u32,
+}
+
+impl Usage {
+    const fn add(&mut self, blocks: u32) {
+        self.messages += 1;
+        self.blocks += blocks;
+    }
+
+    const fn remove(&mut self, blocks: u32) {
+        self.messages = self.messages.saturating_sub(1);
+        self.blocks = self.blocks.saturating_sub(blocks);
+    }
+}
+
+const WITH_HEAP: usize = cfg!(feature = "heap") as usize;
+
+/// A value that only a build with a heap has. In others it takes no memory, and the code that uses it no flash.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct IfHeap<T>([T; WITH_HEAP]);
+
+impl<T: Copy> IfHeap<T> {
+    pub(crate) const fn new(value: T) -> Self {
+        Self([value; WITH_HEAP])
+    }
+
+    #[inline(always)]
+    pub(crate) const fn get(&self) -> Option<&T> {
+        self.0.first()
+    }
+
+    #[inline(always)]
+    pub(crate) const fn get_mut(&mut self) -> Option<&mut T> {
+        self.0.first_mut()
+    }
+}

@@ -1,0 +1,361 @@
+//! The unsettled messages to one recipient, in the order of writing, and which of them may be in flight.
+//! Spec: flow, "The window".
+
+use super::window::Window;
+use super::{IfHeap, Usage};
+use crate::bounded::{Idx, Table, Timers};
+use crate::config::CARRIED_BY_ALL;
+use crate::context::Context;
+use crate::delivery::{self, Message, Purpose};
+use crate::session::{ContactRef, Contacts};
+use crate::time::{Instant, Span};
+use crate::wire::Class;
+
+/// So many messages may be in flight whatever their length, so that one can travel while the other is answered.
+const ALWAYS_IN_FLIGHT: u32 = 2;
+/// The most messages in flight without a session. Each costs both ends a handshake, and the recipient an entry for a day.
+const ZERO_RTT_IN_FLIGHT: u32 = 16;
+/// Up to this many messages that all fit the window follow their own schedules.
+const FEW: u32 = 8;
+/// After this long without a proof, what was measured is stale.
+const IDLE: Span = Span::from_secs(5);
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// The window does not apply to it.
+    #[default]
+    Exempt,
+    Waiting,
+    /// It counts as in flight, and its next copy has not left yet.
+    Released,
+    Sent,
+    /// It seems to wait for the recipient's application, and so does not count.
+    Arrived,
+}
+
+/// A message's place in the queue of its recipient.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Position {
+    pub(super) before: Idx,
+    pub(super) after: Idx,
+    /// It grows in the order of writing, and wraps around.
+    number: u32,
+    blocks: u16,
+    /// It is sealed, and longer than what every relay carries.
+    pub(super) long: bool,
+    /// The blocks of long messages that were in flight once it was released.
+    pub(super) long_blocks: u16,
+    pub(super) stage: Stage,
+    /// Its last copy is known not to be on its way any more.
+    pub(super) lost: bool,
+}
+
+impl Position {
+    pub(super) const fn blocks(self) -> u32 {
+        self.blocks as u32
+    }
+
+    fn sized_for(self, message: &Message) -> Self {
+        Self {
+            blocks: u16::try_from(message.envelope.blocks()).unwrap_or(u16::MAX),
+            long: !message.held && message.envelope.len() > CARRIED_BY_ALL,
+            ..self
+        }
+    }
+
+    pub(super) const fn is_in_flight(self) -> bool {
+        matches!(self.stage, Stage::Released | Stage::Sent)
+    }
+}
+
+impl IfHeap<Position> {
+    /// Whether the message waits for the window.
+    #[inline]
+    pub(crate) fn waits(&self) -> bool {
+        self.get()
+            .is_some_and(|position| position.stage == Stage::Waiting)
+    }
+
+    #[inline]
+    pub(crate) fn note_sent(&mut self) {
+        if let Some(position) = self.get_mut() {
+            position.lost = false;
+            if position.stage == Stage::Released {
+                position.stage = Stage::Sent;
+            }
+        }
+    }
+
+    #[inline]
+    pub(crate) fn note_lost(&mut self) {
+        if let Some(position) = self.get_mut() {
+            position.lost = true;
+        }
+    }
+}
+
+/// What a contact's entry holds of its queue.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Outgoing {
+    pub(super) first: Idx,
+    last: Idx,
+    pub(super) first_waiting: Idx,
+    next_number: u32,
+    pub(super) all: Usage,
+    pub(super) in_flight: Usage,
+    /// The part of `in_flight` that is long messages.
+    pub(super) long_blocks: u32,
+    pub(super) window: Window,
+    pub(super) last_proof: Option<Instant>,
+    /// When the newest copy left that has been proven. Earlier ones have been overtaken.
+    pub(super) newest_proven: Option<Instant>,
+}
+
+impl Outgoing {
+    const fn has_room(&self) -> bool {
+        self.in_flight.messages < ALWAYS_IN_FLIGHT || self.in_flight.blocks < self.window.blocks()
+    }
+}
+
+/// One recipient's queue, borrowed. Whenever a message waits, another is in flight or the first has its timer due.
+pub(crate) struct SendQueue<'b, 'a> {
+    pub(super) state: &'b mut Outgoing,
+    pub(super) outbox: &'b mut Table<'a, Message>,
+    pub(super) timers: &'b mut Timers<'a>,
+}
+
+impl<'b, 'a> SendQueue<'b, 'a> {
+    #[inline(always)]
+    pub(crate) fn of(
+        delivery: &'b mut delivery::Tables<'a>,
+        contacts: &'b mut Contacts<'_>,
+        at: ContactRef,
+    ) -> Option<Self> {
+        if cfg!(not(feature = "heap")) {
+            return None;
+        }
+        Some(Self {
+            state: &mut contacts.get_mut(at)?.flow.get_mut()?.outgoing,
+            outbox: &mut delivery.outbox,
+            timers: &mut delivery.timers,
+        })
+    }
+
+    /// Takes in a message that the outbox has just taken. `old` is its position before it was sealed again.
+    #[inline]
+    pub(crate) fn enter(
+        cx: &mut Context<'_>,
+        delivery: &'b mut delivery::Tables<'a>,
+        contacts: &'b mut Contacts<'_>,
+        idx: Idx,
+        old: Option<IfHeap<Position>>,
+    ) -> Option<()> {
+        let to = delivery.outbox.get(idx)?.contact;
+        let mut queue = Self::of(delivery, contacts, to)?;
+        match old {
+            Some(old) => queue.replace(cx, idx, *old.get()?),
+            None => queue.append(cx, idx),
+        }
+    }
+
+    /// Takes out a message that has ended without a proof.
+    #[inline]
+    pub(crate) fn leave(
+        cx: &mut Context<'_>,
+        delivery: &'b mut delivery::Tables<'a>,
+        contacts: &'b mut Contacts<'_>,
+        at: ContactRef,
+        old: IfHeap<Position>,
+    ) {
+        if let Some((old, mut queue)) = old.get().zip(Self::of(delivery, contacts, at)) {
+            queue.remove(cx, *old);
+        }
+    }
+
+    /// Session requests and candidates do not wait behind the messages that need them. Spec FLW-7.
+    pub(crate) fn applies_to(cx: &Context<'_>, purpose: Purpose, class: Class) -> bool {
+        cx.config.has_windows() && (purpose == Purpose::Application || class != Class::Control)
+    }
+
+    pub(super) fn position(&mut self, idx: Idx) -> Option<&mut Position> {
+        self.outbox.get_mut(idx)?.position.get_mut()
+    }
+
+    /// Whether the queue as a whole decides when its messages are repeated.
+    pub(crate) const fn is_busy(&self) -> bool {
+        self.state.all.messages > FEW || !self.state.first_waiting.is_none()
+    }
+
+    /// Whether one more message may be in flight. `sealed`: it has an envelope, or a session can give it one.
+    pub(crate) const fn may_release(&self, sealed: bool) -> bool {
+        self.state.has_room() && (sealed || self.state.in_flight.messages < ZERO_RTT_IN_FLIGHT)
+    }
+
+    /// Whether a new message has to wait. Spec FLW-7, FLW-8.
+    pub(crate) const fn is_closed(&self, sealed: bool) -> bool {
+        !self.state.first_waiting.is_none() || !self.may_release(sealed)
+    }
+
+    pub(crate) fn ends_with_held(&self) -> bool {
+        let last = self.outbox.get(self.state.last);
+        last.is_some_and(|message| message.held && message.position.waits())
+    }
+
+    pub(crate) const fn first_waiting(&self) -> Option<Idx> {
+        self.state.first_waiting.some()
+    }
+
+    fn append(&mut self, cx: &mut Context<'_>, idx: Idx) -> Option<()> {
+        let state = &mut *self.state;
+        if state.first.is_none() && state.last_proof.is_some_and(|at| cx.now.since(at) > IDLE) {
+            state.window.restart();
+        }
+        let message = self.outbox.get_mut(idx)?;
+        let (sealed, paced) = (
+            !message.held,
+            Self::applies_to(cx, message.purpose, message.class),
+        );
+        let position = Position {
+            before: core::mem::replace(&mut state.last, idx),
+            number: state.next_number,
+            ..Position::default().sized_for(message)
+        };
+        *message.position.get_mut()? = position;
+        state.next_number = state.next_number.wrapping_add(1);
+        self.link(position.before, idx);
+        self.count(cx, position);
+        if paced && self.is_closed(sealed) {
+            self.set_stage(idx, Stage::Waiting);
+        } else if paced {
+            self.release(idx);
+        }
+        Some(())
+    }
+
+    /// A message has a new envelope, and perhaps a new slot. It keeps its place.
+    fn replace(&mut self, cx: &mut Context<'_>, idx: Idx, old: Position) -> Option<()> {
+        let message = self.outbox.get_mut(idx)?;
+        let mut position = old.sized_for(message);
+        if old.stage == Stage::Sent || old.stage == Stage::Arrived {
+            position.stage = Stage::Released;
+        }
+        *message.position.get_mut()? = position;
+        self.discount(cx, old);
+        self.count(cx, position);
+        self.link(old.before, idx);
+        self.link(idx, old.after);
+        self.note_long_blocks(idx);
+        if old.stage == Stage::Waiting && self.is_before_first_waiting(old) {
+            self.state.first_waiting = idx;
+        }
+        Some(())
+    }
+
+    /// Takes out a message that the outbox no longer has.
+    pub(super) fn remove(&mut self, cx: &mut Context<'_>, old: Position) {
+        self.discount(cx, old);
+        self.link(old.before, old.after);
+        if old.stage == Stage::Waiting && self.is_before_first_waiting(old) {
+            self.find_waiting(old.after);
+        }
+        self.wake(cx.now);
+    }
+
+    pub(crate) fn release(&mut self, idx: Idx) {
+        self.set_stage(idx, Stage::Released);
+        self.note_long_blocks(idx);
+    }
+
+    /// Lets the others pass a message that cannot be sent. Spec FLW-8.
+    pub(crate) fn exempt(&mut self, now: Instant, idx: Idx) {
+        self.set_stage(idx, Stage::Exempt);
+        self.wake(now);
+    }
+
+    /// Has the next tick release messages, if any can be.
+    pub(crate) fn wake(&mut self, now: Instant) {
+        if let Some(idx) = self.first_waiting().filter(|_| self.state.has_room()) {
+            self.timers.set(idx, now);
+        }
+    }
+
+    pub(super) fn set_stage(&mut self, idx: Idx, stage: Stage) {
+        let Some(position) = self.position(idx) else {
+            return;
+        };
+        let old = *position;
+        position.stage = stage;
+        self.leave_flight(old);
+        self.join_flight(Position { stage, ..old });
+        if stage == Stage::Waiting && self.is_before_first_waiting(old) {
+            self.state.first_waiting = idx;
+        } else if stage != Stage::Waiting && self.state.first_waiting == idx {
+            self.find_waiting(old.after);
+        }
+    }
+
+    /// Also true of the first waiting message itself, and if there is none or it is gone.
+    fn is_before_first_waiting(&mut self, position: Position) -> bool {
+        self.position(self.state.first_waiting)
+            .is_none_or(|first| first.number.wrapping_sub(position.number).cast_signed() >= 0)
+    }
+
+    fn find_waiting(&mut self, mut idx: Idx) {
+        while let Some(position) = self
+            .position(idx)
+            .filter(|next| next.stage != Stage::Waiting)
+        {
+            idx = position.after;
+        }
+        self.state.first_waiting = idx;
+    }
+
+    fn link(&mut self, before: Idx, after: Idx) {
+        match self.position(before) {
+            Some(position) => position.after = after,
+            None => self.state.first = after,
+        }
+        match self.position(after) {
+            Some(position) => position.before = before,
+            None => self.state.last = before,
+        }
+    }
+
+    fn note_long_blocks(&mut self, idx: Idx) {
+        let long_blocks = u16::try_from(self.state.long_blocks).unwrap_or(u16::MAX);
+        if let Some(position) = self.position(idx) {
+            position.long_blocks = long_blocks;
+        }
+    }
+
+    fn count(&mut self, cx: &mut Context<'_>, position: Position) {
+        self.state.all.add(position.blocks());
+        self.join_flight(position);
+        if let Some(rooms) = cx.out.state.rooms.get_mut() {
+            rooms.sending += position.blocks();
+        }
+    }
+
+    fn discount(&mut self, cx: &mut Context<'_>, position: Position) {
+        self.state.all.remove(position.blocks());
+        self.leave_flight(position);
+        if let Some(rooms) = cx.out.state.rooms.get_mut() {
+            rooms.sending = rooms.sending.saturating_sub(position.blocks());
+        }
+    }
+
+    fn join_flight(&mut self, position: Position) {
+        if position.is_in_flight() {
+            self.state.in_flight.add(position.blocks());
+            self.state.long_blocks += position.blocks() * u32::from(position.long);
+        }
+    }
+
+    fn leave_flight(&mut self, position: Position) {
+        if position.is_in_flight() {
+            self.state.in_flight.remove(position.blocks());
+            let long = position.blocks() * u32::from(position.long);
+            self.state.long_blocks = self.state.long_blocks.saturating_sub(long);
+        }
+    }
+}
