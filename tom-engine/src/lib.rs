@@ -57,7 +57,8 @@ mod testing;
 mod tests;
 
 pub use engine::{
-    Config, Engine, Message, Output, Recorder, StoreKey, Tamperer, Transmit, TransportConfig,
+    Backlog, Config, Engine, Message, Output, Recorder, StoreKey, Tamperer, Transmit,
+    TransportConfig,
 };
 pub use invite::{Invite, InviteError, ParsePeerError, Peer, PeerError};
 pub use join::{Contacts, JoinConfig};

@@ -168,7 +168,7 @@ impl Client {
         Ok(sending.wait(self.inner.patience).await)
     }
 
-    /// Returns as soon as the node has accepted the message. It waits while the outbox is full. With a
+    /// Returns as soon as the node has accepted the message. It waits while the recipient's share of the outbox is full. With a
     /// [store](Builder::store), an accepted message is durable, so it also waits while the disk cannot be written.
     ///
     /// # Errors

@@ -1,5 +1,6 @@
 //! The engine: feeds the core, and turns its outputs into the driver's.
 
+mod backlog;
 mod config;
 mod confirmed;
 mod drain;
@@ -28,6 +29,7 @@ use crate::address::{candidate_list, may_be_dialled};
 use crate::api::Requests;
 use crate::join::Seeker;
 use crate::links::{Dialer, Links, NoiseLinks, Rest, TcpSchedule};
+pub use backlog::Backlog;
 pub use config::{Config, TransportConfig};
 pub use output::{Message, Output, Transmit};
 use records::Records;

@@ -59,40 +59,46 @@ impl Command {
 }
 
 impl Pump {
-    /// Sends in order: while one waits for room, those behind it do too.
-    pub(super) fn send_in_turn(&mut self) {
-        while let Some(request) = self.backlog.pop_front() {
-            if request.reply.is_closed() {
-                continue;
-            }
-            let message = &request.message;
-            let span = |life: Duration| {
-                Span::from_millis(u64::try_from(life.as_millis()).unwrap_or(u64::MAX))
-            };
-            let message = Outgoing::new(message.to, &message.bytes)
-                .lifetime(message.lifetime.map(span))
-                .class(message.class)
-                .trace(message.trace);
-            match self.engine.send(self.now, message) {
-                Ok(id) => {
-                    let (progress, watching) = watch::channel(Progress {
-                        state: MessageState::Pending,
-                        holders: 0,
-                    });
-                    self.watched.insert(id, progress);
-                    // A message is accepted only once it would survive a crash. Spec DRV-30.
-                    self.on_durable
-                        .push(Box::new(move || _ = request.reply.send(Ok((id, watching)))));
-                }
-                Err(Refusal::Backpressure) => {
-                    self.backlog.push_front(request);
-                    return self.inbox.wake.notify_one();
-                }
-                // Room appears when a message settles. The caller decides how long to wait.
-                Err(Refusal::Full(_)) => return self.backlog.push_front(request),
-                Err(refusal) => _ = request.reply.send(Err(refusal)),
-            }
+    /// Sends to each recipient in order: while one message waits for room, those behind it do too.
+    pub(super) fn send_in_turn(&mut self, new: impl Iterator<Item = SendRequest>) {
+        let mut backlog = self.backlog.take();
+        new.for_each(|request| backlog.push(request.message.to, request));
+        backlog.offer(|request| self.send(request));
+        self.backlog = backlog;
+    }
+
+    /// Gives the request back if it has to wait.
+    fn send(&mut self, request: SendRequest) -> Option<SendRequest> {
+        if request.reply.is_closed() {
+            return None;
         }
+        let message = &request.message;
+        let span =
+            |life: Duration| Span::from_millis(u64::try_from(life.as_millis()).unwrap_or(u64::MAX));
+        let message = Outgoing::new(message.to, &message.bytes)
+            .lifetime(message.lifetime.map(span))
+            .class(message.class)
+            .trace(message.trace);
+        match self.engine.send(self.now, message) {
+            Ok(id) => {
+                let (progress, watching) = watch::channel(Progress {
+                    state: MessageState::Pending,
+                    holders: 0,
+                });
+                self.watched.insert(id, progress);
+                // A message is accepted only once it would survive a crash. Spec DRV-30.
+                self.on_durable
+                    .push(Box::new(move || _ = request.reply.send(Ok((id, watching)))));
+            }
+            Err(Refusal::Backpressure) => {
+                self.inbox.wake.notify_one();
+                return Some(request);
+            }
+            // Room appears when a message settles. The caller decides how long to wait.
+            Err(Refusal::Full(_)) => return Some(request),
+            Err(refusal) => _ = request.reply.send(Err(refusal)),
+        }
+        None
     }
 
     /// The application confirmed a message: its sender waits for the proof.

@@ -2,7 +2,7 @@
 //!
 //! Each round waits for an event, feeds *all* pending inputs, and then drains the outputs. So frames for one
 //! neighbour share a datagram. The pump never waits for the application: incoming messages wait in the bounded inbox,
-//! unread events are overwritten, and senders wait on a bounded channel.
+//! unread events are overwritten, and senders wait in a queue for each recipient.
 //!
 //! | file | subject |
 //! |---|---|
@@ -25,7 +25,7 @@ mod records;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -35,6 +35,7 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio::time::{Instant as Moment, MissedTickBehavior, Sleep};
 use tom_core::time::Instant;
 use tom_core::wire::MessageId;
+use tom_engine::Backlog;
 use tom_engine::api::{Event, RequestId};
 use tom_host::clock;
 
@@ -85,9 +86,7 @@ pub(crate) struct Pump {
     now: Instant,
     /// The last logged offset ahead of the neighbours' clocks, in seconds.
     clock_ahead: i64,
-    /// Messages the engine had no room for: at most one round's, since no more are received while
-    /// there are any.
-    backlog: VecDeque<SendRequest>,
+    backlog: Backlog<SendRequest>,
     watched: BTreeMap<MessageId, watch::Sender<Progress>>,
     /// Those who wait for a reply. The engine bounds its open requests.
     callers: BTreeMap<RequestId, Caller>,
@@ -131,7 +130,7 @@ impl Pump {
             on_durable: Vec::new(),
             now,
             clock_ahead: 0,
-            backlog: VecDeque::new(),
+            backlog: Backlog::new(|request| !request.reply.is_closed()),
             watched: BTreeMap::new(),
             callers: BTreeMap::new(),
         }
@@ -151,7 +150,7 @@ impl Pump {
         let mut end = None;
         while end.is_none() {
             let inbox = self.inbox.clone();
-            let free = self.backlog.is_empty() && !self.is_behind();
+            let free = !self.is_behind();
             tokio::select! {
                 biased;
                 count = intake.events.recv_many(&mut events, BATCH) => if count == 0 { break },
@@ -189,8 +188,7 @@ impl Pump {
             for command in commands.drain(..) {
                 self.command(command, &mut end);
             }
-            self.backlog.extend(sends.drain(..));
-            self.send_in_turn();
+            self.send_in_turn(sends.drain(..));
             self.tick_if_due();
             self.drain();
             self.work_air();

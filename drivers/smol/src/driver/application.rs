@@ -17,8 +17,8 @@ impl Driver {
     pub(super) fn command(&mut self, command: Command) {
         match command {
             Command::Send(request) => {
-                self.held.push_back(request);
-                self.send_held();
+                self.backlog.push(request.to, request);
+                self.send_backlog();
             }
             Command::Status(reply) => {
                 let _nobody_waits = reply.try_send(Status {
@@ -44,24 +44,27 @@ impl Driver {
         }
     }
 
-    /// Sends held messages in order, and stops at the first that finds no room.
-    pub(super) fn send_held(&mut self) {
-        while let Some(request) = self.held.pop_front() {
-            let SendRequest { to, bytes, settled } = &request;
-            let mut sent = self.engine.send(self.now, Outgoing::new(*to, bytes));
-            if sent == Err(Refusal::Backpressure) {
-                self.drain();
-                sent = self.engine.send(self.now, Outgoing::new(*to, bytes));
-            }
-            match sent {
-                Ok(id) => _ = self.watched.insert(id, request.settled),
-                // Room comes when something settles; whoever sends waits as long as they like.
-                Err(Refusal::Full(_) | Refusal::Backpressure) => {
-                    return self.held.push_front(request);
-                }
-                Err(refusal) => _ = settled.try_send(Err(refusal)),
-            }
+    pub(super) fn send_backlog(&mut self) {
+        let mut backlog = self.backlog.take();
+        backlog.offer(|request| self.send(request));
+        self.backlog = backlog;
+    }
+
+    /// Gives the request back if it has to wait.
+    fn send(&mut self, request: SendRequest) -> Option<SendRequest> {
+        let SendRequest { to, bytes, settled } = &request;
+        let mut sent = self.engine.send(self.now, Outgoing::new(*to, bytes));
+        if sent == Err(Refusal::Backpressure) {
+            self.drain();
+            sent = self.engine.send(self.now, Outgoing::new(*to, bytes));
         }
+        match sent {
+            Ok(id) => _ = self.watched.insert(id, request.settled),
+            // Room comes when something settles; whoever sends waits as long as they like.
+            Err(Refusal::Full(_) | Refusal::Backpressure) => return Some(request),
+            Err(refusal) => _ = settled.try_send(Err(refusal)),
+        }
+        None
     }
 
     /// Carries out all outputs but packets. A channel that is closed means that the node is about to end.

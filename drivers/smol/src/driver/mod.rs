@@ -20,7 +20,7 @@ mod start;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -33,8 +33,8 @@ use tom_core::api::{DeliveryId, MessageState};
 use tom_core::error::Refusal;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
-use tom_engine::Engine;
 use tom_engine::api::{Event, Reply, RequestError, RequestId};
+use tom_engine::{Backlog, Engine};
 use tom_host::{Identity, clock};
 use tom_udp::Extras;
 
@@ -64,8 +64,7 @@ pub struct Driver {
     messages: Sender<Message>,
     events: Sender<Event>,
     broadcasts: Sender<Broadcast>,
-    /// Messages the engine has no room for: one round's at most, since no commands are taken meanwhile.
-    held: VecDeque<SendRequest>,
+    backlog: Backlog<SendRequest>,
     watched: BTreeMap<MessageId, Sender<Result<MessageState, Refusal>>>,
     calls: BTreeMap<RequestId, Sender<Result<Reply, RequestError>>>,
     now: Instant,
@@ -114,11 +113,8 @@ impl Driver {
         while let Ok(id) = self.taken.try_recv() {
             self.taken(id);
         }
-        self.send_held();
+        self.send_backlog();
         for _ in 0..COMMANDS_PER_ROUND {
-            if !self.held.is_empty() {
-                break;
-            }
             let Ok(command) = self.commands.try_recv() else {
                 break;
             };
@@ -130,9 +126,7 @@ impl Driver {
     }
 
     fn poll_woken(&mut self, cx: &mut Context<'_>) -> Poll<Woken> {
-        if self.held.is_empty()
-            && let Poll::Ready(command) = self.commands.as_mut().poll_next(cx)
-        {
+        if let Poll::Ready(command) = self.commands.as_mut().poll_next(cx) {
             return Poll::Ready(command.map_or(Woken::End, Woken::Command));
         }
         if let Poll::Ready(id) = self.taken.as_mut().poll_next(cx) {

@@ -1,6 +1,6 @@
 //! Starts a node.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use async_io::{Async, Timer};
@@ -10,7 +10,7 @@ use tom_core::config::{CARRIED_BY_ALL, TraversalSettings};
 use tom_core::entropy::Seed;
 use tom_core::storage::Heap;
 use tom_core::time::Instant;
-use tom_engine::{Config, Engine};
+use tom_engine::{Backlog, Config, Engine};
 use tom_host::{Identity, clock, random, source_address};
 use tom_udp::{Extras, can_bind};
 
@@ -66,7 +66,7 @@ impl Driver {
             events,
             broadcasts,
             calls: BTreeMap::new(),
-            held: VecDeque::new(),
+            backlog: Backlog::new(|request| !request.settled.is_closed()),
             watched: BTreeMap::new(),
             now,
             clock_due: now,
