@@ -92,6 +92,7 @@ mod status;
 pub mod store;
 #[cfg(feature = "tape")]
 mod tape;
+mod task;
 
 pub use address::{MappingProtocol, PortMapping, Reachability};
 pub use bootstrap::Cache;
@@ -105,6 +106,7 @@ pub use message::{Held, Message, Messages, Relay};
 pub use sending::{Delivery, Sending};
 pub use status::{LinkStatus, ModemHealth, RadioStatus, Report, StoreHealth, Waiting};
 
+pub use task::spawn;
 pub use tom_core::Settings;
 pub use tom_core::api::{DeliveryId, MessageState, Role};
 pub use tom_core::error::{DropReason, Refusal};

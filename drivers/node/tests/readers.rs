@@ -285,7 +285,7 @@ fn the_control_socket_is_for_its_owner_and_survives_too_many_open_files() {
     std::fs::create_dir_all(dir.path()).unwrap();
     std::fs::set_permissions(dir.path(), PermissionsExt::from_mode(0o770)).unwrap();
     let node = format!(
-        "ulimit -n 40; exec {} --data {} node --with-parent --listen 127.0.0.1:0 --metrics 127.0.0.1:0",
+        "ulimit -n 30; exec {} --data {} node --with-parent --listen 127.0.0.1:0 --metrics 127.0.0.1:0",
         env!("CARGO_BIN_EXE_tom"),
         dir.text()
     );

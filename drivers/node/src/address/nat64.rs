@@ -25,7 +25,7 @@ impl Discovery {
         // The old prefix stays until the answer comes, since the network may be the same.
         translator.set_prefix(translator.prefix().or(Some(Nat64Prefix::WELL_KNOWN)));
         let (answer, answered) = oneshot::channel();
-        let task = tokio::spawn(async move {
+        let task = crate::spawn(async move {
             let mut found = look_up().await;
             translator.set_prefix(found.or(Some(Nat64Prefix::WELL_KNOWN)));
             let _ = answer.send(());

@@ -83,7 +83,7 @@ impl Builder {
             events: pump.events.downgrade(),
             broadcasts: pump.broadcasts.downgrade(),
         });
-        tokio::spawn(pump.run(Intake {
+        crate::spawn(pump.run(Intake {
             events,
             sends: take_sends,
             commands: take_commands,

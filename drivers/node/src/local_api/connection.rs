@@ -2,18 +2,20 @@
 
 use std::io;
 use std::pin::Pin;
+use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::Peekable;
 use serde::Serialize;
 use serde_json::json;
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncWriteExt, Interest};
 use tokio_util::codec::{FramedRead, LinesCodec, LinesCodecError};
 
 use super::Stream;
 
 /// A longer request closes the connection.
 pub(super) const MAX_REQUEST: usize = 256 << 10;
+const LOOK_AGAIN: Duration = Duration::from_secs(1);
 
 pub(super) struct Connection {
     lines: Peekable<FramedRead<Stream, LinesCodec>>,
@@ -34,12 +36,37 @@ impl Connection {
         self.lines.next().await.transpose()
     }
 
-    /// Returns when a TCP client's input ends, so that a dead client frees its place. Clients of the Unix socket
-    /// are not counted, and may close their input and go on reading. Safe to cancel.
+    /// Returns when the client has gone. One of the Unix socket may close its input and go on reading. Over TCP the
+    /// two cannot be told apart. Safe to cancel.
     pub(super) async fn abandoned(&mut self) {
-        let is_unix = matches!(self.stream(), Stream::Left(_));
-        if is_unix || matches!(Pin::new(&mut self.lines).peek().await, Some(Ok(_))) {
-            std::future::pending().await
+        let has_more = matches!(Pin::new(&mut self.lines).peek().await, Some(Ok(_)));
+        loop {
+            let ready = match &*self.stream() {
+                Stream::Left(unix) => unix.ready(Interest::WRITABLE).await,
+                Stream::Right(tcp) if has_more => tcp.ready(Interest::WRITABLE).await,
+                Stream::Right(_) => return,
+            };
+            if !ready.is_ok_and(|ready| !ready.is_write_closed()) {
+                return;
+            }
+            // A socket that stays writable has no event to wait for.
+            tokio::time::sleep(LOOK_AGAIN).await;
+        }
+    }
+
+    /// Waits for `work`, unless that takes long and the client has gone. One that hangs up at once is still served.
+    pub(super) async fn unless_abandoned<T>(
+        &mut self,
+        work: impl Future<Output = T>,
+    ) -> io::Result<T> {
+        let gone = async {
+            tokio::time::sleep(LOOK_AGAIN).await;
+            self.abandoned().await;
+        };
+        tokio::select! {
+            biased;
+            done = work => Ok(done),
+            () = gone => Err(io::Error::new(io::ErrorKind::BrokenPipe, "the client has hung up")),
         }
     }
 

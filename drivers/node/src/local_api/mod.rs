@@ -3,6 +3,7 @@
 //! It is public only for the command and the Python package, and may change in any release.
 
 mod access;
+mod clients;
 mod connection;
 pub mod json;
 mod server;
@@ -17,6 +18,7 @@ use tokio_util::either::Either;
 
 use crate::{Error, Refusal};
 pub use access::{Access, Token, loopback};
+pub use clients::{Clients, Seat};
 pub use server::{Control, accepted, claim, serve};
 
 /// The Unix socket, or TCP.

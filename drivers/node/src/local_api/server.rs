@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail};
+use futures_util::FutureExt;
 use serde_json::json;
 use tokio::net::{UnixListener, UnixSocket};
 use tokio::sync::watch;
@@ -16,6 +17,7 @@ use tokio::task::JoinSet;
 use tokio_util::either::Either;
 use tom_engine::api::{self, Hex};
 
+use super::clients::{Activity, Clients, Seat};
 use super::connection::{Connection, MAX_REQUEST};
 use super::json::status;
 use super::streams::{broadcasts, events, follow, listen, send};
@@ -25,6 +27,8 @@ use crate::{Address, Client, Outgoing};
 
 /// Connections that wait to be accepted.
 const BACKLOG: u32 = 128;
+/// Connections over the Unix socket.
+const MAX_CLIENTS: usize = 1_024;
 /// The pause after a failed accept.
 const ACCEPT_AGAIN: Duration = Duration::from_secs(1);
 /// How long shutdown waits for a reader to confirm its message.
@@ -52,7 +56,7 @@ impl Control {
     pub async fn open_tcp(&mut self, address: SocketAddr) -> anyhow::Result<SocketAddr> {
         let port = tcp::Port::open(address, &Access::file(&self.dir)).await?;
         let address = port.access.address;
-        self.listeners.spawn(port.run(self.server.clone()));
+        self.listeners.spawn(port.run(self.server.clone()).boxed());
         Ok(address)
     }
 
@@ -135,37 +139,57 @@ pub fn serve(
         listeners: JoinSet::new(),
         server: server.clone(),
     };
-    control.listeners.spawn(async move {
-        loop {
-            let (stream, _) = accepted(|| listener.accept()).await;
-            let connection = Connection::new(Stream::Left(stream), MAX_REQUEST);
-            spawn(server.clone().converse(connection));
+    control.listeners.spawn(
+        async move {
+            let clients = Clients::new(max_clients());
+            loop {
+                let (stream, _) = accepted(|| listener.accept()).await;
+                let connection = Connection::new(Stream::Left(stream), MAX_REQUEST);
+                clients
+                    .spawn(|seat| server.clone().converse(connection, Some(seat)))
+                    .await;
+            }
         }
-    });
+        .boxed(),
+    );
     control
 }
 
-pub(super) fn spawn(connection: impl Future<Output = anyhow::Result<()>> + Send + 'static) {
-    tokio::spawn(async move {
-        if let Err(error) = connection.await {
-            tracing::debug!("control: {error:#}");
-        }
-    });
+/// Half of the files that the process may open are left for its store, its links and the TCP port.
+fn max_clients() -> usize {
+    let files = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
+    files
+        .and_then(|files| usize::try_from(files / 2).ok())
+        .map_or(MAX_CLIENTS, |half| half.min(MAX_CLIENTS))
 }
 
 impl Server {
-    pub(super) async fn converse(self, mut connection: Connection) -> anyhow::Result<()> {
+    pub(super) async fn converse(
+        self,
+        mut connection: Connection,
+        seat: Option<Seat>,
+    ) -> anyhow::Result<()> {
+        let begin = |activity| seat.iter().for_each(|seat| seat.begin(activity));
         while let Some(line) = connection.next_line().await? {
-            if let Err(error) = answer(&self, &line, &mut connection).await {
+            let request = parse(&line);
+            begin(match request {
+                Ok(Either::Left(Request::Listen { .. })) => Activity::Messages,
+                Ok(Either::Left(Request::Events | Request::Broadcasts)) => Activity::Events,
+                _ => Activity::Request,
+            });
+            if let Err(error) = answer(&self, request, &mut connection).await {
                 connection.put_error(error).await?;
             }
+            begin(Activity::Idle);
         }
         Ok(())
     }
 }
 
+type Parsed = Result<Either<Request, api::Request>, WrongInput>;
+
 /// Parses a line as a request about the connection, or else as one of the engine's.
-fn parse(line: &str) -> Result<Either<Request, api::Request>, WrongInput> {
+fn parse(line: &str) -> Parsed {
     let is_unknown = |error: &serde_json::Error| error.to_string().starts_with("unknown variant");
     let why = match serde_json::from_str(line) {
         Ok(request) => return Ok(Either::Left(request)),
@@ -179,9 +203,9 @@ fn parse(line: &str) -> Result<Either<Request, api::Request>, WrongInput> {
     Err(WrongInput(format!("not a request: {why}")))
 }
 
-async fn answer(server: &Server, line: &str, out: &mut Connection) -> anyhow::Result<()> {
+async fn answer(server: &Server, request: Parsed, out: &mut Connection) -> anyhow::Result<()> {
     let client = &server.client;
-    let request = match parse(line)? {
+    let request = match request? {
         Either::Left(request) => request,
         Either::Right(api::Request::Status(_)) => {
             return Ok(out.put(&status(client).await?).await?);

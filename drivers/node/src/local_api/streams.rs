@@ -19,7 +19,9 @@ pub(super) async fn send(
     wait: Duration,
     connection: &mut Connection,
 ) -> anyhow::Result<()> {
-    let mut sending = client.submit(message).await?;
+    let mut sending = connection
+        .unless_abandoned(client.submit(message))
+        .await??;
     connection
         .put(&delivery(client, &sending.now()).await)
         .await?;
@@ -38,7 +40,9 @@ pub(super) async fn follow(
     message: Outgoing,
     connection: &mut Connection,
 ) -> anyhow::Result<()> {
-    let mut sending = client.submit(message).await?;
+    let mut sending = connection
+        .unless_abandoned(client.submit(message))
+        .await??;
     connection
         .put(&delivery(client, &sending.now()).await)
         .await?;

@@ -8,16 +8,16 @@ use std::time::Duration;
 use anyhow::{Context, anyhow};
 use serde_json::json;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Semaphore;
 
 use super::connection::{Connection, MAX_REQUEST};
-use super::server::{Server, accepted, spawn};
-use super::{Access, Request, Stream, WrongInput};
+use super::server::{Server, accepted};
+use super::{Access, Clients, Request, Seat, Stream, WrongInput};
 
 /// The limits for the first line.
 const AUTH_TIME: Duration = Duration::from_secs(10);
 const MAX_AUTH: usize = 1 << 10;
-/// Connections that have not sent the token yet. More wait in the system's backlog.
+/// Connections that have not sent the token yet. The oldest makes room for another.
 const MAX_UNAUTHENTICATED: usize = 32;
 /// Connections that have sent it. More are refused.
 const MAX_CLIENTS: usize = 128;
@@ -46,17 +46,19 @@ impl Port {
 
     pub(super) async fn run(self, server: Server) {
         let port = Arc::new(self);
-        let unauthenticated = Arc::new(Semaphore::new(MAX_UNAUTHENTICATED));
-        while let Ok(place) = unauthenticated.clone().acquire_owned().await {
+        let unauthenticated = Clients::new(MAX_UNAUTHENTICATED);
+        loop {
             let (stream, _) = accepted(|| port.listener.accept()).await;
-            spawn(port.clone().admit(stream, place, server.clone()));
+            unauthenticated
+                .spawn(|seat| port.clone().admit(stream, seat, server.clone()))
+                .await;
         }
     }
 
     async fn admit(
         self: Arc<Self>,
         stream: TcpStream,
-        unauthenticated: OwnedSemaphorePermit,
+        unauthenticated: Seat,
         server: Server,
     ) -> anyhow::Result<()> {
         stream.set_nodelay(true)?;
@@ -76,6 +78,6 @@ impl Port {
         connection
             .put(&json!({ "node_token": self.access.node_token }))
             .await?;
-        server.converse(connection).await
+        server.converse(connection, None).await
     }
 }

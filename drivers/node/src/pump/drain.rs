@@ -133,7 +133,7 @@ impl Pump {
 
     fn resolve(&self, peer: Peer) {
         let commands = self.commands.clone();
-        tokio::spawn(async move {
+        crate::spawn(async move {
             let addrs = bootstrap::resolve(&peer).await;
             // Held only now, so that a slow resolver does not keep the node alive.
             if let Some(commands) = commands.upgrade() {

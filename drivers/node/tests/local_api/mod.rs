@@ -1,5 +1,6 @@
 //! The local API, used as a program in another language would use it.
 
+mod clients;
 mod compatibility;
 mod generated;
 mod receiving;

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
-use std::time::{Duration, Instant};
 
 use serde_json::json;
 
@@ -79,17 +78,16 @@ fn the_first_line_has_at_most_1024_bytes() {
 }
 
 #[test]
-fn thirty_two_silent_connections_delay_the_next_until_they_are_closed() {
+fn silent_connections_make_room_for_the_next() {
     let dir = Dir::new("silent");
     let _node = start(&dir, &[]);
-    let (mut earlier, begun) = (Api::tcp(&dir), Instant::now());
-    let silent = [&dir; 32].map(Api::unauthenticated);
+    let mut earlier = Api::tcp(&dir);
+    let [mut oldest, mut next, _silent @ ..] = [&dir; 32].map(Api::unauthenticated);
     assert_eq!(Api::unix(&dir).ask(json!({ "do": "version" }))["api"], 2);
     Api::tcp(&dir);
-    assert!(begun.elapsed() >= Duration::from_secs(10));
-    for mut api in silent {
-        assert_eq!(api.next(), None);
-    }
+    // Had the newcomer waited for a time limit, both would be closed.
+    assert!(next.ask(auth(&dir))["node_token"].is_string());
+    assert_eq!(oldest.next(), None);
     assert_eq!(earlier.ask(json!({ "do": "version" }))["api"], 2);
 }
 

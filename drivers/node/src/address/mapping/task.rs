@@ -31,7 +31,7 @@ impl Mapper {
     pub(super) fn start(inside: SocketAddrV4) -> Self {
         let (report, state) = watch::channel(PortMapping::Asking);
         let (renew, renewals) = watch::channel(());
-        let task = tokio::spawn(async move {
+        let task = crate::spawn(async move {
             let mut lease = None;
             tokio::select! {
                 () = report.closed() => {}

@@ -49,7 +49,7 @@ impl Host {
         join.invites.extend(who.and_then(|who| who.invite.clone()));
         let client = super::start(join.builder(&dir)?).await?;
         let control = local_api::serve(listener, &dir, client.clone(), None);
-        let watch = tokio::spawn(invited::watch(common.json, client.clone(), join.invites));
+        let watch = tom::spawn(invited::watch(common.json, client.clone(), join.invites));
         if who.is_some() {
             // Later, the note would land in the line being typed.
             watch.await?;

@@ -10,11 +10,14 @@ use std::time::Duration;
 use anyhow::Context;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
+use tom::local_api::{Clients, accepted};
 use tom::{Client, Report, Role, VitalSigns};
 
 /// The time and size limits of a request.
 const PATIENCE: Duration = Duration::from_secs(5);
 const MAX_REQUEST: usize = 8 << 10;
+/// With more connections, the oldest is closed.
+const MAX_CLIENTS: usize = 16;
 
 /// Parses the metrics address. It must be on loopback, since metrics reveal the node's activity and need no password.
 pub(crate) fn loopback(text: &str) -> Result<SocketAddr, String> {
@@ -32,41 +35,38 @@ pub(crate) fn loopback(text: &str) -> Result<SocketAddr, String> {
     }
 }
 
-/// Serves the metrics until the node ends; returns where.
+/// Serves the metrics until the process ends; returns where.
 pub(crate) async fn serve(addr: SocketAddr, client: Client) -> anyhow::Result<SocketAddr> {
     let listener = TcpListener::bind(addr)
         .await
         .with_context(|| format!("cannot serve metrics on {addr}; choose another port"))?;
     let local = listener.local_addr()?;
-    tokio::spawn(async move {
-        // One request at a time is enough: scrapes come seconds apart.
+    tom::spawn(async move {
+        let clients = Clients::new(MAX_CLIENTS);
         loop {
-            let (stream, _) = tom::local_api::accepted(|| listener.accept()).await;
-            match tokio::time::timeout(PATIENCE, answer(stream, &client)).await {
-                Ok(Ok(true)) => {}
-                Ok(Ok(false)) => return,
-                Ok(Err(error)) => tracing::debug!(%error, "metrics"),
-                Err(_) => tracing::debug!("metrics: the request took too long"),
-            }
+            let (stream, _) = accepted(|| listener.accept()).await;
+            let client = client.clone();
+            let served = |seat| async move {
+                let _seat = seat;
+                tokio::time::timeout(PATIENCE, answer(stream, &client)).await?
+            };
+            clients.spawn(served).await;
         }
     });
     Ok(local)
 }
 
-/// Answers one request; false when the node has ended.
-async fn answer(mut stream: TcpStream, client: &Client) -> std::io::Result<bool> {
+async fn answer(mut stream: TcpStream, client: &Client) -> anyhow::Result<()> {
     let mut request = Vec::new();
     let mut part = [0; 1024];
     while !request.windows(4).any(|end| end == b"\r\n\r\n") {
         let count = stream.read(&mut part).await?;
         if count == 0 || request.len() > MAX_REQUEST {
-            return Ok(true);
+            return Ok(());
         }
         request.extend_from_slice(part.get(..count).unwrap_or_default());
     }
-    let Ok(status) = client.report().await else {
-        return Ok(false);
-    };
+    let status = client.report().await?;
     let line = String::from_utf8_lossy(&request);
     let mut words = line.split([' ', '?', '\r']);
     let (method, path) = (words.next(), words.next());
@@ -84,8 +84,7 @@ async fn answer(mut stream: TcpStream, client: &Client) -> std::io::Result<bool>
     if method != Some("HEAD") {
         stream.write_all(body.as_bytes()).await?;
     }
-    stream.shutdown().await?;
-    Ok(true)
+    Ok(stream.shutdown().await?)
 }
 
 /// A status in Prometheus' text format. Labels hold names from the code alone, so that nothing in

@@ -141,7 +141,7 @@ pub(crate) async fn run(common: &Common, args: NodeArgs) -> anyhow::Result<u8> {
         None => None,
     };
     print_ready(common, &client, metrics, api).await?;
-    tokio::spawn(invited::watch(
+    tom::spawn(invited::watch(
         common.json,
         client.clone(),
         args.join.invites,

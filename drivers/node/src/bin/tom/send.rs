@@ -85,7 +85,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     }
     args.join.invites.extend(who.invite);
     let client = super::start(args.join.builder(&dir)?).await?;
-    tokio::spawn(invited::watch(
+    tom::spawn(invited::watch(
         common.json,
         client.clone(),
         args.join.invites,
