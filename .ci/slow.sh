@@ -23,7 +23,8 @@ INPUTS+=(
   [sim]="$CORE .ci/sim .ci/with_planted_bugs tom-core/tests drivers/sim drivers/tape :!*.md"
   [coverage]="$CORE .ci/coverage tom-core/tests drivers/framing/src"
   [mixed]="$CORE .ci/mixed"
-  [fuzz]="$CORE .ci/fuzz tom-core/tests/tape fuzz :!*.md"
+  [fuzz]="$CORE .ci/fuzz tom-core/tests/tape fuzz drivers/framing/src drivers/radio/src/rnode/kiss.rs
+    tom-engine/src/invite tom-engine/src/join/contacts.rs :!*.md"
   [instructions]="$CORE .ci/instructions* tom-core/benches"
   [benches]="$CORE tom-core/benches"
 )

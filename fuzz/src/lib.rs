@@ -9,8 +9,12 @@
 //! * `cargo run --features tools --bin seed` writes the generated part of the corpora again, the same each time.
 
 pub mod decode;
+pub mod framing;
+pub mod invite;
+pub mod kiss;
 pub mod node_sequence;
 pub mod noise_link;
+pub mod radio_mesh;
 pub mod round_trip;
 pub mod session_windows;
 // Here and not in a folder of tests: the engines link no other test binary of this crate.
@@ -63,6 +67,30 @@ pub const TARGETS: &[Target] = &[
         run: noise_link::run,
         goal: "links up with an authenticated peer",
         seeds: noise_link::seeds,
+    },
+    Target {
+        name: "radio_mesh",
+        run: radio_mesh::run,
+        goal: "messages proven over the air",
+        seeds: radio_mesh::seeds,
+    },
+    Target {
+        name: "kiss",
+        run: kiss::run,
+        goal: "frames found",
+        seeds: kiss::seeds,
+    },
+    Target {
+        name: "framing",
+        run: framing::run,
+        goal: "frames found",
+        seeds: framing::seeds,
+    },
+    Target {
+        name: "invite",
+        run: invite::run,
+        goal: "invites read",
+        seeds: invite::seeds,
     },
 ];
 

@@ -19,5 +19,9 @@ targets!(
     round_trip,
     session_windows,
     node_sequence,
-    noise_link
+    noise_link,
+    radio_mesh,
+    kiss,
+    framing,
+    invite
 );
