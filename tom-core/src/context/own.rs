@@ -28,7 +28,7 @@ pub(crate) struct Own {
     candidates: CandidateList,
     /// Addresses at which neighbours see us, each with its first reporter and whether a second
     /// agreed.
-    observed: heapless::Vec<(Candidate, Handle, bool), 4>,
+    observed: heapless::Vec<(Candidate, Handle, bool), 4, u8>,
 }
 
 impl Own {

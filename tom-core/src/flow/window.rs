@@ -3,6 +3,8 @@
 //! Proofs are the only signal that comes from the whole path, the reader included. The window follows their delay, so
 //! that queues on the way stay short, and random loss costs little.
 
+use core::num::NonZeroU32;
+
 use crate::bounded::BLOCK;
 use crate::time::Span;
 
@@ -25,7 +27,7 @@ pub(super) struct Window {
     bytes: u32,
     /// The round trip of the path while its queues are empty.
     base_ms: u32,
-    wait_micros_per_block: Option<u32>,
+    wait_micros_per_block: Option<NonZeroU32>,
 }
 
 /// The round trip of a message that was sent once.
@@ -87,8 +89,9 @@ impl Window {
             .checked_div(sample.long_blocks)
         {
             Some(wait) => {
-                let old = self.wait_micros_per_block.unwrap_or(wait);
-                self.wait_micros_per_block = Some(wait.max(old - old / 4 + wait / 4));
+                let old = self.wait_micros_per_block.map_or(wait, NonZeroU32::get);
+                self.wait_micros_per_block =
+                    NonZeroU32::new(wait.max(old - old / 4 + wait / 4).max(1));
             }
             // So small a window fills no queue: the path itself has become longer.
             None if self.bytes < 2 * LEAST_BYTES => self.base_ms += (round_trip - self.base_ms) / 8,
@@ -114,7 +117,7 @@ impl Window {
     pub(super) fn transfer_time(self, blocks: u32) -> Span {
         let per_block = self
             .wait_micros_per_block
-            .unwrap_or(ASSUMED_MICROS_PER_BLOCK);
+            .map_or(ASSUMED_MICROS_PER_BLOCK, NonZeroU32::get);
         Span::from_millis(u64::from(blocks) * u64::from(per_block) / 1_000)
     }
 }
