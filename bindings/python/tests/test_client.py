@@ -99,7 +99,7 @@ class Delivery(Nodes):
 
     async def test_the_timeout_covers_a_full_outbox(self) -> None:
         node = await self.node()
-        submits = [asyncio.create_task(node.submit(ABSENT, b"")) for _ in range(1_200)]
+        submits = [asyncio.create_task(node.submit(ABSENT, b"")) for _ in range(1_400)]
         await submits[0]
         with self.assertRaises(UnprovenError) as caught:
             await node.send(ABSENT, b"hi", timeout=0.1)
