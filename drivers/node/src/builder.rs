@@ -75,6 +75,7 @@ fn default_capacities() -> Capacities {
             .proofs(1_376)
             .inbox(688)
             .jobs(3_200)
+            .blocks(4_608)
     } else {
         Capacities::desktop()
             .outbox(1_536)
