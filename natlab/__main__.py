@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
 from pathlib import Path
 
-from . import report, sandbox, trials
+from . import invites, report, sandbox, trials
 from .lab import Lab
 from .network import RESOLVERS, SEED_NETWORKS, Internet
 from .nodes import Programs
@@ -65,11 +65,13 @@ def parse() -> argparse.Namespace:
     add("--seed-flags", default="", help="more flags for tom on the public nodes")
     add("--inside", nargs=2, help=argparse.SUPPRESS)
     args = parser.parse_intermixed_args()
-    only_tom = {name for name, row in ROWS.items() if row.noise or row.changes}
+    only_tom = {name for name, row in ROWS.items() if row.noise or row.changes or row.invite}
     possible = [name for name in ROWS if name not in only_tom or not (args.iroh or args.command == "soak")]
     args.rows = args.rows or (possible if args.command in ("measure", "check") else ["carrier"])
     if unknown := set(args.rows) - set(possible):
         parser.error(f"cannot run {', '.join(unknown)}; choose from {', '.join(possible)}")
+    if args.command in ("idle", "shell") and any(ROWS[name].invite for name in args.rows):
+        parser.error("the rows with an invite are for measure and check")
     program = args.bin / ("iroh-node" if args.iroh else "tom")
     if args.command != "probe" and not program.exists():
         parser.error(f"{program} does not exist; build it, or give --bin")
@@ -96,6 +98,9 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
         internet = Internet(args.delay, args.loss)
         logs = args.logs / f"{name}-{number}" if args.logs else sandbox.FILES
         logs.mkdir(parents=True, exist_ok=True)
+        if row.invite:
+            invites.meet(row, internet, args.bin.resolve(), logs, result)
+            return result
         programs = Programs(args.bin.resolve(), logs, args.log_level, args.home_flags, args.seed_flags)
         lab = Lab(row, internet, programs, args.iroh, args.seeds)
         time.sleep(args.settle)

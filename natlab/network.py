@@ -33,6 +33,8 @@ class Nat:
     # Unsolicited packets reach the router itself. Conntrack then reserves their port pair.
     accepts: bool = False
     blocks_udp: bool = False
+    # Forwards ports on request.
+    maps: bool = False
     # Seconds until an idle mapping is forgotten. This is Linux's default.
     timeout: int = 120
     # The inside has IPv6 only, with a firewall and NAT64.
@@ -163,6 +165,20 @@ class Router(Host):
         records = " ".join(f"--host-record={name},{address},{NAT64_PREFIX}{address}" for name, address in names)
         self.start(f"dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts {records}")
         wait_until(lambda: ":53 " in self.run("ss -lun"))
+
+    def grant_mappings(self) -> None:
+        """Forwards ports on request, over PCP and NAT-PMP."""
+        self.nft("""insert rule inet firewall forward ct status dnat accept
+            table inet filter {
+                chain miniupnpd { }
+                chain prerouting_miniupnpd { }
+                chain postrouting_miniupnpd { }
+                chain in { type nat hook prerouting priority dstnat; jump prerouting_miniupnpd; }
+            }""")
+        config = FILES / f"{self.name}.upnp"
+        config.write_text("ext_ifname=wan\nlistening_ip=lan\nenable_natpmp=yes\nenable_upnp=no\nsecure_mode=yes\n")
+        self.start(f"miniupnpd -d -f {config} -P {config}.pid")
+        wait_until(lambda: ":5351 " in self.run("ss -lun"))
 
     def block_udp(self) -> None:
         """Lets only TCP to port 443 through."""

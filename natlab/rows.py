@@ -39,6 +39,8 @@ class Row:
     # The homes that run tom-smol, which has only the Noise link.
     noise: str = ""
     changes: tuple[tuple[str, Change], ...] = ()
+    # The homes meet by a's invite, and know no seed.
+    invite: bool = False
 
 
 ROWS = {
@@ -63,6 +65,8 @@ ROWS = {
     "noise-symmetric": Row(SYMMETRIC, RESTRICTED, 3, noise="ab"),
     "noise-mixed": Row(SYMMETRIC, RESTRICTED, 3, noise="b"),
     "noise-nat64": Row(IPV6, RESTRICTED, 3, noise="ab"),
+    "invite-mapped": Row((Nat(maps=True),), goal=None, invite=True),
+    "invite-relayed": Row(goal=None, invite=True),
     "udp-unblocked": Row(BLOCKED, RESTRICTED, None, changes=(("a", Change.UNBLOCK),)),
     "restart": Row(changes=(("a", Change.RESTART), ("b", Change.RESTART))),
     "timeout": Row(changes=(("a", Change.FORGET), ("b", Change.FORGET))),
