@@ -1,9 +1,11 @@
 //! Tells the person who runs `tom node` what happens, and what to type next.
 
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use tokio::time::Instant;
 use tom::{Address, Client};
 
 use super::say;
@@ -12,6 +14,29 @@ use super::who::Directory;
 const LOOK: Duration = Duration::from_secs(1);
 /// A node with more links mentions only the people that its owner has named.
 const FEW: usize = 8;
+/// So that nobody fills the log by coming and going.
+const LINES_AN_HOUR: usize = 60;
+const HOUR: Duration = Duration::from_secs(3_600);
+
+/// What may still be said about links in this hour.
+struct Allowance {
+    since: Instant,
+    used: usize,
+}
+
+impl Allowance {
+    fn admit(&mut self, now: Instant, line: String) -> Option<String> {
+        if now - self.since >= HOUR {
+            (self.since, self.used) = (now, 0);
+        }
+        self.used += 1;
+        match self.used.cmp(&LINES_AN_HOUR) {
+            Ordering::Less => Some(line),
+            Ordering::Equal => Some("links change often; `tom peers` shows who is there".into()),
+            Ordering::Greater => None,
+        }
+    }
+}
 
 /// `joins`: the node was told of somebody to dial.
 pub(super) async fn run(client: Client, dir: PathBuf, joins: bool) {
@@ -21,6 +46,10 @@ pub(super) async fn run(client: Client, dir: PathBuf, joins: bool) {
         );
     }
     let (mut linked, mut waiting, mut told_waiting) = (BTreeSet::new(), 0, 0);
+    let mut allowance = Allowance {
+        since: Instant::now(),
+        used: 0,
+    };
     loop {
         // This also gives a new neighbour the time to tell its name, and a listener to take a message.
         tokio::time::sleep(LOOK).await;
@@ -33,6 +62,7 @@ pub(super) async fn run(client: Client, dir: PathBuf, joins: bool) {
         {
             changes(&linked, &now, &people)
                 .into_iter()
+                .filter_map(|line| allowance.admit(Instant::now(), line))
                 .for_each(say::line);
             linked = now;
         }
@@ -91,4 +121,18 @@ fn changes(before: &BTreeSet<Address>, now: &BTreeSet<Address>, people: &Directo
         lines.push("no link is left; the node goes on trying".into());
     }
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn somebody_who_comes_and_goes_adds_a_bounded_number_of_lines() {
+        let since = Instant::now();
+        let mut allowance = Allowance { since, used: 0 };
+        let said = (0..2 * 3_600)
+            .filter_map(|second| allowance.admit(since + LOOK * second, String::new()));
+        assert_eq!(said.count(), 2 * LINES_AN_HOUR);
+    }
 }
