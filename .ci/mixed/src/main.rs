@@ -108,6 +108,7 @@ impl Trial {
         }
         self.net.run(30 * SECOND);
         // A sender of 0.1 that has many lookups under way may find no holder before its second round, a minute later.
+        // That hits whoever it writes to last, of either release.
         for (old, wait) in [(false, 40), (true, 20)] {
             for &node in senders {
                 if self.net.hosts[node].old == old {

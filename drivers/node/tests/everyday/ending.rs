@@ -4,6 +4,12 @@ use std::process::Command;
 
 use super::*;
 
+/// Children then ignore the signal, and a node has to stay.
+fn is_under_nohup() -> bool {
+    let shell = Command::new("sh").args(["-c", "kill -HUP $$"]).status();
+    shell.unwrap().success()
+}
+
 #[test]
 fn every_usual_way_to_end_a_node_is_a_clean_end() {
     for way in ["stop", "-INT", "-TERM", "-QUIT", "-HUP"] {
@@ -20,9 +26,8 @@ fn every_usual_way_to_end_a_node_is_a_clean_end() {
                     .success()
             );
         }
-        // Under `nohup` the node has to stay.
-        if way == "-HUP" {
-            let _ = node.dir.run(&["stop"]);
+        if way == "-HUP" && is_under_nohup() {
+            ok(&node.dir, &["stop"]);
         }
         assert_eq!(node.process.wait().unwrap().code(), Some(0), "{way}");
         assert!(!node.dir.path().join("control").exists(), "{way}");

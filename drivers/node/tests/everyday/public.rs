@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::time::Instant;
 
-use mainline::Testnet;
+use mainline::{MutableItem, SigningKey, Testnet};
 
 use super::*;
 
@@ -67,4 +67,35 @@ fn friends_who_have_both_moved_find_each_other_and_sign_where_they_are() {
         .unwrap();
     let record = runtime.block_on(reader.get_mutable_most_recent(own.as_bytes(), Some(b"tom")));
     assert!(record.unwrap().value().starts_with(b"127.0.0.2:"));
+}
+
+#[test]
+fn a_friend_who_is_in_no_slot_is_found_by_a_record_written_as_the_spec_says() {
+    let (dht, [a, b]) = (dht(), ["a", "b"].map(Dir::new));
+    let first = Node::start(&a, &LOCAL);
+    let _second = Node::start(&b, &[&LOCAL[..], &["--seed", &first.peer]].concat());
+    ok(&b, &["send", first.address(), "hi"]);
+    ok(&a, &["stop"]);
+    ok(&b, &["stop"]);
+    let moved = Node::start(&a, &["--listen", "127.0.0.2:0", "--no-lan"]);
+    let identity = std::fs::read_to_string(a.path().join("identity")).unwrap();
+    let tom::api::Hex(seed) = identity.split_whitespace().nth(1).unwrap().parse().unwrap();
+    let key = SigningKey::from_bytes(&seed.try_into().unwrap());
+    let place = moved.peer.split_once('@').unwrap().1;
+    let record = MutableItem::new(key, place.as_bytes(), 1, Some(b"tom"));
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .build()
+        .unwrap();
+    let writer = dht.nodes[1].clone().as_async();
+    runtime.block_on(writer.put_mutable(record, None)).unwrap();
+    let flags = [
+        "--listen",
+        "127.0.0.3:0",
+        "--no-lan",
+        "--public",
+        "--dht-router",
+        &dht.bootstrap[0],
+    ];
+    let _seeker = Node::start(&b, &flags);
+    ok(&b, &["send", first.address(), "again", "--wait", "90"]);
 }
