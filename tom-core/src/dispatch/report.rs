@@ -27,7 +27,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     holders: self
                         .open
                         .custody()
-                        .map_or(0, |custody| custody.holders(id).0),
+                        .map_or(0, |custody| custody.copies(id).holders),
                     #[cfg(feature = "open")]
                     declared: self.declared_path(id),
                 })
@@ -58,6 +58,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let own = self.delivery.outbox.iter().map(|(_, message)| message);
         own.filter(|message| message.purpose == Purpose::Application)
             .filter_map(|message| {
+                let custody = self.open.custody();
+                let copies = custody
+                    .map(|custody| custody.copies(message.id))
+                    .unwrap_or_default();
                 Some(UnsettledMessage {
                     id: message.id,
                     to: self.session.contacts.get(message.contact)?.key,
@@ -65,14 +69,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     age: self.cx.now.since(message.accepted),
                     end: UnixTime::from_secs(message.expiry.into()),
                     len: message.envelope.len(),
-                    holders: self
-                        .open
-                        .custody()
-                        .map_or(0, |custody| custody.holders(message.id).0),
-                    carriers: self
-                        .open
-                        .custody()
-                        .map_or(0, |custody| custody.holders(message.id).1),
+                    holders: copies.holders,
+                    carriers: copies.carriers,
                 })
             })
             .collect()

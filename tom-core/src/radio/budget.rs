@@ -46,8 +46,12 @@ impl Budget {
         let ahead = (now.plus(air).as_millis() / MINUTE)
             .saturating_sub(self.minute)
             .min(2);
+        self.book(60 + ahead, air, lane);
+    }
+
+    fn book(&mut self, bin: u64, air: Span, lane: Lane) {
         let units = u16::try_from(air.as_millis().div_ceil(UNIT)).unwrap_or(u16::MAX);
-        if let Some([all, messages]) = self.bins.get_mut(60 + ahead as usize) {
+        if let Some([all, messages]) = self.bins.get_mut(bin as usize) {
             *all = all.saturating_add(units);
             if lane == Lane::Messages {
                 *messages = messages.saturating_add(units);
@@ -57,10 +61,8 @@ impl Budget {
 
     /// Books airtime that ended so long before this budget began.
     pub(super) fn carry_over(&mut self, ago: Span, air: Span) {
-        let bin = 60_u64.checked_sub(ago.as_millis() / MINUTE);
-        if let Some([all, _]) = bin.and_then(|bin| self.bins.get_mut(bin as usize)) {
-            *all = all
-                .saturating_add(u16::try_from(air.as_millis().div_ceil(UNIT)).unwrap_or(u16::MAX));
+        if let Some(bin) = 60_u64.checked_sub(ago.as_millis() / MINUTE) {
+            self.book(bin, air, Lane::Answers);
         }
     }
 
@@ -100,5 +102,26 @@ impl Budget {
             .min(BINS as u64);
         let bins = self.bins.iter().skip(gone as usize);
         Span::from_millis(bins.map(|[all, _]| u64::from(*all) * UNIT).sum())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn airtime_from_before_a_restart_counts_until_it_is_an_hour_old() {
+        let (now, minutes) = (Instant::from_millis(HOUR), |count| {
+            Span::from_millis(count * MINUTE)
+        });
+        let (mut budget, all) = (Budget::new(10, now), Span::from_secs(36));
+        budget.carry_over(minutes(61), all);
+        assert_eq!(budget.used(now), Span::ZERO);
+        budget.carry_over(minutes(50), all);
+        assert_eq!(budget.used(now), all);
+        assert_eq!(
+            budget.when(Span::from_secs(1), Lane::Answers),
+            now.plus(minutes(11))
+        );
     }
 }

@@ -134,6 +134,15 @@ pub(crate) struct Place {
 
 keyed! { Place, |place| -> [u8; 8] { place.place.0 } }
 
+/// The copies that others have of a message of this node.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Copies {
+    /// How many have shown that they hold it.
+    pub(crate) holders: u8,
+    /// How many were given it to carry.
+    pub(crate) carriers: u8,
+}
+
 impl Item {
     /// The next item of the same place.
     pub(crate) const fn after(&self) -> Idx {
@@ -261,14 +270,17 @@ impl Tables<'_> {
         self.mine.find(&id.0).is_some()
     }
 
-    /// How many others have shown that they hold a message of this node, and how many were given it to carry.
-    pub(crate) fn holders(&self, id: MessageId) -> (u8, u8) {
+    /// Who else has a message of this node.
+    pub(crate) fn copies(&self, id: MessageId) -> Copies {
         let mine = self.mine.by_key(&id.0);
         let item = mine.and_then(|mine| self.items.find(&mine.proof.reference.0));
         item.and_then(|idx| self.items.get(idx))
-            .map_or((0, 0), |item| {
+            .map_or_else(Copies::default, |item| {
                 let shown = u8::try_from(item.held.count_ones()).unwrap_or(0);
-                (item.told.max(shown), item.travel.given)
+                Copies {
+                    holders: item.told.max(shown),
+                    carriers: item.travel.given,
+                }
             })
     }
 
