@@ -152,6 +152,7 @@
 //! | `open` | the open network: the ring, broadcasts, custody and prekeys; implies `heap` |
 //! | `alloc` | both `heap` and `open` |
 //! | `tables` | precomputed curve tables, which are faster but take more flash |
+//! | `simd` | faster X25519 and ChaCha20-Poly1305 on x86-64 and AArch64, chosen at run time. It needs `std` and a C compiler |
 //! | `driver-check` | the test kit for drivers |
 #![no_std]
 #![cfg_attr(
@@ -166,7 +167,7 @@
 
 #[cfg(feature = "heap")]
 extern crate alloc;
-#[cfg(any(test, feature = "driver-check"))]
+#[cfg(any(test, feature = "driver-check", feature = "simd"))]
 extern crate std;
 
 /// Whether a planted bug is active. Without `--cfg tom_planted` there are none, and this is `false`.

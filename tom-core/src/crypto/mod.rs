@@ -9,9 +9,20 @@ use crate::identity::{PublicKey, Signature};
 
 mod aad;
 pub mod noise;
+mod portable;
 mod proof;
 mod scrub;
 mod tom1;
+
+core::cfg_select! {
+    all(feature = "simd", any(target_arch = "x86_64", target_arch = "aarch64")) => {
+        mod simd;
+        use simd as backend;
+    }
+    _ => {
+        use portable as backend;
+    }
+}
 
 pub use aad::{DataAad, SEAL_PROLOGUE_LEN, data_aad, seal_prologue};
 pub use proof::{ack_secret_data, ack_secret_seal, commit, verify_proof};

@@ -1,13 +1,9 @@
 //! Suite 1: X25519, ChaCha20-Poly1305, SHA-256, HMAC-SHA256. Spec: conventions, "Functions".
 
-use chacha20poly1305::aead::AeadInOut;
-use chacha20poly1305::{ChaCha20Poly1305, KeyInit};
-use curve25519_dalek::constants::X25519_BASEPOINT;
-use curve25519_dalek::montgomery::MontgomeryPoint;
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};
 
-use super::{BadTag, Suite, TAG_LEN, sealed};
+use super::{BadTag, Suite, TAG_LEN, backend, sealed};
 
 /// The suite of protocol version 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,35 +11,17 @@ pub struct Tom1;
 
 impl sealed::Sealed for Tom1 {}
 
-/// Noise's nonce for ChaCha20-Poly1305: four zero bytes, then `n` little endian.
-fn nonce(n: u64) -> [u8; 12] {
-    let [a, b, c, d, e, f, g, h] = n.to_le_bytes();
-    [0, 0, 0, 0, a, b, c, d, e, f, g, h]
-}
-
 impl Suite for Tom1 {
     fn x25519(secret: &[u8; 32], public: &[u8; 32]) -> [u8; 32] {
-        MontgomeryPoint(*public).mul_clamped(*secret).to_bytes()
+        backend::x25519(secret, public)
     }
 
     fn x25519_base(secret: &[u8; 32]) -> [u8; 32] {
-        // Without tables the ladder is about as fast, and needs less stack.
-        if !cfg!(any(feature = "heap", feature = "tables")) {
-            return Self::x25519(secret, &X25519_BASEPOINT.0);
-        }
-        MontgomeryPoint::mul_base_clamped(*secret).to_bytes()
+        backend::x25519_base(secret)
     }
 
     fn aead_seal(key: &[u8; 32], n: u64, ad: &[u8], buf: &mut [u8]) -> [u8; TAG_LEN] {
-        let cipher = ChaCha20Poly1305::new(key.into());
-        match cipher.encrypt_inout_detached(&nonce(n).into(), ad, (&mut *buf).into()) {
-            Ok(tag) => tag.into(),
-            // This fails only above 256 GB. Wipe the buffer so that no plaintext can be sent.
-            Err(_) => {
-                buf.fill(0);
-                [0; TAG_LEN]
-            }
-        }
+        backend::aead_seal(key, n, ad, buf)
     }
 
     fn aead_open(
@@ -53,9 +31,7 @@ impl Suite for Tom1 {
         buf: &mut [u8],
         tag: &[u8; TAG_LEN],
     ) -> Result<(), BadTag> {
-        ChaCha20Poly1305::new(key.into())
-            .decrypt_inout_detached(&nonce(n).into(), ad, buf.into(), tag.into())
-            .map_err(|_| BadTag)
+        backend::aead_open(key, n, ad, buf, tag)
     }
 
     fn sha256(parts: &[&[u8]]) -> [u8; 32] {
