@@ -81,12 +81,61 @@ fn fill(store: &mut Store, woken: &Receiver<()>, count: u32, expiry: u64) {
     assert!(answers.len() == count as usize && answers.iter().all(durable));
 }
 
+/// What `beside/peers/src/bin/stores.rs` does with other stores.
+fn outbox(path: &Path) {
+    let written = || {
+        let io = std::fs::read_to_string("/proc/self/io").unwrap_or_default();
+        let bytes = io
+            .lines()
+            .find_map(|line| line.strip_prefix("write_bytes: "));
+        bytes.map_or(f64::NAN, |bytes| bytes.parse().unwrap())
+    };
+    let key = |number: u32| RecordKey {
+        kind: RecordKind::Outbox,
+        id: u128::from(number).to_le_bytes(),
+    };
+    let ((mut store, _, woken), mut answers, mut next) = (open(path), Vec::new(), 1_000);
+    for batch in [1, 64] {
+        let (begin, before) = (cpu(), written());
+        for _ in 0..1_000 {
+            (next - batch..next).for_each(|number| store.forget(key(number)));
+            (next..next + batch).for_each(|number| {
+                store.put(&Record {
+                    key: key(number),
+                    version: 1,
+                    bytes: &[7; 300],
+                })
+            });
+            next += batch;
+            while answers.len() < batch as usize {
+                woken.recv().unwrap();
+                store.answers(&mut answers);
+            }
+            assert!(
+                answers
+                    .drain(..)
+                    .all(|answer| matches!(answer, Answer::Persisted { ok: true, .. }))
+            );
+        }
+        let count = f64::from(batch) * 1e3;
+        println!(
+            "log, {batch} to a commit: {:.1} us, {:.0} B",
+            (cpu() - begin) / count,
+            (written() - before) / count
+        );
+    }
+}
+
 fn main() {
     let quick = std::env::args().any(|arg| arg == "--quick");
     let records: u32 = if quick { 8_192 } else { 65_536 };
     let dir = std::env::temp_dir().join(format!("tom-bench-store-{}", std::process::id()));
     let file = |name: &str| -> PathBuf { dir.join(name) };
 
+    outbox(&file("outbox"));
+    if std::env::args().any(|arg| arg == "--outbox") {
+        return std::fs::remove_dir_all(&dir).unwrap();
+    }
     let (mut store, _, woken) = open(&file("long"));
     let before = cpu();
     fill(&mut store, &woken, records, unix() + 80_000);

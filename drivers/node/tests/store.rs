@@ -203,7 +203,6 @@ async fn a_full_disk_holds_messages_up_and_loses_none() {
     client.submit(Outgoing::new(to, "before")).await.unwrap();
     let mut events = client.events();
     disk.fill();
-    // More than the file has room for within itself.
     let submit = |n: u8| {
         let client = client.clone();
         tokio::spawn(async move { client.submit(Outgoing::new(to, vec![n; 50_000])).await })
@@ -222,6 +221,29 @@ async fn a_full_disk_holds_messages_up_and_loses_none() {
     }
     client.shutdown().await;
     assert_eq!(start().await.unwrap().outbox().await.unwrap().len(), 31);
+}
+
+#[tokio::test]
+async fn a_store_on_a_small_disk_makes_room_for_more_than_the_disk_holds() {
+    let Some(disk) = Disk::new("small-disk") else {
+        return;
+    };
+    let builder = Client::builder()
+        .store(disk.0.path().join("store"))
+        .open(false);
+    let client = builder
+        .identity(Identity::from_seed([1; 32]))
+        .listen("127.0.0.1:0".parse().unwrap())
+        .start()
+        .await
+        .unwrap();
+    fs::write(disk.0.path().join("other"), vec![1; 31 << 20]).unwrap();
+    for _ in 0..100 {
+        let sent = client.submit(Outgoing::new(SOMEBODY.parse().unwrap(), vec![1; 50_000]));
+        let sent = tokio::time::timeout(Duration::from_secs(60), sent).await;
+        client.recall(sent.unwrap().unwrap().id()).await.unwrap();
+    }
+    client.shutdown().await;
 }
 
 #[test]

@@ -63,11 +63,11 @@ impl Pump {
             } => {
                 // First, so that a wrong clock does not expire the record.
                 self.sync_store_time();
-                self.store
-                    .iter_mut()
-                    .for_each(|store| store.write(key.0, version, expires, &bytes));
+                if let Some(store) = &mut self.store {
+                    store.write(key.0, version, expires, &bytes[..]);
+                }
             }
-            Output::Forget(key) => self.store.iter().for_each(|store| store.forget(key)),
+            Output::Forget(key) => self.store.iter().for_each(|store| store.remove(key)),
             Output::Load(key) => self.store.iter().for_each(|store| store.load(key)),
             Output::Contacts(text) => self.bootstrap.save_contacts(Some(text)),
             Output::Resolve(peer) => self.resolve(peer),

@@ -55,7 +55,7 @@ pub(crate) use command::{Command, SendRequest};
 /// The maximum number of transport events fed before outputs are drained.
 const BATCH: usize = 64;
 /// Commands fed in one round at most.
-const COMMANDS: usize = 64;
+const COMMANDS: usize = 256;
 /// Events buffered for a slow stream.
 const EVENTS: usize = 512;
 /// How often wall time is looked at again.

@@ -73,10 +73,18 @@ impl Pump {
         }
     }
 
-    /// Runs the callbacks once this round's records are durable, or at once without a store.
+    /// Is told when all confirmations so far are durable.
+    #[cfg(feature = "local-api")]
+    pub(crate) fn once_durable(&mut self) -> tokio::sync::oneshot::Receiver<()> {
+        let (tell, durable) = tokio::sync::oneshot::channel();
+        self.on_durable.push(Box::new(move || _ = tell.send(())));
+        durable
+    }
+
+    /// Commits this round's records, and runs the callbacks once they are durable, or at once without a store.
     pub(super) fn run_on_durable(&mut self) {
         if self.on_durable.is_empty() {
-            return;
+            return self.store.iter().for_each(Store::flush);
         }
         let callbacks = std::mem::take(&mut self.on_durable);
         let run = move || callbacks.into_iter().for_each(|callback| callback());

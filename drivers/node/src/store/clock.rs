@@ -8,7 +8,7 @@ use tom_core::time::{Instant, Span, UnixTime};
 use tom_host::clock;
 
 use super::Store;
-use super::records::{Kept, Key};
+use super::record::{Kept, Key};
 
 /// The key of the clock's record. Other keys begin with an engine record kind, or 0.
 pub(super) const KEY: Key = [0xff; 17];
@@ -38,7 +38,7 @@ impl Reading {
         [&boot[..], &at.to_le_bytes(), &unix.to_le_bytes()].concat()
     }
 
-    fn read(bytes: &[u8]) -> Option<Self> {
+    pub(super) fn read(bytes: &[u8]) -> Option<Self> {
         let (boot, rest) = bytes.split_first_chunk()?;
         let (at, unix) = rest.split_first_chunk()?;
         Some(Self {
@@ -55,11 +55,6 @@ impl Reading {
         }
         self.unix.max(clock::unix())
     }
-}
-
-/// What time it is by the clock's record.
-pub(super) fn time(record: &[u8]) -> Option<UnixTime> {
-    Reading::read(record).map(Reading::now)
 }
 
 /// The clock for a store that is being opened.
@@ -107,7 +102,8 @@ impl Store {
         if off > ROUNDED || !self.timed || new.at.since(self.clock.at) >= AGAIN {
             self.timed = true;
             self.clock = new;
-            self.write(KEY, 1, None, &new.to_bytes());
+            self.write(KEY, 1, None, new.to_bytes());
+            self.flush();
         }
     }
 }

@@ -2,13 +2,14 @@
 //! the file system has left copies of the store's blocks.
 
 use std::fs;
-use std::io::{self, Read, Seek, Write};
+use std::io::{self, Read};
 use std::path::Path;
 
 use tom_host::{beside, is_private, random};
 use zeroize::Zeroizing;
 
 use super::cipher::Cipher;
+use super::disk;
 use super::refusal::{self, refused};
 use crate::error::Error;
 use crate::lock::Locked;
@@ -57,7 +58,8 @@ impl Keys {
         while let read @ 1.. = file.read(&mut bytes[len..]).map_err(failed)? {
             len += read;
         }
-        if len > 0 && !bytes.starts_with(MAGIC) {
+        // A power cut while it was made may leave zeros.
+        if bytes.iter().any(|byte| *byte != 0) && !bytes.starts_with(MAGIC) {
             let what = "it does not hold the keys of a store";
             let remedy = "put the right one back, or name another store";
             return Err(refused(&path, what, remedy));
@@ -75,7 +77,7 @@ impl Keys {
     pub(super) fn find(&mut self, id: &[u8]) -> Option<Cipher> {
         for at in [0, 1] {
             let cipher = Cipher::new((&*self.key(at)).try_into().ok()?);
-            if cipher.id() == id {
+            if cipher.id == id {
                 self.used = at;
                 return Some(cipher);
             }
@@ -108,9 +110,7 @@ impl Keys {
 
     /// All of it lies in one sector, which a disk writes whole or not at all.
     fn write(&mut self) -> io::Result<()> {
-        let file = &mut self.lock.file;
-        file.rewind()?;
-        file.write_all(&*self.bytes)?;
-        file.sync_all()
+        disk::write_at(&self.lock.file, 0, &*self.bytes)?;
+        disk::sync(&self.lock.file)
     }
 }

@@ -11,19 +11,22 @@
 //! | `clock.rs` | the time that records go by |
 //! | `offline.rs` | what waits in it while no node runs |
 //! | `file.rs` | the file: how it is opened, and renewed so that what was removed is gone |
-//! | `records.rs` | the database in it |
-//! | `cipher.rs` | how a record is encrypted |
+//! | `log/` | the log in it |
+//! | `record.rs`, `cipher.rs` | a record's bytes, and how they are encrypted |
+//! | `disk.rs` | the file system |
 //! | `keys.rs` | the key file beside it |
-//! | `first.rs` | the layout of the first release |
+//! | `earlier/` | the formats of releases 0.1 and 0.2 |
 //! | `refusal.rs` | why a store is refused, and what to do about it |
 
 mod cipher;
 mod clock;
+mod disk;
+mod earlier;
 mod file;
-mod first;
 mod keys;
+mod log;
 mod offline;
-mod records;
+mod record;
 mod refusal;
 mod writer;
 
@@ -39,8 +42,8 @@ use tom_engine::{Engine, StoreKey};
 use crate::error::Error;
 use file::File;
 pub(crate) use offline::outbox;
-pub use records::Kept;
-use records::Key;
+pub use record::Kept;
+use record::Key;
 pub use writer::Answer;
 use writer::Queue;
 
@@ -121,6 +124,7 @@ impl Store {
     pub fn put(&mut self, record: &Record<'_>) {
         let key = record.key.to_bytes();
         self.write(key, record.version, record.end(), record.bytes);
+        self.flush();
     }
 
     /// Hands over the keys of the engine's own records, which have kind 0 and no contents, oldest first.
@@ -150,7 +154,7 @@ impl Store {
             .count()
     }
 
-    /// Reads a record once all changes so far are durable.
+    /// Reads a record once all changes so far are flushed and durable.
     pub(crate) fn load(&self, key: StoreKey) {
         self.queue.load(key.0);
     }
@@ -160,13 +164,20 @@ impl Store {
         self.queue.take_loaded()
     }
 
-    pub(crate) fn write(&mut self, key: Key, version: u32, end: Option<UnixTime>, bytes: &[u8]) {
+    /// Like [`put`](Self::put), but it may wait for a [`flush`](Self::flush).
+    pub(crate) fn write(
+        &mut self,
+        key: Key,
+        version: u32,
+        end: Option<UnixTime>,
+        bytes: impl Into<Vec<u8>>,
+    ) {
         let kept = Kept {
             version,
             end,
             place: self.next,
             since: self.time(),
-            bytes: bytes.to_vec(),
+            bytes: bytes.into(),
         };
         self.next += 1;
         self.queue.change(key, Some(kept));
@@ -174,12 +185,24 @@ impl Store {
 
     /// Removes a record.
     pub fn forget(&self, key: impl Into<StoreKey>) {
-        self.queue.change(key.into().0, None);
+        self.remove(key.into());
+        self.flush();
+    }
+
+    /// Like [`forget`](Self::forget), but it may wait for a [`flush`](Self::flush).
+    pub(crate) fn remove(&self, key: StoreKey) {
+        self.queue.change(key.0, None);
+    }
+
+    /// Starts on what has gathered. Changes that come together then share a commit.
+    pub(crate) fn flush(&self) {
+        self.queue.flush();
     }
 
     /// Runs a callback once all changes so far are durable.
     pub fn then(&self, callback: impl FnOnce() + Send + 'static) {
         self.queue.then(Box::new(callback));
+        self.flush();
     }
 
     /// The results of writes since the last call.

@@ -33,32 +33,14 @@ pub(super) fn failed(path: &Path, error: &io::Error) -> Error {
     refused(path, format!("it cannot be used ({error})"), remedy)
 }
 
-#[expect(
-    clippy::wildcard_enum_match_arm,
-    reason = "all that is named by none of these is damage"
-)]
-pub(super) fn unreadable(path: &Path, error: &redb::Error) -> Error {
-    match error {
-        redb::Error::DatabaseAlreadyOpen | redb::Error::LockProtocolMismatch => {
-            Error::StoreInUse(path.into())
-        }
-        redb::Error::UpgradeRequired(_) => {
-            let what = "it has an old format that this version does not read";
-            let remedy = "open it with the program that wrote it, or name another file";
-            refused(path, what, remedy)
-        }
-        redb::Error::Io(error)
-            if !matches!(
-                error.kind(),
-                io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof
-            ) =>
-        {
-            failed(path, error)
-        }
-        _ => {
-            let what = format!("it is damaged ({error})");
-            let remedy = "move it away to begin anew: messages that waited in it are lost";
-            refused(path, what, remedy)
-        }
+/// The file is damaged, or else the system denies access to it.
+pub(super) fn unreadable(path: &Path, error: &io::Error) -> Error {
+    if !matches!(
+        error.kind(),
+        io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof
+    ) {
+        return failed(path, error);
     }
+    let remedy = "move it away to begin anew: messages that waited in it are lost";
+    refused(path, format!("it is damaged ({error})"), remedy)
 }

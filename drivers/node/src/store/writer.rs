@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -13,10 +12,12 @@ use tom_core::time::{Instant, Span};
 use tom_host::clock;
 
 use super::file::File;
-use super::records::{Change, Key};
+use super::record::{Change, Key};
 
 /// The number of queued changes at which the node pauses its input.
 const MOST: usize = 65_536;
+/// How long changes that nobody waits for, such as removals, wait for others to share their sync.
+const LINGER: Duration = Duration::from_millis(20);
 /// The delay before a failed write is retried.
 const TRY_AGAIN: Duration = Duration::from_secs(5);
 /// Removed data is readable until the file is renewed. This is the minimum interval between renewals.
@@ -67,6 +68,8 @@ struct Inner {
     answers: Vec<Answer>,
     loaded: Vec<Loaded>,
     ending: bool,
+    /// While the thread sleeps: the batch that it wants to be woken for.
+    wanted: Option<fn(&Batch) -> bool>,
 }
 
 /// The changes of one commit. Only a record's last version is written, which is safe because the commit is atomic.
@@ -84,6 +87,10 @@ struct Batch {
 impl Batch {
     fn is_empty(&self) -> bool {
         self.changes.is_empty() && self.then.is_empty() && self.loads.is_empty()
+    }
+
+    fn is_awaited(&self) -> bool {
+        !(self.puts.is_empty() && self.then.is_empty() && self.loads.is_empty())
     }
 
     /// Requeues a failed batch. Newer changes take precedence.
@@ -124,18 +131,23 @@ impl Queue {
             inner.batch.puts.push((key, kept.version));
         }
         inner.batch.changes.insert(key, change);
-        drop(inner);
-        self.work.notify_one();
+    }
+
+    pub(super) fn flush(&self) {
+        let mut inner = self.lock();
+        if inner.wanted.is_some_and(|wants| wants(&inner.batch)) {
+            inner.wanted = None;
+            drop(inner);
+            self.work.notify_one();
+        }
     }
 
     pub(super) fn then(&self, callback: Callback) {
         self.lock().batch.then.push(callback);
-        self.work.notify_one();
     }
 
     pub(super) fn load(&self, key: Key) {
         self.lock().batch.loads.push((key, None));
-        self.work.notify_one();
     }
 
     pub(super) fn take_loaded(&self) -> Vec<Loaded> {
@@ -161,17 +173,14 @@ impl Queue {
         let mut file = Some(file);
         let mut failed = false;
         let mut renew_at = clock::now().plus(FIRST);
+        let mut may_compact = true;
         while let Some(mut batch) = self.next(file.as_ref().map(|file| rest(file, renew_at))) {
             let was_clean = file.as_ref().is_some_and(is_clean);
-            let open = file.take();
-            // A bad block may make the database panic. Treat that as a failed write.
-            let attempt = AssertUnwindSafe(|| write(open, path, owner, &mut batch));
-            let written = catch_unwind(attempt)
-                .unwrap_or_else(|_| Err("the database cannot read what is there".into()));
+            let written = write(file.take(), path, owner, &mut batch);
             let mut inner = self.lock();
             inner.answers.extend(batch.answers(written.is_ok()));
             match written {
-                Ok(open) => {
+                Ok(mut open) => {
                     inner.loaded.append(&mut batch.loads);
                     if std::mem::take(&mut failed) {
                         inner.answers.push(Answer::Works);
@@ -179,13 +188,15 @@ impl Queue {
                     drop(inner);
                     batch.then.into_iter().for_each(|callback| callback());
                     (self.wake)();
-                    file = Some(open);
                     if was_clean {
                         renew_at = renew_at.max(clock::now().plus(FIRST));
                     }
-                    if clock::now() >= renew_at {
-                        renew_at = renew(&mut file, path);
+                    if clock::now() >= renew_at || may_compact && open.log.is_bloated() {
+                        let renewed = renew(&mut open);
+                        may_compact = renewed.is_some();
+                        renew_at = renewed.unwrap_or_else(|| clock::now().plus(TRY_RENEWING_AGAIN));
                     }
+                    file = Some(open);
                 }
                 Err(why) => {
                     if !std::mem::replace(&mut failed, true) {
@@ -203,59 +214,73 @@ impl Queue {
                 }
             }
         }
-        renew(&mut file, path);
+        if let Some(mut file) = file {
+            renew(&mut file);
+            file.close();
+        }
     }
 
     /// Waits for the next batch, up to this limit. A limit of `None` means a pause after a failed write. Returns
     /// `None` on shutdown.
     fn next(&self, rest: Option<Duration>) -> Option<Batch> {
-        let idle = |inner: &mut Inner| !inner.ending && (rest.is_none() || inner.batch.is_empty());
-        let most = rest.unwrap_or(TRY_AGAIN);
-        let waited = self.work.wait_timeout_while(self.lock(), most, idle);
-        let mut inner = waited.unwrap_or_else(PoisonError::into_inner).0;
+        let mut inner = match rest {
+            Some(rest) => {
+                let inner = self.wait(self.lock(), rest, |batch| !batch.is_empty());
+                self.wait(inner, LINGER, |batch| {
+                    batch.is_awaited() || batch.is_empty()
+                })
+            }
+            None => self.wait(self.lock(), TRY_AGAIN, |_| false),
+        };
         let batch = std::mem::take(&mut inner.batch);
         (!inner.ending || !batch.is_empty()).then_some(batch)
+    }
+
+    fn wait<'a>(
+        &self,
+        inner: MutexGuard<'a, Inner>,
+        most: Duration,
+        wants: fn(&Batch) -> bool,
+    ) -> MutexGuard<'a, Inner> {
+        let sleeps = |inner: &mut Inner| {
+            inner.wanted = (!inner.ending && !wants(&inner.batch)).then_some(wants);
+            inner.wanted.is_some()
+        };
+        let waited = self.work.wait_timeout_while(inner, most, sleeps);
+        let mut inner = waited.unwrap_or_else(PoisonError::into_inner).0;
+        inner.wanted = None;
+        inner
     }
 }
 
 /// The file holds no removed data.
 fn is_clean(file: &File) -> bool {
-    file.until_stale(file.time()) > 0
+    file.log.until_stale(file.time()) > 0
 }
 
 /// How long until the file is to be renewed.
 fn rest(file: &File, renew_at: Instant) -> Duration {
     let soonest = renew_at.since(clock::now());
-    let stale = Span::from_secs(file.until_stale(file.time()).min(DAY));
+    let stale = Span::from_secs(file.log.until_stale(file.time()).min(DAY));
     Duration::from_millis(soonest.max(stale).as_millis())
 }
 
-/// Renews the file if it holds removed data. Returns the earliest time for the next renewal.
-fn renew(file: &mut Option<File>, path: &Path) -> Instant {
+/// Renews the file if it holds removed data. Returns the earliest time for the next renewal, unless this one failed.
+fn renew(file: &mut File) -> Option<Instant> {
     let begin = clock::now();
-    let next = begin.plus(RENEW);
-    let Some(mut open) = file.take() else {
-        return next;
-    };
-    if is_clean(&open) {
-        *file = Some(open);
-        return begin;
+    if is_clean(file) {
+        return Some(begin);
     }
-    let renewed = catch_unwind(AssertUnwindSafe(|| {
-        let renewed = open.renew(open.time());
-        (open, renewed)
-    }));
-    let Ok((open, renewed)) = renewed else {
-        return next;
-    };
-    *file = Some(open);
-    if let Err(error) = renewed {
-        let path = path.display();
+    if let Err(error) = file.renew(file.time()) {
+        let path = file.path().display();
         tracing::warn!("what was removed from the store {path} can still be read in it: {error}");
-        return begin.plus(TRY_RENEWING_AGAIN);
+        return None;
     }
     let end = clock::now();
-    end.plus(end.since(begin).times(SHARE)).max(next)
+    Some(
+        end.plus(end.since(begin).times(SHARE))
+            .max(begin.plus(RENEW)),
+    )
 }
 
 /// Writes a batch, reopening the file if necessary. A missing file is not recreated, since that would hide the loss
@@ -273,7 +298,7 @@ fn write(
     file.write(&batch.changes)
         .map_err(|error| error.to_string())?;
     for (key, bytes) in &mut batch.loads {
-        let record = file.get(key).map_err(|error| error.to_string())?;
+        let record = file.log.get(key).map_err(|error| error.to_string())?;
         *bytes = record.map(|kept| kept.bytes);
     }
     Ok(file)
@@ -284,7 +309,7 @@ impl Batch {
     /// engine's tables and the file.
     fn forget_unknown(&mut self, file: &File) {
         self.changes
-            .retain(|key, change| change.is_some() || file.has(key).unwrap_or(true));
+            .retain(|key, change| change.is_some() || file.log.has(key));
     }
 }
 

@@ -46,15 +46,15 @@ fn records_end_by_the_clock_they_were_written_by() {
     let end = |secs| Some(UnixTime::from_secs(then + secs));
     let (mut store, _) = Store::open(place.path(), owner, || {}).unwrap();
     store.set_time(UnixTime::from_secs(then));
-    store.write(key(1), 1, end(DAY), b"lives by that clock");
+    store.write(key(1), 1, end(DAY), "lives by that clock");
     drop(store);
     let (mut store, left) = Store::open(place.path(), owner, || {}).unwrap();
     assert_eq!(left.len(), 1);
     assert!(near(store.time(), then));
     // The clock is set right, and the record written anew.
     store.set_time(clock::unix());
-    store.write(key(1), 2, end(3 * DAY), b"lives by this one");
-    store.write(key(2), 1, end(DAY), b"has ended");
+    store.write(key(1), 2, end(3 * DAY), "lives by this one");
+    store.write(key(2), 1, end(DAY), "has ended");
     drop(store);
     let (_store, left) = Store::open(place.path(), owner, || {}).unwrap();
     assert_eq!(left.len(), 1);

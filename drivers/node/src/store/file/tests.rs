@@ -1,10 +1,10 @@
 #![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
 
-use redb::{ReadableDatabase, TableDefinition};
+use redb::{Database, ReadableDatabase, TableDefinition};
 
 use super::*;
 use crate::Identity;
-use crate::store::testing::Place;
+use crate::store::testing::{Place, first_release};
 
 const NOW: UnixTime = UnixTime::from_secs(2_000_000_000);
 
@@ -49,7 +49,7 @@ fn what_was_written_is_there_again_and_what_was_removed_is_not() {
     };
     let changes = BTreeMap::from([([1; 17], Some(later)), ([3; 17], None), ([4; 17], None)]);
     file.write(&changes).unwrap();
-    assert!(file.has(&[1; 17]).unwrap() && !file.has(&[3; 17]).unwrap());
+    assert!(file.log.has(&[1; 17]) && !file.log.has(&[3; 17]));
     drop(file);
     let mut file = File::open_or_make(place.path(), &owner()).unwrap();
     let first = Kept {
@@ -64,7 +64,7 @@ fn what_was_written_is_there_again_and_what_was_removed_is_not() {
 fn what_has_ended_goes_when_the_file_is_renewed() {
     let place = Place::new("ends");
     let mut file = File::open_or_make(place.path(), &owner()).unwrap();
-    assert!(file.until_stale(NOW) > 1 << 40);
+    assert!(file.log.until_stale(NOW) > 1 << 40);
     let until = |secs: u64| {
         Some(Kept {
             end: Some(UnixTime::from_secs(NOW.as_secs() + secs)),
@@ -76,57 +76,19 @@ fn what_has_ended_goes_when_the_file_is_renewed() {
     file.write(&BTreeMap::from([([200; 17], Some(kept(0, b"")))]))
         .unwrap();
     assert_eq!(
-        file.until_stale(NOW),
+        file.log.until_stale(NOW),
         11,
         "an insertion leaves nothing to erase"
     );
     file.write(&BTreeMap::from([([200; 17], Some(kept(0, b"new")))]))
         .unwrap();
-    assert_eq!(file.until_stale(NOW), 0);
+    assert_eq!(file.log.until_stale(NOW), 0);
     file.renew(NOW).unwrap();
     assert_eq!(file.read().unwrap().len(), 101);
-    assert_eq!(file.until_stale(NOW), 11);
+    assert_eq!(file.log.until_stale(NOW), 11);
     file.renew(UnixTime::from_secs(NOW.as_secs() + 50)).unwrap();
     let left: Vec<u8> = file.read().unwrap().keys().map(|key| key[0]).collect();
     assert_eq!(left, (40..100).chain([200]).collect::<Vec<u8>>());
-}
-
-/// After each step of a renewal the process may be killed: the store is whole, and only its own key is left.
-#[test]
-fn a_renewal_that_is_cut_off_leaves_the_store_whole() {
-    let place = Place::new("cut");
-    let all = BTreeMap::from([([1; 17], Some(kept(0, b"one"))), ([2; 17], None)]);
-    let mut file = File::open_or_make(place.path(), &owner()).unwrap();
-    file.write(&all).unwrap();
-    let whole = file.read().unwrap();
-    let check = |step: &str| {
-        let copy = place.copy(&format!("cut-{step}"));
-        let mut file = File::open(copy.path(), &owner()).unwrap();
-        assert_eq!(file.read().unwrap(), whole, "{step}");
-        let keys = fs::read(copy.keys()).unwrap();
-        let left = keys[16..].chunks(32).filter(|key| **key != [0; 32]);
-        assert_eq!(left.count(), 1, "{step}");
-        file.write(&all).unwrap();
-        file.renew(NOW).unwrap();
-        assert_eq!(file.read().unwrap(), whole, "{step}");
-        assert!(!beside(copy.path(), ".new").exists(), "{step}");
-    };
-    check("before");
-    let cipher = file.keys.add().unwrap();
-    check("key added");
-    let aside = beside(place.path(), ".new");
-    fs::write(&aside, "half a database").unwrap();
-    check("half a file");
-    fs::remove_file(&aside).unwrap();
-    let rows = whole.clone().into_iter().map(Ok);
-    file.records = Records::make(&aside, &owner(), cipher, rows).unwrap();
-    check("whole file aside");
-    fs::rename(&aside, place.path()).unwrap();
-    check("in place");
-    file.settled = false;
-    file.settle().unwrap();
-    check("old key forgotten");
-    assert_eq!(file.read().unwrap(), whole);
 }
 
 /// A file that once held much is short again when little is left.
@@ -167,40 +129,6 @@ fn a_store_behind_a_link_stays_there() {
     file.renew(NOW).unwrap();
     assert_eq!(file.path(), place.path().canonicalize().unwrap());
     assert!(link.is_symlink());
-}
-
-/// A store as the first release wrote it.
-fn first_release(place: &Place, secret: &[u8]) -> BTreeMap<Key, Kept> {
-    let about = TableDefinition::<&str, &[u8]>::new("tom-store");
-    let records = TableDefinition::<&[u8], (u32, u64, u64, u64, &[u8])>::new("records");
-    let ends = TableDefinition::<(u64, &[u8]), ()>::new("ends");
-    let database = Database::create(place.path()).unwrap();
-    let write = database.begin_write().unwrap();
-    {
-        let mut about = write.open_table(about).unwrap();
-        about
-            .insert("version", 1_u64.to_le_bytes().as_slice())
-            .unwrap();
-        about
-            .insert("owner", owner().as_bytes().as_slice())
-            .unwrap();
-        let mut records = write.open_table(records).unwrap();
-        let key = [7; 17];
-        records
-            .insert(key.as_slice(), (3, NOW.as_secs(), 5, 1_005, secret))
-            .unwrap();
-        let mut ends = write.open_table(ends).unwrap();
-        ends.insert((NOW.as_secs(), key.as_slice()), ()).unwrap();
-    }
-    write.commit().unwrap();
-    drop(database);
-    place.set_mode(0o600);
-    let kept = Kept {
-        version: 3,
-        end: Some(NOW),
-        ..kept(5, secret)
-    };
-    BTreeMap::from([([7; 17], kept)])
 }
 
 #[test]
@@ -318,20 +246,15 @@ fn a_file_in_use_is_not_shared() {
 fn a_newer_layout_and_an_old_format_are_refused_with_what_to_do() {
     let place = Place::new("versions");
     drop(File::open_or_make(place.path(), &owner()).unwrap());
-    let good = fs::read(place.path()).unwrap();
-    let database = Database::open(place.path()).unwrap();
-    let about = TableDefinition::<&str, &[u8]>::new("tom-store");
-    let write = database.begin_write().unwrap();
-    let version = (VERSION + 1).to_le_bytes();
-    let mut table = write.open_table(about).unwrap();
-    table.insert("version", version.as_slice()).unwrap();
-    drop(table);
-    write.commit().unwrap();
-    drop(database);
+    let mut newer = fs::read(place.path()).unwrap();
+    newer[head::MAGIC.len()] += 1;
+    fs::write(place.path(), newer).unwrap();
     assert!(refusal(place.path()).contains("newer version"));
     assert!(refusal(place.path()).contains("update this program"));
+    fs::remove_file(place.path()).unwrap();
+    first_release(&place, b"");
     // The version of the database's own format is at the start of both its commit slots.
-    let mut old = good;
+    let mut old = fs::read(place.path()).unwrap();
     (old[64], old[192]) = (2, 2);
     fs::write(place.path(), old).unwrap();
     assert!(refusal(place.path()).contains("old format"));
@@ -345,7 +268,7 @@ fn a_damaged_file_is_refused() {
     let all = (0..100).map(|at| ([at; 17], Some(kept(at.into(), &[at; 300]))));
     file.write(&all.collect()).unwrap();
     let whole = file.read().unwrap();
-    drop(file);
+    file.close();
     let good = fs::read(place.path()).unwrap();
     let mut refused = 0;
     for at in (0..good.len()).step_by(good.len() / 100) {
@@ -377,4 +300,39 @@ fn a_directory_in_the_place_of_the_store_is_named_as_the_cause() {
     let place = Place::new("directory");
     fs::create_dir_all(place.path()).unwrap();
     assert!(refusal(place.path()).contains("a directory stands"));
+}
+
+#[test]
+fn after_a_kill_damage_before_the_last_commit_does_not_pass_for_a_power_cut() {
+    let place = Place::new("damaged-killed");
+    let mut file = File::open_or_make(place.path(), &owner()).unwrap();
+    let mut before_last = 0;
+    for at in 0..3 {
+        before_last = place.about().len() as usize;
+        file.write(&[([at; 17], Some(kept(0, b"x")))].into())
+            .unwrap();
+    }
+    drop(file);
+    let good = fs::read(place.path()).unwrap();
+    for at in 0..before_last {
+        let mut bad = good.clone();
+        bad[at] ^= 1;
+        fs::write(place.path(), &bad).unwrap();
+        refusal(place.path());
+        assert_eq!(fs::read(place.path()).unwrap(), bad, "{at}");
+    }
+}
+
+#[test]
+fn a_commit_appends_little_more_than_its_records() {
+    let place = Place::new("small");
+    let mut file = File::open_or_make(place.path(), &owner()).unwrap();
+    let all = (0..200).map(|at| ([at; 17], Some(kept(0, &[at; 200]))));
+    file.write(&all.collect()).unwrap();
+    let before = fs::read(place.path()).unwrap();
+    assert!(before.len() < 200 * 256);
+    file.write(&[([0; 17], None)].into()).unwrap();
+    let after = fs::read(place.path()).unwrap();
+    let end = after.iter().rposition(|byte| *byte != 0).unwrap();
+    assert!(after.starts_with(&before) && end < before.len() + 100);
 }

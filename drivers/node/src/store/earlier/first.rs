@@ -7,7 +7,7 @@ use std::io::{self, Read, Seek, Write};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
 use tom_core::time::UnixTime;
 
-use super::records::{Kept, Key};
+use super::super::record::{Kept, Key};
 
 /// Version, expiry (0: none), position, creation time, bytes.
 type Row<'a> = (u32, u64, u64, u64, &'a [u8]);
@@ -36,7 +36,7 @@ pub(super) fn read(database: &Database) -> Result<BTreeMap<Key, Kept>, redb::Err
 }
 
 /// Overwrites an unlinked file, whose blocks would otherwise keep their data.
-pub(super) fn wipe(mut file: fs::File) -> io::Result<()> {
+pub(in crate::store) fn wipe(mut file: fs::File) -> io::Result<()> {
     let about = file.metadata()?;
     // A file with another hard link is somebody's backup.
     #[cfg(unix)]

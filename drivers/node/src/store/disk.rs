@@ -1,0 +1,61 @@
+//! What the store asks of the file system. The tests cut the power at each sync.
+
+use std::fs;
+use std::io::{self, Seek, SeekFrom, Write};
+use std::path::Path;
+
+#[cfg(all(test, unix))]
+mod power_cuts;
+
+pub(super) fn open(path: &Path) -> io::Result<fs::File> {
+    fs::OpenOptions::new().read(true).write(true).open(path)
+}
+
+pub(super) fn write_at(mut file: &fs::File, at: u64, bytes: &[u8]) -> io::Result<()> {
+    file.seek(SeekFrom::Start(at))?;
+    file.write_all(bytes)
+}
+
+/// Makes a file's contents and length durable.
+pub(super) fn sync(file: &fs::File) -> io::Result<()> {
+    #[cfg(all(test, unix))]
+    power_cuts::at_sync(Some(file));
+    file.sync_data()
+}
+
+/// Makes the names in a file's directory durable.
+pub(super) fn sync_dir(path: &Path) -> io::Result<()> {
+    #[cfg(all(test, unix))]
+    power_cuts::at_sync(None);
+    tom_host::sync_dir(path)
+}
+
+/// The free bytes on a file's disk, if the system tells.
+#[cfg(unix)]
+pub(super) fn free(file: &fs::File) -> Option<u64> {
+    let disk = rustix::fs::fstatvfs(file)
+        .ok()
+        .filter(|disk| disk.f_blocks > 0)?;
+    let is_root = rustix::process::geteuid().is_root();
+    Some(
+        disk.f_frsize
+            .saturating_mul(if is_root { disk.f_bfree } else { disk.f_bavail }),
+    )
+}
+
+#[cfg(not(unix))]
+pub(super) fn free(_file: &fs::File) -> Option<u64> {
+    None
+}
+
+/// Tells a file from its copies: its creation time, or its inode where the file system does not know that. Neither
+/// changes when it is renamed.
+pub(super) fn identity(about: &fs::Metadata) -> [u8; 16] {
+    let made = about.created().ok();
+    let made = made.and_then(|at| Some(at.duration_since(std::time::UNIX_EPOCH).ok()?.as_nanos()));
+    #[cfg(unix)]
+    let number = std::os::unix::fs::MetadataExt::ino(about);
+    #[cfg(not(unix))]
+    let number = 0_u64;
+    made.unwrap_or(number.into()).to_le_bytes()
+}

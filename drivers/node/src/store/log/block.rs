@@ -1,0 +1,111 @@
+//! The log's unit of encryption. A commit is one block or more.
+//!
+//! ```text
+//! u64  where its commit begins in the file
+//! u32  the length of the changes, times two, plus one in the last block of a commit
+//! ...  the changes, sealed together with these two numbers and the block's own offset
+//! ```
+
+use std::fs;
+use std::io::{self, BufReader, Read, Seek, SeekFrom};
+
+use super::super::cipher::{Cipher, OVERHEAD};
+
+const HEAD: usize = 12;
+/// A block ends once it has this many bytes. Reading one record takes its whole block.
+pub(super) const FULL: usize = 8 << 10;
+
+pub(super) struct Block {
+    pub(super) at: u64,
+    pub(super) commit: u64,
+    pub(super) is_last: bool,
+    pub(super) changes: Vec<u8>,
+}
+
+fn associated(at: u64, head: &[u8]) -> Vec<u8> {
+    [&at.to_le_bytes(), head].concat()
+}
+
+impl Block {
+    /// The first block of a commit.
+    pub(super) const fn first(at: u64) -> Self {
+        Self {
+            at,
+            commit: at,
+            is_last: false,
+            changes: Vec::new(),
+        }
+    }
+
+    /// Where the next block begins.
+    pub(super) fn end(&self) -> u64 {
+        self.at + (HEAD + OVERHEAD + self.changes.len()) as u64
+    }
+
+    /// Appends its bytes to `out`, and becomes the empty block that follows.
+    pub(super) fn seal(&mut self, cipher: &Cipher, out: &mut Vec<u8>) -> io::Result<()> {
+        let len = u32::try_from(2 * self.changes.len() + usize::from(self.is_last));
+        let len = len.map_err(|_| io::ErrorKind::FileTooLarge)?;
+        let head = [&self.commit.to_le_bytes()[..], &len.to_le_bytes()].concat();
+        out.extend_from_slice(&head);
+        cipher.seal(&associated(self.at, &head), &self.changes, out)?;
+        self.at = self.end();
+        self.changes.clear();
+        if self.is_last {
+            self.commit = self.at;
+        }
+        Ok(())
+    }
+
+    /// `None`: no valid block begins here.
+    pub(super) fn read(
+        mut file: &fs::File,
+        cipher: &Cipher,
+        at: u64,
+        file_len: u64,
+    ) -> io::Result<Option<Self>> {
+        let Some(room) = file_len.checked_sub(at + (HEAD + OVERHEAD) as u64) else {
+            return Ok(None);
+        };
+        let mut head = [0; HEAD];
+        file.seek(SeekFrom::Start(at))?;
+        file.read_exact(&mut head)?;
+        let [commit @ .., a, b, c, d] = head;
+        let (commit, len) = (u64::from_le_bytes(commit), u32::from_le_bytes([a, b, c, d]));
+        if commit > at || u64::from(len / 2) > room {
+            return Ok(None);
+        }
+        let mut sealed = vec![0; OVERHEAD + len as usize / 2];
+        file.read_exact(&mut sealed)?;
+        let changes = cipher.open(&associated(at, &head), &sealed);
+        Ok(changes.map(|changes| Self {
+            at,
+            commit,
+            is_last: len % 2 == 1,
+            changes,
+        }))
+    }
+
+    /// Whether another commit begins after `broken`. That one was durable then, so it is damaged, not torn.
+    pub(super) fn any_commit_after(
+        mut file: &fs::File,
+        cipher: &Cipher,
+        broken: u64,
+        file_len: u64,
+    ) -> io::Result<bool> {
+        file.seek(SeekFrom::Start(broken))?;
+        let (mut last_eight, mut starts) = (0, Vec::new());
+        for (end, byte) in (broken + 1..).zip(BufReader::new(file).bytes()) {
+            last_eight = last_eight >> 8 | u64::from(byte?) << 56;
+            if last_eight > broken && last_eight == end - 8 {
+                starts.push(last_eight);
+            }
+        }
+        for at in starts {
+            if Self::read(file, cipher, at, file_len)?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,79 @@
+//! The first bytes of the log. They lie in one sector, which a disk writes whole or not at all.
+
+use std::fs;
+use std::io::{self, Read, Seek};
+
+use tom_core::crypto::{Suite, Tom1};
+
+use super::super::disk;
+use super::super::record::take;
+use super::damaged;
+
+/// Later formats keep this and the version after it.
+pub(in crate::store) const MAGIC: &[u8; 9] = b"tom-store";
+/// The format that this program writes.
+pub(in crate::store) const VERSION: u64 = 3;
+const CHECKSUM: usize = 32;
+pub(super) const LEN: usize = MAGIC.len() + 8 + 32 + 32 + 16 + 8 + CHECKSUM;
+
+/// What a store says about itself, in the clear.
+#[derive(Clone, Copy, Default)]
+pub(in crate::store) struct Head {
+    pub(in crate::store) version: u64,
+    pub(in crate::store) owner: [u8; 32],
+    /// The id of its key.
+    pub(in crate::store) key: [u8; 32],
+    /// See [`disk::identity`].
+    pub(in crate::store) file: [u8; 16],
+    /// The log was once whole up to here, so nothing before this is a torn write.
+    pub(in crate::store) whole: u64,
+}
+
+impl Head {
+    /// Of a later format, only the version is read.
+    pub(in crate::store) fn read(mut file: &fs::File) -> io::Result<Self> {
+        let mut bytes = Vec::new();
+        file.rewind()?;
+        file.take(LEN as u64).read_to_end(&mut bytes)?;
+        Self::parse(&bytes).ok_or_else(|| damaged("its first bytes"))
+    }
+
+    fn parse(bytes: &[u8]) -> Option<Self> {
+        let rest = &mut bytes.strip_prefix(MAGIC)?;
+        let version = u64::from_le_bytes(take(rest)?);
+        if (VERSION + 1..=u8::MAX.into()).contains(&version) {
+            return Some(Self {
+                version,
+                ..Self::default()
+            });
+        }
+        let head = Self {
+            version,
+            owner: take(rest)?,
+            key: take(rest)?,
+            file: take(rest)?,
+            whole: u64::from_le_bytes(take(rest)?),
+        };
+        (head.to_bytes() == bytes).then_some(head)
+    }
+
+    fn to_bytes(self) -> Vec<u8> {
+        let (version, whole) = (self.version.to_le_bytes(), self.whole.to_le_bytes());
+        let mut bytes = [
+            &MAGIC[..],
+            &version,
+            &self.owner,
+            &self.key,
+            &self.file,
+            &whole,
+        ]
+        .concat();
+        bytes.extend(Tom1::sha256(&[&bytes]));
+        bytes
+    }
+
+    pub(super) fn write(self, file: &fs::File) -> io::Result<()> {
+        disk::write_at(file, 0, &self.to_bytes())?;
+        disk::sync(file)
+    }
+}
