@@ -45,7 +45,7 @@ pub(crate) const SESSIONS_PER_CONTACT: u8 = 3;
 pub(crate) const CROSSED: Span = Span::from_secs(120);
 /// How many epochs with gaps a session parks. This depends on memory, not on the wire format.
 pub(crate) const PARKED: usize = if cfg!(feature = "heap") { 16 } else { 2 };
-/// How many counters a record reserves. It is half the smallest window, so the first counters after
+/// How many counters a record usually reserves. It is half the smallest window, so the first counters after
 /// a restart fit any recipient's window. Spec SES-20.
 pub(crate) const RESERVE: u32 = 64;
 
@@ -113,6 +113,15 @@ impl Session {
     pub(crate) fn age(&self, now: Instant) -> Span {
         let here = now.since(self.created).as_millis();
         Span::from_millis(self.aged.as_millis().saturating_add(here))
+    }
+
+    /// How many counters its next record reserves. A long stream would otherwise wait for the disk after every
+    /// [`RESERVE`] messages. Spec SES-20.
+    fn block(&self) -> u32 {
+        let half = self.peer.window.messages() / 2;
+        let is_busy =
+            cfg!(feature = "heap") && self.unacked >= RESERVE / 2 && self.tx.peek() >= half;
+        if is_busy { half } else { RESERVE }
     }
 
     /// The direction byte of what we send: 0 from the initiator, 1 from the responder.
@@ -226,7 +235,7 @@ impl Tables<'_> {
         if let (Some(n), true) = (n, proven) {
             session.floor = session.floor.max(n.saturating_add(1));
         }
-        session.floor.saturating_sub(session.floor_stored) >= RESERVE / 2
+        session.floor.saturating_sub(session.floor_stored) >= session.block() / 2
     }
 
     /// The session that can carry another message to this contact, ignoring its length.

@@ -1,7 +1,7 @@
 //! Sessions on durable storage. Spec: driver, "Records".
 
 use super::keys::{RxChain, TxChain};
-use super::{Contact, ContactRef, PARKED, RESERVE, SESSION_GRACE, SESSION_LIFE, Session, Tables};
+use super::{Contact, ContactRef, PARKED, SESSION_GRACE, SESSION_LIFE, Session, Tables};
 use crate::crypto::{Key, Suite};
 use crate::identity::PublicKey;
 use crate::record::{RecordReader, RecordWriter};
@@ -47,7 +47,9 @@ impl Tables<'_> {
         session.persist_queued = false;
         session.version = session.version.wrapping_add(1);
         session.floor_stored = session.floor;
-        session.reserving = session.tx.peek().saturating_add(RESERVE);
+        let end = session.tx.peek().saturating_add(session.block());
+        // Counters of a larger block that is durable may still be used.
+        session.reserving = session.reserving.max(end);
         let version = session.version;
         // If records are written faster than storage answers, each answer is for an older version.
         session.awaited = session.awaited.or(Some((version, session.reserving)));

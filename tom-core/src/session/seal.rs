@@ -1,6 +1,6 @@
 //! Seals plaintext into envelopes. Spec: session, "0-RTT" and "Transport".
 
-use super::{ContactRef, Me, Pending, RESERVE, Tables, own_terms};
+use super::{ContactRef, Me, Pending, Tables, own_terms};
 use crate::config::{CARRIED_BY_ALL, Settings};
 use crate::crypto::noise::{self, Reopen};
 use crate::crypto::{self, Key, Suite, TAG_LEN};
@@ -223,7 +223,8 @@ impl Tables<'_> {
         if request.wants_ack {
             session.unacked += 1;
         }
-        let persist = config.keeps_records() && n.saturating_add(RESERVE / 2) >= session.reserved;
+        let persist =
+            config.keeps_records() && n.saturating_add(session.block() / 2) >= session.reserved;
         let id = message_id(scratch.get(..len).ok_or(too_long)?).ok_or(too_long)?;
         Ok(Sealed {
             len,

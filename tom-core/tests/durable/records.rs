@@ -115,3 +115,35 @@ fn long_first_message_goes_between_durable_nodes() {
         "{took:?}"
     );
 }
+
+/// SES-20: the larger block of a long stream still counts when the stream has become a trickle.
+#[test]
+fn counters_of_a_long_stream_are_never_used_twice() {
+    let (mut village, mut count) = (with_session(9), 0_u32);
+    let mut send = |village: &mut Village, rounds, each| {
+        for _ in 0..rounds {
+            for _ in 0..each {
+                count += 1;
+                village.send(0, 1, &count.to_le_bytes());
+            }
+            village.run(Span::from_millis(200));
+        }
+    };
+    for _ in 0..2 {
+        send(&mut village, 14, 50);
+        send(&mut village, 45, 2);
+        village.restart(0, true);
+        village.link(0, 1, Wire::default());
+        village.run(Span::from_millis(200));
+    }
+    send(&mut village, 4, 50);
+    let used = counters(&village, 0);
+    assert!(used.values().all(|bodies| bodies.len() == 1));
+    let numbers: Vec<u16> = used.keys().map(|(_, n)| *n).collect();
+    assert!(
+        numbers.windows(2).any(|pair| pair[1] > pair[0] + 64),
+        "no larger block was skipped"
+    );
+    assert!((1..=count).all(|number| village.times(1, &number.to_le_bytes()) == 1));
+    village.assert_sound();
+}
