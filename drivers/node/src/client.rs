@@ -178,17 +178,25 @@ impl Client {
     /// As [`Client::send`]. With a store, also if [all the room](Builder::max_waiting) is used and none of this
     /// recipient's messages has left for two seconds.
     pub async fn submit(&self, message: Outgoing) -> Result<Sending, Error> {
+        self.enqueue(message).await.await
+    }
+
+    /// Fixes a message's place in the order of sending. The future in the result waits until it is accepted.
+    pub(crate) async fn enqueue(
+        &self,
+        message: Outgoing,
+    ) -> impl Future<Output = Result<Sending, Error>> + use<> {
         let since = Instant::now();
         let (reply, answer) = oneshot::channel();
-        let queued = self.inner.sends.send(SendRequest { message, reply }).await;
-        queued.map_err(|_| Error::Stopped)?;
-        let accepted = answer.await.map_err(|_| Error::Stopped)?;
-        let (id, progress) = accepted?;
-        Ok(Sending {
-            id,
-            since,
-            progress,
-        })
+        let _the_answer_tells = self.inner.sends.send(SendRequest { message, reply }).await;
+        async move {
+            let (id, progress) = answer.await.map_err(|_| Error::Stopped)??;
+            Ok(Sending {
+                id,
+                since,
+                progress,
+            })
+        }
     }
 
     /// A stream of incoming messages. With several streams, each message goes to one of them.

@@ -109,14 +109,46 @@ impl FromStr for Address {
 
 impl fmt::Display for Hex {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        write_hex(&self.0, f)
     }
+}
+
+/// In pieces, since the formatter's own way takes a call for each byte.
+fn write_hex(bytes: &[u8], f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    let digit = |value: u8| value + if value < 10 { b'0' } else { b'a' - 10 };
+    bytes.chunks(128).try_for_each(|bytes| {
+        let mut pairs = [[0; 2]; 128];
+        for (pair, byte) in pairs.iter_mut().zip(bytes) {
+            *pair = [digit(byte >> 4), digit(byte & 15)];
+        }
+        f.write_str(str::from_utf8(pairs[..bytes.len()].as_flattened()).unwrap_or_default())
+    })
+}
+
+/// Reads whole pairs of digits with nothing between them, which is what programs write.
+fn plain_hex(text: &str) -> Option<Vec<u8>> {
+    let (pairs, []) = text.as_bytes().as_chunks() else {
+        return None;
+    };
+    let value = |digit: u8| (digit & 15) + 9 * (digit >> 6);
+    let is_plain = text
+        .bytes()
+        .fold(true, |all, digit| all & digit.is_ascii_hexdigit());
+    is_plain.then(|| {
+        pairs
+            .iter()
+            .map(|[high, low]| value(*high) << 4 | value(*low))
+            .collect()
+    })
 }
 
 impl FromStr for Hex {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
+        if let Some(bytes) = plain_hex(text) {
+            return Ok(Self(bytes));
+        }
         let digit = |(at, c): (usize, char)| {
             let value = c.to_digit(16).and_then(|value| u8::try_from(value).ok());
             value.ok_or_else(|| {
@@ -162,7 +194,7 @@ impl From<MessageId> for Id {
 
 impl fmt::Display for Id {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{0}{0}", self.0)
+        write_hex([self.0.0; 2].as_flattened(), f)
     }
 }
 
@@ -191,7 +223,7 @@ impl From<Reference> for ReceivedId {
 
 impl fmt::Display for ReceivedId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(&Hex(self.0.concat()), f)
+        write_hex(self.0.as_flattened(), f)
     }
 }
 

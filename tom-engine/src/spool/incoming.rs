@@ -8,7 +8,7 @@ use tom_core::time::{Instant, Span};
 use tom_core::wire::TraceEntry;
 
 use super::queues::{Entry, Queue};
-use super::record::{Head, IN_SESSION, LATE};
+use super::record::{Head, IN_SESSION, LATE, read_key};
 use crate::engine::delivery_id;
 use crate::order::Number;
 use crate::{Engine, Message, Output};
@@ -85,7 +85,7 @@ impl<K: Keys> Engine<K> {
     }
 
     pub(super) fn restore_incoming(&mut self, id: [u8; 16], head: &[u8]) -> Option<()> {
-        let (head, spool) = (Head::read(head)?, self.spool.get_mut()?);
+        let (head, spool) = (Head::read(head, None)?, self.spool.get_mut()?);
         spool
             .incoming
             .push(head.party, entry(id, head.len, self.now));
@@ -116,7 +116,8 @@ impl<K: Keys> Engine<K> {
         let side = &mut self.spool.get_mut()?.incoming;
         let (at, position) = side.find_ahead(&id)?;
         side.queues[at].entries[position].handed_over = true;
-        let Some(message) = bytes.and_then(|bytes| self.read_message(delivery_id(id), bytes))
+        let from = side.queues[at].party;
+        let Some(message) = bytes.and_then(|bytes| self.read_message(delivery_id(id), from, bytes))
         else {
             // Its record is lost, and must not hold up the others.
             return self.confirm_spooled(delivery_id(id));
@@ -126,8 +127,8 @@ impl<K: Keys> Engine<K> {
         Some(())
     }
 
-    fn read_message(&self, id: DeliveryId, record: &[u8]) -> Option<Message> {
-        let (head, extra, payload) = Head::split(record)?;
+    fn read_message(&self, id: DeliveryId, from: PublicKey, record: &[u8]) -> Option<Message> {
+        let (head, extra, payload) = Head::split(record, from)?;
         let (neighbour, trace) = extra.split_first_chunk()?;
         let relay = |&[a, b, c, d, low, high]: &[u8; 6]| TraceEntry {
             handle: [a, b, c, d],
@@ -141,7 +142,7 @@ impl<K: Keys> Engine<K> {
             payload: payload.to_vec(),
             in_session: head.flags & IN_SESSION != 0,
             class: head.class,
-            neighbour: PublicKey::from_bytes(*neighbour).ok()?,
+            neighbour: read_key(neighbour, Some(from))?,
             relays,
             written: self.written(head.expiry),
             ends: head.expiry,

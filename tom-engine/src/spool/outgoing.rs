@@ -117,7 +117,7 @@ impl<K: Keys> Engine<K> {
     }
 
     pub(super) fn restore_outgoing(&mut self, id: [u8; 16], head: &[u8], age: Span) -> Option<()> {
-        let (head, key) = (Head::read(head)?, self.spool.get()?.outgoing.key(id));
+        let (head, key) = (Head::read(head, None)?, self.spool.get()?.outgoing.key(id));
         // A crash has come just after it moved to the outbox.
         if self.records.earlier_age.contains_key(&MessageId(id)) {
             self.outputs.push_back(Output::Forget(key));
@@ -152,10 +152,11 @@ impl<K: Keys> Engine<K> {
     fn move_first(&mut self, at: usize) -> Option<bool> {
         let now = self.now;
         let queue = &mut self.spool.get_mut()?.outgoing.queues[at];
+        let party = queue.party;
         let (more, first) = (queue.entries.len() > 1, queue.entries.front_mut()?);
         let (record, id, expiry) = (first.record.take()?, MessageId(first.id), first.expiry);
         let age = Span::from_secs(now.since(first.since).as_secs() + u64::from(first.age));
-        let sent = Head::split(&record).map(|(head, _, payload)| {
+        let sent = Head::split(&record, party).map(|(head, _, payload)| {
             let mut message = Outgoing::new(head.party, payload)
                 .class(head.class)
                 .trace(head.flags & TRACE != 0);

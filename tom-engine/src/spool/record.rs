@@ -36,6 +36,12 @@ pub(super) struct Head {
     pub(super) flags: u8,
 }
 
+/// Checking a key costs more than all else that is done with a message, so a known one is only compared.
+pub(super) fn read_key(bytes: &[u8; 32], likely: Option<PublicKey>) -> Option<PublicKey> {
+    let known = likely.filter(|key| key.as_bytes() == bytes);
+    known.or_else(|| PublicKey::from_bytes(*bytes).ok())
+}
+
 impl Head {
     pub(super) fn write(self, extra: &[u8], payload: &[u8]) -> Zeroizing<Vec<u8>> {
         let parts: [&[u8]; 7] = [
@@ -50,7 +56,7 @@ impl Head {
         parts.concat().into()
     }
 
-    pub(super) fn read(record: &[u8]) -> Option<Self> {
+    pub(super) fn read(record: &[u8], likely: Option<PublicKey>) -> Option<Self> {
         let (party, rest) = record.strip_prefix(&[LAYOUT])?.split_first_chunk()?;
         let (expiry, rest) = rest.split_first_chunk()?;
         let (len, &[class, flags, ..]) = rest.split_first_chunk()? else {
@@ -58,7 +64,7 @@ impl Head {
         };
         let len = u32::from_le_bytes(*len);
         (len <= u16::MAX.into()).then_some(Self {
-            party: PublicKey::from_bytes(*party).ok()?,
+            party: read_key(party, likely)?,
             expiry: UnixTime::from_secs(u64::from_le_bytes(*expiry)),
             len,
             class: Class::from_bits(class),
@@ -67,8 +73,8 @@ impl Head {
     }
 
     /// Reads a whole record: its head, what follows that, and the payload.
-    pub(super) fn split(record: &[u8]) -> Option<(Self, &[u8], &[u8])> {
-        let (head, rest) = (Self::read(record)?, record.get(HEAD_LEN..)?);
+    pub(super) fn split(record: &[u8], party: PublicKey) -> Option<(Self, &[u8], &[u8])> {
+        let (head, rest) = (Self::read(record, Some(party))?, record.get(HEAD_LEN..)?);
         let (extra, payload) = rest.split_at(rest.len().checked_sub(head.len as usize)?);
         Some((head, extra, payload))
     }

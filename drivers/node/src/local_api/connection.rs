@@ -1,14 +1,17 @@
 //! A client's connection: lines of bounded length in, JSON out.
 
+use std::future::poll_fn;
 use std::io;
 use std::pin::Pin;
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use bytes::{Buf, BufMut, BytesMut};
 use futures_util::StreamExt;
 use futures_util::stream::Peekable;
 use serde::Serialize;
-use serde_json::json;
-use tokio::io::{AsyncWriteExt, Interest};
+use serde_json::{Value, json};
+use tokio::io::{AsyncWrite, AsyncWriteExt, Interest};
 use tokio_util::codec::{FramedRead, LinesCodec, LinesCodecError};
 
 use super::Stream;
@@ -16,24 +19,46 @@ use super::Stream;
 /// A longer request closes the connection.
 pub(super) const MAX_REQUEST: usize = 256 << 10;
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
+/// So many bytes of answers are written without waiting for more.
+const BATCH: usize = 32 << 10;
+/// A client that leaves so many bytes of answers unread is not read either.
+const MAX_UNREAD: usize = 1 << 20;
 
 pub(super) struct Connection {
     lines: Peekable<FramedRead<Stream, LinesCodec>>,
+    /// Answers that are not written yet.
+    queued: BytesMut,
 }
 
 impl Connection {
     pub(super) fn new(stream: Stream, max_line: usize) -> Self {
         let lines = FramedRead::new(stream, LinesCodec::new_with_max_length(max_line)).peekable();
-        Self { lines }
+        Self {
+            lines,
+            queued: BytesMut::new(),
+        }
     }
 
     pub(super) fn set_max_line(&mut self, max_line: usize) {
         *self.lines.get_mut().decoder_mut() = LinesCodec::new_with_max_length(max_line);
     }
 
-    /// No line follows an error. Safe to cancel.
+    /// Writes the queued answers while it waits. No line follows an error. Safe to cancel.
     pub(super) async fn next_line(&mut self) -> Result<Option<String>, LinesCodecError> {
-        self.lines.next().await.transpose()
+        poll_fn(|cx| {
+            if self.has_batch()
+                && self.poll_flush(cx)?.is_pending()
+                && self.queued.len() >= MAX_UNREAD
+            {
+                return Poll::Pending;
+            }
+            let line = self.lines.poll_next_unpin(cx);
+            if line.is_pending() {
+                ready!(self.poll_flush(cx))?;
+            }
+            line.map(Option::transpose)
+        })
+        .await
     }
 
     /// Returns when the client has gone. One of the Unix socket may close its input and go on reading. Over TCP the
@@ -70,15 +95,44 @@ impl Connection {
         }
     }
 
+    /// Adds an answer that leaves with the next flush, so that many share a system call.
+    pub(super) fn queue(&mut self, value: &impl Serialize) -> io::Result<()> {
+        serde_json::to_writer((&mut self.queued).writer(), value)?;
+        self.queued.put_u8(b'\n');
+        Ok(())
+    }
+
+    pub(super) fn has_batch(&self) -> bool {
+        self.queued.len() >= BATCH
+    }
+
+    /// Safe to cancel.
+    pub(super) async fn flush(&mut self) -> io::Result<()> {
+        poll_fn(|cx| self.poll_flush(cx)).await
+    }
+
+    fn poll_flush(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        while !self.queued.is_empty() {
+            let stream = Pin::new(self.lines.get_mut().get_mut());
+            match ready!(stream.poll_write(cx, &self.queued))? {
+                0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
+                written => self.queued.advance(written),
+            }
+        }
+        // An idle connection keeps no large buffer.
+        if self.queued.try_reclaim(4 * BATCH) {
+            self.queued = BytesMut::new();
+        }
+        Poll::Ready(Ok(()))
+    }
+
     pub(super) async fn put(&mut self, value: &(impl Serialize + Sync)) -> io::Result<()> {
-        let line = serde_json::to_string(value)? + "\n";
-        self.stream().write_all(line.as_bytes()).await
+        self.queue(value)?;
+        self.flush().await
     }
 
     pub(super) async fn put_error(&mut self, error: anyhow::Error) -> io::Result<()> {
-        let input = super::is_input(&error);
-        self.put(&json!({ "error": format!("{error:#}"), "input": input }))
-            .await
+        self.put(&error_answer(&error)).await
     }
 
     pub(super) async fn shutdown(&mut self) -> io::Result<()> {
@@ -88,4 +142,8 @@ impl Connection {
     fn stream(&mut self) -> &mut Stream {
         self.lines.get_mut().get_mut()
     }
+}
+
+pub(super) fn error_answer(error: &anyhow::Error) -> Value {
+    json!({ "error": format!("{error:#}"), "input": super::is_input(error) })
 }

@@ -3,11 +3,12 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
+use serde::Serialize;
 use serde_json::{Value, json};
 use tom_engine::api::{Hex, Id};
 
 use crate::{
-    AddressKind, Client, Delivery, Error, Message, PortMapping, RadioStatus, Reachability,
+    Address, AddressKind, Client, Delivery, Error, Message, PortMapping, RadioStatus, Reachability,
 };
 
 /// The engine's status, and that of the sockets, the store and the radio.
@@ -35,41 +36,100 @@ pub async fn status(client: &Client) -> Result<Value, Error> {
     Ok(status)
 }
 
-/// A message as JSON.
-pub(super) fn message(message: &Message) -> Value {
-    // The send time is known only for the default lifetime, and a trace has a shorter one.
-    let written = (!message.bytes.is_empty()).then_some(message.written);
-    let written = written.and_then(|time| jiff::Timestamp::try_from(time).ok());
-    json!({
-        "message": {
-            "from": message.from.to_string(),
-            "id": Id(message.id.reference),
-            "time": written.map(|time| time.to_string()),
-            "text": std::str::from_utf8(&message.bytes).ok(),
-            "hex": Hex(message.bytes.clone()),
-            "in_session": message.in_session,
-            "late": message.late,
-            "neighbour": message.neighbour.to_string(),
-            "direct": message.neighbour == message.from,
-            "declared": message.relays().map(hop).collect::<Vec<_>>(),
+#[derive(Serialize)]
+pub(super) struct MessageAnswer<'a> {
+    message: MessageFields<'a>,
+}
+
+#[derive(Serialize)]
+struct MessageFields<'a> {
+    declared: Vec<Value>,
+    direct: bool,
+    from: &'a str,
+    hex: Hex,
+    id: Hex,
+    in_session: bool,
+    late: bool,
+    neighbour: &'a str,
+    text: Option<&'a str>,
+    time: Option<String>,
+}
+
+/// Makes the JSON of messages. It keeps the last two addresses, whose checksums cost more than all the rest.
+#[derive(Default)]
+pub(super) struct MessageAnswers([Option<(Address, String)>; 2]);
+
+impl MessageAnswers {
+    /// A client of release 0.1 expects only half of the id.
+    pub(super) fn of<'a>(&'a mut self, message: &'a Message, whole_id: bool) -> MessageAnswer<'a> {
+        fn text(last: &mut Option<(Address, String)>, key: Address) -> &str {
+            last.take_if(|(known, _)| *known != key);
+            &last.get_or_insert_with(|| (key, key.to_string())).1
         }
-    })
+        // The send time is known only for the default lifetime, and a trace has a shorter one.
+        let written = (!message.bytes.is_empty()).then_some(message.written);
+        let written = written.and_then(|time| jiff::Timestamp::try_from(time).ok());
+        let [from, neighbour] = &mut self.0;
+        let message = MessageFields {
+            declared: message.relays().map(hop).collect(),
+            direct: message.neighbour == message.from,
+            from: text(from, message.from),
+            hex: Hex(message.bytes.clone()),
+            id: Hex(message.id.reference.0.repeat(1 + usize::from(whole_id))),
+            in_session: message.in_session,
+            late: message.late,
+            neighbour: text(neighbour, message.neighbour),
+            text: std::str::from_utf8(&message.bytes).ok(),
+            time: written.map(|time| time.to_string()),
+        };
+        MessageAnswer { message }
+    }
 }
 
 fn hop(hop: crate::Relay) -> Value {
     json!({ "relay": Hex(hop.handle.into()), "held_ms": hop.held.as_millis() })
 }
 
+#[derive(Serialize)]
+pub(super) struct DeliveryAnswer {
+    delivered: bool,
+    holders: u8,
+    id: Id,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    radio_wait_ms: Option<u64>,
+    state: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) tag: Option<u64>,
+    us: u64,
+}
+
+impl DeliveryAnswer {
+    fn new(delivery: &Delivery) -> Self {
+        Self {
+            delivered: delivery.is_delivered(),
+            holders: delivery.holders,
+            id: delivery.id.into(),
+            radio_wait_ms: None,
+            state: delivery.state().name(),
+            tag: None,
+            us: u64::try_from(delivery.took.as_micros()).unwrap_or(u64::MAX),
+        }
+    }
+
+    /// With its wait if the duty cycle holds it back.
+    pub(super) async fn with_wait(client: &Client, delivery: &Delivery) -> Self {
+        let wait = client.radio_wait(delivery.id).await.ok().flatten();
+        Self {
+            radio_wait_ms: wait.filter(|wait| !wait.is_zero()).map(millis),
+            ..Self::new(delivery)
+        }
+    }
+}
+
 /// A delivery as JSON.
 #[must_use]
 pub fn delivery(delivery: &Delivery) -> Value {
-    json!({
-        "id": Id::from(delivery.id),
-        "state": delivery.state().name(),
-        "delivered": delivery.is_delivered(),
-        "holders": delivery.holders,
-        "us": u64::try_from(delivery.took.as_micros()).unwrap_or(u64::MAX),
-    })
+    json!(DeliveryAnswer::new(delivery))
 }
 
 fn millis(span: Duration) -> u64 {
@@ -94,17 +154,6 @@ fn radio(radio: &RadioStatus) -> Value {
         "rssi_dbm": radio.signal.map(|(rssi, _)| rssi),
         "snr_db": radio.signal.map(|(_, snr)| snr),
     })
-}
-
-/// A delivery as JSON, with its wait if the duty cycle holds it back.
-pub(super) async fn delivery_with_wait(client: &Client, delivery: &Delivery) -> Value {
-    let mut value = self::delivery(delivery);
-    if let Ok(Some(wait)) = client.radio_wait(delivery.id).await
-        && !wait.is_zero()
-    {
-        value["radio_wait_ms"] = millis(wait).into();
-    }
-    value
 }
 
 fn reachability(report: &Reachability) -> Value {

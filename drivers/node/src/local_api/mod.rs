@@ -6,6 +6,7 @@ mod access;
 mod clients;
 mod connection;
 pub mod json;
+mod pipeline;
 mod server;
 #[cfg_attr(not(unix), path = "no_socket.rs")]
 mod socket;
@@ -45,6 +46,9 @@ pub enum Request {
         to: String,
         hex: String,
         wait_ms: u64,
+        /// With a tag the next send need not wait, and the answers repeat it.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        tag: Option<u64>,
     },
     /// Send these bytes; answers with the id, then with each state the message reaches.
     Follow {
@@ -56,15 +60,20 @@ pub enum Request {
         trace: bool,
     },
     /// Stream waiting and new messages, from one sender or from all senders without their own listener. A message is
-    /// confirmed when it is written to the socket or, with `confirm`, when `Taken` comes back. Only then is the next
-    /// one sent.
+    /// confirmed when it is written to the socket or, with `confirm`, when `Taken` comes back. Until then, no more than
+    /// `window` are sent.
     Listen {
         from: Option<String>,
         #[serde(default)]
         confirm: bool,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        window: Option<usize>,
     },
-    /// The last message has been read.
-    Taken,
+    /// The oldest unconfirmed message has been read, or `count` of them.
+    Taken {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        count: Option<usize>,
+    },
     /// Stop the stream. Answered once all confirmations are durable.
     Stop,
     /// Events from now on.

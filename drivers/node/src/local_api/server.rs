@@ -18,7 +18,7 @@ use super::clients::{Activity, Seat};
 use super::connection::Connection;
 use super::json::status;
 use super::streams::{broadcasts, events, follow, listen, send};
-use super::{Access, Listener, Request, WrongInput, socket, tcp};
+use super::{Access, Listener, Request, WrongInput, pipeline, socket, tcp};
 use crate::adversary::{Adversary, Mischief};
 use crate::{Address, Client, Outgoing};
 
@@ -142,7 +142,16 @@ impl Server {
     ) -> anyhow::Result<()> {
         let begin = |activity| seat.iter().for_each(|seat| seat.begin(activity));
         while let Some(line) = connection.next_line().await? {
-            let request = parse(&line);
+            let mut request = parse(&line);
+            if let Ok(Either::Left(Request::Send { tag: Some(_), .. })) = request {
+                begin(Activity::Request);
+                let Some(other) = pipeline::run(&self.client, request, &mut connection).await?
+                else {
+                    begin(Activity::Idle);
+                    continue;
+                };
+                request = other;
+            }
             begin(match request {
                 Ok(Either::Left(Request::Listen { .. })) => Activity::Messages,
                 Ok(Either::Left(Request::Events | Request::Broadcasts)) => Activity::Events,
@@ -157,10 +166,10 @@ impl Server {
     }
 }
 
-type Parsed = Result<Either<Request, api::Request>, WrongInput>;
+pub(super) type Parsed = Result<Either<Request, api::Request>, WrongInput>;
 
 /// Parses a line as a request about the connection, or else as one of the engine's.
-fn parse(line: &str) -> Parsed {
+pub(super) fn parse(line: &str) -> Parsed {
     let is_unknown = |error: &serde_json::Error| error.to_string().starts_with("unknown variant");
     let why = match serde_json::from_str(line) {
         Ok(request) => return Ok(Either::Left(request)),
@@ -186,7 +195,9 @@ async fn answer(server: &Server, request: Parsed, out: &mut Connection) -> anyho
     let value = match request {
         Request::Auth { .. } => bail!(WrongInput("this connection needs no token".into())),
         Request::Version => json!({ "api": api::VERSION, "release": env!("CARGO_PKG_VERSION") }),
-        Request::Send { to, hex, wait_ms } => {
+        Request::Send {
+            to, hex, wait_ms, ..
+        } => {
             let wait = Duration::from_millis(wait_ms);
             return send(client, outgoing(&to, &hex, None, false)?, wait, out).await;
         }
@@ -196,10 +207,21 @@ async fn answer(server: &Server, request: Parsed, out: &mut Connection) -> anyho
             life_s,
             trace,
         } => return follow(client, outgoing(&to, &hex, life_s, trace)?, out).await,
-        Request::Listen { from, confirm } => {
-            return listen(client, from, confirm, server.ends.subscribe(), out).await;
+        Request::Listen {
+            from,
+            confirm,
+            window,
+        } => {
+            return listen(
+                client,
+                from,
+                confirm.then_some(window.unwrap_or(1)),
+                server.ends.subscribe(),
+                out,
+            )
+            .await;
         }
-        Request::Taken | Request::Stop => return Ok(()),
+        Request::Taken { .. } | Request::Stop => return Ok(()),
         Request::Events => return events(client, out).await,
         Request::Broadcasts => return broadcasts(client, out).await,
         Request::Shutdown => {

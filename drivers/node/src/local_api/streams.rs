@@ -1,16 +1,21 @@
 //! Requests that are answered with a stream: a message's progress, incoming messages, events, broadcasts.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use serde_json::json;
 use tokio::sync::watch;
 use tom_engine::api::{Address, Hex};
 
-use super::Request;
 use super::connection::Connection;
-use super::json::{delivery_with_wait as delivery, message};
+use super::json::{DeliveryAnswer, MessageAnswers};
 use super::server::address;
-use crate::{Client, Outgoing};
+use super::{Request, WrongInput};
+use crate::{Client, Held, Outgoing};
+
+/// The most messages that a listener may have unconfirmed.
+const MAX_WINDOW: usize = 1_024;
 
 /// Sends a message. Reports its state at once, and again when it settles or the wait is over.
 pub(super) async fn send(
@@ -23,14 +28,14 @@ pub(super) async fn send(
         .unless_abandoned(client.submit(message))
         .await??;
     connection
-        .put(&delivery(client, &sending.now()).await)
+        .put(&DeliveryAnswer::with_wait(client, &sending.now()).await)
         .await?;
     tokio::select! {
         _ = sending.wait(wait) => {}
         () = connection.abandoned() => {}
     }
     Ok(connection
-        .put(&delivery(client, &sending.now()).await)
+        .put(&DeliveryAnswer::with_wait(client, &sending.now()).await)
         .await?)
 }
 
@@ -44,12 +49,12 @@ pub(super) async fn follow(
         .unless_abandoned(client.submit(message))
         .await??;
     connection
-        .put(&delivery(client, &sending.now()).await)
+        .put(&DeliveryAnswer::with_wait(client, &sending.now()).await)
         .await?;
     loop {
         tokio::select! {
             further = sending.further() => match further {
-                Some(state) => connection.put(&delivery(client, &state).await).await?,
+                Some(state) => connection.put(&DeliveryAnswer::with_wait(client, &state).await).await?,
                 None => return Ok(()),
             },
             line = connection.next_line() => {
@@ -61,11 +66,11 @@ pub(super) async fn follow(
 }
 
 /// Streams messages until the client sends another request or disconnects, or the node stops. An unconfirmed message
-/// goes to the next listener.
+/// goes to the next listener. Without a window, the client confirms nothing.
 pub(super) async fn listen(
     client: &Client,
     from: Option<String>,
-    confirm: bool,
+    window: Option<usize>,
     mut ends: watch::Receiver<bool>,
     connection: &mut Connection,
 ) -> anyhow::Result<()> {
@@ -73,54 +78,52 @@ pub(super) async fn listen(
         Some(from) => client.messages_from(address(&from)?),
         None => client.messages(),
     };
+    let (confirm, window) = (window.is_some(), window.unwrap_or(1).clamp(1, MAX_WINDOW));
     let others = messages.others();
     connection
         .put(&json!({ "listening": true, "confirm": confirm, "others": others }))
         .await?;
-    let mut last = None;
+    let (mut unconfirmed, mut answers) = (VecDeque::<Held>::new(), MessageAnswers::default());
     loop {
-        let held = tokio::select! {
+        // A message confirmed during shutdown would be delivered again.
+        let has_room = unconfirmed.len() < window && !*ends.borrow();
+        let mut next = tokio::select! {
             biased;
-            // A message confirmed during shutdown would be delivered again.
-            _ = ends.wait_for(|ends| *ends) => None,
+            _ = ends.wait_for(|ends| *ends), if unconfirmed.is_empty() => None,
             line = connection.next_line() => {
-                line?;
-                break;
+                let line = serde_json::from_str(&line?.unwrap_or_default());
+                let (Ok(Request::Taken { count }), 1..) = (line, unconfirmed.len()) else { break };
+                let count = count.unwrap_or(1);
+                anyhow::ensure!(count <= unconfirmed.len(), WrongInput(format!("`taken` confirms {count} messages of {}", unconfirmed.len())));
+                unconfirmed.drain(..count).for_each(|held| _ = held.take());
+                continue;
             }
-            held = messages.next_held() => held,
+            held = messages.next_held(), if has_room => held,
         };
-        let Some(held) = held else {
-            if let Some(last) = last {
-                let _it_comes_again_if_not = last.await;
-            }
+        if next.is_none() {
             return Ok(connection.shutdown().await?);
-        };
-        if held.is_old_probe() {
-            let _unseen = held.take();
-            continue;
         }
-        let mut answer = message(&held);
-        if !confirm {
-            // A client of release 0.1 expects 16 digits here.
-            answer["message"]["id"] = held.id.reference.to_string().into();
+        while let Some(held) = next.take() {
+            if held.is_old_probe() {
+                let _unseen = held.take();
+            } else if confirm {
+                connection.queue(&answers.of(&held, true))?;
+                unconfirmed.push_back(held);
+            } else {
+                connection.put(&answers.of(&held, false)).await?;
+                let _taken = held.take();
+            }
+            if connection.has_batch() {
+                connection.flush().await?;
+            } else if confirm && unconfirmed.len() < window {
+                next = messages.next_held().now_or_never().flatten();
+            }
         }
-        connection.put(&answer).await?;
-        if !confirm {
-            let _taken = held.take();
-            continue;
-        }
-        let line = connection.next_line().await?.unwrap_or_default();
-        let Ok(Request::Taken) = serde_json::from_str(&line) else {
-            break;
-        };
-        // The next one does not wait for the disk.
-        last = Some(tokio::spawn(held.take_for_good()));
     }
     if confirm {
-        // Confirmations become durable in order.
-        if let Some(last) = last {
-            last.await??;
-        }
+        drop(unconfirmed);
+        let durable = client.in_pump(crate::pump::Pump::once_durable).await?;
+        durable.await.map_err(|_| crate::Error::Stopped)?;
         connection.put(&json!({ "listening": false })).await?;
     }
     Ok(())
@@ -135,7 +138,13 @@ pub(super) async fn events(client: &Client, connection: &mut Connection) -> anyh
             () = connection.abandoned() => None,
         };
         let Some(event) = event else { return Ok(()) };
-        connection.put(&event).await?;
+        connection.queue(&event)?;
+        while !connection.has_batch()
+            && let Some(Some(event)) = events.next().now_or_never()
+        {
+            connection.queue(&event)?;
+        }
+        connection.flush().await?;
     }
 }
 

@@ -3,6 +3,7 @@
 mod clients;
 mod compatibility;
 mod generated;
+mod in_flight;
 mod queues;
 mod receiving;
 mod schema;

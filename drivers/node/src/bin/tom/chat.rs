@@ -5,11 +5,13 @@
 //! | `heard` | what comes in |
 //! | `screen` | a terminal with a line editor, or plain input and output |
 //! | `typed` | the lines of plain input |
+//! | `post` | own lines on their way to the node |
 //! | `lines` | own lines, and how far they have come |
 //! | `text` | how messages are shown |
 
 mod heard;
 mod lines;
+mod post;
 mod screen;
 pub(super) mod text;
 mod typed;
@@ -19,7 +21,6 @@ use std::time::Duration;
 use anyhow::anyhow;
 use clap::Args;
 use serde_json::{Value, json};
-use tokio::sync::mpsc;
 use tokio::time::{Instant, MissedTickBehavior};
 use tom::MessageState;
 use tom::api::request;
@@ -28,7 +29,8 @@ use super::control::{Conversation, Request};
 use super::host::Host;
 use super::who::{self, Bare, Who};
 use super::{Common, DONE, Join, NOT_PROVEN, ending, say};
-use lines::{Line, Lines, Posted};
+use lines::{Line, Lines};
+use post::{News, Post};
 use screen::{Screen, Typed};
 
 /// A line's progress is shown if it is undelivered after this long.
@@ -73,11 +75,16 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
         screen: &screen,
         lines: Lines::default(),
     };
+    let mut post = Post::open(host.talk().await?, who.address.to_string()).await;
     let ended = tokio::select! {
-        ended = chat.talk(typed, Duration::from_secs(args.wait)) => ended,
+        ended = chat.talk(typed, &mut post, Duration::from_secs(args.wait)) => ended,
         () = ending::requested(false) => Ok(()),
     };
-    let lines = chat.lines;
+    let mut lines = chat.lines;
+    // The node may have these or not.
+    let unanswered = post.unaccepted.len() as u64;
+    (lines.sent, lines.lost) = (lines.sent + unanswered, lines.lost + unanswered);
+    drop(post);
     let left = screen.close().saturating_sub(lines.sent);
     if left > 0 {
         say::line(format_args!("your last lines were not sent: {left}"));
@@ -93,51 +100,64 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
 
 impl Chat<'_> {
     /// Runs until the input ends, then until all lines are proven or `wait` has passed.
-    async fn talk(&mut self, typed: Typed, wait: Duration) -> anyhow::Result<()> {
+    async fn talk(
+        &mut self,
+        mut typed: Typed,
+        post: &mut Post,
+        wait: Duration,
+    ) -> anyhow::Result<()> {
         let mut events = self.host.talk().await?;
         events.ask(&Request::Events).await?;
         // A connection for occasional queries.
         let mut node = self.host.talk().await?;
         self.screen.greet(self.json, &self.who.shown);
-        let (tell, mut told) = mpsc::channel(1);
-        let post = lines::post(self.host, self.who.address.to_string(), typed, tell);
         let hear = heard::listen(self.host, self.who, self.screen, self.json);
-        tokio::pin!(post, hear);
-        let mut end = None;
+        tokio::pin!(hear);
+        let (mut new, mut is_typing, mut end) = (Vec::new(), true, None);
         let mut look = tokio::time::interval(SOON / 4);
         look.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
+            let room = post.room(self.lines.unproven_count());
             tokio::select! {
                 // The order matters: a line must be seen before its events.
                 biased;
-                Some(posted) = told.recv() => self.posted(posted),
-                posted = &mut post, if end.is_none() => {
-                    posted?;
-                    end = Some(Instant::now() + wait);
-                }
+                news = post.news() => self.news(news?),
                 fact = events.answer() => self.fact(&fact?.ok_or_else(gone)?),
                 ended = &mut hear => return ended,
-                _ = look.tick() => self.report_slow_lines(&mut node).await?,
+                _ = look.tick() => {
+                    post.check()?;
+                    self.report_slow_lines(&mut node).await?;
+                }
+                count = typed.recv_many(&mut new, room), if is_typing && room > 0 => {
+                    is_typing = count > 0;
+                    post.send(new.drain(..)).await?;
+                }
             }
             self.screen.mark(self.lines.mark(), self.lines.sent);
-            let proven = told.is_empty() && self.lines.unproven().next().is_none();
+            if !is_typing && post.unaccepted.is_empty() {
+                end.get_or_insert_with(|| Instant::now() + wait);
+            }
+            let proven = self.lines.unproven().next().is_none();
             if end.is_some_and(|end| proven || end <= Instant::now()) {
                 return Ok(());
             }
         }
     }
 
-    fn posted(&mut self, posted: Posted) {
-        self.lines.sent += 1;
-        match posted.answer {
-            Ok(delivery) => {
-                self.lines.add(posted.number, posted.line);
-                self.reached(posted.number, delivery);
+    fn news(&mut self, news: News) {
+        match news {
+            News::Accepted(number, line, delivery) => {
+                self.lines.sent += 1;
+                self.lines
+                    .add(number, line, delivery["id"].as_str().unwrap_or_default());
+                self.reached(number, delivery);
             }
-            Err(error) => {
+            News::Refused(error) => {
+                self.lines.sent += 1;
                 self.lines.lost += 1;
                 self.screen.error(self.json, &error);
             }
+            News::Settled(number, delivery) => self.reached(number, delivery),
         }
     }
 

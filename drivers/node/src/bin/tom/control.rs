@@ -19,6 +19,8 @@ pub(crate) use tom::local_api::{Access, Request, loopback};
 const ADMITTED: Duration = Duration::from_secs(60);
 /// The time for confirmations to become durable, unless the disk is failing.
 const SETTLED: Duration = Duration::from_secs(5);
+/// What one read takes from the node.
+const BUFFER: usize = 64 << 10;
 
 /// A connection to a running node.
 #[derive(Debug)]
@@ -31,7 +33,7 @@ pub(crate) struct Conversation {
 impl Conversation {
     fn new(stream: Stream) -> Self {
         Self {
-            lines: BufReader::new(stream).lines(),
+            lines: BufReader::with_capacity(BUFFER, stream).lines(),
             confirms: false,
         }
     }
@@ -102,32 +104,39 @@ impl Conversation {
 
     /// Sends a request.
     pub(crate) async fn put(&mut self, request: &impl Serialize) -> anyhow::Result<()> {
-        let mut line = serde_json::to_vec(request).context("cannot write the request")?;
-        line.push(b'\n');
+        self.put_all(std::slice::from_ref(request)).await
+    }
+
+    /// Sends requests in one write.
+    pub(crate) async fn put_all(&mut self, requests: &[impl Serialize]) -> anyhow::Result<()> {
+        let mut lines = Vec::new();
+        for request in requests {
+            serde_json::to_writer(&mut lines, request).context("cannot write the request")?;
+            lines.push(b'\n');
+        }
         self.lines
             .get_mut()
-            .write_all(&line)
+            .write_all(&lines)
             .await
             .context("the running node does not take the request")
     }
 
     /// The next answer; `None` when there are no more.
     pub(crate) async fn answer(&mut self) -> anyhow::Result<Option<Value>> {
+        self.answer_or_error().await?.map(checked).transpose()
+    }
+
+    /// The same, but an error of the node stays an answer. Safe to cancel.
+    pub(crate) async fn answer_or_error(&mut self) -> anyhow::Result<Option<Value>> {
         let line = self
             .lines
             .next_line()
             .await
             .context("the running node hung up")?;
         let Some(line) = line else { return Ok(None) };
-        let value: Value = serde_json::from_str(&line)
-            .context("the running node does not speak this version; restart it")?;
-        if let Some(error) = value.get("error").and_then(Value::as_str) {
-            if value.get("input").and_then(Value::as_bool) == Some(true) {
-                return Err(super::WrongInput(error.to_owned()).into());
-            }
-            bail!("{error}");
-        }
-        Ok(Some(value))
+        serde_json::from_str(&line)
+            .map(Some)
+            .context("the running node does not speak this version; restart it")
     }
 
     /// Sends a request and returns its single answer.
@@ -145,10 +154,15 @@ impl Conversation {
 
     /// Subscribes to messages from one sender, or from all senders without their own listener. Returns true if they
     /// already have a listener. Each message then goes to one of the two.
-    pub(crate) async fn listen(&mut self, from: Option<String>) -> anyhow::Result<bool> {
+    pub(crate) async fn listen(
+        &mut self,
+        from: Option<String>,
+        window: usize,
+    ) -> anyhow::Result<bool> {
         let listen = Request::Listen {
             from,
             confirm: true,
+            window: Some(window),
         };
         let answer = self.ask(&listen).await?;
         self.confirms = answer.get("confirm").and_then(Value::as_bool) == Some(true);
@@ -156,20 +170,24 @@ impl Conversation {
         Ok(others.is_some_and(|others| others > 0))
     }
 
-    /// The next message, which stays with the node until [`Self::confirm`]. If this connection closes first, the next
-    /// listener gets it. `None`: the node has stopped. Safe to cancel.
-    pub(crate) async fn next_message(&mut self) -> anyhow::Result<Option<Value>> {
-        let answer = self.answer().await?;
-        Ok(answer.map(|mut answer| match answer.get_mut("message") {
-            Some(message) => message.take(),
-            None => answer,
-        }))
+    /// The next messages, which stay with the node until [`Self::confirm`]. If this connection closes first, the next
+    /// listener gets them. None at all: the node has stopped. Safe to cancel.
+    pub(crate) async fn next_messages(&mut self) -> anyhow::Result<Vec<Value>> {
+        let mut messages = Vec::new();
+        let mut next = self.answer().await?;
+        while let Some(mut answer) = next.take() {
+            messages.push(answer.get_mut("message").map(Value::take).unwrap_or(answer));
+            if self.confirms && self.lines.get_mut().buffer().contains(&b'\n') {
+                next = self.answer().await?;
+            }
+        }
+        Ok(messages)
     }
 
-    /// Confirms the last message, so that the node sends the next.
-    pub(crate) async fn confirm(&mut self) -> anyhow::Result<()> {
+    /// Confirms the oldest messages, so that the node sends more.
+    pub(crate) async fn confirm(&mut self, count: usize) -> anyhow::Result<()> {
         if self.confirms {
-            self.put(&Request::Taken).await?;
+            self.put(&Request::Taken { count: Some(count) }).await?;
         }
         Ok(())
     }
@@ -189,4 +207,15 @@ impl Conversation {
         };
         let _a_message_may_come_again = tokio::time::timeout(SETTLED, finish).await;
     }
+}
+
+/// Turns an answer that is an error into one.
+pub(crate) fn checked(answer: Value) -> anyhow::Result<Value> {
+    let Some(error) = answer["error"].as_str() else {
+        return Ok(answer);
+    };
+    if answer["input"] == true {
+        return Err(super::WrongInput(error.to_owned()).into());
+    }
+    bail!("{error}")
 }

@@ -45,7 +45,13 @@ pub(crate) async fn run(common: &Common, args: ListenArgs) -> anyhow::Result<u8>
         ));
     }
     let mut node = host.talk().await?;
-    if node.listen(None).await? {
+    let count = args.count.and_then(|count| usize::try_from(count).ok());
+    let window = if args.read {
+        1
+    } else {
+        reader.window().min(count.unwrap_or(usize::MAX))
+    };
+    if node.listen(None, window).await? {
         say::aside("somebody else listens here too: each message goes to one of you");
     }
     // Only a command that runs its own node needs to clean up on a signal.
@@ -75,57 +81,75 @@ async fn print(
     let (dir, mut asked) = (common.dir()?, None::<Instant>);
     let mut people = who::Directory::open(&dir, Vec::new())?;
     while left > 0 {
-        let message = tokio::select! {
-            message = node.next_message() => message?,
+        let messages = tokio::select! {
+            messages = node.next_messages() => messages?,
             () = reader.gone() => return Ok(()),
         };
-        let message = message.context(say::NODE_STOPPED)?;
-        let field = |name: &str| message.get(name).and_then(Value::as_str);
-        let (from, id) = (field("from").unwrap_or_default(), field("id"));
+        anyhow::ensure!(!messages.is_empty(), say::NODE_STOPPED);
         // They may have been given a name since the last message.
         people.reread_petnames()?;
         if !common.json && asked.is_none_or(|at| at.elapsed() >= NAMES_AGAIN) {
             people = who::Directory::ask(&dir, host.talk().await.ok().as_mut()).await?;
             asked = Some(Instant::now());
         }
-        if !common.json && field("text") == Some("") {
-            let from = people.full_name(from);
-            say::aside(format_args!(
-                "{from} sent an empty message, as `tom trace` does"
-            ));
-            node.confirm().await?;
-            continue;
+        let messages = &messages[..messages
+            .len()
+            .min(usize::try_from(left).unwrap_or(usize::MAX))];
+        let lines = lines(common, messages, &people);
+        if !lines.is_empty() {
+            reader.read(lines.join("\n")).await?;
         }
-        reader.read(line(common, &message, &people)).await?;
-        let confirmed = node.confirm().await;
-        confirmed.context("the node has stopped, and will hand over this message once more")?;
-        left -= 1;
-        if args.read {
-            if message.get("in_session") == Some(&Value::Bool(false)) {
-                // The new session is usable once the confirmation is durable. An earlier receipt would start a second
-                // handshake.
-                std::mem::replace(node, host.talk().await?).finish().await;
-                node.listen(None).await?;
-            }
-            let read = request::Read::new(say::parse(from)?, say::parse(id.unwrap_or_default())?);
-            host.talk().await?.call(read).await?;
+        let confirmed = node.confirm(messages.len()).await;
+        confirmed
+            .context("the node has stopped, and will hand over what was last printed once more")?;
+        left -= lines.len() as u64;
+        if args.read
+            && let ([message], [_]) = (messages, &lines[..])
+        {
+            tell_read(host, node, message).await?;
         }
     }
     Ok(())
 }
 
-fn line(common: &Common, message: &Value, people: &who::Directory) -> String {
-    let field = |name: &str| message.get(name).and_then(Value::as_str);
-    let from = field("from").unwrap_or_default();
-    if common.json {
-        let mut message = message.clone();
-        message["name"] = people.petname(from).into();
-        return message.to_string();
+async fn tell_read(host: &Host, node: &mut Conversation, message: &Value) -> anyhow::Result<()> {
+    if message["in_session"] == false {
+        // The new session is usable once the confirmation is durable. An earlier receipt would start a second
+        // handshake.
+        std::mem::replace(node, host.talk().await?).finish().await;
+        node.listen(None, 1).await?;
     }
-    let head = format!("{}{}: ", people.full_name(from), say::lateness(message));
-    match field("text") {
-        // Further lines are indented, so that they cannot pass for somebody else's. `--json` has the exact text.
-        Some(text) => text::message(&head, text, text::columns()),
-        None => format!("{head}(hex) {}", field("hex").unwrap_or_default()),
+    let field = |name: &str| message[name].as_str().unwrap_or_default();
+    let read = request::Read::new(say::parse(field("from"))?, say::parse(field("id"))?);
+    host.talk().await?.call(read).await.map(drop)
+}
+
+/// What is printed for these messages. An empty one gets only a note.
+fn lines(common: &Common, messages: &[Value], people: &who::Directory) -> Vec<String> {
+    let mut lines = Vec::new();
+    let columns = text::columns();
+    for run in messages.chunk_by(|one, next| one["from"] == next["from"]) {
+        let from = run[0]["from"].as_str().unwrap_or_default();
+        let (petname, name) = (people.petname(from), people.full_name(from));
+        for message in run {
+            let head = format!("{name}{}: ", say::lateness(message));
+            match message["text"].as_str() {
+                _ if common.json => {
+                    let mut message = message.clone();
+                    message["name"] = petname.into();
+                    lines.push(message.to_string());
+                }
+                Some("") => say::aside(format_args!(
+                    "{name} sent an empty message, as `tom trace` does"
+                )),
+                // Further lines are indented, so that they cannot pass for somebody else's. `--json` has the exact text.
+                Some(text) => lines.push(text::message(&head, text, columns)),
+                None => lines.push(format!(
+                    "{head}(hex) {}",
+                    message["hex"].as_str().unwrap_or_default()
+                )),
+            }
+        }
     }
+    lines
 }

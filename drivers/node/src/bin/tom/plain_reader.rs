@@ -10,6 +10,10 @@ impl Reader {
         Ok(Self)
     }
 
+    pub(crate) const fn window(&self) -> usize {
+        1
+    }
+
     pub(crate) async fn read(&self, line: String) -> anyhow::Result<()> {
         Ok(tokio::task::spawn_blocking(move || say::write(&line)).await??)
     }

@@ -15,6 +15,8 @@ use super::say;
 
 /// The longest interval between polls of a pipe.
 const LOOK_AGAIN: Duration = Duration::from_millis(64);
+/// The most messages that are printed at once to a file or a terminal.
+const WINDOW: usize = 256;
 
 /// The other end of stdout.
 #[derive(Debug)]
@@ -43,6 +45,11 @@ impl Reader {
         Ok(Self {
             pipe: pipe.transpose()?,
         })
+    }
+
+    /// How many messages may be printed at once. A pipe's reader may take more than it uses, as `head` does.
+    pub(crate) const fn window(&self) -> usize {
+        if self.pipe.is_some() { 1 } else { WINDOW }
     }
 
     /// Prints a line and returns once it has been read: what is still in a pipe is lost with its reader.

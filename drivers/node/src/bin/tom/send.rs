@@ -18,7 +18,9 @@ use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, invited, say, status, wh
 const TOO_LONG: u64 = 80 << 10;
 
 /// Extra time for the node to accept a message. After that, its disk or its outbox must be full.
-const ACCEPTED: Duration = Duration::from_secs(10);
+pub(super) const ACCEPTED: Duration = Duration::from_secs(10);
+pub(super) const NOT_ACCEPTED: &str = "the node has not accepted the message in 10 s: its disk or its outbox is full; \
+    make room, see `tom outbox`, and then look there before you send it again";
 
 #[derive(Debug, Args)]
 #[command(
@@ -55,6 +57,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
         let to = to.to_string();
         node.put(&Request::Send {
+            tag: None,
             to,
             hex: say::hex(&bytes),
             wait_ms,
@@ -144,10 +147,7 @@ fn message(words: Vec<OsString>) -> anyhow::Result<Vec<u8>> {
 
 pub(super) async fn accepted<T>(answer: impl Future<Output = T>) -> anyhow::Result<T> {
     let answer = tokio::time::timeout(ACCEPTED, answer).await;
-    answer.context(
-        "the node has not accepted the message in 10 s: its disk or its outbox is full; make room, see \
-         `tom outbox`, and then look there before you send it again",
-    )
+    answer.context(NOT_ACCEPTED)
 }
 
 fn report(common: &Common, delivery: &Value, no_wait: bool, otherwise: &str) -> u8 {

@@ -16,27 +16,36 @@ pub(super) async fn listen(
     json: bool,
 ) -> anyhow::Result<()> {
     let (mut ears, mut node) = (host.talk().await?, host.talk().await?);
-    if ears.listen(Some(who.address.to_string())).await? {
+    if ears
+        .listen(Some(who.address.to_string()), screen.window())
+        .await?
+    {
         let what = "another chat with them is open here: each message goes to one of the two";
         screen.error(json, &anyhow!(what));
     }
-    while let Some(message) = ears.next_message().await? {
-        let field = |name: &str| message[name].as_str().unwrap_or_default();
-        // A trace is a message without text.
-        let empty = field("hex").is_empty();
-        if json {
-            screen.show(message.to_string()).await?;
-        } else if !empty {
-            screen.show(line(&message, &screen.name(who))).await?;
+    loop {
+        let messages = ears.next_messages().await?;
+        if messages.is_empty() {
+            return Err(gone());
         }
-        ears.confirm().await?;
-        if !empty {
-            let read = request::Read::new(say::parse(field("from"))?, say::parse(field("id"))?);
+        // A trace is a message without text.
+        let with_text = || messages.iter().filter(|message| message["hex"] != "");
+        let lines: Vec<_> = match json {
+            true => messages.iter().map(Value::to_string).collect(),
+            false => with_text()
+                .map(|message| line(message, &screen.name(who)))
+                .collect(),
+        };
+        if !lines.is_empty() {
+            screen.show(lines.join("\n")).await?;
+        }
+        ears.confirm(messages.len()).await?;
+        for message in with_text() {
+            let id = say::parse(message["id"].as_str().unwrap_or_default())?;
             // Without room for a receipt the chat goes on.
-            let _ = node.call(read).await;
+            let _ = node.call(request::Read::new(who.address.into(), id)).await;
         }
     }
-    Err(gone())
 }
 
 fn line(message: &Value, name: &str) -> String {

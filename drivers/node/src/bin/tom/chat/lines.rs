@@ -1,69 +1,16 @@
 //! A chat's outgoing lines.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Context;
 use jiff::Timestamp;
 use serde_json::{Value, json};
-use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tom::MessageState;
 
-use super::super::control::Request;
-use super::super::host::Host;
-use super::super::{WrongInput, say, send};
 use super::SOON;
-use super::screen::Typed;
 
 /// The maximum number of unread lines tracked. The oldest is evicted.
 const UNREAD: usize = 1_000;
-
-/// A line that the node accepted or refused.
-pub(super) struct Posted {
-    pub(super) number: u64,
-    pub(super) line: Line,
-    pub(super) answer: anyhow::Result<Value>,
-}
-
-/// Submits lines one at a time, to keep their order, until the input ends.
-pub(super) async fn post(
-    host: &Host,
-    to: String,
-    mut typed: Typed,
-    tell: mpsc::Sender<Posted>,
-) -> anyhow::Result<()> {
-    let mut number = 0;
-    while let Some(line) = typed.recv().await {
-        let (at, line) = line.context("cannot read what is typed")?;
-        number += 1;
-        if line.trim_ascii().is_empty() {
-            continue;
-        }
-        let follow = Request::Follow {
-            to: to.clone(),
-            hex: say::hex(&line),
-            life_s: None,
-            trace: false,
-        };
-        let mut node = host.talk().await?;
-        let answer = match send::accepted(node.ask(&follow)).await? {
-            // A line that cannot be sent does not end the chat.
-            Err(error) if error.is::<WrongInput>() => {
-                Err(error.context(format!("line {number} is not sent")))
-            }
-            other => Ok(other?),
-        };
-        let posted = Posted {
-            number,
-            line: Line::new(at, String::from_utf8_lossy(&line).into_owned()),
-            answer,
-        };
-        if tell.send(posted).await.is_err() {
-            break;
-        }
-    }
-    Ok(())
-}
 
 /// A line that was neither read nor given up.
 pub(super) struct Line {
@@ -78,7 +25,7 @@ pub(super) struct Line {
 }
 
 impl Line {
-    fn new(at: Timestamp, text: String) -> Self {
+    pub(super) fn new(at: Timestamp, text: String) -> Self {
         Self {
             text,
             at,
@@ -102,6 +49,8 @@ impl Line {
 #[derive(Default)]
 pub(super) struct Lines {
     pub(super) open: BTreeMap<u64, Line>,
+    unproven: BTreeSet<u64>,
+    by_id: BTreeMap<String, u64>,
     pub(super) sent: u64,
     /// Refused, or expired without a proof.
     pub(super) lost: u64,
@@ -109,27 +58,42 @@ pub(super) struct Lines {
 }
 
 impl Lines {
-    pub(super) fn add(&mut self, number: u64, line: Line) {
-        let proven = self.open.iter().find(|(_, line)| line.is_proven());
-        if self.open.len() >= UNREAD
-            && let Some(oldest) = proven.map(|(number, _)| *number)
+    pub(super) fn add(&mut self, number: u64, line: Line, id: &str) {
+        if self.open.len() - self.unproven.len() >= UNREAD
+            && let Some((&oldest, _)) = self.open.iter().find(|(_, line)| line.is_proven())
         {
-            self.open.remove(&oldest);
+            self.remove(oldest);
         }
+        self.by_id.insert(id.into(), number);
+        self.unproven.insert(number);
         self.open.insert(number, line);
     }
 
-    pub(super) fn unproven(&self) -> impl Iterator<Item = &Line> {
-        self.open.values().filter(|line| !line.is_proven())
+    fn remove(&mut self, number: u64) {
+        self.unproven.remove(&number);
+        if let Some(line) = self.open.remove(&number) {
+            self.by_id.remove(line.id());
+        }
     }
 
-    /// Lines that have been under way for a while.
-    pub(super) fn slow(&self) -> Vec<u64> {
-        let slow = self
-            .open
+    pub(super) fn unproven(&self) -> impl Iterator<Item = &Line> {
+        self.unproven
             .iter()
-            .filter(|(_, line)| line.since.elapsed() >= SOON);
-        slow.map(|(number, _)| *number).collect()
+            .filter_map(|number| self.open.get(number))
+    }
+
+    pub(super) fn unproven_count(&self) -> usize {
+        self.unproven.len()
+    }
+
+    /// Unproven lines that have been under way for a while.
+    pub(super) fn slow(&self) -> Vec<u64> {
+        let is_slow = |number: &u64| {
+            self.open
+                .get(number)
+                .is_some_and(|line| line.since.elapsed() >= SOON)
+        };
+        self.unproven.iter().copied().filter(is_slow).collect()
     }
 
     /// An event was missed, so the states shown may be stale.
@@ -150,7 +114,7 @@ impl Lines {
     /// The line that an event refers to, and its new state.
     pub(super) fn fact(&self, fact: &Value) -> Option<(u64, Value)> {
         let id = fact.get("id")?.as_str()?;
-        let (number, line) = self.open.iter().find(|(_, line)| line.id() == id)?;
+        let (number, line) = self.open.get_key_value(self.by_id.get(id)?)?;
         let mut delivery = line.delivery.clone();
         for known in ["state", "holders"] {
             if let Some(value) = fact.get(known) {
@@ -167,13 +131,17 @@ impl Lines {
         Some((*number, delivery))
     }
 
-    /// Forgets a line whose state is final.
+    /// Notes a line's proof, and forgets one whose state is final.
     pub(super) fn settle(&mut self, number: u64) {
         match self.open.get(&number).map(|line| line.state) {
             Some(MessageState::Read) => self.read += 1,
             Some(MessageState::Expired) => self.lost += 1,
+            Some(MessageState::Delivered) => {
+                self.unproven.remove(&number);
+                return;
+            }
             _ => return,
         }
-        self.open.remove(&number);
+        self.remove(number);
     }
 }

@@ -64,6 +64,14 @@ impl Screen {
         }
     }
 
+    /// How many messages may be shown at once.
+    pub(super) const fn window(&self) -> usize {
+        match self {
+            Self::Plain(reader) => reader.window(),
+            Self::Edited(_) => 1,
+        }
+    }
+
     pub(super) fn greet(&self, json: bool, who: &str) {
         match self {
             Self::Edited(_) => self.print(format_args!(

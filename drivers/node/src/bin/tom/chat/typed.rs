@@ -9,6 +9,8 @@ use super::screen::Typed;
 
 /// More than this is too long for a message in any case; the rest of such a line is skipped.
 const LONGEST: u64 = 100_000;
+/// The lines that are read before the node takes them.
+const AHEAD: usize = 64;
 
 pub(super) const NOT_SENT: &str =
     "not sent: the only command is /quit; write // to begin a message with /";
@@ -34,7 +36,7 @@ pub(super) fn meaning(line: &[u8]) -> Meant<'_> {
 /// Reads lines of arbitrary bytes from stdin, only as fast as they are consumed. It uses its own thread, since the
 /// read cannot be cancelled.
 pub(super) fn lines() -> Typed {
-    let (tell, lines) = mpsc::channel(1);
+    let (tell, lines) = mpsc::channel(AHEAD);
     std::thread::spawn(move || {
         let mut input = io::stdin().lock();
         // What comes from a file or a pipe is data.

@@ -54,7 +54,10 @@ impl<T: Clone + Send + 'static> Noted<T> {
                     into.more.notify_waiters();
                 }
                 if value.get("message").is_some()
-                    && conversation.put(&Request::Taken).await.is_err()
+                    && conversation
+                        .put(&Request::Taken { count: None })
+                        .await
+                        .is_err()
                 {
                     break;
                 }
@@ -118,6 +121,7 @@ impl Ears {
             })
         };
         let listen = Request::Listen {
+            window: None,
             from: None,
             confirm: true,
         };

@@ -1,0 +1,150 @@
+//! Sends with a tag: the connection takes the next one without waiting, and the answers come as they are ready.
+
+use std::future::pending;
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
+use tokio_util::either::Either;
+use tom_engine::api::Hex;
+
+use super::connection::{Connection, error_answer};
+use super::json::DeliveryAnswer;
+use super::server::{Parsed, address, parse};
+use super::{Request, WrongInput};
+use crate::{Address, Client, Error, Outgoing, Sending};
+
+/// No further request is read while so many bytes wait to be accepted. The outbox bounds those that are.
+const MAX_UNACCEPTED: usize = 1 << 20;
+/// What a waiting message counts beside its payload.
+const OVERHEAD: usize = 1 << 10;
+
+enum Step {
+    Accepted {
+        result: Result<Sending, Error>,
+        size: usize,
+        wait: Duration,
+    },
+    Ended(Sending),
+}
+
+struct Pipeline<'a> {
+    client: &'a Client,
+    connection: &'a mut Connection,
+    steps: FuturesUnordered<BoxFuture<'static, (u64, Step)>>,
+    unaccepted: usize,
+    /// The last recipient. Checking an address costs as much as sending a message.
+    recipient: Option<(String, Address)>,
+}
+
+/// Serves tagged sends, beginning with `first`. Another request is returned once all of them have their answers.
+pub(super) async fn run(
+    client: &Client,
+    first: Parsed,
+    connection: &mut Connection,
+) -> anyhow::Result<Option<Parsed>> {
+    let mut this = Pipeline {
+        client,
+        connection,
+        steps: FuturesUnordered::new(),
+        unaccepted: 0,
+        recipient: None,
+    };
+    let (mut other, mut reads) = (this.take(first).await?, true);
+    while !this.steps.is_empty() {
+        let may_read = reads && other.is_none() && this.unaccepted < MAX_UNACCEPTED;
+        let line = async {
+            if !may_read {
+                this.connection.flush().await?;
+                this.connection.unless_abandoned(pending::<()>()).await?;
+            }
+            anyhow::Ok(this.connection.next_line().await?)
+        };
+        tokio::select! {
+            biased;
+            Some((tag, step)) = this.steps.next() => this.answer(tag, step).await?,
+            line = line => match line? {
+                Some(line) => other = this.take(parse(&line)).await?,
+                None => reads = false,
+            },
+        }
+    }
+    connection.flush().await?;
+    Ok(other)
+}
+
+impl Pipeline<'_> {
+    /// Gives back a request that is no tagged send.
+    async fn take(&mut self, request: Parsed) -> anyhow::Result<Option<Parsed>> {
+        match request {
+            Ok(Either::Left(Request::Send {
+                to,
+                hex,
+                wait_ms,
+                tag: Some(tag),
+            })) => match self.outgoing(to, &hex) {
+                Ok(message) => {
+                    let (size, wait) = (
+                        message.bytes.len() + OVERHEAD,
+                        Duration::from_millis(wait_ms),
+                    );
+                    let accepted = self
+                        .connection
+                        .unless_abandoned(self.client.enqueue(message))
+                        .await?;
+                    self.unaccepted += size;
+                    self.steps.push(
+                        accepted
+                            .map(move |result| (tag, Step::Accepted { result, size, wait }))
+                            .boxed(),
+                    );
+                }
+                Err(wrong) => self.refuse(Some(tag), wrong.into())?,
+            },
+            Err(wrong) => self.refuse(None, wrong.into())?,
+            other => return Ok(Some(other)),
+        }
+        Ok(None)
+    }
+
+    fn outgoing(&mut self, to: String, hex: &str) -> Result<Outgoing, WrongInput> {
+        let Hex(bytes) = hex.parse().map_err(WrongInput)?;
+        let key = match &self.recipient {
+            Some((text, key)) if *text == to => *key,
+            _ => address(&to)?,
+        };
+        self.recipient = Some((to, key));
+        Ok(Outgoing::new(key, bytes))
+    }
+
+    fn refuse(&mut self, tag: Option<u64>, error: anyhow::Error) -> std::io::Result<()> {
+        let mut answer = error_answer(&error);
+        if let Some(tag) = tag {
+            answer["tag"] = tag.into();
+        }
+        self.connection.queue(&answer)
+    }
+
+    async fn answer(&mut self, tag: u64, step: Step) -> std::io::Result<()> {
+        let delivery = match step {
+            Step::Accepted { result, size, wait } => {
+                self.unaccepted -= size;
+                let mut sending = match result {
+                    Ok(sending) => sending,
+                    Err(error) => return self.refuse(Some(tag), error.into()),
+                };
+                let delivery = sending.now();
+                self.steps.push(Box::pin(async move {
+                    let _read_when_it_is_answered = sending.wait(wait).await;
+                    (tag, Step::Ended(sending))
+                }));
+                delivery
+            }
+            Step::Ended(sending) => sending.now(),
+        };
+        let mut answer = DeliveryAnswer::with_wait(self.client, &delivery).await;
+        answer.tag = Some(tag);
+        self.connection.queue(&answer)
+    }
+}

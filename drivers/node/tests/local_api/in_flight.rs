@@ -1,0 +1,94 @@
+//! Many sends and deliveries on one connection.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use super::{Api, send, start};
+use crate::common::{Dir, SOMEBODY, status, wait_for};
+
+fn tagged(to: &str, hex: &str, wait_ms: u64, tag: u64) -> Value {
+    let mut request = send(to, hex, wait_ms);
+    request["tag"] = tag.into();
+    request
+}
+
+#[test]
+fn a_client_that_writes_before_it_reads_gets_both_answers_for_each_tag_and_keeps_its_order() {
+    const COUNT: u64 = 3_000;
+    let [dir, from] = ["many", "sender"].map(Dir::new);
+    let node = start(&dir, &[]);
+    let _sender = start(&from, &["--peer", &node.peer]);
+    let mut api = Api::unix(&from);
+    for tag in 0..COUNT {
+        api.put(tagged(node.address(), &format!("{tag:0200}"), 120_000, tag));
+    }
+    let mut ids = BTreeMap::new();
+    for _ in 0..2 * COUNT {
+        let answer = api.next().unwrap();
+        if let Some(id) = ids.insert(answer["tag"].as_u64().unwrap(), answer["id"].clone()) {
+            assert!(
+                answer["id"] == id && answer["delivered"] == true,
+                "{answer}"
+            );
+        }
+    }
+    let mut reader = Api::tcp(&dir);
+    reader.ask(json!({ "do": "listen", "confirm": true, "window": 100 }));
+    for tag in 0..COUNT {
+        let message = reader.next().unwrap()["message"].take();
+        assert_eq!(
+            (&message["hex"], &message["id"]),
+            (&json!(format!("{tag:0200}")), &ids[&tag])
+        );
+        if tag % 25 == 24 {
+            reader.put(json!({ "do": "taken", "count": 25 }));
+        }
+    }
+    assert_eq!(reader.ask(json!({ "do": "stop" }))["listening"], false);
+    assert_eq!(status(&dir)["waiting"], 0);
+}
+
+#[test]
+fn a_wrong_send_holds_up_no_other_and_another_request_waits_for_all() {
+    let dir = Dir::new("mixed-tags");
+    let _node = start(&dir, &[]);
+    let mut api = Api::unix(&dir);
+    let lines = [
+        tagged(SOMEBODY, "01", 300, 7),
+        tagged("nobody", "02", 0, 8),
+        json!({ "do": "version" }),
+    ];
+    api.write(lines.map(|line| format!("{line}\n")).concat().as_bytes());
+    let answers = [(); 4].map(|()| api.next().unwrap());
+    let of = |tag: u64| answers.iter().filter(move |answer| answer["tag"] == tag);
+    assert_eq!(
+        of(7).filter(|answer| answer["delivered"] == false).count(),
+        2
+    );
+    assert_eq!(of(8).filter(|answer| answer["input"] == true).count(), 1);
+    assert!(answers[3]["api"].is_u64());
+}
+
+#[test]
+fn only_what_a_window_has_confirmed_is_gone() {
+    let [dir, from] = ["window", "sender"].map(Dir::new);
+    let node = start(&dir, &[]);
+    let _sender = start(&from, &["--peer", &node.peer]);
+    for hex in ["01", "02", "03", "04", "05", "06"] {
+        Api::unix(&from).deliver(&node, hex);
+    }
+    let mut reader = Api::unix(&dir);
+    reader.ask(json!({ "do": "listen", "confirm": true, "window": 3 }));
+    let next = |reader: &mut Api| reader.next().unwrap()["message"]["hex"].take();
+    assert_eq!([(); 3].map(|()| next(&mut reader)), ["01", "02", "03"]);
+    reader.put(json!({ "do": "taken", "count": 2 }));
+    assert_eq!([(); 2].map(|()| next(&mut reader)), ["04", "05"]);
+    // More than it has: none of them counts.
+    assert_eq!(
+        reader.ask(json!({ "do": "taken", "count": 4 }))["input"],
+        true
+    );
+    wait_for("four are left", || status(&dir)["waiting"] == 4);
+    assert_eq!(Api::unix(&dir).receive()["hex"], "03");
+}
