@@ -9,8 +9,13 @@ from pathlib import Path
 RECORDED = Path(__file__).with_suffix(".txt")
 TOLERANCE = 0.02
 # Valgrind has no SHA instructions. In a single total, hashing would hide the engine's growth.
-COLUMNS = ("engine", "crypto")
-CRYPTO = re.compile(r"\b(sha2|hmac|digest|cipher|aead|universal_hash|chacha20\w*|poly1305|\w+_dalek|subtle|core_arch|tom1)::")
+COLUMNS = ("engine", "crypto", "misses")
+# Misses are those of data in the last of these caches. They depend on addresses, which vary a little between machines.
+CACHES = ["--cache-sim=yes", "--I1=32768,8,64", "--D1=32768,8,64", "--LL=262144,8,64"]
+MISS_TOLERANCE = 0.25
+CRYPTO = re.compile(
+    r"\b(sha2|hmac|digest|cipher|aead|universal_hash|chacha20\w*|poly1305|\w+_dalek|subtle|core_arch|tom1|portable)::"
+)
 # Callgrind counts `rep movsb` and `rep stosb` once per byte, so libc must not use them.
 TUNABLES = ":".join(f"glibc.cpu.x86_rep_{op}_threshold={2**30}" for op in ("movsb", "stosb"))
 
@@ -18,16 +23,19 @@ Counts = dict[str, list[int]]
 
 
 def read_profile(profile: Path) -> list[int]:
-    """Sums each function's own instructions into its column."""
-    totals, column = [0, 0], 0
+    """Sums each function's own instructions into its column, and the misses of all."""
+    totals, column = [0, 0, 0], 0
     lines = iter(profile.read_text().splitlines())
     for line in lines:
         if line.startswith("fn="):
             column = 1 if CRYPTO.search(line) else 0
         elif line.startswith("calls="):
             next(lines)  # The cost of the callee, which has its own entry.
-        elif cost := re.fullmatch(r"\d+ (\d+)", line):
-            totals[column] += int(cost[1])
+        elif re.fullmatch(r"\d+( \d+)+", line):
+            # The position, then Ir Dr Dw I1mr D1mr D1mw ILmr DLmr DLmw without zeros at the end.
+            costs = [int(number) for number in line.split()[1:]]
+            totals[column] += costs[0]
+            totals[2] += sum(costs[7:9])
     return totals
 
 
@@ -37,6 +45,7 @@ def measure(bench: str, folder: Path) -> Counts:
         "valgrind",
         "--quiet",
         "--tool=callgrind",
+        *CACHES,
         "--toggle-collect=engine::measure::measured*",
         "--dump-before=*::measure::checkpoint*",
         "--compress-strings=no",
@@ -54,7 +63,7 @@ def measure(bench: str, folder: Path) -> Counts:
         profile = (folder / f"dump.{number}").replace(folder / name)
         if name != "setup":
             counts[name] = [round(total / int(ops)) for total in read_profile(profile)]
-    if not counts or not all(engine for engine, _ in counts.values()):
+    if not counts or not all(engine for engine, *_ in counts.values()):
         sys.exit("error: callgrind counted nothing; see tom-core/benches/engine/measure.rs")
     return counts
 
@@ -62,8 +71,8 @@ def measure(bench: str, folder: Path) -> Counts:
 def write(counts: Counts, compiler: str) -> None:
     rows = [("# path", COLUMNS), *counts.items()]
     RECORDED.write_text(
-        f"# Instructions per operation. Written by `.ci/instructions --update`.\n# {compiler}\n"
-        + "".join(f"{name:<20}{engine:>10}{crypto:>10}\n" for name, (engine, crypto) in rows)
+        f"# Instructions and cache misses per operation. Written by `.ci/instructions --update`.\n# {compiler}\n"
+        + "".join(f"{name:<20}{''.join(f'{cell:>10}' for cell in row)}\n" for name, row in rows)
     )
 
 
@@ -77,8 +86,8 @@ def compare(counts: Counts) -> list[str]:
         for column, now, before in zip(COLUMNS, row, recorded.get(name, row), strict=True):
             growth = (now - before) / max(before, 1)
             print(f"  {column}{now:>9} {growth:>+7.1%}", end="")
-            if growth > TOLERANCE:
-                errors.append(f"{name} ({column}) grew from {before} to {now} instructions")
+            if growth > TOLERANCE if column != "misses" else now > before * (1 + MISS_TOLERANCE) + 2:
+                errors.append(f"{name} ({column}) grew from {before} to {now}")
         print()
     return errors
 

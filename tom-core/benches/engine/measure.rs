@@ -8,7 +8,7 @@ use rustix::time::{ClockId, clock_gettime};
 /// Whether this run counts instructions instead of measuring time.
 pub(crate) static COUNTING: LazyLock<bool> = LazyLock::new(|| has("--count"));
 
-/// The size of a setup. It is a tenth under valgrind, which is slow and counts no cache misses.
+/// The size of a setup. It is a tenth under valgrind, which is slow and has a smaller cache.
 pub(crate) fn scaled(size: u64) -> u64 {
     if *COUNTING { size / 10 } else { size }
 }

@@ -7,7 +7,7 @@ use std::hint::black_box;
 use tom_core::crypto::{self, Tom1};
 use tom_core::storage::Capacities;
 
-use crate::measure::{Pair, Report, count_path, timed};
+use crate::measure::{Pair, Report, count_path, scaled, timed};
 use crate::world::{KNOWN, print_limits};
 pub(crate) use harness::Relay;
 use harness::{EXPIRY, SECRET};
@@ -42,6 +42,26 @@ pub(crate) fn run(report: &mut Report) {
     forwards(report, &mut relay, 1, "the same, drained after each");
     proofs(report, &mut relay);
     cliff(report, &mut relay);
+
+    for (neighbours, known) in [(2, 2), (256, KNOWN)] {
+        let mut relay = Relay::with_accounts(limits(256), neighbours, known);
+        relay.forward(70_000, BURST);
+        forwards(
+            report,
+            &mut relay,
+            BURST,
+            &format!("with accounts, {neighbours} neighbours"),
+        );
+    }
+
+    // No prefetching can do better than this.
+    let mut cached = Relay::with_accounts(limits(16).forwards(64).returns(512), 16, 16);
+    forwards(
+        report,
+        &mut cached,
+        BURST,
+        "with accounts, all tables in the cache",
+    );
 
     let mut all = Relay::new(limits(KNOWN), KNOWN, 256);
     all.check(report);
@@ -136,6 +156,16 @@ fn cliff(report: &mut Report, relay: &mut Relay) {
 }
 
 pub(crate) fn count(report: &mut Report) {
+    let mut crowded = Relay::with_accounts(limits(64).returns(8_192), 64, scaled(KNOWN));
+    crowded.forward(8_192, BURST);
+    count_path("forward_accounts", 2_048, |ops| {
+        timed(|| crowded.forward(ops, BURST))
+    });
+    report.must(
+        crowded.out[0] == 8_192 + 2_048,
+        "every envelope is forwarded",
+    );
+
     let limits = limits(16).forwards(64).returns(512);
     let mut relay = Relay::new(limits, 16, 256);
     let before = relay.node.stats().acks_passed;

@@ -7,7 +7,7 @@ use crate::concern::{Concern, Inputs};
 use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::RetryCause;
-use crate::egress::{Link, LinkJob, LinkRef, LocalJob, Queue, Speed};
+use crate::egress::{Link, LinkJob, LinkRef, LocalJob, Queue, Speed, relays};
 use crate::error::{Full, Misuse, Refusal, TableName};
 use crate::identity::{Keys, PublicKey};
 use crate::neighbour;
@@ -106,6 +106,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             })
             .into());
         };
+        relays::relink(&mut self.cx.out.links);
         let at = LinkRef { idx, id };
         self.cx.out.push(at, Queue::Control, LinkJob::Hello);
         if !observed.is_empty() {
@@ -169,6 +170,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let Some(gone) = self.cx.out.links.remove(at.idx) else {
             return;
         };
+        relays::relink(&mut self.cx.out.links);
         let peer = gone.peer;
         // Another link to the same peer takes over.
         let other = self.cx.out.links.iter().find(|(_, link)| link.peer == peer);

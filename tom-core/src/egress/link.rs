@@ -53,6 +53,9 @@ pub(crate) struct Link {
     pub(crate) greeted: bool,
     /// The peer forwards for others.
     pub(crate) relays: bool,
+    /// See [`relays`](super::relays).
+    #[cfg(feature = "heap")]
+    pub(super) next_relay: crate::bounded::Idx,
     pub(crate) blocked: bool,
     /// Queued on the list of links with work.
     pub(super) ready: bool,
@@ -117,6 +120,8 @@ impl Link {
             dialed,
             greeted: false,
             relays: true,
+            #[cfg(feature = "heap")]
+            next_relay: crate::bounded::Idx::NONE,
             blocked: false,
             ready: false,
             queues: [List::new(), List::new(), List::new()],

@@ -7,6 +7,7 @@
 mod encoded;
 mod job;
 mod link;
+pub(crate) mod relays;
 
 pub(crate) use encoded::{Encoded, Prepared, emit};
 pub(crate) use job::*;

@@ -28,10 +28,13 @@ pub(crate) fn on_hello(cx: &mut Context<'_>, at: LinkRef, hello: &Hello) -> Resu
         return Err(DropReason::UnknownLink.into());
     };
     link.max_frame = link.max_frame.min(hello.max_frame.max(FRAME_FLOOR));
-    link.relays = hello.profile.forwards();
+    let did_relay = core::mem::replace(&mut link.relays, hello.profile.forwards());
     let first = !link.greeted;
     link.greeted = true;
     let (id, peer) = (link.id, link.peer);
+    if did_relay != link.relays {
+        crate::egress::relays::relink(&mut cx.out.links);
+    }
     if first {
         cx.out.notify(Event::Neighbour { link: id, peer });
     }

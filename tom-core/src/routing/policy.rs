@@ -4,7 +4,7 @@ use super::Tables;
 use super::routes::{RANK_FAILED, Source};
 use crate::api::LinkId;
 use crate::bounded::Idx;
-use crate::egress::{Egress, LinkRef};
+use crate::egress::{Egress, LinkRef, relays};
 use crate::time::Instant;
 use crate::wire::Handle;
 
@@ -100,7 +100,7 @@ impl Tables<'_> {
         let mut candidates = 0u32;
         let mut others = 0u32;
         let mut only: Option<Idx> = None;
-        for (idx, link) in out.links.iter() {
+        for (idx, link) in relays::iter(&out.links) {
             if !open(link) {
                 continue;
             }
@@ -134,7 +134,7 @@ impl Tables<'_> {
         let turn = u32::from(query.attempt) % candidates;
         let mut at = None;
         let mut first = None;
-        let open_links = out.links.iter().filter(|(_, link)| open(link));
+        let open_links = relays::iter(&out.links).filter(|(_, link)| open(link));
         for (slot, (idx, link)) in (0u32..).zip(open_links) {
             if query.attempt > 0 && query.last == Some(link.id) && others > 0 {
                 continue;

@@ -3,7 +3,7 @@
 use super::{Source, Tables};
 use crate::api::LinkId;
 use crate::bounded::Idx;
-use crate::egress::{Egress, LinkRef, Queue, RoutingJob};
+use crate::egress::{Egress, LinkRef, Queue, RoutingJob, relays};
 use crate::entropy::Draw;
 use crate::time::{Instant, Span};
 use crate::wire::{Handle, MAX_REACH_TTL, REACH_UNKNOWN, ReachAnswer, ReachAsk};
@@ -85,11 +85,13 @@ impl Tables<'_> {
                 next = next.and_then(|idx| out.links.after(idx));
             }
         }
-        for _ in 0..total {
-            let Some(idx) = next.or_else(|| out.links.oldest()) else {
-                break;
-            };
-            next = out.links.after(idx);
+        next = next.and_then(|idx| relays::from(&out.links, idx));
+        let mut first = None;
+        while let Some(idx) = next.or_else(|| relays::from(&out.links, out.links.oldest()?))
+            && first != Some(idx)
+        {
+            first = first.or(Some(idx));
+            next = relays::after(&out.links, idx);
             let Some(link) = out.links.get_mut(idx) else {
                 continue;
             };

@@ -60,9 +60,13 @@ const RANK_MAX: u16 = 8_192;
 
 impl Tables<'_> {
     pub(crate) fn route(&self, dst: Handle) -> Option<&Route> {
-        self.routes
-            .find(&dst.0)
-            .and_then(|idx| self.routes.get(idx))
+        let last = self
+            .state
+            .last_route
+            .get()
+            .and_then(|idx| self.routes.get(*idx));
+        last.filter(|route| route.dst == dst)
+            .or_else(|| self.routes.by_key(&dst.0))
     }
 
     /// Finds or creates a destination's entry. If necessary, evicts the oldest without a direct

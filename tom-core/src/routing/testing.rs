@@ -42,6 +42,7 @@ impl Net {
         link.greeted = true;
         let (_, mut out) = self.parts();
         let idx = out.links.insert(link).expect("room");
+        crate::egress::relays::relink(&mut out.links);
         LinkRef {
             idx,
             id: LinkId(id),

@@ -266,6 +266,7 @@ impl States {
             },
             routing: RoutingState {
                 rng: Drbg::unseeded(),
+                last_route: crate::flow::IfHeap::new(crate::bounded::Idx::NONE),
             },
             egress: egress::EgressState::new(),
         }
@@ -281,6 +282,7 @@ impl States {
             },
             routing: RoutingState {
                 rng: Drbg::new(seed, "routing"),
+                last_route: Default::default(),
             },
             egress: egress::EgressState::new(),
         }

@@ -16,6 +16,9 @@ pub(super) struct Args {
     /// Also a million nodes: up to 12 GB and a quarter of an hour
     #[arg(long)]
     full: bool,
+    /// Only the table of whole nodes
+    #[arg(long)]
+    whole_nodes: bool,
     /// Measure one row of idle nodes in a separate process, to isolate its memory
     #[arg(long, hide = true, value_names = ["light|full", "NODES"], num_args = 2)]
     idle: Option<Vec<String>>,
@@ -37,6 +40,9 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         (false, false) => Effort::Usual,
     };
     say::line("Processor time of one core; every result was checked before its speed counts.\n");
+    if args.whole_nodes {
+        return whole_nodes(args.quick).map(|()| 0);
+    }
     say::line("# The engine, under toy nodes\n");
     say::line(&engine(effort)?.to_string());
     say::line("# The suites: nanoseconds per operation\n");
@@ -48,11 +54,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         ));
     }
     say::line("\n# Whole nodes\n");
-    say::line("| suite     |   nodes |    events | checked/s  |     bare/s | sim-s/s | ev/n/s |");
-    say::line("|-----------|--------:|----------:|-----------:|-----------:|--------:|-------:|");
-    for row in runs(args.quick)? {
-        say::line(&row.to_string());
-    }
+    whole_nodes(args.quick)?;
     say::line("\n# Idle nodes\n");
     say::line("| size      |   nodes | bytes a node | resident MB | sim-s/s   |");
     say::line("|-----------|--------:|-------------:|------------:|----------:|");
@@ -77,6 +79,15 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         bail!("processor time can be read on Unix only");
     }
     Ok(0)
+}
+
+fn whole_nodes(quick: bool) -> anyhow::Result<()> {
+    say::line("| suite     |   nodes |    events | checked/s  |     bare/s | sim-s/s | ev/n/s |");
+    say::line("|-----------|--------:|----------:|-----------:|-----------:|--------:|-------:|");
+    for row in runs(quick)? {
+        say::line(&row.to_string());
+    }
+    Ok(())
 }
 
 /// One row of idle nodes, measured by a process that does nothing else.

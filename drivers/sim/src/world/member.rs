@@ -183,17 +183,26 @@ impl<C: SimSuite> Member<C> {
     }
 
     pub(crate) fn end(&self, link: u32) -> Option<&End> {
-        let at = self.ends.binary_search_by_key(&link, |end| end.link).ok()?;
-        self.ends.get(at)
+        self.ends.get(self.position(link)?)
     }
 
     pub(crate) fn end_mut(&mut self, link: u32) -> Option<&mut End> {
-        let at = self.ends.binary_search_by_key(&link, |end| end.link).ok()?;
+        let at = self.position(link)?;
         self.ends.get_mut(at)
     }
 
+    /// Links are numbered in order, so the number gives the position until one has gone. A search would miss the
+    /// cache at every step.
+    fn position(&self, link: u32) -> Option<usize> {
+        let guess = link.wrapping_sub(1) as usize;
+        if self.ends.get(guess).is_some_and(|end| end.link == link) {
+            return Some(guess);
+        }
+        self.ends.binary_search_by_key(&link, |end| end.link).ok()
+    }
+
     pub(crate) fn remove_end(&mut self, link: u32) -> Option<End> {
-        let at = self.ends.binary_search_by_key(&link, |end| end.link).ok()?;
+        let at = self.position(link)?;
         Some(self.ends.remove(at))
     }
 

@@ -4,7 +4,7 @@ use std::hint::black_box;
 
 use tom_core::Node;
 use tom_core::api::{Input, LinkId, Output, Verdict};
-use tom_core::config::Settings;
+use tom_core::config::{NetworkSettings, Settings};
 use tom_core::crypto::{self, Tom1};
 use tom_core::error::DropReason;
 use tom_core::storage::{Capacities, Heap};
@@ -57,11 +57,31 @@ fn proof(reference: Reference) -> ([u8; 64], usize) {
 
 impl Relay {
     pub(crate) fn new(limits: Capacities, neighbours: u64, envelope: usize) -> Self {
+        Self::with(
+            Settings::default(),
+            limits,
+            [neighbours, scaled(KNOWN)],
+            envelope,
+        )
+    }
+
+    /// A relay of the open network, which keeps accounts.
+    pub(super) fn with_accounts(limits: Capacities, neighbours: u64, known: u64) -> Self {
+        let settings = Settings::default().open(Some(NetworkSettings::default()));
+        Self::with(settings, limits, [neighbours, known], 256)
+    }
+
+    fn with(
+        settings: Settings,
+        limits: Capacities,
+        [neighbours, known]: [u64; 2],
+        envelope: usize,
+    ) -> Self {
         let now = Instant::ZERO;
-        let mut node = node(3, Settings::default(), limits, now);
+        let mut node = node(3, settings, limits, now);
         let mut buf: Box<[u8]> = vec![0; node.max_output()].into();
         let mut peers = Vec::new();
-        for n in 0..scaled(KNOWN) {
+        for n in 0..known {
             let (key, link) = (stranger(n), LinkId((n % neighbours) as u32));
             if n < neighbours {
                 let verdict = node.handle_input(now, up(link, key, false));
@@ -108,7 +128,7 @@ impl Relay {
         for n in 0..neighbours {
             this.hello(LinkId(n as u32), Profile::LEAF);
         }
-        for n in neighbours..scaled(KNOWN) {
+        for n in neighbours..known {
             this.learn(n);
         }
         for n in 0..neighbours {
