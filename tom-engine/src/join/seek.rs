@@ -224,6 +224,11 @@ impl Seeker {
         self.circle.wants(&peer.address) == Wanted::No && self.circle.links() < enough
     }
 
+    /// Whether this node roams, and has found the peer around it.
+    pub(crate) fn is_meeting(&self, peer: &PublicKey) -> bool {
+        self.roaming && self.nearby.iter().any(|other| other.address == *peer)
+    }
+
     /// Returns whether to visit it: it is new, and is not dialled as a missing one anyway.
     pub(crate) fn found_in_directory(&mut self, peer: &Peer, now: Instant) -> bool {
         let is_new = peer.address != self.circle.own && !self.nearby.contains(peer);

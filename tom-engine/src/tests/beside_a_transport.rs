@@ -183,3 +183,38 @@ fn a_blocked_link_gets_back_a_bounded_number_of_datagrams_in_order() {
     });
     assert!(again.eq(0..64));
 }
+
+/// Node 1 roams, and has just found node 2.
+fn meeting(is_there: bool) -> Net {
+    let (mut net, mut config) = (Net::new(), Config::default());
+    (config.transport, config.join.roaming) = (Some(TransportConfig::default()), true);
+    let settings = Settings::default().open(Some(Default::default()));
+    net.start(1, settings, config);
+    if is_there {
+        net.start(2, settings, Config::default());
+    }
+    net.host(1).engine.found_nearby(Instant::ZERO, peer(2));
+    net.drain();
+    net
+}
+
+fn has_dialled(net: &Net) -> bool {
+    net.hosts[&1]
+        .others
+        .iter()
+        .any(|output| matches!(output, Output::Dial { .. }))
+}
+
+#[test]
+fn a_meeting_costs_no_handshake_of_the_transport() {
+    let mut net = meeting(true);
+    net.run(5);
+    assert!(net.is_linked(2, 1) && !has_dialled(&net));
+}
+
+#[test]
+fn at_a_meeting_the_transport_follows_if_noise_stays_silent() {
+    let mut net = meeting(false);
+    assert!(!has_dialled(&net));
+    net.run_until(2, has_dialled);
+}

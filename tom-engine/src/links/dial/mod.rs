@@ -1,8 +1,8 @@
 //! Dials: host names, kept peers, and the choice between the driver's transport and Noise.
 //!
 //! Nothing says which link a peer speaks. So the driver's transport gets a head start, and Noise follows if it stays
-//! silent. A Noise link that came up first is replaced if the transport answers after all. Spec: link-noise, "Beside
-//! QUIC".
+//! silent. A Noise link that came up first is replaced if the transport answers after all. A node that roams tries Noise
+//! first with those whom it meets. Spec: link-noise, "Beside QUIC".
 
 mod outcome;
 
@@ -55,9 +55,11 @@ enum Style {
     Once,
     Kept,
     Punched,
+    /// Once, and it is the transport that follows. Most meetings carry fewer bytes than its handshake.
+    Meeting,
 }
 
-/// A Noise dial beside one of the transport.
+/// The second of two dials, which is that of Noise except at a meeting.
 #[derive(Debug)]
 struct Fallback {
     style: Style,
@@ -236,17 +238,32 @@ impl<K: Keys> Engine<K> {
 
     /// Dials once. The core is told the result, and so is every attempt for this peer.
     pub(crate) fn dial_at(&mut self, peer: PublicKey, addrs: Vec<SocketAddr>) {
-        if self.dialer.transport.is_some() && !addrs.is_empty() {
+        if let Some(transport) = self.dialer.transport.filter(|_| !addrs.is_empty()) {
+            if self.seeker.is_meeting(&peer)
+                && self.dialer.fallbacks.len() < CAPACITY
+                && self.dial_noise(&peer, Style::Meeting, &addrs).is_ok()
+            {
+                let (style, due) = (Style::Meeting, Some(self.now.plus(transport.head_start)));
+                self.dialer
+                    .fallbacks
+                    .entry(peer)
+                    .or_insert(Fallback { style, addrs, due });
+                return self.wake();
+            }
             self.fall_back_to_noise(peer, Style::Once, addrs.clone());
-            self.fall_back_to_tcp(peer, &addrs, false);
-            self.outputs.push_back(Output::Dial {
-                peer,
-                addrs,
-                upgrade: false,
-            });
+            self.dial_transport(peer, addrs);
         } else if let Err(error) = self.dial_noise(&peer, Style::Once, &addrs) {
             self.dial_failed(peer, (!addrs.is_empty()).then(|| format!("{error}")));
         }
+    }
+
+    fn dial_transport(&mut self, peer: PublicKey, addrs: Vec<SocketAddr>) {
+        self.fall_back_to_tcp(peer, &addrs, false);
+        self.outputs.push_back(Output::Dial {
+            peer,
+            addrs,
+            upgrade: false,
+        });
     }
 
     /// Dials over a punched path. A failure is not reported.
@@ -276,6 +293,14 @@ impl<K: Keys> Engine<K> {
         if self.noise.is_none()
             || speak_transport.contains(&peer)
             || self.links.has(&peer) && style != Style::Kept
+        {
+            return;
+        }
+        // Its Noise dial runs already, and the transport's has to follow.
+        if fallbacks
+            .get(&peer)
+            .is_some_and(|earlier| earlier.style == Style::Meeting && earlier.due.is_some())
+            && style == Style::Punched
         {
             return;
         }
@@ -316,7 +341,9 @@ impl<K: Keys> Engine<K> {
                 let _may_be_linked = endpoint.dial(self.now, peer, addrs);
                 Ok(())
             }
-            (Style::Once | Style::Punched, _) => endpoint.dial(self.now, peer, addrs),
+            (Style::Once | Style::Punched | Style::Meeting, _) => {
+                endpoint.dial(self.now, peer, addrs)
+            }
         }
     }
 
@@ -330,8 +357,12 @@ impl<K: Keys> Engine<K> {
             !starts || fallback.style != Style::Punched
         });
         for (peer, style, addrs) in due {
-            if !self.links.has(&peer) {
-                let _the_transport_reports = self.dial_noise(&peer, style, &addrs);
+            match style {
+                _ if self.links.has(&peer) => {}
+                Style::Meeting => self.dial_transport(peer, addrs),
+                Style::Once | Style::Kept | Style::Punched => {
+                    _ = self.dial_noise(&peer, style, &addrs)
+                }
             }
         }
         let stale = self.dialer.kept.values_mut().filter_map(|kept| {

@@ -32,7 +32,8 @@ impl<K: Keys> Engine<K> {
             }
         } else if self.dialer.transport.is_some()
             && link.dialed
-            && (fallback.is_some() || self.is_kept(&peer))
+            && (fallback.is_some_and(|second| second.style != Style::Meeting)
+                || self.is_kept(&peer))
         {
             // The peer may have started between the transport's last try and that of Noise.
             self.outputs.push_back(Output::Dial {
