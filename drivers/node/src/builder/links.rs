@@ -21,6 +21,7 @@ const PHONE_SERVICE: u8 = 2;
 /// The most neighbours that a server accepts, and its service level.
 const SERVER_MOST: u8 = 112;
 const SERVER_SERVICE: u8 = 4;
+const SERVER_LINKS: u32 = 2_048;
 
 impl Builder {
     /// Saves battery and data: in a large network the node stays out of the ring and keeps only its two homes as
@@ -32,8 +33,8 @@ impl Builder {
         self
     }
 
-    /// Offers more to the open network: the node keeps up to 112 neighbours, which shortens everybody's routes. For a
-    /// machine that is always on and that strangers can dial. Ignored on a [phone](Self::phone). Default: no.
+    /// Offers more to the open network: the node keeps up to 112 neighbours, which shortens everybody's routes. Unless
+    /// you set [capacities](Self::capacities), it takes 2,048 links instead of 256. For a machine that is always on and that strangers can dial. Ignored on a [phone](Self::phone). Default: no.
     #[must_use]
     pub fn server(mut self, server: bool) -> Self {
         self.server = server;
@@ -86,6 +87,21 @@ impl Builder {
         options.rest = self.phone.then_some(REST);
         options.early_data = !self.connectivity.strict;
         options
+    }
+
+    /// A node closes idle links once three quarters of its table are used, so a server keeps 1,536.
+    pub(super) fn make_room_for_a_server(&mut self) {
+        let is_server = self.server && !self.phone && !crate::flavour::ROUTER;
+        if is_server && self.capacities == super::default_capacities() {
+            self.capacities = self
+                .capacities
+                .links(SERVER_LINKS)
+                .routes(4 * SERVER_LINKS)
+                .jobs(24_576);
+            if self.transport.max_links == tom_quinn::Config::default().max_links {
+                self.transport.max_links = SERVER_LINKS as usize;
+            }
+        }
     }
 
     pub(super) fn network_settings(&self) -> NetworkSettings {

@@ -26,7 +26,7 @@ use crate::pump::{Advertise, Intake, Pump};
 use crate::store::{Kept, Store};
 
 /// Messages and commands queued for the node. When the queue is full, callers wait.
-const WAITING: usize = 64;
+const WAITING: usize = 256;
 
 impl Builder {
     /// Starts the node. Call it inside a tokio runtime.
@@ -34,6 +34,7 @@ impl Builder {
     /// # Errors
     /// The identity or the store is unusable or in use, the socket or the radio cannot be opened, or a setting is invalid.
     pub async fn start(mut self) -> Result<Client, Error> {
+        self.make_room_for_a_server();
         self.complete_settings()?;
         let mut lock = self.step_aside().await?;
         let (identity, file) = self.take_identity()?;

@@ -48,7 +48,7 @@ pub(crate) struct NodeArgs {
     /// Save battery and data: keep two neighbours in a large network, and send keep-alives only every 25 s
     #[arg(long)]
     phone: bool,
-    /// Keep up to 112 neighbours. For a machine that is always on and that strangers can dial
+    /// Keep up to 112 neighbours and 2,048 links. For a machine that is always on and that strangers can dial
     #[arg(long, conflicts_with = "phone")]
     server: bool,
     /// Carry messages without an internet: swap them with the roaming nodes that this one meets in a local network
