@@ -40,17 +40,12 @@
 //!
 //! # Performance
 //!
-//! Two benchmarks measure it:
+//! In a checkout, two benchmarks measure it. `MEASUREMENTS.md` has their method and figures.
 //!
 //! ```sh
-//! drivers/smol/benches/beside/run.py          # compared with Reticulum 1.5.7 and Prns 0.3.7
+//! python3 -m beside --only sockets            # compared with Prns, Reticulum and NATS
 //! cargo bench -p tom-smol -- --flood          # 100,000 forged handshakes a second against a relay
 //! ```
-//!
-//! The comparison sends 200-byte messages through a relay, with three processes on loopback, and counts the
-//! CPU time of all three. Reticulum (Python) and Prns (Rust) run over TCP and sign each proof. In a ToM
-//! session, the proof is a secret that the recipient learns by decrypting the message. With one message in
-//! flight, waking the processes takes most of the time.
 //!
 //! # Map
 //!

@@ -1,4 +1,4 @@
-//! A, relay or B on Prns as a process of its own, for `run.py`, which says what is asked of it.
+//! A, relay or B on Prns as a process of its own, for `nodes.py`, which says what is asked of it.
 //!
 //! Messages go over a link, its session, whose packets B proves with a signature.
 

@@ -1,0 +1,1 @@
+"""ToM beside its peers."""

@@ -1,0 +1,140 @@
+"""Builds ToM and its peers, checks their results, and prints one table. MEASUREMENTS.md has the method."""
+
+import argparse
+import re
+import shutil
+import statistics
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+
+from . import programs
+from .nodes import HOMES, Network, Turn
+
+ROUNDS = 5
+WINDOWS = (1, 16, 256)
+FAULTS = (OSError, ValueError, IndexError, subprocess.CalledProcessError)
+
+
+@dataclass
+class Row:
+    what: str
+    who: str
+    per_cpu_second: float = 0
+    remark: str = ""
+    fault: str = ""
+
+
+@dataclass
+class Contender:
+    name: str
+    start: Callable[[Network], None]
+    # The messages of a turn with one in flight. With more, there are ten times as many.
+    count: int
+    windows: tuple[int, ...] = WINDOWS
+    network: Network = field(default_factory=Network)
+    turns: dict[int, list[Turn]] = field(default_factory=dict)
+    fault: str = ""
+
+    def attempt(self, window: int | None) -> None:
+        """Starts, or takes a turn. One that fails says so in the table, and does not keep the others from theirs."""
+        try:
+            if window is None:
+                self.start(self.network)
+            elif window in self.windows and not self.fault:
+                turn = self.network.turn(window, self.count * (1 if window == 1 else 10))
+                self.turns.setdefault(window, []).append(turn)
+        except FAULTS as error:
+            self.fault = f"{type(error).__name__}: {error}"
+
+    def row(self, window: int) -> Row:
+        what = f"200 B over a relay, {window} in flight"
+        if self.fault:
+            return Row(what, self.name, fault=self.fault)
+        # The first turn warms up.
+        turns = self.turns[window][1:]
+        remark = f"{statistics.median(turn.per_second for turn in turns):,.0f} a second"
+        if disk := statistics.median(turn.disk_bytes for turn in turns):
+            remark += f", {disk:,.0f} B on disk each"
+        return Row(what, self.name, statistics.median(turn.per_cpu_second for turn in turns), remark)
+
+
+def nats() -> Contender:
+    server = programs.nats_server()
+    version = re.findall(r"v([\d.]+)", programs.output(server, "--version"))[0]
+    syncs = [int(part) for part in version.split(".")] >= [2, 10]
+    setting = "sync_interval: always" if syncs else ""
+    name = f"NATS JetStream {version}, {setting or 'no sync before it acknowledges'}"
+    return Contender(name, lambda network: network.start_nats(server, setting), 300)
+
+
+def sockets() -> Iterator[Row]:
+    contenders = [
+        Contender("Prns 0.3.7", lambda it: it.start_three(programs.peer("prns")), 500),
+        Contender("`tom node`", lambda it: it.start_toms(), 2_000),
+        Contender("`tom node --no-store`", lambda it: it.start_toms("--no-store"), 2_000),
+        Contender("`tom-smol`", lambda it: it.start_three(programs.own("tom-smol", "example", "beside")), 2_000),
+        Contender(f"Reticulum {programs.RNS}", lambda it: it.start_three(*programs.reticulum()), 60, (1, 16)),
+        nats(),
+    ]
+    try:
+        for window in (None, *WINDOWS * (ROUNDS + 1)):
+            for contender in contenders:
+                contender.attempt(window)
+    finally:
+        for contender in contenders:
+            contender.network.end()
+    for window in WINDOWS:
+        yield from (contender.row(window) for contender in contenders if window in contender.windows)
+
+
+def core() -> Iterator[Row]:
+    def rate(report: str, name: str) -> float:
+        return float(re.findall(rf"(?m)^  {name}.*? (\d+)/s", report)[0])
+
+    parts = ("relay", "session", "contact", "--quick")
+    old = programs.bench("tom-core", "engine", *parts, features="alloc", root=programs.release())
+    new = programs.bench("tom-core", "engine", *parts, features="alloc,simd")
+    what = "core: forward 256 B to one neighbour"
+    yield Row(what, "`prns-core` 0.3.7", float(programs.output(programs.peer("prns_core"))))
+    yield Row(what, "ToM, with accounts", rate(new, "with accounts, 2 neighbours"))
+    for what, name in (
+        ("forward 256 B among 10,000 people", "forward 256 B, 256 neighbours"),
+        ("200 B proven in a session", "200 B there and proven, window 16"),
+        ("first contact", "first contact"),
+    ):
+        yield Row(f"core: {what}", "ToM 0.2", rate(old, name))
+        yield Row(f"core: {what}", "ToM", rate(new, name))
+        if what.startswith("forward"):
+            yield Row(f"core: {what}", "ToM, with accounts", rate(new, "with accounts, 256 neighbours"))
+
+
+def stores() -> Iterator[Row]:
+    report = programs.output(programs.peer("stores"), HOMES) + programs.bench("tom", "store", "--outbox")
+    found = re.findall(r"(\w+), (\d+) to a commit: ([\d.]+) us, (\d+) B", report)
+    for name, batch, micros, disk in sorted(found, key=lambda row: int(row[1])):
+        what = f"store: a record added and removed, {batch} to a commit"
+        yield Row(what, name.replace("log", "ToM's log"), 1e6 / float(micros), f"{int(disk):,} B on disk each")
+
+
+def main() -> bool:
+    parts = {part.__name__: part for part in (sockets, core, stores)}
+    parser = argparse.ArgumentParser("python3 -m beside", description=__doc__)
+    parser.add_argument("--only", choices=parts, help="measure one part (default: sockets and core)")
+    only = parser.parse_args().only
+    shutil.rmtree(HOMES, ignore_errors=True)
+    HOMES.mkdir(parents=True)
+    rows = [row for part in ([parts[only]] if only else [sockets, core]) for row in part()]
+    print("| what | who | results | per CPU-second | times the first | |\n|---|---|---|---:|---:|---|")
+    firsts: dict[str, Row] = {}
+    for row in rows:
+        first = firsts.setdefault(row.what, row)
+        ratio = f"{row.per_cpu_second / first.per_cpu_second:.2f}" if first.per_cpu_second else ""
+        cells = [row.fault, "", "", ""] if row.fault else ["right", f"{row.per_cpu_second:,.0f}", ratio, row.remark]
+        print(f"| {' | '.join([row.what if row is first else '', row.who, *cells])} |")
+    return any(row.fault for row in rows)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

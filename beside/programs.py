@@ -1,0 +1,60 @@
+"""Builds and installs what is measured, under the target directory."""
+
+import os
+import shutil
+import subprocess
+import sys
+from functools import cache
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parent
+TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")).resolve()
+OWN = TARGET / "beside"
+RNS = "1.5.7"
+RELEASE = "4d8f416b"
+
+
+def output(*command: str | Path, cwd: Path = ROOT) -> str:
+    return subprocess.run(command, check=True, cwd=cwd, stdout=subprocess.PIPE, text=True).stdout
+
+
+@cache
+def own(package: str, kind: str, name: str) -> Path:
+    output("cargo", "build", "--release", "--quiet", "-p", package, f"--{kind}", name)
+    return TARGET / "release" / ("examples" if kind == "example" else "") / name
+
+
+def bench(package: str, name: str, *arguments: str, features: str = "", root: Path = ROOT) -> str:
+    target = TARGET if root == ROOT else root / "target"
+    cargo = ["cargo", "bench", "--quiet", "-p", package, "--bench", name, "--features", features]
+    return output(*cargo, "--target-dir", target, "--", *arguments, cwd=root)
+
+
+@cache
+def peer(name: str) -> Path:
+    output("cargo", "build", "--release", "--quiet", "--locked", "--target-dir", OWN / "peers", cwd=HERE / "peers")
+    return OWN / "peers/release" / name
+
+
+def release() -> Path:
+    """The sources of release 0.2."""
+    folder = OWN / RELEASE
+    if not folder.exists():
+        output("git", "archive", f"--prefix={RELEASE}/", "-o", OWN / "release.tar", RELEASE)
+        output("tar", "-xf", "release.tar", cwd=OWN)
+    return folder
+
+
+def reticulum() -> list[Path]:
+    python = OWN / "venv/bin/python"
+    if not python.exists():
+        output(sys.executable, "-m", "venv", OWN / "venv")
+    output(python, "-m", "pip", "install", "--quiet", f"rns=={RNS}")
+    return [python, HERE / "reticulum.py"]
+
+
+def nats_server() -> str:
+    """The one on the PATH, or else Debian's."""
+    unpack = ". .ci/build.sh; . .ci/bare.sh; . .ci/tools.sh; unpack_packages nats-server nats-server >&2"
+    return shutil.which("nats-server") or output("bash", "-ec", f"{unpack}; command -v nats-server").strip()
