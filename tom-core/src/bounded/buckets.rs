@@ -64,6 +64,9 @@ pub struct Meta {
     vacated: Idx,
     pub(super) oldest: Idx,
     pub(super) newest: Idx,
+    /// The slot that [`Table::expect`](super::Table::expect) has found. It may hold another entry by now.
+    #[cfg(feature = "heap")]
+    pub(super) expected: Idx,
 }
 
 impl Meta {
@@ -87,6 +90,8 @@ impl Meta {
             vacated: none,
             oldest: none,
             newest: none,
+            #[cfg(feature = "heap")]
+            expected: none,
         }
     }
 

@@ -144,6 +144,21 @@ impl<'a, T: Entry> Table<'a, T> {
         self.find(key)
     }
 
+    /// Finds a key ahead of several calls of [`Table::by_expected_key`], which then need no hash.
+    #[cfg(feature = "heap")]
+    pub(crate) fn expect(&mut self, key: &T::Key) {
+        self.meta.expected = self.find(key).unwrap_or_default();
+    }
+
+    #[inline]
+    pub(crate) fn by_expected_key(&self, key: &T::Key) -> Option<&T> {
+        #[cfg(feature = "heap")]
+        if let Some(entry) = self.get(self.meta.expected).filter(|it| it.key() == *key) {
+            return Some(entry);
+        }
+        self.by_key(key)
+    }
+
     /// Like [`Table::find`], with the hash of that same key.
     #[must_use]
     pub fn find_hashed(&self, hash: Hash, key: &T::Key) -> Option<Idx> {

@@ -23,17 +23,14 @@ pub(crate) use policy::{Choice, RouteHint, RouteQuery};
 pub(crate) use probe::{Asker, Outcome, PROBES_PER_MINUTE, Probe};
 pub(crate) use routes::{Route, Source};
 
-use crate::bounded::{Idx, Table, Timers};
+use crate::bounded::{Table, Timers};
 use crate::entropy::Drbg;
-use crate::flow::IfHeap;
 
 /// The concern's small state.
 #[derive(Debug)]
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub(crate) struct RoutingState {
     pub(crate) rng: Drbg,
-    /// The route of the envelope that was last forwarded. Several concerns ask for it.
-    pub(crate) last_route: IfHeap<Idx>,
 }
 
 /// The concern's tables, lent by the storage for one input.

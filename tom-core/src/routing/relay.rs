@@ -41,9 +41,8 @@ impl Tables<'_> {
         if head.hop == 0 {
             return Err(DropReason::NoHops);
         }
-        if let Some(last) = self.state.last_route.get_mut() {
-            *last = self.routes.find(&head.dst.0).unwrap_or_default();
-        }
+        #[cfg(feature = "heap")]
+        self.routes.expect(&head.dst.0);
         let arrival = Arrival::new(link, *head, bytes)?;
         let reference = arrival.reference;
         if !self.has_room(cx, link, bytes.len()) {

@@ -60,13 +60,7 @@ const RANK_MAX: u16 = 8_192;
 
 impl Tables<'_> {
     pub(crate) fn route(&self, dst: Handle) -> Option<&Route> {
-        let last = self
-            .state
-            .last_route
-            .get()
-            .and_then(|idx| self.routes.get(*idx));
-        last.filter(|route| route.dst == dst)
-            .or_else(|| self.routes.by_key(&dst.0))
+        self.routes.by_expected_key(&dst.0)
     }
 
     /// Finds or creates a destination's entry. If necessary, evicts the oldest without a direct

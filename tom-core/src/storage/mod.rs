@@ -266,7 +266,6 @@ impl States {
             },
             routing: RoutingState {
                 rng: Drbg::unseeded(),
-                last_route: crate::flow::IfHeap::new(crate::bounded::Idx::NONE),
             },
             egress: egress::EgressState::new(),
         }
@@ -282,7 +281,6 @@ impl States {
             },
             routing: RoutingState {
                 rng: Drbg::new(seed, "routing"),
-                last_route: Default::default(),
             },
             egress: egress::EgressState::new(),
         }
