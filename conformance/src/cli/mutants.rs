@@ -225,8 +225,14 @@ fn copy(home: &Path, tree: &Path) -> Result<()> {
     let core = tree.join("tom-core/Cargo.toml");
     let text = std::fs::read_to_string(&core)?;
     let mut table: toml::Table = toml::from_str(&text)?;
-    for part in ["example", "bench", "dev-dependencies", "target"] {
+    for part in ["example", "bench", "dev-dependencies"] {
         table.remove(part);
+    }
+    let targets = table.get_mut("target").and_then(toml::Value::as_table_mut);
+    for (_, target) in targets.into_iter().flatten() {
+        if let Some(target) = target.as_table_mut() {
+            target.remove("dev-dependencies");
+        }
     }
     std::fs::write(core, table.to_string())?;
     Ok(())
