@@ -24,19 +24,6 @@ use common::{Dir, Ears, Node, run, status, wait_for};
 
 const NODES: usize = 15;
 
-/// User and system time of a process so far, in seconds.
-fn cpu(node: &Node) -> f64 {
-    let stat = std::fs::read_to_string(format!("/proc/{}/stat", node.process.id())).unwrap();
-    // The name in brackets may hold anything; behind it the times are fields 12 and 13, in hundredths.
-    let fields = stat.rsplit(')').next().unwrap().split_whitespace();
-    let ticks: f64 = fields
-        .skip(11)
-        .take(2)
-        .map(|it| it.parse::<f64>().unwrap())
-        .sum();
-    ticks / 100.0
-}
-
 fn main() {
     let quick = std::env::args().any(|arg| arg == "--quick");
     let (joins, idle) = if quick { (5, 5) } else { (100, 60) };
@@ -82,11 +69,11 @@ fn main() {
     );
     // Those who came and went are forgotten first.
     std::thread::sleep(Duration::from_secs(if quick { 1 } else { 30 }));
-    let before: Vec<f64> = nodes.iter().map(cpu).collect();
+    let before: Vec<f64> = nodes.iter().map(Node::cpu_ticks).collect();
     std::thread::sleep(Duration::from_secs(idle));
-    let after = nodes.iter().map(cpu).zip(before);
+    let after = nodes.iter().map(Node::cpu_ticks).zip(before);
     let mut shares: Vec<f64> = after
-        .map(|(after, before)| (after - before) / idle as f64 * 100.0)
+        .map(|(after, before)| (after - before) / idle as f64)
         .collect();
     shares.sort_by(f64::total_cmp);
     println!(

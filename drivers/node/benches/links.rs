@@ -23,21 +23,6 @@ use tom::{Client, Connectivity, Peer};
 const LINKS: usize = 1_000;
 const IDLE: Duration = Duration::from_secs(30);
 
-fn proc(node: &Node, file: &str) -> String {
-    std::fs::read_to_string(format!("/proc/{}/{file}", node.process.id())).unwrap()
-}
-
-/// User and system time so far, in hundredths of a second.
-fn cpu(node: &Node) -> f64 {
-    let stat = proc(node, "stat");
-    let fields = stat.rsplit(')').next().unwrap().split_whitespace();
-    fields
-        .skip(11)
-        .take(2)
-        .map(|it| it.parse::<f64>().unwrap())
-        .sum()
-}
-
 #[tokio::main(flavor = "current_thread")]
 async fn main() {
     let mut files = getrlimit(Resource::Nofile);
@@ -72,10 +57,10 @@ async fn main() {
         others.push(other);
     }
     tokio::time::sleep(IDLE / 3).await;
-    let before = cpu(&node);
+    let before = node.cpu_ticks();
     tokio::time::sleep(IDLE).await;
-    let percent = (cpu(&node) - before) / IDLE.as_secs_f64();
-    let about = proc(&node, "status");
+    let percent = (node.cpu_ticks() - before) / IDLE.as_secs_f64();
+    let about = std::fs::read_to_string(format!("/proc/{}/status", node.process.id())).unwrap();
     let resident = about
         .lines()
         .find_map(|line| line.strip_prefix("VmRSS:"))

@@ -84,6 +84,19 @@ pub(crate) struct Node {
 }
 
 impl Node {
+    /// User and system time of its process so far, in hundredths of a second. Linux only.
+    #[allow(dead_code, reason = "only the benches measure")]
+    pub(crate) fn cpu_ticks(&self) -> f64 {
+        let stat = std::fs::read_to_string(format!("/proc/{}/stat", self.process.id())).unwrap();
+        // The name in brackets may hold anything; behind it the times are fields 12 and 13.
+        let fields = stat.rsplit(')').next().unwrap().split_whitespace();
+        fields
+            .skip(11)
+            .take(2)
+            .map(|it| it.parse::<f64>().unwrap())
+            .sum()
+    }
+
     pub(crate) fn start(dir: &Dir, args: &[&str]) -> Self {
         Self::start_on(None, dir, args)
     }
