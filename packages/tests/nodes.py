@@ -109,10 +109,7 @@ def sends_and_keeps_its_store(router: Node, other: Node, count: int) -> list[int
     unread = count // 8
     other.post(router.address, unread)
     until("unread messages", lambda: router.run("status")["waiting"] == unread)
-    # A peer that comes back with an unsettled message can stall the backlog; see "Limits" in the README.
-    until("the other's proofs", lambda: other.outbox() == 0)
-    other.process.terminate()
-    other.process.wait()
+    other.kill()
     router.post(other.address, count)
     peaks = [router.peak_memory()]
     router.kill()

@@ -110,7 +110,7 @@ fn release_first<K: Keys, C: Suite>(world: &mut World<'_, K, C>, to: ContactRef)
     let message = world.delivery.outbox.get(idx)?;
     let session = world.session.sending(world.cx.now, world.cx.config, to);
     let (held, spent) = (message.held, attempts_spent(message.attempt));
-    let len = message.envelope.len() as usize;
+    let (len, was_in_session) = (message.envelope.len() as usize, message.session.is_some());
     let (seal, sealed) = match session {
         // One that is too long for the session finds that out when it is launched.
         Some(session) if held => (
@@ -127,11 +127,16 @@ fn release_first<K: Keys, C: Suite>(world: &mut World<'_, K, C>, to: ContactRef)
                 true,
             )
         }
-        None if (held || spent) && awaits_record(world, to) => return None,
-        None if held => (len + SEAL_OVERHEAD <= CARRIED_BY_ALL as usize, false),
         None => {
-            let lost = message.session.is_some() && world.session.contacts.get(to)?.renew;
-            (spent || lost, !spent && !lost)
+            if (held || spent) && reserve_counters(world, to) {
+                return None;
+            }
+            if held {
+                (len + SEAL_OVERHEAD <= CARRIED_BY_ALL as usize, false)
+            } else {
+                let lost = was_in_session && world.session.contacts.get(to)?.renew;
+                (spent || lost, !spent && !lost)
+            }
         }
     };
     queue(world, to)
@@ -163,18 +168,28 @@ pub(super) fn is_only_behind<K, C>(world: &World<'_, K, C>, idx: Idx) -> bool {
         })
 }
 
-/// Whether the session with a contact only waits for its record. The answer of the store wakes the queue. Spec SES-20.
-fn awaits_record<K, C>(world: &World<'_, K, C>, with: ContactRef) -> bool {
+/// Returns whether the session with a contact only waits for its record. The answer of the store wakes the queue. One
+/// that this node has answered has no record until it is needed. Spec SES-20, FLW-30.
+#[inline]
+pub(super) fn reserve_counters<K, C>(world: &mut World<'_, K, C>, with: ContactRef) -> bool {
+    if !world.cx.config.has_windows() {
+        return false;
+    }
     let contact = world
         .session
         .contacts
         .get(with)
         .filter(|contact| !contact.renew);
     let session = contact.and_then(|contact| world.session.sessions.by_key(&contact.send?.0));
-    session.is_some_and(|session| {
-        session.tx.peek() >= session.reserved
-            && (session.persist_queued || session.reserving > session.reserved)
-    })
+    let Some(session) = session.filter(|session| session.tx.peek() >= session.reserved) else {
+        return false;
+    };
+    let (sid, has_no_record) = (session.sid, session.reserving == 0);
+    let is_under_way = session.persist_queued || session.reserving > session.reserved;
+    if has_no_record {
+        world.session.persist(&mut world.cx, sid);
+    }
+    has_no_record || is_under_way
 }
 
 /// Tells a sender that was refused that the reader has made room. Spec FLW-5.

@@ -205,7 +205,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .unix()
             .map_or(0, |unix| u64::from(expiry).saturating_sub(unix));
         // If the existing session's size limit is too low, a new session would not help.
-        let stands = self.session.sending(now, self.cx.config, at).is_some();
+        let stands = self.session.sending(now, self.cx.config, at).is_some()
+            || flow::reserve_counters(self, at);
         if !due || left == 0 || stands {
             return;
         }

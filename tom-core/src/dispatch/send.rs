@@ -2,7 +2,7 @@
 
 use super::World;
 use super::door::Prekeys;
-use super::flow::must_hold;
+use super::flow::{must_hold, reserve_counters};
 use crate::api::Outgoing;
 use crate::bounded::{BLOCK, Idx};
 use crate::concern::Inputs;
@@ -200,6 +200,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             request,
         )?;
         self.note_sealed(&request, &sealed);
+        if sealed.session.is_none() {
+            reserve_counters(self, request.contact);
+        }
         Ok(sealed)
     }
 

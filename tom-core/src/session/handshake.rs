@@ -267,7 +267,11 @@ impl Tables<'_> {
             return false;
         };
         let renewing = self.contacts.get(at).is_some_and(|contact| contact.renew);
+        let is_out_of_reach = cfg!(feature = "heap")
+            && old.unacked == 0
+            && old.tx.peek().saturating_sub(old.floor) >= old.peer.window.messages();
         !renewing
+            && !is_out_of_reach
             && old.initiator != new.initiator
             && old.age(new.created) < CROSSED
             && (old.initiator == (own < &peer))

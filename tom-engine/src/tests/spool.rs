@@ -165,3 +165,31 @@ fn a_message_counts_as_unread_while_it_is_read_back() {
     assert!(host.received.len() < count);
     assert_eq!(host.received.len() + host.engine.unread_in_store(), count);
 }
+
+#[test]
+fn a_backlog_goes_in_a_session_although_its_recipient_returns_with_a_message_of_its_own() {
+    // The lower key decides between crossed handshakes.
+    for (sender, recipient) in [(1, 2), (2, 1)] {
+        let mut net = Net::new();
+        let start = |net: &mut Net, number| {
+            net.start(number, Settings::default().durable(true), Config::default());
+            net.keep(number, 3 - number);
+        };
+        start(&mut net, sender);
+        start(&mut net, recipient);
+        net.run(1);
+        let id = net.send(recipient, sender, b"first");
+        net.loss_percent = 100;
+        net.drain();
+        net.stop(recipient);
+        net.loss_percent = 0;
+        assert_eq!(net.offer((sender, recipient), 0..500, 100), 500);
+        net.host(sender).unread = Some(VecDeque::new());
+        net.run(1);
+        start(&mut net, recipient);
+        net.run_until(20, |net| net.hosts[&recipient].received.len() == 500);
+        assert!(net.is_proven(recipient, id));
+        let handshakes = net.host(recipient).engine.core().stats().seals_opened;
+        assert!(handshakes < 64, "{handshakes}");
+    }
+}
