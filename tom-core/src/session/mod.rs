@@ -116,12 +116,20 @@ impl Session {
     }
 
     /// How many counters its next record reserves. A long stream would otherwise wait for the disk after every
-    /// [`RESERVE`] messages. Spec SES-20.
+    /// [`RESERVE`] messages. A larger block ends well inside the window, so that the session can still send after a
+    /// restart. Spec SES-20.
     fn block(&self) -> u32 {
         let half = self.peer.window.messages() / 2;
         let is_busy =
             cfg!(feature = "heap") && self.unacked >= RESERVE / 2 && self.tx.peek() >= half;
-        if is_busy { half } else { RESERVE }
+        if !is_busy {
+            return RESERVE;
+        }
+        let ahead = self.tx.peek().saturating_sub(self.floor);
+        (2 * (half - RESERVE))
+            .saturating_sub(ahead)
+            .min(half)
+            .max(RESERVE)
     }
 
     /// The direction byte of what we send: 0 from the initiator, 1 from the responder.
