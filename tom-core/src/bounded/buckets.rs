@@ -66,7 +66,7 @@ pub struct Meta {
     pub(super) newest: Idx,
     /// The slot that [`Table::expect`](super::Table::expect) has found. It may hold another entry by now.
     #[cfg(feature = "heap")]
-    pub(super) expected: Idx,
+    pub(super) hint: Idx,
 }
 
 impl Meta {
@@ -91,7 +91,7 @@ impl Meta {
             oldest: none,
             newest: none,
             #[cfg(feature = "heap")]
-            expected: none,
+            hint: none,
         }
     }
 

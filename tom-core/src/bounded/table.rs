@@ -144,16 +144,16 @@ impl<'a, T: Entry> Table<'a, T> {
         self.find(key)
     }
 
-    /// Finds a key ahead of several calls of [`Table::by_expected_key`], which then need no hash.
+    /// Notes where a key is, so that [`Table::by_key_with_hint`] finds it without a hash.
     #[cfg(feature = "heap")]
-    pub(crate) fn expect(&mut self, key: &T::Key) {
-        self.meta.expected = self.find(key).unwrap_or_default();
+    pub(crate) fn set_hint(&mut self, key: &T::Key) {
+        self.meta.hint = self.find(key).unwrap_or_default();
     }
 
     #[inline]
-    pub(crate) fn by_expected_key(&self, key: &T::Key) -> Option<&T> {
+    pub(crate) fn by_key_with_hint(&self, key: &T::Key) -> Option<&T> {
         #[cfg(feature = "heap")]
-        if let Some(entry) = self.get(self.meta.expected).filter(|it| it.key() == *key) {
+        if let Some(entry) = self.get(self.meta.hint).filter(|it| it.key() == *key) {
             return Some(entry);
         }
         self.by_key(key)

@@ -42,7 +42,7 @@ impl Tables<'_> {
             return Err(DropReason::NoHops);
         }
         #[cfg(feature = "heap")]
-        self.routes.expect(&head.dst.0);
+        self.routes.set_hint(&head.dst.0);
         let arrival = Arrival::new(link, *head, bytes)?;
         let reference = arrival.reference;
         if !self.has_room(cx, link, bytes.len()) {

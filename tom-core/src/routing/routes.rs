@@ -60,7 +60,7 @@ const RANK_MAX: u16 = 8_192;
 
 impl Tables<'_> {
     pub(crate) fn route(&self, dst: Handle) -> Option<&Route> {
-        self.routes.by_expected_key(&dst.0)
+        self.routes.by_key_with_hint(&dst.0)
     }
 
     /// Finds or creates a destination's entry. If necessary, evicts the oldest without a direct
