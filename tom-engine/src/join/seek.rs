@@ -63,6 +63,8 @@ pub(crate) struct Seeker {
     missing_since: Option<Instant>,
     /// Multicast reports each node only once, so they are kept for later.
     nearby: VecDeque<Peer>,
+    /// Those of them that a directory has named, and that may be anywhere.
+    listed: Vec<PublicKey>,
 }
 
 impl Seeker {
@@ -97,6 +99,7 @@ impl Seeker {
             lan_when_alone: config.lan_when_alone,
             missing_since: None,
             nearby: VecDeque::new(),
+            listed: Vec::new(),
         };
         match config.contacts {
             Some(contacts) => seeker.restore(contacts, now),
@@ -213,6 +216,8 @@ impl Seeker {
         if self.nearby.len() == MAX_NEARBY {
             self.nearby.pop_front();
         }
+        self.listed
+            .retain(|key| self.nearby.iter().any(|other| other.address == *key));
         self.nearby.push_back(peer.clone());
         self.gather(now);
         // Two nodes that found each other must also meet the rest.
@@ -226,13 +231,18 @@ impl Seeker {
 
     /// Whether this node roams, and has found the peer around it.
     pub(crate) fn is_meeting(&self, peer: &PublicKey) -> bool {
-        self.roaming && self.nearby.iter().any(|other| other.address == *peer)
+        self.roaming
+            && !self.listed.contains(peer)
+            && self.nearby.iter().any(|other| other.address == *peer)
     }
 
     /// Returns whether to visit it: it is new, and is not dialled as a missing one anyway.
     pub(crate) fn found_in_directory(&mut self, peer: &Peer, now: Instant) -> bool {
         let is_new = peer.address != self.circle.own && !self.nearby.contains(peer);
         self.found_nearby(peer, now);
+        if !self.listed.contains(&peer.address) {
+            self.listed.push(peer.address);
+        }
         is_new && self.circle.wants(&peer.address) == Wanted::No
     }
 

@@ -218,3 +218,14 @@ fn at_a_meeting_the_transport_follows_if_noise_stays_silent() {
     assert!(!has_dialled(&net));
     net.run_until(2, has_dialled);
 }
+
+#[test]
+fn a_node_that_a_directory_names_is_no_meeting() {
+    let mut net = meeting(true);
+    net.run(1);
+    net.host(1)
+        .engine
+        .found_in_directory(Instant::ZERO, &peer(3));
+    net.run_while(Span::from_millis(100), |_| true);
+    assert!(has_dialled(&net));
+}
