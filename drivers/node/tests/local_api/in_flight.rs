@@ -1,6 +1,9 @@
 //! Many sends and deliveries on one connection.
 
 use std::collections::BTreeMap;
+use std::io::Write;
+use std::os::unix::net::UnixStream;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
@@ -91,4 +94,21 @@ fn only_what_a_window_has_confirmed_is_gone() {
     );
     wait_for("four are left", || status(&dir)["waiting"] == 4);
     assert_eq!(Api::unix(&dir).receive()["hex"], "03");
+}
+
+#[test]
+fn a_client_that_outruns_the_outbox_or_reads_nothing_is_not_read_either() {
+    let dir = Dir::new("outrun");
+    let _node = start(&dir, &["--no-store"]);
+    for to in [SOMEBODY, "nobody"] {
+        let mut socket = UnixStream::connect(dir.path().join("control")).unwrap();
+        socket
+            .set_write_timeout(Some(Duration::from_secs(3)))
+            .unwrap();
+        writeln!(socket, "{}", tagged(SOMEBODY, "00", 600_000, 0)).unwrap();
+        let line = format!("{}\n", tagged(to, "00", 600_000, 1));
+        let written = (0..100_000).take_while(|_| socket.write_all(line.as_bytes()).is_ok());
+        assert!(written.count() < 30_000, "{to}");
+    }
+    assert!(status(&dir)["address"].is_string());
 }
