@@ -12,7 +12,7 @@ from tom.entropy import Stream
 from tom.envelope import DataBody, Envelope, RespBody, SealBody
 from tom.identity import Identity, address_of, check_pk, handle_of, pk_of_address, x_pk_of
 
-from . import fields, radio, ring, roles, traversal
+from . import above, fields, radio, ring, roles, traversal
 
 Request = dict[str, Any]
 Fields = dict[str, Any]
@@ -277,6 +277,7 @@ _WHAT: dict[str, Callable[[Request], Fields]] = {
     "answered": _answered,
     "data": _data,
     "openData": _open_data,
+    **above.WHAT,
 }
 
 

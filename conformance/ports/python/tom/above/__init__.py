@@ -1,0 +1,1 @@
+"""The codecs of what applications build on messages (chapters "Ports", "Streams", "Services and grants", "Files")."""
