@@ -2,6 +2,7 @@
 
 use core::marker::PhantomData;
 
+use crate::api::ports::Admission;
 use crate::api::{Deadline, DeliveryId, Input, Output, ShortBuffer, Verdict};
 use crate::clock::Clock;
 use crate::config::Settings;
@@ -11,6 +12,7 @@ use crate::dispatch::World;
 use crate::egress::FRAME_EXTRA;
 use crate::entropy::Seed;
 use crate::error::{ConfigError, DropReason};
+use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey, SoftKeys, XPublic};
 use crate::report::MessagePath;
 #[cfg(feature = "open")]
@@ -131,6 +133,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
             delivery: parts.delivery,
             routing: parts.routing,
             open: parts.open,
+            admission: IfHeap::default(),
             suite: PhantomData,
         }
     }
@@ -139,6 +142,18 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     ///
     /// A `now` earlier than the last one is treated as the last one.
     pub fn handle_input(&mut self, now: Instant, input: Input<'_>) -> Verdict {
+        self.handle_input_with(now, input, None)
+    }
+
+    /// The same for a node with ports. Without `admission` it drops their messages, as release 0.2 does.
+    #[doc(hidden)]
+    #[cfg_attr(not(feature = "heap"), inline(always))]
+    pub fn handle_input_with(
+        &mut self,
+        now: Instant,
+        input: Input<'_>,
+        admission: Option<&dyn Admission>,
+    ) -> Verdict {
         #[cfg(feature = "driver-check")]
         if let Some(verdict) = self.slot.enter(now, &input) {
             return verdict;
@@ -151,6 +166,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         #[cfg(feature = "heap")]
         let housekeeping = self.own.housekeeping;
         let mut world = self.world();
+        world.admission = IfHeap::new(admission);
         let verdict = world.input(input);
         let deadline = world.next_deadline();
         #[cfg(feature = "driver-check")]
@@ -235,6 +251,12 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         &self.public
     }
 
+    /// What holds its identity.
+    #[doc(hidden)]
+    pub const fn keys(&self) -> &K {
+        &self.keys
+    }
+
     /// The settings it was built with.
     #[must_use]
     pub const fn settings(&self) -> &Settings {
@@ -277,14 +299,16 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.world().unsettled()
     }
 
-    /// The id of the application's newest unsettled message to a recipient. Spec ORD-1.
+    /// The id of the application's newest unsettled message to a recipient's port 0. Spec ORD-1.
     #[cfg(feature = "open")]
     #[doc(hidden)]
     pub fn newest_unsettled(&mut self, to: &PublicKey) -> Option<crate::wire::MessageId> {
         let world = self.world();
         let contacts = &world.session.contacts;
         let to = contacts.get(contacts.find(to)?)?;
-        crate::flow::Outgoing::to(to)?.newest_of_application(&world.delivery.outbox)
+        let mut messages =
+            crate::flow::Outgoing::to(to)?.of_port(&world.delivery.outbox, Default::default());
+        messages.next().map(|message| message.id)
     }
 
     /// Whether this sender's unconfirmed messages take so much room that more should wait elsewhere. Spec FLW-25.

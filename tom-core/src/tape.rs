@@ -103,6 +103,12 @@ pub enum OwnedInput {
     /// [`Self::Send`] with an id of the sender's choice.
     #[doc(hidden)]
     SendAs(MessageId, alloc::boxed::Box<Self>),
+    /// [`Self::Send`] with the body of a PORT.
+    #[doc(hidden)]
+    SendOnPort(alloc::boxed::Box<Self>),
+    /// [`Command::Near`].
+    #[doc(hidden)]
+    Near(Handle, u32),
 }
 
 impl OwnedInput {
@@ -122,6 +128,7 @@ impl OwnedInput {
             Input::Command(Command::Read { from, id }) => Self::Read(*from, *id),
             Input::Command(Command::Candidates(list)) => Self::Candidates(list.to_vec()),
             Input::Command(Command::LookUp(handle)) => Self::LookUp(*handle),
+            Input::Command(Command::Near(point, tag)) => Self::Near(*point, *tag),
             Input::Command(Command::Gossip(payload)) => Self::Gossip(payload.to_vec()),
             Input::Command(Command::Recall(id)) => Self::Recall(*id),
             Input::Command(Command::SetAnchor(state)) => Self::SetAnchor(*state),
@@ -151,6 +158,11 @@ impl OwnedInput {
             lifetime: send.lifetime,
             class: send.class,
             trace: send.trace,
+        };
+        let plain = if send.on_port {
+            Self::SendOnPort(plain.into())
+        } else {
+            plain
         };
         match send.id {
             Some(id) => Self::SendAs(*id, plain.into()),
@@ -235,10 +247,10 @@ impl OwnedInput {
                     .class(class)
                     .trace(trace),
             )),
-            Self::SendAs(ref id, ref send) => with_id(send.as_input(copy), id),
-            Self::ReportGap(from, at, missing) => {
-                Input::Command(Command::report_gap(from, at, missing))
-            }
+            Self::SendAs(ref id, ref send) => change(send.as_input(copy), |to| to.id = Some(id)),
+            Self::SendOnPort(ref send) => change(send.as_input(copy), |to| to.on_port = true),
+            Self::ReportGap(from, at, n) => Input::Command(Command::report_gap(from, at, n)),
+            Self::Near(point, tag) => Input::Command(Command::Near(point, tag)),
             Self::Read(from, id) => Input::Command(Command::Read { from, id }),
             Self::Candidates(ref list) => Input::Command(Command::Candidates(list)),
             Self::LookUp(handle) => Input::Command(Command::LookUp(handle)),
@@ -263,9 +275,9 @@ impl OwnedInput {
     }
 }
 
-const fn with_id<'a>(mut input: Input<'a>, id: &'a MessageId) -> Input<'a> {
+fn change<'a>(mut input: Input<'a>, how: impl FnOnce(&mut Outgoing<'a>)) -> Input<'a> {
     if let Input::Command(Command::Send(send)) = &mut input {
-        send.id = Some(id);
+        how(send);
     }
     input
 }

@@ -113,10 +113,27 @@ pub enum Event {
         /// The anchor's owner.
         peer: PublicKey,
     },
+    /// A live message was proven, or has expired or was recalled. It has no other event. Spec PRT-3.
+    #[doc(hidden)]
+    Live {
+        /// The message.
+        id: MessageId,
+        /// Whether the recipient's proof came.
+        proven: bool,
+    },
+    /// Part of the answer to [`Command::Near`](super::Command::Near). Nothing verifies it.
+    #[doc(hidden)]
+    Near {
+        /// The command's tag.
+        tag: u32,
+        /// The bytes of a member's key.
+        member: [u8; 32],
+    },
 }
 
 variant_codes! {
     Event:
     Message = 1, Kept = 2, Session = 3, NoPrekey = 4, Neighbour = 5, NeighbourGone = 6,
-    Incompatible = 7, Twin = 8, Bug = 9, Role = 10, AnchorSet = 11, AnchorRead = 12,
+    Incompatible = 7, Twin = 8, Bug = 9, Role = 10, AnchorSet = 11, AnchorRead = 12, Live = 13,
+    Near = 14,
 }

@@ -173,6 +173,10 @@ pub enum Command<'a> {
         /// How many are missing.
         missing: u8,
     },
+    /// Ask the ring for the members nearest to a point. Each comes as an [`Event::Near`](super::Event::Near) with the
+    /// same tag, nearest first, unless the request is lost. Spec SRV-12.
+    #[doc(hidden)]
+    Near(Handle, u32),
 }
 
 impl Command<'_> {
@@ -190,7 +194,7 @@ impl Command<'_> {
 variant_codes! {
     Command<'_>:
     Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
-    ReadAnchor = 8, ReportGap = 9,
+    ReadAnchor = 8, ReportGap = 9, Near = 10,
 }
 
 /// One message to send.
@@ -211,6 +215,9 @@ pub struct Outgoing<'a> {
     /// copy and acknowledges it, so **the first eight bytes must never be used twice**. Spec ORD-1.
     #[doc(hidden)]
     pub id: Option<&'a MessageId>,
+    /// Whether the payload is the body of a PORT, and so begins with its header. Spec PRT-2.
+    #[doc(hidden)]
+    pub on_port: bool,
 }
 
 impl<'a> Outgoing<'a> {
@@ -230,6 +237,7 @@ impl<'a> Outgoing<'a> {
             class: Class::Normal,
             trace: false,
             id: None,
+            on_port: false,
         }
     }
 }

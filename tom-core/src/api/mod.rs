@@ -10,6 +10,8 @@ mod calls;
 mod event;
 mod input;
 mod output;
+#[doc(hidden)]
+pub mod ports;
 mod record;
 #[cfg(feature = "open")]
 mod roles;

@@ -118,6 +118,9 @@ pub struct Incoming<'b> {
     /// Whether its id came from `orig`, and so may say which message it follows. Spec ORD-3.
     #[doc(hidden)]
     pub has_orig: bool,
+    /// Whether the payload is the body of a PORT, and so begins with its header. Spec PRT-2.
+    #[doc(hidden)]
+    pub on_port: bool,
 }
 
 /// The result of [`crate::Node::handle_input`].

@@ -7,7 +7,7 @@ use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, WORK};
 use crate::egress::LocalJob;
-use crate::flow::SendQueue;
+use crate::flow::{Lane, SendQueue};
 use crate::session;
 use crate::time::Span;
 use crate::wire::{MAX_ATTEMPT, MessageId};
@@ -31,10 +31,16 @@ impl Tables<'_> {
             cx,
             self,
             &mut session.contacts,
-            message.contact,
+            Lane::new(message.contact, message.purpose),
             message.position,
         );
         session.contacts.unpin(message.contact);
+        if message.purpose.is_live() {
+            return cx.out.notify(Event::Live {
+                id: message.id,
+                proven: false,
+            });
+        }
         if message.purpose == Purpose::Application {
             cx.stats.expired += 1;
             cx.out.notify(Event::Message {
@@ -134,7 +140,7 @@ impl Tables<'_> {
         if message.held {
             // It has no envelope yet, so only its record changes.
             message.version = message.version.wrapping_add(1);
-            message.durable = !keeps;
+            message.durable = !keeps || message.purpose.is_live();
         } else {
             message.attempt = MAX_ATTEMPT + 1;
         }

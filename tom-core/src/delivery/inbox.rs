@@ -30,6 +30,8 @@ pub(crate) struct InboxEntry {
     /// Set if it was acknowledged on becoming durable. The application still has to confirm it.
     pub(crate) acknowledged: bool,
     pub(crate) version: u32,
+    /// With a header, `payload` begins with its bytes.
+    pub(crate) port: super::OnPort,
 }
 
 /// A second envelope of a message, and the link its newest copy came over.

@@ -34,6 +34,23 @@ pub(crate) use track::SEAL_OVERHEAD;
 pub(crate) use transmit::{FRAMING, attempts_spent};
 
 use crate::bounded::{Table, Timers};
+use crate::flow::IfHeap;
+use crate::wire::port::PortHeader;
+
+/// The header of a message whose content is a PORT.
+pub(crate) type OnPort = IfHeap<Option<PortHeader>>;
+
+impl OnPort {
+    #[inline(always)]
+    pub(crate) fn header(&self) -> Option<PortHeader> {
+        *self.get()?
+    }
+
+    #[inline(always)]
+    pub(crate) fn has(&self, flag: u8) -> bool {
+        self.header().is_some_and(|header| header.has(flag))
+    }
+}
 
 /// The concern's tables, lent by the storage for one input.
 pub(crate) struct Tables<'a> {

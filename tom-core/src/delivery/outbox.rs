@@ -1,10 +1,10 @@
 //! Messages of this node, from acceptance to proof. Spec: delivery, "States".
 
-use super::Tables;
+use super::{OnPort, Tables};
 use crate::api::MessageState;
 use crate::bounded::{Chain, Idx};
 use crate::egress::LinkRef;
-use crate::flow::{IfHeap, Position};
+use crate::flow::{IfHeap, Lane, Position};
 use crate::report::Transmissions;
 use crate::session::{ContactRef, Recover};
 use crate::time::{Instant, Span};
@@ -17,6 +17,15 @@ pub(crate) enum Purpose {
     Application,
     /// A read receipt or our candidates. It is retried like any message, but not reported.
     Protocol,
+    /// A live message of a port. Only its end is reported. Spec PRT-3.
+    Live,
+}
+
+impl Purpose {
+    #[inline(always)]
+    pub(crate) const fn is_live(self) -> bool {
+        cfg!(feature = "heap") && matches!(self, Self::Live)
+    }
 }
 
 /// A message that is not settled.
@@ -69,9 +78,21 @@ pub(crate) struct Message {
     pub(crate) accepted: Instant,
     pub(crate) attempts: Transmissions,
     pub(crate) position: IfHeap<Position>,
+    pub(crate) port: OnPort,
 }
 
 impl Message {
+    #[inline(always)]
+    pub(crate) const fn lane(&self) -> Lane {
+        Lane::new(self.contact, self.purpose)
+    }
+
+    /// Whether it leaves only once its record is stored.
+    #[inline(always)]
+    pub(crate) const fn is_stored(purpose: Purpose, config: &crate::Settings) -> bool {
+        config.keeps_records() && !purpose.is_live()
+    }
+
     /// Counts a transmission.
     pub(crate) fn count(&mut self) {
         self.rounds = self.rounds_then();

@@ -8,6 +8,7 @@ use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{LocalJob, Prepared};
 use crate::time::Span;
+use crate::wire::port::PortHeader;
 use crate::wire::{MessageId, Reference};
 use crate::{routing, session};
 
@@ -182,7 +183,7 @@ impl Tables<'_> {
             next = self.inbox.after(idx);
             let entry = self.inbox.get(idx);
             if let Some(id) = entry
-                .filter(|entry| !entry.acknowledged)
+                .filter(|entry| !entry.acknowledged && !entry.port.has(PortHeader::LIVE))
                 .map(InboxEntry::delivery_id)
                 && cx.out.has_room()
             {

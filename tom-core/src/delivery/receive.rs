@@ -8,6 +8,7 @@ use crate::context::{Arrival, Context, Step, Trace};
 use crate::egress::{LinkJob, LinkRef, LocalJob, Prepared};
 use crate::error::{DropReason, Misuse, Refusal};
 use crate::session::ContactRef;
+use crate::wire::port::PortHeader;
 use crate::wire::{NackCode, Reference, Secret};
 use crate::{flow, routing, session};
 
@@ -20,6 +21,7 @@ pub(crate) struct Receipt {
     /// `None` if no ACK was requested.
     pub(crate) secret: Option<Secret>,
     pub(crate) in_session: bool,
+    pub(crate) port: super::OnPort,
 }
 
 impl Tables<'_> {
@@ -47,8 +49,9 @@ impl Tables<'_> {
         trace: &Trace,
     ) -> Step {
         let arrival = receipt.arrival;
-        // In a session this is checked before the counter is spent.
+        // In a session, and for a port, this was checked earlier.
         if !receipt.in_session
+            && receipt.port.header().is_none()
             && !flow::admits_incoming(
                 &cx.out,
                 self,
@@ -75,13 +78,15 @@ impl Tables<'_> {
             expiry: arrival.head.expiry,
             acknowledged: false,
             version: 0,
+            port: receipt.port,
         };
         let id = entry.delivery_id();
         let idx = self
             .insert_in_inbox(cx, session, entry)
             .ok_or(DropReason::InboxFull)?;
-        cx.stats.received += 1;
-        if cx.config.keeps_records() {
+        let is_live = receipt.port.has(PortHeader::LIVE);
+        cx.stats.received += u64::from(!is_live);
+        if cx.config.keeps_records() && !is_live {
             cx.out.push_local(LocalJob::PersistInbox { idx, id });
         }
         cx.out.push_local(LocalJob::Deliver { idx, id });
@@ -141,6 +146,7 @@ impl Tables<'_> {
             in_session: entry.in_session,
             class: entry.class,
             has_orig: entry.id != entry.reference,
+            on_port: entry.port.header().is_some(),
         })
     }
 
@@ -200,7 +206,7 @@ impl Tables<'_> {
                 entry.expiry,
             );
         }
-        if cx.config.keeps_records() {
+        if cx.config.keeps_records() && !entry.port.has(PortHeader::LIVE) {
             if !entry.acknowledged {
                 self.persist_decrypted(cx, entry.reference);
             }

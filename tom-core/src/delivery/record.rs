@@ -1,6 +1,6 @@
 //! Messages on durable storage. Spec: driver, "Records".
 
-use super::{DecryptedEntry, InboxEntry, Message, Purpose};
+use super::{DecryptedEntry, InboxEntry, Message, OnPort, Purpose};
 use crate::bounded::Pool;
 use crate::crypto::Key;
 use crate::crypto::noise::Reopen;
@@ -8,10 +8,16 @@ use crate::identity::PublicKey;
 use crate::record::{RecordReader, RecordWriter};
 use crate::session::Recover;
 use crate::time::{Instant, Past};
+use crate::wire::port::PortHeader;
 use crate::wire::{Class, Handle, MessageId, Reference, Secret, Sid, TooShort};
 
 /// The most a record adds to the payload it carries, in bytes.
 pub(crate) const RECORD_OVERHEAD: usize = 240;
+
+/// The purpose of an application's message whose record has the header of a PORT.
+const FOR_PORT: u8 = 2;
+/// The bit of a received message whose payload begins with such a header.
+const ON_PORT: u8 = 4;
 
 /// Writes an outgoing message with all that is needed to resume it after a restart.
 pub(crate) fn write_message(
@@ -24,12 +30,16 @@ pub(crate) fn write_message(
     w.put(&message.id.0)?
         .put(&message.reference.0)?
         .put(to.as_bytes())?;
-    let purpose = u8::from(message.purpose == Purpose::Protocol);
+    let header = message.port.header();
+    let purpose = header.map_or(u8::from(message.purpose == Purpose::Protocol), |_| FOR_PORT);
     let sid = message.session.unwrap_or(Sid([0; 4]));
     w.put(&[purpose, message.class as u8, u8::from(message.trace)])?;
     w.put(&message.expiry.to_le_bytes())?
         .put(&message.secret.0)?
         .put(&sid.0)?;
+    if let Some(header) = header {
+        w.put(&header.to_bytes())?;
+    }
     match &message.recover {
         Recover::Seal(decrypt_own) => {
             w.put(&[1])?;
@@ -69,6 +79,7 @@ pub(crate) struct RestoredMessage<'a> {
     pub(crate) session: Option<Sid>,
     pub(crate) recover: Recover,
     pub(crate) envelope: &'a [u8],
+    pub(crate) port: OnPort,
 }
 
 /// Reads a message record.
@@ -76,13 +87,20 @@ pub(crate) fn read_message(bytes: &[u8]) -> Option<RestoredMessage<'_>> {
     let mut r = RecordReader::new(bytes)?;
     let (id, reference) = (MessageId(r.array()?), Reference(r.array()?));
     let to = PublicKey::from_bytes(r.array()?).ok()?;
-    let purpose = if r.u8()? == 0 {
+    let purpose = r.u8()?;
+    let on_port = cfg!(feature = "heap") && purpose == FOR_PORT;
+    let purpose = if purpose == 0 || on_port {
         Purpose::Application
     } else {
         Purpose::Protocol
     };
     let (class, trace) = (Class::from_bits(r.u8()?), r.u8()? != 0);
     let (expiry, secret, sid) = (r.u32()?, Secret(r.array()?), Sid(r.array()?));
+    let header = if on_port {
+        Some(PortHeader::split(&r.array::<{ PortHeader::LEN }>()?)?.0)
+    } else {
+        None
+    };
     let recover = match r.u8()? {
         1 => Recover::Seal(Reopen::import(&r.array()?)),
         2 => {
@@ -107,6 +125,7 @@ pub(crate) fn read_message(bytes: &[u8]) -> Option<RestoredMessage<'_>> {
         session,
         recover,
         envelope,
+        port: OnPort::new(header),
     })
 }
 
@@ -130,6 +149,7 @@ pub(crate) fn write_inbox(
         .put(&entry.reference.0)?
         .put(from.as_bytes())?;
     let bits = u8::from(entry.in_session) | u8::from(entry.secret.is_some()) << 1;
+    let bits = bits | entry.port.header().map_or(0, |_| ON_PORT);
     w.put(&[bits, entry.class as u8])?
         .put(&entry.expiry.to_le_bytes())?;
     w.put(&entry.secret.unwrap_or(Secret([0; 16])).0)?;
@@ -150,6 +170,7 @@ pub(crate) struct RestoredInbox<'a> {
     pub(crate) expiry: u32,
     pub(crate) secret: Option<Secret>,
     pub(crate) payload: &'a [u8],
+    pub(crate) port: OnPort,
 }
 
 /// Reads a record of a waiting message.
@@ -159,6 +180,8 @@ pub(crate) fn read_inbox(bytes: &[u8]) -> Option<RestoredInbox<'_>> {
     let from = PublicKey::from_bytes(r.array()?).ok()?;
     let (bits, class) = (r.u8()?, Class::from_bits(r.u8()?));
     let (expiry, secret) = (r.u32()?, Secret(r.array()?));
+    let payload = r.rest();
+    let header = PortHeader::split(payload).filter(|_| bits & ON_PORT != 0);
     Some(RestoredInbox {
         id,
         reference,
@@ -167,7 +190,8 @@ pub(crate) fn read_inbox(bytes: &[u8]) -> Option<RestoredInbox<'_>> {
         class,
         expiry,
         secret: (bits & 2 != 0).then_some(secret),
-        payload: r.rest(),
+        payload,
+        port: OnPort::new(header.map(|(header, _)| header)),
     })
 }
 

@@ -67,6 +67,7 @@ impl Tables<'_> {
             accepted: cx.now,
             attempts: Transmissions::default(),
             position: IfHeap::default(),
+            port: restored.port,
         };
         let idx = match self.outbox.insert(message) {
             Ok(idx) => idx,
@@ -105,6 +106,7 @@ impl Tables<'_> {
             class: restored.class,
             expiry: restored.expiry,
             acknowledged: true,
+            port: restored.port,
             version,
         };
         let id = entry.delivery_id();

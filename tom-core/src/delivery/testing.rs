@@ -76,6 +76,7 @@ pub(super) fn message(n: u8) -> Message {
         accepted: now(0),
         attempts: Transmissions::default(),
         position: crate::flow::IfHeap::default(),
+        port: super::OnPort::default(),
     }
 }
 
@@ -95,6 +96,7 @@ pub(super) fn waiting(sender: u8, n: u8) -> InboxEntry {
         expiry: 1_000,
         acknowledged: false,
         version: 0,
+        port: super::OnPort::default(),
     }
 }
 

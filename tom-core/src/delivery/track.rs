@@ -1,18 +1,18 @@
 //! The outbox entry of a message that is sealed, or sealed again. Spec: session, "Sealing again".
 
-use super::{Message, Proof, Purpose, Tables};
+use super::{Message, OnPort, Proof, Purpose, Tables};
 use crate::api::MessageState;
 use crate::bounded::Idx;
 use crate::context::{Context, Fault, full};
 use crate::crypto::Suite;
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::TableName;
-use crate::flow::{IfHeap, Position, SendQueue};
+use crate::flow::{IfHeap, Lane, Position, SendQueue};
 use crate::report::Transmissions;
 use crate::session;
 use crate::session::{Recover, SealRequest, Sealed};
 use crate::time::{Instant, Span};
-use crate::wire::{ContentHead, MessageId};
+use crate::wire::{ContentHead, MessageId, port};
 
 /// The most an envelope adds to a payload: a re-sealed 0-RTT message.
 pub(crate) const SEAL_OVERHEAD: usize = 24 + 96 + 5 + 9;
@@ -65,11 +65,12 @@ impl Tables<'_> {
             held,
             read: carried.read,
             telling: false,
-            durable: !cx.config.keeps_records(),
+            durable: !Message::is_stored(purpose, cx.config),
             version: carried.version,
             accepted: carried.accepted,
             attempts: carried.attempts,
             position: IfHeap::default(),
+            port: carried.port,
         };
         match self.outbox.insert(message) {
             Ok(idx) => {
@@ -125,6 +126,10 @@ impl Tables<'_> {
         content: core::ops::Range<usize>,
     ) -> Option<usize> {
         let id = self.outbox.get(idx)?.id;
+        let on_port = self.outbox.get(idx)?.port.header().is_some();
+        if on_port {
+            port::swap_with_bytes(cx.scratch.get_mut(content.clone())?);
+        }
         let (head, rest) = ContentHead::parse(cx.scratch.get(content.clone())?).ok()?;
         let body = content.end - rest.len()..content.end;
         let head = ContentHead {
@@ -138,6 +143,9 @@ impl Tables<'_> {
         }
         cx.scratch.copy_within(body, at);
         head.emit(&mut cx.scratch).ok()?;
+        if on_port {
+            port::swap_with_bytes(&mut cx.scratch);
+        }
         Some(length)
     }
 
@@ -166,6 +174,7 @@ impl Tables<'_> {
             accepted: old.accepted,
             attempts: core::mem::take(&mut old.attempts),
             position: old.position,
+            port: old.port,
         };
         let proof = Proof::of(old, old.reference, old.secret);
         let (contact, purpose, held) = (old.contact, old.purpose, old.held);
@@ -183,7 +192,7 @@ impl Tables<'_> {
         }
         match self.track(cx, session, sealed, request, purpose, Some(carried)) {
             Ok(idx) => {
-                if cx.config.keeps_records()
+                if Message::is_stored(purpose, cx.config)
                     && let Some(message) = self.outbox.get(idx)
                 {
                     cx.out.push_local(LocalJob::PersistOutbox {
@@ -195,7 +204,13 @@ impl Tables<'_> {
                 true
             }
             Err(_) => {
-                SendQueue::leave(cx, self, &mut session.contacts, contact, position);
+                SendQueue::leave(
+                    cx,
+                    self,
+                    &mut session.contacts,
+                    Lane::new(contact, purpose),
+                    position,
+                );
                 session.contacts.unpin(contact);
                 cx.bug(crate::invariant::Bug::RoomVanished);
                 false
@@ -217,6 +232,7 @@ pub(crate) struct Carried {
     accepted: Instant,
     attempts: Transmissions,
     position: IfHeap<Position>,
+    port: OnPort,
 }
 
 impl Carried {
@@ -233,6 +249,7 @@ impl Carried {
             accepted: now,
             attempts: Transmissions::default(),
             position: IfHeap::default(),
+            port: OnPort::default(),
         }
     }
 }

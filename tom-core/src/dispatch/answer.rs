@@ -11,7 +11,7 @@ use crate::crypto::Suite;
 use crate::delivery::{Found, NotProven, Purpose, Settled, outbox_key};
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::DropReason;
-use crate::flow::SendQueue;
+use crate::flow::{Lane, SendQueue, is_quiet};
 use crate::identity::Keys;
 use crate::open::Concerns;
 use crate::session::ContactRef;
@@ -75,12 +75,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 self.session.persist(&mut self.cx, sid);
             }
         }
+        let lane = Lane::new(settled.contact, settled.purpose);
         if !settled.late {
-            let queue = SendQueue::of(
-                &mut self.delivery,
-                &mut self.session.contacts,
-                settled.contact,
-            );
+            let queue = SendQueue::of(&mut self.delivery, &mut self.session.contacts, lane);
             if let Some((old, mut queue)) = settled.position.get().zip(queue) {
                 queue.on_proof(&mut self.cx, &settled, *old);
             }
@@ -93,7 +90,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             if !to_recipient {
                 let rtt = settled.round_trip.filter(|_| same);
                 self.routing.proven(dst, link, rtt, self.cx.now);
-                if self.proven_over_relay(&settled, link) {
+                if !is_quiet(&self.session.contacts, settled.contact)
+                    && self.proven_over_relay(&settled, link)
+                {
                     self.introduce(settled.contact);
                 }
             }
@@ -113,13 +112,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.delivery
                 .on_read(&mut self.cx, settled.contact, settled.id.reference());
         }
-        if self.cx.config.keeps_records() {
+        if settled.purpose.is_live() {
+            self.cx.out.notify(Event::Live {
+                id: settled.id,
+                proven: true,
+            });
+        } else if self.cx.config.keeps_records() {
             self.cx
                 .out
                 .push_local(LocalJob::Forget(outbox_key(settled.id)));
         }
-        if flow::queue(self, settled.contact).is_some_and(|queue| queue.first_waiting().is_some()) {
-            flow::release(self, settled.contact);
+        if flow::queue(self, lane).is_some_and(|queue| queue.first_waiting().is_some()) {
+            flow::release(self, lane);
         }
     }
 
@@ -192,7 +196,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         message.position.note_lost();
         let (contact, dst) = (message.contact, message.contact.handle);
-        let in_session = message.session.is_some();
+        let (in_session, lane) = (message.session.is_some(), message.lane());
         match code {
             NackCode::NoKey if flow::is_only_behind(self, idx) && self.reseal(idx) => Ok(None),
             NackCode::NoKey => {
@@ -215,7 +219,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             NackCode::TooBig | NackCode::Full | NackCode::NoRoute => {
                 self.routing.failed(dst, link, code == NackCode::NoRoute);
-                let queue = flow::queue(self, contact).filter(|_| code == NackCode::Full);
+                let queue = flow::queue(self, lane).filter(|_| code == NackCode::Full);
                 if queue.and_then(|mut queue| queue.on_full(idx)).is_some() {
                     flow::let_wait(self, idx);
                 }

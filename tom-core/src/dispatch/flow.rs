@@ -8,7 +8,7 @@ use crate::context::WORK;
 use crate::crypto::Suite;
 use crate::delivery::{OFFER_AGAIN, Purpose, RetryCause, SEAL_OVERHEAD, attempts_spent};
 use crate::egress::LocalJob;
-use crate::flow::SendQueue;
+use crate::flow::{Lane, SendQueue};
 use crate::identity::Keys;
 use crate::session::{ContactRef, SealRequest};
 use crate::time::Span;
@@ -23,7 +23,7 @@ const NOTICE_LIFETIME: Span = Span::from_secs(60);
 #[inline(always)]
 pub(super) fn queue<'b, 'a, K, C>(
     world: &'b mut World<'a, K, C>,
-    to: ContactRef,
+    to: Lane,
 ) -> Option<SendQueue<'b, 'a>> {
     SendQueue::of(&mut world.delivery, &mut world.session.contacts, to)
 }
@@ -43,7 +43,7 @@ pub(super) fn must_hold<K, C>(
         ..
     } = world;
     let to = request.contact;
-    let queue = SendQueue::of(delivery, &mut session.contacts, to);
+    let queue = SendQueue::of(delivery, &mut session.contacts, Lane::new(to, purpose));
     let Some(queue) = queue.filter(|queue| {
         SendQueue::applies_to(cx, purpose, request.class) && queue.is_closed(false)
     }) else {
@@ -63,11 +63,12 @@ pub(super) fn must_hold<K, C>(
 #[inline]
 pub(super) fn session_ready<K, C>(world: &mut World<'_, K, C>, with: ContactRef) {
     world.delivery.session_ready(&world.cx, with);
-    wake(world, with);
+    wake(world, Lane::ordinary(with));
+    wake(world, Lane::new(with, Purpose::Live));
 }
 
 #[inline]
-pub(super) fn wake<K, C>(world: &mut World<'_, K, C>, to: ContactRef) {
+pub(super) fn wake<K, C>(world: &mut World<'_, K, C>, to: Lane) {
     let now = world.cx.now;
     if let Some(mut queue) = queue(world, to) {
         queue.wake(now);
@@ -93,7 +94,7 @@ pub(super) fn let_wait<K, C>(world: &mut World<'_, K, C>, idx: Idx) {
 
 /// Sends the oldest waiting messages, as far as the window allows. Bounded work. Spec FLW-7, FLW-8.
 #[inline(never)]
-pub(super) fn release<K: Keys, C: Suite>(world: &mut World<'_, K, C>, to: ContactRef) {
+pub(super) fn release<K: Keys, C: Suite>(world: &mut World<'_, K, C>, to: Lane) {
     for _ in 0..WORK {
         if !world.cx.out.has_room() {
             break;
@@ -105,8 +106,8 @@ pub(super) fn release<K: Keys, C: Suite>(world: &mut World<'_, K, C>, to: Contac
     wake(world, to);
 }
 
-fn release_first<K: Keys, C: Suite>(world: &mut World<'_, K, C>, to: ContactRef) -> Option<()> {
-    let mut idx = queue(world, to)?.first_waiting()?;
+fn release_first<K: Keys, C: Suite>(world: &mut World<'_, K, C>, lane: Lane) -> Option<()> {
+    let (mut idx, to) = (queue(world, lane)?.first_waiting()?, lane.to);
     let message = world.delivery.outbox.get(idx)?;
     let session = world.session.sending(world.cx.now, world.cx.config, to);
     let (held, spent) = (message.held, attempts_spent(message.attempt));
@@ -139,7 +140,7 @@ fn release_first<K: Keys, C: Suite>(world: &mut World<'_, K, C>, to: ContactRef)
             }
         }
     };
-    queue(world, to)
+    queue(world, lane)
         .filter(|queue| queue.may_release(sealed))?
         .release(idx);
     if seal && world.reseal(idx) {

@@ -24,6 +24,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Tries for a direct link after a proof came through a relay.
     pub(super) fn introduce(&mut self, at: ContactRef) {
+        if crate::flow::is_quiet(&self.session.contacts, at) {
+            return;
+        }
         if !self.offer_punch(at) {
             self.tell_candidates(at);
         }
@@ -68,6 +71,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// False: the outbox has no room.
     pub(super) fn post_candidates(&mut self, to: PublicKey, body: &[u8]) -> bool {
+        let contacts = &self.session.contacts;
+        if cfg!(feature = "heap")
+            && contacts
+                .find(&to)
+                .is_some_and(|at| crate::flow::is_quiet(contacts, at))
+        {
+            return true;
+        }
         let post = Post {
             to,
             kind: ContentKind::Candidates,

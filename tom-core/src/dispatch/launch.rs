@@ -34,7 +34,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         }
         if message.position.waits() {
-            let to = message.contact;
+            let to = message.lane();
             flow::let_wait(self, idx);
             return flow::release(self, to);
         }
@@ -56,9 +56,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let (contact, attempt, asked) = (message.contact, message.attempt, message.awaits_route);
         let waited = message.sent.is_some() && !message.awaits_route && attempt > 0;
         let (last, deaf) = (message.link.filter(|_| waited), !message.taken);
-        let mut waits = false;
-        if let Some(mut queue) =
-            SendQueue::of(&mut self.delivery, &mut self.session.contacts, contact)
+        let (lane, mut waits) = (message.lane(), false);
+        if let Some(mut queue) = SendQueue::of(&mut self.delivery, &mut self.session.contacts, lane)
         {
             if let Some(until) = queue.on_its_way_until(&self.cx, idx) {
                 return self
@@ -73,7 +72,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         self.delivery.set_awaits_route(idx, false);
         if waits {
             flow::let_wait(self, idx);
-            return flow::release(self, contact);
+            return flow::release(self, lane);
         }
         if attempts_spent(attempt) {
             if self.reseal(idx) {
@@ -107,7 +106,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         }
         if message.position.waits() {
-            let to = message.contact;
+            let to = message.lane();
             flow::let_wait(self, idx);
             return flow::wake(self, to);
         }
@@ -168,6 +167,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         };
         let (contact, length) = (message.contact, message.envelope.len() as usize + 8);
+        let lane = message.lane();
         let ready = self
             .session
             .carries(self.cx.now, self.cx.config, contact, length)
@@ -177,7 +177,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         let now = self.cx.now;
         let too_long = !ready && self.session.sending(now, self.cx.config, contact).is_some();
-        if let Some(mut queue) = flow::queue(self, contact).filter(|_| too_long) {
+        if let Some(mut queue) = flow::queue(self, lane).filter(|_| too_long) {
             queue.exempt(now, idx);
         }
         self.request_session(idx);

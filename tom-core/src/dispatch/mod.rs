@@ -13,6 +13,7 @@ mod link;
 #[cfg(feature = "open")]
 mod open;
 mod poll;
+mod ports;
 mod receive;
 mod records;
 mod report;
@@ -21,6 +22,7 @@ mod tick;
 
 use core::marker::PhantomData;
 
+use crate::api::ports::Admission;
 use crate::api::{Command, Input, SendResult, Verdict};
 use crate::concern::{Concern, Inputs};
 use crate::context::{Context, Fault, HOUSEKEEPING, Step};
@@ -28,6 +30,7 @@ use crate::crypto::Suite;
 use crate::egress::{LocalJob, Speed};
 use crate::entropy::Drbg;
 use crate::error::{Misuse, Refusal};
+use crate::flow::IfHeap;
 use crate::identity::Keys;
 use crate::open::{Concerns, Network};
 use crate::session::{self, Me, session_key};
@@ -53,6 +56,7 @@ pub(crate) struct World<'a, K, C> {
     pub(crate) delivery: delivery::Tables<'a>,
     pub(crate) routing: routing::Tables<'a>,
     pub(crate) open: Network<'a>,
+    pub(crate) admission: IfHeap<Option<&'a dyn Admission>>,
     pub(crate) suite: PhantomData<C>,
 }
 
@@ -128,6 +132,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
             Command::Recall(id) => self.recall(id),
             Command::LookUp(_)
+            | Command::Near(..)
             | Command::Gossip(_)
             | Command::SetAnchor(_)
             | Command::ReadAnchor(_)

@@ -4,17 +4,19 @@ use core::ops::Range;
 
 use super::World;
 use super::door::Prekeys;
+use super::ports::{self, Carrier};
 use crate::concern::Inputs;
 use crate::context::{Arrival, Step, Trace};
 use crate::crypto::{self, Suite};
 use crate::delivery::{DecryptedEntry, Receipt, Seen, acknowledge};
 use crate::egress::{Queue, SessionJob};
 use crate::error::DropReason;
-use crate::flow;
+use crate::flow::{self, IfHeap};
 use crate::identity::Keys;
 use crate::open::Concerns;
 use crate::session::{DataRefused, Decrypted};
 use crate::time::Past;
+use crate::wire::port::{PortContent, PortHeader};
 use crate::wire::{Commit, Content, ContentBody, ContentKind, NackCode, Reference, Sid};
 
 /// The most references used from one read receipt.
@@ -97,6 +99,19 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.cx.nack(arrival, NackCode::Full, 0);
             return Err(DropReason::OpenedFull.into());
         }
+        if let Some((admission, content)) =
+            ports::admission(self).zip(bytes.get(decrypted.content.clone()))
+        {
+            let tables = (&self.cx.out, &self.delivery, &mut self.session.contacts);
+            ports::admit(
+                admission,
+                tables,
+                decrypted.contact,
+                content,
+                Carrier::ZeroRtt,
+            )
+            .inspect_err(|reason| ports::refuse(self, arrival, *reason))?;
+        }
         let content = self.content(bytes, &decrypted.content);
         let parsed = content.as_ref().ok().copied();
         let receipt = Receipt {
@@ -109,6 +124,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .is_some_and(|parsed| parsed.asks_ack)
                 .then_some(decrypted.secret),
             in_session: false,
+            port: IfHeap::new(parsed.and_then(|parsed| parsed.port)),
         };
         let seen = self.delivery.seen(sender, receipt.id);
         let step = match content {
@@ -151,7 +167,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         commit: Option<Commit>,
         trace: &Trace,
     ) -> Step {
-        let room = is_within_share(self, sid, n16, bytes.len());
+        let admission = ports::admission(self);
+        let room = admission.is_some() || is_within_share(self, sid, n16, bytes.len());
         let room = room && !self.delivery.inbox.is_full() && self.cx.out.pool.room_for(bytes.len());
         let decrypted = self.session.decrypt_data::<K, C>(
             self.cx.now,
@@ -162,6 +179,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             n16,
             commit,
             room,
+            |contacts, session, content| {
+                admission.map_or(Ok(()), |admission| {
+                    let carrier = Carrier::Session {
+                        is_overtaken: session.rx.is_overtaken(n16),
+                    };
+                    let tables = (&self.cx.out, &self.delivery, contacts);
+                    ports::admit(admission, tables, session.contact, content, carrier)
+                })
+            },
         );
         crypto::scrub();
         let decrypted = match decrypted {
@@ -176,8 +202,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 let lost = matches!(reason, DropReason::TooOld | DropReason::TooFarAhead);
                 if lost || reason == DropReason::UnknownSession {
                     self.cx.nack(arrival, NackCode::NoKey, 0);
-                } else if reason == DropReason::InboxFull {
-                    self.cx.nack(arrival, NackCode::Full, 0);
+                } else {
+                    ports::refuse(self, arrival, reason);
                 }
                 return Err(reason.into());
             }
@@ -190,6 +216,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             contact: decrypted.contact,
             secret: decrypted.secret.filter(|_| parsed.asks_ack),
             in_session: true,
+            port: IfHeap::new(parsed.port),
         };
         // A new counter does not mean a new message: another envelope of it may have arrived.
         let seen = self.delivery.seen(receipt.contact.handle, receipt.id);
@@ -228,8 +255,25 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Parses the header of an authenticated content.
     fn content(&self, bytes: &[u8], range: &Range<usize>) -> Result<Parsed, DropReason> {
         let content = bytes.get(range.clone()).ok_or(DropReason::BadContent)?;
+        if let Some(port) = ports::parse(self, content) {
+            let PortContent {
+                asks_ack,
+                orig,
+                header,
+                ..
+            } = port?;
+            return Ok(Parsed {
+                asks_ack,
+                orig,
+                port: Some(header),
+            });
+        }
         let Content { asks_ack, orig, .. } = Content::parse(content)?;
-        Ok(Parsed { asks_ack, orig })
+        Ok(Parsed {
+            asks_ack,
+            orig,
+            port: None,
+        })
     }
 
     /// Passes a decrypted message to the application or to a concern, by its content type.
@@ -241,6 +285,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         trace: &Trace,
     ) -> Step {
         let content = bytes.get(content).ok_or(DropReason::BadContent)?;
+        if let Some(port) = ports::parse(self, content) {
+            return self.delivery.store_in_inbox(
+                &mut self.cx,
+                &mut self.session,
+                receipt,
+                port?.body,
+                trace,
+            );
+        }
         let parsed = Content::parse(content)?;
         match parsed.body {
             ContentBody::Bytes(body) => {
@@ -305,4 +358,5 @@ fn is_within_share<K, C>(world: &mut World<'_, K, C>, sid: Sid, n16: u16, len: u
 struct Parsed {
     asks_ack: bool,
     orig: Option<Reference>,
+    port: Option<PortHeader>,
 }

@@ -9,7 +9,7 @@ use crate::concern::Inputs;
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Fault, Step, full};
 use crate::crypto::{self, Suite};
-use crate::delivery::{FRAMING, Purpose, SEAL_OVERHEAD};
+use crate::delivery::{FRAMING, Message, OnPort, Purpose, SEAL_OVERHEAD};
 use crate::egress::LocalJob;
 use crate::error::{Misuse, Refusal, TableName};
 use crate::flow;
@@ -17,6 +17,7 @@ use crate::identity::{Keys, PublicKey};
 use crate::open::Concerns;
 use crate::session::{Recover, SealRequest, Sealed};
 use crate::time::Span;
+use crate::wire::port::{Port, PortHeader, swap_with_bytes};
 use crate::wire::{Class, ContentHead, ContentKind, MessageId, Reference};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
@@ -36,6 +37,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Err(Refusal::Misuse(Misuse::TooLong { max }).into());
         }
         self.check_links(send.payload.len())?;
+        let header = PortHeader::split(send.payload).filter(|_| send.on_port);
+        let port = OnPort::new(header.map(|(header, _)| header));
         let post = Post {
             to: send.to,
             kind: ContentKind::Bytes,
@@ -43,10 +46,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             class: send.class,
             trace: send.trace,
             lifetime,
-            purpose: Purpose::Application,
+            purpose: if port.has(PortHeader::LIVE) {
+                Purpose::Live
+            } else {
+                Purpose::Application
+            },
         };
-        let id = self.post_as(post, send.id.filter(|_| cfg!(feature = "heap")))?;
-        self.cx.stats.sent += 1;
+        let id = self.post_as(post, send.id.filter(|_| cfg!(feature = "heap")), port)?;
+        self.cx.stats.sent += u64::from(!port.has(PortHeader::LIVE));
         Ok(id)
     }
 
@@ -71,7 +78,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// Checks that a message can be accepted, and returns its expiry. Spec CON-11, DLV-25.
-    fn check_post(&self, post: &Post<'_>) -> Result<u32, Fault> {
+    fn check_post(&self, post: &Post<'_>, port: OnPort) -> Result<u32, Fault> {
         if !self.cx.out.has_room() {
             return Err(Refusal::Backpressure.into());
         }
@@ -85,7 +92,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             let capacity = self.delivery.outbox.capacity();
             return Err(full(TableName::Outbox, capacity));
         }
-        check_share(self, post)?;
+        check_share(self, post, port)?;
         // Without rooms, reserve a quarter for incoming messages. Otherwise two nodes with full pools would
         // deadlock.
         let quarter = self.cx.out.pool.capacity() as usize / 4 * BLOCK;
@@ -116,12 +123,17 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     #[inline(always)]
     pub(super) fn post(&mut self, post: Post<'_>) -> Result<MessageId, Fault> {
-        self.post_as(post, None)
+        self.post_as(post, None, OnPort::default())
     }
 
     /// Accepts a message. All room is checked first, so that a refusal changes nothing.
-    fn post_as(&mut self, post: Post<'_>, id: Option<&MessageId>) -> Result<MessageId, Fault> {
-        let expiry = self.check_post(&post)?;
+    fn post_as(
+        &mut self,
+        post: Post<'_>,
+        id: Option<&MessageId>,
+        port: OnPort,
+    ) -> Result<MessageId, Fault> {
+        let expiry = self.check_post(&post, port)?;
         let chosen = post.purpose == Purpose::Application;
         let contact = self
             .session
@@ -133,6 +145,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             orig: id.map(|id| id.reference()),
         };
         let content_len = self.put_content(head, post.body)?;
+        if port.header().is_some() {
+            swap_with_bytes(&mut self.cx.scratch);
+        }
+        if post.purpose != Purpose::Protocol {
+            flow::set_quiet(
+                &mut self.session.contacts,
+                contact,
+                port.has(PortHeader::QUIET),
+            );
+        }
         let request = SealRequest {
             contact,
             content_len,
@@ -161,15 +183,19 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             post.purpose,
             None,
         )?;
-        if let Some((id, message)) = id.zip(self.delivery.outbox.get_mut(idx)) {
-            message.id = *id;
+        if cfg!(feature = "heap")
+            && let Some(message) = self.delivery.outbox.get_mut(idx)
+        {
+            (message.id, message.port) = (id.copied().unwrap_or(envelope_id), port);
         }
-        if self.cx.config.keeps_records() {
+        if Message::is_stored(post.purpose, self.cx.config) {
             let id = envelope_id.reference();
             self.cx.out.push_local(LocalJob::PersistOutbox { idx, id });
         }
         self.launch(idx);
-        Concerns::on_message_accepted(self);
+        if !post.purpose.is_live() {
+            Concerns::on_message_accepted(self);
+        }
         Ok(id.copied().unwrap_or(envelope_id))
     }
 
@@ -258,9 +284,10 @@ fn check_room_to_hold<K, C>(world: &World<'_, K, C>, len: usize) -> Result<(), F
     Ok(())
 }
 
-/// Refuses a message whose recipient has its share of the room. A session request may use what is left. Spec FLW-2.
+/// Refuses a message whose recipient has its share of the room. A session request may use what is left. Spec FLW-2,
+/// PRT-8.
 #[inline]
-fn check_share<K, C>(world: &World<'_, K, C>, post: &Post<'_>) -> Result<(), Fault> {
+fn check_share<K, C>(world: &World<'_, K, C>, post: &Post<'_>, port: OnPort) -> Result<(), Fault> {
     if cfg!(not(feature = "heap")) {
         return Ok(());
     }
@@ -268,7 +295,10 @@ fn check_share<K, C>(world: &World<'_, K, C>, post: &Post<'_>) -> Result<(), Fau
     let is_own = post.purpose == Purpose::Application;
     let to = contacts.find(&post.to).and_then(|at| contacts.get(at));
     let stranger = !is_own && to.is_none_or(|contact| !contact.chosen);
-    let to = to.filter(|_| is_own || post.class != Class::Control);
+    let has_own_share = port
+        .header()
+        .is_some_and(|header| header.port != Port::default());
+    let to = to.filter(|_| !has_own_share && (is_own || post.class != Class::Control));
     match flow::admits_outgoing(
         out,
         &world.delivery,

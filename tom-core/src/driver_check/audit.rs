@@ -187,7 +187,8 @@ impl History {
                 | Command::Recall(_)
                 | Command::SetAnchor(_)
                 | Command::ReadAnchor(_)
-                | Command::ReportGap { .. },
+                | Command::ReportGap { .. }
+                | Command::Near(..),
             )
             | Input::Tick
             | Input::Check(_)
@@ -308,7 +309,8 @@ fn offer(input: &Input<'_>) -> Offer {
             | Command::Recall(_)
             | Command::SetAnchor(_)
             | Command::ReadAnchor(_)
-            | Command::ReportGap { .. },
+            | Command::ReportGap { .. }
+            | Command::Near(..),
         )
         | Input::Sent { .. }
         | Input::Clock { .. }

@@ -38,6 +38,7 @@ pub(crate) enum Prepared {
         in_session: bool,
         class: crate::wire::Class,
         has_orig: bool,
+        on_port: bool,
     },
     Persist(RecordKey, u32, usize),
     Check(SocketId, SocketAddr),
@@ -69,6 +70,7 @@ impl Prepared {
                 in_session,
                 class,
                 has_orig,
+                on_port,
             } => {
                 let (payload, rest) = buf.split_at_checked(len)?;
                 Output::Deliver(Incoming {
@@ -80,6 +82,7 @@ impl Prepared {
                     neighbour,
                     declared_path: rest.get(..path)?,
                     has_orig,
+                    on_port: cfg!(feature = "heap") && on_port,
                 })
             }
             Self::Check(socket, remote) => Output::Check(Check {

@@ -11,13 +11,15 @@ mod waits;
 mod ways_back;
 mod window;
 
+use crate::session::{ContactRef, Contacts};
 pub(crate) use position::Position;
 #[cfg(feature = "open")]
 pub(crate) use queue::Outgoing;
-pub(crate) use queue::SendQueue;
+pub(crate) use queue::{Lane, SendQueue};
 pub(crate) use shares::{
-    Room, Rooms, SHARED_ENTRIES, admits_incoming, admits_outgoing, admits_overtaken,
-    admits_zero_rtt, has_room, is_crowding, is_shared, leaves_free, on_confirmed, on_received,
+    Room, Rooms, SHARED_ENTRIES, admits_incoming, admits_on_port, admits_outgoing,
+    admits_overtaken, admits_zero_rtt, has_room, is_crowding, is_shared, leaves_free, on_confirmed,
+    on_received,
 };
 pub(crate) use ways_back::{Waiter, spare_others};
 
@@ -25,7 +27,30 @@ pub(crate) use ways_back::{Waiter, spare_others};
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ContactFlow {
     outgoing: queue::Outgoing,
+    live: queue::Outgoing,
     incoming: shares::Incoming,
+    is_quiet: bool,
+}
+
+/// Whether this node must not try for a direct link to a contact. Spec PRT-4.
+#[inline(always)]
+pub(crate) fn is_quiet(contacts: &Contacts<'_>, at: ContactRef) -> bool {
+    cfg!(feature = "heap")
+        && contacts
+            .get(at)
+            .and_then(|contact| contact.flow.get())
+            .is_some_and(|flow| flow.is_quiet)
+}
+
+#[inline(always)]
+pub(crate) fn set_quiet(contacts: &mut Contacts<'_>, at: ContactRef, is_quiet: bool) {
+    if cfg!(feature = "heap")
+        && let Some(flow) = contacts
+            .get_mut(at)
+            .and_then(|contact| contact.flow.get_mut())
+    {
+        flow.is_quiet = is_quiet;
+    }
 }
 
 /// How much of a room some messages take.

@@ -9,7 +9,8 @@ use crate::context::Context;
 use crate::delivery::{self, Message, Purpose};
 use crate::session::{ContactRef, Contacts};
 use crate::time::{Instant, Span};
-use crate::wire::{Class, MessageId};
+use crate::wire::Class;
+use crate::wire::port::Port;
 
 /// So many messages may be in flight whatever their length, so that one can travel while the other is answered.
 const ALWAYS_IN_FLIGHT: u32 = 2;
@@ -21,6 +22,29 @@ const FEW: u32 = 8;
 const MAX_AHEAD: u32 = 512;
 /// After this long without a proof, what was measured is stale.
 const IDLE: Span = Span::from_secs(5);
+
+/// One of a recipient's two queues. Spec PRT-11.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Lane {
+    pub(crate) to: ContactRef,
+    is_live: IfHeap<bool>,
+}
+
+impl Lane {
+    #[inline(always)]
+    pub(crate) const fn new(to: ContactRef, purpose: Purpose) -> Self {
+        Self {
+            to,
+            is_live: IfHeap::new(purpose.is_live()),
+        }
+    }
+
+    /// The queue of all that is not live.
+    #[inline(always)]
+    pub(crate) const fn ordinary(to: ContactRef) -> Self {
+        Self::new(to, Purpose::Application)
+    }
+}
 
 /// What a contact's entry holds of its queue.
 #[derive(Clone, Copy, Debug, Default)]
@@ -47,6 +71,7 @@ impl Outgoing {
     /// How many of its messages are the node's own notices and requests.
     pub(crate) fn own_messages(&self, outbox: &Table<'_, Message>) -> usize {
         self.newest_first(outbox)
+            .filter(|message| message.purpose == Purpose::Protocol)
             .filter_map(|message| message.position.get())
             .filter(|position| position.stage == Stage::Exempt)
             .count()
@@ -61,11 +86,16 @@ impl Outgoing {
         })
     }
 
-    pub(crate) fn newest_of_application(&self, outbox: &Table<'_, Message>) -> Option<MessageId> {
-        let newest = self
-            .newest_first(outbox)
-            .find(|message| message.purpose == Purpose::Application);
-        newest.map(|message| message.id)
+    /// The application's messages for one port, newest first.
+    pub(crate) fn of_port<'t>(
+        &self,
+        outbox: &'t Table<'_, Message>,
+        port: Port,
+    ) -> impl Iterator<Item = &'t Message> {
+        self.newest_first(outbox).filter(move |message| {
+            message.purpose == Purpose::Application
+                && message.port.header().unwrap_or_default().port == port
+        })
     }
 
     const fn has_room(&self) -> bool {
@@ -78,6 +108,7 @@ pub(crate) struct SendQueue<'b, 'a> {
     pub(super) state: &'b mut Outgoing,
     pub(super) outbox: &'b mut Table<'a, Message>,
     pub(super) timers: &'b mut Timers<'a>,
+    pub(super) is_live: bool,
 }
 
 impl<'b, 'a> SendQueue<'b, 'a> {
@@ -85,13 +116,22 @@ impl<'b, 'a> SendQueue<'b, 'a> {
     pub(crate) fn of(
         delivery: &'b mut delivery::Tables<'a>,
         contacts: &'b mut Contacts<'_>,
-        at: ContactRef,
+        lane: Lane,
     ) -> Option<Self> {
         if cfg!(not(feature = "heap")) {
             return None;
         }
+        let (flow, is_live) = (
+            contacts.get_mut(lane.to)?.flow.get_mut()?,
+            *lane.is_live.get()?,
+        );
         Some(Self {
-            state: &mut contacts.get_mut(at)?.flow.get_mut()?.outgoing,
+            state: if is_live {
+                &mut flow.live
+            } else {
+                &mut flow.outgoing
+            },
+            is_live,
             outbox: &mut delivery.outbox,
             timers: &mut delivery.timers,
         })
@@ -106,7 +146,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
         idx: Idx,
         old: Option<IfHeap<Position>>,
     ) -> Option<()> {
-        let to = delivery.outbox.get(idx)?.contact;
+        let to = delivery.outbox.get(idx)?.lane();
         let mut queue = Self::of(delivery, contacts, to)?;
         match old {
             Some(old) => queue.replace(cx, idx, *old.get()?),
@@ -120,7 +160,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
         cx: &mut Context<'_>,
         delivery: &'b mut delivery::Tables<'a>,
         contacts: &'b mut Contacts<'_>,
-        at: ContactRef,
+        at: Lane,
         old: IfHeap<Position>,
     ) {
         if let Some((old, mut queue)) = old.get().zip(Self::of(delivery, contacts, at)) {
@@ -130,7 +170,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
 
     /// Session requests and candidates do not wait behind the messages that need them. Spec FLW-7.
     pub(crate) fn applies_to(cx: &Context<'_>, purpose: Purpose, class: Class) -> bool {
-        cx.config.has_windows() && (purpose == Purpose::Application || class != Class::Control)
+        cx.config.has_windows() && (purpose != Purpose::Protocol || class != Class::Control)
     }
 
     pub(super) fn position(&mut self, idx: Idx) -> Option<&mut Position> {
@@ -140,6 +180,12 @@ impl<'b, 'a> SendQueue<'b, 'a> {
     /// Whether the queue as a whole decides when its messages are repeated.
     pub(crate) const fn is_busy(&self) -> bool {
         self.state.all.messages > FEW || !self.state.first_waiting.is_none()
+    }
+
+    /// Whether the window is what holds the sender back. Live messages wait outside the core. Spec PRT-11.
+    pub(super) const fn is_limited(&self) -> bool {
+        !self.state.first_waiting.is_none()
+            || (self.is_live && 2 * self.state.in_flight.blocks >= self.state.window.blocks())
     }
 
     /// Whether one more message may be in flight. `sealed`: it has an envelope, or a session can give it one.
@@ -181,6 +227,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
         if state.first.is_none() && state.last_proof.is_some_and(|at| cx.now.since(at) > IDLE) {
             state.window.restart();
         }
+        state.window.yields = self.is_live;
         let message = self.outbox.get_mut(idx)?;
         let (sealed, paced) = (
             !message.held,

@@ -159,7 +159,8 @@ pub(crate) fn admits_outgoing(
         flow.outgoing.all.messages > FEW_NOTICES
             || flow
                 .outgoing
-                .newest_of_application(&delivery.outbox)
+                .of_port(&delivery.outbox, Default::default())
+                .next()
                 .is_some()
     });
     let usage = flow.map(|flow| flow.outgoing.all).unwrap_or_default();
@@ -209,6 +210,30 @@ pub(crate) fn admits_incoming(
         incoming.resume_below = messages - messages / 4;
     }
     admitted
+}
+
+/// Whether a sender may add a message for a named port, which has a share of its own. Spec FLW-3, PRT-7.
+pub(crate) fn admits_on_port(
+    out: &Egress<'_>,
+    delivery: &delivery::Tables<'_>,
+    contacts: &Contacts<'_>,
+    from: ContactRef,
+    len: usize,
+) -> bool {
+    let Some((contact, rooms)) = contacts.get(from).zip(out.state.rooms.get()) else {
+        return true;
+    };
+    let is_pinned = contact
+        .flow
+        .get()
+        .is_some_and(|flow| flow.incoming.usage.messages > 0);
+    let stranger = !contact.chosen;
+    (!stranger
+        || is_pinned
+        || Space::of_table(&contacts.0).is_none_or(|space| rooms.senders < space.size / 2))
+        && Space::of_table(&delivery.inbox).is_none_or(|space| space.admits(0, 1, stranger))
+        && Space::of_room(out, Room::Receiving)
+            .is_none_or(|space| space.admits(0, blocks(len), stranger))
 }
 
 /// Whether a message that its sender's share has no room for may come all the same, because later ones may wait for

@@ -11,6 +11,7 @@ use crate::context::Context;
 use crate::delivery::{Message, Settled};
 use crate::time::{Instant, Span};
 use crate::wire::Reference;
+use crate::wire::port::Port;
 
 /// How many older messages a proof looks at. Those that are proven have left the queue, so usually there is none.
 const LOOK_BACK: u32 = 64;
@@ -72,7 +73,7 @@ impl SendQueue<'_, '_> {
                     round_trip,
                     long_blocks: if old.long { old.long_blocks.into() } else { 0 },
                 });
-            let limiting = self.first_waiting().is_some();
+            let limiting = self.is_limited();
             self.state.window.on_proof(old.blocks(), sample, limiting);
         }
         if let Some(round_trip) = round_trip.filter(|_| self.is_busy()) {
@@ -209,14 +210,32 @@ impl SendQueue<'_, '_> {
             self.wake(cx.now);
             return false;
         }
+        // Its port may be closed, which says nothing about the path. Spec PRT-10.
+        if !self.is_live
+            && message
+                .port
+                .header()
+                .is_some_and(|header| header.port != Port::default())
+        {
+            self.set_stage(
+                idx,
+                if message.sends < 2 {
+                    Stage::Released
+                } else {
+                    Stage::Exempt
+                },
+            );
+            self.wake(cx.now);
+            return false;
+        }
         let repaired = message.repair_wait().is_some();
         if position.long && !position.lost {
             self.state.window.forget_rate();
         }
-        match self.first_waiting() {
-            Some(_) if repaired => self.state.window.on_overtaken(position.blocks()),
-            Some(_) => self.note_loss(position),
-            None => {}
+        match self.is_limited() {
+            true if repaired => self.state.window.on_overtaken(position.blocks()),
+            true => self.note_loss(position),
+            false => {}
         }
         // Later messages may fill the window while they are held back for this one.
         let waits = self.is_busy() && !repaired;

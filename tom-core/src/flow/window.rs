@@ -17,6 +17,7 @@ const LEAST_BYTES: u32 = BLOCK_BYTES;
 const MOST_BYTES: u32 = 4_096 * BLOCK_BYTES;
 /// The delay that a sender may cause in queues, beyond half the path's own.
 const QUEUE_MS: u32 = 100;
+const YIELDING_QUEUE_MS: u64 = 25;
 /// A lost copy takes this many times its size off the window. It then shrinks from a loss of one copy in nine.
 const LOSS_FACTOR: u32 = 8;
 /// The same while the path works. 5 % loss on each of two links, in both directions, loses one copy or proof in five.
@@ -30,6 +31,8 @@ pub(super) struct Window {
     /// The round trip of the path while its queues are empty.
     base_ms: u32,
     wait_micros_per_block: Option<NonZeroU32>,
+    /// It aims at a shorter queue, and so gives way to other traffic. Spec PRT-11.
+    pub(super) yields: bool,
 }
 
 /// The round trip of a message that was sent once.
@@ -46,6 +49,7 @@ impl Default for Window {
             bytes: INITIAL_BYTES,
             base_ms: u32::MAX,
             wait_micros_per_block: None,
+            yields: false,
         }
     }
 }
@@ -63,6 +67,9 @@ impl Window {
 
     /// The round trip that it aims at.
     pub(super) const fn target(self) -> Span {
+        if self.yields {
+            return Span::from_millis(self.base_ms as u64 * 9 / 8 + YIELDING_QUEUE_MS);
+        }
         Span::from_millis(self.base_ms as u64 * 3 / 2 + QUEUE_MS as u64)
     }
 

@@ -72,6 +72,7 @@ impl<'a> From<Delivery<'a>> for Incoming<'a> {
             neighbour: old.neighbour,
             declared_path: old.declared_path,
             has_orig: false,
+            on_port: false,
         }
     }
 }

@@ -161,7 +161,8 @@ impl Tables<'_> {
             .find_map(|sign| self.contacts.find(&key.with_sign(sign)))
     }
 
-    /// Decrypts a session message in place. Spec ENV-20, SES-26.
+    /// Decrypts a session message in place. If `admit` refuses its content, its counter is not spent. Spec ENV-20, SES-26,
+    /// PRT-6.
     #[expect(
         clippy::too_many_arguments,
         reason = "an envelope's parts, parsed once by the caller"
@@ -176,6 +177,7 @@ impl Tables<'_> {
         n16: u16,
         commit: Option<Commit>,
         room: bool,
+        admit: impl FnOnce(&mut super::Contacts<'_>, &Session, &[u8]) -> Result<(), DropReason>,
     ) -> Result<DecryptedData, DataRefused> {
         let idx = self.sessions.find(&sid.0);
         let session = idx.and_then(|idx| self.sessions.get_mut(idx));
@@ -220,6 +222,7 @@ impl Tables<'_> {
         if foreign {
             return Err(DropReason::BadCommit.into());
         }
+        admit(&mut self.contacts, session, body)?;
         if !session.rx.commit::<C>(n, now) {
             return Err(DropReason::Replay.into());
         }

@@ -8,6 +8,7 @@ use crate::entropy::Draw;
 use crate::error::{Misuse, Refusal};
 use crate::identity::{Keys, SharedSecret, WeakKey, XPublic};
 use crate::time::Instant;
+use crate::wire::port::{PortContent, PortHeader};
 use crate::wire::{
     Class, Commit, ContentHead, ContentKind, Flags, Handle, Head, Kind, MAX_HOPS, MessageId,
     SealPayload, Secret, Sid, data_sealed_at, emit_data_head, emit_seal_head, message_id,
@@ -109,6 +110,9 @@ impl Tables<'_> {
             }
             // It waits for a direct link, so it must not use up the offers of a session. Spec NAT-29.
             None if config.direct_only() && is_for_application(scratch) => Ok(self.hold(request)),
+            None if port_header(scratch).is_some_and(|header| header.has(PortHeader::SESSION)) => {
+                Ok(self.hold(request))
+            }
             None => {
                 let offer = self
                     .may_offer(config, request.contact)
@@ -330,6 +334,13 @@ impl Tables<'_> {
 
 fn is_for_application(content: &[u8]) -> bool {
     ContentHead::parse(content).is_ok_and(|(head, _)| head.kind == ContentKind::Bytes)
+        || port_header(content).is_some()
+}
+
+#[inline(always)]
+fn port_header(content: &[u8]) -> Option<PortHeader> {
+    let port = cfg!(feature = "heap").then(|| PortContent::parse(content))??;
+    port.ok().map(|port| port.header)
 }
 
 /// Chooses the key for a 0-RTT message: a valid prekey, or else the identity key, whose agreement

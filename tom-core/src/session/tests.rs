@@ -196,7 +196,9 @@ impl End {
             panic!("not a session message");
         };
         let (mut tables, _, me) = self.parts();
-        tables.decrypt_data::<_, Tom1>(now, &me, bytes, &head, sid, n16, commit, room)
+        tables.decrypt_data::<_, Tom1>(now, &me, bytes, &head, sid, n16, commit, room, |_, _, _| {
+            Ok(())
+        })
     }
 
     /// Decrypts a copy of a session message and returns its content.

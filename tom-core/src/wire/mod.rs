@@ -15,6 +15,8 @@ mod frame;
 mod ids;
 pub mod open;
 mod payload;
+#[doc(hidden)]
+pub mod port;
 pub mod punch;
 #[cfg(test)]
 mod testing;

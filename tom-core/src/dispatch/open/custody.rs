@@ -23,11 +23,7 @@ const LOOK_AGAIN: Span = Span::from_secs(1);
 
 /// Whether the recipient of a message is taking its queue. Spec FLW-15.
 fn is_moving<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> bool {
-    let to = world
-        .delivery
-        .outbox
-        .get(idx)
-        .map(|message| message.contact);
+    let to = world.delivery.outbox.get(idx).map(delivery::Message::lane);
     let queue =
         to.and_then(|to| SendQueue::of(&mut world.delivery, &mut world.session.contacts, to));
     queue.is_some_and(|queue| queue.is_moving(&world.cx))

@@ -9,7 +9,7 @@ use crate::delivery::{Found, Purpose, Receipt, RetryCause};
 use crate::dispatch::World;
 use crate::dispatch::flow::{self, BACK};
 use crate::dispatch::send::Post;
-use crate::flow::SendQueue;
+use crate::flow::{Lane, SendQueue};
 use crate::identity::{Keys, PublicKey};
 use crate::open::notices;
 use crate::open::ring::Aim;
@@ -61,7 +61,7 @@ impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for notices::Store {
         on_gap_notice(world, receipt, pad);
         if pad == BACK {
             let (sender, now) = (receipt.contact.handle, world.cx.now);
-            if let Some(mut queue) = flow::queue(world, receipt.contact) {
+            if let Some(mut queue) = flow::queue(world, Lane::ordinary(receipt.contact)) {
                 queue.resume(now);
             }
             world
@@ -133,7 +133,7 @@ fn on_gap_notice<K, C>(world: &mut World<'_, K, C>, receipt: &Receipt, pad: &[u8
     let mut queue = SendQueue::of(
         &mut world.delivery,
         &mut world.session.contacts,
-        receipt.contact,
+        Lane::ordinary(receipt.contact),
     )?;
     queue.on_gap(&world.cx, Reference(*before), missing)
 }

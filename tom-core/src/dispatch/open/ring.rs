@@ -162,7 +162,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         // The first two session messages leave the introduction time to work.
         let counter = settled
             .session
-            .filter(|_| settled.purpose == Purpose::Application)
+            .filter(|_| settled.purpose != Purpose::Protocol)
             .map_or(0, |(_, n)| n);
         if counter > 1 && !ring.is_last_relay(&self.cx, at, dst) {
             find_shortcut(self, dst, 1);

@@ -48,6 +48,9 @@ impl Tables<'_> {
         // Session requests and candidates are useless to an offline node, unlike read receipts.
         let fleeting = message.purpose == Purpose::Protocol && message.class == Class::Control;
         let over = (cx.unix()).is_some_and(|unix| u64::from(message.expiry) <= unix);
+        if message.purpose.is_live() {
+            return Due::Done;
+        }
         if fleeting || over || self.keeps(message.id) {
             return Due::Done;
         }

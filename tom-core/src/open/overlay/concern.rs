@@ -129,6 +129,11 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     }
 
     fn command(host: &mut H, command: &Command<'_>) -> Option<Step> {
+        if let Command::Near(target, tag) = *command {
+            let (mut ring, cx, _) = host.ring()?;
+            ring.ask_near(cx, point(target), None, Requester::Members(tag));
+            return Some(Ok(None));
+        }
         let &Command::LookUp(handle) = command else {
             return None;
         };

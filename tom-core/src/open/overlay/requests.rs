@@ -2,7 +2,7 @@
 
 use super::Host;
 use super::exchange::{learn, learn_all};
-use crate::api::Role;
+use crate::api::{Event, Role};
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, OverlayJob};
@@ -105,11 +105,15 @@ pub(super) fn on_reply<'a>(
         Requester::Link(back) => {
             ring.send_wrapped(cx, back, RingFrameType::Reply, head, frame);
         }
-        Requester::Near | Requester::Long(_) => {
+        Requester::Near | Requester::Long(_) | Requester::Members(_) => {
             let kind = RingFrameType::from_code(ftype).ok_or(DropReason::UnknownFrame)?;
             let RingFrame::Members(members) = RingFrame::parse(kind, body)? else {
                 return Err(DropReason::UnknownFrame.into());
             };
+            if let Requester::Members(tag) = origin {
+                members.for_each(|(member, _)| cx.out.notify(Event::Near { tag, member }));
+                return Ok(None);
+            }
             for (key, locator) in members {
                 ring.note_hint(cx, at, key, locator);
             }

@@ -28,6 +28,8 @@ pub(crate) enum Requester {
     Find(Handle, u8),
     /// A node of release 0.1, which sent FIND with this nonce and handle.
     Bridge(LinkRef, u32, Handle),
+    /// The application, which wants to hear of members under this tag.
+    Members(u32),
     /// Custody.
     Mail,
     /// Nobody: the request has no reply.
@@ -38,7 +40,12 @@ impl Requester {
     const fn link(self) -> Option<LinkRef> {
         match self {
             Self::Link(at) | Self::Bridge(at, ..) => Some(at),
-            Self::Near | Self::Long(_) | Self::Find(..) | Self::Mail | Self::Notice => None,
+            Self::Near
+            | Self::Long(_)
+            | Self::Find(..)
+            | Self::Members(_)
+            | Self::Mail
+            | Self::Notice => None,
         }
     }
 }
@@ -142,7 +149,7 @@ impl Tables<'_> {
     }
 
     /// Sends NEAR, over the given link or else the best one.
-    pub(super) fn ask_near(
+    pub(crate) fn ask_near(
         &mut self,
         cx: &mut Context<'_>,
         target: u64,

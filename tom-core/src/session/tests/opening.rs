@@ -228,8 +228,17 @@ fn a_session_message_is_cut_nowhere() {
     for len in 0..sent.bytes.len() {
         let mut cut = sent.bytes[..len].to_vec();
         let (mut tables, _, me) = b.parts();
-        let decrypted =
-            tables.decrypt_data::<_, Tom1>(NOW, &me, &mut cut, &head, sid, n16, commit, true);
+        let decrypted = tables.decrypt_data::<_, Tom1>(
+            NOW,
+            &me,
+            &mut cut,
+            &head,
+            sid,
+            n16,
+            commit,
+            true,
+            |_, _, _| Ok(()),
+        );
         let reason = dropped(decrypted);
         if len < 29 + TAG_LEN {
             assert!(

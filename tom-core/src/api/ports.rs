@@ -1,0 +1,81 @@
+//! What `tom-engine` needs for ports. It is no part of the promised interface. Spec: ports.
+
+use crate::identity::PublicKey;
+use crate::wire::port::PortHeader;
+
+/// Decides who may write to which port. Its answers are inputs like any other. Spec PRT-6.
+pub trait Admission {
+    /// Judges an authenticated message. A message may be judged several times, and be a duplicate.
+    fn admit(&self, message: &Arriving<'_>) -> Admit;
+}
+
+/// A message that waits for admission.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Arriving<'a> {
+    /// Its sender.
+    pub from: &'a PublicKey,
+    /// Whether the application has written to that node.
+    pub is_friend: bool,
+    /// The default for BYTES.
+    pub header: PortHeader,
+    /// The application's bytes.
+    pub bytes: &'a [u8],
+}
+
+/// The answer of an [`Admission`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Admit {
+    /// It may enter the inbox.
+    Yes,
+    /// Its port has no room now.
+    Full,
+    /// Its port is closed to this sender.
+    Closed,
+}
+
+/// The unsettled messages for one port of one recipient.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct PortQueue {
+    /// Their number.
+    pub messages: u32,
+    /// The blocks that they take.
+    pub blocks: u32,
+    /// The last one written.
+    pub newest: Option<crate::wire::MessageId>,
+}
+
+#[cfg(feature = "open")]
+impl<S: crate::storage::Storage, K: crate::identity::Keys, C: crate::crypto::Suite>
+    crate::Node<S, K, C>
+{
+    /// What is under way to a named port. Spec PRT-8, PRT-9.
+    #[doc(hidden)]
+    pub fn port_queue(&mut self, to: &PublicKey, port: crate::wire::port::Port) -> PortQueue {
+        let world = self.world();
+        let contact = world.session.contacts.0.by_key(to.as_bytes());
+        let queue = contact.and_then(crate::flow::Outgoing::to);
+        let messages = queue
+            .into_iter()
+            .flat_map(|queue| queue.of_port(&world.delivery.outbox, port));
+        messages.fold(PortQueue::default(), |sum, message| PortQueue {
+            messages: sum.messages + 1,
+            blocks: sum.blocks + message.envelope.blocks(),
+            newest: sum.newest.or(Some(message.id)),
+        })
+    }
+
+    /// Whether a live message to this recipient would leave at once. Spec PRT-11.
+    #[doc(hidden)]
+    pub fn has_live_window(&mut self, to: &PublicKey) -> bool {
+        let mut world = self.world();
+        let Some(to) = world.session.contacts.find(to) else {
+            return true;
+        };
+        let lane = crate::flow::Lane::new(to, crate::delivery::Purpose::Live);
+        let queue =
+            crate::flow::SendQueue::of(&mut world.delivery, &mut world.session.contacts, lane);
+        queue.is_none_or(|queue| !queue.is_closed(true))
+    }
+}

@@ -1,0 +1,83 @@
+//! Whether a message may enter the inbox of a node with ports. Spec: ports, "Admission".
+
+use super::World;
+use crate::api::ports::{Admission, Admit, Arriving};
+use crate::context::Arrival;
+use crate::egress::Egress;
+use crate::error::DropReason;
+use crate::session::{ContactRef, Contacts};
+use crate::wire::port::{Port, PortContent, PortHeader};
+use crate::wire::{ContentHead, ContentKind, NackCode};
+use crate::{delivery, flow};
+
+#[inline(always)]
+pub(super) fn admission<'a, K, C>(world: &World<'a, K, C>) -> Option<&'a dyn Admission> {
+    *world.admission.get()?
+}
+
+/// `None`: it is no PORT, or the node has no ports.
+#[inline(always)]
+pub(super) fn parse<'b, K, C>(
+    world: &World<'_, K, C>,
+    content: &'b [u8],
+) -> Option<Result<PortContent<'b>, DropReason>> {
+    admission(world).and_then(|_| PortContent::parse(content))
+}
+
+/// How a content has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Carrier {
+    ZeroRtt,
+    Session { is_overtaken: bool },
+}
+
+/// The node's own notices always pass, and so does what is malformed: that is dropped later. Spec PRT-5, PRT-6, PRT-7.
+pub(super) fn admit(
+    admission: &dyn Admission,
+    (out, delivery, contacts): (&Egress<'_>, &delivery::Tables<'_>, &mut Contacts<'_>),
+    from: ContactRef,
+    content: &[u8],
+    carrier: Carrier,
+) -> Result<(), DropReason> {
+    let (header, bytes) = match (PortContent::parse(content), ContentHead::parse(content)) {
+        (Some(Ok(port)), _) => PortHeader::split(port.body).unwrap_or_default(),
+        (_, Ok((head, bytes))) if head.kind == ContentKind::Bytes => (PortHeader::default(), bytes),
+        _ => return Ok(()),
+    };
+    let contact = contacts.get(from).ok_or(DropReason::ContactsFull)?;
+    let arriving = Arriving {
+        from: &contact.key,
+        is_friend: contact.chosen,
+        header,
+        bytes,
+    };
+    let is_too_weak = header.has(PortHeader::SESSION) && carrier == Carrier::ZeroRtt;
+    let has_room = match admission.admit(&arriving) {
+        Admit::Closed => return Err(DropReason::UnknownContent),
+        _ if is_too_weak => return Err(DropReason::UnknownContent),
+        Admit::Full => false,
+        Admit::Yes if header.has(PortHeader::LIVE) => true,
+        Admit::Yes if header.port != Port::default() => {
+            flow::admits_on_port(out, delivery, contacts, from, content.len())
+        }
+        Admit::Yes => {
+            flow::admits_incoming(out, delivery, contacts, from, content.len())
+                || carrier == Carrier::Session { is_overtaken: true }
+                    && flow::admits_overtaken(out, delivery, content.len())
+        }
+    };
+    if has_room && header.has(PortHeader::QUIET) {
+        flow::set_quiet(contacts, from, true);
+    }
+    has_room.then_some(()).ok_or(DropReason::InboxFull)
+}
+
+/// Answers a copy that was not admitted. TAKEN keeps its sender from blaming the link.
+#[inline]
+pub(super) fn refuse<K, C>(world: &mut World<'_, K, C>, arrival: Arrival, reason: DropReason) {
+    if reason == DropReason::InboxFull {
+        world.cx.nack(arrival, NackCode::Full, 0);
+    } else if cfg!(feature = "heap") && reason == DropReason::UnknownContent {
+        world.cx.send_taken(arrival.link, arrival.reference);
+    }
+}
