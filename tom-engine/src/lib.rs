@@ -59,6 +59,8 @@ mod spool;
 mod testing;
 #[cfg(test)]
 mod tests;
+#[doc(hidden)]
+pub mod wire;
 
 pub use engine::{
     Backlog, Config, Engine, Message, Output, Recorder, StoreKey, Tamperer, Transmit,
