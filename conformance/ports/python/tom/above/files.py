@@ -10,7 +10,6 @@ from .strict import exactly, left, require, rest, text
 
 FILE, EXECUTABLE, FOLDER = KINDS = range(3)
 OFFER, DONE, CANCEL = TYPES = range(1, 4)
-WHYS = range(3)
 LONGEST_MANIFEST, LONGEST_PATH, LONGEST_COMPONENT, MOST_BYTES = 4_194_304, 1_024, 255, 2**44
 
 _FORBIDDEN = re.compile("[/\\\\\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
@@ -87,7 +86,7 @@ def parse_notice(data: bytes) -> Notice:
         if ntype == DONE:
             return Done(transfer)
         if ntype == CANCEL:
-            return Cancel(transfer, reader.one_of(WHYS))
+            return Cancel(transfer, reader.number(1))
         offer = Offer(transfer, reader.take(32), reader.number(8), reader.number(4), reader.number(4), text(rest(reader)))
         _check_component(offer.name)
         require(1 <= offer.manifest <= LONGEST_MANIFEST and offer.manifest <= offer.size <= MOST_BYTES, "the sizes of an offer")
