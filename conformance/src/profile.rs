@@ -135,9 +135,19 @@ pub enum Extension {
     Roles,
     /// The frames of encounters.
     Encounters,
+    /// The codecs of ports, streams, services and files.
+    Ports,
 }
 
 impl Extension {
+    pub(crate) const ALL: [Self; 5] = [
+        Self::Traversal,
+        Self::Ring,
+        Self::Roles,
+        Self::Encounters,
+        Self::Ports,
+    ];
+
     /// Its name.
     #[must_use]
     pub const fn name(self) -> &'static str {
@@ -146,13 +156,12 @@ impl Extension {
             Self::Ring => "ring",
             Self::Roles => "roles",
             Self::Encounters => "encounters",
+            Self::Ports => "ports",
         }
     }
 
     fn named(name: &str) -> Option<Self> {
-        [Self::Traversal, Self::Ring, Self::Roles, Self::Encounters]
-            .into_iter()
-            .find(|it| it.name() == name)
+        Self::ALL.into_iter().find(|it| it.name() == name)
     }
 
     /// The extension of a case with this `specRef`.
@@ -161,6 +170,7 @@ impl Extension {
         match spec_ref.split_once(".md")?.0 {
             "bridge" => Some(Self::Ring),
             "accounts" | "presence" | "audits" => Some(Self::Roles),
+            "streams" | "services" | "files" => Some(Self::Ports),
             chapter => Self::named(chapter),
         }
     }
@@ -194,7 +204,10 @@ impl FromStr for Selection {
         let wanted = format!("{}@{version}", Vec::from_iter(older).join("+")).parse();
         Ok(Self {
             wanted: wanted.map_err(|why: String| {
-                why.replace("custody", "custody, traversal, ring, roles, encounters")
+                why.replace(
+                    "custody",
+                    "custody, traversal, ring, roles, encounters, ports",
+                )
             })?,
             extensions: names.split('+').filter_map(Extension::named).collect(),
         })

@@ -177,14 +177,7 @@ fn first_failure(port: &str, (files, transcripts): &Loaded) -> Result<Option<Str
     let all = "full+stream+open+custody+radio".parse();
     let mut plan = Plan::new(port, all.map_err(anyhow::Error::msg)?);
     plan.first = true;
-    let extensions = [
-        Extension::Traversal,
-        Extension::Ring,
-        Extension::Roles,
-        Extension::Encounters,
-    ]
-    .into();
-    let results = play(&plan, &extensions, files, transcripts)?;
+    let results = play(&plan, &Extension::ALL.into(), files, transcripts)?;
     let mut cases = results.cases.into_iter();
     let failed = cases.find(|case| case.status == Status::Fail);
     Ok(failed.map(|case| case.case))
@@ -235,7 +228,21 @@ fn copy(home: &Path, tree: &Path) -> Result<()> {
         }
     }
     std::fs::write(core, table.to_string())?;
-    Ok(())
+    without_engine(&tree.join("conformance/ports/rust/Cargo.toml"))
+}
+
+/// Takes the feature `engine` out of the port's manifest, or each mutant would compile the engine too.
+/// Switching it off is not enough: cargo reads the manifests of optional dependencies.
+fn without_engine(manifest: &Path) -> Result<()> {
+    let mut table: toml::Table = toml::from_str(&files::read(manifest)?)?;
+    table.remove("features");
+    let dependencies = table
+        .get_mut("dependencies")
+        .and_then(|it| it.as_table_mut());
+    dependencies
+        .context("the port has no dependencies")?
+        .remove("tom-engine");
+    Ok(std::fs::write(manifest, table.to_string())?)
 }
 
 fn folder(from: &Path, to: &Path) -> Result<()> {

@@ -26,6 +26,7 @@ mod hand;
 mod keys;
 mod oneshot;
 mod open;
+mod ports;
 mod prekeys;
 mod radio;
 mod ring;
@@ -73,6 +74,7 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("roles", "accounts, presence and audits", roles::cases),
     ("radio", "the radio mesh", radio::cases),
     ("encounters", "encounters", encounters::cases),
+    ("ports", "ports, streams, services and files", ports::cases),
 ];
 
 /// Generates all vector files, each with its name.

@@ -39,3 +39,14 @@ fn traversal_is_named_like_any_other_add_on() {
     let unknown = "leaf+tcp".parse::<Selection>();
     assert!(unknown.is_err_and(|why| why.contains("traversal")));
 }
+
+#[test]
+fn ports_has_the_cases_of_four_chapters() {
+    for chapter in ["ports", "streams", "services", "files"] {
+        let extension = Extension::of(&format!("{chapter}.md#frames"));
+        assert_eq!(extension, Some(Extension::Ports), "{chapter}");
+    }
+    let both: Selection = "codec+ports+stream".parse().expect("two add-ons");
+    assert_eq!(both.extensions, [Extension::Ports].into());
+    assert_eq!(both.wanted.addons, [Addon::Stream].into());
+}

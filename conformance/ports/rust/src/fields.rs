@@ -4,6 +4,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use serde_json::{Map, Value, json};
 use tom_core::error::DropReason;
+use tom_core::wire::port::{PortContent, PortHeader};
 use tom_core::wire::{
     Body, Candidate, Candidates, Content, ContentBody, Envelope, Frame, Frames, References,
     RespPayload, SealPayload, Terms, message_id,
@@ -100,6 +101,23 @@ pub(crate) fn content(bytes: &[u8]) -> Result<Value, DropReason> {
         ContentBody::Candidates(list) => json!({ "candidates": candidates(list) }),
     };
     Ok(joined(head, body))
+}
+
+pub(crate) fn port_content(bytes: &[u8]) -> Result<Value, DropReason> {
+    let Some(content) = PortContent::parse(bytes).transpose()? else {
+        // The fixed part is checked before the type. Spec CNT-1.
+        return Content::parse(bytes).and(Err(DropReason::UnknownContent));
+    };
+    let header = content.header;
+    Ok(json!({
+        "asksAck": content.asks_ack,
+        "orig": content.orig.map(|orig| hex(&orig.0)),
+        "live": header.has(PortHeader::LIVE),
+        "quiet": header.has(PortHeader::QUIET),
+        "session": header.has(PortHeader::SESSION),
+        "port": hex(&header.port.0),
+        "bytes": hex(&content.body[PortHeader::LEN..]),
+    }))
 }
 
 fn terms(terms: Terms) -> Value {

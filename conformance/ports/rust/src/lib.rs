@@ -87,7 +87,7 @@ impl Port {
                 "version": env!("CARGO_PKG_VERSION"),
                 "language": "Rust",
                 "spec": "0.1",
-                "profiles": ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles", "radio", "encounters"],
+                "profiles": profiles(),
             })),
             "inspect" if ask.text("what")? == "node" => Ok(json!({ "is": self.seat()?.tables() })),
             "inspect" => Ok(json!({ "is": inspect::inspect(ask)? })),
@@ -108,6 +108,13 @@ impl Port {
             other => Err(Not::Unclear(format!("there is no `{other}`"))),
         }
     }
+}
+
+/// The profiles and add-ons that it claims.
+fn profiles() -> Vec<&'static str> {
+    let of_core = "codec leaf relay full stream open custody traversal ring roles radio encounters";
+    let of_engine = cfg!(feature = "engine").then_some("ports");
+    of_core.split(' ').chain(of_engine).collect()
 }
 
 /// The name of the field that contains byte `at` of an envelope or datagram. `None` if the bytes

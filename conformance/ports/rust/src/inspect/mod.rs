@@ -11,6 +11,7 @@
 //! | `ring.rs` | its ring |
 //! | `roles.rs` | accounts, presence and audits |
 //! | `encounters.rs` | the frames of encounters |
+//! | `ports.rs` | names, streams, grants, the directory and files; needs the feature `engine` |
 
 mod custody;
 mod encounters;
@@ -18,6 +19,8 @@ mod gossip;
 mod keys;
 mod oneshot;
 mod open;
+#[cfg(feature = "engine")]
+mod ports;
 mod ring;
 mod roles;
 mod session;
@@ -37,6 +40,7 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
     match ask.text("what")? {
         "envelope" => read(fields::envelope),
         "content" => read(fields::content),
+        "portContent" => read(fields::port_content),
         "sealPayload" => read(fields::seal_payload),
         "respPayload" => read(fields::resp_payload),
         "datagram" => Ok(fields::datagram(&ask.bytes("bytes")?)),
@@ -71,7 +75,10 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
         "answered" => oneshot::answered(*ask),
         "data" => session::data(*ask),
         "openData" => session::open_data(*ask),
-        _ => Err(unclear("what", "is nothing of the book's")),
+        #[cfg(feature = "engine")]
+        _ => ports::inspect(*ask),
+        #[cfg(not(feature = "engine"))]
+        _ => Err(Not::Unsupported("it is built without the engine")),
     }
 }
 

@@ -1,0 +1,58 @@
+//! The add-on `ports`. Layouts and hashes are written out here, without the engine's codecs.
+
+mod content;
+mod directory;
+mod grants;
+mod manifests;
+mod names;
+mod notices;
+mod streams;
+mod tree;
+
+use anyhow::Result;
+
+use super::frames::Layout;
+use super::sheet::Sheet;
+use crate::craft::*;
+
+/// The neutral point: a key of small order.
+const WEAK_KEY: [u8; 32] = key_of(1);
+/// No point of the curve has this y.
+const NO_POINT: [u8; 32] = key_of(2);
+
+const fn key_of(y: u8) -> [u8; 32] {
+    let mut key = [0; 32];
+    key[0] = y;
+    key
+}
+
+pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
+    names::cases(sheet)?;
+    content::cases(sheet)?;
+    streams::cases(sheet)?;
+    grants::cases(sheet)?;
+    directory::cases(sheet)?;
+    manifests::cases(sheet)?;
+    tree::cases(sheet)?;
+    notices::cases(sheet)
+}
+
+/// Bytes that have these fields.
+fn good(sheet: &mut Sheet, comment: &str, flag: &str, (bytes, fields): Layout) -> Result<()> {
+    sheet.valid(comment, flag, of(&bytes), fields)
+}
+
+/// Bytes that are ignored or refused. Each case has one fault, so that no other check hides it.
+fn bad(sheet: &mut Sheet, comment: &str, flag: &str, bytes: &[u8]) -> Result<()> {
+    sheet.refused(comment, flag, of(bytes))
+}
+
+fn cut(sheet: &mut Sheet, name: &str, bytes: &[u8]) -> Result<()> {
+    let comment = format!("{name} without its last byte");
+    bad(sheet, &comment, "Cut", &bytes[..bytes.len() - 1])
+}
+
+fn trailing(sheet: &mut Sheet, name: &str, bytes: &[u8]) -> Result<()> {
+    let comment = format!("{name} and a byte more");
+    bad(sheet, &comment, "Trailing", &cat![bytes, [0]])
+}
