@@ -9,16 +9,22 @@
 //! * `cargo run --features tools --bin seed` writes the generated part of the corpora again, the same each time.
 
 pub mod decode;
+pub mod directory_frame;
 pub mod engine;
+pub mod file_notice;
 pub mod framing;
+pub mod grant;
 pub mod invite;
 pub mod kiss;
+pub mod manifest;
 pub mod node_sequence;
 pub mod noise_link;
+pub mod port_content;
 pub mod radio_mesh;
 pub mod round_trip;
 pub mod scenario;
 pub mod session_windows;
+pub mod stream_frame;
 // Here and not in a folder of tests: the engines link no other test binary of this crate.
 #[cfg(test)]
 mod targets;
@@ -106,7 +112,50 @@ pub const TARGETS: &[Target] = &[
         goal: "scenarios and lists of events read",
         seeds: scenario::seeds,
     },
+    Target {
+        name: "port_content",
+        run: port_content::run,
+        goal: "contents read",
+        seeds: port_content::seeds,
+    },
+    Target {
+        name: "stream_frame",
+        run: stream_frame::run,
+        goal: "frames read",
+        seeds: stream_frame::seeds,
+    },
+    Target {
+        name: "grant",
+        run: grant::run,
+        goal: "grants read or signed",
+        seeds: grant::seeds,
+    },
+    Target {
+        name: "directory_frame",
+        run: directory_frame::run,
+        goal: "frames read",
+        seeds: directory_frame::seeds,
+    },
+    Target {
+        name: "manifest",
+        run: manifest::run,
+        goal: "entries read",
+        seeds: manifest::seeds,
+    },
+    Target {
+        name: "file_notice",
+        run: file_notice::run,
+        goal: "notices read",
+        seeds: file_notice::seeds,
+    },
 ];
+
+/// A corpus of these files.
+fn named<const N: usize>(files: [(&str, &[u8]); N]) -> Vec<(String, Vec<u8>)> {
+    files
+        .map(|(name, bytes)| (name.into(), bytes.into()))
+        .into()
+}
 
 /// Bytes read one after the other, zeros behind their end.
 pub struct Reader<'a>(pub &'a [u8]);

@@ -25,5 +25,11 @@ targets!(
     framing,
     invite,
     engine,
-    scenario
+    scenario,
+    port_content,
+    stream_frame,
+    grant,
+    directory_frame,
+    manifest,
+    file_notice
 );
