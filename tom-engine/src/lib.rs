@@ -38,6 +38,9 @@
 //! | `api/` | requests, replies and events, and how each request is carried out |
 //! | `order/` | one sender's messages reach the application in the order of writing |
 //! | `spool/` | messages that wait in the driver's store while the core is full |
+//! | `ports/` | several applications on one node, who may write to them, and live messages |
+//! | `streams/`, `services/`, `directory/`, `files/` | what two ends do above messages |
+//! | `wire/` | their layouts |
 //! | `links/` | the table of links, dials, the fallback to TCP, and links that the driver feeds: QUIC, streams, a radio |
 //! | `noise/` | the Noise link over packets and streams |
 //! | `join/`, `invite/` | finding the first link, and friends |
@@ -48,13 +51,18 @@ extern crate alloc;
 
 pub mod address;
 pub mod api;
+mod directory;
 mod engine;
+mod files;
 mod invite;
 mod join;
 mod links;
 pub mod noise;
 mod order;
+mod ports;
+mod services;
 mod spool;
+mod streams;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]
@@ -66,7 +74,9 @@ pub use engine::{
     Backlog, Config, Engine, Message, Output, Recorder, StoreKey, Tamperer, Transmit,
     TransportConfig,
 };
+pub use files::{FileAnswer, FileError, FileJob, FileKind, FileStep, Found};
 pub use invite::{Invite, InviteError, ParsePeerError, Peer, PeerError};
 pub use join::{Contacts, JoinConfig};
 pub use links::{Link, LinkEvent, TcpFallback, TransportKind};
+pub use ports::Port;
 pub use spool::SpoolLimits;

@@ -5,7 +5,7 @@ use crate::api::ports::{Admission, Admit, Arriving};
 use crate::context::Arrival;
 use crate::egress::Egress;
 use crate::error::DropReason;
-use crate::session::{ContactRef, Contacts};
+use crate::session::{ContactRef, Contacts, Decrypted};
 use crate::wire::port::{Port, PortContent, PortHeader};
 use crate::wire::{ContentHead, ContentKind, NackCode};
 use crate::{delivery, flow};
@@ -70,6 +70,28 @@ pub(super) fn admit(
         flow::set_quiet(contacts, from, true);
     }
     has_room.then_some(()).ok_or(DropReason::InboxFull)
+}
+
+#[inline(always)]
+pub(super) fn admit_zero_rtt<K, C>(
+    world: &mut World<'_, K, C>,
+    arrival: Arrival,
+    decrypted: &Decrypted,
+    bytes: &[u8],
+) -> Result<(), DropReason> {
+    let Some((admission, content)) = admission(world).zip(bytes.get(decrypted.content.clone()))
+    else {
+        return Ok(());
+    };
+    let tables = (&world.cx.out, &world.delivery, &mut world.session.contacts);
+    admit(
+        admission,
+        tables,
+        decrypted.contact,
+        content,
+        Carrier::ZeroRtt,
+    )
+    .inspect_err(|reason| refuse(world, arrival, *reason))
 }
 
 /// Answers a copy that was not admitted. TAKEN keeps its sender from blaming the link.

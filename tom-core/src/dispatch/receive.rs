@@ -99,19 +99,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.cx.nack(arrival, NackCode::Full, 0);
             return Err(DropReason::OpenedFull.into());
         }
-        if let Some((admission, content)) =
-            ports::admission(self).zip(bytes.get(decrypted.content.clone()))
-        {
-            let tables = (&self.cx.out, &self.delivery, &mut self.session.contacts);
-            ports::admit(
-                admission,
-                tables,
-                decrypted.contact,
-                content,
-                Carrier::ZeroRtt,
-            )
-            .inspect_err(|reason| ports::refuse(self, arrival, *reason))?;
-        }
+        ports::admit_zero_rtt(self, arrival, &decrypted, bytes)?;
         let content = self.content(bytes, &decrypted.content);
         let parsed = content.as_ref().ok().copied();
         let receipt = Receipt {

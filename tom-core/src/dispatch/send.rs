@@ -149,11 +149,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             swap_with_bytes(&mut self.cx.scratch);
         }
         if post.purpose != Purpose::Protocol {
-            flow::set_quiet(
-                &mut self.session.contacts,
-                contact,
-                port.has(PortHeader::QUIET),
-            );
+            let is_quiet = port.has(PortHeader::QUIET);
+            flow::set_quiet(&mut self.session.contacts, contact, is_quiet);
         }
         let request = SealRequest {
             contact,

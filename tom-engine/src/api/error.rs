@@ -45,6 +45,15 @@ pub enum RequestError {
         /// Their payloads together.
         bytes: u64,
     },
+    /// Another application has a service of this name.
+    #[error("`{0}` is served here already; end that, or choose another name")]
+    PortTaken(String),
+    /// No provider has admitted a stream. The text says why.
+    #[error("cannot connect: {0}")]
+    NotConnected(String),
+    /// A stream has ended early. The text says why.
+    #[error("the stream was reset: {0}")]
+    Reset(String),
 }
 
 impl RequestError {

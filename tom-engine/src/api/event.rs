@@ -8,7 +8,7 @@ use tom_core::invariant::Bug;
 use tom_core::wire::MessageId;
 
 use super::reply::Relay;
-use super::{Address, Id, Role, State};
+use super::{Address, Hex, Id, Role, State, TransferState};
 
 /// Something that happened. In JSON it is an object with its name in the field `event`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -132,6 +132,18 @@ pub enum Event {
         #[serde(skip)]
         bug: Bug,
     },
+    /// A file has been offered, or a transfer has another state. `transfers` has the rest.
+    #[non_exhaustive]
+    Transfer {
+        /// Its id.
+        id: Hex,
+        /// The other end.
+        peer: Address,
+        /// This node sends it.
+        outgoing: bool,
+        /// The state.
+        state: TransferState,
+    },
     /// The driver cannot write its store. Messages wait.
     StoreFails,
     /// The driver can write its store again.
@@ -205,6 +217,7 @@ impl Event {
             | Self::Traced { .. }
             | Self::NotKept { .. }
             | Self::Late { .. }
+            | Self::Transfer { .. }
             | Self::StoreFails
             | Self::StoreWorks
             | Self::Missed { .. } => return None,

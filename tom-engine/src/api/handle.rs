@@ -12,7 +12,7 @@ use tom_core::wire::Handle;
 use super::anchors::Anchors;
 use super::{Reply, Request, RequestError, RequestId, reply, request};
 use crate::links::Purpose;
-use crate::{Engine, Invite, Output, Peer};
+use crate::{Engine, Invite, Output, Peer, Port};
 
 /// How long a `dial` with `retry` waits for a link.
 const RETRY_PATIENCE: Span = Span::from_secs(5);
@@ -66,6 +66,9 @@ impl<K: Keys> Engine<K> {
     /// a reply may still come.
     pub fn cancel(&mut self, id: RequestId) {
         self.requests.anchors.cancel(id);
+        if crate::ports::HAS_STREAMS {
+            self.cancel_above(id);
+        }
         self.requests
             .retry_dials
             .retain(|(waiting, _, _)| *waiting != id);
@@ -104,6 +107,10 @@ impl<K: Keys> Engine<K> {
         Ok(id)
     }
 
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "`handle_above` has the others"
+    )]
     fn handle(&mut self, id: RequestId, request: Request) -> Handled {
         Ok(Some(match request {
             Request::Submit(request) => self.submit(&request)?,
@@ -155,6 +162,7 @@ impl<K: Keys> Engine<K> {
             Request::Dial(request) => return self.dial_on_request(id, &request).map(|()| None),
             Request::Anchor(request) => return self.read_anchor(id, &request).map(|()| None),
             Request::SetAnchor(request) => return self.set_anchor(id, request).map(|()| None),
+            other => return self.handle_above(id, other),
         }))
     }
 
@@ -167,7 +175,13 @@ impl<K: Keys> Engine<K> {
         let message = Outgoing::new(request.to.0, &request.hex.0)
             .lifetime(lifetime)
             .trace(request.trace);
-        let sent = self.send(self.now, message);
+        let port = request
+            .port
+            .as_deref()
+            .map(Port::named)
+            .transpose()?
+            .unwrap_or_default();
+        let sent = self.send_on(self.now, port, request.quiet, message);
         let stalled = || self.stalled_queue(self.now, &request.to.0);
         let id = sent
             .map_err(|refusal| {
@@ -239,7 +253,7 @@ impl<K: Keys> Engine<K> {
         self.continue_anchors();
     }
 
-    pub(super) fn reply(&mut self, id: RequestId, result: Result<Reply, RequestError>) {
+    pub(crate) fn reply(&mut self, id: RequestId, result: Result<Reply, RequestError>) {
         self.outputs.push_back(Output::Reply { id, result });
     }
 

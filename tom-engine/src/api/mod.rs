@@ -6,6 +6,7 @@
 //!
 //! Later releases add requests, fields, events and values such as states. Ignore what you do not know.
 
+mod above;
 mod anchors;
 mod error;
 mod event;
@@ -17,6 +18,7 @@ mod schema;
 mod status;
 mod values;
 
+pub use above::{Outcome, TransferState};
 pub use error::RequestError;
 pub use event::Event;
 pub(crate) use handle::Requests;

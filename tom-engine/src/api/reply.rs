@@ -10,6 +10,9 @@ use tom_core::report::{AnchorReport, MessagePath, PeerInfo};
 use tom_core::time::Span;
 use tom_core::wire::TraceEntry;
 
+pub use super::above::{
+    Accepted, Called, Chunk, Connected, Granted, OpenedPort, Provider, Served, Transfer,
+};
 pub use super::status::{
     Counters, DropCount, LinkStatus, Network, Queue, Queues, Score, Status, Table, VitalSigns,
 };
@@ -52,6 +55,46 @@ pub enum Reply {
     Joining(Joining),
     /// To `anchor` and `set_anchor`.
     Anchor(Box<Anchor>),
+    /// To `open_port`.
+    OpenedPort(OpenedPort),
+    /// To `ports`.
+    Ports(Vec<OpenedPort>),
+    /// To `blocked`.
+    Blocked(Vec<Address>),
+    /// To `services`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Services(Vec<Served>),
+    /// To `accept`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Accepted(Accepted),
+    /// To `connect`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Connected(Connected),
+    /// To `call`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Called(Called),
+    /// To `stream_read`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Chunk(Chunk),
+    /// To `find`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Providers(Vec<Provider>),
+    /// To `grant`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Granted(Granted),
+    /// To `grants`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Grants(Vec<Granted>),
+    /// To `send_file`, `get_file` and `cancel_transfer`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Transfer(Box<Transfer>),
+    /// To `transfers`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Transfers(Vec<Transfer>),
+}
+
+impl Reply {
+    pub(crate) const OK: Self = Self::Done(Done { ok: true });
 }
 
 replies! {

@@ -8,10 +8,11 @@ use serde::{Deserialize, Serialize};
 use super::{Address, Hex, Id, ReceivedId};
 
 /// Declares each request: its name, its type, its reply, its required fields, and its optional ones in brackets.
+/// A router's build does not know those marked `[skip]`.
 macro_rules! requests {
     ($(
         #[doc = $doc:literal]
-        $name:literal $request:ident -> $reply:ty {
+        $([$on_router:ident])? $name:literal $request:ident -> $reply:ty {
             $(#[doc = $field_doc:literal] $field:ident: $type:ty,)*
             $([#[doc = $optional_doc:literal] $optional:ident: $optional_type:ty],)*
         }
@@ -21,7 +22,7 @@ macro_rules! requests {
         #[serde(tag = "do")]
         #[non_exhaustive]
         pub enum Request {
-            $(#[doc = $doc] #[serde(rename = $name)] $request($request),)*
+            $(#[doc = $doc] #[serde(rename = $name)] $(#[cfg_attr(tom_router, serde($on_router))])? $request($request),)*
         }
 
         /// The name of each request, with the schemas of its fields and of its reply.
@@ -81,6 +82,8 @@ requests! {
         hex: Hex,
         [/** The lifetime in seconds, from 1 to 86,100, which is the default. */ life_s: Option<u64>],
         [/** Asks relays to name themselves. `path` shows them once the message is proven. */ trace: bool],
+        [/** The name of the recipient's port. It has to be open, and a node of release 0.2 has none. */ port: Option<String>],
+        [/** Neither end tells the other its addresses. A node of release 0.2 drops such a message. */ quiet: bool],
     }
     /// Sends a read receipt.
     "read" Read -> reply::Done {
@@ -146,4 +149,151 @@ requests! {
         hex: Hex,
         [/** Answers as soon as it is signed, without reading it back. */ unconfirmed: bool],
     }
+    /// Opens a port for messages, or changes who may write to it. It stays open across restarts.
+    "open_port" OpenPort -> reply::OpenedPort {
+        /// Its name, such as `org.example.chat`.
+        port: String,
+        [/** Who may write to it. */ allow: Vec<Address>],
+        [/** Everybody may. */ public: bool],
+    }
+    /// Closes a port. Messages that have arrived can still be read.
+    "close_port" ClosePort -> reply::Done {
+        /// Its name.
+        port: String,
+    }
+    /// Lists the open ports.
+    "ports" Ports -> Vec<reply::OpenedPort> {}
+    /// Closes every port and service to an address. Its messages get no proof, and it is not told.
+    "block" Block -> reply::Done {
+        /// The address.
+        address: Address,
+    }
+    /// Lifts a block. Messages that have not expired may then arrive.
+    "unblock" Unblock -> reply::Done {
+        /// The address.
+        address: Address,
+    }
+    /// Lists the blocked addresses.
+    "blocked" Blocked -> Vec<Address> {}
+    /// Takes streams and calls under a name. Only this node, those allowed and holders of grants get in.
+    [skip] "serve" Serve -> reply::Done {
+        /// `NAME`, or `NAME@ADDRESS` if that address's grants count too.
+        service: String,
+        [/** Who may use it. */ allow: Vec<Address>],
+        [/** Everybody may. */ public: bool],
+        [/** Enters it in the directory. */ list: bool],
+        [/** What to find it by there. */ tags: Vec<String>],
+        [/** The owner's grant with right 31, to list another's name. */ grant: Option<Hex>],
+        [/** Makes it a tool of `tom mcp`, and says what it does. */ description: Option<String>],
+        [/** That tool's JSON Schema, as text. */ input_schema: Option<String>],
+    }
+    /// Ends a service. Streams that were accepted go on.
+    [skip] "unserve" Unserve -> reply::Done {
+        /// Its name.
+        service: String,
+    }
+    /// Lists this node's services.
+    [skip] "services" Services -> Vec<reply::Served> {}
+    /// Waits for the next stream or call of a service.
+    [skip] "accept" Accept -> reply::Accepted {
+        /// Its name.
+        service: String,
+    }
+    /// Answers a call, and closes its stream.
+    [skip] "reply" ReplyTo -> reply::Done {
+        /// The call.
+        stream: u64,
+        /// At most 120,000 bytes.
+        hex: Hex,
+    }
+    /// Opens a stream to a service.
+    [skip] "connect" Connect -> reply::Connected {
+        /// `NAME` or `NAME@ADDRESS`
+        service: String,
+        [/** The providers, in the order of trying. Default: those in the directory. */ to: Vec<Address>],
+        [/** What those must all have. */ tags: Vec<String>],
+        [/** What lets this node in. */ grant: Option<Hex>],
+        [/** Default: 10,000. */ deadline_ms: Option<u32>],
+    }
+    /// Sends a request to a service, and waits for the outcome.
+    [skip] "call" Call -> reply::Called {
+        /// `NAME` or `NAME@ADDRESS`
+        service: String,
+        /// At most 120,000 bytes.
+        hex: Hex,
+        [/** The providers, in the order of trying. Default: those in the directory. */ to: Vec<Address>],
+        [/** What those must all have. */ tags: Vec<String>],
+        [/** What lets this node in. */ grant: Option<Hex>],
+        [/** Default: 10,000. */ deadline_ms: Option<u32>],
+        [/** It may run more than once, so a silent provider can be replaced. */ idempotent: bool],
+    }
+    /// Waits for bytes of a stream, or for its end.
+    [skip] "stream_read" StreamRead -> reply::Chunk {
+        /// The stream.
+        stream: u64,
+    }
+    /// Writes to a stream, and waits until there is room for more.
+    [skip] "stream_write" StreamWrite -> reply::Done {
+        /// The stream.
+        stream: u64,
+        /// At most 120,000 bytes.
+        hex: Hex,
+        [/** These are the last. */ end: bool],
+    }
+    /// Waits until the other application has read up to the end. Nothing else proves that.
+    [skip] "stream_wait" StreamWait -> reply::Done {
+        /// The stream.
+        stream: u64,
+    }
+    /// Lets go of a stream. If its end was written, all of it still leaves. Otherwise it is reset.
+    [skip] "stream_close" StreamClose -> reply::Done {
+        /// The stream.
+        stream: u64,
+    }
+    /// Finds providers in the directory. Anybody can offer a name without an owner.
+    [skip] "find" Find -> Vec<reply::Provider> {
+        /// `NAME` or `NAME@ADDRESS`
+        service: String,
+        [/** What they must all have. */ tags: Vec<String>],
+    }
+    /// Signs a right to use a service. It is of no use to anybody but its holder.
+    [skip] "grant" Grant -> reply::Granted {
+        /// Who gets it.
+        holder: Address,
+        /// The service's name.
+        service: String,
+        [/** Bits that the service gives a meaning. Default: all but 31, which allows listing. */ rights: Option<u32>],
+        [/** Default: a day. At most 30. */ life_s: Option<u64>],
+        [/** How often it may be passed on, up to 3. */ depth: u8],
+        [/** A grant that this node holds, to pass on. */ parent: Option<Hex>],
+    }
+    /// Lists the valid grants that this node has signed.
+    [skip] "grants" Grants -> Vec<reply::Granted> {}
+    /// Revokes a grant that this node has signed, and all made from it. Another provider honours it until its message arrives.
+    [skip] "revoke" Revoke -> reply::Done {
+        /// The grant.
+        grant: Hex,
+        [/** Whom to tell, besides its issuer. */ providers: Vec<Address>],
+    }
+    /// Offers a file or a folder. The node serves it, across restarts, until it has arrived or has rested for a day.
+    [skip] "send_file" SendFile -> reply::Transfer {
+        /// The recipient.
+        to: Address,
+        /// Its whole path.
+        path: String,
+    }
+    /// Accepts an offer, or resumes a transfer that has failed. It writes over nothing.
+    [skip] "get_file" GetFile -> reply::Transfer {
+        /// Its id.
+        transfer: Hex,
+        /// The whole path of an existing folder.
+        into: String,
+    }
+    /// Declines an offer, or ends a transfer.
+    [skip] "cancel_transfer" CancelTransfer -> reply::Transfer {
+        /// Its id.
+        transfer: Hex,
+    }
+    /// Lists offers and transfers, the one that has rested longest first.
+    [skip] "transfers" Transfers -> Vec<reply::Transfer> {}
 }

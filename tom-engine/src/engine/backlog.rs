@@ -11,7 +11,7 @@ use tom_core::identity::PublicKey;
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct Backlog<T> {
-    queues: Vec<(PublicKey, VecDeque<T>)>,
+    queues: Vec<((PublicKey, crate::Port), VecDeque<T>)>,
     is_awaited: fn(&T) -> bool,
 }
 
@@ -26,6 +26,11 @@ impl<T> Backlog<T> {
 
     /// Appends a call.
     pub fn push(&mut self, to: PublicKey, call: T) {
+        self.push_on((to, crate::Port::default()), call);
+    }
+
+    /// Appends a call for one of a recipient's ports.
+    pub fn push_on(&mut self, to: (PublicKey, crate::Port), call: T) {
         let Some((_, queue)) = self.queues.iter_mut().find(|(key, _)| *key == to) else {
             return self.queues.push((to, [call].into()));
         };

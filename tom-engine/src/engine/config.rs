@@ -32,6 +32,10 @@ pub struct Config {
     /// How much may wait in a durable node's store when the core is full. The driver then has to answer
     /// [`Output::Load`](crate::Output::Load). Default: nothing.
     pub spool: Option<SpoolLimits>,
+    /// Whether the node has ports, and with them streams and services. Without, it treats them as release 0.2 does.
+    pub ports: bool,
+    /// Whether the driver answers [`Output::File`](crate::Output::File). If not, offers of files find a closed port.
+    pub files: bool,
 }
 
 impl Default for Config {
@@ -47,6 +51,8 @@ impl Default for Config {
             proof_waits_for_store: false,
             numbers_messages: true,
             spool: None,
+            ports: true,
+            files: false,
         }
     }
 }

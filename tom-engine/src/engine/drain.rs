@@ -6,10 +6,12 @@ use core::net::SocketAddr;
 use tom_core::api::{self as core_api, Incoming};
 use tom_core::identity::Keys;
 use tom_core::time::{Span, UnixTime};
+use tom_core::wire::port::PortHeader;
 use tom_core::wire::{Candidates, Trace};
 
 use super::{Engine, Message, Output};
 use crate::api::{Event, Id};
+use crate::ports::{HAS_STREAMS, Port};
 
 impl<K: Keys> Engine<K> {
     /// The next thing to do. Call it until it returns `None`, and then send the [packets](Self::packets).
@@ -22,7 +24,8 @@ impl<K: Keys> Engine<K> {
                 || self.take_noise_events()
                 || self.take_redelivered()
                 || self.take_core_output()
-                || self.move_spooled())
+                || self.move_spooled()
+                || self.work_above())
             {
                 return None;
             }
@@ -88,9 +91,18 @@ impl<K: Keys> Engine<K> {
     }
 
     fn deliver(&mut self, message: &Incoming<'_>) {
+        let split = PortHeader::split(message.payload).filter(|_| message.on_port);
+        let (header, payload) = split.unwrap_or((PortHeader::default(), message.payload));
+        if header.has(PortHeader::LIVE) {
+            return self
+                .live
+                .note_arrived(message.from, Some(message.id), message.payload);
+        }
         if self.records.is_redelivery(message.id) {
             return;
         }
+        self.ports
+            .note_unread(message.id, Port(header.port), payload.len());
         self.note_contact(message.from);
         let now = self.time();
         let ends = self.node.end_of(message.id).unwrap_or(now);
@@ -98,7 +110,8 @@ impl<K: Keys> Engine<K> {
         let arrived = Message {
             id: message.id,
             from: message.from,
-            payload: message.payload.to_vec(),
+            port: Port(header.port),
+            payload: payload.to_vec(),
             in_session: message.in_session,
             class: message.class,
             neighbour: message.neighbour,
@@ -125,7 +138,10 @@ impl<K: Keys> Engine<K> {
         let Some(message) = self.arrivals.take_ready() else {
             return false;
         };
-        if let Some(message) = self.spool_incoming(message) {
+        if message.port.is_the_engines() {
+            self.notices.push_back(message);
+            self.live.is_due = true;
+        } else if let Some(message) = self.spool_incoming(message) {
             self.hand_over(message);
         }
         true
@@ -158,6 +174,10 @@ impl<K: Keys> Engine<K> {
             Core::AnchorRead { peer } => self.anchor_read(peer),
             Core::AnchorSet { version } => self.anchor_signed(version),
             Core::Message { .. } => self.spool.note_settled(),
+            Core::Live { id, proven } => return self.live.note_settled(id, proven),
+            Core::Near { tag, member } if HAS_STREAMS => {
+                self.live.is_due |= self.directory.note_member(tag, member).is_some()
+            }
             Core::Twin { by } => self.twin = Some(by),
             _ => {}
         }

@@ -17,9 +17,10 @@ use core::net::SocketAddr;
 use core::panic::{RefUnwindSafe, UnwindSafe};
 
 use tom_core::Node;
+use tom_core::api::ports::Admission;
 use tom_core::api::{self as core_api, Command, Input, Verdict};
 use tom_core::entropy::{Drbg, Seed};
-use tom_core::error::Refusal;
+use tom_core::error::{Refusal, TableName};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::storage::Heap;
 use tom_core::time::Instant;
@@ -27,11 +28,16 @@ use zeroize::Zeroizing;
 
 use crate::address::{candidate_list, may_be_dialled};
 use crate::api::Requests;
+use crate::directory::Directory;
+use crate::files::Transfers;
 use crate::invite::OwnPlaces;
 use crate::join::Seeker;
 use crate::links::{Dialer, Links, NoiseLinks, Rest, TcpSchedule};
 use crate::order::{Arrivals, Numbering};
+use crate::ports::{Gate, Live, Ports};
+use crate::services::Services;
 use crate::spool::MaybeSpool;
+use crate::streams::Streams;
 pub use backlog::Backlog;
 pub use config::{Config, TransportConfig};
 pub use output::{Message, Output, Transmit};
@@ -86,6 +92,15 @@ pub struct Engine<K: Keys> {
     pub(crate) numbering: Numbering,
     pub(crate) arrivals: Arrivals,
     pub(crate) spool: MaybeSpool,
+    pub(crate) has_ports: bool,
+    pub(crate) ports: Ports,
+    pub(crate) live: Live,
+    /// Messages for the engine's own ports. They stay in the core's inbox meanwhile, which bounds them.
+    pub(crate) notices: VecDeque<Message>,
+    pub(crate) streams: Streams,
+    pub(crate) services: Services,
+    pub(crate) directory: Directory,
+    pub(crate) transfers: Transfers,
     numbers_messages: bool,
     unchecked: Option<send::Unchecked>,
     /// What contacts are told, once the driver has said it.
@@ -109,6 +124,13 @@ impl<K: Keys> Engine<K> {
     pub fn new(node: Node<Heap, K>, keys: K, config: Config, seed: &Seed, now: Instant) -> Self {
         let (own, settings) = (*node.public(), node.settings());
         let open = settings.open.is_some();
+        let capacity = |table| {
+            node.table_usage()
+                .find(|usage| usage.table == table)
+                .map_or(0, |usage| usage.capacity)
+        };
+        let [inbox, outbox, blocks] =
+            [TableName::Inbox, TableName::Outbox, TableName::Blocks].map(capacity);
         Self {
             now,
             started: now,
@@ -129,6 +151,14 @@ impl<K: Keys> Engine<K> {
             numbering: Numbering::new(Drbg::new(seed, "ids")),
             arrivals: Arrivals::new(!settings.durable),
             spool: MaybeSpool::new(config.spool.filter(|_| settings.durable)),
+            has_ports: config.ports,
+            ports: Ports::new(inbox, outbox, blocks),
+            live: Live::new(outbox, blocks),
+            notices: VecDeque::new(),
+            streams: Streams::new(Drbg::new(seed, "streams"), now),
+            services: Services::new(own),
+            directory: Directory::new(Drbg::new(seed, "directory")),
+            transfers: Transfers::new(Drbg::new(seed, "files"), config.files),
             numbers_messages: config.numbers_messages,
             unchecked: None,
             own_places: OwnPlaces::new(config.join.hosts.clone()),
@@ -212,6 +242,7 @@ impl<K: Keys> Engine<K> {
         }
         self.sweep_spool();
         self.report_unkept();
+        self.live.is_due |= self.above_deadline().is_some_and(|due| due <= self.now);
         if self.upkeep_at.is_some_and(|at| at <= self.now) {
             self.upkeep();
         }
@@ -237,6 +268,7 @@ impl<K: Keys> Engine<K> {
             self.arrivals.deadline(),
             self.spool.deadline(),
             unchecked,
+            self.above_deadline().filter(|_| !self.live.is_due),
         ]
         .into_iter()
         .flatten()
@@ -290,11 +322,18 @@ impl<K: Keys> Engine<K> {
 
     /// Feeds an input that may be lost.
     pub(crate) fn feed(&mut self, input: Input<'_>) -> Verdict {
+        let gate = Gate {
+            ports: &self.ports,
+            seeker: &self.seeker,
+            services: &self.services,
+            transfers: &self.transfers,
+        };
+        let admission = self.has_ports.then_some::<&dyn Admission>(&gate);
         let Some(recorder) = &mut self.recorder else {
-            return self.node.handle_input(self.now, input);
+            return self.node.handle_input_with(self.now, input, admission);
         };
         recorder.input(self.now, &input);
-        let verdict = self.node.handle_input(self.now, input);
+        let verdict = self.node.handle_input_with(self.now, input, admission);
         recorder.verdict(verdict);
         verdict
     }

@@ -123,6 +123,8 @@ pub enum Output {
         /// `None` is the transport's usual one.
         interval: Option<Span>,
     },
+    /// Read or write files. This comes only with [`Config::files`](crate::Config::files).
+    File(crate::FileJob),
 }
 
 impl Output {
@@ -171,6 +173,8 @@ pub struct Message {
     pub id: DeliveryId,
     /// The authenticated sender.
     pub from: PublicKey,
+    /// The port that it is for.
+    pub port: crate::Port,
     /// The plaintext.
     pub payload: Vec<u8>,
     /// False for a 0-RTT message, which has weaker guarantees.

@@ -12,6 +12,7 @@ use tom_core::wire::{Handle, MessageId, Reference};
 use super::confirmed::Confirmed;
 use super::{Config, Engine, Output, accepted};
 use crate::Contacts;
+use crate::ports::kind;
 
 /// The first byte of the key of a confirmed message. Kinds of the core's records begin at 1.
 const CONFIRMED: u8 = 0;
@@ -27,6 +28,12 @@ pub struct StoreKey(pub [u8; 17]);
 
 impl StoreKey {
     pub(super) const CONTACTS: Self = Self([0xfe; 17]);
+
+    /// Whether this is the key of a record about ports, grants or files.
+    #[must_use]
+    pub const fn is_above(self) -> bool {
+        matches!(self.0[0], kind::BLOCKED..=kind::TRANSFER)
+    }
 
     fn confirmed(id: [u8; 16]) -> Self {
         let mut key = [CONFIRMED; 17];
@@ -150,6 +157,8 @@ impl<K: Keys> Engine<K> {
             self.arrivals.restore(self.now, delivery_id(id));
         } else if key.is_spooled() {
             self.restore_spooled(key, bytes, age)?;
+        } else if key.is_above() {
+            self.restore_above(kind, bytes).ok_or(BAD)?;
         } else if key == StoreKey::CONTACTS {
             let text = str::from_utf8(bytes).map_err(|_| BAD)?;
             self.seeker.restore(Contacts::parse(text), self.now);
@@ -230,6 +239,7 @@ impl<K: Keys> Engine<K> {
     }
 
     fn take(&mut self, id: DeliveryId, once_stored: bool) -> Result<(), Refusal> {
+        self.ports.note_taken(id);
         // First, so that it is durable before the message's own record is gone.
         self.store_confirmation(id.to_bytes());
         match self

@@ -93,7 +93,10 @@ impl<K: Keys> Engine<K> {
     pub(crate) fn written_to(&mut self, peer: PublicKey) {
         let converses = self.note_contact(peer);
         if !self.seeker.is_friend(&peer)
-            && (converses || self.links.has(&peer) || !ring_is_large(&self.node.network_status()))
+            && (converses
+                || self.ports.admits_only_contacts()
+                || self.links.has(&peer)
+                || !ring_is_large(&self.node.network_status()))
             && self.seeker.written_to(peer, self.now)
         {
             self.wake();

@@ -222,7 +222,7 @@ impl Arrivals {
 
     /// Takes a message from the core. One that is `restored` may be older than those that were confirmed.
     pub(crate) fn arrive(&mut self, now: Instant, mut message: Message, has_orig: bool) {
-        let at = self.find(message.id.sender, now);
+        let at = self.find(message.port.party(message.id.sender), now);
         let (sender, out) = (&mut self.senders[at], &mut self.ready);
         let number = Number::of(message.id.reference);
         message.late = !message.restored && sender.is_late(&message);

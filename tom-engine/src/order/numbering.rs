@@ -5,7 +5,7 @@
 use alloc::collections::VecDeque;
 
 use tom_core::entropy::Drbg;
-use tom_core::identity::{Handle, PublicKey};
+use tom_core::identity::Handle;
 use tom_core::wire::MessageId;
 
 use super::{FOLLOWS, Number};
@@ -32,8 +32,7 @@ impl Numbering {
     }
 
     /// The id of a message that is written while `unsettled` is the newest under way to its recipient. Spec ORD-1, ORD-2.
-    pub(crate) fn following(&mut self, to: &PublicKey, unsettled: MessageId) -> MessageId {
-        let to = to.handle();
+    pub(crate) fn following(&mut self, to: Handle, unsettled: MessageId) -> MessageId {
         let Number(number) = match self.last.iter().find(|(known, _)| *known == to) {
             Some((_, last)) => last.plus(1),
             // Later ones may have been proven and forgotten, or the store may be an old copy.
@@ -54,8 +53,7 @@ impl Numbering {
         MessageId(id)
     }
 
-    pub(crate) fn note_accepted(&mut self, to: &PublicKey, id: MessageId) {
-        let to = to.handle();
+    pub(crate) fn note_accepted(&mut self, to: Handle, id: MessageId) {
         let known = self.last.iter().position(|(known, _)| *known == to);
         self.last.remove(known.unwrap_or(CAPACITY - 1));
         self.last.push_front((to, Number::of(id.reference())));

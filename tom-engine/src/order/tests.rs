@@ -16,6 +16,7 @@ fn message(sender: u8, id: MessageId, payload: usize) -> Message {
             reference: id.reference(),
         },
         from,
+        port: crate::Port::default(),
         payload: payload.to_be_bytes().into(),
         in_session: true,
         class: Class::Normal,
@@ -31,15 +32,15 @@ fn message(sender: u8, id: MessageId, payload: usize) -> Message {
 
 /// The ids of messages that are all under way at once. Their sender forgets its last number where `restarts` says so.
 fn run(first: MessageId, restarts: &[bool]) -> Vec<MessageId> {
-    let (mut numbering, to, mut ids) = (Numbering::new(rng()), key(1), vec![first]);
+    let (mut numbering, to, mut ids) = (Numbering::new(rng()), key(1).handle(), vec![first]);
     for restart in restarts {
         let newest = ids[ids.len() - 1];
         if *restart {
             numbering = Numbering::new(Drbg::new(&Seed::new([1; 32]), &ids.len().to_string()));
         } else {
-            numbering.note_accepted(&to, newest);
+            numbering.note_accepted(to, newest);
         }
-        ids.push(numbering.following(&to, newest));
+        ids.push(numbering.following(to, newest));
     }
     ids
 }

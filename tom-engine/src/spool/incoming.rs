@@ -11,7 +11,15 @@ use super::queues::{Entry, Queue};
 use super::record::{Head, IN_SESSION, LATE, read_key};
 use crate::engine::delivery_id;
 use crate::order::Number;
-use crate::{Engine, Message, Output};
+use crate::{Engine, Message, Output, Port};
+
+/// The id by which its order is kept.
+fn on_port(port: Port, id: DeliveryId) -> DeliveryId {
+    DeliveryId {
+        sender: port.party(id.sender),
+        ..id
+    }
+}
 
 /// A received message stays until it is confirmed, however old it is.
 const fn entry(id: [u8; 16], len: u32, since: Instant) -> Entry {
@@ -38,16 +46,19 @@ impl<K: Keys> Engine<K> {
             message.id.to_bytes(),
         );
         let newest = side
-            .find(&party)
+            .find(&party, message.port)
             .and_then(|at| side.queues[at].entries.back());
         let newest = newest.map(|entry| Number::of(delivery_id(entry.id).reference));
-        let has_room = side.admits(&party, len, self.seeker.is_friend(&party));
+        let has_room = side.admits(&party, message.port, len, self.seeker.is_friend(&party));
         let waits = match newest {
             // Most of what the core has restored had been handed over before the queue began.
             Some(newest) => {
                 !message.restored || Number::of(message.id.reference).is_later_than(newest)
             }
-            None => has_room && self.node.is_crowding_inbox(&party),
+            None => {
+                has_room
+                    && (self.node.is_crowding_inbox(&party) || self.ports.is_crowded(message.port))
+            }
         };
         if !waits {
             return Some(message);
@@ -56,6 +67,7 @@ impl<K: Keys> Engine<K> {
             if message.in_session { IN_SESSION } else { 0 } | if message.late { LATE } else { 0 };
         let head = Head {
             party,
+            port: message.port,
             expiry: message.ends,
             len,
             class: message.class,
@@ -73,7 +85,9 @@ impl<K: Keys> Engine<K> {
             bytes,
         });
         let spool = self.spool.get_mut()?;
-        let queue = spool.incoming.push(party, entry(id, len, self.now));
+        let queue = spool
+            .incoming
+            .push(party, message.port, entry(id, len, self.now));
         spool.may_move |= queue.ahead + 1 == queue.entries.len();
         // Without room it keeps its place in the core's inbox, which then slows its sender.
         if has_room && queue.in_core == 0 {
@@ -88,11 +102,12 @@ impl<K: Keys> Engine<K> {
         let (head, spool) = (Head::read(head, None)?, self.spool.get_mut()?);
         spool
             .incoming
-            .push(head.party, entry(id, head.len, self.now));
+            .push(head.party, head.port, entry(id, head.len, self.now));
         spool.may_move = true;
         // The core may have it too.
         if self.records.note_spooled(id) {
-            self.arrivals.restore(self.now, delivery_id(id));
+            self.arrivals
+                .restore(self.now, on_port(head.port, delivery_id(id)));
         }
         Some(())
     }
@@ -101,8 +116,10 @@ impl<K: Keys> Engine<K> {
         let side = &mut self.spool.get_mut()?.incoming;
         // What the core has restored must not be overtaken.
         for queue in side.queues.iter().filter(|queue| queue.ahead == 0) {
-            self.arrivals
-                .release_before(self.now, delivery_id(queue.entries.back()?.id));
+            self.arrivals.release_before(
+                self.now,
+                on_port(queue.port, delivery_id(queue.entries.back()?.id)),
+            );
         }
         while self.take_arrived() {}
         self.spool
@@ -122,7 +139,8 @@ impl<K: Keys> Engine<K> {
             // Its record is lost, and must not hold up the others.
             return self.confirm_spooled(delivery_id(id));
         };
-        self.arrivals.note_read_back(self.now, message.id);
+        self.arrivals
+            .note_read_back(self.now, on_port(message.port, message.id));
         self.hand_over(message);
         Some(())
     }
@@ -139,6 +157,7 @@ impl<K: Keys> Engine<K> {
         Some(Message {
             id,
             from: head.party,
+            port: head.port,
             payload: payload.to_vec(),
             in_session: head.flags & IN_SESSION != 0,
             class: head.class,

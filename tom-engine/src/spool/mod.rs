@@ -36,7 +36,7 @@ impl Default for SpoolLimits {
 
 impl StoreKey {
     /// [`Engine::restore`] needs only so many bytes of a record that [is spooled](Self::is_spooled).
-    pub const SPOOLED_HEAD: usize = record::HEAD_LEN;
+    pub const SPOOLED_HEAD: usize = record::MAX_HEAD_LEN;
 
     /// Whether this is the key of a message that waits in the store, and that is read with
     /// [`Output::Load`](crate::Output::Load).

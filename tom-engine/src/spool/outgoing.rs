@@ -7,12 +7,13 @@ use tom_core::error::{Full, Misuse, Refusal, TableName};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::report::UnsettledMessage;
 use tom_core::time::{Instant, Span};
+use tom_core::wire::port::PortHeader;
 use tom_core::wire::{MessageId, Reference};
 
 use super::queues::{ALL_AHEAD_BYTES, Entry};
-use super::record::{Head, TRACE};
+use super::record::{Head, QUIET, TRACE};
 use crate::api::{Event, RequestError};
-use crate::{Engine, Output};
+use crate::{Engine, Output, Port};
 
 /// How often the queues are searched for expired messages, and offered to the core in any case.
 const SWEEP: Span = Span::from_secs(1);
@@ -28,20 +29,25 @@ fn expired(id: [u8; 16]) -> Output {
 
 impl<K: Keys> Engine<K> {
     /// The newest message that waits in the store for this recipient.
-    pub(crate) fn newest_spooled(&self, to: &PublicKey) -> Option<MessageId> {
+    pub(crate) fn newest_spooled(&self, to: &PublicKey, port: Port) -> Option<MessageId> {
         let side = &self.spool.get()?.outgoing;
-        Some(MessageId(side.queues[side.find(to)?].entries.back()?.id))
+        Some(MessageId(
+            side.queues[side.find(to, port)?].entries.back()?.id,
+        ))
     }
 
     /// Accepts a message that the core has no room for, or that must not overtake others. `None` without a spool.
     pub(crate) fn spool_outgoing(
         &mut self,
+        header: PortHeader,
         message: Outgoing<'_>,
     ) -> Option<Result<MessageId, Refusal>> {
         self.spool.get()?;
         let (longest, max) = (
             self.node.settings().max_lifetime(),
-            self.node.max_payload() as u32,
+            (self.node.max_payload()
+                - usize::from(header != PortHeader::default()) * PortHeader::LEN)
+                as u32,
         );
         let lifetime = message.lifetime.unwrap_or(longest);
         let len = u32::try_from(message.payload.len()).unwrap_or(u32::MAX);
@@ -54,17 +60,23 @@ impl<K: Keys> Engine<K> {
         let (party, class, flags) = (
             message.to,
             message.class,
-            if message.trace { TRACE } else { 0 },
+            if message.trace { TRACE } else { 0 }
+                | if header.has(PortHeader::QUIET) {
+                    QUIET
+                } else {
+                    0
+                },
         );
         let head = Head {
             party,
+            port: Port(header.port),
             expiry: self.time().plus(lifetime),
             len,
             class,
             flags,
         };
         let side = &self.spool.get()?.outgoing;
-        if !side.admits(&party, len, true) {
+        if !side.admits(&party, head.port, len, true) {
             return Some(Err(Refusal::Full(Full {
                 table: TableName::Outbox,
                 capacity: side.limits.messages,
@@ -101,6 +113,7 @@ impl<K: Keys> Engine<K> {
         let spool = self.spool.get_mut()?;
         let queue = spool.outgoing.push(
             head.party,
+            head.port,
             Entry {
                 id,
                 len: head.len,
@@ -161,7 +174,17 @@ impl<K: Keys> Engine<K> {
                 .class(head.class)
                 .trace(head.flags & TRACE != 0);
             (message.lifetime, message.id) = (Some(expiry.since(now)), Some(&id));
-            self.send_to_core(message)
+            self.send_to_core(
+                PortHeader::new(
+                    head.port.0,
+                    if head.flags & QUIET == 0 {
+                        0
+                    } else {
+                        PortHeader::QUIET
+                    },
+                ),
+                message,
+            )
         });
         match sent {
             Some(Ok(_)) => {
@@ -243,7 +266,11 @@ impl<K: Keys> Engine<K> {
     #[must_use]
     pub fn stalled_queue(&self, now: Instant, to: &PublicKey) -> Option<RequestError> {
         let side = &self.spool.get()?.outgoing;
-        let own = side.find(to).map(|at| &side.queues[at]);
+        let own = side
+            .queues
+            .iter()
+            .filter(|queue| queue.party == *to)
+            .max_by_key(|queue| queue.moved);
         let heaviest = side
             .queues
             .iter()

@@ -8,7 +8,7 @@ use tom_core::time::Instant;
 use zeroize::Zeroizing;
 
 use super::SpoolLimits;
-use crate::{Output, StoreKey};
+use crate::{Output, Port, StoreKey};
 
 const MAX_PARTIES: usize = 1_024;
 /// How much of one queue is read ahead, and of all together. Each may always have one message.
@@ -40,6 +40,7 @@ pub(super) struct Entry {
 #[derive(Debug)]
 pub(super) struct Queue {
     pub(super) party: PublicKey,
+    pub(super) port: Port,
     pub(super) entries: VecDeque<Entry>,
     bytes: u64,
     /// So many at the front have been asked for.
@@ -95,8 +96,10 @@ impl Side {
         StoreKey(key)
     }
 
-    pub(super) fn find(&self, party: &PublicKey) -> Option<usize> {
-        self.queues.iter().position(|queue| queue.party == *party)
+    pub(super) fn find(&self, party: &PublicKey, port: Port) -> Option<usize> {
+        self.queues
+            .iter()
+            .position(|queue| queue.party == *party && queue.port == port)
     }
 
     /// The queue and the position of a message that has been asked for.
@@ -121,8 +124,8 @@ impl Side {
 
     /// Whether a party may add a message. Beyond the limits, a quarter
     /// more is kept for friends that have little.
-    pub(super) fn admits(&self, party: &PublicKey, len: u32, friend: bool) -> bool {
-        let queue = self.find(party).map(|at| &self.queues[at]);
+    pub(super) fn admits(&self, party: &PublicKey, port: Port, len: u32, friend: bool) -> bool {
+        let queue = self.find(party, port).map(|at| &self.queues[at]);
         let own = queue.map(Queue::usage).unwrap_or_default();
         let is_within = |usage: Usage, times: u64, parts: u64| {
             u64::from(usage.messages) < u64::from(self.limits.messages) * times / parts
@@ -133,11 +136,12 @@ impl Side {
                 || friend && is_within(self.usage, 5, 4) && is_within(own, 1, 32))
     }
 
-    pub(super) fn push(&mut self, party: PublicKey, entry: Entry) -> &mut Queue {
-        let at = self.find(&party).unwrap_or_else(|| {
+    pub(super) fn push(&mut self, party: PublicKey, port: Port, entry: Entry) -> &mut Queue {
+        let at = self.find(&party, port).unwrap_or_else(|| {
             let (moved, paused_until, entries) = (entry.since, Instant::ZERO, VecDeque::new());
             self.queues.push(Queue {
                 party,
+                port,
                 entries,
                 bytes: 0,
                 ahead: 0,

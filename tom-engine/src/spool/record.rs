@@ -8,28 +8,35 @@
 //! | 4 | length of the payload, little-endian |
 //! | 1 | class |
 //! | 1 | flags |
+//! | 4 | the port, if the flags say so |
 
 use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
-use tom_core::wire::Class;
+use tom_core::wire::{Class, port};
 use zeroize::Zeroizing;
+
+use crate::Port;
 
 /// The kinds of these records. They are restored after the core's.
 pub(super) const OUTGOING: u8 = 0x80;
 pub(super) const INCOMING: u8 = 0x81;
 
-pub(super) const HEAD_LEN: usize = 47;
+pub(super) const MAX_HEAD_LEN: usize = HEAD_LEN + 4;
+const HEAD_LEN: usize = 47;
 const LAYOUT: u8 = 1;
 
 pub(super) const TRACE: u8 = 1;
 pub(super) const IN_SESSION: u8 = 2;
 pub(super) const LATE: u8 = 4;
+pub(super) const QUIET: u8 = 8;
+const HAS_PORT: u8 = 16;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Head {
     pub(super) party: PublicKey,
+    pub(super) port: Port,
     pub(super) expiry: UnixTime,
     pub(super) len: u32,
     pub(super) class: Class,
@@ -44,12 +51,18 @@ pub(super) fn read_key(bytes: &[u8; 32], likely: Option<PublicKey>) -> Option<Pu
 
 impl Head {
     pub(super) fn write(self, extra: &[u8], payload: &[u8]) -> Zeroizing<Vec<u8>> {
-        let parts: [&[u8]; 7] = [
+        let (flag, port) = if self.port == Port::default() {
+            (0, &[][..])
+        } else {
+            (HAS_PORT, &self.port.0.0[..])
+        };
+        let parts: [&[u8]; 8] = [
             &[LAYOUT],
             self.party.as_bytes(),
             &self.expiry.as_secs().to_le_bytes(),
             &self.len.to_le_bytes(),
-            &[self.class as u8, self.flags],
+            &[self.class as u8, self.flags | flag],
+            port,
             extra,
             payload,
         ];
@@ -59,12 +72,17 @@ impl Head {
     pub(super) fn read(record: &[u8], likely: Option<PublicKey>) -> Option<Self> {
         let (party, rest) = record.strip_prefix(&[LAYOUT])?.split_first_chunk()?;
         let (expiry, rest) = rest.split_first_chunk()?;
-        let (len, &[class, flags, ..]) = rest.split_first_chunk()? else {
+        let (len, &[class, flags, ref rest @ ..]) = rest.split_first_chunk()? else {
             return None;
         };
         let len = u32::from_le_bytes(*len);
         (len <= u16::MAX.into()).then_some(Self {
             party: read_key(party, likely)?,
+            port: if flags & HAS_PORT == 0 {
+                Port::default()
+            } else {
+                Port(port::Port(*rest.first_chunk()?))
+            },
             expiry: UnixTime::from_secs(u64::from_le_bytes(*expiry)),
             len,
             class: Class::from_bits(class),
@@ -74,7 +92,14 @@ impl Head {
 
     /// Reads a whole record: its head, what follows that, and the payload.
     pub(super) fn split(record: &[u8], party: PublicKey) -> Option<(Self, &[u8], &[u8])> {
-        let (head, rest) = (Self::read(record, Some(party))?, record.get(HEAD_LEN..)?);
+        let head = Self::read(record, Some(party))?;
+        let rest = record.get(
+            if head.flags & HAS_PORT == 0 {
+                HEAD_LEN
+            } else {
+                MAX_HEAD_LEN
+            }..,
+        )?;
         let (extra, payload) = rest.split_at(rest.len().checked_sub(head.len as usize)?);
         Some((head, extra, payload))
     }

@@ -1,0 +1,370 @@
+//! Files and folders that are offered, and pulled over a stream. The driver only reads and writes. Spec: files.
+
+mod job;
+mod notices;
+mod receive;
+mod record;
+mod send;
+
+use alloc::collections::BTreeMap;
+use alloc::string::String;
+use alloc::{format, vec::Vec};
+
+use tom_core::entropy::Drbg;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::{Instant, Span, UnixTime};
+
+use crate::api::{Event, Hex, RequestError, TransferState as State, reply};
+use crate::ports::{kind, record_key};
+use crate::services::Owner;
+use crate::streams::{Reason, StreamId};
+use crate::wire::Hash;
+use crate::wire::tree::Shape;
+use crate::{Engine, Output};
+pub use job::{FileAnswer, FileError, FileJob, FileKind, FileStep, Found};
+use receive::Sink;
+use send::Source;
+
+pub(crate) const SERVICE: &str = "tom.files";
+/// A transfer is forgotten so long after it last moved.
+const KEPT_FOR: Span = Span::from_secs(24 * 3_600);
+/// The most transfers that this node's user has under way, and the most that have ended and are still listed.
+const MAX_ACTIVE: usize = 32;
+const MAX_ENDED: usize = 256;
+/// The pieces in one job.
+const BATCH: u64 = 16;
+/// A notice that found no room is tried again after this long.
+const AGAIN: Span = Span::from_secs(5);
+
+/// This node's number for a transfer.
+type TransferId = [u8; 8];
+
+/// What names the contents.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct Contents {
+    root: Hash,
+    size: u64,
+    manifest_len: u32,
+    files: u32,
+    name: String,
+}
+
+impl Contents {
+    const fn shape(&self) -> Shape {
+        Shape { size: self.size }
+    }
+}
+
+#[derive(Debug)]
+enum Side {
+    Sending(Source),
+    Receiving(Sink),
+}
+
+#[derive(Debug)]
+struct Transfer {
+    peer: PublicKey,
+    /// The sender's number, which notices carry.
+    number: [u8; 8],
+    contents: Contents,
+    state: State,
+    error: Option<String>,
+    /// The source, or the folder that the user has chosen.
+    path: String,
+    side: Side,
+    is_from_contact: bool,
+    moved: UnixTime,
+    /// The bytes of a notice that is still to be sent.
+    notice: Vec<u8>,
+    /// The ticket of the job that runs, and then its answer.
+    job: Option<u64>,
+    answer: Option<Result<FileAnswer, FileError>>,
+    stream: Option<StreamId>,
+    is_changed: bool,
+}
+
+impl Transfer {
+    const fn new(
+        peer: PublicKey,
+        number: [u8; 8],
+        contents: Contents,
+        state: State,
+        side: Side,
+        now: UnixTime,
+    ) -> Self {
+        Self {
+            peer,
+            number,
+            contents,
+            state,
+            error: None,
+            path: String::new(),
+            side,
+            is_from_contact: false,
+            moved: now,
+            notice: Vec::new(),
+            job: None,
+            answer: None,
+            stream: None,
+            is_changed: true,
+        }
+    }
+
+    const fn is_outgoing(&self) -> bool {
+        matches!(self.side, Side::Sending(_))
+    }
+
+    const fn has_ended(&self) -> bool {
+        matches!(self.state, State::Done | State::Failed | State::Cancelled)
+    }
+
+    /// Whether it is an offer that the user has not answered.
+    fn is_unasked(&self) -> bool {
+        self.state == State::Offered && !self.is_outgoing()
+    }
+
+    fn enter(&mut self, state: State, error: Option<String>) {
+        (self.state, self.error, self.is_changed) = (state, error, true);
+    }
+
+    fn describe(&self, id: TransferId) -> reply::Transfer {
+        let Contents {
+            size,
+            files,
+            manifest_len,
+            ref name,
+            ..
+        } = self.contents;
+        let head = u64::from(manifest_len);
+        let (pieces, path) = match &self.side {
+            Side::Sending(source) => (source.progress, Some(self.path.clone())),
+            Side::Receiving(sink) => (
+                sink.written,
+                (!self.path.is_empty()).then(|| format!("{}/{name}", self.path)),
+            ),
+        };
+        let done = if self.state == State::Done {
+            size
+        } else {
+            self.contents.shape().bytes_of(0..pieces).end
+        };
+        reply::Transfer {
+            id: Hex(id.into()),
+            peer: self.peer.into(),
+            outgoing: self.is_outgoing(),
+            name: name.clone(),
+            size: size - head,
+            files,
+            done: done.saturating_sub(head),
+            state: self.state,
+            error: self.error.clone(),
+            path,
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Transfers {
+    all: BTreeMap<TransferId, Transfer>,
+    /// Streams whose request has not come yet.
+    pulls: Vec<StreamId>,
+    last_ticket: u64,
+    wake_at: Option<Instant>,
+    /// Whether the driver does jobs.
+    is_enabled: bool,
+    rng: Drbg,
+}
+
+impl Transfers {
+    pub(crate) const fn new(rng: Drbg, is_enabled: bool) -> Self {
+        Self {
+            all: BTreeMap::new(),
+            pulls: Vec::new(),
+            last_ticket: 0,
+            wake_at: None,
+            is_enabled,
+            rng,
+        }
+    }
+
+    pub(crate) const fn deadline(&self) -> Option<Instant> {
+        self.wake_at
+    }
+
+    fn wake(&mut self, at: Instant) {
+        self.wake_at = Some(self.wake_at.map_or(at, |known| known.min(at)));
+    }
+
+    pub(crate) fn list(&self) -> Vec<reply::Transfer> {
+        let mut all: Vec<_> = self.all.iter().collect();
+        all.sort_by_key(|(_, transfer)| transfer.moved);
+        all.into_iter()
+            .map(|(id, transfer)| transfer.describe(*id))
+            .collect()
+    }
+
+    fn find(&mut self, Hex(id): &Hex) -> Result<(TransferId, &mut Transfer), RequestError> {
+        let found = id[..]
+            .try_into()
+            .ok()
+            .and_then(|id| Some((id, self.all.get_mut(&id)?)));
+        found.ok_or_else(|| {
+            RequestError::input("there is no such transfer; offers are kept for a day")
+        })
+    }
+
+    fn check_room(&self) -> Result<(), RequestError> {
+        let active = self
+            .all
+            .values()
+            .filter(|transfer| !transfer.has_ended() && !transfer.is_unasked());
+        if !self.is_enabled {
+            Err(RequestError::input(
+                "this node's driver reads and writes no files",
+            ))
+        } else if active.count() >= MAX_ACTIVE {
+            Err(RequestError::input(format!(
+                "{MAX_ACTIVE} transfers are under way; cancel one, or send their files as one folder"
+            )))
+        } else {
+            Ok(())
+        }
+    }
+
+    /// An attempt to reach the sender has ended.
+    pub(crate) fn connected(&mut self, id: TransferId, result: Result<StreamId, Option<Reason>>) {
+        if let Some(Transfer {
+            side: Side::Receiving(sink),
+            ..
+        }) = self.all.get_mut(&id)
+        {
+            sink.connected = Some(result);
+        }
+    }
+}
+
+impl<K: Keys> Engine<K> {
+    /// Answers an [`Output::File`].
+    pub fn file_job_done(
+        &mut self,
+        now: Instant,
+        ticket: u64,
+        answer: Result<FileAnswer, FileError>,
+    ) {
+        self.advance(now);
+        if let Some(transfer) = self
+            .transfers
+            .all
+            .values_mut()
+            .find(|transfer| transfer.job == Some(ticket))
+        {
+            (transfer.job, transfer.answer, self.live.is_due) = (None, Some(answer), true);
+        }
+    }
+
+    fn start_job(&mut self, transfer: &mut Transfer, steps: Vec<FileStep>) {
+        self.transfers.last_ticket += 1;
+        transfer.job = Some(self.transfers.last_ticket);
+        self.outputs.push_back(Output::File(FileJob {
+            ticket: self.transfers.last_ticket,
+            steps,
+        }));
+    }
+
+    pub(crate) fn continue_transfers(&mut self) {
+        self.take_pulls();
+        let (time, mut all) = (self.time(), core::mem::take(&mut self.transfers.all));
+        self.transfers.wake_at = None;
+        let mut ended: Vec<_> = all
+            .values()
+            .filter(|transfer| transfer.has_ended())
+            .map(|transfer| transfer.moved)
+            .collect();
+        ended.sort_unstable();
+        let mut surplus = ended.len().saturating_sub(MAX_ENDED);
+        let newest_surplus = surplus.checked_sub(1).map(|at| ended[at]);
+        all.retain(|id, transfer| {
+            let is_surplus =
+                surplus > 0 && transfer.has_ended() && Some(transfer.moved) <= newest_surplus;
+            surplus -= usize::from(is_surplus);
+            let stays =
+                !is_surplus && (transfer.is_changed || time < transfer.moved.plus(KEPT_FOR));
+            if stays {
+                self.continue_transfer(*id, transfer);
+            } else {
+                self.stop_transfer(*id, transfer);
+                self.unstore(record_key(kind::TRANSFER, id));
+            }
+            stays
+        });
+        if !all.is_empty() {
+            self.transfers.wake(self.now.plus(Span::from_secs(600)));
+        }
+        self.transfers.all = all;
+    }
+
+    fn continue_transfer(&mut self, id: TransferId, transfer: &mut Transfer) {
+        if !transfer.has_ended() {
+            let result = if transfer.is_outgoing() {
+                self.continue_sending(transfer)
+            } else {
+                self.continue_receiving(id, transfer)
+            };
+            result.unwrap_or_else(|why| transfer.enter(State::Failed, Some(why)));
+        }
+        if transfer.has_ended() && transfer.is_changed {
+            self.stop_transfer(id, transfer);
+        }
+        if !transfer.notice.is_empty()
+            && self
+                .send_notice(transfer.peer, crate::Port::FILES, &transfer.notice)
+                .is_ok()
+        {
+            transfer.notice = Vec::new();
+            self.store_transfer(id, transfer);
+        } else if !transfer.notice.is_empty() {
+            self.transfers.wake(self.now.plus(AGAIN));
+        }
+        if core::mem::take(&mut transfer.is_changed) {
+            self.store_transfer(id, transfer);
+            let (peer, outgoing, state) =
+                (transfer.peer.into(), transfer.is_outgoing(), transfer.state);
+            self.outputs.push_back(Output::Event(Event::Transfer {
+                id: Hex(id.into()),
+                peer,
+                outgoing,
+                state,
+            }));
+        }
+    }
+
+    /// Frees all that it holds, except what lets it resume.
+    fn stop_transfer(&mut self, id: TransferId, transfer: &mut Transfer) {
+        transfer
+            .stream
+            .take()
+            .into_iter()
+            .for_each(|stream| self.streams.abort(stream, Reason::Aborted, false));
+        self.cancel_attempt(Owner::Transfer(id));
+        (transfer.job, transfer.answer) = (None, None);
+        match &mut transfer.side {
+            Side::Sending(source) => *source = Source::stopped_at(source.progress),
+            Side::Receiving(sink) => {
+                sink.connected
+                    .into_iter()
+                    .flatten()
+                    .for_each(|stream| self.streams.release(stream));
+                *sink = Sink::resuming_at(sink.durable);
+            }
+        }
+    }
+
+    fn store_transfer(&mut self, id: TransferId, transfer: &mut Transfer) {
+        transfer.moved = self.time();
+        self.store(
+            record_key(kind::TRANSFER, &id),
+            record::write(id, transfer),
+            Some(transfer.moved.plus(KEPT_FOR)),
+        );
+    }
+}

@@ -1,0 +1,74 @@
+//! Gives what arrives on the engine's own ports to streams, services, the directory and transfers, and lets them go on.
+
+use tom_core::api::Input;
+use tom_core::identity::Keys;
+use tom_core::time::Instant;
+use tom_core::wire::port::PortHeader;
+
+use super::live::Arrived;
+use super::{HAS_STREAMS, Port, kind};
+use crate::Engine;
+
+impl<K: Keys> Engine<K> {
+    /// Returns false if there was nothing to do.
+    pub(crate) fn work_above(&mut self) -> bool {
+        if !HAS_STREAMS || self.records.is_restoring() || !core::mem::take(&mut self.live.is_due) {
+            return false;
+        }
+        while let Some(notice) = self.notices.pop_front() {
+            if notice.port == Port::FILES {
+                self.on_file_notice(notice.from, &notice.payload);
+            } else {
+                self.on_revocation(&notice.payload);
+            }
+            let _known = self.confirm(self.now, notice.id);
+        }
+        while let Some(Arrived { from, id, payload }) = self.live.arrived.pop_front() {
+            if let Some(id) = id {
+                self.feed_or_drain(|| Input::Taken(id));
+            }
+            match PortHeader::split(&payload) {
+                Some((header, frame)) if Port(header.port) == Port::STREAMS => {
+                    _ = self.on_stream_frame(from, header, frame)
+                }
+                Some((_, frame)) => self.on_directory_frame(from, frame),
+                None => {}
+            }
+        }
+        while let Some((stream, unproven)) = self.live.settled.pop_front() {
+            self.streams.note_settled(self.now, stream, unproven);
+        }
+        self.expire_loose();
+        self.continue_lookups();
+        self.continue_attempts();
+        self.continue_guests();
+        self.continue_transfers();
+        self.flush_streams();
+        self.answer_stream_requests();
+        true
+    }
+
+    pub(crate) fn above_deadline(&self) -> Option<Instant> {
+        if !HAS_STREAMS {
+            return None;
+        }
+        let all = [
+            self.live.deadline(),
+            self.streams.deadline(),
+            self.services.deadline(),
+            self.directory.deadline(),
+            self.transfers.deadline(),
+        ];
+        all.into_iter().flatten().min()
+    }
+
+    pub(crate) fn restore_above(&mut self, kind: u8, record: &[u8]) -> Option<()> {
+        self.live.is_due = true;
+        match kind {
+            kind::BLOCKED | kind::PORT => self.ports.restore(kind, record),
+            _ if !HAS_STREAMS => None,
+            kind::TRANSFER => self.transfers.restore(record),
+            _ => self.services.grants.restore(kind, record),
+        }
+    }
+}

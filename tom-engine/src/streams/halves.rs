@@ -1,0 +1,221 @@
+//! The two directions of a stream. Spec: streams, "Bytes".
+
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::vec::Vec;
+
+/// What each end may send before any CREDIT.
+pub(super) const INITIAL_CREDIT: u64 = 16_384;
+const MAX_GAPS: usize = 1_024;
+
+/// Moves so many bytes from the front of a queue to the end of a vector.
+fn move_front(from: &mut VecDeque<u8>, len: usize, to: &mut Vec<u8>) {
+    let (first, second) = from.as_slices();
+    let split = len.min(first.len());
+    to.reserve(len);
+    to.extend_from_slice(&first[..split]);
+    to.extend_from_slice(&second[..len - split]);
+    from.drain(..len);
+}
+
+#[derive(Debug)]
+pub(crate) struct Incoming {
+    /// The bytes from `read` on. Gaps hold zeros.
+    buffer: VecDeque<u8>,
+    pub(super) read: u64,
+    /// All before this offset has arrived.
+    ready: u64,
+    /// The start and the end of what has arrived beyond gaps.
+    ahead: BTreeMap<u64, u64>,
+    pub(super) limit: u64,
+    end: Option<u64>,
+    /// The application has been told of the end.
+    pub(super) is_done: bool,
+}
+
+impl Default for Incoming {
+    fn default() -> Self {
+        Self {
+            buffer: VecDeque::new(),
+            read: 0,
+            ready: 0,
+            ahead: BTreeMap::new(),
+            limit: INITIAL_CREDIT,
+            end: None,
+            is_done: false,
+        }
+    }
+}
+
+impl Incoming {
+    /// `None`: the segment breaks a rule. Spec STR-12.
+    pub(super) fn insert(&mut self, offset: u64, bytes: &[u8], is_last: bool) -> Option<()> {
+        let mut end = offset + bytes.len() as u64;
+        let highest = self.read + self.buffer.len() as u64;
+        let fits_the_end = self.end.map_or(!is_last || end >= highest, |known| {
+            end == known || !is_last && end < known
+        });
+        (end <= self.limit && fits_the_end).then_some(())?;
+        self.end = self.end.or(is_last.then_some(end));
+        let mut start = offset.max(self.ready);
+        if start >= end {
+            return Some(());
+        }
+        let (at, new) = (
+            (start - self.read) as usize,
+            &bytes[(start - offset) as usize..],
+        );
+        self.buffer.resize(self.buffer.len().max(at), 0);
+        let (within, beyond) = new.split_at(new.len().min(self.buffer.len() - at));
+        self.buffer
+            .range_mut(at..)
+            .zip(within)
+            .for_each(|(to, from)| *to = *from);
+        self.buffer.extend(beyond);
+        while let Some((&from, &to)) = self
+            .ahead
+            .range(..=end)
+            .next_back()
+            .filter(|(_, to)| **to >= start)
+        {
+            self.ahead.remove(&from);
+            (start, end) = (start.min(from), end.max(to));
+        }
+        if start == self.ready {
+            self.ready = end;
+        } else {
+            self.ahead.insert(start, end);
+        }
+        (self.ahead.len() <= MAX_GAPS).then_some(())
+    }
+
+    pub(crate) const fn available(&self) -> usize {
+        (self.ready - self.read) as usize
+    }
+
+    /// Whether all has arrived, up to the end.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.end == Some(self.ready)
+    }
+
+    /// Appends at most `max` bytes, and returns whether they are the last. Spec STR-13, STR-14.
+    pub(crate) fn read(&mut self, max: usize, into: &mut Vec<u8>) -> bool {
+        let len = self.available().min(max);
+        move_front(&mut self.buffer, len, into);
+        self.read += len as u64;
+        self.is_done = self.end == Some(self.read);
+        self.is_done
+    }
+
+    /// The credit that it has been given beyond what every stream has.
+    pub(super) const fn extra_credit(&self) -> u64 {
+        (self.limit - self.read).saturating_sub(INITIAL_CREDIT)
+    }
+
+    pub(super) fn shrink(&mut self) {
+        self.buffer.shrink_to_fit();
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Outgoing {
+    unsent: VecDeque<u8>,
+    /// That of the first unsent byte.
+    offset: u64,
+    pub(super) limit: u64,
+    /// Nothing more will be written.
+    pub(crate) has_ended: bool,
+    end_is_sent: bool,
+    /// The peer's application has read up to the end.
+    pub(crate) is_done: bool,
+}
+
+impl Default for Outgoing {
+    fn default() -> Self {
+        Self {
+            unsent: VecDeque::new(),
+            offset: 0,
+            limit: INITIAL_CREDIT,
+            has_ended: false,
+            end_is_sent: false,
+            is_done: false,
+        }
+    }
+}
+
+impl Outgoing {
+    pub(crate) fn write(&mut self, bytes: &[u8], is_last: bool) {
+        self.unsent.extend(bytes);
+        self.has_ended |= is_last;
+    }
+
+    pub(crate) fn unsent(&self) -> usize {
+        self.unsent.len()
+    }
+
+    pub(super) const fn is_all_sent(&self) -> bool {
+        self.end_is_sent
+    }
+
+    /// The offset and the length of the next segment, and whether it is the last. Spec STR-11.
+    pub(super) fn next_segment(&self, max: usize) -> Option<(u64, usize, bool)> {
+        let len = (self.limit - self.offset).min(self.unsent.len().min(max) as u64) as usize;
+        let is_last = self.has_ended && !self.end_is_sent && len == self.unsent.len();
+        (len > 0 || is_last).then_some((self.offset, len, is_last))
+    }
+
+    /// Appends the bytes of that segment.
+    pub(super) fn take(&mut self, len: usize, is_last: bool, into: &mut Vec<u8>) {
+        move_front(&mut self.unsent, len, into);
+        self.offset += len as u64;
+        self.end_is_sent = is_last;
+    }
+
+    pub(super) fn shrink(&mut self) {
+        self.unsent.shrink_to_fit();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn segments_in_any_order_and_overlap_give_each_byte_once(cuts in prop::collection::vec((0..3_000_usize, 0..400_usize, 0..500_usize), 0..40)) {
+            let all: Vec<u8> = (0..3_000_u32).map(|at| (at % 251) as u8).collect();
+            let (mut incoming, mut read) = (Incoming::default(), Vec::new());
+            for (start, len, wanted) in cuts.into_iter().chain([(0, 3_000, 3_000)]) {
+                let end = all.len().min(start + len);
+                prop_assert!(incoming.insert(start as u64, &all[start..end], end == all.len()).is_some());
+                let has_ended = incoming.read(wanted, &mut read);
+                prop_assert!(all.starts_with(&read) && has_ended == (read.len() == all.len()));
+            }
+            prop_assert_eq!(read, all);
+        }
+    }
+
+    #[test]
+    fn bytes_beyond_the_credit_or_the_end_and_too_many_gaps_are_violations() {
+        assert!(
+            Incoming::default()
+                .insert(INITIAL_CREDIT, &[0], false)
+                .is_none()
+        );
+        for (first, second) in [
+            ((5, true), (6, false)),
+            ((5, true), (4, true)),
+            ((5, false), (4, true)),
+        ] {
+            let mut incoming = Incoming::default();
+            assert!(incoming.insert(first.0, &[0], first.1).is_some());
+            assert!(incoming.insert(second.0, &[0], second.1).is_none());
+        }
+        let mut incoming = Incoming::default();
+        assert_eq!(
+            (0..).position(|gap| incoming.insert(2 * gap + 1, &[0], false).is_none()),
+            Some(MAX_GAPS)
+        );
+    }
+}

@@ -1,0 +1,222 @@
+//! What keeps an OPEN from running twice. Spec: streams, "Tokens".
+
+use alloc::collections::BTreeMap;
+
+use tom_core::entropy::Drbg;
+use tom_core::identity::PublicKey;
+use tom_core::time::{Instant, Span};
+
+const CAPACITY: usize = 1_024;
+const WINDOW: u64 = 1_024;
+const ASK_AGAIN: Span = Span::from_secs(2);
+
+/// A caller, as its provider knows it.
+#[derive(Debug)]
+struct Given {
+    nonce: u64,
+    token: u64,
+    /// One more than the highest number seen.
+    top: u64,
+    /// A bit for each of the numbers below that, modulo the window.
+    seen: [u64; WINDOW as usize / 64],
+    used: Instant,
+}
+
+/// A provider, as its caller knows it.
+#[derive(Debug)]
+struct Held {
+    nonce: u64,
+    /// The token, and how many streams it has opened.
+    token: Option<(u64, u32)>,
+    asked: Instant,
+    heard: Instant,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Opening {
+    New,
+    Seen,
+    /// It fits no token, and none has been forgotten for so long.
+    Stale(Span),
+}
+
+#[derive(Debug)]
+pub(crate) struct Tokens {
+    given: BTreeMap<PublicKey, Given>,
+    held: BTreeMap<PublicKey, Held>,
+    forgot: Instant,
+    rng: Drbg,
+}
+
+impl Tokens {
+    pub(super) const fn new(rng: Drbg, now: Instant) -> Self {
+        Self {
+            given: BTreeMap::new(),
+            held: BTreeMap::new(),
+            forgot: now,
+            rng,
+        }
+    }
+
+    /// Those who have never opened a stream are forgotten first. Spec STR-4.
+    pub(super) fn give(&mut self, now: Instant, caller: PublicKey, nonce: u64) -> u64 {
+        let evicted = match self.given.get(&caller) {
+            Some(given) if given.nonce == nonce => return given.token,
+            Some(_) => Some(caller),
+            None if self.given.len() < CAPACITY => None,
+            None => self
+                .given
+                .iter()
+                .min_by_key(|(_, given)| (given.top > 0, given.used))
+                .map(|(key, _)| *key),
+        };
+        if evicted.and_then(|key| self.given.remove(&key)).is_some() {
+            self.forgot = now;
+        }
+        let token = u64::from_le_bytes(self.rng.array());
+        self.given.insert(
+            caller,
+            Given {
+                nonce,
+                token,
+                top: 0,
+                seen: Default::default(),
+                used: now,
+            },
+        );
+        token
+    }
+
+    /// Counts a stream's number as seen. Spec STR-6.
+    pub(super) fn see(&mut self, now: Instant, caller: &PublicKey, stream: u64) -> Opening {
+        let given = self
+            .given
+            .get_mut(caller)
+            .map(|given| (stream.wrapping_sub(given.token), given));
+        let Some((number, given)) = given.filter(|(number, _)| *number < 1 << 32) else {
+            return Opening::Stale(now.since(self.forgot));
+        };
+        let place = |number: u64| ((number % WINDOW / 64) as usize, 1_u64 << (number % 64));
+        for (word, bit) in (given.top..=number).take(WINDOW as usize).map(place) {
+            given.seen[word] &= !bit;
+        }
+        (given.top, given.used) = (given.top.max(number + 1), now);
+        let (word, bit) = place(number);
+        if given.top - number > WINDOW || given.seen[word] & bit != 0 {
+            return Opening::Seen;
+        }
+        given.seen[word] |= bit;
+        Opening::New
+    }
+
+    /// The nonce of an ASK, if one is due. Spec STR-3.
+    pub(super) fn ask(&mut self, now: Instant, provider: PublicKey) -> Option<u64> {
+        if let Some(held) = self.held.get_mut(&provider) {
+            return (now.since(held.asked) >= ASK_AGAIN).then(|| {
+                held.asked = now;
+                held.nonce
+            });
+        }
+        if self.held.len() >= CAPACITY {
+            let oldest = self
+                .held
+                .iter()
+                .min_by_key(|(_, held)| held.asked.max(held.heard));
+            self.held.remove(&oldest.map(|(key, _)| *key)?);
+        }
+        let nonce = u64::from_le_bytes(self.rng.array());
+        self.held.insert(
+            provider,
+            Held {
+                nonce,
+                token: None,
+                asked: now,
+                heard: now,
+            },
+        );
+        Some(nonce)
+    }
+
+    pub(super) fn take(&mut self, provider: &PublicKey, nonce: u64, token: u64) {
+        if let Some(held) = self
+            .held
+            .get_mut(provider)
+            .filter(|held| held.nonce == nonce)
+        {
+            held.token.take_if(|(known, _)| *known != token);
+            held.token.get_or_insert((token, 0));
+        }
+    }
+
+    pub(super) fn note_heard(&mut self, now: Instant, peer: &PublicKey) {
+        if let Some(held) = self.held.get_mut(peer) {
+            held.heard = now;
+        }
+    }
+
+    /// When a provider whose token this node holds was last heard.
+    pub(crate) fn heard(&self, provider: &PublicKey) -> Option<Instant> {
+        self.held
+            .get(provider)
+            .filter(|held| held.token.is_some())
+            .map(|held| held.heard)
+    }
+
+    /// Spec STR-5.
+    pub(super) fn next_stream(&mut self, provider: &PublicKey) -> Option<u64> {
+        let (token, opened) = self.held.get_mut(provider)?.token.as_mut()?;
+        let stream = token.wrapping_add((*opened).into());
+        match opened.checked_add(1) {
+            Some(next) => *opened = next,
+            None => _ = self.held.remove(provider),
+        }
+        Some(stream)
+    }
+
+    /// Forgets the token that a stale stream was opened under, unless it has been replaced. Spec STR-7.
+    pub(super) fn forget(&mut self, provider: &PublicKey, stream: u64) {
+        let token = self.held.get(provider).and_then(|held| held.token);
+        if token.is_some_and(|(token, _)| stream.wrapping_sub(token) < 1 << 32) {
+            self.held.remove(provider);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tom_core::identity::{Keys, SoftKeys};
+
+    use super::*;
+    use crate::testing::{key, rng};
+
+    #[test]
+    fn each_number_is_new_at_most_once() {
+        let (mut tokens, now, caller) = (Tokens::new(rng(), Instant::ZERO), Instant::ZERO, key(1));
+        let token = tokens.give(now, caller, 7);
+        let mut is_new =
+            |number| tokens.see(now, &caller, token.wrapping_add(number)) == Opening::New;
+        assert_eq!(
+            [1, 1, 0, 1_025, 1, 2, 2, 9_000, 1_025, 8_000].map(&mut is_new),
+            [
+                true, false, true, true, false, true, false, true, false, true
+            ]
+        );
+    }
+
+    #[test]
+    fn a_flood_of_askers_fills_neither_table_nor_evicts_a_caller_that_has_opened() {
+        let (mut tokens, now, caller) = (Tokens::new(rng(), Instant::ZERO), Instant::ZERO, key(1));
+        let token = tokens.give(now, caller, 7);
+        tokens.see(now, &caller, token);
+        for number in 0..=CAPACITY {
+            let other = *SoftKeys::from_seed(crate::wire::hash(&[&number.to_le_bytes()])).public();
+            tokens.give(Instant::from_millis(9), other, 0);
+            tokens.ask(now, other);
+        }
+        assert_eq!(
+            (tokens.given.len(), tokens.held.len()),
+            (CAPACITY, CAPACITY)
+        );
+        assert_eq!(tokens.see(now, &caller, token), Opening::Seen);
+    }
+}
