@@ -104,6 +104,7 @@ impl State {
                 next.out.id = message.id.to_bytes();
                 next.out.peer = self.addresses.text(message.from);
                 next.out.value = message.in_session.into();
+                next.out.event = message.port.number().cast_signed();
             }
             Output::Event(event) => return self.describe_event(&event),
             Output::Store {

@@ -40,7 +40,7 @@ pub struct tom_record {
 pub struct tom_output {
     /// A TOM_OUT_ number.
     pub kind: c_int,
-    /// A TOM_EVENT_ number.
+    /// A TOM_EVENT_ number. Of a message: 0, or the `number` of its port from the request `open_port`.
     pub event: c_int,
     /// Depends on the kind and the event.
     pub value: c_int,

@@ -59,6 +59,7 @@ pub struct Builder {
     transport: tom_quinn::Config,
     phone: bool,
     server: bool,
+    contacts_only: bool,
     quic: bool,
     noise: Option<SocketAddr>,
     noise_beside_quic: bool,
@@ -113,6 +114,7 @@ impl Default for Builder {
             transport: tom_quinn::Config::default(),
             phone: false,
             server: false,
+            contacts_only: false,
             quic: true,
             noise: None,
             noise_beside_quic: true,
@@ -271,6 +273,14 @@ impl Builder {
     #[must_use]
     pub fn max_waiting(mut self, messages: u32, bytes: u64) -> Self {
         (self.spool.messages, self.spool.bytes) = (messages, bytes);
+        self
+    }
+
+    /// Takes messages and offers of files only from those whom this node has written to or joined, or who have a name in
+    /// its [data directory](Builder::data). Others get no proof. Ports and services still admit whom they list.
+    #[must_use]
+    pub fn contacts_only(mut self, on: bool) -> Self {
+        self.contacts_only = on;
         self
     }
 

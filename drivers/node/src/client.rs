@@ -2,6 +2,8 @@
 
 mod radio;
 mod roles;
+mod services;
+mod stream;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -14,7 +16,7 @@ use tom_core::identity::PublicKey;
 use tom_core::report::{MessagePath, PeerInfo};
 use tom_core::wire::{Class, Handle, MessageId};
 use tom_engine::api::{self, Hex, Reply, Request, RequestError, request};
-use tom_engine::{Invite, Peer};
+use tom_engine::{Invite, Peer, Port};
 
 use crate::builder::Builder;
 use crate::error::Error;
@@ -23,6 +25,10 @@ use crate::message::{Inbox, Messages};
 use crate::pump::{Command, Pump, SendRequest};
 use crate::sending::{Delivery, Sending};
 use crate::status::{Report, Waiting};
+#[cfg(feature = "local-api")]
+pub(crate) use services::Farewell;
+pub use services::{Incoming, Service};
+pub use stream::Stream;
 
 /// How long an invite waits for a port mapping. All three protocols are tried within this time.
 const ROUTER_PATIENCE: Duration = Duration::from_secs(10);
@@ -61,6 +67,7 @@ pub struct Outgoing {
     pub(crate) lifetime: Option<Duration>,
     pub(crate) class: Class,
     pub(crate) trace: bool,
+    pub(crate) port: Port,
 }
 
 impl Outgoing {
@@ -72,6 +79,7 @@ impl Outgoing {
             lifetime: None,
             class: Class::Normal,
             trace: false,
+            port: Port::default(),
         }
     }
 
@@ -86,6 +94,13 @@ impl Outgoing {
     #[must_use]
     pub fn class(mut self, class: Class) -> Self {
         self.class = class;
+        self
+    }
+
+    /// Sends it to a named port. It arrives only once that is open to this node.
+    #[must_use]
+    pub fn port(mut self, port: Port) -> Self {
+        self.port = port;
         self
     }
 
@@ -202,13 +217,13 @@ impl Client {
     /// A stream of incoming messages. With several streams, each message goes to one of them.
     #[must_use]
     pub fn messages(&self) -> Messages {
-        Messages::new(self.inner.inbox.clone(), None)
+        Messages::new(self.inner.inbox.clone(), (Port::default(), None))
     }
 
     /// A stream of one sender's messages. While it exists, [`Client::messages`] does not get them.
     #[must_use]
     pub fn messages_from(&self, from: PublicKey) -> Messages {
-        Messages::new(self.inner.inbox.clone(), Some(from))
+        Messages::new(self.inner.inbox.clone(), (Port::default(), Some(from)))
     }
 
     /// A stream of events from now on. Each stream gets every event.

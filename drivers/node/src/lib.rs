@@ -31,6 +31,25 @@
 //! (`tom-quinn`), time, randomness and the identity file. The outbox and the inbox are lost when the process ends,
 //! unless the node has a [`Builder::store`].
 //!
+//! # Ports, services and files
+//!
+//! Applications that share a node each read their own [`Port`]. A [`Service`] takes calls, and [`Stream`]s that are
+//! `AsyncRead` and `AsyncWrite`. Nothing is open to anybody until you say so. Blocking, grants, the directory and files
+//! are [requests](api::request) for [`Client::call`].
+//!
+//! ```no_run
+//! # async fn example(node: tom::Client, friend: tom::Address) -> Result<(), tom::Error> {
+//! use tom::api::request::Serve;
+//!
+//! let mut service = node.serve(Serve::new("upper".into()).allow(vec![friend.into()])).await?;
+//! loop {
+//!     let call = service.accept().await?;
+//!     let reply = call.request.as_deref().unwrap_or_default().to_ascii_uppercase();
+//!     let _caller_has_gone = call.reply(reply).await;
+//! }
+//! # }
+//! ```
+//!
 //! # Roles and anchors
 //!
 //! A node in the open network also works for others. [`Client::role`] names that work, [`Client::score`] weighs it
@@ -57,6 +76,7 @@
 //! | `error` | what goes wrong |
 //! | `bootstrap` | the files, the multicast and the DHT by which a node gets its first link |
 //! | `address` | its candidates, port mappings and NAT64 |
+//! | `files` | reads and writes for transfers |
 //! | `names` | names for people: yours, and those they claim |
 //! | `store` | what survives the process |
 //! | `pump` | the one task that drives the engine |
@@ -75,6 +95,7 @@ mod builder;
 mod client;
 mod error;
 mod event;
+mod files;
 #[doc(hidden)]
 pub mod flavour;
 mod legacy;
@@ -98,7 +119,7 @@ mod task;
 pub use address::{MappingProtocol, PortMapping, Reachability};
 pub use bootstrap::Cache;
 pub use builder::{Builder, Connectivity};
-pub use client::{Client, Outgoing};
+pub use client::{Client, Incoming, Outgoing, Service, Stream};
 pub use error::Error;
 pub use event::{ApiEvents, Broadcast, Broadcasts, Event, Events};
 pub use legacy::*;
@@ -118,7 +139,7 @@ pub use tom_core::report::{
 pub use tom_core::storage::Capacities;
 pub use tom_core::wire::open::Claim;
 pub use tom_core::wire::{Class, MessageId, Reference};
-pub use tom_engine::{Invite, InviteError, ParsePeerError, Peer, PeerError, api};
+pub use tom_engine::{Invite, InviteError, ParsePeerError, Peer, PeerError, Port, api};
 pub use tom_host::{
     AddressKind, Error as IdentityError, Identity, Nat64Prefix, data_dir, private_dir,
 };

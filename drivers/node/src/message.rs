@@ -15,6 +15,7 @@ use tom_core::api::DeliveryId;
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 use tom_core::wire::{Class, TraceEntry};
+use tom_engine::Port;
 use tom_engine::api::request::Read;
 use tom_host::clock;
 
@@ -28,6 +29,8 @@ pub struct Message {
     pub id: DeliveryId,
     /// The authenticated sender.
     pub from: PublicKey,
+    /// The port that it was sent to.
+    pub port: Port,
     /// The payload.
     pub bytes: Vec<u8>,
     /// When it was written, by the sender's clock. The time is too early if the sender shortened the lifetime.
@@ -70,6 +73,7 @@ impl Message {
         Self {
             id: message.id,
             from: message.from,
+            port: message.port,
             bytes: message.payload,
             written: time(message.written),
             ends: time(message.ends),
@@ -142,6 +146,9 @@ pub(crate) struct Confirmed {
     pub(crate) gone: Option<oneshot::Sender<()>>,
 }
 
+/// A port, and one sender or all others.
+type Filter = (Port, Option<PublicKey>);
+
 #[derive(Debug, Default)]
 struct Inner {
     /// Keyed by order of arrival. A message that is put back keeps its key.
@@ -151,17 +158,18 @@ struct Inner {
     /// How many are handed out and not confirmed yet.
     held: usize,
     confirmed: Vec<Confirmed>,
-    /// The number of streams for each sender. `None` stands for all other senders.
-    streams: BTreeMap<Option<PublicKey>, usize>,
+    /// The number of streams of each kind.
+    streams: BTreeMap<Filter, usize>,
     closed: bool,
 }
 
 impl Inner {
     /// The next message from this sender; without one, from any that has no stream of its own.
-    fn next(&mut self, from: Option<PublicKey>) -> Option<(u64, Message)> {
+    fn next(&mut self, (port, from): Filter) -> Option<(u64, Message)> {
         let is_next = |message: &Message| match from {
+            _ if message.port != port => false,
             Some(from) => message.from == from,
-            None => !self.streams.contains_key(&Some(message.from)),
+            None => !self.streams.contains_key(&(port, Some(message.from))),
         };
         let (&at, _) = self.waiting.iter().find(|(_, message)| is_next(message))?;
         let message = self.waiting.remove(&at)?;
@@ -220,17 +228,17 @@ pub struct Messages {
 /// A stream for one sender takes precedence over the general streams.
 #[derive(Debug)]
 struct Stream {
-    from: Option<PublicKey>,
+    filter: Filter,
     inbox: Arc<Inbox>,
 }
 
 impl Drop for Stream {
     fn drop(&mut self) {
         let mut inner = self.inbox.lock();
-        if let Some(count) = inner.streams.get_mut(&self.from) {
+        if let Some(count) = inner.streams.get_mut(&self.filter) {
             *count -= 1;
             if *count == 0 {
-                inner.streams.remove(&self.from);
+                inner.streams.remove(&self.filter);
             }
         }
         drop(inner);
@@ -239,9 +247,9 @@ impl Drop for Stream {
 }
 
 impl Messages {
-    pub(crate) fn new(inbox: Arc<Inbox>, from: Option<PublicKey>) -> Self {
-        *inbox.lock().streams.entry(from).or_default() += 1;
-        let stream = Arc::new(Stream { from, inbox });
+    pub(crate) fn new(inbox: Arc<Inbox>, filter: Filter) -> Self {
+        *inbox.lock().streams.entry(filter).or_default() += 1;
+        let stream = Arc::new(Stream { filter, inbox });
         Self { stream }
     }
 
@@ -249,7 +257,7 @@ impl Messages {
     #[must_use]
     pub fn others(&self) -> usize {
         let inner = self.stream.inbox.lock();
-        let all = inner.streams.get(&self.stream.from);
+        let all = inner.streams.get(&self.stream.filter);
         all.map_or(0, |count| count.saturating_sub(1))
     }
 
@@ -270,7 +278,7 @@ impl Messages {
             arrived.as_mut().enable();
             {
                 let mut inner = inbox.lock();
-                if let Some((at, message)) = inner.next(self.stream.from) {
+                if let Some((at, message)) = inner.next(self.stream.filter) {
                     return Some(Held {
                         message: Some(message),
                         at,

@@ -76,7 +76,7 @@ impl Builder {
         let mut config = Config::default();
         config.noise.take_if(|_| !self.has_noise());
         config.transport = self.has_quic().then_some(transport);
-        (config.join, config.resolver) = (join, true);
+        (config.join, config.resolver, config.files) = (join, true, true);
         config.spool = (self.settings.durable && !crate::flavour::ROUTER).then_some(self.spool);
         config
     }

@@ -71,6 +71,15 @@ impl Builder {
         #[cfg(feature = "port-mapping")]
         pump.addresses
             .allow_mapping(self.maps_ports(), pump.bootstrap.expects_callers());
+        if self.contacts_only {
+            pump.engine.admit_only_contacts(Some(Vec::new()));
+            pump.names = self
+                .sources
+                .data
+                .as_ref()
+                .map(|dir| (dir.join("names"), None));
+            pump.follow_names();
+        }
         pump.restore(&records);
         pump.advertise();
         if let Some(seeds) = pump.bootstrap.changed_seeds() {

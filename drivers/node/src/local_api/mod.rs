@@ -6,6 +6,7 @@ mod access;
 mod clients;
 mod connection;
 pub mod json;
+mod owned;
 mod pipeline;
 mod server;
 #[cfg_attr(not(unix), path = "no_socket.rs")]
@@ -49,6 +50,8 @@ pub enum Request {
         /// With a tag the next send need not wait, and the answers repeat it.
         #[serde(skip_serializing_if = "Option::is_none")]
         tag: Option<u64>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        port: Option<String>,
     },
     /// Send these bytes; answers with the id, then with each state the message reaches.
     Follow {
@@ -58,6 +61,8 @@ pub enum Request {
         life_s: Option<u64>,
         /// Ask relays to declare themselves.
         trace: bool,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        port: Option<String>,
     },
     /// Stream waiting and new messages, from one sender or from all senders without their own listener. A message is
     /// confirmed when it is written to the socket or, with `confirm`, when `Taken` comes back. Until then, no more than
@@ -68,6 +73,8 @@ pub enum Request {
         confirm: bool,
         #[serde(skip_serializing_if = "Option::is_none")]
         window: Option<usize>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        port: Option<String>,
     },
     /// The oldest unconfirmed message has been read, or `count` of them.
     Taken {
@@ -84,6 +91,18 @@ pub enum Request {
     Shutdown,
     /// Set the relay's misbehaviour. Works only on a node started as an adversary.
     Misbehave { how: String },
+}
+
+impl crate::Client {
+    /// Serves the local API in a data directory, so that `tom` and `tom mcp` can use this node. It ends when the result is
+    /// dropped.
+    ///
+    /// # Errors
+    /// Another node serves there, or the socket cannot be made.
+    pub fn serve_local_api(&self, dir: &Path) -> std::io::Result<impl Send + use<>> {
+        let listener = claim(dir).map_err(|error| std::io::Error::other(error.to_string()))?;
+        Ok(serve(listener, dir, self.clone(), None))
+    }
 }
 
 /// Where the socket of a data directory is.

@@ -7,13 +7,12 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use tokio_util::either::Either;
-use tom_engine::api::Hex;
 
 use super::connection::{Connection, error_answer};
 use super::json::DeliveryAnswer;
-use super::server::{Parsed, address, parse};
+use super::server::{Parsed, address, outgoing, parse};
 use super::{Request, WrongInput};
-use crate::{Address, Client, Error, Outgoing, Sending};
+use crate::{Address, Client, Error, Sending};
 
 /// No further request is read while so many bytes wait to be accepted. The outbox bounds those that are.
 const MAX_UNACCEPTED: usize = 1 << 20;
@@ -83,7 +82,8 @@ impl Pipeline<'_> {
                 hex,
                 wait_ms,
                 tag: Some(tag),
-            })) => match self.outgoing(to, &hex) {
+                port,
+            })) => match self.recipient(to).and_then(|to| outgoing(to, &hex, port)) {
                 Ok(message) => {
                     let (size, wait) = (
                         message.bytes.len() + OVERHEAD,
@@ -108,14 +108,13 @@ impl Pipeline<'_> {
         Ok(None)
     }
 
-    fn outgoing(&mut self, to: String, hex: &str) -> Result<Outgoing, WrongInput> {
-        let Hex(bytes) = hex.parse().map_err(WrongInput)?;
+    fn recipient(&mut self, to: String) -> Result<Address, WrongInput> {
         let key = match &self.recipient {
             Some((text, key)) if *text == to => *key,
             _ => address(&to)?,
         };
         self.recipient = Some((to, key));
-        Ok(Outgoing::new(key, bytes))
+        Ok(key)
     }
 
     fn refuse(&mut self, tag: Option<u64>, error: anyhow::Error) -> std::io::Result<()> {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{anyhow, bail, ensure};
+use anyhow::{Context, anyhow, bail, ensure};
 use futures_util::FutureExt;
 use serde_json::json;
 use tokio::sync::watch;
@@ -17,10 +17,12 @@ use tom_engine::api::{self, Hex};
 use super::clients::{Activity, Seat};
 use super::connection::Connection;
 use super::json::status;
+use super::owned::Owned;
 use super::streams::{broadcasts, events, follow, listen, send};
 use super::{Access, Listener, Request, WrongInput, pipeline, socket, tcp};
 use crate::adversary::{Adversary, Mischief};
-use crate::{Address, Client, Outgoing};
+use crate::flavour::ROUTER;
+use crate::{Address, Client, Outgoing, Port};
 
 /// The pause after a failed accept.
 const ACCEPT_AGAIN: Duration = Duration::from_secs(1);
@@ -141,6 +143,7 @@ impl Server {
         seat: Option<Seat>,
     ) -> anyhow::Result<()> {
         let begin = |activity| seat.iter().for_each(|seat| seat.begin(activity));
+        let mut owned = Owned::default();
         while let Some(line) = connection.next_line().await? {
             let mut request = parse(&line);
             if let Ok(Either::Left(Request::Send { tag: Some(_), .. })) = request {
@@ -157,7 +160,7 @@ impl Server {
                 Ok(Either::Left(Request::Events | Request::Broadcasts)) => Activity::Events,
                 _ => Activity::Request,
             });
-            if let Err(error) = answer(&self, request, &mut connection).await {
+            if let Err(error) = answer(&self, request, &mut owned, &mut connection).await {
                 connection.put_error(error).await?;
             }
             begin(Activity::Idle);
@@ -183,43 +186,70 @@ pub(super) fn parse(line: &str) -> Parsed {
     Err(WrongInput(format!("not a request: {why}")))
 }
 
-async fn answer(server: &Server, request: Parsed, out: &mut Connection) -> anyhow::Result<()> {
+async fn answer(
+    server: &Server,
+    request: Parsed,
+    owned: &mut Owned,
+    out: &mut Connection,
+) -> anyhow::Result<()> {
     let client = &server.client;
     let request = match request? {
         Either::Left(request) => request,
         Either::Right(api::Request::Status(_)) => {
             return Ok(out.put(&status(client).await?).await?);
         }
-        Either::Right(request) => return Ok(out.put(&client.call(request).await?).await?),
+        Either::Right(request) => {
+            let reply = if ROUTER {
+                client.call(request).await?
+            } else {
+                owned.call(client, request, out).await?
+            };
+            return Ok(out.put(&reply).await?);
+        }
     };
     let value = match request {
         Request::Auth { .. } => bail!(WrongInput("this connection needs no token".into())),
         Request::Version => json!({ "api": api::VERSION, "release": env!("CARGO_PKG_VERSION") }),
         Request::Send {
-            to, hex, wait_ms, ..
+            to,
+            hex,
+            wait_ms,
+            port,
+            ..
         } => {
             let wait = Duration::from_millis(wait_ms);
-            return send(client, outgoing(&to, &hex, None, false)?, wait, out).await;
+            return send(client, outgoing(address(&to)?, &hex, port)?, wait, out).await;
         }
         Request::Follow {
             to,
             hex,
             life_s,
             trace,
-        } => return follow(client, outgoing(&to, &hex, life_s, trace)?, out).await,
+            port,
+        } => {
+            let (lifetime, message) = (
+                life_s.map(Duration::from_secs),
+                outgoing(address(&to)?, &hex, port)?,
+            );
+            return follow(
+                client,
+                Outgoing {
+                    lifetime,
+                    trace,
+                    ..message
+                },
+                out,
+            )
+            .await;
+        }
         Request::Listen {
             from,
             confirm,
             window,
+            port,
         } => {
-            return listen(
-                client,
-                from,
-                confirm.then_some(window.unwrap_or(1)),
-                server.ends.subscribe(),
-                out,
-            )
-            .await;
+            let (filter, window) = (filter(port, from)?, confirm.then_some(window.unwrap_or(1)));
+            return listen(client, filter, window, server.ends.subscribe(), out).await;
         }
         Request::Taken { .. } | Request::Stop => return Ok(()),
         Request::Events => return events(client, out).await,
@@ -235,12 +265,8 @@ async fn answer(server: &Server, request: Parsed, out: &mut Connection) -> anyho
             return Ok(());
         }
         Request::Misbehave { how } => {
-            let mischief = mischief(&how)?;
-            server
-                .adversary
-                .as_ref()
-                .ok_or_else(|| anyhow!("this node is honest"))?
-                .set(mischief);
+            let (mischief, adversary) = (mischief(&how)?, server.adversary.as_ref());
+            adversary.context("this node is honest")?.set(mischief);
             json!({ "ok": true })
         }
     };
@@ -262,11 +288,24 @@ fn mischief(how: &str) -> Result<Mischief, WrongInput> {
     }
 }
 
-fn outgoing(to: &str, hex: &str, life_s: Option<u64>, trace: bool) -> anyhow::Result<Outgoing> {
+fn port(name: Option<String>) -> Result<Port, WrongInput> {
+    let port = name.as_deref().map(Port::named).transpose();
+    port.map(Option::unwrap_or_default)
+        .map_err(|error| WrongInput(error.to_string()))
+}
+
+fn filter(
+    name: Option<String>,
+    from: Option<String>,
+) -> Result<(Port, Option<Address>), WrongInput> {
+    Ok((port(name)?, from.as_deref().map(address).transpose()?))
+}
+
+pub(super) fn outgoing(
+    to: Address,
+    hex: &str,
+    name: Option<String>,
+) -> Result<Outgoing, WrongInput> {
     let Hex(bytes) = hex.parse().map_err(WrongInput)?;
-    let mut message = Outgoing::new(address(to)?, bytes);
-    if let Some(life) = life_s {
-        message = message.lifetime(Duration::from_secs(life));
-    }
-    Ok(if trace { message.trace() } else { message })
+    Ok(Outgoing::new(to, bytes).port(port(name)?))
 }

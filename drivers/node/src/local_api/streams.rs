@@ -10,9 +10,8 @@ use tom_engine::api::{Address, Hex};
 
 use super::connection::Connection;
 use super::json::{DeliveryAnswer, MessageAnswers};
-use super::server::address;
 use super::{Request, WrongInput};
-use crate::{Client, Held, Outgoing};
+use crate::{Client, Held, Messages, Outgoing, Port};
 
 /// The most messages that a listener may have unconfirmed.
 const MAX_WINDOW: usize = 1_024;
@@ -69,15 +68,12 @@ pub(super) async fn follow(
 /// goes to the next listener. Without a window, the client confirms nothing.
 pub(super) async fn listen(
     client: &Client,
-    from: Option<String>,
+    filter: (Port, Option<crate::Address>),
     window: Option<usize>,
     mut ends: watch::Receiver<bool>,
     connection: &mut Connection,
 ) -> anyhow::Result<()> {
-    let mut messages = match from {
-        Some(from) => client.messages_from(address(&from)?),
-        None => client.messages(),
-    };
+    let mut messages = Messages::new(client.inner.inbox.clone(), filter);
     let (confirm, window) = (window.is_some(), window.unwrap_or(1).clamp(1, MAX_WINDOW));
     let others = messages.others();
     connection

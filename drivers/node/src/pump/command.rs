@@ -62,7 +62,9 @@ impl Pump {
     /// Sends to each recipient in order: while one message waits for room, those behind it do too.
     pub(super) fn send_in_turn(&mut self, new: impl Iterator<Item = SendRequest>) {
         let mut backlog = self.backlog.take();
-        new.for_each(|request| backlog.push(request.message.to, request));
+        new.for_each(|request| {
+            backlog.push_on((request.message.to, request.message.port), request)
+        });
         backlog.offer(|request| self.send(request));
         self.backlog = backlog;
     }
@@ -79,7 +81,10 @@ impl Pump {
             .lifetime(message.lifetime.map(span))
             .class(message.class)
             .trace(message.trace);
-        match self.engine.send(self.now, message) {
+        match self
+            .engine
+            .send_on(self.now, request.message.port, false, message)
+        {
             Ok(id) => {
                 let (progress, watching) = watch::channel(Progress {
                     state: MessageState::Pending,
@@ -116,11 +121,23 @@ impl Pump {
         match command {
             Command::Call(request, caller) => {
                 self.drain();
-                for (id, _) in self.callers.extract_if(.., |_, caller| caller.is_closed()) {
+                for (id, _) in self
+                    .callers
+                    .extract_if(.., |_, (caller, _)| caller.is_closed())
+                {
                     self.engine.cancel(id);
                 }
+                // These are answered only once they would survive a crash. Spec DRV-30.
+                let is_stored = matches!(
+                    request,
+                    Request::Submit(_)
+                        | Request::Block(_)
+                        | Request::Revoke(_)
+                        | Request::OpenPort(_)
+                        | Request::ClosePort(_)
+                );
                 match self.engine.request(self.now, request) {
-                    Ok(id) => _ = self.callers.insert(id, caller),
+                    Ok(id) => _ = self.callers.insert(id, (caller, is_stored)),
                     Err(refusal) => _ = caller.send(Err(refusal.into())),
                 }
             }

@@ -2,12 +2,15 @@
 
 use std::time::Duration;
 
-use tom_engine::api::{Event, Reply};
-use tom_engine::{LinkEvent, Output, Transmit};
+use tom_engine::api::reply::{Accepted, Connected};
+use tom_engine::api::request::StreamClose;
+use tom_engine::api::{Event, Reply, RequestError, RequestId};
+use tom_engine::{FileJob, LinkEvent, Output, Transmit};
 use tom_quinn::{LinkId, SendOutcome};
 
 use super::{Command, Pump};
 use crate::event::Broadcast;
+use crate::flavour::ROUTER;
 use crate::sending::is_settled;
 use crate::{Message, Peer, bootstrap};
 
@@ -43,17 +46,9 @@ impl Pump {
                 });
             }
             Output::Reply { id, result, .. } => {
-                let Some(caller) = self.callers.remove(&id) else {
-                    return;
-                };
-                if let Ok(Reply::Submitted(_)) = result {
-                    // A message is accepted only once it would survive a crash. Spec DRV-30.
-                    self.on_durable
-                        .push(Box::new(move || _ = caller.send(result)));
-                } else {
-                    let _nobody_waits = caller.send(result);
-                }
+                self.answer(id, result);
             }
+            Output::File(job) if !ROUTER => self.run_file_job(job),
             Output::Store {
                 key,
                 version,
@@ -118,6 +113,39 @@ impl Pump {
             }
             _ => {}
         }
+    }
+
+    fn answer(&mut self, id: RequestId, result: Result<Reply, RequestError>) {
+        let unread = match self.callers.remove(&id) {
+            Some((caller, true)) => {
+                return self
+                    .on_durable
+                    .push(Box::new(move || _ = caller.send(result)));
+            }
+            Some((caller, false)) => caller.send(result).err(),
+            None => Some(result),
+        };
+        // Nobody else would close it.
+        if let Some(Ok(
+            Reply::Accepted(Accepted { stream, .. }) | Reply::Connected(Connected { stream, .. }),
+        )) = unread
+        {
+            let _drained_just_now = self
+                .engine
+                .request(self.now, StreamClose::new(stream).into());
+        }
+    }
+
+    fn run_file_job(&self, job: FileJob) {
+        let commands = self.commands.clone();
+        tokio::task::spawn_blocking(move || {
+            let answer = crate::files::run(job.steps);
+            let done =
+                move |pump: &mut Self| pump.engine.file_job_done(pump.now, job.ticket, answer);
+            if let Some(commands) = commands.upgrade() {
+                let _ended = commands.blocking_send(Command::Run(Box::new(done)));
+            }
+        });
     }
 
     fn transmit(&mut self, transmit: Transmit) {

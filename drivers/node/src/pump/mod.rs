@@ -90,8 +90,10 @@ pub(crate) struct Pump {
     clock_ahead: i64,
     backlog: Backlog<SendRequest>,
     watched: BTreeMap<MessageId, watch::Sender<Progress>>,
-    /// Those who wait for a reply. The engine bounds its open requests.
-    callers: BTreeMap<RequestId, Caller>,
+    /// Those who wait for a reply, and whether it waits for the store. The engine bounds its open requests.
+    callers: BTreeMap<RequestId, (Caller, bool)>,
+    /// Of a node that admits only contacts: the file of names, and when it was last changed.
+    pub(crate) names: Option<(std::path::PathBuf, Option<std::time::SystemTime>)>,
 }
 
 /// What comes into a pump.
@@ -136,6 +138,7 @@ impl Pump {
             backlog: Backlog::new(|request| !request.reply.is_closed()),
             watched: BTreeMap::new(),
             callers: BTreeMap::new(),
+            names: None,
         }
     }
 
@@ -273,8 +276,24 @@ impl Pump {
         self.media.sweep_routes(&self.engine);
         self.follow_network();
         self.log_full_queues();
+        self.follow_names();
         if let Some(seeds) = self.bootstrap.changed_seeds() {
             self.engine.list_seeds(self.now, seeds);
+        }
+    }
+
+    /// Those whom the user has named are contacts.
+    pub(crate) fn follow_names(&mut self) {
+        #[cfg(feature = "names")]
+        if let Some((path, known)) = &mut self.names
+            && let changed = std::fs::metadata(&path)
+                .and_then(|about| about.modified())
+                .ok()
+            && std::mem::replace(known, changed) != changed
+            && let Ok(names) = crate::names::Names::open(&*path)
+        {
+            self.engine
+                .admit_only_contacts(Some(names.iter().map(|(_, address)| *address).collect()));
         }
     }
 

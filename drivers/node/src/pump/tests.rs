@@ -111,7 +111,7 @@ impl Stage {
             here,
             sends,
             commands,
-            messages: Messages::new(inbox.clone(), None),
+            messages: Messages::new(inbox.clone(), Default::default()),
             inbox,
             held: Vec::new(),
             sent: Vec::new(),

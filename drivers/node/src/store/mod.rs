@@ -89,7 +89,9 @@ impl Store {
         let engine_keys = all.iter().map(|(key, _)| StoreKey(*key));
         let confirmed = engine_keys.take_while(|key| key.0[0] == 0).collect();
         let spooled = all
-            .extract_if(.., |(key, _)| StoreKey(*key).is_spooled())
+            .extract_if(.., |(key, _)| {
+                StoreKey(*key).is_spooled() || StoreKey(*key).is_above()
+            })
             .collect();
         let known = |(key, kept)| Some((RecordKey::from_bytes(key)?, kept));
         let left = all.into_iter().filter_map(known).collect();
@@ -132,7 +134,8 @@ impl Store {
         std::mem::take(&mut self.confirmed)
     }
 
-    /// Gives an engine the heads of the messages that wait here, and returns how many it has refused.
+    /// Gives an engine the heads of the messages that wait here and its records about ports, and returns how many it has
+    /// refused.
     pub(crate) fn restore_spooled<K: Keys>(
         &mut self,
         engine: &mut Engine<K>,

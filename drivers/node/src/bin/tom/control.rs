@@ -28,6 +28,8 @@ pub(crate) struct Conversation {
     lines: Lines<BufReader<Stream>>,
     /// Messages have to be confirmed: a node of an earlier release does not wait for that.
     confirms: bool,
+    /// The port to listen on.
+    pub(crate) port: Option<String>,
 }
 
 impl Conversation {
@@ -35,6 +37,7 @@ impl Conversation {
         Self {
             lines: BufReader::with_capacity(BUFFER, stream).lines(),
             confirms: false,
+            port: None,
         }
     }
 
@@ -160,6 +163,7 @@ impl Conversation {
         window: usize,
     ) -> anyhow::Result<bool> {
         let listen = Request::Listen {
+            port: self.port.clone(),
             from,
             confirm: true,
             window: Some(window),

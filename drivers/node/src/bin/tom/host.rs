@@ -31,6 +31,21 @@ impl Host {
         Self::with(common, join, None).await
     }
 
+    /// For a command that only reads or changes what a node has stored.
+    pub(crate) async fn for_settings(common: &Common) -> anyhow::Result<Self> {
+        let runs = Conversation::find(common).await?.is_some();
+        Self::with(
+            common,
+            &if runs {
+                Join::default()
+            } else {
+                Join::offline()
+            },
+            None,
+        )
+        .await
+    }
+
     async fn with(common: &Common, join: &Join, who: Option<&Who>) -> anyhow::Result<Self> {
         let dir = common.dir()?;
         if let Some(mut node) = Conversation::find(common).await? {

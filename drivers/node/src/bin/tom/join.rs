@@ -8,7 +8,7 @@ use super::addresses::{Advertised, local};
 use super::{WrongInput, not_built, restrictions, store, tcp, who};
 
 /// How to join the network.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub(crate) struct Join {
     /// Listen on this UDP address, for example 0.0.0.0:4433
     #[arg(long, value_name = "ADDR:PORT", value_parser = local)]
@@ -47,11 +47,28 @@ pub(crate) struct Join {
     /// Store no messages on disk: unsent and unread ones are lost when the process ends
     #[arg(long, env = "TOM_NO_STORE")]
     pub(crate) no_store: bool,
+    /// Take messages and files only from people whom you have named, written to or joined
+    #[arg(long)]
+    contacts_only: bool,
     #[command(flatten)]
     restrictions: restrictions::Restrictions,
 }
 
 impl Join {
+    /// For a command that only reads or changes what a node has stored. It needs no network.
+    pub(crate) fn offline() -> Self {
+        let (listen, advertise) = (
+            Some(([127, 0, 0, 1], 0).into()),
+            Some(vec![Advertised::None]),
+        );
+        Self {
+            listen,
+            advertise,
+            closed: true,
+            ..Self::default()
+        }
+    }
+
     /// Refuses options for a node that runs already.
     pub(crate) fn nothing_beside(&self, dir: &std::path::Path) -> Result<(), WrongInput> {
         let nothing = self.listen.is_none()
@@ -61,6 +78,7 @@ impl Join {
             && !self.lan
             && !self.public
             && !self.closed
+            && !self.contacts_only
             && self.restrictions == restrictions::Restrictions::default()
             && self.name.is_none()
             && self.advertise.is_none();
@@ -69,7 +87,7 @@ impl Join {
         }
         Err(WrongInput(format!(
             "a node runs with the files in {} and does this; leave out --peer, --seed, --join, \
-             --lan, --public, --closed, --ipv6-only, --no-port-mapping, --no-relay, --strict, \
+             --lan, --public, --closed, --contacts-only, --ipv6-only, --no-port-mapping, --no-relay, --strict, \
              --name, --listen and --advertise, or give --data another directory",
             dir.display()
         )))
@@ -99,7 +117,9 @@ impl Join {
         if (self.public || !self.dht_routers.is_empty()) && !cfg!(feature = "dht") {
             return Err(not_built("--public").into());
         }
-        builder = builder.connectivity(self.restrictions.connectivity());
+        builder = builder
+            .connectivity(self.restrictions.connectivity())
+            .contacts_only(self.contacts_only);
         if !self.no_store {
             builder = builder.store(store(dir));
         }

@@ -31,6 +31,9 @@ pub(crate) struct ListenArgs {
     /// End after this many messages
     #[arg(long, value_name = "N")]
     count: Option<u64>,
+    /// Read this port, which `tom port` has opened, instead of the default one
+    #[arg(long, value_name = "NAME")]
+    port: Option<String>,
 }
 
 pub(crate) async fn run(common: &Common, args: ListenArgs) -> anyhow::Result<u8> {
@@ -45,6 +48,10 @@ pub(crate) async fn run(common: &Common, args: ListenArgs) -> anyhow::Result<u8>
         ));
     }
     let mut node = host.talk().await?;
+    if let Some(port) = &args.port {
+        super::access::note_if_closed(common, &mut node, port).await?;
+        node.port = Some(port.clone());
+    }
     let count = args.count.and_then(|count| usize::try_from(count).ok());
     let window = if args.read {
         1
@@ -116,7 +123,9 @@ async fn tell_read(host: &Host, node: &mut Conversation, message: &Value) -> any
     if message["in_session"] == false {
         // The new session is usable once the confirmation is durable. An earlier receipt would start a second
         // handshake.
-        std::mem::replace(node, host.talk().await?).finish().await;
+        let earlier = std::mem::replace(node, host.talk().await?);
+        node.port.clone_from(&earlier.port);
+        earlier.finish().await;
         node.listen(None, 1).await?;
     }
     let field = |name: &str| message[name].as_str().unwrap_or_default();

@@ -9,6 +9,7 @@ const _: () = assert!(
     "build with `-p tom`: together with the simulator its suites without secrecy would be built in"
 );
 
+mod access;
 mod addresses;
 mod anchor;
 mod backup;
@@ -41,6 +42,8 @@ mod status;
 mod stop;
 mod tcp;
 mod trace;
+#[cfg(feature = "cli")]
+mod transfer;
 mod who;
 
 use std::path::PathBuf;
@@ -134,6 +137,9 @@ enum What {
     Service(service::ServiceArgs),
     /// Send a message and wait for the proof that it was delivered
     Send(send::SendArgs),
+    /// List the files that people offer you, or fetch them
+    #[cfg(feature = "cli")]
+    Get(transfer::GetArgs),
     /// Print messages as they arrive
     Listen(listen::ListenArgs),
     /// Chat with somebody
@@ -145,6 +151,8 @@ enum What {
     Name(names::NameArgs),
     /// List the names you have given
     Names,
+    #[command(flatten)]
+    Access(access::What),
     /// Show the running node's status
     Status,
     /// List the messages under way, with recipient, age and state
@@ -286,6 +294,9 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Node(args) => block_on(node::run(&common, *args, &options)),
         What::Service(args) => service::run(&common, &args),
         What::Send(args) => block_on(send::run(&common, args)),
+        #[cfg(feature = "cli")]
+        What::Get(args) => block_on(transfer::get(&common, args)),
+        What::Access(what) => block_on(access::run(&common, what)),
         What::Listen(args) => block_on(listen::run(&common, args)),
         What::Chat(args) => block_on(chat::run(&common, args)),
         What::Invite(args) => block_on(invite::run(&common, args)),

@@ -40,6 +40,13 @@ pub(crate) struct SendArgs {
     /// Return as soon as the message is accepted, and so safe on disk, with exit code 0
     #[arg(long, conflicts_with = "wait")]
     no_wait: bool,
+    /// Send to this port of the recipient instead of the default one
+    #[arg(long, value_name = "NAME")]
+    port: Option<String>,
+    /// Offer this file or folder, and wait until the recipient has fetched it with `tom get`
+    #[cfg(feature = "cli")]
+    #[arg(long, value_name = "PATH", conflicts_with_all = ["text", "port", "wait"])]
+    file: Option<std::path::PathBuf>,
     #[command(flatten)]
     join: Join,
 }
@@ -47,43 +54,37 @@ pub(crate) struct SendArgs {
 pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u8> {
     let dir = common.dir()?;
     let who = who::recipient(common, &args.join, &args.address, who::Bare::Refused).await?;
-    let to = who.address;
-    let bytes = message(args.text)?;
+    #[cfg(feature = "cli")]
+    if let Some(path) = &args.file {
+        return super::transfer::send(common, &args.join, &who, path, args.no_wait).await;
+    }
+    let port = args
+        .port
+        .as_deref()
+        .map(tom::Port::named)
+        .transpose()
+        .map_err(|error| WrongInput(error.to_string()))?;
+    let (to, bytes) = (who.address, message(args.text)?);
     let wait = Duration::from_secs(if args.no_wait { 0 } else { args.wait });
     let told = |delivery: &Value, otherwise| report(common, delivery, args.no_wait, otherwise);
     if let Some(mut node) = Conversation::find(common).await? {
         args.join.nothing_beside(&dir)?;
         who.introduce(common.json, &mut node).await?;
+        if port.is_some() {
+            // An older node would ignore the port.
+            node.call(request::Ports::new()).await?;
+        }
         let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
-        let to = to.to_string();
         node.put(&Request::Send {
             tag: None,
-            to,
+            to: to.to_string(),
             hex: say::hex(&bytes),
             wait_ms,
+            port: args.port,
         })
         .await?;
-        let first = accepted(node.answer()).await??;
-        let first = first.context("the running node hung up and has not taken the message")?;
-        super::radio::note_wait(common.json, &first);
-        let was_held = !first["radio_wait_ms"].is_null();
-        let mut last = node.answer().await?.unwrap_or(first);
-        if !was_held {
-            super::radio::note_wait(common.json, &last);
-        }
-        if args.no_wait || last["delivered"] == true {
-            return Ok(told(&last, say::NODE_TRIES));
-        }
-        let Ok(status) = node.call(request::Status::new()).await else {
-            return Ok(told(&last, say::NODE_STOPPED));
-        };
-        status::warn(common.json, &status);
-        let outbox = node.call(request::Outbox::new()).await.unwrap_or_default();
-        let mut waiting = outbox.as_array().into_iter().flatten();
-        if let Some(message) = waiting.find(|message| message["id"] == last["id"]) {
-            last["carriers"] = message["carriers"].clone();
-        }
-        return Ok(told(&last, say::NODE_TRIES));
+        let (delivery, otherwise) = follow(common, &mut node, args.no_wait).await?;
+        return Ok(told(&delivery, otherwise));
     }
     if args.no_wait && args.join.no_store {
         let what = "no node runs here and nothing is to be kept, so nobody would send it; leave out \
@@ -97,7 +98,8 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         client.clone(),
         args.join.invites,
     ));
-    let mut sending = accepted(client.submit(Outgoing::new(to, bytes))).await??;
+    let mut sending =
+        accepted(client.submit(Outgoing::new(to, bytes).port(port.unwrap_or_default()))).await??;
     let delivery = sending.wait(wait).await;
     let otherwise = if args.join.no_store {
         say::NOBODY_TRIES
@@ -110,6 +112,35 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     }
     client.shutdown().await;
     Ok(code)
+}
+
+/// Reads the running node's answers. Also returns what becomes of the message if it is not proven.
+async fn follow(
+    common: &Common,
+    node: &mut Conversation,
+    no_wait: bool,
+) -> anyhow::Result<(Value, &'static str)> {
+    let first = accepted(node.answer()).await??;
+    let first = first.context("the running node hung up and has not taken the message")?;
+    super::radio::note_wait(common.json, &first);
+    let was_held = !first["radio_wait_ms"].is_null();
+    let mut last = node.answer().await?.unwrap_or(first);
+    if !was_held {
+        super::radio::note_wait(common.json, &last);
+    }
+    if no_wait || last["delivered"] == true {
+        return Ok((last, say::NODE_TRIES));
+    }
+    let Ok(status) = node.call(request::Status::new()).await else {
+        return Ok((last, say::NODE_STOPPED));
+    };
+    status::warn(common.json, &status);
+    let outbox = node.call(request::Outbox::new()).await.unwrap_or_default();
+    let mut waiting = outbox.as_array().into_iter().flatten();
+    if let Some(message) = waiting.find(|message| message["id"] == last["id"]) {
+        last["carriers"] = message["carriers"].clone();
+    }
+    Ok((last, say::NODE_TRIES))
 }
 
 /// The bytes to send: the words given, or all of stdin.

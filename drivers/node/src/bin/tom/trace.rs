@@ -40,6 +40,7 @@ pub(crate) async fn run(common: &Common, args: TraceArgs) -> anyhow::Result<u8> 
     let host = Host::open(common, &args.join, &who).await?;
     let mut node = host.talk().await?;
     let probe = Request::Follow {
+        port: None,
         to: who.address.to_string(),
         hex: String::new(),
         // Nobody needs it later.

@@ -89,6 +89,7 @@ impl Post {
                 );
                 let wait_ms = if self.has_tags { UNTIL_SETTLED } else { 0 };
                 requests.push(Request::Send {
+                    port: None,
                     to: self.to.clone(),
                     hex: say::hex(&line),
                     wait_ms,

@@ -243,6 +243,7 @@ pub(crate) async fn send_over(
 ) -> anyhow::Result<Sent> {
     let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
     let request = Request::Send {
+        port: None,
         tag: None,
         to: to.to_string(),
         hex: say::hex(text.as_bytes()),

@@ -121,6 +121,7 @@ impl Ears {
             })
         };
         let listen = Request::Listen {
+            port: None,
             window: None,
             from: None,
             confirm: true,

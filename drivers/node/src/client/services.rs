@@ -1,0 +1,170 @@
+//! Ports, services and calls.
+
+use tokio::runtime::Handle;
+use tokio::task::JoinHandle;
+use tom_engine::Port;
+use tom_engine::api::{Hex, Reply, Request, reply, request};
+
+use super::{Client, Stream};
+use crate::pump::Command;
+use crate::{Address, Error, Messages};
+
+/// A request that is made when this is dropped.
+#[derive(Debug)]
+pub(crate) struct Farewell {
+    pub(super) client: Client,
+    request: Option<Request>,
+    runtime: Handle,
+}
+
+impl Farewell {
+    pub(crate) fn new(client: &Client, request: impl Into<Request>) -> Self {
+        Self {
+            client: client.clone(),
+            request: Some(request.into()),
+            runtime: Handle::current(),
+        }
+    }
+
+    /// The request is made whether or not the result is awaited.
+    pub(super) fn start(&self, request: impl Into<Request>) -> JoinHandle<Result<Reply, Error>> {
+        let (client, request) = (self.client.clone(), request.into());
+        self.runtime
+            .spawn(async move { client.call(request).await })
+    }
+
+    /// Says that it has been made already.
+    #[cfg(feature = "local-api")]
+    pub(crate) fn cancel(mut self) {
+        self.request = None;
+    }
+}
+
+impl Drop for Farewell {
+    fn drop(&mut self) {
+        let Some(request) = self.request.take() else {
+            return;
+        };
+        // At once if possible, so that it comes before whatever the application asks next.
+        match self.client.inner.commands.try_reserve() {
+            Ok(place) => place.send(Command::Call(request, tokio::sync::oneshot::channel().0)),
+            Err(_) => _ = self.start(request),
+        }
+    }
+}
+
+/// A service of this node. It ends when this is dropped.
+#[derive(Debug)]
+pub struct Service {
+    name: String,
+    unserve: Farewell,
+    accepting: Option<JoinHandle<Result<Incoming, Error>>>,
+}
+
+/// A call or a stream that a caller has opened. If it is dropped, the caller cannot tell whether it has run.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Incoming {
+    /// The authenticated caller.
+    pub from: Address,
+    /// The bits of its grant. One that is allowed without a grant has all but the highest.
+    pub rights: u32,
+    /// The request, if it is a call.
+    pub request: Option<Vec<u8>>,
+    /// The stream. Of a call it has nothing more to read.
+    pub stream: Stream,
+}
+
+impl Incoming {
+    /// Answers a call with up to 120,000 bytes.
+    ///
+    /// # Errors
+    /// The reply is too long, or the caller has given up.
+    pub async fn reply(self, bytes: impl Into<Vec<u8>>) -> Result<(), Error> {
+        let Stream { id, close, .. } = &self.stream;
+        close
+            .client
+            .call(request::ReplyTo::new(*id, Hex(bytes.into())))
+            .await
+            .map(drop)
+    }
+}
+
+impl Service {
+    /// Waits for the next call or stream. Safe to cancel.
+    ///
+    /// # Errors
+    /// The node was shut down.
+    pub async fn accept(&mut self) -> Result<Incoming, Error> {
+        let accepting = self.accepting.get_or_insert_with(|| {
+            let (client, accept) = (
+                self.unserve.client.clone(),
+                request::Accept::new(self.name.clone()),
+            );
+            self.unserve.runtime.spawn(async move {
+                let Reply::Accepted(accepted) = client.call(accept).await? else {
+                    return Err(Error::Stopped);
+                };
+                let (from, stream) = (
+                    accepted.from.0,
+                    Stream::new(&client, accepted.stream, accepted.from.0),
+                );
+                Ok(Incoming {
+                    from,
+                    rights: accepted.rights,
+                    request: accepted.request.map(|Hex(bytes)| bytes),
+                    stream,
+                })
+            })
+        });
+        let accepted = accepting.await;
+        self.accepting = None;
+        accepted.map_err(|_| Error::Stopped)?
+    }
+}
+
+impl Client {
+    /// A stream of the messages for a named port. [`request::OpenPort`] opens it, and [`Outgoing::port`](crate::Outgoing::port)
+    /// sends to it.
+    #[must_use]
+    pub fn messages_on(&self, port: Port) -> Messages {
+        Messages::new(self.inner.inbox.clone(), (port, None))
+    }
+
+    /// Takes calls and streams under a name. With a `description`, `tom mcp` offers it as a tool.
+    ///
+    /// # Errors
+    /// The name is malformed or taken, or the node was shut down.
+    pub async fn serve(&self, service: request::Serve) -> Result<Service, Error> {
+        let name = service.service.clone();
+        self.call(service).await?;
+        let unserve = Farewell::new(self, request::Unserve::new(name.clone()));
+        Ok(Service {
+            name,
+            unserve,
+            accepting: None,
+        })
+    }
+
+    /// Opens a stream to a service.
+    ///
+    /// # Errors
+    /// No provider has admitted it in time.
+    pub async fn connect(&self, connect: request::Connect) -> Result<Stream, Error> {
+        let Reply::Connected(connected) = self.call(connect).await? else {
+            return Err(Error::Stopped);
+        };
+        Ok(Stream::new(self, connected.stream, connected.provider.0))
+    }
+
+    /// Calls a service. Look at the `outcome`: a call without a reply is no error.
+    ///
+    /// # Errors
+    /// The request is malformed, or the node was shut down. In the second case the call may have run.
+    pub async fn call_service(&self, call: request::Call) -> Result<reply::Called, Error> {
+        let Reply::Called(called) = self.call(call).await? else {
+            return Err(Error::Stopped);
+        };
+        Ok(called)
+    }
+}
