@@ -31,6 +31,8 @@ mod readers;
 mod restart;
 mod ring;
 mod roles;
+#[cfg(unix)]
+mod services;
 mod store;
 mod tape;
 mod tcp;

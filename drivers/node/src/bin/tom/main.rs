@@ -25,6 +25,8 @@ mod invite;
 mod invited;
 mod join;
 mod listen;
+#[cfg(feature = "cli")]
+mod mcp;
 mod metrics;
 mod names;
 mod narrator;
@@ -38,6 +40,8 @@ mod restrictions;
 mod say;
 mod send;
 mod service;
+#[cfg(feature = "cli")]
+mod services;
 mod status;
 mod stop;
 mod tcp;
@@ -168,6 +172,12 @@ enum What {
     Anchor(anchor::AnchorArgs),
     /// Send an empty message and show its route
     Trace(trace::TraceArgs),
+    #[cfg(feature = "cli")]
+    #[command(flatten)]
+    Services(services::Command),
+    #[cfg(feature = "cli")]
+    #[command(flatten)]
+    Mcp(mcp::Command),
     /// Write your identity, contacts and settings to a file, under a passphrase
     #[command(hide = ROUTER)]
     Backup(backup::BackupArgs),
@@ -308,6 +318,10 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Recall { id } => block_on(outbox::recall(&common, id)),
         What::Peers(args) => block_on(peers::run(&common, &args)),
         What::Anchor(args) => block_on(anchor::run(&common, args)),
+        #[cfg(feature = "cli")]
+        What::Services(command) => block_on(services::run(&common, command)),
+        #[cfg(feature = "cli")]
+        What::Mcp(command) => block_on(mcp::run(&common, command)),
         What::Demo(args) => block_on(demo::run(&common, args)),
         What::DemoCable => block_on(demo::cable::run()),
     }

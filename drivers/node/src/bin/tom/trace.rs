@@ -74,7 +74,7 @@ pub(crate) async fn run(common: &Common, args: TraceArgs) -> anyhow::Result<u8> 
     })
 }
 
-async fn furthest(node: &mut Conversation, last: &mut Value) -> anyhow::Result<()> {
+pub(crate) async fn furthest(node: &mut Conversation, last: &mut Value) -> anyhow::Result<()> {
     while !is_delivered(last)
         && let Some(answer) = node.answer().await?
     {
@@ -84,7 +84,11 @@ async fn furthest(node: &mut Conversation, last: &mut Value) -> anyhow::Result<(
 }
 
 /// The path report. The relays come in a message of their own, which a recipient of release 0.1 never sends.
-async fn path(node: &mut Conversation, last: &Value, wait: Duration) -> anyhow::Result<Value> {
+pub(crate) async fn path(
+    node: &mut Conversation,
+    last: &Value,
+    wait: Duration,
+) -> anyhow::Result<Value> {
     let status = node.call(request::Status::new()).await?;
     let open = status
         .pointer("/network/neighbours")

@@ -73,7 +73,7 @@ fn is_given(matches: &ArgMatches, arg: &Arg) -> bool {
 pub(crate) fn apply(cli: Cli, given: &ArgMatches) -> anyhow::Result<(Cli, InForce)> {
     let (name, own) = given.subcommand().context("there is no command")?;
     let may_run_node =
-        ["send", "listen", "chat", "trace"].contains(&name) && cli.common.api_file.is_none();
+        ["send", "listen", "chat", "trace", "mcp"].contains(&name) && cli.common.api_file.is_none();
     let dir = match cli.common.dir() {
         Ok(dir) if name == "node" || name == "config" => dir,
         Ok(dir) if may_run_node && !tom::local_api::is_served(&dir) => dir,

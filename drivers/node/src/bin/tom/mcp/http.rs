@@ -1,0 +1,104 @@
+//! The node's MCP server over streamable HTTP. Every local user and web page can reach loopback, so it takes a secret.
+
+use std::convert::Infallible;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, ensure};
+use futures_util::StreamExt;
+use http_body_util::{BodyExt, Full};
+use hyper::body::Incoming;
+use hyper::header::AUTHORIZATION;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Request, Response, StatusCode};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use rmcp::transport::streamable_http_server::session::never::NeverSessionManager;
+use rmcp::transport::{StreamableHttpServerConfig, StreamableHttpService};
+use serde_json::json;
+use subtle::ConstantTimeEq;
+use tokio::net::TcpListener;
+
+use super::server::Server;
+use crate::services::tunnel;
+use crate::{WrongInput, say};
+
+const MAX_CONNECTIONS: usize = 64;
+/// A connection without a request gives up its place after this time.
+const IDLE: Duration = Duration::from_secs(10);
+/// Not an option, since other users can read a command line.
+const TOKEN: &str = "TOM_MCP_TOKEN";
+
+pub(super) fn loopback(text: &str) -> Result<SocketAddr, &'static str> {
+    let at = Some(tunnel::local(text)?).filter(|at| at.ip().is_loopback());
+    at.ok_or(
+        "it is not encrypted, so use 127.0.0.1 or [::1]; `tom mcp serve` reaches other machines",
+    )
+}
+
+fn token() -> anyhow::Result<String> {
+    let Some(token) = std::env::var_os(TOKEN) else {
+        return Ok(say::hex(&tom_host::random::<16>()?));
+    };
+    let token = token.to_string_lossy().into_owned();
+    ensure!(
+        token.len() >= 32 && token.bytes().all(|byte| byte.is_ascii_alphanumeric()),
+        WrongInput(format!(
+            "{TOKEN} needs 32 or more letters and digits, as from `openssl rand -hex 16`"
+        ))
+    );
+    Ok(token)
+}
+
+fn has_token(request: &Request<Incoming>, token: &str) -> bool {
+    let header = request.headers().get(AUTHORIZATION);
+    let bearer = header.and_then(|header| header.to_str().ok()?.split_once(' '));
+    let bearer = bearer.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
+    let in_path = request.uri().path().strip_prefix("/mcp/");
+    let mut given = in_path.into_iter().chain(bearer.map(|(_, token)| token));
+    given.any(|given| given.as_bytes().ct_eq(token.as_bytes()).into())
+}
+
+pub(super) async fn serve(server: Server, at: SocketAddr) -> anyhow::Result<()> {
+    let token = token()?;
+    let listener = TcpListener::bind(at)
+        .await
+        .with_context(|| format!("cannot listen on {at}"))?;
+    let at = listener.local_addr()?;
+    let url = format!("http://{at}/mcp/{token}");
+    say::never_wait();
+    say::line(if server.common.json {
+        json!({ "url": url }).to_string()
+    } else {
+        url
+    });
+    let hosts = [at.to_string(), format!("localhost:{}", at.port())];
+    let config = StreamableHttpServerConfig::default()
+        .with_legacy_session_mode(false)
+        .with_allowed_origins(hosts.iter().map(|host| format!("http://{host}")))
+        .with_allowed_hosts(hosts);
+    let sessions = Arc::new(NeverSessionManager::default());
+    let mcp = StreamableHttpService::new(move || Ok(server.clone()), sessions, config);
+    let (mcp, token) = (&mcp, &token);
+    let answer = move |request| async move {
+        if has_token(&request, token) {
+            return Ok::<_, Infallible>(mcp.handle(request).await);
+        }
+        // With 401 a client would start to look for an OAuth server.
+        let mut refusal =
+            Response::new(Full::from("use the URL that `tom mcp` has printed\n").boxed());
+        *refusal.status_mut() = StatusCode::FORBIDDEN;
+        Ok(refusal)
+    };
+    let serving =
+        tunnel::connections(listener).for_each_concurrent(MAX_CONNECTIONS, |socket| async move {
+            let mut http = http1::Builder::new();
+            http.timer(TokioTimer::new()).header_read_timeout(IDLE);
+            let _the_client_has_gone = http
+                .serve_connection(TokioIo::new(socket), service_fn(answer))
+                .await;
+        });
+    serving.await;
+    Ok(())
+}

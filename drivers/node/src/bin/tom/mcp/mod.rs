@@ -1,0 +1,95 @@
+//! The Model Context Protocol: the node's own server, and other servers carried over streams. The manual is `MCP.md`.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `server.rs` | the node's own server: its list of tools, and custom ones |
+//! | `tool.rs` | what a tool is, and its schemas |
+//! | `messages.rs`, `network.rs`, `files.rs`, `calls.rs` | the tools |
+//! | `http.rs` | that server over HTTP |
+//! | `bridge.rs` | `tom mcp serve` and `tom mcp connect` |
+//! | `access.rs` | who may use which tools, and what passes the bridge |
+
+mod access;
+mod bridge;
+mod calls;
+mod files;
+mod http;
+mod messages;
+mod network;
+mod server;
+mod tool;
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use rmcp::ServiceExt;
+use rmcp::service::ServerInitializeError;
+
+use crate::host::Host;
+use crate::services::target::TargetArgs;
+use crate::{Common, DONE, Join, ending};
+use server::Server;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Give an MCP client this node's tools, or share MCP servers with chosen people
+    Mcp(Box<McpArgs>),
+}
+
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct McpArgs {
+    #[command(subcommand)]
+    bridge: Option<Bridge>,
+    /// Serve streamable HTTP on loopback instead of stdio, and print the URL. Its secret is new at each start, unless
+    /// TOM_MCP_TOKEN gives one
+    #[arg(long, value_name = "PORT|IP:PORT", value_parser = http::loopback)]
+    http: Option<SocketAddr>,
+    /// Add the tools for files, which read and write only in this folder
+    #[arg(long, value_name = "DIR")]
+    files: Option<PathBuf>,
+    #[command(flatten)]
+    join: Join,
+}
+
+#[derive(Debug, Subcommand)]
+enum Bridge {
+    /// Let chosen people use an MCP server of this machine, whole or tool by tool
+    Serve(bridge::ServeArgs),
+    /// Reach somebody's MCP server; your client runs this as its server
+    Connect(TargetArgs),
+}
+
+pub(crate) async fn run(common: &Common, Command::Mcp(args): Command) -> anyhow::Result<u8> {
+    match &args.bridge {
+        Some(Bridge::Serve(args)) => return bridge::serve(common, args).await,
+        Some(Bridge::Connect(target)) => return bridge::connect(common, target).await,
+        None => {}
+    }
+    let folder = args
+        .files
+        .as_deref()
+        .map(|path| files::Folder::new(common, path));
+    let server = Server::new(common.clone(), folder.transpose()?);
+    let host = Host::alone(common, &args.join).await?;
+    let result = tokio::select! {
+        () = ending::requested(false) => Ok(()),
+        result = async {
+            match args.http {
+                Some(at) => http::serve(server, at).await,
+                None => over_stdio(server).await,
+            }
+        } => result,
+    };
+    host.end().await;
+    result.map(|()| DONE)
+}
+
+async fn over_stdio(server: Server) -> anyhow::Result<()> {
+    match server.serve(rmcp::transport::stdio()).await {
+        Ok(running) => Ok(running.waiting().await.map(drop)?),
+        Err(ServerInitializeError::ConnectionClosed(_)) => Ok(()),
+        Err(error) => Err(error.into()),
+    }
+}

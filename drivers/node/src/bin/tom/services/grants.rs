@@ -1,0 +1,137 @@
+//! `tom grant`, `tom grants` and `tom revoke`
+
+use clap::Args;
+use serde_json::{Value, json};
+use tom::api::Hex;
+
+use super::{ALL_RIGHTS, ask, target, text};
+use crate::{Common, DONE, WrongInput, say, who};
+
+const ID_BYTES: usize = 8;
+
+#[derive(Debug, Args)]
+#[command(after_help = "A grant works only for its holder, so it need not be kept secret.")]
+pub(crate) struct GrantArgs {
+    /// Its holder: an address, or a name from `tom names` or `tom peers`
+    who: String,
+    /// The service
+    service: String,
+    /// How long it lasts, such as 90s, 30m, 12h or 7d; at most 30d [default: 1d]
+    #[arg(long = "for", value_name = "DURATION", value_parser = seconds)]
+    life_s: Option<u32>,
+    /// Give only this right, whose meaning is the service's; 31 is to list oneself as a provider. Can be repeated
+    /// [default: 0 to 30]
+    #[arg(long = "right", value_name = "N", value_parser = clap::value_parser!(u8).range(0..32))]
+    rights: Vec<u8>,
+    /// How many times it may be passed on
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..4))]
+    depth: u8,
+    /// Pass on this grant, which you hold
+    #[arg(long, value_name = "GRANT")]
+    from: Option<Hex>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RevokeArgs {
+    /// The grant, or its id from `tom grants`
+    #[arg(value_name = "ID|GRANT")]
+    grant: Hex,
+    /// Tell this provider too. One that is not told honours the grant until it expires. Can be repeated
+    #[arg(long = "at", value_name = "WHO")]
+    providers: Vec<String>,
+}
+
+fn seconds(text: &str) -> Result<u32, &'static str> {
+    let units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)];
+    let in_unit = |(unit, seconds)| {
+        text.strip_suffix(unit)?
+            .parse::<u32>()
+            .ok()?
+            .checked_mul(seconds)
+    };
+    let seconds = units.into_iter().find_map(in_unit);
+    seconds
+        .filter(|seconds| (1..=30 * 86_400).contains(seconds))
+        .ok_or("write a number and s, m, h or d, from 1s to 30d")
+}
+
+pub(super) async fn grant(common: &Common, args: GrantArgs) -> anyhow::Result<u8> {
+    let holder = who::find(common, &args.who).await?;
+    let rights = args.rights.iter().map(|right| 1u32 << right);
+    let request = json!({
+        "do": "grant", "holder": holder.address.to_string(),
+        "service": target::service(common, &args.service).await?,
+        "rights": rights.reduce(|all, right| all | right),
+        "life_s": args.life_s, "depth": args.depth, "parent": args.from,
+    });
+    let grant: Value = ask(common, request).await?;
+    if common.json {
+        say::line(grant);
+    } else {
+        say::line(text(&grant, "grant"));
+        let (id, terms) = (text(&grant, "id"), terms(&grant));
+        say::aside(format_args!(
+            "tom: {terms}; {} gives it with --grant, and `tom revoke {id}` ends it",
+            holder.shown
+        ));
+    }
+    Ok(DONE)
+}
+
+fn terms(grant: &Value) -> String {
+    let rights = match grant["rights"].as_u64().unwrap_or(0) {
+        rights if rights == u64::from(ALL_RIGHTS) => "all rights".to_owned(),
+        rights => {
+            let given = (0..32).filter(|right| rights >> right & 1 == 1);
+            let given: Vec<String> = given.map(|right| right.to_string()).collect();
+            format!("rights {}", given.join(","))
+        }
+    };
+    let now = tom_host::clock::unix().as_secs();
+    match grant["expires"].as_u64().unwrap_or(0).saturating_sub(now) {
+        0 => format!("{rights}, expired"),
+        left => format!("{rights} for {}", say::span(left)),
+    }
+}
+
+pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
+    let people = who::Directory::open(&common.dir()?, Vec::new())?;
+    for grant in ask::<Vec<Value>>(common, json!({ "do": "grants" })).await? {
+        if common.json {
+            say::line(grant);
+            continue;
+        }
+        let (id, service) = (text(&grant, "id"), text(&grant, "service"));
+        let holder = people.full_name(text(&grant, "holder"));
+        say::line(format_args!("{id}  {service}  {holder}  {}", terms(&grant)));
+    }
+    Ok(DONE)
+}
+
+pub(super) async fn revoke(common: &Common, args: RevokeArgs) -> anyhow::Result<u8> {
+    let mut grant = args.grant.to_string();
+    if args.grant.0.len() == ID_BYTES {
+        let made: Vec<Value> = ask(common, json!({ "do": "grants" })).await?;
+        let found = made.iter().find(|made| made["id"] == grant);
+        let found =
+            found.ok_or_else(|| WrongInput(format!("`{grant}` is no id in `tom grants`")))?;
+        grant = text(found, "grant").to_owned();
+    }
+    let mut providers = Vec::new();
+    for provider in &args.providers {
+        providers.push(target::reach(common, provider).await?);
+    }
+    let answer: Value = ask(
+        common,
+        json!({ "do": "revoke", "grant": grant, "providers": providers }),
+    )
+    .await?;
+    if common.json {
+        say::line(answer);
+    } else if providers.is_empty() {
+        say::line("revoked at this node; tell any other provider with --at");
+    } else {
+        say::line("revoked at this node; the others honour it until the notice reaches them");
+    }
+    Ok(DONE)
+}

@@ -1,0 +1,86 @@
+//! The commands for services. They use the running node. Spec: services, streams.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `target.rs` | how a service is named |
+//! | `stream.rs` | a stream over the local API |
+//! | `offer.rs` | offering a service, and accepting its callers |
+//! | `tunnel.rs` | `tom expose` and `tom connect` |
+//! | `call.rs` | `tom call` and `tom find` |
+//! | `grants.rs` | `tom grant`, `tom grants` and `tom revoke` |
+
+pub(crate) mod call;
+mod grants;
+pub(crate) mod offer;
+pub(crate) mod stream;
+pub(crate) mod target;
+pub(crate) mod tunnel;
+
+use clap::Subcommand;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::Common;
+use crate::control::Conversation;
+
+/// The rights of a listed key: all but that to list oneself as a provider.
+pub(crate) const ALL_RIGHTS: u32 = 0x7fff_ffff;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Let chosen people reach a TCP port of this machine
+    Expose(tunnel::ExposeArgs),
+    /// Reach somebody's service, through a local TCP port or stdin and stdout
+    Connect(tunnel::ConnectArgs),
+    /// Send a request to a service and print its reply
+    Call(call::CallArgs),
+    /// List who offers a service
+    Find(call::FindArgs),
+    /// Let somebody use a service for a time, and print the grant to give them
+    Grant(grants::GrantArgs),
+    /// List the grants that you have made
+    Grants,
+    /// End a grant, those made from it, and their streams
+    Revoke(grants::RevokeArgs),
+}
+
+pub(crate) async fn run(common: &Common, command: Command) -> anyhow::Result<u8> {
+    match command {
+        Command::Expose(args) => tunnel::expose(common, args).await,
+        Command::Connect(args) => tunnel::connect(common, args).await,
+        Command::Call(args) => call::call(common, args).await,
+        Command::Find(args) => call::find(common, args).await,
+        Command::Grant(args) => grants::grant(common, args).await,
+        Command::Grants => grants::list(common).await,
+        Command::Revoke(args) => grants::revoke(common, args).await,
+    }
+}
+
+/// Makes one request of the running node. Fields that are null are left out.
+pub(crate) async fn ask<T: DeserializeOwned>(common: &Common, request: Value) -> anyhow::Result<T> {
+    let mut node = Conversation::running(common).await?;
+    let answer = node.ask(&without_nulls(request)).await?;
+    Ok(serde_json::from_value(answer)?)
+}
+
+pub(crate) fn without_nulls(value: Value) -> Value {
+    match value {
+        Value::Object(fields) => fields
+            .into_iter()
+            .filter(|(_, value)| !value.is_null())
+            .map(|(name, value)| (name, without_nulls(value)))
+            .collect(),
+        Value::Array(items) => items.into_iter().map(without_nulls).collect(),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => value,
+    }
+}
+
+/// A field of an answer, or nothing.
+pub(crate) fn text<'a>(answer: &'a Value, field: &str) -> &'a str {
+    answer[field].as_str().unwrap_or_default()
+}
+
+pub(crate) async fn own_address(common: &Common) -> anyhow::Result<String> {
+    let status = ask(common, serde_json::json!({ "do": "status" })).await?;
+    Ok(text(&status, "address").to_owned())
+}

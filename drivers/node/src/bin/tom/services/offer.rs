@@ -1,0 +1,132 @@
+//! Offering a service, and accepting its callers.
+
+use clap::Args;
+use futures_util::{TryStreamExt, stream};
+use serde_json::json;
+use tom::api::Hex;
+
+use super::stream::Stream;
+use super::{own_address, target, text, without_nulls};
+use crate::control::Conversation;
+use crate::{Common, DONE, ending, say, who};
+
+#[derive(Debug, Args)]
+pub(crate) struct OfferArgs {
+    /// Let everybody in the network use it
+    #[arg(long)]
+    pub(crate) anybody: bool,
+    /// Enter it in the directory, where `tom find` shows it. This lets nobody in
+    #[arg(long)]
+    list: bool,
+    /// A tag for its entry in the directory. Can be repeated
+    #[arg(long = "tag", value_name = "TAG", requires = "list")]
+    tags: Vec<String>,
+    /// To list SERVICE@OWNER: the owner's grant with right 31
+    #[arg(long, requires = "list")]
+    grant: Option<Hex>,
+}
+
+/// Somebody whom the node has let in.
+#[derive(Debug)]
+pub(crate) struct Caller {
+    pub(crate) address: String,
+    pub(crate) rights: u32,
+}
+
+/// A service, which ends with this.
+#[derive(Debug)]
+pub(crate) struct Offer<'a> {
+    common: &'a Common,
+    service: String,
+    _holds_the_service: Conversation,
+}
+
+impl OfferArgs {
+    /// Starts the service, and says so.
+    pub(crate) async fn open<'a>(
+        &self,
+        common: &'a Common,
+        name: &str,
+        allow: &[String],
+    ) -> anyhow::Result<Offer<'a>> {
+        let service = target::service(common, name).await?;
+        let mut node = Conversation::running(common).await?;
+        let serve = json!({
+            "do": "serve", "service": service, "allow": allow, "public": self.anybody,
+            "list": self.list, "tags": self.tags, "grant": self.grant,
+        });
+        node.ask(&without_nulls(serve)).await?;
+        let target = format!("{}/{service}", own_address(common).await?);
+        let whom = match allow.len() {
+            _ if self.anybody => "everybody",
+            0 => "those with a grant from `tom grant`",
+            _ => "those you have allowed or given a grant",
+        };
+        say::never_wait();
+        if common.json {
+            say::line(json!({ "serving": service, "target": target }));
+        } else {
+            say::line(format_args!("serving {target} to {whom}; end with Ctrl-C"));
+        }
+        Ok(Offer {
+            common,
+            service,
+            _holds_the_service: node,
+        })
+    }
+}
+
+impl Offer<'_> {
+    /// Handles up to `limit` streams at a time until the command is asked to end. Further ones wait in the node.
+    pub(crate) async fn run(
+        &self,
+        limit: usize,
+        handle: impl AsyncFn(&Caller, &mut Stream) -> anyhow::Result<()>,
+    ) -> anyhow::Result<u8> {
+        let ended = ending::requested(false);
+        let callers =
+            stream::try_unfold((), async |()| anyhow::Ok(Some((self.accept().await?, ()))));
+        let handle = &handle;
+        let serving = callers.try_for_each_concurrent(limit, |(caller, mut stream)| async move {
+            self.note(&caller, "has connected");
+            if let Err(error) = handle(&caller, &mut stream).await {
+                self.note(&caller, &format!("is cut off: {error:#}"));
+            }
+            stream.close(self.common).await;
+            Ok(())
+        });
+        tokio::select! {
+            result = serving => result.map(|()| DONE),
+            () = ended => Ok(DONE),
+        }
+    }
+
+    async fn accept(&self) -> anyhow::Result<(Caller, Stream)> {
+        loop {
+            let mut node = Conversation::running(self.common).await?;
+            let accepted = node
+                .ask(&json!({ "do": "accept", "service": self.service }))
+                .await?;
+            // These services take no calls. Hanging up resets one.
+            if accepted["request"].is_null() {
+                let caller = Caller {
+                    address: text(&accepted, "from").to_owned(),
+                    rights: serde_json::from_value(accepted["rights"].clone())?,
+                };
+                return Ok((caller, Stream::new(self.common, node, &accepted).await?));
+            }
+        }
+    }
+
+    fn note(&self, caller: &Caller, what: &str) {
+        let people = self
+            .common
+            .dir()
+            .and_then(|dir| who::Directory::open(&dir, Vec::new()));
+        let name = people.map_or(caller.address.clone(), |people| {
+            people.full_name(&caller.address)
+        });
+        let text = say::printable(&format!("{name} {what}"));
+        say::note(self.common.json, json!({ "caller": caller.address }), &text);
+    }
+}

@@ -1,0 +1,164 @@
+//! A stream over the local API. A connection handles one request at a time, so each direction has its own.
+
+use std::io;
+
+use anyhow::Context;
+use bytes::Bytes;
+use futures_util::{StreamExt, stream};
+use serde_json::{Value, json};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+
+use super::target::Target;
+use super::text;
+use crate::control::Conversation;
+use crate::{Common, say};
+
+/// The most bytes in one write.
+const CHUNK: usize = 64 << 10;
+
+#[derive(Debug)]
+pub(crate) struct Stream {
+    pub(crate) reader: Reader,
+    pub(crate) writer: Writer,
+}
+
+/// Its connection has opened the stream, so dropping it closes that.
+#[derive(Debug)]
+pub(crate) struct Reader {
+    node: Conversation,
+    stream: u64,
+    ended: bool,
+}
+
+#[derive(Debug)]
+pub(crate) struct Writer {
+    node: Conversation,
+    stream: u64,
+}
+
+impl Stream {
+    pub(crate) async fn connect(common: &Common, target: &Target) -> anyhow::Result<Self> {
+        let mut node = Conversation::running(common).await?;
+        let opened = node.ask(&target.request("connect")).await?;
+        Self::new(common, node, &opened).await
+    }
+
+    /// Takes the stream that `connect` or `accept` has `opened` on this connection.
+    pub(super) async fn new(
+        common: &Common,
+        node: Conversation,
+        opened: &Value,
+    ) -> anyhow::Result<Self> {
+        let stream = opened["stream"]
+            .as_u64()
+            .context("the node has named no stream")?;
+        let reader = Reader {
+            node,
+            stream,
+            ended: false,
+        };
+        let node = Conversation::running(common).await?;
+        Ok(Self {
+            reader,
+            writer: Writer { node, stream },
+        })
+    }
+
+    /// Resets the stream unless this direction has ended. The node would take seconds to miss a waiting reader.
+    pub(crate) async fn close(self, common: &Common) {
+        let close = json!({ "do": "stream_close", "stream": self.reader.stream });
+        let _or_gone_already = super::ask::<Value>(common, close).await;
+    }
+}
+
+impl Reader {
+    /// The next bytes, or `None` at the proper end. A reset is an error.
+    pub(crate) async fn next(&mut self) -> anyhow::Result<Option<Bytes>> {
+        while !self.ended {
+            let read = json!({ "do": "stream_read", "stream": self.stream });
+            let read = self.node.ask(&read).await?;
+            self.ended = read["ended"] == true;
+            let bytes = say::unhex(text(&read, "hex")).map_err(anyhow::Error::msg)?;
+            if !bytes.is_empty() {
+                return Ok(Some(bytes.into()));
+            }
+        }
+        Ok(None)
+    }
+
+    pub(crate) fn bytes(&mut self) -> impl AsyncRead + Unpin {
+        let chunks = stream::try_unfold(self, async |reader| {
+            let next = reader.next().await.map_err(io::Error::other)?;
+            io::Result::Ok(next.map(|bytes| (bytes, reader)))
+        });
+        tokio_util::io::StreamReader::new(chunks.boxed_local())
+    }
+
+    pub(crate) async fn copy_to(&mut self, mut out: impl AsyncWrite + Unpin) -> anyhow::Result<()> {
+        while let Some(bytes) = self.next().await? {
+            out.write_all(&bytes).await?;
+        }
+        Ok(out.shutdown().await?)
+    }
+
+    /// Copies to stdout. A terminal gets only text.
+    pub(crate) async fn print(&mut self) -> anyhow::Result<()> {
+        while let Some(bytes) = self.next().await? {
+            print(&bytes).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Prints somebody else's bytes: exactly, except to a terminal.
+pub(super) async fn print(bytes: &[u8]) -> Result<(), say::Unprinted> {
+    let mut out = tokio::io::stdout();
+    let written = if io::IsTerminal::is_terminal(&io::stdout()) {
+        out.write_all(as_text(bytes).as_bytes()).await
+    } else {
+        out.write_all(bytes).await
+    };
+    written.and(out.flush().await).map_err(say::Unprinted)
+}
+
+pub(crate) fn as_text(bytes: &[u8]) -> String {
+    say::printable(&String::from_utf8_lossy(bytes).replace("\r\n", "\n"))
+}
+
+impl Writer {
+    pub(crate) async fn write(&mut self, bytes: &[u8]) -> anyhow::Result<()> {
+        for chunk in bytes.chunks(CHUNK) {
+            self.put(chunk, false).await?;
+        }
+        Ok(())
+    }
+
+    pub(crate) async fn end(&mut self) -> anyhow::Result<()> {
+        self.put(&[], true).await
+    }
+
+    async fn put(&mut self, bytes: &[u8], end: bool) -> anyhow::Result<()> {
+        let write = json!({ "do": "stream_write", "stream": self.stream, "hex": say::hex(bytes), "end": end });
+        self.node.ask(&write).await.map(drop)
+    }
+
+    /// Writes all of `input`, and ends this direction.
+    pub(crate) async fn copy_from(
+        &mut self,
+        mut input: impl AsyncRead + Unpin,
+    ) -> anyhow::Result<()> {
+        let mut buffer = vec![0; CHUNK];
+        loop {
+            match input.read(&mut buffer).await? {
+                0 => return self.end().await,
+                count => self.write(&buffer[..count]).await?,
+            }
+        }
+    }
+
+    /// Waits until the other application has read everything.
+    pub(super) async fn wait(&mut self) -> anyhow::Result<()> {
+        let wait = json!({ "do": "stream_wait", "stream": self.stream });
+        self.node.ask(&wait).await.map(drop)
+    }
+}

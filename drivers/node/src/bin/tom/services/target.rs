@@ -1,0 +1,79 @@
+//! How a service is named: `WHO/SERVICE` at one provider, or `SERVICE[@OWNER]` through the directory.
+
+use clap::Args;
+use serde_json::{Value, json};
+use tom::api::Hex;
+
+use super::without_nulls;
+use crate::control::Conversation;
+use crate::{Common, say, who};
+
+#[derive(Debug, Args)]
+pub(crate) struct TargetArgs {
+    /// WHO/SERVICE, or SERVICE@OWNER for a provider that OWNER has approved, or SERVICE, which anybody can offer
+    pub(crate) target: String,
+    /// A grant that `tom grant` has made for you
+    #[arg(long)]
+    pub(crate) grant: Option<Hex>,
+    /// Take only a provider with this tag from the directory. Can be repeated
+    #[arg(long = "tag", value_name = "TAG")]
+    pub(crate) tags: Vec<String>,
+}
+
+/// The fields that name a target in a request.
+#[derive(Debug)]
+pub(crate) struct Target(Value);
+
+impl TargetArgs {
+    pub(crate) async fn resolve(&self, common: &Common) -> anyhow::Result<Target> {
+        // An invite has slashes too, and a service has none.
+        let (provider, name) = match self.target.rsplit_once('/') {
+            Some((provider, name)) => (Some(provider), name),
+            None => (None, &*self.target),
+        };
+        let service = service(common, name).await?;
+        let to = match provider {
+            Some(provider) => Some([reach(common, provider).await?]),
+            None => {
+                note_if_open(common, &service);
+                None
+            }
+        };
+        let fields =
+            json!({ "service": service, "to": to, "tags": self.tags, "grant": self.grant });
+        Ok(Target(without_nulls(fields)))
+    }
+}
+
+impl Target {
+    pub(crate) fn request(&self, name: &str) -> Value {
+        let mut request = self.0.clone();
+        request["do"] = name.into();
+        request
+    }
+}
+
+/// Resolves a person, and has the node dial them if they are given with a place.
+pub(crate) async fn reach(common: &Common, text: &str) -> anyhow::Result<String> {
+    let who = who::find(common, text).await?;
+    let mut node = Conversation::running(common).await?;
+    who.introduce(common.json, &mut node).await?;
+    Ok(who.address.to_string())
+}
+
+/// Resolves the owner in `SERVICE[@OWNER]`.
+pub(crate) async fn service(common: &Common, text: &str) -> anyhow::Result<String> {
+    Ok(match text.split_once('@') {
+        Some((name, owner)) => format!("{name}@{}", who::find(common, owner).await?.address),
+        None => text.to_owned(),
+    })
+}
+
+pub(crate) fn note_if_open(common: &Common, service: &str) {
+    if !service.contains('@') {
+        let text = format!(
+            "anybody can offer `{service}`; to choose who answers, write WHO/{service} or {service}@OWNER"
+        );
+        say::note(common.json, json!({ "open_name": service }), &text);
+    }
+}

@@ -1,0 +1,161 @@
+//! `tom mcp`
+
+use std::io::Write;
+use std::net::TcpStream;
+
+use serde_json::json;
+
+use super::{Person, Running, pair};
+use crate::common::{Dir, LOCAL, SOMEBODY, wait_for};
+
+#[test]
+fn a_message_stays_until_a_client_has_named_it() {
+    let (ann, ben) = pair();
+    let sender = ann.start(&["mcp"]).initialized();
+    assert_eq!(
+        sender.result("trace", json!({ "to": "ben" }))["delivered"],
+        true
+    );
+    for text in ["one", "two"] {
+        assert_eq!(
+            sender.result("send", json!({ "to": "ben", "text": text }))["delivered"],
+            true
+        );
+    }
+    // Each call has a process of its own, which is then killed.
+    let receive = |arguments| {
+        ben.start(&["mcp"])
+            .initialized()
+            .result("receive", arguments)["messages"]
+            .take()
+    };
+    let both = receive(json!({ "wait_s": 30 }));
+    assert_eq!(
+        (&both[0]["untrusted_text"], &both[0]["name"]),
+        (&json!("one"), &json!("ann"))
+    );
+    assert_eq!(receive(json!({ "wait_s": 30 }))[0], both[0]);
+    let rest = receive(json!({ "handled": [both[0]["key"]], "wait_s": 30 }));
+    assert_eq!(rest[0]["untrusted_text"], "two");
+    assert_eq!(
+        receive(json!({ "handled": [rest[0]["key"]], "wait_s": 1 })),
+        json!([])
+    );
+    assert_eq!(receive(json!({})), json!([]));
+    let peers = sender.result("peers", json!({}));
+    assert_eq!(
+        (&peers["peers"][0]["name"], &peers["peers"][0]["linked"]),
+        (&json!("ben"), &json!(true))
+    );
+}
+
+#[test]
+fn its_own_node_reports_no_delivery_without_a_proof_and_ends_with_stdin() {
+    let dir = Dir::new("alone");
+    let mut mcp = Running::start(&dir, &[&["mcp", "--closed"], &LOCAL[..]].concat()).initialized();
+    let sent = mcp.result("send", json!({ "to": SOMEBODY, "text": "hi", "wait_s": 0 }));
+    assert_eq!(sent["delivered"], false);
+    assert_eq!(
+        mcp.result("status", json!({}))["outbox"][0]["id"],
+        sent["id"]
+    );
+    assert_eq!(
+        mcp.call("send", json!({ "to": "nobody", "text": "hi" }))["result"]["isError"],
+        true
+    );
+    assert_eq!(mcp.call("send_file", json!({}))["error"]["code"], -32602);
+    drop(mcp.process.stdin.take());
+    assert_eq!(mcp.exit_code(), Some(0));
+}
+
+#[test]
+fn a_described_service_is_a_tool_and_others_call_it() {
+    let (ann, ben) = pair();
+    let schema = json!({ "type": "object", "properties": { "n": { "type": "integer" } } });
+    ann.echo(json!({
+        "service": "echo", "description": "Echoes.", "input_schema": schema.to_string(),
+        "allow": [ben.node.address()], "list": true, "tags": ["eu"],
+    }));
+    ann.echo(json!({ "service": "undescribed" }));
+    let own = ann.start(&["mcp"]).initialized();
+    assert_eq!(own.tool_names()[7..], ["echo"]);
+    assert_eq!(own.tools()[7]["inputSchema"], schema);
+    assert_eq!(own.result("echo", json!({ "n": 1 })), json!({ "n": 1 }));
+
+    let other = ben.start(&["mcp"]).initialized();
+    let found = json!([{ "address": ann.node.address(), "untrusted_tags": ["eu"] }]);
+    wait_for("the entry", || {
+        other.result("find_service", json!({ "service": "echo" }))["providers"] == found
+    });
+    let call = |target| other.result("call_service", json!({ "target": target, "text": "hi" }));
+    assert_eq!(call("ann/echo")["untrusted_text"], "hi");
+    assert_eq!(call("ann/undescribed")["outcome"], "refused");
+}
+
+#[test]
+fn files_move_between_the_named_folders_and_no_others() {
+    let (ann, ben) = pair();
+    let root = Dir::new("files");
+    let path = |name: &str| format!("{}/{name}", root.text());
+    for folder in ["out/linked", "in"] {
+        std::fs::create_dir_all(path(folder)).unwrap();
+    }
+    for file in ["private", "out/note"] {
+        std::fs::write(path(file), file).unwrap();
+    }
+    std::os::unix::fs::symlink(path("private"), path("out/linked/link")).unwrap();
+    let sender = ann.start(&["mcp", "--files", &path("out")]).initialized();
+    for outside in ["../private", &path("private"), "linked/link", "linked", "."] {
+        let answer = sender.call("send_file", json!({ "to": "ben", "path": outside }));
+        assert!(
+            answer["result"]["isError"] == true && answer.to_string().contains("shared folder"),
+            "{answer}"
+        );
+    }
+    sender.result("send_file", json!({ "to": "ben", "path": "note" }));
+    let recipient = ben.start(&["mcp", "--files", &path("in")]).initialized();
+    let first = |mcp: &Running| mcp.result("transfers", json!({}))["transfers"][0].clone();
+    wait_for("the offer", || {
+        first(&recipient)["untrusted_name"] == "note"
+    });
+    recipient.result("get_file", json!({ "transfer": first(&recipient)["id"] }));
+    wait_for("the file", || first(&sender)["state"] == "done");
+    assert_eq!(
+        std::fs::read_to_string(path("in/note")).unwrap(),
+        "out/note"
+    );
+}
+
+#[test]
+fn http_takes_the_secret_and_its_own_host_and_origin() {
+    let ann = Person::new("ann", &[]);
+    let (_mcp, ready) = ann.ready(&["mcp", "--http", "0"]);
+    let url = ready["url"]
+        .as_str()
+        .unwrap()
+        .strip_prefix("http://")
+        .unwrap();
+    let (at, token) = url.split_once("/mcp/").unwrap();
+    let status = |path: &str, host: &str, header: &str| {
+        let body = r#"{"jsonrpc":"2.0","id":1,"method":"ping"}"#;
+        let mut socket = TcpStream::connect(at).unwrap();
+        let request = format!(
+            "POST {path} HTTP/1.1\r\nHost: {host}\r\n{header}Connection: close\r\nContent-Type: application/json\r\n\
+             Accept: application/json, text/event-stream\r\nContent-Length: {}\r\n\r\n{body}",
+            body.len()
+        );
+        socket.write_all(request.as_bytes()).unwrap();
+        std::io::read_to_string(socket).unwrap()[9..12].to_owned()
+    };
+    let path = format!("/mcp/{token}");
+    assert_eq!(status(&path, at, ""), "200");
+    assert_eq!(
+        status("/mcp", at, &format!("Authorization: Bearer {token}\r\n")),
+        "200"
+    );
+    for wrong in ["/mcp", "/mcp/", &path[..path.len() - 1]] {
+        assert_eq!(status(wrong, at, "Authorization: Bearer wrong\r\n"), "403");
+    }
+    assert_eq!(status(&path, "other.example", ""), "403");
+    assert_eq!(status(&path, at, "Origin: http://other.example\r\n"), "403");
+}

@@ -1,0 +1,107 @@
+//! `tom expose` and `tom connect`
+
+use std::io::{self, ErrorKind, Read, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::thread;
+
+use serde_json::Value;
+
+use super::{PATIENCE, Person, pair};
+
+/// The port of a server that sends back what it gets.
+fn echo_server() -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let at = listener.local_addr().unwrap().to_string();
+    thread::spawn(move || {
+        for socket in listener.incoming().map_while(Result::ok) {
+            thread::spawn(move || io::copy(&mut &socket, &mut &socket));
+        }
+    });
+    at
+}
+
+fn dial(ready: &Value) -> TcpStream {
+    let socket = TcpStream::connect(ready["listening"].as_str().unwrap()).unwrap();
+    socket.set_read_timeout(Some(PATIENCE)).unwrap();
+    socket
+}
+
+#[test]
+fn connections_at_once_carry_their_own_bytes_to_the_end() {
+    let (ann, ben) = pair();
+    let _exposed = ann.ready(&["expose", &echo_server(), "--as", "echo", "--allow", "ben"]);
+    let (_connected, ready) = ben.ready(&["connect", "ann/echo", "--listen", "0"]);
+    assert!(
+        ready["listening"]
+            .as_str()
+            .unwrap()
+            .starts_with("127.0.0.1:")
+    );
+    let round_trip = |seed: u32| {
+        let sent: Vec<u8> = (0..200_000).map(|at| (at % (251 - seed)) as u8).collect();
+        let (socket, mut back) = (dial(&ready), Vec::new());
+        thread::scope(|scope| {
+            scope.spawn(|| {
+                (&socket)
+                    .write_all(&sent)
+                    .and_then(|()| socket.shutdown(Shutdown::Write))
+                    .unwrap()
+            });
+            (&socket).read_to_end(&mut back).unwrap();
+        });
+        assert!(back == sent, "{} bytes came back", back.len());
+    };
+    thread::scope(|scope| (0..3).for_each(|seed| _ = scope.spawn(move || round_trip(seed))));
+
+    let mut piped = ben.start(&["connect", "ann/echo"]);
+    piped.put(7);
+    drop(piped.process.stdin.take());
+    assert_eq!((piped.next(), piped.next()), (Some(7.into()), None));
+    assert_eq!(piped.exit_code(), Some(0));
+}
+
+#[test]
+fn only_a_grant_opens_a_port_and_revoking_it_resets_the_connection() {
+    let (ann, ben) = pair();
+    let _exposed = ann.ready(&["expose", &echo_server(), "--as", "echo"]);
+    ben.fails(&["connect", "ann/echo"], 1, "not open");
+    let grant = ann.ok(&["grant", "ben", "echo", "--for", "10m"]);
+    let (_connected, ready) =
+        ben.ready(&["connect", "ann/echo", "--listen", "0", "--grant", &grant]);
+    let mut socket = dial(&ready);
+    socket.write_all(b"x").unwrap();
+    socket.read_exact(&mut [0]).unwrap();
+
+    let listed = ann.ok(&["grants"]);
+    assert!(listed.contains("  echo  ben  all rights for "), "{listed}");
+    ann.ok(&["revoke", &listed[..16]]);
+    assert_eq!(
+        socket.read(&mut [0]).unwrap_err().kind(),
+        ErrorKind::ConnectionReset
+    );
+    ben.fails(&["connect", "ann/echo", "--grant", &grant], 1, "revoked");
+    let to_list = ann.ok(&["grant", "ben", "echo", "--right", "31"]);
+    ben.fails(&["connect", "ann/echo", "--grant", &to_list], 1, "");
+}
+
+#[test]
+fn wrong_input_is_named() {
+    let ann = Person::new("ann", &[]);
+    for (words, error) in [
+        ("connect web --listen 0.0.0.0:0", "--anybody"),
+        ("expose 0 --as web", "from 1 to 65535"),
+        ("expose 1 --as web --allow nobody", "no name"),
+        ("expose 1 --as Web", "name"),
+        ("grant nobody web --for 31d", "30d"),
+        ("revoke 0000000000000000", "no id"),
+        ("mcp --http 0.0.0.0:0", "127.0.0.1"),
+        ("mcp serve x --right 31=a -- true", "0 to 30"),
+        (
+            "mcp serve x --anybody --right 0=a -- true",
+            "cannot be used with",
+        ),
+    ] {
+        ann.fails(&words.split(' ').collect::<Vec<_>>(), 2, error);
+    }
+    ann.fails(&["mcp", "--files", ann.dir.text()], 2, "keys");
+}
