@@ -13,6 +13,7 @@ declare -A INPUTS=(
   [systems]='.ci/systems .ci/wine.c Cargo.lock drivers/host drivers/node/Cargo.toml drivers/node/src drivers/quinn/src drivers/udp drivers/radio/src :!*.md'
   [cluster]='.ci/cluster drivers/sim/Cargo.toml drivers/sim/cluster drivers/sim/python'
   [natlab]='.ci/natlab natlab Cargo.lock tom-core/src/open/traversal drivers/udp drivers/quinn/src tom-engine/src/links'
+  [mcp]='.ci/mcp .ci/mcp_clients.py natlab Cargo.lock drivers/node/src/bin/tom/mcp drivers/node/src/bin/tom/services :!*.md'
   [mutants]='.ci/mutants conformance/mutants conformance/src/mutants.rs conformance/src/cli/mutants.rs conformance/src/judge*
     conformance/vectors conformance/transcripts conformance/ports/rust tom-core/src'
 )

@@ -27,9 +27,14 @@ class Crash(Failure):
 
 def isolated(*arguments: str) -> list[str]:
     """The command that runs this program in a new sandbox."""
+    return python("-S", "-m", "natlab", "--inside", *arguments)
+
+
+def python(*arguments: str) -> list[str]:
+    """The command that runs Python in a new sandbox."""
     user = ["--map-root-user"] if os.geteuid() else []
     unshare = "setpriv --pdeathsig KILL unshare --net --mount --pid --mount-proc --kill-child".split()
-    return [*unshare, *user, "env", f"PYTHONPATH={ROOT}", sys.executable, "-S", "-m", "natlab", "--inside", *arguments]
+    return [*unshare, *user, "env", f"PYTHONPATH={ROOT}", sys.executable, *arguments]
 
 
 def prepare(resolvers: tuple[str, ...]) -> None:
