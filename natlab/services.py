@@ -89,9 +89,10 @@ def run_inside(program: Path, pair: str) -> None:
     time.sleep(1)
     a, b = Home(lab.a, program), Home(lab.b, program)
     fetch_page(a, b)
+    assert not ROWS[pair].goal or wait_until(lambda: lab.a.is_direct(lab.b)), "a stream has brought no direct link"
     asyncio.run(ask_the_time(a, b))
     lab.inspect()
-    print(f"{pair}: ok, {'direct' if lab.a.is_direct(lab.b) else 'relayed'}", flush=True)
+    print(f"{pair}: ok", flush=True)
 
 
 def main(program: str, pair: str = "") -> None:
