@@ -6,8 +6,8 @@ use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 use tokio::sync::watch;
 use tom::{
-    Client, Delivery, DeliveryId, Error, Handle, Invite, MessageId, Outgoing, Reference, Report,
-    Sending, api,
+    Client, Delivery, DeliveryId, Error, Handle, Invite, MessageId, Outgoing, Port, Reference,
+    Report, Sending, api,
 };
 
 use crate::call::Call;
@@ -32,8 +32,11 @@ impl Node {
         data: PyBackedBytes,
         lifetime: Option<f64>,
         priority: &str,
+        port: Option<&str>,
     ) -> PyResult<Call> {
-        let mut message = Outgoing::new(parse("address", to)?, &*data).class(class(priority)?);
+        let mut message = Outgoing::new(parse("address", to)?, &*data)
+            .class(class(priority)?)
+            .port(named(port)?);
         if let Some(lifetime) = lifetime {
             message = message.lifetime(duration(lifetime)?);
         }
@@ -47,12 +50,12 @@ impl Node {
         }))
     }
 
-    fn hold(&self) -> Call {
-        let mut messages = self.0.messages();
-        Call::new(async move {
+    fn hold(&self, port: Option<&str>) -> PyResult<Call> {
+        let mut messages = self.0.messages_on(named(port)?);
+        Ok(Call::new(async move {
             let held = messages.next_held().await.ok_or(Error::Stopped);
             Ok(Held(Some(held.map_err(raised)?)))
-        })
+        }))
     }
 
     fn events(&self) -> Events {
@@ -64,9 +67,7 @@ impl Node {
     }
 
     fn call(&self, json: &str) -> PyResult<Call> {
-        let request = serde_json::from_str::<api::Request>(json);
-        let request = request.map_err(|why| invalid(format!("not a request: {why}")))?;
-        let client = self.0.clone();
+        let (client, request) = (self.0.clone(), request(json)?);
         Ok(Call::new(async move {
             let reply = client.call(request).await.map_err(raised)?;
             Ok(api::to_json(&Ok(reply)))
@@ -128,6 +129,16 @@ impl Node {
             Python::attach(|py| status(py, report))
         })
     }
+}
+
+pub(crate) fn request(json: &str) -> PyResult<api::Request> {
+    serde_json::from_str(json).map_err(|why| invalid(format!("not a request: {why}")))
+}
+
+/// Without a name it is the default port.
+fn named(port: Option<&str>) -> PyResult<Port> {
+    port.map_or(Ok(Port::default()), Port::named)
+        .map_err(invalid)
 }
 
 fn status(py: Python<'_>, report: Report) -> Object {
@@ -211,6 +222,7 @@ impl Held {
                 &message.bytes[..],
                 message.in_session,
                 message.late,
+                message.port.number(),
             ),
         )
     }

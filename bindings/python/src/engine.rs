@@ -211,7 +211,14 @@ impl Engine {
                 make(
                     py,
                     "Message",
-                    (id, from, message.payload, message.in_session, message.late),
+                    (
+                        id,
+                        from,
+                        message.payload,
+                        message.in_session,
+                        message.late,
+                        message.port.number(),
+                    ),
                 )
             }
             Output::Event(event) if knows_all_outputs || event.to_core().is_some() => {

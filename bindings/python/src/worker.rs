@@ -3,7 +3,7 @@
 use std::os::fd::RawFd;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::task::Poll;
+use std::task::{Context, Poll, Waker};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use tokio::sync::{oneshot, watch};
 use tom::{Builder, Client, Error, local_api};
 
 use crate::call::{Call, Wakeups, lock};
-use crate::client::Node;
+use crate::client::{Node, request};
 use crate::convert::{ClosedError, StartError, invalid, raised};
 use crate::options::Options;
 
@@ -121,6 +121,22 @@ impl Worker {
             Poll::Ready(result) => Ok(Some((result?,))),
             Poll::Pending => Ok(None),
         }
+    }
+
+    /// Makes a request and ignores its reply. It needs no event loop, so a finalizer can use it.
+    fn tell(&self, node: &Node, json: &str) -> PyResult<()> {
+        if self.is_forked() {
+            return Ok(());
+        }
+        let (client, request) = (node.0.clone(), request(json)?);
+        let _context = self.runtime.enter();
+        let mut call = Box::pin(async move { client.call(request).await });
+        // At once if possible, so that it comes before whatever Python asks next.
+        let mut context = Context::from_waker(Waker::noop());
+        if call.as_mut().poll(&mut context).is_pending() {
+            self.runtime.spawn(call);
+        }
+        Ok(())
     }
 
     /// Begins the shutdown. The call waits for its end.

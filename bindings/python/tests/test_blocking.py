@@ -57,3 +57,29 @@ class Blocking(unittest.TestCase):
             self.bob.receive()
         self.alice.submit(self.bob.address, b"hi")
         self.assertEqual(self.bob.receive(timeout=PATIENCE).data, b"hi")
+
+    def test_a_port_has_its_own_messages(self) -> None:
+        self.bob.call({"do": "open_port", "port": "chat", "public": True})
+        for data in b"held", b"yielded":
+            self.alice.submit(self.bob.address, data, port="chat")
+        with self.bob.hold(timeout=PATIENCE, port="chat") as message:
+            self.assertEqual(message.data, b"held")
+        self.assertRaises(TimeoutError, self.bob.receive, timeout=0)
+        self.assertEqual(next(self.bob.messages(port="chat")).data, b"yielded")
+
+    def test_a_service_takes_calls_and_streams(self) -> None:
+        with ThreadPoolExecutor() as threads, self.bob.serve("echo", public=True) as service:
+            call = threads.submit(self.alice.call_service, "echo", b"hi", to=self.bob.address, timeout=PATIENCE)
+            incoming = next(iter(service))
+            incoming.reply(incoming.request)
+            self.assertEqual(call.result(), b"hi")
+
+            with self.alice.connect("echo", to=self.bob.address, timeout=PATIENCE) as alices:
+                alices.write(b"there")
+                alices.write_eof()
+                with self.assertRaises(KeyError), service.accept(timeout=PATIENCE).stream() as bobs:
+                    self.assertEqual((bobs.peer, bobs.read()), (self.alice.address, b"there"))
+                    alices.finish()
+                    raise KeyError
+                self.assertRaises(ConnectionResetError, alices.read)
+        self.assertEqual(list(service), [])

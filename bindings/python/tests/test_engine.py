@@ -83,6 +83,15 @@ class Engines(unittest.TestCase):
         self.assertIn(Neighbour(relay.address, linked=True), self.outputs)
         self.assertEqual((alice.role(), alice.score().given), ("client", 0))
 
+    def test_a_message_says_its_port(self) -> None:
+        alice, bob = self.members()
+        opened = self.call(bob, {"do": "open_port", "port": "chat", "allow": [alice.address]})
+        self.call(alice, {"do": "submit", "to": bob.address, "hex": b"named".hex(), "port": "chat"})
+        alice.send(self.now, bob.address, b"default")
+        self.run_until(lambda: len(self.received()) == 2)
+        ports = {it.data: it.port for it in self.outputs if isinstance(it, Message)}
+        self.assertEqual(ports, {b"named": opened["number"], b"default": 0})
+
     def test_members_join_by_invite_and_prove_the_longest_message(self) -> None:
         alice, bob = self.members()
         data = random.Random(1).randbytes(Engine.MAX_LONG_PAYLOAD)

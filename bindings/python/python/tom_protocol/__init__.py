@@ -5,7 +5,9 @@ the protocol without I/O. `tom_protocol.api` has the types of requests, their an
 """
 
 from ._client import Client, Sending
-from ._errors import ClosedError, RefusedError, StartError, TomError, UnprovenError
+from ._errors import ClosedError, RefusedError, StartError, TomError, UnknownOutcomeError, UnprovenError
+from ._services import Incoming, Service
+from ._streams import StreamWriter
 from ._types import (
     Broadcast,
     Event,
@@ -26,6 +28,7 @@ __all__ = [
     "Client",
     "ClosedError",
     "Event",
+    "Incoming",
     "Message",
     "Neighbour",
     "Notice",
@@ -34,11 +37,14 @@ __all__ = [
     "Role",
     "Score",
     "Sending",
+    "Service",
     "StartError",
     "State",
     "StateChanged",
     "Status",
+    "StreamWriter",
     "TomError",
+    "UnknownOutcomeError",
     "UnprovenError",
     "Unsettled",
 ]

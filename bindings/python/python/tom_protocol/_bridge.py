@@ -6,7 +6,7 @@ import math
 import weakref
 from typing import TypeVar
 
-from ._native import Call, Worker
+from ._native import Call, Node, Worker
 
 T = TypeVar("T")
 
@@ -17,6 +17,12 @@ def deadline_after(timeout: float | None) -> float | None:
     if math.isnan(timeout):
         raise ValueError("the timeout is not a number")
     return asyncio.get_running_loop().time() + timeout
+
+
+def as_millis(timeout: float) -> int:
+    if not 0 <= timeout <= 4_000_000:
+        raise ValueError("the timeout must be 0 to 4,000,000 seconds")
+    return round(timeout * 1000)
 
 
 class Bridge:
@@ -42,6 +48,9 @@ class Bridge:
             return ready[0]
         finally:
             call.cancel()
+
+    def tell(self, node: Node, json: str) -> None:
+        self._worker.tell(node, json)
 
     async def close(self) -> None:
         self._adopt_loop()

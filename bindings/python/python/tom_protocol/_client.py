@@ -5,15 +5,16 @@ from __future__ import annotations
 import asyncio
 import json
 import os
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
 from typing import Any
 
-from . import api
-from ._bridge import Bridge, T, deadline_after
+from . import _services, api
+from ._bridge import Bridge, T, as_millis, deadline_after
 from ._calls import AsyncCalls
-from ._errors import ClosedError, RefusedError, UnprovenError
+from ._errors import ClosedError, RefusedError, UnknownOutcomeError, UnprovenError
 from ._native import Node, Progress, Worker
+from ._streams import StreamWriter
 from ._types import Broadcast, Event, Message, Priority, Role, Score, State, Status, Unsettled
 
 _PROVEN = ("delivered", "read")
@@ -116,16 +117,17 @@ class Client(AsyncCalls):
         timeout: float | None = 10,
         lifetime: float | None = None,
         priority: Priority = "normal",
+        port: str | None = None,
     ) -> Sending:
         """Returns only with the recipient's proof. Raises `UnprovenError` after `timeout` seconds or on expiry.
 
         Neither the timeout nor cancellation recalls the message. The node tries for `lifetime` seconds, by default
-        for nearly 24 hours.
+        for nearly 24 hours. A `port` has to be open at the recipient.
         """
         bridge, node = self._started()
         deadline = deadline_after(timeout)
         try:
-            progress = await bridge.run(node.submit(to, data, lifetime, priority), deadline)
+            progress = await bridge.run(node.submit(to, data, lifetime, priority, port), deadline)
         except TimeoutError:
             raise UnprovenError("the node did not accept the message in time; see its outbox and status") from None
         sending = Sending(bridge, node, progress)
@@ -133,16 +135,25 @@ class Client(AsyncCalls):
         return sending
 
     async def submit(
-        self, to: str, data: bytes | bytearray, *, lifetime: float | None = None, priority: Priority = "normal"
+        self,
+        to: str,
+        data: bytes | bytearray,
+        *,
+        lifetime: float | None = None,
+        priority: Priority = "normal",
+        port: str | None = None,
     ) -> Sending:
         """Returns once the message is in the outbox, and on disk if there is a data folder. Waits for room."""
         bridge, node = self._started()
-        return Sending(bridge, node, await bridge.run(node.submit(to, data, lifetime, priority)))
+        return Sending(bridge, node, await bridge.run(node.submit(to, data, lifetime, priority, port)))
 
-    def messages(self) -> AsyncIterator[Message]:
-        """Confirms and yields messages until the node closes. Each message goes to one reader."""
+    def messages(self, *, port: str | None = None) -> AsyncIterator[Message]:
+        """Confirms and yields messages until the node closes. Each message goes to one reader.
+
+        The request `open_port` opens a `port`. Without one, this reads the default port.
+        """
         self._started()
-        return _Stream(self.receive)
+        return _Stream(lambda: self.receive(port=port))
 
     def events(self) -> AsyncIterator[Event]:
         """Yields every event from now on. A reader that falls 512 behind gets the `Notice` `Missed`."""
@@ -161,13 +172,19 @@ class Client(AsyncCalls):
         answer = await bridge.run(node.call(json.dumps(request)))
         return json.loads(answer)
 
-    async def receive(self, *, timeout: float | None = None) -> Message:
+    def _tell(self, request: api.Request) -> None:
+        bridge, node = self._started()
+        bridge.tell(node, json.dumps(request))
+
+    async def receive(self, *, timeout: float | None = None, port: str | None = None) -> Message:
         """Confirms and returns the next message, or raises `TimeoutError`. Cancelling it loses no message."""
-        async with self.hold(timeout=timeout) as message:
+        async with self.hold(timeout=timeout, port=port) as message:
             return message
 
     @asynccontextmanager
-    async def hold(self, *, timeout: float | None = None, set_aside: float = 0) -> AsyncIterator[Message]:
+    async def hold(
+        self, *, timeout: float | None = None, set_aside: float = 0, port: str | None = None
+    ) -> AsyncIterator[Message]:
         """Gives the next message, and confirms it when the block ends. After an exception it returns to the inbox.
 
         If the block fails, the message stays unconfirmed but lets others pass for `set_aside` seconds. With
@@ -176,7 +193,7 @@ class Client(AsyncCalls):
         if not set_aside >= 0:
             raise ValueError("set_aside must be 0 or more seconds")
         bridge, node = self._started()
-        held = await bridge.run(node.hold(), deadline_after(timeout))
+        held = await bridge.run(node.hold(port), deadline_after(timeout))
         try:
             yield held.message()
         except BaseException as error:
@@ -191,6 +208,104 @@ class Client(AsyncCalls):
         """Sends a read receipt."""
         bridge, node = self._started()
         await bridge.run(node.mark_read(message.sender, message.id[:8], message.id[8:]))
+
+    async def serve(
+        self,
+        service: str,
+        *,
+        allow: str | Iterable[str] = (),
+        public: bool = False,
+        listed: bool = False,
+        tags: str | Iterable[str] = (),
+        grant: str | None = None,
+        description: str | None = None,
+        input_schema: Mapping[str, object] | None = None,
+    ) -> _services.Service:
+        """Takes calls and streams under a name. Only this node, those allowed and holders of grants get in.
+
+        Args:
+            service: `NAME`, or `NAME@ADDRESS` if that address's grants count too.
+            allow: The addresses that may use it.
+            public: Whether everybody may.
+            listed: Whether to enter it in the directory.
+            tags: What to find it by there.
+            grant: The owner's grant with right 31, to list another's name.
+            description: Makes it a tool of `tom mcp`, and says what it does. Requests and replies are JSON objects.
+            input_schema: The JSON Schema of that tool's arguments.
+        """
+        request: api.ServeRequest = {
+            "do": "serve",
+            "service": service,
+            "allow": _as_list(allow),
+            "public": public,
+            "list": listed,
+            "tags": _as_list(tags),
+            "grant": grant,
+            "description": description,
+            "input_schema": None if input_schema is None else json.dumps(dict(input_schema)),
+        }
+        return await _services.serve(self, request)
+
+    async def connect(
+        self,
+        service: str,
+        *,
+        to: str | Iterable[str] = (),
+        tags: str | Iterable[str] = (),
+        grant: str | None = None,
+        timeout: float = 10,
+    ) -> tuple[asyncio.StreamReader, StreamWriter]:
+        """Opens a stream, or raises `ConnectionRefusedError`. The arguments are those of `call_service`."""
+        request: api.ConnectRequest = {
+            "do": "connect",
+            "service": service,
+            "to": _as_list(to),
+            "tags": _as_list(tags),
+            "grant": grant,
+            "deadline_ms": as_millis(timeout),
+        }
+        return await _services.connect(self, request)
+
+    async def call_service(
+        self,
+        service: str,
+        data: bytes | bytearray,
+        *,
+        to: str | Iterable[str] = (),
+        tags: str | Iterable[str] = (),
+        grant: str | None = None,
+        timeout: float = 10,
+        idempotent: bool = False,
+    ) -> bytes:
+        """Returns the reply. Raises `RefusedError` if the call has not run, and `UnknownOutcomeError` if it may have.
+
+        It may also have run after cancellation or a `ClosedError`.
+
+        Args:
+            service: `NAME` or `NAME@ADDRESS`.
+            data: Up to 120,000 bytes.
+            to: The providers, in the order of trying. Default: those in the directory.
+            tags: What those in the directory must all have.
+            grant: What lets this node in, as the request `grant` gives it.
+            timeout: In seconds.
+            idempotent: Whether it may run more than once, so that a silent provider can be replaced.
+        """
+        request: api.CallRequest = {
+            "do": "call",
+            "service": service,
+            "hex": data.hex(),
+            "to": _as_list(to),
+            "tags": _as_list(tags),
+            "grant": grant,
+            "deadline_ms": as_millis(timeout),
+            "idempotent": idempotent,
+        }
+        called = await self.call(request)
+        if called["outcome"] == "refused":
+            raise RefusedError(f"the call has not run: {called['reason']}", "other")
+        if called["outcome"] != "replied":
+            raise UnknownOutcomeError(f"the call may have run: {called['reason']}", called["provider"])
+        return bytes.fromhex(called["hex"])
 
     async def outbox(self) -> list[Unsettled]:
         """The messages under way, oldest first."""

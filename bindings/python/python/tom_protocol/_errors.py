@@ -17,11 +17,11 @@ class StartError(TomError):
 
 
 class ClosedError(TomError):
-    """The node is not running."""
+    """The node is not running, or the service has ended."""
 
 
 class RefusedError(TomError):
-    """The node cannot do this now."""
+    """The node cannot do this now. A call of a service has not run, and never will."""
 
     @property
     def reason(self) -> str:
@@ -30,6 +30,14 @@ class RefusedError(TomError):
 
     def __str__(self) -> str:
         return str(self.args[0])
+
+
+class UnknownOutcomeError(TomError):
+    """A call of a service has no reply, but may have run at `provider`."""
+
+    def __init__(self, text: str, provider: str | None = None) -> None:
+        super().__init__(text)
+        self.provider = provider
 
 
 class UnprovenError(TomError, TimeoutError):

@@ -26,6 +26,8 @@ class Message:
     """False for a 0-RTT message, which may be delivered again after a restart."""
     late: bool = False
     """A message that its sender wrote later has come already."""
+    port: int = 0
+    """The `number` that the request `open_port` gave. The default port has 0."""
 
     @property
     def text(self) -> str:

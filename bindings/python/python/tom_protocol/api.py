@@ -8,7 +8,27 @@ from __future__ import annotations
 
 from typing import Literal, TypeAlias, TypedDict
 
+class AcceptRequest(TypedDict):
+    """Waits for the next stream or call of a service."""
+    do: Literal["accept"]
+    service: str  # Its name.
+
 Address: TypeAlias = str
+
+Hex: TypeAlias = str
+
+_Accepted = TypedDict("_Accepted", {
+    "deadline_ms": int | None,  # How long its caller will wait.
+    "from": Address,  # The caller.
+    "request": Hex | None,  # The whole request, if it is a call.
+    "rights": int,  # Those of its grant. Without one it has all but right 31.
+    "stream": int,  # Its number at this node.
+})
+
+class Accepted(_Accepted):
+    """A stream that a caller has opened. It has to be closed, or answered with `reply`."""
+
+AcceptAnswer: TypeAlias = Accepted
 
 _AnchorRequest = TypedDict("_AnchorRequest", {
     "do": Literal["anchor"],
@@ -17,8 +37,6 @@ _AnchorRequest = TypedDict("_AnchorRequest", {
 class AnchorRequest(_AnchorRequest, total=False):
     """Reads an anchor. The reply says nothing if `answered` is 0."""
     of: Address | None  # Its owner. Default: this node.
-
-Hex: TypeAlias = str
 
 class Claim(TypedDict):
     """A signed state of an anchor."""
@@ -50,16 +68,109 @@ class Anchor(_Anchor, total=False):
 
 AnchorAnswer: TypeAlias = Anchor
 
-class BroadcastRequest(TypedDict):
-    """Sends up to 1,000 bytes to everybody in the open network. Nothing proves that they arrive."""
-    do: Literal["broadcast"]
-    hex: Hex  # The payload.
+class BlockRequest(TypedDict):
+    """Closes every port and service to an address. Its messages get no proof, and it is not told."""
+    address: Address  # The address.
+    do: Literal["block"]
 
 class Done(TypedDict):
     """A request was carried out."""
     ok: bool  # False only for a dial that has found no link.
 
+BlockAnswer: TypeAlias = Done
+
+class BlockedRequest(TypedDict):
+    """Lists the blocked addresses."""
+    do: Literal["blocked"]
+
+BlockedAnswer: TypeAlias = list[Address]
+
+class BroadcastRequest(TypedDict):
+    """Sends up to 1,000 bytes to everybody in the open network. Nothing proves that they arrive."""
+    do: Literal["broadcast"]
+    hex: Hex  # The payload.
+
 BroadcastAnswer: TypeAlias = Done
+
+_CallRequest = TypedDict("_CallRequest", {
+    "do": Literal["call"],
+    "hex": Hex,  # At most 120,000 bytes.
+    "service": str,  # `NAME` or `NAME@ADDRESS`
+})
+
+class CallRequest(_CallRequest, total=False):
+    """Sends a request to a service, and waits for the outcome."""
+    deadline_ms: int | None  # Default: 10,000.
+    grant: Hex | None  # What lets this node in.
+    idempotent: bool  # It may run more than once, so a silent provider can be replaced.
+    tags: list[str]  # What those must all have.
+    to: list[Address]  # The providers, in the order of trying. Default: those in the directory.
+
+Outcome: TypeAlias = Literal["replied"] | Literal["refused"] | Literal["unknown"]
+
+class Called(TypedDict):
+    """The outcome of a call."""
+    hex: Hex  # The reply.
+    outcome: Outcome  # Whether it has run.
+    provider: Address | None  # Who has replied, or may have run it.
+    reason: str | None  # Why there is no reply, for people. The wording may change.
+
+CallAnswer: TypeAlias = Called
+
+class CancelTransferRequest(TypedDict):
+    """Declines an offer, or ends a transfer."""
+    do: Literal["cancel_transfer"]
+    transfer: Hex  # Its id.
+
+TransferState: TypeAlias = (
+    Literal["hashing"]
+    | Literal["offered"]
+    | Literal["moving"]
+    | Literal["done"]
+    | Literal["failed"]
+    | Literal["cancelled"]
+)
+
+class Transfer(TypedDict):
+    """A file or a folder on its way."""
+    done: int  # The bytes hashed, sent or written so far.
+    error: str | None  # Why it has stopped, for people. The wording may change.
+    files: int  # Their number.
+    id: Hex  # Its id at this node.
+    name: str  # What the sender calls it.
+    outgoing: bool  # This node sends it.
+    path: str | None  # Where it is, or will be, on this machine.
+    peer: Address  # The other end.
+    size: int  # The bytes of all its files.
+    state: TransferState  # How far it has come.
+
+CancelTransferAnswer: TypeAlias = Transfer
+
+class ClosePortRequest(TypedDict):
+    """Closes a port. Messages that have arrived can still be read."""
+    do: Literal["close_port"]
+    port: str  # Its name.
+
+ClosePortAnswer: TypeAlias = Done
+
+_ConnectRequest = TypedDict("_ConnectRequest", {
+    "do": Literal["connect"],
+    "service": str,  # `NAME` or `NAME@ADDRESS`
+})
+
+class ConnectRequest(_ConnectRequest, total=False):
+    """Opens a stream to a service."""
+    deadline_ms: int | None  # Default: 10,000.
+    grant: Hex | None  # What lets this node in.
+    tags: list[str]  # What those must all have.
+    to: list[Address]  # The providers, in the order of trying. Default: those in the directory.
+
+class Connected(TypedDict):
+    """A stream that a provider has admitted. It has to be closed."""
+    provider: Address  # The provider.
+    stream: int  # Its number at this node.
+
+ConnectAnswer: TypeAlias = Connected
 
 _DialRequest = TypedDict("_DialRequest", {
     "do": Literal["dial"],
@@ -71,6 +182,60 @@ class DialRequest(_DialRequest, total=False):
     retry: bool  # Answers within 5 s, and goes on trying as `join` does.
 
 DialAnswer: TypeAlias = Done
+
+_FindRequest = TypedDict("_FindRequest", {
+    "do": Literal["find"],
+    "service": str,  # `NAME` or `NAME@ADDRESS`
+})
+
+class FindRequest(_FindRequest, total=False):
+    """Finds providers in the directory. Anybody can offer a name without an owner."""
+    tags: list[str]  # What they must all have.
+
+class Provider(TypedDict):
+    """An entry of the directory."""
+    address: Address  # Who offers the service.
+    tags: list[str]  # What it says of itself.
+
+FindAnswer: TypeAlias = list[Provider]
+
+class GetFileRequest(TypedDict):
+    """Accepts an offer, or resumes a transfer that has failed. It writes over nothing."""
+    do: Literal["get_file"]
+    into: str  # The whole path of an existing folder.
+    transfer: Hex  # Its id.
+
+GetFileAnswer: TypeAlias = Transfer
+
+_GrantRequest = TypedDict("_GrantRequest", {
+    "do": Literal["grant"],
+    "holder": Address,  # Who gets it.
+    "service": str,  # The service's name.
+})
+
+class GrantRequest(_GrantRequest, total=False):
+    """Signs a right to use a service. It is of no use to anybody but its holder."""
+    depth: int  # How often it may be passed on, up to 3.
+    life_s: int | None  # Default: a day. At most 30.
+    parent: Hex | None  # A grant that this node holds, to pass on.
+    rights: int | None  # Bits that the service gives a meaning. Default: all but 31, which allows listing.
+
+class Granted(TypedDict):
+    """A grant that this node has signed."""
+    expires: int  # In Unix seconds.
+    grant: Hex  # What its holder shows.
+    holder: Address  # Who may use it.
+    id: Hex  # The start of its last link's id.
+    rights: int  # Its bits.
+    service: str  # The service's name.
+
+GrantAnswer: TypeAlias = Granted
+
+class GrantsRequest(TypedDict):
+    """Lists the valid grants that this node has signed."""
+    do: Literal["grants"]
+
+GrantsAnswer: TypeAlias = list[Granted]
 
 _InviteRequest = TypedDict("_InviteRequest", {
     "do": Literal["invite"],
@@ -117,6 +282,25 @@ class LookUpRequest(TypedDict):
     handle: Hex  # The handle to look near: 16 digits.
 
 LookUpAnswer: TypeAlias = Done
+
+_OpenPortRequest = TypedDict("_OpenPortRequest", {
+    "do": Literal["open_port"],
+    "port": str,  # Its name, such as `org.example.chat`.
+})
+
+class OpenPortRequest(_OpenPortRequest, total=False):
+    """Opens a port for messages, or changes who may write to it. It stays open across restarts."""
+    allow: list[Address]  # Who may write to it.
+    public: bool  # Everybody may.
+
+class OpenedPort(TypedDict):
+    """An open port."""
+    allow: list[Address]  # Who may write to it.
+    number: int  # What stands for it in messages.
+    port: str  # Its name.
+    public: bool  # Everybody may.
+
+OpenPortAnswer: TypeAlias = OpenedPort
 
 class OutboxRequest(TypedDict):
     """Lists the messages under way, oldest first."""
@@ -186,6 +370,12 @@ class KnownPeer(TypedDict):
 
 PeersAnswer: TypeAlias = list[KnownPeer]
 
+class PortsRequest(TypedDict):
+    """Lists the open ports."""
+    do: Literal["ports"]
+
+PortsAnswer: TypeAlias = list[OpenedPort]
+
 ReceivedId: TypeAlias = str
 
 _ReadRequest = TypedDict("_ReadRequest", {
@@ -205,6 +395,67 @@ class RecallRequest(TypedDict):
     id: Id  # The message.
 
 RecallAnswer: TypeAlias = Done
+
+class ReplyRequest(TypedDict):
+    """Answers a call, and closes its stream."""
+    do: Literal["reply"]
+    hex: Hex  # At most 120,000 bytes.
+    stream: int  # The call.
+
+ReplyAnswer: TypeAlias = Done
+
+_RevokeRequest = TypedDict("_RevokeRequest", {
+    "do": Literal["revoke"],
+    "grant": Hex,  # The grant.
+})
+
+class RevokeRequest(_RevokeRequest, total=False):
+    """Revokes a grant that this node has signed, and all made from it. Another provider honours it until its message
+    arrives."""
+    providers: list[Address]  # Whom to tell, besides its issuer.
+
+RevokeAnswer: TypeAlias = Done
+
+class SendFileRequest(TypedDict):
+    """Offers a file or a folder. The node serves it, across restarts, until it has arrived or has rested for a day."""
+    do: Literal["send_file"]
+    path: str  # Its whole path.
+    to: Address  # The recipient.
+
+SendFileAnswer: TypeAlias = Transfer
+
+_ServeRequest = TypedDict("_ServeRequest", {
+    "do": Literal["serve"],
+    "service": str,  # `NAME`, or `NAME@ADDRESS` if that address's grants count too.
+})
+
+class ServeRequest(_ServeRequest, total=False):
+    """Takes streams and calls under a name. Only this node, those allowed and holders of grants get in."""
+    allow: list[Address]  # Who may use it.
+    description: str | None  # Makes it a tool of `tom mcp`, and says what it does.
+    grant: Hex | None  # The owner's grant with right 31, to list another's name.
+    input_schema: str | None  # That tool's JSON Schema, as text.
+    list: bool  # Enters it in the directory.
+    public: bool  # Everybody may.
+    tags: list[str]  # What to find it by there.
+
+ServeAnswer: TypeAlias = Done
+
+class ServicesRequest(TypedDict):
+    """Lists this node's services."""
+    do: Literal["services"]
+
+class Served(TypedDict):
+    """A service of this node."""
+    allow: list[Address]  # Who may use it without a grant.
+    description: str | None  # What it does, if it is a tool.
+    input_schema: str | None  # That tool's JSON Schema, as text.
+    listed: bool  # It is in the directory.
+    public: bool  # Everybody may.
+    service: str  # Its name.
+    tags: list[str]  # Its tags there.
+
+ServicesAnswer: TypeAlias = list[Served]
 
 _SetAnchorRequest = TypedDict("_SetAnchorRequest", {
     "do": Literal["set_anchor"],
@@ -329,6 +580,44 @@ class Status(TypedDict):
 
 StatusAnswer: TypeAlias = Status
 
+class StreamCloseRequest(TypedDict):
+    """Lets go of a stream. If its end was written, all of it still leaves. Otherwise it is reset."""
+    do: Literal["stream_close"]
+    stream: int  # The stream.
+
+StreamCloseAnswer: TypeAlias = Done
+
+class StreamReadRequest(TypedDict):
+    """Waits for bytes of a stream, or for its end."""
+    do: Literal["stream_read"]
+    stream: int  # The stream.
+
+class Chunk(TypedDict):
+    """Bytes of a stream."""
+    ended: bool  # These are the last.
+    hex: Hex  # Up to 120,000. There are none only at the end.
+
+StreamReadAnswer: TypeAlias = Chunk
+
+class StreamWaitRequest(TypedDict):
+    """Waits until the other application has read up to the end. Nothing else proves that."""
+    do: Literal["stream_wait"]
+    stream: int  # The stream.
+
+StreamWaitAnswer: TypeAlias = Done
+
+_StreamWriteRequest = TypedDict("_StreamWriteRequest", {
+    "do": Literal["stream_write"],
+    "hex": Hex,  # At most 120,000 bytes.
+    "stream": int,  # The stream.
+})
+
+class StreamWriteRequest(_StreamWriteRequest, total=False):
+    """Writes to a stream, and waits until there is room for more."""
+    end: bool  # These are the last.
+
+StreamWriteAnswer: TypeAlias = Done
+
 _SubmitRequest = TypedDict("_SubmitRequest", {
     "do": Literal["submit"],
     "hex": Hex,  # The payload.
@@ -338,6 +627,8 @@ _SubmitRequest = TypedDict("_SubmitRequest", {
 class SubmitRequest(_SubmitRequest, total=False):
     """Puts a message into the outbox, or fails if that is full. Events report its progress."""
     life_s: int | None  # The lifetime in seconds, from 1 to 86,100, which is the default.
+    port: str | None  # The name of the recipient's port. It has to be open, and a node of release 0.2 has none.
+    quiet: bool  # Neither end tells the other its addresses. A node of release 0.2 drops such a message.
     trace: bool  # Asks relays to name themselves. `path` shows them once the message is proven.
 
 class Submitted(TypedDict):
@@ -345,6 +636,26 @@ class Submitted(TypedDict):
     id: Id  # Its id, which its recipient sees too.
 
 SubmitAnswer: TypeAlias = Submitted
+
+class TransfersRequest(TypedDict):
+    """Lists offers and transfers, the one that has rested longest first."""
+    do: Literal["transfers"]
+
+TransfersAnswer: TypeAlias = list[Transfer]
+
+class UnblockRequest(TypedDict):
+    """Lifts a block. Messages that have not expired may then arrive."""
+    address: Address  # The address.
+    do: Literal["unblock"]
+
+UnblockAnswer: TypeAlias = Done
+
+class UnserveRequest(TypedDict):
+    """Ends a service. Streams that were accepted go on."""
+    do: Literal["unserve"]
+    service: str  # Its name.
+
+UnserveAnswer: TypeAlias = Done
 
 class MessageEvent(TypedDict):
     """An outgoing message has reached a state."""
@@ -435,6 +746,14 @@ class BugEvent(TypedDict):
     """The node has found an internal error. Please report it."""
     event: Literal["bug"]
 
+class TransferEvent(TypedDict):
+    """A file has been offered, or a transfer has another state. `transfers` has the rest."""
+    event: Literal["transfer"]
+    id: Hex  # Its id.
+    outgoing: bool  # This node sends it.
+    peer: Address  # The other end.
+    state: TransferState  # The state.
+
 class StoreFailsEvent(TypedDict):
     """The driver cannot write its store. Messages wait."""
     event: Literal["store_fails"]
@@ -464,25 +783,51 @@ Event: TypeAlias = (
     | RoleEvent
     | AnchorSetEvent
     | BugEvent
+    | TransferEvent
     | StoreFailsEvent
     | StoreWorksEvent
     | MissedEvent
 )
 
 Request: TypeAlias = (
-    AnchorRequest
+    AcceptRequest
+    | AnchorRequest
+    | BlockRequest
+    | BlockedRequest
     | BroadcastRequest
+    | CallRequest
+    | CancelTransferRequest
+    | ClosePortRequest
+    | ConnectRequest
     | DialRequest
+    | FindRequest
+    | GetFileRequest
+    | GrantRequest
+    | GrantsRequest
     | InviteRequest
     | JoinRequest
     | KeepRequest
     | LookUpRequest
+    | OpenPortRequest
     | OutboxRequest
     | PathRequest
     | PeersRequest
+    | PortsRequest
     | ReadRequest
     | RecallRequest
+    | ReplyRequest
+    | RevokeRequest
+    | SendFileRequest
+    | ServeRequest
+    | ServicesRequest
     | SetAnchorRequest
     | StatusRequest
+    | StreamCloseRequest
+    | StreamReadRequest
+    | StreamWaitRequest
+    | StreamWriteRequest
     | SubmitRequest
+    | TransfersRequest
+    | UnblockRequest
+    | UnserveRequest
 )

@@ -10,17 +10,19 @@ from contextlib import contextmanager
 from functools import wraps
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar
 
-from . import _errors, api
+from . import _errors, _services, api
 from ._calls import BlockingCalls
 from ._client import Client as AsyncClient
 from ._client import Sending as AsyncSending
 from ._errors import ClosedError
+from ._streams import StreamWriter
 from ._types import Broadcast, Event, Message, State
 
-__all__ = ["Client", "Sending", "UnprovenError"]
+__all__ = ["Client", "Incoming", "Sending", "Service", "Stream", "UnprovenError"]
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
+_U = TypeVar("_U")
 
 
 class UnprovenError(_errors.UnprovenError):
@@ -73,11 +75,11 @@ def _blocking(
     return wraps(method)(wait)
 
 
-def _sending(
-    method: Callable[Concatenate[AsyncClient, _P], Awaitable[AsyncSending]],
-) -> Callable[Concatenate[Client, _P], Sending]:
-    def wait(self: Client, /, *args: _P.args, **kwargs: _P.kwargs) -> Sending:
-        return Sending(self, _blocking(method)(self, *args, **kwargs))
+def _wrapping(
+    method: Callable[Concatenate[AsyncClient, _P], Awaitable[_T]], wrap: Callable[[Client, _T], _U]
+) -> Callable[Concatenate[Client, _P], _U]:
+    def wait(self: Client, /, *args: _P.args, **kwargs: _P.kwargs) -> _U:
+        return wrap(self, _blocking(method)(self, *args, **kwargs))
 
     return wraps(method)(wait)
 
@@ -105,6 +107,12 @@ class Client(BlockingCalls):
             unproven.sending = Sending(self, error.sending) if error.sending else None
             raise unproven from None
 
+    def _do(self, action: Callable[[], _T]) -> _T:
+        async def in_loop() -> _T:
+            return action()
+
+        return self._run(in_loop)
+
     def start(self) -> Client:
         """Starts the node. Raises `ValueError` for a wrong setting, and `StartError` for a folder or socket."""
         self._run(self._client.start)
@@ -124,9 +132,9 @@ class Client(BlockingCalls):
     def _call(self, request: api.Request) -> Any:
         return self._run(lambda: self._client._call(request))
 
-    def messages(self) -> Iterator[Message]:
+    def messages(self, *, port: str | None = None) -> Iterator[Message]:
         """Confirms and yields messages until the node closes. Each message goes to one reader."""
-        return _Stream(self, self._client.messages())
+        return _Stream(self, self._client.messages(port=port))
 
     def events(self) -> Iterator[Event]:
         """Yields every event from now on."""
@@ -137,9 +145,9 @@ class Client(BlockingCalls):
         return _Stream(self, self._client.broadcasts())
 
     @contextmanager
-    def hold(self, *, timeout: float | None = None, set_aside: float = 0) -> Iterator[Message]:
+    def hold(self, *, timeout: float | None = None, set_aside: float = 0, port: str | None = None) -> Iterator[Message]:
         """Gives the next message, and confirms it when the block ends. See `tom_protocol.Client.hold`."""
-        holding = self._client.hold(timeout=timeout, set_aside=set_aside)
+        holding = self._client.hold(timeout=timeout, set_aside=set_aside, port=port)
         message = self._run(holding.__aenter__)
         try:
             yield message
@@ -151,8 +159,11 @@ class Client(BlockingCalls):
         self._run(lambda: holding.__aexit__(None, None, None))
 
     close = _blocking(AsyncClient.close)
-    send = _sending(AsyncClient.send)
-    submit = _sending(AsyncClient.submit)
+    send = _wrapping(AsyncClient.send, lambda client, sending: Sending(client, sending))
+    submit = _wrapping(AsyncClient.submit, lambda client, sending: Sending(client, sending))
+    serve = _wrapping(AsyncClient.serve, lambda client, service: Service(client, service))
+    connect = _wrapping(AsyncClient.connect, lambda client, pair: Stream(client, *pair))
+    call_service = _blocking(AsyncClient.call_service)
     receive = _blocking(AsyncClient.receive)
     mark_read = _blocking(AsyncClient.mark_read)
     outbox = _blocking(AsyncClient.outbox)
@@ -212,3 +223,91 @@ class Sending:
     def wait_delivered(self, *, timeout: float | None = None) -> None:
         """Waits for the recipient's proof, or raises `UnprovenError`."""
         self._client._run(lambda: self._sending.wait_delivered(timeout=timeout))
+
+
+class Service:
+    """Yields calls and streams. See `tom_protocol.Service`."""
+
+    def __init__(self, client: Client, service: _services.Service) -> None:
+        self._client = client
+        self._service = service
+
+    def accept(self, *, timeout: float | None = None) -> Incoming:
+        """Returns the next call or stream, or raises `TimeoutError` or `ClosedError`."""
+        return Incoming(self._client, self._client._run(lambda: self._service.accept(timeout=timeout)))
+
+    def close(self) -> None:
+        """Frees the name. Calls and streams that were accepted go on."""
+        self._client._run(self._service.close)
+
+    def __iter__(self) -> Iterator[Incoming]:
+        return (Incoming(self._client, incoming) for incoming in _Stream(self._client, self._service))
+
+    def __enter__(self) -> Service:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+
+class Incoming:
+    """A call or a stream that a caller has opened. See `tom_protocol.Incoming`."""
+
+    def __init__(self, client: Client, incoming: _services.Incoming) -> None:
+        self._client = client
+        self._incoming = incoming
+        self.sender, self.rights = incoming.sender, incoming.rights
+        self.is_call, self.request = incoming.is_call, incoming.request
+
+    def reply(self, data: bytes | bytearray) -> None:
+        """Answers with up to 120,000 bytes."""
+        self._client._run(lambda: self._incoming.reply(data))
+
+    def stream(self) -> Stream:
+        """Gives the stream, once."""
+        return Stream(self._client, *self._client._do(self._incoming.stream))
+
+    def abort(self) -> None:
+        """Resets it, unless its reply or its end has been written."""
+        self._client._do(self._incoming.abort)
+
+
+class Stream:
+    """Bytes in order, both ways. `with` closes it, or resets it after an exception."""
+
+    def __init__(self, client: Client, reader: asyncio.StreamReader, writer: StreamWriter) -> None:
+        self._client = client
+        self._reader, self._writer = reader, writer
+        self.peer: str = writer.get_extra_info("peername")
+
+    def read(self, size: int = -1) -> bytes:
+        """Up to `size` bytes, by default all. Gives none at the end, and raises `ConnectionResetError` after a reset."""
+        return self._client._run(lambda: self._reader.read(size))
+
+    def write(self, data: bytes | bytearray) -> None:
+        """Writes all, and waits until there is room for more."""
+        self._client._do(lambda: self._writer.write(data))
+        self._client._run(self._writer.drain)
+
+    def write_eof(self) -> None:
+        """Writes the end. Reading goes on."""
+        self._client._do(self._writer.write_eof)
+
+    def finish(self) -> None:
+        """Writes the end, and waits until the other program has taken all from its node. Nothing else proves that."""
+        self._client._run(self._writer.finish)
+
+    def close(self) -> None:
+        """Writes the end, and lets go of the stream."""
+        if not self._writer.is_closing():
+            self._client._do(self._writer.close)
+            self._client._run(self._writer.wait_closed)
+
+    def __enter__(self) -> Stream:
+        return self
+
+    def __exit__(self, kind: object, *exception: object) -> None:
+        if kind is None:
+            self.close()
+        else:
+            self._client._do(self._writer.transport.abort)
