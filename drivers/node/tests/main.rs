@@ -34,5 +34,6 @@ mod roles;
 #[cfg(unix)]
 mod services;
 mod store;
+mod streams;
 mod tape;
 mod tcp;
