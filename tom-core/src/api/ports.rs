@@ -21,6 +21,41 @@ pub struct Arriving<'a> {
     pub header: PortHeader,
     /// The application's bytes.
     pub bytes: &'a [u8],
+    /// What its port has in the inbox, if that is a named one and the message is not live.
+    pub of_port: Unread,
+    /// Its sender's part of that.
+    pub of_sender: Unread,
+}
+
+/// A part of the inbox.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Unread {
+    /// Its entries.
+    pub messages: u32,
+    /// Their blocks.
+    pub blocks: u32,
+}
+
+impl Unread {
+    /// That of a named port, or of one sender in it.
+    pub(crate) fn of(
+        delivery: &crate::delivery::Tables<'_>,
+        port: crate::wire::port::Port,
+        sender: Option<crate::identity::Handle>,
+    ) -> Self {
+        let entries = delivery.inbox.values().filter(|entry| {
+            entry
+                .port
+                .header()
+                .is_some_and(|header| header.port == port)
+                && sender.is_none_or(|sender| entry.contact.handle == sender)
+        });
+        entries.fold(Self::default(), |sum, entry| Self {
+            messages: sum.messages + 1,
+            blocks: sum.blocks + entry.payload.blocks(),
+        })
+    }
 }
 
 /// The answer of an [`Admission`].
@@ -64,6 +99,12 @@ impl<S: crate::storage::Storage, K: crate::identity::Keys, C: crate::crypto::Sui
             blocks: sum.blocks + message.envelope.blocks(),
             newest: sum.newest.or(Some(message.id)),
         })
+    }
+
+    /// What a named port has in the inbox. Spec PRT-7.
+    #[doc(hidden)]
+    pub fn port_inbox(&mut self, port: crate::wire::port::Port) -> Unread {
+        Unread::of(&self.world().delivery, port, None)
     }
 
     /// Whether a live message to this recipient would leave at once. Spec PRT-11.

@@ -1,7 +1,7 @@
 //! Whether a message may enter the inbox of a node with ports. Spec: ports, "Admission".
 
 use super::World;
-use crate::api::ports::{Admission, Admit, Arriving};
+use crate::api::ports::{Admission, Admit, Arriving, Unread};
 use crate::context::Arrival;
 use crate::egress::Egress;
 use crate::error::DropReason;
@@ -45,7 +45,17 @@ pub(super) fn admit(
         _ => return Ok(()),
     };
     let contact = contacts.get(from).ok_or(DropReason::ContactsFull)?;
+    let has_share = header.port != Port::default() && !header.has(PortHeader::LIVE);
+    let unread = |sender| {
+        if has_share {
+            Unread::of(delivery, header.port, sender)
+        } else {
+            Unread::default()
+        }
+    };
     let arriving = Arriving {
+        of_port: unread(None),
+        of_sender: unread(Some(from.handle)),
         from: &contact.key,
         is_friend: contact.chosen,
         header,

@@ -179,7 +179,8 @@ impl<'b, 'a> SendQueue<'b, 'a> {
 
     /// Whether the queue as a whole decides when its messages are repeated.
     pub(crate) const fn is_busy(&self) -> bool {
-        self.state.all.messages > FEW || !self.state.first_waiting.is_none()
+        self.state.all.messages > if self.is_live { 1 } else { FEW }
+            || !self.state.first_waiting.is_none()
     }
 
     /// Whether the window is what holds the sender back. Live messages wait outside the core. Spec PRT-11.

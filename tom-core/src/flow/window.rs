@@ -14,6 +14,8 @@ mod tests;
 const BLOCK_BYTES: u32 = BLOCK as u32;
 const INITIAL_BYTES: u32 = 64 * BLOCK_BYTES;
 const LEAST_BYTES: u32 = BLOCK_BYTES;
+/// The floor of a window that yields: eight segments, so that later ones show the loss of one. Spec PRT-11.
+const LEAST_YIELDING_BYTES: u32 = 40 * BLOCK_BYTES;
 const MOST_BYTES: u32 = 4_096 * BLOCK_BYTES;
 /// The delay that a sender may cause in queues, beyond half the path's own.
 const QUEUE_MS: u32 = 100;
@@ -59,6 +61,14 @@ impl Window {
         self.bytes / BLOCK_BYTES
     }
 
+    const fn least(self) -> u32 {
+        if self.yields {
+            LEAST_YIELDING_BYTES
+        } else {
+            LEAST_BYTES
+        }
+    }
+
     /// The round trip of the path while its queues are empty, or a guess.
     pub(super) fn base(self) -> Span {
         let measured = self.base_ms != u32::MAX;
@@ -95,7 +105,7 @@ impl Window {
         });
         if limiting || change < 0 {
             let bytes =
-                (i64::from(self.bytes) + change).clamp(LEAST_BYTES.into(), MOST_BYTES.into());
+                (i64::from(self.bytes) + change).clamp(self.least().into(), MOST_BYTES.into());
             self.bytes = u32::try_from(bytes).unwrap_or(LEAST_BYTES);
         }
     }
@@ -114,7 +124,9 @@ impl Window {
                     NonZeroU32::new(wait.max(old - old / 4 + wait / 4).max(1));
             }
             // So small a window fills no queue: the path itself has become longer.
-            None if self.bytes < 2 * LEAST_BYTES => self.base_ms += (round_trip - self.base_ms) / 8,
+            None if self.bytes < self.least() + BLOCK_BYTES => {
+                self.base_ms += (round_trip - self.base_ms) / 8
+            }
             None => {}
         }
         round_trip
@@ -125,13 +137,13 @@ impl Window {
         // Room that was not used says nothing about the path.
         self.bytes = self.bytes.min(in_flight.saturating_mul(BLOCK_BYTES));
         let less = (LOSS_FACTOR * blocks * BLOCK_BYTES).min(self.bytes / 2);
-        self.bytes = (self.bytes - less).max(LEAST_BYTES);
+        self.bytes = (self.bytes - less).max(self.least());
     }
 
     /// A copy of `blocks` was lost while later ones arrived. Spec FLW-10.
     pub(super) fn on_overtaken(&mut self, blocks: u32) {
         let less = (OVERTAKEN_FACTOR * blocks * BLOCK_BYTES).min(self.bytes / 4);
-        self.bytes = (self.bytes - less).max(LEAST_BYTES);
+        self.bytes = (self.bytes - less).max(self.least());
     }
 
     /// A long message took longer than the measured rate allows. Spec FLW-12.

@@ -101,8 +101,6 @@ impl<K: Keys> Engine<K> {
         if self.records.is_redelivery(message.id) {
             return;
         }
-        self.ports
-            .note_unread(message.id, Port(header.port), payload.len());
         self.note_contact(message.from);
         let now = self.time();
         let ends = self.node.end_of(message.id).unwrap_or(now);

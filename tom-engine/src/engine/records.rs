@@ -239,7 +239,6 @@ impl<K: Keys> Engine<K> {
     }
 
     fn take(&mut self, id: DeliveryId, once_stored: bool) -> Result<(), Refusal> {
-        self.ports.note_taken(id);
         // First, so that it is durable before the message's own record is gone.
         self.store_confirmation(id.to_bytes());
         match self

@@ -3,7 +3,7 @@
 use alloc::string::String;
 use alloc::{format, vec::Vec};
 
-use tom_core::api::ports::Admit;
+use tom_core::api::ports::{Admit, Arriving};
 use tom_core::identity::{Keys, PublicKey};
 
 use super::{Contents, Side, Sink, Source, State, Transfer, Transfers};
@@ -41,12 +41,12 @@ impl Transfers {
     /// A notice about a transfer that is known passes, whoever may make offers.
     pub(crate) fn admit(
         &self,
-        from: &PublicKey,
-        bytes: &[u8],
+        message: &Arriving<'_>,
         is_contact: bool,
         is_welcome: bool,
     ) -> Admit {
-        if !matches!(Notice::parse(bytes), Some(Notice::Offer { .. })) {
+        let from = message.from;
+        if !matches!(Notice::parse(message.bytes), Some(Notice::Offer { .. })) {
             let is_known = self.all.values().any(|transfer| transfer.peer == *from);
             return if self.is_enabled && (is_welcome || is_known) {
                 Admit::Yes
@@ -55,10 +55,15 @@ impl Transfers {
             };
         }
         let offers = || self.all.values().filter(|transfer| transfer.is_unasked());
-        let has_room = offers().count() < MAX_OFFERS
-            && offers().filter(|offer| offer.peer == *from).count() < MAX_OFFERS_OF_SENDER
+        // What is still in the inbox may be offers too.
+        let (unread, own) = (
+            message.of_port.messages as usize,
+            message.of_sender.messages as usize,
+        );
+        let has_room = unread + offers().count() < MAX_OFFERS
+            && own + offers().filter(|offer| offer.peer == *from).count() < MAX_OFFERS_OF_SENDER
             && (is_contact
-                || offers().filter(|offer| !offer.is_from_contact).count()
+                || unread + offers().filter(|offer| !offer.is_from_contact).count()
                     < MAX_OFFERS_OF_STRANGERS);
         match has_room {
             _ if !is_welcome || !self.is_enabled => Admit::Closed,

@@ -8,7 +8,6 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::{format, vec::Vec};
 
-use tom_core::api::DeliveryId;
 use tom_core::identity::{Handle, Keys, PublicKey};
 use tom_core::wire::port as wire_port;
 
@@ -125,8 +124,6 @@ pub(crate) struct Ports {
     blocked: BTreeSet<PublicKey>,
     /// With a set, only they and this node's friends are contacts, and only contacts are admitted.
     only_contacts: Option<BTreeSet<PublicKey>>,
-    /// The messages for named ports in the core's inbox, with their blocks.
-    unread: BTreeMap<DeliveryId, (Port, u32)>,
     /// The entries and blocks of the inbox that one port may have. Spec PRT-7.
     inbox_share: (u32, u32),
     /// Those of the outbox, for one port of one recipient. Spec PRT-8.
@@ -142,14 +139,8 @@ impl Ports {
         }
     }
 
-    pub(crate) fn note_unread(&mut self, id: DeliveryId, port: Port, len: usize) {
-        if port != Port::default() {
-            self.unread.insert(id, (port, (len as u32).div_ceil(256)));
-        }
-    }
-
-    pub(crate) fn note_taken(&mut self, id: DeliveryId) {
-        self.unread.remove(&id);
+    pub(crate) fn is_blocked(&self, peer: &PublicKey) -> bool {
+        self.blocked.contains(peer)
     }
 
     pub(crate) fn admits_only_contacts(&self) -> bool {

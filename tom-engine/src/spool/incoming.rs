@@ -57,7 +57,8 @@ impl<K: Keys> Engine<K> {
             }
             None => {
                 has_room
-                    && (self.node.is_crowding_inbox(&party) || self.ports.is_crowded(message.port))
+                    && (self.node.is_crowding_inbox(&party)
+                        || self.ports.is_crowded(&mut self.node, message.port))
             }
         };
         if !waits {
