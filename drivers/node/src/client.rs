@@ -357,6 +357,15 @@ impl Client {
     /// Stops the node and tells its neighbours. Undelivered messages wait in the [store](Builder::store) for the next
     /// start. Without a store they are lost.
     pub async fn shutdown(self) {
+        if !crate::flavour::ROUTER
+            && self
+                .in_pump(|pump| pump.engine.reset_streams())
+                .await
+                .unwrap_or(false)
+        {
+            // Closing a link discards what it has not sent.
+            tokio::time::sleep(std::time::Duration::from_millis(200)).await;
+        }
         let _ended_already = Command::ask(&self.inner.commands, Command::Shutdown).await;
     }
 

@@ -116,7 +116,7 @@ impl<K: Keys> Engine<K> {
             .asked
             .iter_mut()
             .find(|asked| **asked == (from, false))? = (from, true);
-        let (topic, tags) = (lookup.topic, lookup.tags.clone()?);
+        let (topic, tags, own) = (lookup.topic, lookup.tags.clone()?, self.address());
         for entry in entries
             .iter()
             .take(MAX_ENTRIES)
@@ -133,7 +133,9 @@ impl<K: Keys> Engine<K> {
                     tags: entry.tags.split_terminator(',').map(Into::into).collect(),
                 });
                 // Other keepers get a moment to add theirs.
-                lookup.until = lookup.until.min(self.now.plus(STEP));
+                if from != own {
+                    lookup.until = lookup.until.min(self.now.plus(STEP));
+                }
             }
         }
         Some(())
@@ -164,19 +166,15 @@ impl<K: Keys> Engine<K> {
     /// Returns false once it has ended.
     fn continue_lookup(&mut self, at: usize) -> bool {
         let (now, has_ring) = (self.now, self.node.settings().open.is_some());
-        let neighbours: Vec<_> = self
-            .links()
-            .map(|(_, link)| link.peer)
-            .take(FEW)
-            .chain([self.address()])
-            .collect();
+        let neighbours: Vec<_> = self.links().map(|(_, link)| link.peer).take(FEW).collect();
+        // NEAR does not name the node that asks.
+        let (mut next, mut searches) = (alloc::vec![self.address()], Vec::new());
         let lookup = &mut self.directory.lookups[at];
         if lookup.until <= now {
             return false;
         }
         let is_step = lookup.deadline() <= now;
         lookup.steps += u32::from(is_step);
-        let (mut next, mut searches) = (Vec::new(), Vec::new());
         for (point, target) in name::points(lookup.topic.service, lookup.topic.owner.as_ref())
             .into_iter()
             .enumerate()

@@ -1,7 +1,9 @@
 //! Files and folders that are offered, and pulled over a stream. The driver only reads and writes. Spec: files.
 
 mod job;
+mod listing;
 mod notices;
+mod pull;
 mod receive;
 mod record;
 mod send;

@@ -11,6 +11,7 @@ use tom_core::identity::Keys;
 use tom_core::time::{Instant, Span};
 
 use super::notices::WRONG_PIECE;
+use super::pull::Pull;
 use super::{
     BATCH, Contents, FileAnswer, FileError, FileKind, FileStep, SERVICE, Side, State, Transfer,
     TransferId,
@@ -20,9 +21,9 @@ use crate::api::Hex;
 use crate::services::{Attempt, Owner};
 use crate::streams::{Reason, Stream, StreamId};
 use crate::wire::manifest::Manifest;
+use crate::wire::name;
 use crate::wire::notice::Notice;
-use crate::wire::tree::{self, PIECE};
-use crate::wire::{Hash, name};
+use crate::wire::tree::PIECE;
 
 /// What is written becomes durable so often. A restart repeats no more.
 const SYNC_EVERY: Span = Span::from_millis(250);
@@ -35,18 +36,6 @@ enum Job {
     Write { pieces: u64, syncs: bool },
     Check,
     Rename,
-}
-
-#[derive(Debug, Default)]
-struct Pull {
-    pieces: Range<u64>,
-    roots: Vec<Hash>,
-    /// The first piece of a group, and its leaves.
-    leaves: Option<(u64, Vec<Hash>)>,
-    /// The start of the next roots, leaves or piece.
-    partial: Vec<u8>,
-    /// The manifest, while it is not whole.
-    head: Vec<u8>,
 }
 
 #[derive(Debug, Default)]
@@ -70,53 +59,6 @@ pub(super) struct Sink {
 
 fn staging(into: &str, contents: &Contents) -> String {
     format!("{into}/.tom-{}.part", Hex(contents.root[..8].into()))
-}
-
-impl Pull {
-    /// Reads until there are so many bytes.
-    fn fill(&mut self, stream: &mut Stream, len: u64) -> Option<Vec<u8>> {
-        stream
-            .incoming
-            .read(len as usize - self.partial.len(), &mut self.partial);
-        (self.partial.len() as u64 == len).then(|| core::mem::take(&mut self.partial))
-    }
-
-    /// The next piece, once it is there. `Err`: something does not match its hash. Spec FIL-6.
-    fn next_piece(
-        &mut self,
-        contents: &Contents,
-        stream: &mut Stream,
-    ) -> Option<Result<Vec<u8>, ()>> {
-        let (shape, piece) = (contents.shape(), self.pieces.clone().next()?);
-        let group = shape.group_around(piece);
-        if self.roots.is_empty() {
-            self.roots = self.fill(stream, 32 * shape.groups())?.as_chunks().0.into();
-            if tree::root(&self.roots) != contents.root {
-                return Some(Err(()));
-            }
-        }
-        if self
-            .leaves
-            .as_ref()
-            .is_none_or(|(first, _)| *first != group.start)
-        {
-            let leaves: Vec<_> = self
-                .fill(stream, 32 * (group.end - group.start))?
-                .as_chunks()
-                .0
-                .into();
-            if tree::root(&leaves) != self.roots[(piece / shape.group_len()) as usize] {
-                return Some(Err(()));
-            }
-            self.leaves = Some((group.start, leaves));
-        }
-        let range = shape.bytes_of(piece..piece + 1);
-        let bytes = self.fill(stream, range.end - range.start)?;
-        self.pieces.start += 1;
-        let is_right =
-            self.leaves.as_ref()?.1[(piece - group.start) as usize] == tree::leaf(&bytes);
-        Some(is_right.then_some(bytes).ok_or(()))
-    }
 }
 
 impl Sink {
@@ -377,10 +319,7 @@ impl<K: Keys> Engine<K> {
                     .concat(),
                     true,
                 );
-                sink.pull = Pull {
-                    pieces,
-                    ..Pull::default()
-                };
+                sink.pull = Pull::of(pieces);
             }
             if stream.failure.is_some()
                 || stream.incoming.is_complete()

@@ -1,22 +1,17 @@
 //! A call or a connection, from its first provider to its outcome. Spec: services, "Calls".
 
 use alloc::collections::VecDeque;
-use alloc::string::String;
-use alloc::{format, vec::Vec};
+use alloc::vec::Vec;
 
-use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
 
-use super::{parse_grant, parse_topic};
 use crate::Engine;
-use crate::api::{Address, Hex, Outcome, Reply, RequestError, RequestId, reply, request};
+use crate::api::{Hex, Outcome, Reply, RequestError, RequestId, reply};
 use crate::streams::{Failure, MAX_CHUNK, Open, Reason, StreamId};
 use crate::wire::name::ServiceId;
 
-const MAX_ATTEMPTS: usize = 1_024;
-const MAX_PROVIDERS: usize = 64;
-const DEFAULT_DEADLINE_MS: u32 = 10_000;
+pub(super) const MAX_PROVIDERS: usize = 64;
 const NEXT_AFTER: Span = Span::from_millis(500);
 /// One of several providers is used without asking if it was heard within this time.
 const FRESH: Span = Span::from_secs(2);
@@ -31,20 +26,20 @@ pub(crate) enum Owner {
 }
 
 #[derive(Debug)]
-struct Call {
-    request: Vec<u8>,
-    reply: Vec<u8>,
-    is_idempotent: bool,
+pub(super) struct Call {
+    pub(super) request: Vec<u8>,
+    pub(super) reply: Vec<u8>,
+    pub(super) is_idempotent: bool,
 }
 
 #[derive(Debug)]
 pub(crate) struct Attempt {
     owner: Owner,
     service: ServiceId,
-    grant: Vec<u8>,
-    call: Option<Call>,
+    pub(super) grant: Vec<u8>,
+    pub(super) call: Option<Call>,
     /// The lookup that is to name the providers.
-    lookup: Option<u64>,
+    pub(super) lookup: Option<u64>,
     untried: VecDeque<PublicKey>,
     asked: Vec<PublicKey>,
     ask_at: Instant,
@@ -102,115 +97,7 @@ enum End {
     Failed,
 }
 
-/// The fields that `connect` and `call` share.
-struct Target<'a> {
-    service: &'a str,
-    to: &'a [Address],
-    tags: &'a [String],
-    grant: Option<&'a Hex>,
-    deadline_ms: Option<u32>,
-}
-
 impl<K: Keys> Engine<K> {
-    pub(crate) fn connect_to_service(
-        &mut self,
-        id: RequestId,
-        request: &request::Connect,
-    ) -> Result<(), RequestError> {
-        let request::Connect {
-            service,
-            to,
-            tags,
-            grant,
-            deadline_ms,
-        } = request;
-        self.begin_attempt(
-            id,
-            &Target {
-                service,
-                to,
-                tags,
-                grant: grant.as_ref(),
-                deadline_ms: *deadline_ms,
-            },
-            None,
-        )
-    }
-
-    pub(crate) fn call_service(
-        &mut self,
-        id: RequestId,
-        request: request::Call,
-    ) -> Result<(), RequestError> {
-        let request::Call {
-            service,
-            hex: Hex(request),
-            to,
-            tags,
-            grant,
-            deadline_ms,
-            idempotent,
-        } = request;
-        if request.len() > MAX_CHUNK {
-            return Err(RequestError::input(format!(
-                "a call has at most {MAX_CHUNK} bytes; connect a stream instead"
-            )));
-        }
-        let call = Call {
-            request,
-            reply: Vec::new(),
-            is_idempotent: idempotent,
-        };
-        self.begin_attempt(
-            id,
-            &Target {
-                service: &service,
-                to: &to,
-                tags: &tags,
-                grant: grant.as_ref(),
-                deadline_ms,
-            },
-            Some(call),
-        )
-    }
-
-    fn begin_attempt(
-        &mut self,
-        id: RequestId,
-        target: &Target<'_>,
-        call: Option<Call>,
-    ) -> Result<(), RequestError> {
-        let topic = parse_topic(target.service)?;
-        let grant = target.grant.map(parse_grant).transpose()?;
-        if target.to.len() > MAX_PROVIDERS {
-            return Err(RequestError::input(format!(
-                "name at most {MAX_PROVIDERS} providers"
-            )));
-        } else if self.services.attempts.len() >= MAX_ATTEMPTS {
-            return Err(Refusal::Backpressure.into());
-        }
-        let patience = Span::from_millis(target.deadline_ms.unwrap_or(DEFAULT_DEADLINE_MS).into());
-        let providers = target.to.iter().map(|address| address.0).collect();
-        let attempt = Attempt {
-            grant: grant.map_or(Vec::new(), |grant| grant.as_bytes().into()),
-            call,
-            lookup: target
-                .to
-                .is_empty()
-                .then(|| self.look_for(topic, target.tags, None))
-                .transpose()?,
-            ..Attempt::new(
-                self.now,
-                Owner::Request(id),
-                topic.service,
-                providers,
-                patience,
-            )
-        };
-        self.add_attempt(attempt);
-        Ok(())
-    }
-
     pub(crate) fn add_attempt(&mut self, attempt: Attempt) {
         self.services.attempts.push(attempt);
         self.live.is_due = true;

@@ -2,6 +2,7 @@
 
 mod attempts;
 mod grants;
+mod requests;
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::string::{String, ToString};
@@ -278,8 +279,15 @@ impl<K: Keys> Engine<K> {
             .as_mut()
             .is_none_or(|request| stream.incoming.read(usize::MAX, request));
         let (from, service) = (stream.peer, self.services.all.get_mut(&guest.service));
+        // A caller may write all that it has, and let go. Spec STR-14.
+        let is_readable = guest.request.is_none()
+            && stream.incoming.is_complete()
+            && !self.ports.is_blocked(&from);
         let refusal = lapsed
-            .or(stream.failure.map(|failure| failure.reason))
+            .or(stream
+                .failure
+                .filter(|_| !is_readable)
+                .map(|failure| failure.reason))
             .or(service.is_none().then_some(Reason::NotAllowed))
             .or(guest
                 .request

@@ -107,7 +107,7 @@ impl Incoming {
     }
 
     /// The credit that it has been given beyond what every stream has.
-    pub(super) const fn extra_credit(&self) -> u64 {
+    pub(crate) const fn extra_credit(&self) -> u64 {
         (self.limit - self.read).saturating_sub(INITIAL_CREDIT)
     }
 

@@ -4,7 +4,7 @@ use alloc::{format, vec::Vec};
 
 use tom_core::identity::Keys;
 
-use super::{Stream, StreamId, Streams};
+use super::{Reason, Stream, StreamId, Streams};
 use crate::api::{Hex, Reply, RequestError, RequestId, reply};
 use crate::{Engine, Output};
 
@@ -144,6 +144,19 @@ fn unknown(id: StreamId) -> RequestError {
 }
 
 impl<K: Keys> Engine<K> {
+    /// Resets the streams that are open, so that their peers need not wait for a node that is about to stop. Returns
+    /// whether any stream has frames to send.
+    pub fn reset_streams(&mut self) -> bool {
+        let open = self
+            .streams
+            .all
+            .values_mut()
+            .filter(|stream| !stream.is_released);
+        open.for_each(|stream| stream.reset(Reason::Aborted, false));
+        self.live.is_due = true;
+        !self.streams.all.is_empty()
+    }
+
     pub(crate) fn close_stream(&mut self, id: StreamId) -> Result<(), RequestError> {
         let Waiting { read, write, done } =
             self.streams.handed.remove(&id).ok_or_else(|| unknown(id))?;

@@ -363,3 +363,38 @@ impl<K: Keys> Engine<K> {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_segment_is_recalled_and_cut_again_once_its_link_is_gone() {
+        let mut stream = Stream::new(
+            Instant::ZERO,
+            crate::testing::key(1),
+            0,
+            Opener::Known,
+            false,
+        );
+        stream.outgoing.write(&[7; 3 * SHORT + 1], true);
+        let long = stream.next_payload(LONG).unwrap();
+        (stream.in_flight, stream.has_long_frames) = (1, true);
+        assert_eq!(
+            [true, false].map(|takes_long| stream.sweep(Instant::ZERO, takes_long)),
+            [false, true]
+        );
+        stream.queued.push_back(long);
+        while let Some(payload) = stream.next_payload(SHORT) {
+            let Some(Frame::Segment {
+                end, offset, bytes, ..
+            }) = Frame::parse(&payload[PortHeader::LEN..])
+            else {
+                panic!("{payload:?}");
+            };
+            assert!(payload.len() + ENVELOPE <= CARRIED_BY_ALL as usize);
+            stream.incoming.insert(offset, bytes, end).unwrap();
+        }
+        assert!(stream.incoming.is_complete() && stream.incoming.available() == 3 * SHORT + 1);
+    }
+}

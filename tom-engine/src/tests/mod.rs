@@ -1,5 +1,6 @@
 //! Whole engines on a network made of a queue, in time that passes when it is told to.
 
+mod above;
 mod beside_a_transport;
 mod joining;
 mod long_messages;
@@ -57,6 +58,7 @@ struct Net {
     capacities: Capacities,
     bytes_sent: usize,
     spool: crate::SpoolLimits,
+    files: above::Files,
     rng: Drbg,
 }
 
@@ -100,6 +102,7 @@ impl Net {
             capacities: Capacities::desktop(),
             bytes_sent: 0,
             spool: crate::SpoolLimits::default(),
+            files: above::Files::default(),
             rng: rng(),
         }
     }
@@ -253,6 +256,7 @@ impl Net {
     fn drain(&mut self) {
         for host in self.hosts.values_mut() {
             host.drain(self.now);
+            self.files.serve(self.now, host);
             let mut room = self.queue;
             while let Some(batch) = host.engine.packets() {
                 self.bytes_sent += batch.bytes.len();

@@ -72,13 +72,7 @@ impl Builder {
         pump.addresses
             .allow_mapping(self.maps_ports(), pump.bootstrap.expects_callers());
         if self.contacts_only {
-            pump.engine.admit_only_contacts(Some(Vec::new()));
-            pump.names = self
-                .sources
-                .data
-                .as_ref()
-                .map(|dir| (dir.join("names"), None));
-            pump.follow_names();
+            pump.admit_only_contacts(self.sources.data.as_deref());
         }
         pump.restore(&records);
         pump.advertise();

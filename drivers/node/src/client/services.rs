@@ -123,6 +123,13 @@ impl Service {
     }
 }
 
+/// Goes on if it is cancelled, so that what it has opened is dropped, and with that closed.
+async fn to_its_end<T: Send + 'static>(
+    work: impl Future<Output = Result<T, Error>> + Send + 'static,
+) -> Result<T, Error> {
+    tokio::spawn(work).await.map_err(|_| Error::Stopped)?
+}
+
 impl Client {
     /// A stream of the messages for a named port. [`request::OpenPort`] opens it, and [`Outgoing::port`](crate::Outgoing::port)
     /// sends to it.
@@ -136,14 +143,17 @@ impl Client {
     /// # Errors
     /// The name is malformed or taken, or the node was shut down.
     pub async fn serve(&self, service: request::Serve) -> Result<Service, Error> {
-        let name = service.service.clone();
-        self.call(service).await?;
-        let unserve = Farewell::new(self, request::Unserve::new(name.clone()));
-        Ok(Service {
-            name,
-            unserve,
-            accepting: None,
+        let (client, name) = (self.clone(), service.service.clone());
+        to_its_end(async move {
+            client.call(service).await?;
+            let unserve = Farewell::new(&client, request::Unserve::new(name.clone()));
+            Ok(Service {
+                name,
+                unserve,
+                accepting: None,
+            })
         })
+        .await
     }
 
     /// Opens a stream to a service.
@@ -151,10 +161,14 @@ impl Client {
     /// # Errors
     /// No provider has admitted it in time.
     pub async fn connect(&self, connect: request::Connect) -> Result<Stream, Error> {
-        let Reply::Connected(connected) = self.call(connect).await? else {
-            return Err(Error::Stopped);
-        };
-        Ok(Stream::new(self, connected.stream, connected.provider.0))
+        let client = self.clone();
+        to_its_end(async move {
+            let Reply::Connected(connected) = client.call(connect).await? else {
+                return Err(Error::Stopped);
+            };
+            Ok(Stream::new(&client, connected.stream, connected.provider.0))
+        })
+        .await
     }
 
     /// Calls a service. Look at the `outcome`: a call without a reply is no error.

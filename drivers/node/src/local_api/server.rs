@@ -195,17 +195,7 @@ async fn answer(
     let client = &server.client;
     let request = match request? {
         Either::Left(request) => request,
-        Either::Right(api::Request::Status(_)) => {
-            return Ok(out.put(&status(client).await?).await?);
-        }
-        Either::Right(request) => {
-            let reply = if ROUTER {
-                client.call(request).await?
-            } else {
-                owned.call(client, request, out).await?
-            };
-            return Ok(out.put(&reply).await?);
-        }
+        Either::Right(request) => return call(client, request, owned, out).await,
     };
     let value = match request {
         Request::Auth { .. } => bail!(WrongInput("this connection needs no token".into())),
@@ -227,20 +217,9 @@ async fn answer(
             trace,
             port,
         } => {
-            let (lifetime, message) = (
-                life_s.map(Duration::from_secs),
-                outgoing(address(&to)?, &hex, port)?,
-            );
-            return follow(
-                client,
-                Outgoing {
-                    lifetime,
-                    trace,
-                    ..message
-                },
-                out,
-            )
-            .await;
+            let mut message = outgoing(address(&to)?, &hex, port)?;
+            (message.lifetime, message.trace) = (life_s.map(Duration::from_secs), trace);
+            return follow(client, message, out).await;
         }
         Request::Listen {
             from,
@@ -271,6 +250,24 @@ async fn answer(
         }
     };
     Ok(out.put(&value).await?)
+}
+
+/// Answers a request of the engine's vocabulary.
+async fn call(
+    client: &Client,
+    request: api::Request,
+    owned: &mut Owned,
+    out: &mut Connection,
+) -> anyhow::Result<()> {
+    if matches!(request, api::Request::Status(_)) {
+        return Ok(out.put(&status(client).await?).await?);
+    }
+    let reply = if ROUTER {
+        client.call(request).await?
+    } else {
+        owned.call(client, request, out).await?
+    };
+    Ok(out.put(&reply).await?)
 }
 
 pub(super) fn address(text: &str) -> Result<Address, WrongInput> {

@@ -121,12 +121,7 @@ impl Pump {
         match command {
             Command::Call(request, caller) => {
                 self.drain();
-                for (id, _) in self
-                    .callers
-                    .extract_if(.., |_, (caller, _)| caller.is_closed())
-                {
-                    self.engine.cancel(id);
-                }
+                self.cancel_abandoned_requests();
                 // These are answered only once they would survive a crash. Spec DRV-30.
                 let is_stored = matches!(
                     request,
@@ -143,6 +138,15 @@ impl Pump {
             }
             Command::Run(function) => function(self),
             Command::Shutdown(reply) => *end = Some(reply),
+        }
+    }
+
+    pub(super) fn cancel_abandoned_requests(&mut self) {
+        for (id, _) in self
+            .callers
+            .extract_if(.., |_, (caller, _)| caller.is_closed())
+        {
+            self.engine.cancel(id);
         }
     }
 

@@ -276,14 +276,21 @@ impl Pump {
         self.media.sweep_routes(&self.engine);
         self.follow_network();
         self.log_full_queues();
+        self.cancel_abandoned_requests();
         self.follow_names();
         if let Some(seeds) = self.bootstrap.changed_seeds() {
             self.engine.list_seeds(self.now, seeds);
         }
     }
 
+    pub(crate) fn admit_only_contacts(&mut self, data: Option<&std::path::Path>) {
+        self.engine.admit_only_contacts(Some(Vec::new()));
+        self.names = data.map(|dir| (dir.join("names"), None));
+        self.follow_names();
+    }
+
     /// Those whom the user has named are contacts.
-    pub(crate) fn follow_names(&mut self) {
+    fn follow_names(&mut self) {
         #[cfg(feature = "names")]
         if let Some((path, known)) = &mut self.names
             && let changed = std::fs::metadata(&path)

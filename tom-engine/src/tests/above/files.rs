@@ -1,0 +1,220 @@
+//! Spec: files.
+
+use super::*;
+use crate::api::TransferState as State;
+
+const BIG: usize = 3_000_000;
+
+impl Net {
+    fn transfers(&mut self, number: u8) -> Vec<reply::Transfer> {
+        self.host(number).engine.transfers.list()
+    }
+
+    /// Runs until a node's newest transfer is in this state.
+    #[track_caller]
+    fn reach(&mut self, number: u8, state: State) -> reply::Transfer {
+        let newest = |net: &Self| net.hosts[&number].engine.transfers.list().pop();
+        self.run_while(Span::from_secs(600), |net| {
+            newest(net).is_none_or(|transfer| transfer.state != state)
+        });
+        let transfer = newest(self).unwrap();
+        assert_eq!(transfer.state, state, "{transfer:?}");
+        transfer
+    }
+
+    fn offer_file(&mut self, from: u8, path: &str) {
+        self.files.all.entry(path.into()).or_insert(Some(vec![1]));
+        self.ok(from, request::SendFile::new(address(3), path.into()));
+    }
+
+    fn get(&mut self, from: State) {
+        let id = self.reach(3, from).id;
+        self.ok(3, request::GetFile::new(id, "/in".into()));
+    }
+
+    #[track_caller]
+    fn assert_delivered(&mut self) {
+        self.reach(1, State::Done);
+        assert!(self.files.below("/in/box") == self.files.below("/out/box"));
+        assert!(
+            self.files
+                .below("/in")
+                .keys()
+                .all(|path| path.starts_with("/box"))
+        );
+    }
+}
+
+fn offered() -> Net {
+    let mut net = star([1, 3, 4]);
+    let all = [
+        ("", None),
+        ("/a b", Some(noise(70_000))),
+        ("/big", Some(noise(BIG))),
+        ("/empty", Some(vec![])),
+        ("/sub", None),
+        ("/sub/none", None),
+        ("/sub/é", Some(vec![7])),
+    ];
+    net.files
+        .all
+        .extend(all.map(|(path, bytes)| (format!("/out/box{path}"), bytes)));
+    net.offer_file(1, "/out/box");
+    net.reach(3, State::Offered);
+    net
+}
+
+#[test]
+fn a_folder_moves_only_once_it_is_asked_for_and_is_done_only_when_whole() {
+    let mut net = offered();
+    net.run(600);
+    assert!(net.files.below("/in").is_empty() && net.transfers(1)[0].state == State::Offered);
+    net.get(State::Offered);
+    net.assert_delivered();
+    assert_eq!(net.files.written, BIG + 70_001);
+}
+
+#[test]
+fn a_transfer_resumes_after_a_restart_of_either_end() {
+    let mut net = offered();
+    net.get(State::Offered);
+    for (number, written) in [(3, BIG / 4), (1, BIG / 2)] {
+        net.run_until(60, |net| net.files.written > written);
+        net.start_end(number);
+    }
+    net.assert_delivered();
+    assert!(net.files.written < 3 * BIG / 2, "{}", net.files.written);
+}
+
+#[test]
+fn an_existing_name_and_a_full_disk_are_errors_that_lose_nothing() {
+    let mut net = offered();
+    net.files.all.insert("/in/box".into(), Some(vec![9]));
+    net.get(State::Offered);
+    assert!(
+        net.reach(3, State::Failed)
+            .error
+            .unwrap()
+            .contains("exists")
+    );
+    assert_eq!(
+        (net.files.all.remove("/in/box"), net.files.written),
+        (Some(Some(vec![9])), 0)
+    );
+    net.files.room = Some(BIG / 2);
+    net.get(State::Failed);
+    assert!(net.reach(3, State::Failed).error.unwrap().contains("full"));
+    net.files.room = None;
+    net.get(State::Failed);
+    net.assert_delivered();
+    assert!(net.files.written < 3 * BIG / 2, "{}", net.files.written);
+}
+
+#[test]
+fn a_changed_source_or_a_wrong_piece_stops_both_ends_and_what_was_right_is_kept() {
+    for (version, why) in [(1, "changed"), (0, "does not match")] {
+        let mut net = offered();
+        let flip = |net: &mut Net| {
+            net.files
+                .all
+                .get_mut("/out/box/big")
+                .unwrap()
+                .as_mut()
+                .unwrap()[BIG - 1] ^= 1
+        };
+        flip(&mut net);
+        net.get(State::Offered);
+        net.run_until(60, |net| net.files.written > 200_000);
+        net.files.version = version;
+        for number in [3, 1] {
+            let error = net.reach(number, State::Failed).error.unwrap();
+            assert!(error.contains(why), "{error}");
+        }
+        let kept = net
+            .files
+            .below("/in")
+            .into_iter()
+            .find(|(path, _)| path.ends_with("/big"))
+            .unwrap()
+            .1
+            .unwrap();
+        assert!(
+            kept.len() > 100_000
+                && noise(BIG).starts_with(&kept)
+                && net.files.below("/in/box").is_empty()
+        );
+        flip(&mut net);
+        net.run(2);
+        net.offer_file(1, "/out/box");
+        net.get(State::Offered);
+        net.assert_delivered();
+        assert!(
+            net.files.written < BIG + 70_001 + kept.len(),
+            "{}",
+            net.files.written
+        );
+    }
+}
+
+#[test]
+fn a_transfer_is_served_only_to_its_recipient() {
+    let mut net = offered();
+    let id = net.transfers(1)[0].id.0.clone();
+    net.files.all.insert("/out/other".into(), Some(vec![1]));
+    net.ok(1, request::SendFile::new(address(4), "/out/other".into()));
+    net.reach(4, State::Offered);
+    net.host(4).engine.ask_provider(key(1));
+    net.run(1);
+    let open = crate::streams::Open {
+        service: crate::wire::name::service(crate::files::SERVICE),
+        is_call: false,
+        patience: 0,
+        grant: &[],
+        waits_for_acceptance: false,
+    };
+    let thief = &mut net.host(4).engine;
+    let stream = thief.open_stream(key(1), open).unwrap();
+    thief
+        .streams
+        .get(stream)
+        .unwrap()
+        .outgoing
+        .write(&[&id[..], &[0; 8], &1_u64.to_le_bytes()].concat(), true);
+    thief.live.is_due = true;
+    net.run(5);
+    let stream = net.host(4).engine.streams.get(stream).unwrap();
+    assert!(stream.failure.is_some() && stream.incoming.available() == 0);
+}
+
+#[test]
+fn a_cancelled_offer_ends_at_both_ends_and_is_forgotten_after_a_day() {
+    let mut net = offered();
+    let id = net.transfers(3)[0].id.clone();
+    net.ok(3, request::CancelTransfer::new(id));
+    net.reach(1, State::Cancelled);
+    (0..25).for_each(|_| net.run(3_600));
+    assert!(net.transfers(1).is_empty() && net.transfers(3).is_empty());
+}
+
+#[test]
+fn offers_have_a_share_for_each_sender_and_strangers_leave_room_for_contacts() {
+    let mut net = star([1, 3].into_iter().chain(10..15));
+    net.send(3, 1, b"hi");
+    for from in (10..15).chain([1]) {
+        (0..32).for_each(|number| net.offer_file(from, &format!("/out/{number}")));
+        net.refuses(
+            from,
+            request::SendFile::new(address(3), "/out/more".into()),
+            "cancel one",
+        );
+        net.run(30);
+    }
+    let offers = net.transfers(3);
+    let of = |from| {
+        offers
+            .iter()
+            .filter(|offer| offer.peer == address(from))
+            .count()
+    };
+    assert_eq!([10, 11, 12, 13, 14, 1].map(of), [16, 16, 16, 16, 0, 16]);
+}
