@@ -12,6 +12,7 @@ use tom_core::{Node, Settings};
 use tom_engine::api::{Event, Reply, request};
 use tom_engine::{Config, Contacts, Engine, Output, StoreKey};
 
+use super::apps::{Asked, Task};
 use super::{Due, Hosts, Packet};
 use crate::check::Invariant;
 use crate::draw::Stream;
@@ -48,7 +49,11 @@ pub(super) struct Host {
     addr: Option<SocketAddr>,
     /// The invite that it made when it last started.
     pub(super) invite: String,
-    starts: u32,
+    pub(super) starts: u32,
+    /// It knows no ports.
+    pub(super) is_old: bool,
+    /// Its engine may send messages of its own.
+    pub(super) uses_ports: bool,
     packets_sent: u64,
     wake_at: Time,
     clock_at: Time,
@@ -58,7 +63,12 @@ pub(super) struct Host {
 }
 
 impl Host {
-    pub(super) fn new(identities: &mut Stream, profile: &Profile, open: Option<Open>) -> Self {
+    pub(super) fn new(
+        identities: &mut Stream,
+        profile: &Profile,
+        open: Option<Open>,
+        uses_ports: bool,
+    ) -> Self {
         Self {
             keys: SoftKeys::from_seed(random_bytes(identities)),
             settings: size::settings(profile, open),
@@ -67,6 +77,8 @@ impl Host {
             addr: None,
             invite: String::new(),
             starts: 0,
+            is_old: false,
+            uses_ports,
             packets_sent: 0,
             wake_at: Time::NEVER,
             clock_at: Time::ZERO,
@@ -77,6 +89,12 @@ impl Host {
 
     pub(super) fn address(&self) -> PublicKey {
         *self.keys.public()
+    }
+
+    fn has_stored(&self, payload: &[u8]) -> bool {
+        self.disk
+            .values()
+            .any(|(_, record)| record.ends_with(payload))
     }
 
     fn write(&mut self, key: StoreKey, record: Option<Record>) {
@@ -130,6 +148,7 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
             .map_err(|error| format!("node {node} cannot be built: {error}"))?;
         let mut config = Config::default();
         config.fragments = self.options.fragments;
+        (config.ports, config.files) = (!host.is_old, true);
         config.join.contacts = self.options.contact_memory.then(Contacts::default);
         let mut engine = Box::new(Engine::new(core, host.keys.clone(), config, &seed(), now));
         engine.clock(now, true_wall_ms(self.now));
@@ -142,12 +161,8 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
         host.engine = Some(engine);
         // Restored records may have filled the engine's outputs.
         self.drain(node);
-        let asked = self
-            .engine(node)?
-            .request(now, request::Invite::new().into());
-        asked.map_err(|refusal| format!("node {node} makes no invite: {refusal}"))?;
-        self.drain(node);
-        Ok(())
+        self.ask(node, request::Invite::new(), Asked::Surely)?;
+        self.serve_again(node)
     }
 
     pub(super) fn stop(&mut self, node: u32, finish_writes: bool) -> Result<(), String> {
@@ -159,7 +174,10 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
             for (_, key, record) in writes {
                 host.write(key, record);
             }
+        } else {
+            self.lose_unsynced_writes(node);
         }
+        self.apps.asked.retain(|(asker, _), _| *asker != node);
         Ok(())
     }
 
@@ -257,22 +275,33 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
                     .ledger
                     .received(self.now, node, host.starts, from, payload);
                 self.check(node, result);
+                self.check_admission(node, from.into(), message.port);
                 let confirmed = engine.confirm(self.instant(), message.id);
                 let bug = |refusal| (Invariant::NoBug, format!("cannot confirm: {refusal}"));
                 self.check(node, confirmed.map_err(bug));
             }
             Output::Event(Event::Message { id, state, .. }) => {
-                let result = self.ledger.reported(self.now, id, state.0);
-                self.check(node, result);
+                let (sent, sends_notices) = (self.ledger.sent(id), host.uses_ports);
+                let is_on_disk = || {
+                    sent.as_ref()
+                        .is_some_and(|(to, payload)| self.hosts[*to as usize].has_stored(payload))
+                };
+                if sent.is_some() || !sends_notices {
+                    let result = self.ledger.reported(self.now, id, state.0, is_on_disk);
+                    self.check(node, result);
+                }
             }
             Output::Event(Event::Bug { bug, .. }) => {
                 self.check(node, Err((Invariant::NoBug, format!("{bug:?}"))));
             }
-            Output::Reply { result, .. } => match result {
-                Ok(Reply::Invite(made)) => host.invite = made.invite,
-                Ok(_) => {}
-                Err(error) => self.fail("request", Some(node), error.to_string()),
-            },
+            Output::Reply {
+                result: Ok(Reply::Invite(made)),
+                ..
+            } => host.invite = made.invite,
+            output @ (Output::Reply { .. } | Output::Event(Event::Transfer { .. })) => {
+                self.later(Span(0), node, Task::Output(output))
+            }
+            output @ Output::File(_) => self.later(WRITE_TIME, node, Task::Output(output)),
             Output::Store {
                 key,
                 version,
@@ -298,6 +327,9 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
         let (Some(from), Some(&node)) = (host.addr, self.owners.get(&to)) else {
             return;
         };
+        if self.cut.contains(&(sender, node)) {
+            return;
+        }
         let flight = self
             .path
             .fly(sender, node, host.packets_sent, self.now, len);

@@ -6,6 +6,7 @@ use tom_core::api::MessageState;
 use tom_core::identity::PublicKey;
 use tom_core::wire::MessageId;
 
+use super::apps::Samples;
 use crate::check::{Invariant, Judged, Metric, PAYLOAD_LEAST, quantile, window_of};
 use crate::draw::Stream;
 use crate::run::Outcome;
@@ -130,13 +131,28 @@ impl Ledger {
         Ok(())
     }
 
-    /// A sender reports a message's state.
-    pub(super) fn reported(&mut self, now: Time, id: MessageId, state: MessageState) -> Check {
+    /// The recipient and the payload of a message, or `None` if no application has written it.
+    pub(super) fn sent(&self, id: MessageId) -> Option<(u32, Vec<u8>)> {
+        let number = *self.numbers.get(&id)?;
+        let message = &self.messages[number];
+        Some((message.recipient, self.payload(number, message.size)))
+    }
+
+    /// A sender reports a message's state. One that waits for an earlier one is only on its recipient's disk. Spec ORD-3.
+    pub(super) fn reported(
+        &mut self,
+        now: Time,
+        id: MessageId,
+        state: MessageState,
+        is_on_disk: impl Fn() -> bool,
+    ) -> Check {
         let number = self.numbers.get(&id);
         let message = number.map(|number| &mut self.messages[*number]);
         match (state, message) {
             (MessageState::Delivered | MessageState::Read, message) => {
-                let Some(message) = message.filter(|message| !message.receipts.is_empty()) else {
+                let Some(message) =
+                    message.filter(|message| !message.receipts.is_empty() || is_on_disk())
+                else {
                     let what = format!("{id:?} is called delivered, and its recipient lacks it");
                     return Err((Invariant::NoFalseDelivered, what));
                 };
@@ -192,7 +208,13 @@ impl Ledger {
     }
 
     /// Adds the metrics to an outcome, and the assertions that fail.
-    pub(super) fn judge(&self, scenario: &Scenario, outcome: &mut Outcome) {
+    pub(super) fn judge(&self, scenario: &Scenario, samples: &Samples, outcome: &mut Outcome) {
+        let figures = samples
+            .names()
+            .filter_map(|name| Some((samples.figure(&name, window_of(scenario, None))?, name)));
+        outcome
+            .metrics
+            .extend(figures.map(|(value, name)| (name, value)));
         for metric in METRICS {
             if let Some(value) = self.figure(metric, window_of(scenario, None)) {
                 outcome.metrics.insert(metric.name().to_owned(), value);
@@ -211,7 +233,9 @@ impl Ledger {
                 continue;
             };
             let window = window_of(scenario, *window);
-            let measured = Metric::from_name(metric).and_then(|metric| self.figure(metric, window));
+            let measured = Metric::from_name(metric)
+                .and_then(|metric| self.figure(metric, window))
+                .or_else(|| samples.figure(metric, window));
             outcome.measured.push(measured);
             if !measured.is_some_and(|measured| op.holds(measured, *value)) {
                 let assert = format!("{metric} {} {value}", op.sign());
@@ -235,7 +259,7 @@ mod tests {
         let payload = ledger.next_payload(100);
         ledger.accepted(now, id, key(0), 1, 100);
 
-        let early = ledger.reported(now, id, MessageState::Delivered);
+        let early = ledger.reported(now, id, MessageState::Delivered, || false);
         assert_eq!(violated(early), Some(Invariant::NoFalseDelivered));
         for (node, sender, len) in [(2, 0, 100), (1, 2, 100), (1, 0, 99), (1, 0, 0)] {
             let forged = ledger.received(now, node, 1, key(sender), &payload[..len]);
@@ -244,8 +268,11 @@ mod tests {
         let mut receive = |start| violated(ledger.received(now, 1, start, key(0), &payload));
         let twice = Some(Invariant::NoDuplicateDelivery);
         assert_eq!([receive(1), receive(1), receive(2)], [None, twice, None]);
-        assert_eq!(ledger.reported(now, id, MessageState::Delivered), Ok(()));
-        let late = ledger.reported(now, id, MessageState::Expired);
+        assert_eq!(
+            ledger.reported(now, id, MessageState::Delivered, || false),
+            Ok(())
+        );
+        let late = ledger.reported(now, id, MessageState::Expired, || false);
         assert_eq!(violated(late), Some(Invariant::NoFalseExpired));
         let all = (Time::ZERO, Time::NEVER);
         assert_eq!(ledger.figure(Metric::Duplicates, all), Some(1.0));

@@ -3,10 +3,11 @@
 //! [`World`](crate::world::World) models links and joining around bare cores, which is what lets it run a million.
 //! Here that policy is the engine's own, and the simulator is only its sockets, timers and disks.
 
+mod apps;
 mod driver;
 mod ledger;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -26,6 +27,7 @@ use crate::scenario::model::SuiteKind;
 use crate::scenario::{Action, Deed, EngineOptions, Event};
 use crate::time::{Span, Time};
 use crate::world::{Setup, class};
+use apps::{Apps, Asked, Task};
 use driver::Host;
 use ledger::Ledger;
 pub(crate) use ledger::{INVARIANTS, METRICS};
@@ -41,6 +43,8 @@ enum Due {
     Event(usize),
     /// One of the schedule's external events, by its index.
     External(usize),
+    /// One of the applications' tasks, by its number.
+    Task(u32),
     /// An engine's deadline.
     Wake(u32),
     /// A disk may have finished a write.
@@ -72,7 +76,10 @@ struct Hosts<'a, Q> {
     hosts: Vec<Host>,
     /// The node that has or had each address. None is given out twice.
     owners: BTreeMap<SocketAddr, u32>,
+    /// The pairs of nodes between which no packet passes, both ways.
+    cut: BTreeSet<(u32, u32)>,
     ledger: Ledger,
+    apps: Apps,
     hash: RunHash,
     /// The first violation, which ends the run.
     violation: Option<Violation>,
@@ -104,10 +111,27 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
     fn new(setup: &'a Setup, options: EngineOptions, events: &'a [Event]) -> Self {
         let (topology, profiles) = (&setup.scenario.topology, setup.scenario.profiles());
         let profile = |node: u32| &profiles[usize::from(setup.schedule.profiles[node as usize])];
-        let mut bandwidth = |node| profile(node).bandwidth;
+        let users: BTreeSet<_> = events
+            .iter()
+            .flat_map(|event| event.action.users())
+            .map(|(_, node)| node)
+            .collect();
+        let mut bandwidth = |node| {
+            options
+                .relay_bandwidth
+                .filter(|_| !users.contains(&node))
+                .or(profile(node).bandwidth)
+        };
         let path = Path::new(topology, setup.seed, &setup.table, &mut bandwidth);
         let mut identities = Stream::new(setup.seed, "identities");
-        let host = |node| Host::new(&mut identities, profile(node), setup.scenario.open());
+        let host = |node| {
+            Host::new(
+                &mut identities,
+                profile(node),
+                setup.scenario.open(),
+                users.contains(&node),
+            )
+        };
         Self {
             setup,
             options,
@@ -119,7 +143,9 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
             payloads: Payloads::default(),
             hosts: (0..topology.nodes).map(host).collect(),
             owners: BTreeMap::new(),
+            cut: BTreeSet::new(),
             ledger: Ledger::new(setup.seed),
+            apps: Apps::default(),
             hash: RunHash::new(topology.nodes as usize, HASH_WINDOW),
             violation: None,
             failures: Vec::new(),
@@ -133,6 +159,7 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
         for (index, event) in self.events.iter().enumerate() {
             self.schedule(Time(event.at.0), Due::Event(index));
         }
+        self.choose_old_nodes();
         self.start_all();
         let end = Time(self.setup.scenario.scenario.duration.0);
         let mut at_once = 0;
@@ -152,6 +179,17 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
         self.conclude(outcome);
     }
 
+    fn choose_old_nodes(&mut self) {
+        let mut others: Vec<_> = (0..self.hosts.len() as u32)
+            .filter(|node| !self.hosts[*node as usize].uses_ports)
+            .collect();
+        let mut draws = Stream::new(self.setup.seed, "old nodes");
+        for _ in 0..(self.options.old.as_unit() * others.len() as f64).round() as usize {
+            let node = others.swap_remove(draws.below(others.len() as u64) as usize);
+            self.hosts[node as usize].is_old = true;
+        }
+    }
+
     fn schedule(&mut self, at: Time, due: Due) {
         self.sequence = self.sequence.wrapping_add(1);
         self.queue.push(Key::new(at, 0, self.sequence), due);
@@ -160,7 +198,24 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
     fn handle(&mut self, key: Key, due: Due) {
         match due {
             Due::Event(index) => {
-                let action = self.events[index].action;
+                let Event {
+                    action,
+                    times,
+                    apart,
+                    ..
+                } = self.events[index];
+                for time in 1..times.unwrap_or(1) {
+                    self.later(
+                        Span(
+                            apart
+                                .unwrap_or(Span::from_secs(1))
+                                .0
+                                .saturating_mul(time.into()),
+                        ),
+                        0,
+                        Task::Act(action),
+                    );
+                }
                 if let Err(detail) = self.act(action) {
                     self.fail(action.into(), None, detail);
                 }
@@ -178,6 +233,7 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
                     }
                 }
             }
+            Due::Task(number) => self.do_task(number),
             Due::Wake(node) => self.wake(key, node),
             Due::Written(node) => self.finish_write(key, node),
             Due::Arrive(packet) => self.arrive(packet),
@@ -186,6 +242,10 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
     }
 
     /// Carries out an action, or says why that fails.
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "the others are the applications'"
+    )]
     fn act(&mut self, action: Action) -> Result<(), String> {
         let now = self.instant();
         match action {
@@ -202,23 +262,39 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
             }
             Action::Join { node, inviter } => {
                 let join = request::Join::new(self.hosts[inviter as usize].invite.clone());
-                let asked = self.engine(node)?.request(now, join.into());
-                asked.map_err(|refusal| format!("node {node} refuses: {refusal}"))?;
-                self.drain(node);
+                self.ask(node, join, Asked::Surely)?;
             }
+            Action::JoinAll { over } => {
+                let (mut draws, nodes) = (
+                    Stream::new(self.setup.seed, "inviters"),
+                    self.hosts.len() as u32,
+                );
+                for node in 1..nodes {
+                    let inviter = draws.below(node.into()) as u32;
+                    self.later(
+                        Span(over.0 / u64::from(nodes) * u64::from(node)),
+                        node,
+                        Task::Act(Action::Join { node, inviter }),
+                    );
+                }
+            }
+            Action::Cut { node, peer } => self.cut.extend([(node, peer), (peer, node)]),
             Action::Send {
                 from,
                 to,
                 size,
                 lifetime,
                 priority,
+                port,
             } => {
                 let payload = self.ledger.next_payload(size);
                 let lifetime = lifetime.map(|span| core_time::Span::from_millis(span.as_millis()));
                 let message = Outgoing::new(self.hosts[to as usize].address(), &payload)
                     .lifetime(lifetime)
                     .class(class(priority));
-                let sent = self.engine(from)?.send(now, message);
+                let sent = self
+                    .engine(from)?
+                    .send_on(now, apps::port(port), false, message);
                 let id = sent.map_err(|refusal| format!("node {from} refuses: {refusal}"))?;
                 let sender = self.hosts[from as usize].address();
                 self.ledger.accepted(self.now, id, sender, to, size);
@@ -233,9 +309,7 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
                     }
                 }
             }
-            Action::Restore { .. } | Action::Turn { .. } => {
-                return Err("this needs a run of cores".to_owned());
-            }
+            _ => self.act_above(action)?,
         }
         Ok(())
     }
@@ -279,7 +353,8 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
         let lost = Why::ALL.map(|why| (why.name().to_owned(), self.path.counts().of(why)));
         outcome.lost = lost.into();
         outcome.wrong = self.failures;
-        self.ledger.judge(&self.setup.scenario, outcome);
+        self.ledger
+            .judge(&self.setup.scenario, &self.apps.samples, outcome);
         if let Some(violation) = &self.violation {
             outcome.verdict = Verdict::of(violation);
             outcome.wrong = vec![violation.into()];

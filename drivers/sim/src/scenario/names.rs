@@ -295,13 +295,43 @@ pub(crate) const THREE_HOPS: &str = "three_hops_rate";
 /// Whether assertions can name this metric beside those of [`Metric`].
 pub(crate) fn is_open_metric(name: &str) -> bool {
     let on_air = [DUTY_PEAK, PACKETS, PROVEN_PER_HOUR, THREE_HOPS];
-    [FIVE_TRIES, RELAYS].contains(&name) || on_air.contains(&name) || name.starts_with(CLASS_RATE)
+    [FIVE_TRIES, RELAYS].contains(&name)
+        || on_air.contains(&name)
+        || name.starts_with(CLASS_RATE)
+        || sampled(name).is_some()
+}
+
+/// What the applications of whole engines measure. A metric is one of these, a dot, and a statistic.
+const SERIES: [(&str, Measure); 8] = [
+    ("file_time", Measure::Seconds),
+    ("file_speed", Measure::Number),
+    ("file_repeated", Measure::Number),
+    ("call_time", Measure::Seconds),
+    ("call_ran", Measure::Ratio),
+    ("call_replied", Measure::Ratio),
+    ("call_refused", Measure::Ratio),
+    ("find_time", Measure::Seconds),
+];
+pub(crate) const STATISTICS: [&str; 5] = ["min", "mean", "p50", "p99", "max"];
+
+/// The series, the statistic and the unit of such a metric.
+pub(crate) fn sampled(metric: &str) -> Option<(&str, &str, Measure)> {
+    let (series, statistic) = metric
+        .split_once('.')
+        .filter(|(_, statistic)| STATISTICS.contains(statistic))?;
+    SERIES
+        .iter()
+        .find(|(name, _)| *name == series)
+        .map(|(_, measure)| (series, statistic, *measure))
 }
 
 /// The unit of any metric.
 pub(crate) fn measure(metric: &str) -> Measure {
     match metric {
         FIVE_TRIES | DUTY_PEAK | THREE_HOPS => Measure::Ratio,
-        _ => Metric::from_name(metric).map_or(Measure::Number, Metric::measure),
+        _ => Metric::from_name(metric)
+            .map(Metric::measure)
+            .or(sampled(metric).map(|(.., measure)| measure))
+            .unwrap_or(Measure::Number),
     }
 }

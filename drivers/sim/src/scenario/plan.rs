@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::format::values;
-use super::model::{Priority, Scenario};
+use super::model::{Bandwidth, Priority, Scenario};
 use super::{Behaviour, Deed, defaults};
 use crate::draw::Chance;
 use crate::time::Span;
@@ -40,6 +40,10 @@ pub struct EngineOptions {
     pub contact_memory: bool,
     /// Links carry frames that are longer than a packet.
     pub fragments: bool,
+    /// The share of nodes that know no ports, like those of release 0.2. It is taken from those that run no application.
+    pub old: Chance,
+    /// The access link of the nodes that run no application, if not their profile's.
+    pub relay_bandwidth: Option<Bandwidth>,
 }
 
 impl Default for EngineOptions {
@@ -47,6 +51,8 @@ impl Default for EngineOptions {
         Self {
             contact_memory: true,
             fragments: true,
+            old: Chance::NEVER,
+            relay_bandwidth: None,
         }
     }
 }
@@ -61,6 +67,10 @@ pub struct Event {
     /// What happens.
     #[serde(rename = "kind")]
     pub action: Action,
+    /// How often it happens in all, if more than once. Its node may then be down.
+    pub times: Option<u32>,
+    /// The time between those; by default a second.
+    pub apart: Option<Span>,
 }
 
 /// What happens in an [`Event`].
@@ -125,6 +135,125 @@ pub enum Action {
         /// Its priority.
         #[serde(default)]
         priority: Priority,
+        /// The number of the recipient's port, if not the default.
+        port: Option<u32>,
+    },
+    /// Every node but the first joins an earlier one, which the seed chooses.
+    #[non_exhaustive]
+    JoinAll {
+        /// The time that this is spread over.
+        over: Span,
+    },
+    /// From now on no packet passes between two nodes, so they need a relay.
+    #[non_exhaustive]
+    Cut {
+        /// One node.
+        node: u32,
+        /// The other node.
+        peer: u32,
+    },
+    /// A node opens a port.
+    #[non_exhaustive]
+    OpenPort {
+        /// The node.
+        node: u32,
+        /// Any number.
+        port: u32,
+        /// The one node that may write to it; by default all may.
+        only: Option<u32>,
+    },
+    /// A node blocks another.
+    #[non_exhaustive]
+    Block {
+        /// The node that blocks.
+        node: u32,
+        /// The other node.
+        peer: u32,
+    },
+    /// It lifts that block.
+    #[non_exhaustive]
+    Unblock {
+        /// The node that has blocked.
+        node: u32,
+        /// The other node.
+        peer: u32,
+    },
+    /// A node offers a file, which its recipient accepts.
+    #[non_exhaustive]
+    SendFile {
+        /// The sender.
+        from: u32,
+        /// The recipient.
+        to: u32,
+        /// Its bytes.
+        #[serde(with = "values::bytes")]
+        size: u32,
+    },
+    /// A node lists a service that echoes calls, and does so again whenever it starts.
+    #[non_exhaustive]
+    Serve {
+        /// The provider.
+        node: u32,
+        /// Any number.
+        service: u32,
+        /// It needs no grant.
+        #[serde(default)]
+        public: bool,
+        /// The time that it needs for a reply.
+        takes: Option<Span>,
+    },
+    /// A node calls a service, with its last grant for that.
+    #[non_exhaustive]
+    Call {
+        /// The caller.
+        from: u32,
+        /// The service.
+        service: u32,
+        /// The provider; by default those in the directory.
+        to: Option<u32>,
+        /// It may run more than once.
+        #[serde(default)]
+        idempotent: bool,
+        /// It shows this node's grant instead.
+        grant_of: Option<u32>,
+    },
+    /// A node gives a grant, or passes on its own. Its engine may refuse that.
+    #[non_exhaustive]
+    Grant {
+        /// The signer.
+        node: u32,
+        /// Who gets it.
+        holder: u32,
+        /// The service.
+        service: u32,
+        /// A set of bits.
+        rights: u32,
+        /// How long it holds.
+        life: Span,
+    },
+    /// A node revokes the last grant that another has got.
+    #[non_exhaustive]
+    Revoke {
+        /// The signer.
+        node: u32,
+        /// Who has it.
+        holder: u32,
+        /// The service.
+        service: u32,
+    },
+    /// Nodes that the seed chooses list new names in the directory.
+    #[non_exhaustive]
+    OfferNames {
+        /// How many names.
+        count: u32,
+    },
+    /// Nodes that the seed chooses look for those names.
+    #[non_exhaustive]
+    FindNames {
+        /// How many searches.
+        count: u32,
+        /// The time that they are spread over.
+        over: Span,
     },
     /// The run fails unless each of two nodes has a link to the other.
     #[non_exhaustive]
@@ -155,6 +284,36 @@ pub enum Action {
 }
 
 impl Action {
+    /// The nodes whose applications it uses above plain messages, each with its key.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others need no ports")]
+    pub(crate) fn users(self) -> Vec<(&'static str, u32)> {
+        let nodes = match self {
+            Self::OpenPort { node, only, .. } => vec![("node", Some(node)), ("only", only)],
+            Self::Block { node, peer } | Self::Unblock { node, peer } => {
+                vec![("node", Some(node)), ("peer", Some(peer))]
+            }
+            Self::Send {
+                from,
+                to,
+                port: Some(_),
+                ..
+            }
+            | Self::SendFile { from, to, .. } => vec![("from", Some(from)), ("to", Some(to))],
+            Self::Serve { node, .. } => vec![("node", Some(node))],
+            Self::Call {
+                from, to, grant_of, ..
+            } => vec![("from", Some(from)), ("to", to), ("grant_of", grant_of)],
+            Self::Grant { node, holder, .. } | Self::Revoke { node, holder, .. } => {
+                vec![("node", Some(node)), ("holder", Some(holder))]
+            }
+            _ => Vec::new(),
+        };
+        nodes
+            .into_iter()
+            .filter_map(|(key, node)| Some((key, node?)))
+            .collect()
+    }
+
     /// Whether it belongs to runs of whole engines. The others belong to runs of cores.
     pub(super) const fn needs_engines(self) -> bool {
         !matches!(self, Self::Restore { .. } | Self::Turn { .. })
@@ -187,6 +346,7 @@ impl TryFrom<Deed> for Action {
                 size: len,
                 lifetime,
                 priority,
+                port: None,
             },
             Deed::Turn { node, into } => Self::Turn {
                 node,

@@ -54,6 +54,8 @@ impl From<Restores> for Event {
         };
         Self {
             at: restores.at,
+            times: None,
+            apart: None,
             action,
         }
     }

@@ -3,18 +3,32 @@
 use super::{Check, ensure, events, in_range};
 use crate::hosts::{INVARIANTS, METRICS};
 use crate::scenario::model::{Assert, ClockModel, Fault, Profile, Shape, SuiteKind, Transport};
-use crate::scenario::names::{Invariant, Metric};
+use crate::scenario::names::{Invariant, Metric, sampled};
 use crate::scenario::{Action, Event, Plan, Scenario};
 use crate::time::Span;
 
 /// Whole engines are large, and their cryptography is slow.
 const MAX_ENGINES: u32 = 10_000;
+const MAX_TIMES: u32 = 1_000_000;
 
 /// Checks a whole plan.
 pub(in crate::scenario) fn check(plan: &Plan) -> Check {
     super::check(&plan.scenario)?;
+    if let Some(bandwidth) = plan.engine.and_then(|engine| engine.relay_bandwidth) {
+        super::bandwidth("engine.relay_bandwidth", &bandwidth)?;
+    }
     if plan.engine.is_some() {
         engines(&plan.scenario)?;
+    }
+    for (index, assert) in plan.scenario.assert.iter().enumerate() {
+        let needs_engines =
+            matches!(assert, Assert::Metric { metric, .. } if sampled(metric).is_some());
+        ensure(
+            plan.engine.is_some() || !needs_engines,
+            format!("assert[{index}]"),
+            "this metric needs whole engines",
+            "add the table [engine]",
+        )?;
     }
     for (index, event) in plan.events.iter().enumerate() {
         self::event(plan, &format!("event[{index}]"), event)?;
@@ -25,13 +39,6 @@ pub(in crate::scenario) fn check(plan: &Plan) -> Check {
 fn event(plan: &Plan, path: &str, event: &Event) -> Check {
     let scenario = &plan.scenario;
     let key = |key: &str| format!("{path}.{key}");
-    let exists = |name, node| events::node(scenario, &key(name), node);
-    let pair = |(first, a), (second, b)| {
-        exists(first, a)?;
-        exists(second, b)?;
-        let problem = format!("`{first}` and `{second}` are the same node");
-        ensure(a != b, key(second), problem, "name another")
-    };
     let kind: &str = event.action.into();
     if event.action.needs_engines() {
         events::within(scenario, &key("at"), event.at)?;
@@ -45,8 +52,37 @@ fn event(plan: &Plan, path: &str, event: &Event) -> Check {
     } else {
         events::in_safety(scenario, &key("at"), event.at)?;
         supported(&key("kind"), plan.engine.is_none())?;
+        ensure(
+            event.times.is_none(),
+            key("times"),
+            "only events of whole engines repeat",
+            "leave it out",
+        )?;
     }
-    match event.action {
+    in_range(key("times"), event.times.unwrap_or(1), 1..=MAX_TIMES)?;
+    ensure(
+        event.apart.is_none() || event.times.is_some(),
+        key("apart"),
+        "the event happens only once",
+        "add `times`",
+    )?;
+    action(scenario, path, event.action)
+}
+
+fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
+    let key = |key: &str| format!("{path}.{key}");
+    let exists = |name, node| events::node(scenario, &key(name), node);
+    let pair = |(first, a), (second, b)| {
+        exists(first, a)?;
+        exists(second, b)?;
+        let problem = format!("`{first}` and `{second}` are the same node");
+        ensure(a != b, key(second), problem, "name another")
+    };
+    action
+        .users()
+        .into_iter()
+        .try_for_each(|(name, node)| exists(name, node))?;
+    match action {
         Action::Start { node, .. }
         | Action::Stop { node }
         | Action::Crash { node }
@@ -59,7 +95,21 @@ fn event(plan: &Plan, path: &str, event: &Event) -> Check {
             "write 1s or more",
         ),
         Action::Join { node, inviter } => pair(("node", node), ("inviter", inviter)),
-        Action::ExpectLink { node, peer } => pair(("node", node), ("peer", peer)),
+        Action::ExpectLink { node, peer } | Action::Cut { node, peer } => {
+            pair(("node", node), ("peer", peer))
+        }
+        Action::SendFile { from, to, .. } => pair(("from", from), ("to", to)),
+        Action::OfferNames { count } | Action::FindNames { count, .. } => {
+            in_range(key("count"), count, 1..=MAX_TIMES)
+        }
+        Action::JoinAll { .. }
+        | Action::OpenPort { .. }
+        | Action::Block { .. }
+        | Action::Unblock { .. }
+        | Action::Serve { .. }
+        | Action::Call { .. }
+        | Action::Grant { .. }
+        | Action::Revoke { .. } => Ok(()),
         Action::Send { from, to, size, .. } => {
             pair(("from", from), ("to", to))?;
             in_range(key("size"), size, 0..=u16::MAX.into())
@@ -113,7 +163,8 @@ fn engines(scenario: &Scenario) -> Check {
             Assert::Sometimes(_) => false,
             Assert::Metric { metric, class, .. } => {
                 class.is_none()
-                    && Metric::from_name(metric).is_some_and(|named| METRICS.contains(&named))
+                    && (sampled(metric).is_some()
+                        || Metric::from_name(metric).is_some_and(|named| METRICS.contains(&named)))
             }
         };
         supported(&format!("assert[{index}]"), is_supported)?;
