@@ -67,7 +67,7 @@ impl tom_node {
         secret: Secret<'_>,
         seed: Secret<'_>,
     ) -> Result<Self> {
-        if flags & !(COMMON_FLAGS | TOM_CLOSED | TOM_NO_PUNCH) != 0 {
+        if flags & !(COMMON_FLAGS | TOM_CLOSED | TOM_NO_PUNCH | TOM_FILES) != 0 {
             return Err(TOM_ERR_RANGE);
         }
         let checked = |name| {
@@ -79,6 +79,7 @@ impl tom_node {
         let mut options = Options::member();
         options.open = flags & TOM_CLOSED == 0;
         options.punch = flags & TOM_NO_PUNCH == 0;
+        options.files = flags & TOM_FILES != 0;
         options.name = name.map(checked).transpose()?;
         Self::start(now, options, flags, secret, seed)
     }

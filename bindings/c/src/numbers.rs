@@ -35,6 +35,8 @@ pub const TOM_DUAL_STACK: u32 = 32;
 pub const TOM_CLOSED: u32 = 64;
 /// Flag for tom_open: punch no holes through NATs.
 pub const TOM_NO_PUNCH: u32 = 128;
+/// Flag for tom_open: send and take files. tom_tick then reads and writes them, a megabyte at a time.
+pub const TOM_FILES: u32 = 256;
 
 /// Send the buffer to `to` as one UDP packet. A failure counts as packet loss.
 pub const TOM_OUT_PACKET: c_int = 1;

@@ -1,5 +1,6 @@
 //! The engine's inputs, checked.
 
+use std::collections::VecDeque;
 use std::fmt;
 use std::net::SocketAddr;
 
@@ -27,6 +28,8 @@ const LATEST: u64 = u32::MAX as u64 * 1_000;
 pub struct Engine {
     pub(crate) inner: tom_engine::Engine<Identity>,
     pub(crate) durable: bool,
+    /// At most one for each transfer.
+    pub(crate) file_jobs: VecDeque<tom_engine::FileJob>,
     /// The bytes of the latest output.
     pub(crate) bytes: Zeroizing<Vec<u8>>,
 }
@@ -53,6 +56,7 @@ impl Engine {
         Ok(Self {
             inner: tom_engine::Engine::new(node, identity, options.config(), &seed(), now),
             durable: options.durable,
+            file_jobs: VecDeque::new(),
             bytes: Zeroizing::default(),
         })
     }
@@ -76,7 +80,11 @@ impl Engine {
     /// When the next [`tick`](Self::tick) is due. Ask after polling.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        self.inner.deadline()
+        if self.file_jobs.is_empty() {
+            self.inner.deadline()
+        } else {
+            Some(self.inner.started())
+        }
     }
 
     /// Sets wall time, in milliseconds since 1970. Call it first, and whenever that clock may have jumped.
@@ -145,6 +153,10 @@ impl Engine {
     /// Runs a bounded number of due timers. The rest stay due. Extra calls are harmless.
     pub fn tick(&mut self, now: Instant) -> Result<(), Error> {
         self.inner.tick(checked(now)?);
+        if let Some(job) = self.file_jobs.pop_front() {
+            self.inner
+                .file_job_done(now, job.ticket, tom_host::take_file_steps(job.steps));
+        }
         Ok(())
     }
 

@@ -24,6 +24,8 @@ pub struct Options {
     /// Remember contacts, and find them again. A durable node stores them, and the ids of confirmed messages, as
     /// records that only [`Engine::poll_all`](crate::Engine::poll_all) gives.
     pub remember: bool,
+    /// Send and take files. [`Engine::tick`](crate::Engine::tick) then reads and writes them, a megabyte at a time.
+    pub files: bool,
     /// The name to claim in the open network and in invites.
     pub name: Option<Name>,
 }
@@ -96,7 +98,7 @@ impl Options {
             segments: 1,
             ..noise::Config::default()
         });
-        config.fragments = self.long;
+        (config.fragments, config.files) = (self.long, self.files);
         config.join.contacts = self.remember.then(Contacts::default);
         config.loopback_when_local = self.remember;
         config.stores_confirmations = self.remember;

@@ -86,6 +86,10 @@ impl Engine {
                 bytes,
                 ..
             }) => Polled::Packet(remote, bytes),
+            Some(Any::File(job)) => {
+                self.file_jobs.push_back(job);
+                return self.poll_all();
+            }
             Some(output) if self.durable => Polled::Output(output.contacts_as_record()),
             Some(output) => Polled::Output(output),
         })

@@ -2,5 +2,6 @@
 #![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
 
 mod driver_check;
+mod files;
 mod messages;
 mod net;

@@ -15,6 +15,7 @@ mod files;
 mod identity;
 #[cfg(test)]
 mod tests;
+mod transfer;
 
 pub use address::{
     AddressKind, Nat64Prefix, Translator, candidate_list, may_be_dialled, source_address,
@@ -25,6 +26,7 @@ pub use files::{
     replace, sync_dir,
 };
 pub use identity::{Identity, data_dir};
+pub use transfer::take_file_steps;
 
 /// `N` bytes from the system's generator. Spec ENT-1.
 ///

@@ -95,7 +95,6 @@ mod builder;
 mod client;
 mod error;
 mod event;
-mod files;
 #[doc(hidden)]
 pub mod flavour;
 mod legacy;

@@ -139,7 +139,7 @@ impl Pump {
     fn run_file_job(&self, job: FileJob) {
         let commands = self.commands.clone();
         tokio::task::spawn_blocking(move || {
-            let answer = crate::files::run(job.steps);
+            let answer = tom_host::take_file_steps(job.steps);
             let done =
                 move |pump: &mut Self| pump.engine.file_job_done(pump.now, job.ticket, answer);
             if let Some(commands) = commands.upgrade() {

@@ -1,4 +1,4 @@
-//! Reads and writes for the engine's transfers. It blocks, and so runs beside the pump.
+//! Reads and writes for the engine's transfers.
 
 use std::fs::{self, File, Metadata, OpenOptions};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -8,7 +8,11 @@ use std::path::{Component, Path, PathBuf};
 
 use tom_engine::{FileAnswer, FileError, FileKind, FileStep, Found};
 
-pub(crate) fn run(steps: Vec<FileStep>) -> Result<FileAnswer, FileError> {
+/// Takes the steps of a [`FileJob`](tom_engine::FileJob). It blocks.
+///
+/// # Errors
+/// That of the first step that fails.
+pub fn take_file_steps(steps: Vec<FileStep>) -> Result<FileAnswer, FileError> {
     let mut answer = FileAnswer::default();
     for step in steps {
         match step {
@@ -43,10 +47,7 @@ fn refused(verb: &str, path: &str) -> impl FnOnce(io::Error) -> FileError {
         let path = path.escape_debug();
         FileError::Other(match error.kind() == ErrorKind::AlreadyExists {
             true => format!("{path} exists already; move it away, or choose another folder"),
-            false => format!(
-                "cannot {verb} {path}: {error}; {}",
-                tom_host::remedy(&error)
-            ),
+            false => format!("cannot {verb} {path}: {error}; {}", crate::remedy(&error)),
         })
     }
 }
