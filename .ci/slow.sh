@@ -23,6 +23,7 @@ declare -A INPUTS=(
 CORE='rust-toolchain.toml Cargo.toml Cargo.lock .ci/build.sh tom-core/Cargo.toml tom-core/src'
 INPUTS+=(
   [sim]="$CORE .ci/sim .ci/with_planted_bugs tom-core/tests drivers/sim drivers/tape :!*.md"
+  [large]="$CORE tom-engine/src drivers/sim/src drivers/sim/scenarios/engine/large"
   [coverage]="$CORE .ci/coverage tom-core/tests drivers/framing/src"
   [mixed]="$CORE .ci/mixed"
   [fuzz]="$CORE .ci/fuzz tom-core/tests/tape fuzz drivers/framing/src drivers/radio/src/rnode/kiss.rs drivers/sim/src/scenario

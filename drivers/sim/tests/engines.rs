@@ -74,6 +74,23 @@ fn a_scenario_fails_without_what_it_tests() {
 }
 
 #[test]
+fn the_scenarios_of_applications_are_written_as_they_were_read() {
+    for text in [
+        "ports",
+        "calls",
+        "grants",
+        "file",
+        "names",
+        "large/bottleneck",
+    ]
+    .map(text)
+    {
+        let plan = Plan::parse(&text, "a.toml").unwrap();
+        assert_eq!(Plan::parse(&plan.to_toml(), "a.toml"), Ok(plan));
+    }
+}
+
+#[test]
 fn what_cannot_be_played_is_refused_with_its_line() {
     let text = text("invites");
     for (old, new, line, problem) in [

@@ -59,7 +59,7 @@ impl Tokens {
     }
 
     /// Those who have never opened a stream are forgotten first. Spec STR-4.
-    pub(super) fn give(&mut self, now: Instant, caller: PublicKey, nonce: u64) -> u64 {
+    pub(crate) fn give(&mut self, now: Instant, caller: PublicKey, nonce: u64) -> u64 {
         let evicted = match self.given.get(&caller) {
             Some(given) if given.nonce == nonce => return given.token,
             Some(_) => Some(caller),

@@ -3,6 +3,7 @@
 use super::*;
 use crate::Port;
 use crate::ports::live_payload;
+use crate::wire::stream::Frame;
 use tom_core::identity::{Keys, SoftKeys};
 use tom_core::wire::port::PortHeader;
 
@@ -113,7 +114,7 @@ fn only_those_named_or_written_to_reach_a_node_that_admits_only_contacts() {
 }
 
 #[test]
-fn a_backlog_for_a_closed_port_holds_up_no_other_and_arrives_in_order() {
+fn a_backlog_for_a_closed_port_holds_up_no_other_and_arrives_whole() {
     let mut net = star([1, 3]);
     net.open_port("open");
     let count = 2 * net.host(1).engine.ports.outbox_share.0 as usize;
@@ -234,4 +235,39 @@ fn ports_blocks_and_services_stop_at_their_limits() {
     }
     net.drain();
     net.refuses(3, request::Block::new(address(1)), "unblock some");
+}
+
+#[test]
+fn a_frame_for_a_session_waits_for_one_and_is_ignored_without_its_flag() {
+    let mut net = star([1, 3]);
+    net.serve(&[1], false);
+    let open = |flags, stream| {
+        let (mut payload, service) = (
+            live_payload(Port::STREAMS, flags, 0),
+            crate::wire::name::service("echo"),
+        );
+        Frame::Open {
+            stream,
+            service,
+            call: false,
+            patience: 0,
+            grant: &[],
+        }
+        .write(&mut payload);
+        payload
+    };
+    let now = net.now;
+    let token = net.host(3).engine.streams.tokens.give(now, key(1), 0);
+    let accepting = net.begin(3, request::Accept::new("echo".into()));
+    net.host(1)
+        .engine
+        .send_loose(key(3), &open(PortHeader::SESSION, token));
+    // One way over the relay would do for a 0-RTT message.
+    net.run_while(DELAY.times(5), |_| true);
+    assert!(!net.has_reply(3, accepting));
+    net.finish(3, accepting).unwrap();
+    let accepting = net.begin(3, request::Accept::new("echo".into()));
+    net.host(1).engine.send_loose(key(3), &open(0, token + 1));
+    net.run(5);
+    assert!(!net.has_reply(3, accepting));
 }

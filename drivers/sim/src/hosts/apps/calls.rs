@@ -175,13 +175,10 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
                 public,
                 takes,
             } => {
-                calls.services.insert(
-                    (node, service),
-                    Service {
-                        is_public: public,
-                        takes: takes.unwrap_or_default(),
-                    },
-                );
+                let (is_public, takes) = (public, takes.unwrap_or_default());
+                calls
+                    .services
+                    .insert((node, service), Service { is_public, takes });
                 self.serve(node, service)
             }
             Action::Call {
