@@ -27,9 +27,9 @@ const BAR: &str = "{msg} {wide_bar} {decimal_bytes} of {decimal_total_bytes}, {d
 pub(crate) struct GetArgs {
     /// The id of an offer, or a sender to take all their offers or wait for the next. Without it, offers and transfers are listed
     which: Option<String>,
-    /// The folder to write into
-    #[arg(long, value_name = "DIR", default_value = ".")]
-    into: PathBuf,
+    /// The folder to write into [default: the one that holds what has arrived earlier, or the current one]
+    #[arg(long, value_name = "DIR")]
+    into: Option<PathBuf>,
     /// Decline instead, or end a transfer. An id may also be that of one which you send
     #[arg(long, requires = "which")]
     cancel: bool,
@@ -130,6 +130,21 @@ fn check(transfer: &Value) -> anyhow::Result<()> {
         );
     }
     Ok(())
+}
+
+/// A transfer that only a new offer can mend says so in its error.
+fn can_resume(transfer: &Value) -> bool {
+    let needs_offer = |words| text(transfer, "error").ends_with(words);
+    text(transfer, "state") == "failed"
+        && !["sent again", "ask for the file again"]
+            .into_iter()
+            .any(needs_offer)
+}
+
+/// The folder that holds a part of it. In any other, all would have to come again.
+fn begun_in(transfer: &Value) -> Option<&str> {
+    let (folder, _name) = text(transfer, "path").rsplit_once('/')?;
+    (transfer["done"] != 0).then_some(folder)
 }
 
 /// Runs a command's work, and then ends its own node, if it has one.
@@ -238,7 +253,7 @@ pub(crate) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
     let Some(which) = &args.which else {
         return list(common).await;
     };
-    let into = whole(&args.into)?;
+    let into = whole(args.into.as_deref().unwrap_or(".".as_ref()))?;
     let is_id = which.len() == 16 && which.bytes().all(|digit| digit.is_ascii_hexdigit());
     let who = if is_id {
         None
@@ -266,16 +281,16 @@ pub(crate) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
             let transfer = match text(&transfer, "state") {
                 "moving" | "done" => transfer,
                 _ => {
-                    node.call(request::GetFile::new(id(&transfer)?, into.clone()))
+                    let begun = begun_in(&transfer).filter(|_| args.into.is_none());
+                    let into = begun.unwrap_or(&into).into();
+                    node.call(request::GetFile::new(id(&transfer)?, into))
                         .await?
                 }
             };
             let transfer = watch(common, &mut node, transfer, None).await?;
-            check(&transfer).with_context(|| {
-                format!(
-                    "what has arrived is kept, and `tom get {}` tries again",
-                    text(&transfer, "id")
-                )
+            check(&transfer).map_err(|error| match can_resume(&transfer) {
+                true => anyhow!("{error}. Then `tom get {}` goes on", text(&transfer, "id")),
+                false => error,
             })?;
             if !common.json {
                 say::line(format_args!(
@@ -296,7 +311,7 @@ async fn choose(
     node: &mut Conversation,
     id: &str,
     who: Option<&Who>,
-    is_hasty: bool,
+    cancels: bool,
 ) -> anyhow::Result<Vec<Value>> {
     let (peer, mut has_said) = (who.map(|who| who.address.to_string()), common.json);
     loop {
@@ -307,14 +322,17 @@ async fn choose(
                     && transfer["outgoing"] == false
                     && matches!(text(transfer, "state"), "offered" | "moving")
             }
-            None => text(transfer, "id").eq_ignore_ascii_case(id),
+            None => {
+                text(transfer, "id").eq_ignore_ascii_case(id)
+                    && (cancels || transfer["outgoing"] == false)
+            }
         });
         match who {
             _ if !found.is_empty() => return Ok(found),
-            Some(who) if !is_hasty && !std::mem::replace(&mut has_said, true) => {
+            Some(who) if !cancels && !std::mem::replace(&mut has_said, true) => {
                 say::aside(format_args!("waiting for an offer from {}", who.shown))
             }
-            Some(_) if !is_hasty => tokio::time::sleep(LOOK_AGAIN).await,
+            Some(_) if !cancels => tokio::time::sleep(LOOK_AGAIN).await,
             _ => {
                 return Err(
                     WrongInput("there is no such offer; `tom get` lists them".into()).into(),
