@@ -61,6 +61,92 @@ fn ask_about_the_network(api: &mut Api, home: &Node) {
     }
 }
 
+/// The answer, which must be no error.
+fn done(api: &mut Api, request: Value) -> Value {
+    let answer = api.ask(request.clone());
+    assert!(answer["error"].is_null(), "{request}: {answer}");
+    answer
+}
+
+fn ask_about_ports_and_grants(api: &mut Api) {
+    let grant = done(
+        api,
+        json!({ "do": "grant", "holder": SOMEBODY, "service": "echo" }),
+    );
+    for request in [
+        json!({ "do": "grants" }),
+        json!({ "do": "revoke", "grant": grant["grant"] }),
+        json!({ "do": "open_port", "port": "org.example", "allow": [SOMEBODY] }),
+        json!({ "do": "ports" }),
+        json!({ "do": "close_port", "port": "org.example" }),
+        json!({ "do": "block", "address": SOMEBODY }),
+        json!({ "do": "blocked" }),
+        json!({ "do": "unblock", "address": SOMEBODY }),
+    ] {
+        assert_ne!(done(api, request), json!([]));
+    }
+}
+
+fn use_a_service(caller: &mut Api, provider: &mut Api, at: &Node) {
+    done(
+        provider,
+        json!({ "do": "serve", "service": "echo", "public": true, "list": true }),
+    );
+    assert!(done(provider, json!({ "do": "services" }))[0].is_object());
+    wait_for("a provider", || {
+        caller.ask(json!({ "do": "find", "service": "echo" }))[0].is_object()
+    });
+    let (to, accept) = ([at.address()], json!({ "do": "accept", "service": "echo" }));
+
+    caller.put(
+        json!({ "do": "call", "service": "echo", "to": to, "hex": "01", "deadline_ms": 60_000 }),
+    );
+    let call = done(provider, accept.clone());
+    done(
+        provider,
+        json!({ "do": "reply", "stream": call["stream"], "hex": "02" }),
+    );
+    assert!(caller.next().unwrap()["error"].is_null());
+
+    caller.put(json!({ "do": "connect", "service": "echo", "to": to, "deadline_ms": 60_000 }));
+    let far = done(provider, accept)["stream"].take();
+    let near = caller.next().unwrap()["stream"].take();
+    done(
+        caller,
+        json!({ "do": "stream_write", "stream": near, "hex": "03", "end": true }),
+    );
+    assert_eq!(
+        done(provider, json!({ "do": "stream_read", "stream": far }))["hex"],
+        "03"
+    );
+    done(caller, json!({ "do": "stream_wait", "stream": near }));
+    done(caller, json!({ "do": "stream_close", "stream": near }));
+    done(provider, json!({ "do": "unserve", "service": "echo" }));
+}
+
+fn move_a_file(sender: &mut Api, recipient: &mut Api, to: &Node) {
+    let [from, into] = ["from", "into"].map(Dir::new);
+    for dir in [&from, &into] {
+        std::fs::create_dir(dir.path()).unwrap();
+    }
+    let offer = |to: &str| json!({ "do": "send_file", "to": to, "path": from.text() });
+    let (list, unwanted) = (json!({ "do": "transfers" }), done(sender, offer(SOMEBODY)));
+    done(sender, offer(to.address()));
+    wait_for("an offer", || recipient.ask(list.clone())[0].is_object());
+    let id = recipient.ask(list.clone())[0]["id"].take();
+    done(
+        recipient,
+        json!({ "do": "get_file", "transfer": id, "into": into.text() }),
+    );
+    wait_for("its end", || {
+        recipient.ask(list.clone())[0]["state"] == "done"
+    });
+    done(
+        sender,
+        json!({ "do": "cancel_transfer", "transfer": unwanted["id"] }),
+    );
+}
+
 #[test]
 fn every_request_and_its_answers_match_the_schema() {
     let [dir, home_dir] = ["schema", "home"].map(Dir::new);
@@ -106,6 +192,10 @@ fn every_request_and_its_answers_match_the_schema() {
     api.ask(json!({ "do": "recall", "id": id }));
 
     let mut owner = Api::tcp(&home_dir);
+    ask_about_ports_and_grants(&mut api);
+    use_a_service(&mut api, &mut owner, &home);
+    move_a_file(&mut api, &mut owner, &home);
+    events.until("event", "transfer");
     owner.ask(json!({ "do": "shutdown" }));
 
     let clients = [
