@@ -4,6 +4,8 @@
 
 mod common;
 
+#[cfg(unix)]
+mod access;
 mod addresses;
 mod bootstrap;
 mod chaos;
@@ -17,6 +19,8 @@ mod driver_check;
 mod early_data;
 mod engine;
 mod everyday;
+#[cfg(unix)]
+mod files;
 mod friends;
 mod local_api;
 mod memory;

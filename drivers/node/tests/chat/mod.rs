@@ -1,7 +1,7 @@
 //! `tom chat` as people use it: in a terminal, and with pipes and files.
 
 mod piped;
-mod terminal;
+pub(crate) mod terminal;
 
 use crate::common::{Dir, LOCAL, Node, wait_for_link};
 use terminal::Terminal;

@@ -18,13 +18,13 @@ use crate::common::{Dir, LOCAL, Node, tom, wait_for_link};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-struct Person {
-    node: Node,
-    dir: Dir,
+pub(crate) struct Person {
+    pub(crate) node: Node,
+    pub(crate) dir: Dir,
 }
 
 /// Ann and Ben, who are linked and have names for each other.
-fn pair() -> (Person, Person) {
+pub(crate) fn pair() -> (Person, Person) {
     let ann = Person::new("ann", &[]);
     let ben = Person::new("ben", &["--seed", &ann.node.peer]);
     wait_for_link(&ben.dir);
@@ -34,20 +34,20 @@ fn pair() -> (Person, Person) {
 }
 
 impl Person {
-    fn new(name: &str, flags: &[&str]) -> Self {
+    pub(crate) fn new(name: &str, flags: &[&str]) -> Self {
         let dir = Dir::new(name);
         let node = Node::start(&dir, &[&LOCAL, &["--no-lan"][..], flags].concat());
         Self { node, dir }
     }
 
-    fn ok(&self, args: &[&str]) -> String {
+    pub(crate) fn ok(&self, args: &[&str]) -> String {
         let (code, out, err) = self.dir.run(args);
         assert_eq!(code, 0, "{args:?}: {err}");
         out.trim_end().to_owned()
     }
 
     /// Runs a command that has to fail with this code and these words.
-    fn fails(&self, args: &[&str], code: i32, words: &str) {
+    pub(crate) fn fails(&self, args: &[&str], code: i32, words: &str) {
         let (found, out, err) = self.dir.run(args);
         assert!(
             found == code && err.contains(words),
@@ -55,7 +55,7 @@ impl Person {
         );
     }
 
-    fn start(&self, args: &[&str]) -> Running {
+    pub(crate) fn start(&self, args: &[&str]) -> Running {
         Running::start(&self.dir, args)
     }
 
@@ -97,13 +97,13 @@ impl Person {
 }
 
 /// A command that speaks JSON in lines, and is killed with this.
-struct Running {
+pub(crate) struct Running {
     process: Child,
     lines: Receiver<String>,
 }
 
 impl Running {
-    fn start(dir: &Dir, args: &[&str]) -> Self {
+    pub(crate) fn start(dir: &Dir, args: &[&str]) -> Self {
         let mut command = tom();
         command
             .env_remove("TOM_MCP_TOKEN")
@@ -125,7 +125,7 @@ impl Running {
     }
 
     /// `None` once stdout has ended.
-    fn next(&self) -> Option<Value> {
+    pub(crate) fn next(&self) -> Option<Value> {
         let line = self.lines.recv_timeout(PATIENCE);
         assert_ne!(line, Err(RecvTimeoutError::Timeout));
         line.ok().map(|line| serde_json::from_str(&line).unwrap())
@@ -189,7 +189,7 @@ impl Running {
         result.clone()
     }
 
-    fn exit_code(&mut self) -> Option<i32> {
+    pub(crate) fn exit_code(&mut self) -> Option<i32> {
         crate::common::wait_for("the command's end", || {
             self.process.try_wait().unwrap().is_some()
         });
