@@ -1,6 +1,7 @@
 """Builds ToM and its peers, checks their results, and prints one table. MEASUREMENTS.md has the method."""
 
 import argparse
+import json
 import re
 import shutil
 import statistics
@@ -10,6 +11,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from . import programs
+from .files import MEGABYTES
 from .nodes import HOMES, Network, Turn
 
 ROUNDS = 5
@@ -118,8 +120,26 @@ def stores() -> Iterator[Row]:
         yield Row(what, name.replace("log", "ToM's log"), 1e6 / float(micros), f"{int(disk):,} B on disk each")
 
 
+def files() -> Iterator[Row]:
+    contenders = {
+        f"`sendme` {programs.SENDME}": programs.sendme(),
+        "`tom send --file`": programs.own("tom", "bin", "tom"),
+        f"magic-wormhole {programs.WORMHOLE}": programs.wormhole(),
+    }
+    # With loopback alone, none of them can reach its public servers.
+    alone = ["unshare", "--map-root-user", "--net"]
+    report = programs.output(*alone, sys.executable, "-m", "beside.files", *contenders.values())
+    what = f"MB of a file of {MEGABYTES:,} MB, on a direct link"
+    for name, turns in zip(contenders, json.loads(report), strict=True):
+        if faults := [turn["fault"] for turn in turns if "fault" in turn]:
+            yield Row(what, name, fault=faults[0])
+            continue
+        cpu, wall = (statistics.median(turn[key] for turn in turns) for key in ("cpu", "wall"))
+        yield Row(what, name, MEGABYTES / cpu, f"{cpu:.1f} CPU-seconds in {wall:.1f} s")
+
+
 def main() -> bool:
-    parts = {part.__name__: part for part in (sockets, core, stores)}
+    parts = {part.__name__: part for part in (sockets, core, stores, files)}
     parser = argparse.ArgumentParser("python3 -m beside", description=__doc__)
     parser.add_argument("--only", choices=parts, help="measure one part (default: sockets and core)")
     only = parser.parse_args().only

@@ -12,6 +12,8 @@ ROOT = HERE.parent
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")).resolve()
 OWN = TARGET / "beside"
 RNS = "1.5.7"
+SENDME = "0.37.1"
+WORMHOLE = "0.24.0"
 RELEASE = "4d8f416b"
 
 
@@ -52,6 +54,23 @@ def reticulum() -> list[Path]:
         output(sys.executable, "-m", "venv", OWN / "venv")
     output(python, "-m", "pip", "install", "--quiet", f"rns=={RNS}")
     return [python, HERE / "reticulum.py"]
+
+
+def sendme() -> Path:
+    root = OWN / f"sendme-{SENDME}"
+    if not (root / "bin/sendme").exists():
+        output("cargo", "install", "--quiet", "--locked", "--root", root, f"sendme@{SENDME}")
+    return root / "bin/sendme"
+
+
+def wormhole() -> Path:
+    """Its mailbox server is installed beside it."""
+    python = OWN / "wormhole/bin/python"
+    if not python.exists():
+        output(sys.executable, "-m", "venv", OWN / "wormhole")
+    packages = (f"magic-wormhole=={WORMHOLE}", "magic-wormhole-mailbox-server==0.8.0")
+    output(python, "-m", "pip", "install", "--quiet", *packages)
+    return python.with_name("wormhole")
 
 
 def nats_server() -> str:
