@@ -181,7 +181,11 @@ pub(crate) fn read_inbox(bytes: &[u8]) -> Option<RestoredInbox<'_>> {
     let (bits, class) = (r.u8()?, Class::from_bits(r.u8()?));
     let (expiry, secret) = (r.u32()?, Secret(r.array()?));
     let payload = r.rest();
-    let header = PortHeader::split(payload).filter(|_| bits & ON_PORT != 0);
+    let header = if cfg!(feature = "heap") && bits & ON_PORT != 0 {
+        PortHeader::split(payload)
+    } else {
+        None
+    };
     Some(RestoredInbox {
         id,
         reference,

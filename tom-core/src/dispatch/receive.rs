@@ -6,7 +6,7 @@ use super::World;
 use super::door::Prekeys;
 use super::ports::{self, Carrier};
 use crate::concern::Inputs;
-use crate::context::{Arrival, Step, Trace};
+use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::{self, Suite};
 use crate::delivery::{DecryptedEntry, Receipt, Seen, acknowledge};
 use crate::egress::{Queue, SessionJob};
@@ -120,13 +120,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Err(reason) => Err(reason.into()),
         };
         // Do not remember it, so that a later copy can succeed.
-        if step == Err(DropReason::InboxFull.into()) || step == Err(DropReason::RateLimited.into())
-        {
+        if let Err(Fault::Dropped(DropReason::InboxFull | DropReason::RateLimited)) = step {
             return step;
         }
         // Remember it in any case, but repeat its ACK only if it was used. Its record follows the
         // message's record, so a crash between the two loses nothing.
-        let used = step.is_ok() || step == Err(DropReason::AlreadyDelivered.into());
+        let used = is_used(step);
         let entry = DecryptedEntry {
             reference: arrival.reference,
             id: receipt.id,
@@ -168,13 +167,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             commit,
             room,
             |contacts, session, content| {
-                admission.map_or(Ok(()), |admission| {
-                    let carrier = Carrier::Session {
-                        is_overtaken: session.rx.is_overtaken(n16),
-                    };
-                    let tables = (&self.cx.out, &self.delivery, contacts);
-                    ports::admit(admission, tables, session.contact, content, carrier)
-                })
+                // A leaf must not keep this code.
+                admission
+                    .filter(|_| cfg!(feature = "heap"))
+                    .map_or(Ok(()), |admission| {
+                        let carrier = Carrier::Session {
+                            is_overtaken: session.rx.is_overtaken(n16),
+                        };
+                        let tables = (&self.cx.out, &self.delivery, contacts);
+                        ports::admit(admission, tables, session.contact, content, carrier)
+                    })
             },
         );
         crypto::scrub();
@@ -209,7 +211,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         // A new counter does not mean a new message: another envelope of it may have arrived.
         let seen = self.delivery.seen(receipt.contact.handle, receipt.id);
         let step = self.deduplicate(&receipt, seen, bytes, decrypted.content, trace);
-        if step.is_ok() || step == Err(DropReason::AlreadyDelivered.into()) {
+        if is_used(step) {
             self.cx.send_taken(arrival.link, arrival.reference);
         }
         step
@@ -347,4 +349,12 @@ struct Parsed {
     asks_ack: bool,
     orig: Option<Reference>,
     port: Option<PortHeader>,
+}
+
+/// Whether a message is in the inbox now, or was before.
+const fn is_used(step: Step) -> bool {
+    matches!(
+        step,
+        Ok(_) | Err(Fault::Dropped(DropReason::AlreadyDelivered))
+    )
 }

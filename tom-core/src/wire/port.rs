@@ -55,6 +55,7 @@ impl PortHeader {
 
     /// Splits the body of a PORT into this and the application's bytes. Spec PRT-2.
     #[must_use]
+    #[inline]
     pub const fn split(body: &[u8]) -> Option<(Self, &[u8])> {
         match *body {
             [flags @ ..=Self::ALL, a, b, c, d, ref bytes @ ..] => {
