@@ -14,7 +14,7 @@ declare -A INPUTS=(
   [cluster]='.ci/cluster drivers/sim/Cargo.toml drivers/sim/cluster drivers/sim/python'
   [natlab]='.ci/natlab natlab Cargo.lock tom-core/src/open/traversal drivers/udp drivers/quinn/src tom-engine/src/links'
   [mcp]='.ci/mcp .ci/mcp_clients.py natlab Cargo.lock drivers/node/src/bin/tom/mcp drivers/node/src/bin/tom/services :!*.md'
-  [files]='.ci/files .ci/files_check.py Cargo.lock tom-engine/src/files tom-engine/src/streams drivers/node/src/files.rs
+  [files]='.ci/files .ci/files_check.py Cargo.lock tom-engine/src/files tom-engine/src/streams drivers/host/src/transfer.rs
     drivers/node/src/bin/tom/transfer.rs'
   [mutants]='.ci/mutants conformance/mutants conformance/src/mutants.rs conformance/src/cli/mutants.rs conformance/src/judge*
     conformance/vectors conformance/transcripts conformance/ports/rust tom-core/src'
