@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 MB = 1_000_000
+MOST_WHEN_IDLE = 40 * MB
 MOST_RESIDENT = 80 * MB
 # How long nothing may happen, in seconds. A stream gives up after 120.
 PATIENCE = 180
@@ -49,6 +50,10 @@ class Node:
         ready = json.loads(self.process.stdout.readline())["ready"]
         self.address: str = ready["address"]
         self.peer: str = ready["peer"]
+
+    def memory(self, field: str) -> int:
+        status = Path(f"/proc/{self.process.pid}/status").read_text()
+        return int(status.split(f"{field}:")[1].split()[0]) * 1024
 
     def kill(self) -> None:
         if self.process.returncode is None:
@@ -124,6 +129,9 @@ def crashes(network: Network, megabytes: int) -> None:
     source, into, size = network.folder / "large", network.folder / "in", megabytes * MB
     digest = make_file(source, megabytes)
     into.mkdir()
+    idle = network.recipient.memory("VmRSS")
+    print(f"an idle node has {idle / MB:.0f} MB resident")
+    expect(idle < MOST_WHEN_IDLE, f"the limit is {MOST_WHEN_IDLE // MB} MB")
     transfer, started = network.offer(source), time.monotonic()
 
     def reach(share: float, then: str) -> None:

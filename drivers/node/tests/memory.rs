@@ -3,9 +3,8 @@
 
 use crate::common::{Dir, Node};
 
-/// The bounds in kB. How much of the program's file is resident depends on the build and on the page cache, so only the
-/// bound on heap and stacks is tight.
-const BOUNDS: [(&str, u64); 2] = [("RssAnon:", 14_000), ("VmRSS:", 40_000)];
+/// In kB. `.ci/files` bounds all that is resident, in an optimised build: here most of that is unoptimised code.
+const MOST_DATA: u64 = 14_000;
 
 fn resident(pid: u32, field: &str) -> u64 {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
@@ -14,14 +13,11 @@ fn resident(pid: u32, field: &str) -> u64 {
 }
 
 #[test]
-fn an_idle_node_stays_under_40_mb_of_which_14_are_data() {
+fn an_idle_node_has_under_14_mb_of_data() {
     let (hub_dir, dir) = (Dir::new("mem-hub"), Dir::new("mem"));
     let hub = Node::start(&hub_dir, &["--listen", "127.0.0.1:0"]);
     let node = Node::start(&dir, &["--peer", &hub.peer]);
     std::thread::sleep(std::time::Duration::from_millis(1_500));
-    for (field, bound) in BOUNDS {
-        let kb = resident(node.process.id(), field);
-        println!("idle `tom node` with one link: {field} {kb} kB (bound {bound} kB)");
-        assert!((1_000..bound).contains(&kb), "{field} {kb} kB");
-    }
+    let kb = resident(node.process.id(), "RssAnon:");
+    assert!((1_000..MOST_DATA).contains(&kb), "{kb} kB");
 }
