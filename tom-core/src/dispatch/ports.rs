@@ -82,6 +82,27 @@ pub(super) fn admit(
     has_room.then_some(()).ok_or(DropReason::InboxFull)
 }
 
+/// A leaf keeps none of this code.
+#[inline(always)]
+pub(super) fn admit_in_session(
+    admission: Option<&dyn Admission>,
+    tables: (&Egress<'_>, &delivery::Tables<'_>, &mut Contacts<'_>),
+    (session, n16): (&crate::session::Session, u16),
+    content: &[u8],
+) -> Result<(), DropReason> {
+    let Some(admission) = admission.filter(|_| cfg!(feature = "heap")) else {
+        return Ok(());
+    };
+    let is_overtaken = session.rx.is_overtaken(n16);
+    admit(
+        admission,
+        tables,
+        session.contact,
+        content,
+        Carrier::Session { is_overtaken },
+    )
+}
+
 #[inline(always)]
 pub(super) fn admit_zero_rtt<K, C>(
     world: &mut World<'_, K, C>,

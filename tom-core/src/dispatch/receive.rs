@@ -4,7 +4,7 @@ use core::ops::Range;
 
 use super::World;
 use super::door::Prekeys;
-use super::ports::{self, Carrier};
+use super::ports;
 use crate::concern::Inputs;
 use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::{self, Suite};
@@ -167,16 +167,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             commit,
             room,
             |contacts, session, content| {
-                // A leaf must not keep this code.
-                admission
-                    .filter(|_| cfg!(feature = "heap"))
-                    .map_or(Ok(()), |admission| {
-                        let carrier = Carrier::Session {
-                            is_overtaken: session.rx.is_overtaken(n16),
-                        };
-                        let tables = (&self.cx.out, &self.delivery, contacts);
-                        ports::admit(admission, tables, session.contact, content, carrier)
-                    })
+                let tables = (&self.cx.out, &self.delivery, contacts);
+                ports::admit_in_session(admission, tables, (session, n16), content)
             },
         );
         crypto::scrub();
