@@ -47,11 +47,13 @@ pub struct Manifest {
 
 #[must_use]
 pub fn is_component(text: &str) -> bool {
-    let is_barred = |c: char| {
-        c.is_control()
-            || matches!(c, '/' | '\\' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
+    let is_barred = |c| is_hidden(c) || c == '/' || c == '\\';
     (1..=255).contains(&text.len()) && text != "." && text != ".." && !text.contains(is_barred)
+}
+
+/// Whether a character controls a terminal, or the direction of text.
+pub(super) fn is_hidden(c: char) -> bool {
+    c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 pub(crate) fn is_path(text: &str) -> bool {

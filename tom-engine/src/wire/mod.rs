@@ -4,10 +4,13 @@
 
 pub mod directory;
 pub mod grant;
+pub mod group;
 pub mod manifest;
 pub mod name;
 pub mod notice;
+pub mod roster;
 pub mod stream;
+pub mod topic;
 pub mod tree;
 
 use sha2::{Digest, Sha256};
