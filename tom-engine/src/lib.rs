@@ -40,6 +40,7 @@
 //! | `spool/` | messages that wait in the driver's store while the core is full |
 //! | `ports/` | several applications on one node, who may write to them, and live messages |
 //! | `streams/`, `services/`, `directory/`, `files/` | what two ends do above messages |
+//! | `groups/`, `topics/` | the same among many |
 //! | `wire/` | their layouts |
 //! | `links/` | the table of links, dials, the fallback to TCP, and links that the driver feeds: QUIC, streams, a radio |
 //! | `noise/` | the Noise link over packets and streams |
@@ -49,16 +50,31 @@
 
 extern crate alloc;
 
+/// Whether a planted bug is active. Without `--cfg tom_planted` there are none.
+macro_rules! planted {
+    ($bug:ident) => {{
+        #[cfg(tom_planted)]
+        let is_active = $crate::planted::is(stringify!($bug));
+        #[cfg(not(tom_planted))]
+        let is_active = false;
+        is_active
+    }};
+}
+
 pub mod address;
 pub mod api;
 mod directory;
 mod engine;
 mod files;
+mod groups;
 mod invite;
 mod join;
 mod links;
 pub mod noise;
 mod order;
+#[cfg(tom_planted)]
+#[doc(hidden)]
+pub mod planted;
 mod ports;
 mod services;
 mod spool;
@@ -67,6 +83,7 @@ mod streams;
 mod testing;
 #[cfg(test)]
 mod tests;
+mod topics;
 #[doc(hidden)]
 pub mod wire;
 

@@ -218,7 +218,7 @@ impl<K: Keys> Engine<K> {
                 self.cancel_transfer(&request.transfer).map(transfer)
             }
             Request::Transfers(_) => Ok(Some(Reply::Transfers(self.transfers.list()))),
-            _ => Err(RequestError::input("this request is not known")),
+            _ => self.handle_for_groups(id, request),
         }
     }
 }

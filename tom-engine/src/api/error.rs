@@ -54,6 +54,25 @@ pub enum RequestError {
     /// A stream has ended early. The text says why.
     #[error("the stream was reset: {0}")]
     Reset(String),
+    /// A group has as many members and invitations as its devices can serve.
+    #[error("the group is full: with its devices it has room for {most}")]
+    #[non_exhaustive]
+    GroupFull {
+        /// The limit.
+        most: u32,
+    },
+    /// A group has had as many changes as its roster holds.
+    #[error("the group's roster is full; start a new group")]
+    RosterFull,
+    /// This node's posts of the last day take its share of the room.
+    #[error("there is no room for more posts until earlier ones expire")]
+    NoRoomForPosts,
+    /// So many of this node's posts lack a proof.
+    #[error("{0} of your posts are not proven by every member; wait, or leave by force")]
+    UnprovenPosts(u32),
+    /// A post's file has not arrived. The text says why.
+    #[error("cannot fetch the file: {0}")]
+    NotFetched(String),
 }
 
 impl RequestError {

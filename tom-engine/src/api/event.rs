@@ -8,7 +8,7 @@ use tom_core::invariant::Bug;
 use tom_core::wire::MessageId;
 
 use super::reply::Relay;
-use super::{Address, Hex, Id, Role, State, TransferState};
+use super::{Address, GroupState, Hex, Id, Role, State, TransferState};
 
 /// Something that happened. In JSON it is an object with its name in the field `event`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -144,6 +144,46 @@ pub enum Event {
         /// The state.
         state: TransferState,
     },
+    /// An invitation has come, or the members of a group have changed.
+    #[non_exhaustive]
+    #[cfg_attr(tom_router, serde(skip))]
+    Group {
+        /// The group.
+        group: Hex,
+        /// This node's part in it.
+        state: GroupState,
+    },
+    /// Somebody has declined this node's invitation.
+    #[non_exhaustive]
+    #[cfg_attr(tom_router, serde(skip))]
+    Declined {
+        /// The group.
+        group: Hex,
+        /// Who was invited.
+        by: Address,
+    },
+    /// A post is stored, and `posts` gives it.
+    #[non_exhaustive]
+    #[cfg_attr(tom_router, serde(skip))]
+    Post {
+        /// The group.
+        group: Hex,
+        /// The post.
+        id: Hex,
+        /// Who has written it.
+        author: Address,
+    },
+    /// Members have proven one of this node's posts.
+    #[non_exhaustive]
+    #[cfg_attr(tom_router, serde(skip))]
+    Proven {
+        /// The group.
+        group: Hex,
+        /// The post.
+        id: Hex,
+        /// Those who are new.
+        members: Vec<Address>,
+    },
     /// The driver cannot write its store. Messages wait.
     StoreFails,
     /// The driver can write its store again.
@@ -218,6 +258,10 @@ impl Event {
             | Self::NotKept { .. }
             | Self::Late { .. }
             | Self::Transfer { .. }
+            | Self::Group { .. }
+            | Self::Declined { .. }
+            | Self::Post { .. }
+            | Self::Proven { .. }
             | Self::StoreFails
             | Self::StoreWorks
             | Self::Missed { .. } => return None,

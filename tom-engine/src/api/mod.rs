@@ -8,8 +8,10 @@
 
 mod above;
 mod anchors;
+mod declare;
 mod error;
 mod event;
+mod groups;
 mod handle;
 pub mod reply;
 pub mod request;
@@ -21,6 +23,7 @@ mod values;
 pub use above::{Outcome, TransferState};
 pub use error::RequestError;
 pub use event::Event;
+pub use groups::{GroupState, MemberRole};
 pub(crate) use handle::Requests;
 pub use reply::Reply;
 pub use request::Request;

@@ -13,6 +13,7 @@ use tom_core::wire::TraceEntry;
 pub use super::above::{
     Accepted, Called, Chunk, Connected, Granted, OpenedPort, Provider, Served, Transfer,
 };
+pub use super::groups::{Group, Member, Post, PostedFile, Proof, Publication, Subscription};
 pub use super::status::{
     Counters, DropCount, LinkStatus, Network, Queue, Queues, Score, Status, Table, VitalSigns,
 };
@@ -85,12 +86,39 @@ pub enum Reply {
     /// To `grants`.
     #[cfg_attr(tom_router, serde(skip))]
     Grants(Vec<Granted>),
-    /// To `send_file`, `get_file` and `cancel_transfer`.
+    /// To `send_file`, `get_file`, `fetch_file` and `cancel_transfer`.
     #[cfg_attr(tom_router, serde(skip))]
     Transfer(Box<Transfer>),
     /// To `transfers`.
     #[cfg_attr(tom_router, serde(skip))]
     Transfers(Vec<Transfer>),
+    /// To `create_group` and `accept_invitation`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Group(Box<Group>),
+    /// To `groups`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Groups(Vec<Group>),
+    /// To `members`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Members(Vec<Member>),
+    /// To `post` and `post_file`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Post(Box<Post>),
+    /// To `posts`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Posts(Vec<Post>),
+    /// To `proofs`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Proofs(Vec<Proof>),
+    /// To `subscribe` and `publish`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Subscription(Subscription),
+    /// To `subscriptions`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Subscriptions(Vec<Subscription>),
+    /// To `publications`.
+    #[cfg_attr(tom_router, serde(skip))]
+    Publications(Vec<Publication>),
 }
 
 impl Reply {

@@ -5,73 +5,8 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
+use super::declare::requests;
 use super::{Address, Hex, Id, ReceivedId};
-
-/// Declares each request: its name, its type, its reply, its required fields, and its optional ones in brackets.
-/// A router's build does not know those marked `[skip]`.
-macro_rules! requests {
-    ($(
-        #[doc = $doc:literal]
-        $([$on_router:ident])? $name:literal $request:ident -> $reply:ty {
-            $(#[doc = $field_doc:literal] $field:ident: $type:ty,)*
-            $([#[doc = $optional_doc:literal] $optional:ident: $optional_type:ty],)*
-        }
-    )*) => {
-        /// A request. Make one with `into()` from the type of the same name.
-        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-        #[serde(tag = "do")]
-        #[non_exhaustive]
-        pub enum Request {
-            $(#[doc = $doc] #[serde(rename = $name)] $(#[cfg_attr(tom_router, serde($on_router))])? $request($request),)*
-        }
-
-        /// The name of each request, with the schemas of its fields and of its reply.
-        #[cfg(feature = "schema")]
-        pub(super) fn schemas(
-            requests: &mut schemars::SchemaGenerator,
-            replies: &mut schemars::SchemaGenerator,
-        ) -> Vec<(&'static str, schemars::Schema, schemars::Schema)> {
-            use schemars::JsonSchema;
-            use super::reply;
-            alloc::vec![$(($name, $request::json_schema(requests), replies.subschema_for::<$reply>())),*]
-        }
-
-        $(
-            #[doc = $doc]
-            #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-            #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-            #[non_exhaustive]
-            pub struct $request {
-                $(#[doc = $field_doc] pub $field: $type,)*
-                $(#[doc = $optional_doc] #[serde(default)] pub $optional: $optional_type,)*
-            }
-
-            impl $request {
-                /// The request, with defaults for what is optional.
-                #[must_use]
-                #[allow(clippy::new_without_default, reason = "only some have no required field")]
-                pub fn new($($field: $type),*) -> Self {
-                    Self { $($field,)* $($optional: Default::default(),)* }
-                }
-
-                $(
-                    #[doc = $optional_doc]
-                    #[must_use]
-                    pub fn $optional(mut self, $optional: $optional_type) -> Self {
-                        self.$optional = $optional;
-                        self
-                    }
-                )*
-            }
-
-            impl From<$request> for Request {
-                fn from(request: $request) -> Self {
-                    Self::$request(request)
-                }
-            }
-        )*
-    };
-}
 
 requests! {
     /// Puts a message into the outbox, or fails if that is full. Events report its progress.
@@ -296,4 +231,121 @@ requests! {
     }
     /// Lists offers and transfers, the one that has rested longest first.
     [skip] "transfers" Transfers -> Vec<reply::Transfer> {}
+    /// Makes a group, with this node as its owner.
+    [skip] "create_group" CreateGroup -> reply::Group {
+        /// Up to 64 bytes.
+        name: String,
+    }
+    /// Lists this node's groups, and its invitations.
+    [skip] "groups" Groups -> Vec<reply::Group> {}
+    /// Lists the members of a group, and whom this node has invited.
+    [skip] "members" Members -> Vec<reply::Member> {
+        /// The group.
+        group: Hex,
+    }
+    /// Invites somebody, who has a day to answer. It needs the owner or an admin.
+    [skip] "invite_member" InviteMember -> reply::Done {
+        /// The group.
+        group: Hex,
+        /// Whom to invite.
+        address: Address,
+    }
+    /// Accepts an invitation. This node is a member once its inviter has heard of that.
+    [skip] "accept_invitation" AcceptInvitation -> reply::Group {
+        /// The group.
+        group: Hex,
+    }
+    /// Declines an invitation, and tells its inviter.
+    [skip] "decline_invitation" DeclineInvitation -> reply::Done {
+        /// The group.
+        group: Hex,
+    }
+    /// Removes a member, or withdraws an invitation. They get no post whose author knows of that.
+    [skip] "remove_member" RemoveMember -> reply::Done {
+        /// The group.
+        group: Hex,
+        /// Whom to remove.
+        address: Address,
+    }
+    /// Makes a member an admin, or ends that. It needs the owner.
+    [skip] "set_admin" SetAdmin -> reply::Done {
+        /// The group.
+        group: Hex,
+        /// The member.
+        address: Address,
+        /// Whether they are to be one.
+        admin: bool,
+        [/** Also takes back all that they did from their first removal on. */ undo: bool],
+    }
+    /// Leaves a group. If its owner leaves, its admins stay as they are.
+    [skip] "leave_group" LeaveGroup -> reply::Done {
+        /// The group.
+        group: Hex,
+        [/** Even if some of this node's posts are not proven. */ force: bool],
+    }
+    /// Posts to a group. It is delivered to a member only once `proofs` says so.
+    [skip] "post" Post -> reply::Post {
+        /// The group.
+        group: Hex,
+        /// At most 16,384 bytes, or 800 if a member is on a radio.
+        hex: Hex,
+    }
+    /// Gives the next posts in the order of arrival, with this node's own. Ask again for more.
+    [skip] "posts" Posts -> Vec<reply::Post> {
+        /// The group.
+        group: Hex,
+        [/** The `place` of the last one that you have had. */ after: u64],
+        [/** Answers only once there is one. */ wait: bool],
+    }
+    /// Says for each member whether it has proven one of this node's posts.
+    [skip] "proofs" Proofs -> Vec<reply::Proof> {
+        /// The group.
+        group: Hex,
+        /// Its id.
+        post: Hex,
+    }
+    /// Hashes a file or a folder, and then posts it. Members fetch it from whoever has it.
+    [skip] "post_file" PostFile -> reply::Post {
+        /// The group.
+        group: Hex,
+        /// Its whole path.
+        path: String,
+    }
+    /// Fetches a post's file, and answers when it is whole. `transfers` shows its progress.
+    [skip] "fetch_file" FetchFile -> reply::Transfer {
+        /// The group.
+        group: Hex,
+        /// Its id.
+        post: Hex,
+        /// The whole path of an existing folder.
+        into: String,
+    }
+    /// Subscribes to a topic, until as many `unsubscribe` have come or the node stops.
+    [skip] "subscribe" Subscribe -> reply::Subscription {
+        /// `NAME`, or `NAME@ADDRESS` if only that address and those with its grant may publish.
+        name: String,
+        [/** Makes it private to those who know this. Choose one that nobody can guess. */ secret: Option<String>],
+    }
+    /// Ends a subscription.
+    [skip] "unsubscribe" Unsubscribe -> reply::Done {
+        /// Its id.
+        topic: Hex,
+    }
+    /// Lists this node's topics.
+    [skip] "subscriptions" Subscriptions -> Vec<reply::Subscription> {}
+    /// Publishes in a topic that this node has subscribed to. Nothing proves that it arrives.
+    [skip] "publish" Publish -> reply::Subscription {
+        /// Its id.
+        topic: Hex,
+        /// At most 16,384 bytes.
+        hex: Hex,
+        [/** The owner's, for the topic's name and with right 0. */ grant: Option<Hex>],
+    }
+    /// Gives the next publications in the order of arrival, with this node's own.
+    [skip] "publications" Publications -> Vec<reply::Publication> {
+        /// Its id.
+        topic: Hex,
+        [/** The `place` of the last one that you have had. */ after: u64],
+        [/** Answers only once there is one. */ wait: bool],
+    }
 }

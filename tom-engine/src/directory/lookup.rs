@@ -157,7 +157,9 @@ impl<K: Keys> Engine<K> {
             match request {
                 Some(request) => self.reply(request, Ok(Reply::Providers(found))),
                 None => {
-                    self.providers_found(nonce, found.iter().map(|provider| provider.address.0))
+                    let keys: Vec<_> = found.iter().map(|provider| provider.address.0).collect();
+                    self.providers_found(nonce, keys.iter().copied());
+                    self.topics.subscribers_found(self.now, nonce, keys);
                 }
             }
         }

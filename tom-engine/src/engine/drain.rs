@@ -169,6 +169,7 @@ impl<K: Keys> Engine<K> {
         use core_api::Event as Core;
         match event {
             Core::NeighbourGone { peer } if self.links.is_early(&peer) => return,
+            Core::Neighbour { .. } | Core::NeighbourGone { .. } => self.live.is_due = true,
             Core::AnchorRead { peer } => self.anchor_read(peer),
             Core::AnchorSet { version } => self.anchor_signed(version),
             Core::Message { .. } => self.spool.note_settled(),

@@ -101,6 +101,8 @@ pub struct Engine<K: Keys> {
     pub(crate) services: Services,
     pub(crate) directory: Directory,
     pub(crate) transfers: Transfers,
+    pub(crate) groups: crate::groups::Groups,
+    pub(crate) topics: crate::topics::Topics,
     numbers_messages: bool,
     unchecked: Option<send::Unchecked>,
     /// What contacts are told, once the driver has said it.
@@ -131,6 +133,7 @@ impl<K: Keys> Engine<K> {
         };
         let [inbox, outbox, blocks] =
             [TableName::Inbox, TableName::Outbox, TableName::Blocks].map(capacity);
+        let room_for_posts = (outbox.min(1_024) as usize) << 15;
         Self {
             now,
             started: now,
@@ -159,6 +162,8 @@ impl<K: Keys> Engine<K> {
             services: Services::new(own),
             directory: Directory::new(Drbg::new(seed, "directory")),
             transfers: Transfers::new(Drbg::new(seed, "files"), config.files),
+            groups: crate::groups::Groups::new(Drbg::new(seed, "groups"), room_for_posts),
+            topics: crate::topics::Topics::new(Drbg::new(seed, "topics"), room_for_posts / 4),
             numbers_messages: config.numbers_messages,
             unchecked: None,
             own_places: OwnPlaces::new(config.join.hosts.clone()),
@@ -327,6 +332,8 @@ impl<K: Keys> Engine<K> {
             seeker: &self.seeker,
             services: &self.services,
             transfers: &self.transfers,
+            groups: &self.groups,
+            topics: &self.topics,
         };
         let admission = self.has_ports.then_some::<&dyn Admission>(&gate);
         let Some(recorder) = &mut self.recorder else {

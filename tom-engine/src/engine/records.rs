@@ -29,10 +29,10 @@ pub struct StoreKey(pub [u8; 17]);
 impl StoreKey {
     pub(super) const CONTACTS: Self = Self([0xfe; 17]);
 
-    /// Whether this is the key of a record about ports, grants or files.
+    /// Whether this is the key of a record about ports, grants, files or groups.
     #[must_use]
     pub const fn is_above(self) -> bool {
-        matches!(self.0[0], kind::BLOCKED..=kind::TRANSFER)
+        matches!(self.0[0], kind::BLOCKED..=kind::OWED)
     }
 
     fn confirmed(id: [u8; 16]) -> Self {
@@ -158,7 +158,7 @@ impl<K: Keys> Engine<K> {
         } else if key.is_spooled() {
             self.restore_spooled(key, bytes, age)?;
         } else if key.is_above() {
-            self.restore_above(kind, bytes).ok_or(BAD)?;
+            self.restore_above(key, bytes).ok_or(BAD)?;
         } else if key == StoreKey::CONTACTS {
             let text = str::from_utf8(bytes).map_err(|_| BAD)?;
             self.seeker.restore(Contacts::parse(text), self.now);
@@ -192,6 +192,9 @@ impl<K: Keys> Engine<K> {
     ) -> Result<(), Refusal> {
         self.advance(now);
         let Some(key) = RecordKey::from_bytes(key.0) else {
+            if crate::ports::HAS_STREAMS {
+                self.group_record_stored(key, ok);
+            }
             return Ok(());
         };
         self.answer(Answer::Persisted { key, version, ok })?;

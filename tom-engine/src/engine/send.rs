@@ -73,7 +73,7 @@ impl<K: Keys> Engine<K> {
         self.accept_message(PortHeader::new(port.0, 0), Outgoing::new(to, bytes))
     }
 
-    fn accept_message(
+    pub(crate) fn accept_message(
         &mut self,
         header: PortHeader,
         message: Outgoing<'_>,

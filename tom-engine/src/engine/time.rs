@@ -37,6 +37,11 @@ impl<K: Keys> Engine<K> {
         self.wall.0.is_some_and(jumped)
     }
 
+    /// [`time`](Self::time) in milliseconds. Within a second it only shows which came first.
+    pub(crate) fn unix_ms(&self) -> u64 {
+        1_000 * self.time().as_secs() + self.now.as_millis() % 1_000
+    }
+
     /// The wall time that the node uses. It differs from the driver's if the neighbours contradict that.
     #[must_use]
     pub fn time(&self) -> UnixTime {

@@ -7,6 +7,7 @@ mod pull;
 mod receive;
 mod record;
 mod send;
+mod shared;
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -83,6 +84,7 @@ struct Transfer {
     answer: Option<Result<FileAnswer, FileError>>,
     stream: Option<StreamId>,
     is_changed: bool,
+    has_failed_on_disk: bool,
 }
 
 impl Transfer {
@@ -109,6 +111,7 @@ impl Transfer {
             answer: None,
             stream: None,
             is_changed: true,
+            has_failed_on_disk: false,
         }
     }
 
@@ -260,6 +263,7 @@ impl<K: Keys> Engine<K> {
             .values_mut()
             .find(|transfer| transfer.job == Some(ticket))
         {
+            transfer.has_failed_on_disk = answer.is_err();
             (transfer.job, transfer.answer, self.live.is_due) = (None, Some(answer), true);
         }
     }
@@ -316,6 +320,10 @@ impl<K: Keys> Engine<K> {
         }
         if transfer.has_ended() && transfer.is_changed {
             self.stop_transfer(id, transfer);
+        }
+        // That of a post is offered to nobody.
+        if transfer.peer == self.address() {
+            transfer.notice.clear();
         }
         if !transfer.notice.is_empty()
             && self

@@ -79,7 +79,7 @@ impl Transfers {
     }
 }
 
-fn checked_path(path: &str) -> Result<String, RequestError> {
+pub(super) fn checked_path(path: &str) -> Result<String, RequestError> {
     let trimmed = path.trim_end_matches('/');
     let is_absolute = path.starts_with(['/', '\\']) || path.get(1..2) == Some(":");
     if !is_absolute || path.len() > MAX_PATH {
@@ -164,16 +164,30 @@ impl<K: Keys> Engine<K> {
         }
     }
 
-    /// The same request again names the transfer that is under way.
     pub(crate) fn send_file(
         &mut self,
         request: &request::SendFile,
     ) -> Result<reply::Transfer, RequestError> {
-        let (peer, path) = (request.to.0, checked_path(&request.path)?);
+        if request.to.0 == self.address() {
+            return Err(tom_core::error::Refusal::Misuse(tom_core::error::Misuse::ToSelf).into());
+        }
+        let transfer = self.offer_file(request.to.0, &request.path)?;
+        self.written_to(request.to.0);
+        Ok(transfer)
+    }
+
+    /// The same offer again names the transfer that is under way. One to this node itself is only hashed.
+    pub(crate) fn offer_file(
+        &mut self,
+        peer: PublicKey,
+        path: &str,
+    ) -> Result<reply::Transfer, RequestError> {
+        let (path, own) = (checked_path(path)?, self.address());
         let is_same = |transfer: &Transfer| {
             transfer.is_outgoing()
                 && !transfer.has_ended()
                 && transfer.peer == peer
+                && peer != own
                 && transfer.path == path
         };
         if let Some((id, transfer)) = self
@@ -192,9 +206,6 @@ impl<K: Keys> Engine<K> {
         let name = name.ok_or_else(|| {
             RequestError::input("the path does not end in a name that can be sent; rename the file")
         })?;
-        if peer == self.address() {
-            return Err(tom_core::error::Refusal::Misuse(tom_core::error::Misuse::ToSelf).into());
-        }
         let (id, contents) = (
             self.transfers.rng.array(),
             Contents {
@@ -210,7 +221,6 @@ impl<K: Keys> Engine<K> {
             Side::Sending(Source::default()),
             self.time(),
         );
-        self.written_to(peer);
         Ok(self
             .transfers
             .all

@@ -12,7 +12,6 @@ use super::notices::SOURCE_CHANGED;
 use super::{BATCH, Contents, FileAnswer, FileError, FileStep, Side, State, Transfer, Transfers};
 use crate::Engine;
 use crate::streams::{Reason, Stream, StreamId};
-use crate::wire::notice::Notice;
 use crate::wire::tree::{self, PIECE, Shape};
 use crate::wire::{Hash, Reader};
 
@@ -160,21 +159,8 @@ impl Transfer {
             source.progress = pieces.end % shape.pieces();
             if source.roots.len() as u64 == shape.groups() {
                 contents.root = tree::root(&source.roots);
-                let Contents {
-                    root,
-                    size,
-                    manifest_len: manifest,
-                    files,
-                    name,
-                } = contents.clone();
-                self.tell(Notice::Offer {
-                    transfer: self.number,
-                    root,
-                    size,
-                    manifest,
-                    files,
-                    name: &name,
-                });
+                let contents = contents.clone();
+                self.tell(contents.offer(self.number));
                 self.enter(State::Offered, None);
             }
         }

@@ -111,6 +111,10 @@ impl Links {
         let early = self.early.values().map(EarlyLink::expiry);
         early.chain(self.cut_off.deadline()).min()
     }
+
+    pub(crate) fn has_radio(&self) -> bool {
+        !self.radio.is_empty()
+    }
 }
 
 impl<K: Keys> Engine<K> {

@@ -17,6 +17,8 @@ pub(crate) struct Gate<'a> {
     pub(crate) seeker: &'a Seeker,
     pub(crate) services: &'a Services,
     pub(crate) transfers: &'a Transfers,
+    pub(crate) groups: &'a crate::groups::Groups,
+    pub(crate) topics: &'a crate::topics::Topics,
 }
 
 impl Ports {
@@ -44,9 +46,7 @@ impl Admission for Gate<'_> {
     fn admit(&self, message: &Arriving<'_>) -> Admit {
         let (ports, from, port) = (self.ports, message.from, Port(message.header.port));
         let is_live = message.header.has(PortHeader::LIVE);
-        if ports.blocked.contains(from)
-            || is_live != [Port::STREAMS, Port::DIRECTORY].contains(&port)
-        {
+        if ports.blocked.contains(from) || is_live != port.is_live() {
             return Admit::Closed;
         }
         let is_contact = || {
@@ -68,8 +68,16 @@ impl Admission for Gate<'_> {
             }
             _ if port.is_the_engines() && !HAS_STREAMS => false,
             Port::STREAMS | Port::DIRECTORY => return Admit::Yes,
+            Port::GROUPS | Port::GROUPS_LIVE => {
+                self.groups.admits(message.bytes, is_welcome() && !is_live)
+            }
+            Port::TOPICS => self.topics.admits(message.bytes),
             Port::REVOCATIONS => self.services.takes_revocation(from, message.bytes),
-            Port::FILES => match self.transfers.admit(message, is_contact(), is_welcome()) {
+            Port::FILES => match self.transfers.admit(
+                message,
+                is_contact(),
+                is_welcome() || self.groups.expects_offer_of(from),
+            ) {
                 Admit::Yes => true,
                 refusal @ (Admit::Full | Admit::Closed) => return refusal,
             },

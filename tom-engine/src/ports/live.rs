@@ -18,6 +18,8 @@ use crate::streams::StreamId;
 const LIFETIME: Span = Span::from_secs(60);
 /// A frame that belongs to no stream is given up after this long.
 const LOOSE_LIFETIME: Span = Span::from_secs(5);
+/// A frame without a proof for so long is taken for lost, and not for waiting in a queue.
+const IN_QUEUE: Span = Span::from_millis(700);
 const MAX_LOOSE_PER_PEER: usize = 16;
 /// So many frames may be under way to each peer, however many others have.
 const ALWAYS_ALLOWED: u32 = 2;
@@ -68,8 +70,11 @@ pub(crate) struct Live {
     /// What has become of the frames of streams: each with its payload, unless it was proven.
     pub(crate) settled: VecDeque<(StreamId, Option<Vec<u8>>)>,
     flights: BTreeMap<MessageId, Flight>,
-    /// The other frames, oldest first.
-    loose: VecDeque<(MessageId, PublicKey, Instant)>,
+    /// The other frames, oldest first, each with its length and its end.
+    loose: VecDeque<(MessageId, PublicKey, usize, Instant)>,
+    /// One of them has settled since groups last looked.
+    pub(crate) has_more_room: bool,
+    max_burst: usize,
     max_loose: usize,
     most: Usage,
     total: Usage,
@@ -85,6 +90,7 @@ impl Live {
         Self {
             most,
             max_loose: (outbox as usize / 4).max(1),
+            max_burst: (outbox as usize * 16).clamp(16 << 10, 256 << 10),
             ..Self::default()
         }
     }
@@ -101,6 +107,20 @@ impl Live {
                 && total.blocks < most.blocks
                 && own.frames < most.frames / 4 * 3
                 && own.blocks < most.blocks / 4 * 3
+    }
+
+    /// Whether a peer may get one more frame that can wait. Half of its share stays for those that cannot.
+    pub(crate) fn has_loose_room(&self, peer: &PublicKey) -> bool {
+        self.loose.iter().filter(|(_, to, ..)| to == peer).count() < MAX_LOOSE_PER_PEER / 2
+    }
+
+    /// The same for all peers together. They share this node's uplink, where a burst would delay its messages.
+    pub(crate) fn has_bulk_room(&self, now: Instant) -> bool {
+        let young = self.loose.iter().rev().take_while(|(.., until)| {
+            until.since(now).as_millis() + IN_QUEUE.as_millis() > LOOSE_LIFETIME.as_millis()
+        });
+        4 * self.loose.len() < 3 * self.max_loose
+            && young.map(|(_, _, len, _)| len + 100).sum::<usize>() < self.max_burst
     }
 
     fn count(&mut self, flight: &Flight, frames: i32) {
@@ -123,6 +143,7 @@ impl Live {
 
     pub(crate) fn note_settled(&mut self, id: MessageId, proven: bool) {
         let Some(flight) = self.flights.remove(&id) else {
+            (self.has_more_room, self.is_due) = (true, true);
             return self.loose.retain(|(loose, ..)| *loose != id);
         };
         self.count(&flight, -1);
@@ -196,7 +217,7 @@ impl<K: Keys> Engine<K> {
         if let Ok(Some(id)) = self.send_live(to, payload, Class::Normal) {
             self.live
                 .loose
-                .push_back((id, to, self.now.plus(LOOSE_LIFETIME)));
+                .push_back((id, to, payload.len(), self.now.plus(LOOSE_LIFETIME)));
         }
     }
 

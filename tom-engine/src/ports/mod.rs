@@ -32,6 +32,12 @@ pub(crate) mod kind {
     pub(crate) const REVOKED: u8 = 0x92;
     pub(crate) const ISSUED: u8 = 0x93;
     pub(crate) const TRANSFER: u8 = 0x94;
+    pub(crate) const GROUP: u8 = 0x95;
+    pub(crate) const ENTRY: u8 = 0x96;
+    pub(crate) const INVITED: u8 = 0x97;
+    pub(crate) const INVITATION: u8 = 0x98;
+    pub(crate) const POST: u8 = 0x99;
+    pub(crate) const OWED: u8 = 0x9a;
 }
 
 /// The part of a node that one application reads. The default is the port that every node has.
@@ -43,6 +49,9 @@ impl Port {
     pub(crate) const DIRECTORY: Self = Self(wire_port::Port([0x1a, 0x6a, 0x77, 0x5e]));
     pub(crate) const REVOCATIONS: Self = Self(wire_port::Port([0xc0, 0x9b, 0x6b, 0x8f]));
     pub(crate) const FILES: Self = Self(wire_port::Port([0xdd, 0xb1, 0x31, 0xf1]));
+    pub(crate) const GROUPS: Self = Self(wire_port::Port([0x67, 0x2d, 0x7d, 0x30]));
+    pub(crate) const GROUPS_LIVE: Self = Self(wire_port::Port([0xc4, 0x2e, 0x92, 0x95]));
+    pub(crate) const TOPICS: Self = Self(wire_port::Port([0xc6, 0x37, 0x97, 0x9b]));
 
     /// The port with a name such as `org.example.chat`.
     ///
@@ -72,14 +81,18 @@ impl Port {
         Handle(node)
     }
 
-    pub(crate) fn is_the_engines(self) -> bool {
+    fn is_live(self) -> bool {
         [
             Self::STREAMS,
             Self::DIRECTORY,
-            Self::REVOCATIONS,
-            Self::FILES,
+            Self::GROUPS_LIVE,
+            Self::TOPICS,
         ]
         .contains(&self)
+    }
+
+    pub(crate) fn is_the_engines(self) -> bool {
+        self.is_live() || [Self::REVOCATIONS, Self::FILES, Self::GROUPS].contains(&self)
     }
 }
 

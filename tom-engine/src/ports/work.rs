@@ -18,6 +18,8 @@ impl<K: Keys> Engine<K> {
         while let Some(notice) = self.notices.pop_front() {
             if notice.port == Port::FILES {
                 self.on_file_notice(notice.from, &notice.payload);
+            } else if notice.port == Port::GROUPS {
+                self.on_group_frame(notice.from, &notice.payload, false);
             } else {
                 self.on_revocation(&notice.payload);
             }
@@ -31,6 +33,12 @@ impl<K: Keys> Engine<K> {
                 Some((header, frame)) if Port(header.port) == Port::STREAMS => {
                     _ = self.on_stream_frame(from, header, frame)
                 }
+                Some((header, frame)) if Port(header.port) == Port::GROUPS_LIVE => {
+                    _ = self.on_group_frame(from, frame, true)
+                }
+                Some((header, frame)) if Port(header.port) == Port::TOPICS => {
+                    _ = self.on_topic_frame(from, frame)
+                }
                 Some((_, frame)) => self.on_directory_frame(from, frame),
                 None => {}
             }
@@ -43,6 +51,8 @@ impl<K: Keys> Engine<K> {
         self.continue_attempts();
         self.continue_guests();
         self.continue_transfers();
+        self.continue_groups();
+        self.continue_topics();
         self.flush_streams();
         self.answer_stream_requests();
         true
@@ -58,16 +68,20 @@ impl<K: Keys> Engine<K> {
             self.services.deadline(),
             self.directory.deadline(),
             self.transfers.deadline(),
+            self.groups.deadline(),
+            self.topics.deadline(),
         ];
         all.into_iter().flatten().min()
     }
 
-    pub(crate) fn restore_above(&mut self, kind: u8, record: &[u8]) -> Option<()> {
+    pub(crate) fn restore_above(&mut self, key: crate::StoreKey, record: &[u8]) -> Option<()> {
+        let kind = key.0[0];
         self.live.is_due = true;
         match kind {
             kind::BLOCKED | kind::PORT => self.ports.restore(kind, record),
             _ if !HAS_STREAMS => None,
             kind::TRANSFER => self.transfers.restore(record),
+            kind::GROUP.. => self.restore_group(key, record),
             _ => self.services.grants.restore(kind, record),
         }
     }

@@ -40,7 +40,7 @@ pub(crate) struct Grants {
 
 impl Grants {
     /// Why a grant does not hold any more.
-    pub(super) fn lapse(&self, grant: &Grant, now: UnixTime) -> Option<Reason> {
+    pub(crate) fn lapse(&self, grant: &Grant, now: UnixTime) -> Option<Reason> {
         let expiry = grant.last().terms.expiry;
         let is_revoked = grant
             .links()

@@ -193,6 +193,8 @@ impl<K: Keys> Engine<K> {
     pub(crate) fn cancel_above(&mut self, request: RequestId) {
         self.streams.cancel(request);
         self.directory.cancel(request);
+        self.groups.cancel(request);
+        self.topics.cancel(request);
         self.services
             .all
             .values_mut()

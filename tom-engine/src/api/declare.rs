@@ -1,0 +1,68 @@
+//! The macro behind the requests.
+
+/// Declares each request: its name, its type, its reply, its required fields, and its optional ones in brackets.
+/// A router's build does not know those marked `[skip]`.
+macro_rules! requests {
+    ($(
+        #[doc = $doc:literal]
+        $([$on_router:ident])? $name:literal $request:ident -> $reply:ty {
+            $(#[doc = $field_doc:literal] $field:ident: $type:ty,)*
+            $([#[doc = $optional_doc:literal] $optional:ident: $optional_type:ty],)*
+        }
+    )*) => {
+        /// A request. Make one with `into()` from the type of the same name.
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(tag = "do")]
+        #[non_exhaustive]
+        pub enum Request {
+            $(#[doc = $doc] #[serde(rename = $name)] $(#[cfg_attr(tom_router, serde($on_router))])? $request($request),)*
+        }
+
+        /// The name of each request, with the schemas of its fields and of its reply.
+        #[cfg(feature = "schema")]
+        pub(super) fn schemas(
+            requests: &mut schemars::SchemaGenerator,
+            replies: &mut schemars::SchemaGenerator,
+        ) -> Vec<(&'static str, schemars::Schema, schemars::Schema)> {
+            use schemars::JsonSchema;
+            use super::reply;
+            alloc::vec![$(($name, $request::json_schema(requests), replies.subschema_for::<$reply>())),*]
+        }
+
+        $(
+            #[doc = $doc]
+            #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+            #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+            #[non_exhaustive]
+            pub struct $request {
+                $(#[doc = $field_doc] pub $field: $type,)*
+                $(#[doc = $optional_doc] #[serde(default)] pub $optional: $optional_type,)*
+            }
+
+            impl $request {
+                /// The request, with defaults for what is optional.
+                #[must_use]
+                #[allow(clippy::new_without_default, reason = "only some have no required field")]
+                pub fn new($($field: $type),*) -> Self {
+                    Self { $($field,)* $($optional: Default::default(),)* }
+                }
+
+                $(
+                    #[doc = $optional_doc]
+                    #[must_use]
+                    pub fn $optional(mut self, $optional: $optional_type) -> Self {
+                        self.$optional = $optional;
+                        self
+                    }
+                )*
+            }
+
+            impl From<$request> for Request {
+                fn from(request: $request) -> Self {
+                    Self::$request(request)
+                }
+            }
+        )*
+    };
+}
+pub(super) use requests;

@@ -1,0 +1,450 @@
+//! Who comes and goes, and what an admin signs for that. Spec: groups, "Joining and leaving".
+
+use alloc::vec::Vec;
+
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::{Instant, Span, UnixTime};
+
+use super::carry::Peer;
+use super::held::oldest_of_heaviest;
+use super::{DAY, Group, HOUR, State};
+use crate::Engine;
+use crate::api::{Event, Hex, RequestError};
+use crate::wire::group::{ENTRIES, Frame};
+use crate::wire::prefix;
+use crate::wire::roster::{
+    COMPUTER, Change, Charter, ENTRY_LEN, EntryBytes, Log, Member, ON_RADIO, SERVER, ShortId,
+};
+
+const MAX_INVITATIONS: usize = 32;
+const MAX_OF_INVITER: usize = 4;
+const MAX_ENTRIES: usize = 4_096;
+const SEAL_AFTER: Span = Span::from_secs(7 * 24 * 3_600);
+/// A node that has left asks to be removed for so long.
+const LEAVING_FOR: Span = Span::from_secs(30 * 24 * 3_600);
+/// Announcements are so far apart for each member, so that a crowd that joins costs few.
+const ANNOUNCE_PAUSE: Span = Span::from_millis(20);
+
+/// One that this node has got.
+#[derive(Clone, Debug)]
+pub(super) struct Invitation {
+    pub(super) charter: Charter,
+    pub(super) inviter: PublicKey,
+    pub(super) stay: u32,
+    pub(super) until: UnixTime,
+}
+
+impl Invitation {
+    pub(super) fn group(&self) -> ShortId {
+        prefix(&self.charter.hash())
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Duties {
+    unannounced: Vec<EntryBytes>,
+    announce_at: Instant,
+    /// Who is told of the entries along with the next announcement.
+    concerned: Vec<PublicKey>,
+    /// When the hourly ones are next done.
+    pub(super) at: Instant,
+}
+
+impl Group {
+    /// The log in which a node may sign.
+    pub(super) fn own_log(&self, own: &PublicKey) -> Option<&Log> {
+        let mut open = self
+            .roster
+            .logs
+            .iter()
+            .filter(|log| log.signer == *own && !log.is_closed);
+        open.next().filter(|_| self.state == State::Member)
+    }
+
+    pub(super) fn check_room(
+        &self,
+        newcomers: usize,
+        class: Option<u8>,
+    ) -> Result<(), RequestError> {
+        let classes = || {
+            self.current
+                .members
+                .iter()
+                .map(|member| member.class)
+                .chain(class)
+        };
+        let most = match classes().max() {
+            _ if classes().any(|class| class == ON_RADIO) => 16,
+            Some(SERVER) => 1_000,
+            Some(COMPUTER) => 512,
+            _ => 64,
+        };
+        let has_room = self.current.members.len() + newcomers <= most;
+        has_room
+            .then_some(())
+            .ok_or(RequestError::GroupFull { most: most as u32 })
+    }
+}
+
+impl<K: Keys> Engine<K> {
+    /// Works out what new entries have changed. Spec GRP-6.
+    pub(super) fn refresh(&mut self, group: &mut Group) -> Option<()> {
+        core::mem::take(&mut group.is_changed).then_some(())?;
+        let (now, own, is_first) = (self.now, self.address(), group.current.members.is_empty());
+        let current = group.at_view(&group.roster.view())?;
+        let is_news =
+            core::mem::replace(&mut group.current, current.clone()).members != current.members;
+        group
+            .peers
+            .retain(|key, _| current.number_of(key).is_some());
+        for member in &current.members {
+            group.peers.entry(member.key).or_insert_with(|| {
+                if is_first {
+                    Peer::returned(now)
+                } else {
+                    Peer::default()
+                }
+            });
+        }
+        let part = group.part;
+        let state = match current.get(&own) {
+            _ if part.consent == 0 => State::Left,
+            Some(member) if member.stay >= part.consent => State::Member,
+            _ if part.has_joined || group.roster.removed_stay(&own) >= part.consent => State::Left,
+            _ => State::Joining,
+        };
+        let has_moved = core::mem::replace(&mut group.state, state) != state;
+        if has_moved && !is_first {
+            (group.part.has_joined, group.part.since) =
+                (part.has_joined || state == State::Member, self.time());
+            group.catching_up.begin(now);
+            self.store_group(group);
+        }
+        group.duties.at = now;
+        ((is_news || has_moved) && !is_first).then(|| {
+            self.emit(Event::Group {
+                group: Hex(group.id.into()),
+                state,
+            })
+        })
+    }
+
+    /// Adds an entry to this node's log. The roster is stale until it is refreshed.
+    pub(super) fn sign(&mut self, group: &mut Group, change: Change) -> Result<(), RequestError> {
+        let log = group.own_log(&self.address()).ok_or_else(|| {
+            RequestError::input("only the group's owner and its admins can do that")
+        })?;
+        // What takes rights away is never refused for room.
+        if group.roster.entries.len() >= MAX_ENTRIES
+            && matches!(change, Change::Add { .. } | Change::Open(_))
+        {
+            return Err(RequestError::RosterFull);
+        }
+        let bytes = change.sign(
+            self.node.keys(),
+            &log.newest
+                .map_or(log.root, |place| group.roster.entries[place].hash),
+        );
+        group
+            .roster
+            .insert(&bytes)
+            .ok_or(RequestError::RosterFull)?;
+        self.store_entry(group);
+        group.duties.unannounced.push(bytes);
+        if let Change::Add { key, .. } | Change::Remove { key, .. } = change
+            && key != self.address()
+        {
+            group.duties.concerned.push(key);
+        }
+        group.is_changed = true;
+        Ok(())
+    }
+
+    pub(super) fn on_invitation(
+        &mut self,
+        inviter: PublicKey,
+        stay: u32,
+        charter: Charter,
+    ) -> Option<()> {
+        let invitation = Invitation {
+            charter,
+            inviter,
+            stay,
+            until: self.time().plus(DAY),
+        };
+        let id = invitation.group();
+        let is_needless = |group: &Group| {
+            group.roster.charter != invitation.charter
+                || group.part.consent >= stay && group.state != State::Left
+        };
+        (!self.groups.all.get(&id).is_some_and(is_needless)).then_some(())?;
+        self.drop_invitations(|old| old.group() == id && old.inviter == inviter);
+        let mut inviters: Vec<_> = self
+            .groups
+            .invitations
+            .iter()
+            .map(|old| old.inviter)
+            .collect();
+        inviters.push(inviter);
+        let evicted = if inviters.iter().filter(|other| **other == inviter).count() > MAX_OF_INVITER
+        {
+            inviters.iter().position(|other| *other == inviter)
+        } else {
+            (inviters.len() > MAX_INVITATIONS).then(|| oldest_of_heaviest(&inviters))
+        };
+        if let Some(old) = evicted.map(|at| self.groups.invitations.remove(at)) {
+            self.unstore_invitation(&old);
+        }
+        self.store_invitation(&invitation);
+        self.groups.invitations.push(invitation);
+        self.emit(Event::Group {
+            group: Hex(id.into()),
+            state: State::Invited,
+        });
+        Some(())
+    }
+
+    /// Takes out those chosen. Those that have expired go too.
+    pub(super) fn drop_invitations(
+        &mut self,
+        is_chosen: impl Fn(&Invitation) -> bool,
+    ) -> Vec<Invitation> {
+        let time = self.time();
+        let mut dropped: Vec<_> = self
+            .groups
+            .invitations
+            .extract_if(.., |old| old.until <= time || is_chosen(old))
+            .collect();
+        dropped.iter().for_each(|old| self.unstore_invitation(old));
+        dropped.retain(|old| old.until > time);
+        dropped
+    }
+
+    fn take_invited(&mut self, group: &mut Group, key: &PublicKey, stay: u32) -> Option<()> {
+        group
+            .invited
+            .get(key)
+            .filter(|(invited, _)| *invited == stay)?;
+        group.invited.remove(key);
+        self.unstore_invited(&group.id, key);
+        Some(())
+    }
+
+    /// Spec GRP-5.
+    pub(super) fn on_acceptance(
+        &mut self,
+        group: &mut Group,
+        key: PublicKey,
+        mut stay: u32,
+        class: u8,
+    ) -> Option<()> {
+        self.take_invited(group, &key, stay)?;
+        if planted!(stay_fixed_late) {
+            stay = group.roster.removed_stay(&key) + 1;
+        }
+        (stay > group.roster.removed_stay(&key)).then_some(())?;
+        group
+            .check_room((!group.is_member(&key)).into(), Some(class))
+            .ok()?;
+        self.sign(group, Change::Add { key, stay, class }).ok()
+    }
+
+    pub(super) fn on_refusal(
+        &mut self,
+        group: &mut Group,
+        key: PublicKey,
+        stay: u32,
+    ) -> Option<()> {
+        self.take_invited(group, &key, stay)?;
+        self.emit(Event::Declined {
+            group: Hex(group.id.into()),
+            by: key.into(),
+        });
+        Some(())
+    }
+
+    /// Spec GRP-6.
+    pub(super) fn on_leave(&mut self, group: &mut Group, key: PublicKey, stay: u32) -> Option<()> {
+        match group.current.get(&key).map(|member| member.stay) {
+            Some(current) if current <= stay && key != group.roster.charter.owner => {
+                self.sign(group, Change::Remove { key, stay: current }).ok()
+            }
+            Some(_) => None,
+            None => self.take_invited(group, &key, stay),
+        }
+    }
+
+    /// Closes an admin's log, or seals it. With `undo`, none of its removals counts. Spec GRP-8.
+    pub(super) fn end_log(
+        &mut self,
+        group: &mut Group,
+        log: usize,
+        seals: bool,
+        undo: bool,
+    ) -> Result<(), RequestError> {
+        let roster = &group.roster;
+        let is_removal =
+            |place: &usize| matches!(roster.entries[*place].change, Change::Remove { .. });
+        let first_removal = roster
+            .branch(roster.logs[log].newest)
+            .filter(is_removal)
+            .last()
+            .filter(|_| undo);
+        let last = first_removal.map_or(roster.logs[log].newest, |place| {
+            roster.entries[place].before
+        });
+        let kept: alloc::collections::BTreeSet<_> = roster.branch(last).collect();
+        let others = roster
+            .entries
+            .iter()
+            .enumerate()
+            .filter(|(place, entry)| entry.log == log && !kept.contains(place));
+        let is_to_repeat = |change: &Change| match *change {
+            Change::Add { key, stay, .. } => group
+                .current
+                .get(&key)
+                .is_some_and(|member| member.stay == stay),
+            Change::Remove { key, .. } => seals && !undo && !group.is_member(&key),
+            Change::Open(_) | Change::Close { .. } | Change::Seal(_) => false,
+        };
+        let mut changes: Vec<_> = others
+            .map(|(_, entry)| entry.change)
+            .filter(|_| !undo)
+            .filter(is_to_repeat)
+            .collect();
+        let (last, time) = (
+            last.map_or(roster.logs[log].root, |place| roster.entries[place].hash),
+            self.time().as_secs() as u32,
+        );
+        changes.push(if seals || planted!(closing_voids_removals) {
+            Change::Seal(last)
+        } else {
+            Change::Close { last, time }
+        });
+        changes
+            .into_iter()
+            .try_for_each(|change| self.sign(group, change))
+    }
+
+    /// Returns false once the group is to be forgotten.
+    pub(super) fn do_duties(&mut self, group: &mut Group) -> bool {
+        let (now, time, own) = (self.now, self.time(), self.address());
+        if group.is_due(now, Some(group.duties.at)) {
+            for (key, _) in group.invited.extract_if(.., |_, (_, until)| *until <= time) {
+                self.unstore_invited(&group.id, &key);
+            }
+            if own == group.roster.charter.owner && group.state == State::Member {
+                self.end_stale_logs(group);
+            }
+            let leaving = group
+                .current
+                .get(&own)
+                .copied()
+                .filter(|_| group.part.consent == 0);
+            leaving
+                .into_iter()
+                .for_each(|Member { stay, .. }| self.say_leave(group, stay, true));
+            let kept_for = if leaving.is_some() {
+                LEAVING_FOR
+            } else {
+                DAY.times(2)
+            };
+            if group.state != State::Member && time >= group.part.since.plus(kept_for) {
+                return false;
+            }
+            group.duties.at = now.plus(HOUR);
+        }
+        self.refresh(group);
+        if !group.duties.unannounced.is_empty() && group.is_due(now, Some(group.duties.announce_at))
+        {
+            self.announce(group);
+        }
+        true
+    }
+
+    /// Spec GRP-8.
+    fn end_stale_logs(&mut self, group: &mut Group) {
+        for (at, log) in group.roster.logs.clone().into_iter().enumerate().skip(1) {
+            let closed = group
+                .roster
+                .entries
+                .iter()
+                .find_map(|entry| match entry.change {
+                    Change::Close { time, .. }
+                        if entry.ends.is_some_and(|(ended, _)| ended == at) =>
+                    {
+                        Some(UnixTime::from_secs(time.into()))
+                    }
+                    Change::Add { .. }
+                    | Change::Remove { .. }
+                    | Change::Open(_)
+                    | Change::Close { .. }
+                    | Change::Seal(_) => None,
+                });
+            if !log.is_sealed
+                && closed.map_or(!group.is_member(&log.signer), |closed| {
+                    self.time() >= closed.plus(SEAL_AFTER)
+                })
+            {
+                let _tried_again = self.end_log(group, at, log.is_closed, false);
+            }
+        }
+    }
+
+    /// Spec GRP-6.
+    pub(super) fn say_leave(&mut self, group: &Group, stay: u32, is_live: bool) {
+        let (own, owner) = (self.address(), group.roster.charter.owner);
+        let admins = group
+            .current
+            .members
+            .iter()
+            .filter(|member| member.is_admin || member.key == owner)
+            .map(|member| member.key);
+        for admin in admins
+            .chain((!group.is_member(&own)).then_some(group.part.inviter))
+            .filter(|admin| *admin != own)
+        {
+            if is_live {
+                self.tell_live(&group.id, admin, &Frame::Leave(stay));
+                group.here(&own, |here| self.tell_live(&group.id, admin, here));
+            } else {
+                let _said_again = self.tell(&group.id, admin, &Frame::Leave(stay));
+            }
+        }
+    }
+
+    /// Spec GRP-7.
+    pub(super) fn announce(&mut self, group: &mut Group) {
+        let (entries, own) = (
+            core::mem::take(&mut group.duties.unannounced),
+            self.address(),
+        );
+        group.duties.announce_at = self
+            .now
+            .plus(ANNOUNCE_PAUSE.times(group.current.members.len() as u64));
+        core::mem::take(&mut group.duties.concerned)
+            .into_iter()
+            .for_each(|key| self.send_entries(group, key));
+        if group.state == State::Member {
+            // Whoever needs more asks for it.
+            let body = &entries[..entries.len().min(group.max_body() / ENTRY_LEN)];
+            let _members_ask_hourly = self.write_post(group, ENTRIES, body.as_flattened());
+            return;
+        }
+        // It has removed itself, and can post no more.
+        for member in group
+            .current
+            .ranking
+            .iter()
+            .take(8)
+            .map(|number| group.current.members[*number].key)
+            .filter(|key| *key != own)
+        {
+            entries
+                .chunks(super::sync::FEW_ENTRIES)
+                .for_each(|entries| {
+                    _ = self.tell(&group.id, member, &Frame::Entries { next: 0, entries })
+                });
+        }
+    }
+}

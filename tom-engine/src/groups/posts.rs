@@ -1,0 +1,320 @@
+//! Writing a post, and taking one. Spec: groups, "Carrying".
+
+use alloc::{format, vec::Vec};
+
+use tom_core::api::Outgoing;
+use tom_core::identity::{Keys, PublicKey, Signature};
+use tom_core::time::Span;
+use tom_core::wire::port::PortHeader;
+
+use super::held::{Bits, Held, Plan};
+use super::{Group, State, record};
+use crate::api::{Event, Hex, RequestError};
+use crate::ports::{Port, kind};
+use crate::wire::group::{
+    CANDIDATE, DIRECT, ENTRIES, Frame, HUB, MAX_BODY, POST_LABEL, Post, SHADOW,
+};
+use crate::wire::roster::{COMPUTER, ON_RADIO, ShortId};
+use crate::{Engine, StoreKey};
+
+/// With more members, posts go through a hub.
+const MAX_DIRECT: usize = 8;
+const MAX_BODY_ON_RADIO: usize = 800;
+/// A hub gets so long, and then each keeper behind it.
+pub(super) const TURN: Span = Span::from_secs(5);
+
+/// How a post has come.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Copy {
+    pub(super) from: PublicKey,
+    pub(super) is_live: bool,
+    pub(super) role: u8,
+    pub(super) signature: Option<[u8; 64]>,
+}
+
+impl Group {
+    pub(super) fn max_body(&self) -> usize {
+        if self.current.has_radio() {
+            MAX_BODY_ON_RADIO
+        } else {
+            MAX_BODY
+        }
+    }
+
+    /// Spec GRP-12.
+    pub(super) fn has_hub(&self, own: &PublicKey) -> bool {
+        let (members, is_on_radio) = (
+            &self.current.members,
+            self.current
+                .get(own)
+                .is_some_and(|own| own.class == ON_RADIO),
+        );
+        members.len() > MAX_DIRECT
+            || is_on_radio
+                && members.len() > 2
+                && members.iter().any(|member| member.class >= COMPUTER)
+    }
+}
+
+impl<K: Keys> Engine<K> {
+    /// Spec GRP-12, GRP-13.
+    pub(super) fn write_post(
+        &mut self,
+        group: &mut Group,
+        kind: u8,
+        body: &[u8],
+    ) -> Result<ShortId, RequestError> {
+        let (own, time, life) = (
+            self.address(),
+            self.time().as_secs(),
+            self.node.settings().max_lifetime(),
+        );
+        let author = group
+            .current
+            .number_of(&own)
+            .filter(|_| group.state == State::Member);
+        let author = author.ok_or_else(|| {
+            RequestError::input("this node is no member of that group, or not yet")
+        })?;
+        if body.len() > group.max_body() {
+            return Err(RequestError::input(format!(
+                "a post to this group has at most {} bytes; send more as a file",
+                group.max_body()
+            )));
+        }
+        let expiry = u32::try_from(time + life.as_secs())
+            .ok()
+            .filter(|_| time > 0)
+            .ok_or(tom_core::error::Refusal::NoClock)?;
+        let (number, view) = (
+            group.part.number.wrapping_add((kind != ENTRIES).into()),
+            group.roster.view(),
+        );
+        let clock = (group.posts.clock + 1)
+            .max(self.unix_ms())
+            .min(1_000 * u64::from(expiry));
+        let post = Post {
+            author: author as u16,
+            number,
+            clock,
+            expiry,
+            kind,
+            view: &view,
+            body,
+        };
+        let signature = group.has_hub(&own).then(|| {
+            self.node
+                .keys()
+                .sign(&[POST_LABEL, &post.hash(&group.roster.hash)].concat())
+                .0
+        });
+        let held = Held::new(
+            &group.roster.hash,
+            &post,
+            signature,
+            group.current.clone(),
+            &own,
+        );
+        let id = held
+            .and_then(|held| self.hold(group, held))
+            .ok_or(RequestError::NoRoomForPosts)?;
+        group.part.number = number;
+        self.store_group(group);
+        if signature.is_some() {
+            self.hand_to_hub(group, &id, 0);
+            return Ok(id);
+        }
+        let mut bytes = Vec::new();
+        Frame::Post {
+            role: DIRECT,
+            signature,
+            post,
+        }
+        .write(&group.id, &mut bytes);
+        for member in group
+            .current
+            .members
+            .iter()
+            .filter(|member| member.key != own)
+        {
+            let header = PortHeader::new(Port::GROUPS.0, self.quiet_flag(&member.key));
+            let _offered_later = self.accept_message(header, Outgoing::new(member.key, &bytes));
+        }
+        group
+            .posts
+            .all
+            .get_mut(&id)
+            .into_iter()
+            .for_each(|held| held.plan = Plan::StandBy(self.now.plus(TURN.times(3))));
+        Ok(id)
+    }
+
+    /// `None`: there is no room, or it is held already.
+    fn hold(&mut self, group: &mut Group, mut held: Held) -> Option<ShortId> {
+        let others: usize = self.groups.all.values().map(|other| other.posts.used).sum();
+        let (id, is_durable) = (held.id(), self.node.settings().durable);
+        (!group.posts.all.contains_key(&id)
+            && group
+                .posts
+                .has_room(&held, self.groups.budget.saturating_sub(others)))
+        .then_some(())?;
+        held.place = (group.posts.last_place + 1).max(self.unix_ms());
+        if held.is_own() {
+            held.owed = Bits::all_but(held.to.members.len(), &[held.own]);
+        }
+        self.store_post(&group.id, group.posts.insert(held));
+        if !is_durable {
+            self.on_post_stored(group, &id);
+        }
+        Some(id)
+    }
+
+    /// Answers the store for any record of a group. A post that cannot be stored has not arrived. Spec GRP-18.
+    pub(crate) fn group_record_stored(&mut self, key: StoreKey, ok: bool) -> Option<()> {
+        let (group, id) = record::ids(key).filter(|_| key.0[0] == kind::POST)?;
+        self.with_group(&group, |engine, group| match group.posts.all.get(&id)? {
+            held if !ok && !held.is_own() => group.posts.remove(&id),
+            _ => engine.on_post_stored(group, &id),
+        })?
+    }
+
+    fn on_post_stored(&mut self, group: &mut Group, id: &ShortId) -> Option<()> {
+        let held = group
+            .posts
+            .all
+            .get_mut(id)
+            .filter(|held| !held.is_durable)?;
+        held.is_durable = true;
+        if held.post()?.kind != ENTRIES {
+            self.emit(Event::Post {
+                group: Hex(group.id.into()),
+                id: Hex(id.into()),
+                author: held.key(held.author).into(),
+            });
+        }
+        let (to, is_live) = held.receipt_for.take()?;
+        self.prove(group, id, to, is_live)
+    }
+
+    /// Spec GRP-17.
+    pub(super) fn on_post(&mut self, group: &mut Group, copy: Copy, post: &Post<'_>) -> Option<()> {
+        let (time, settings) = (self.time().as_secs(), self.node.settings());
+        let left = u64::from(post.expiry).checked_sub(time + 1)?;
+        (left < settings.max_lifetime().as_secs() + 2 * settings.skew.as_secs()).then_some(())?;
+        let id = crate::wire::prefix(&post.hash(&group.roster.hash));
+        let is_twin = |held: &Held| {
+            held.post().is_some_and(|other| {
+                (other.author, other.number, other.view) == (post.author, post.number, post.view)
+            })
+        };
+        if planted!(dedups_by_number)
+            && !group.posts.all.contains_key(&id)
+            && group.posts.all.values().any(is_twin)
+        {
+            return None;
+        }
+        if !group.posts.all.contains_key(&id) {
+            if post.kind == ENTRIES {
+                self.take_entries(group, &copy.from, post.body.as_chunks().0);
+            }
+            let Some(to) = group
+                .at_view(post.view)
+                .filter(|_| group.state != State::Joining)
+            else {
+                (!planted!(holds_nothing_back)).then(|| group.posts.hold_back(copy, post));
+                return self.begin_sync(group, copy.from);
+            };
+            let held = Held::new(
+                &group.roster.hash,
+                post,
+                copy.signature,
+                to,
+                &self.address(),
+            )?;
+            let author = held.key(held.author);
+            let is_carried = group.is_member(&author)
+                || group.is_member(&copy.from) && !planted!(refuses_removed_authors);
+            let is_genuine = || {
+                copy.signature.map_or(copy.from == author, |signature| {
+                    author
+                        .verify(&[POST_LABEL, &held.hash].concat(), &Signature(signature))
+                        .is_ok()
+                })
+            };
+            (group.state == State::Member
+                && is_carried
+                && !self.ports.is_blocked(&author)
+                && is_genuine())
+            .then_some(())?;
+            self.hold(group, held)?;
+        }
+        self.take_role(group, &id, copy);
+        self.prove(group, &id, copy.from, copy.is_live)
+    }
+
+    /// Spec GRP-14, GRP-15.
+    fn take_role(&mut self, group: &mut Group, id: &ShortId, copy: Copy) -> Option<()> {
+        let is_member = group.is_member(&copy.from);
+        let held = group.posts.all.get_mut(id).filter(|held| {
+            !held.is_own() && held.signature.is_some() && held.standbys.is_empty()
+        })?;
+        let sender = held.to.number_of(&copy.from)?;
+        match copy.role {
+            HUB if sender == held.author => {
+                held.owed = Bits::all_but(held.to.members.len(), &[held.own, sender]);
+                group.become_hub(id)?;
+            }
+            SHADOW | CANDIDATE if is_member && held.owed.is_empty() => {
+                held.owed = Bits::all_but(held.to.members.len(), &[held.own, held.author]);
+                held.plan = Plan::StandBy(self.now.plus(TURN.times((copy.role - HUB).into())));
+                group.posts.active.insert((held.place, *id));
+            }
+            _ => return None,
+        }
+        self.store_owed(&group.id, group.posts.all.get(id)?);
+        Some(())
+    }
+
+    pub(super) fn take_held_back(&mut self, group: &mut Group) {
+        for (copy, bytes) in core::mem::take(&mut group.posts.held_back) {
+            match Post::parse(&bytes).filter(|post| u64::from(post.expiry) > self.time().as_secs())
+            {
+                Some(post) if group.state != State::Joining && group.roster.knows(post.view) => {
+                    _ = self.on_post(group, copy, &post)
+                }
+                Some(_) => group.posts.held_back.push_back((copy, bytes)),
+                None => {}
+            }
+        }
+    }
+
+    /// Spec GRP-18.
+    pub(super) fn purge_posts(&mut self, group: &mut Group) {
+        let time = self.time().as_secs();
+        if group
+            .posts
+            .first_expiry
+            .is_some_and(|first| u64::from(first) <= time)
+        {
+            let expired = group
+                .posts
+                .all
+                .values()
+                .filter(|held| u64::from(held.expiry) <= time);
+            for id in expired.map(Held::id).collect::<Vec<_>>() {
+                group.posts.remove(&id);
+                self.unstore_post(&group.id, &id);
+            }
+            group.posts.first_expiry = group.posts.all.values().map(|held| held.expiry).min();
+        }
+        if let Some(first) = group.posts.first_expiry {
+            group.wake(
+                self.now.plus(Span::from_millis(
+                    (1_000 * u64::from(first))
+                        .saturating_sub(self.unix_ms())
+                        .max(1),
+                )),
+            );
+        }
+    }
+}
