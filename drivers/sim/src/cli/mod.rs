@@ -34,6 +34,10 @@ struct Cli {
     #[cfg(tom_planted)]
     #[arg(long, global = true, value_name = "BUG", value_parser = planted::bug)]
     with_bug: Option<tom_core::planted::Bug>,
+    /// Activate a bug planted in the engine's groups
+    #[cfg(tom_planted)]
+    #[arg(long, global = true, value_name = "BUG", value_parser = tom_engine::planted::BUGS)]
+    with_group_bug: Option<String>,
     #[command(subcommand)]
     what: What,
 }
@@ -72,6 +76,8 @@ pub fn main() -> ExitCode {
     let cli = Cli::parse();
     #[cfg(tom_planted)]
     tom_core::planted::set(cli.with_bug);
+    #[cfg(tom_planted)]
+    tom_engine::planted::set(cli.with_group_bug.as_deref().unwrap_or_default());
     let done = match cli.what {
         What::Run(args) => run::run(&args),
         What::Sweep(args) => sweep::run(&args),

@@ -58,6 +58,7 @@ pub(super) struct Host {
     wake_at: Time,
     clock_at: Time,
     disk: BTreeMap<StoreKey, Record>,
+    backup: Option<BTreeMap<StoreKey, Record>>,
     /// Writes under way, oldest first, with the time when each is durable. `None` removes the record.
     writes: VecDeque<(Time, StoreKey, Option<Record>)>,
 }
@@ -83,6 +84,7 @@ impl Host {
             wake_at: Time::NEVER,
             clock_at: Time::ZERO,
             disk: BTreeMap::new(),
+            backup: None,
             writes: VecDeque::new(),
         }
     }
@@ -91,7 +93,11 @@ impl Host {
         *self.keys.public()
     }
 
-    fn has_stored(&self, payload: &[u8]) -> bool {
+    pub(super) const fn is_up(&self) -> bool {
+        self.engine.is_some()
+    }
+
+    pub(super) fn has_stored(&self, payload: &[u8]) -> bool {
         self.disk
             .values()
             .any(|(_, record)| record.ends_with(payload))
@@ -162,7 +168,24 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
         // Restored records may have filled the engine's outputs.
         self.drain(node);
         self.ask(node, request::Invite::new(), Asked::Surely)?;
+        self.note_started(node);
         self.serve_again(node)
+    }
+
+    pub(super) fn back_up(&mut self, node: u32) {
+        let host = &mut self.hosts[node as usize];
+        host.backup = Some(host.disk.clone());
+    }
+
+    pub(super) fn roll_back(&mut self, node: u32) -> Result<(), String> {
+        let backup = self.hosts[node as usize]
+            .backup
+            .clone()
+            .ok_or_else(|| format!("node {node} has no backup"))?;
+        self.stop(node, false)?;
+        self.hosts[node as usize].disk = backup;
+        self.note_rolled_back(node);
+        self.start(node, false, false)
     }
 
     pub(super) fn stop(&mut self, node: u32, finish_writes: bool) -> Result<(), String> {
@@ -177,6 +200,8 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
         } else {
             self.lose_unsynced_writes(node);
         }
+        self.note_stopped(node, !finish_writes);
+        self.end_subscription(node);
         self.apps.asked.retain(|(asker, _), _| *asker != node);
         Ok(())
     }
@@ -298,9 +323,19 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
                 result: Ok(Reply::Invite(made)),
                 ..
             } => host.invite = made.invite,
-            output @ (Output::Reply { .. } | Output::Event(Event::Transfer { .. })) => {
-                self.later(Span(0), node, Task::Output(output))
+            Output::Reply { id, result, .. }
+                if matches!(self.apps.asked.get(&(node, id)), Some(Asked::Now)) =>
+            {
+                self.apps.asked.remove(&(node, id));
+                self.apps.answer = Some(result);
             }
+            output @ (Output::Reply { .. }
+            | Output::Event(
+                Event::Transfer { .. }
+                | Event::Group { .. }
+                | Event::Post { .. }
+                | Event::Proven { .. },
+            )) => self.later(Span(0), node, Task::Output(output)),
             output @ Output::File(_) => self.later(WRITE_TIME, node, Task::Output(output)),
             Output::Store {
                 key,

@@ -176,6 +176,8 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
                 self.check(node, Err((Invariant::NoLivelock, what)));
             }
         }
+        self.sample_group();
+        self.sample_topic();
         self.conclude(outcome);
     }
 
@@ -278,6 +280,8 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
                     );
                 }
             }
+            Action::BackUp { node } => self.back_up(node),
+            Action::RollBack { node } => self.roll_back(node)?,
             Action::Cut { node, peer } => self.cut.extend([(node, peer), (peer, node)]),
             Action::Send {
                 from,

@@ -1,5 +1,6 @@
 //! Scenarios: the file format, a builder, and their expansion into external events.
 
+mod action;
 mod behaviour;
 mod builder;
 mod churn;
@@ -27,6 +28,7 @@ mod valid;
 #[cfg(test)]
 pub(crate) mod tests;
 
+pub use action::Action;
 pub use behaviour::Behaviour;
 pub use builder::Builder;
 pub use deed::{Deed, External};
@@ -37,5 +39,5 @@ pub use files::Files;
 pub use line::{LineError, read_externals};
 pub use model::Scenario;
 pub use parse::parse;
-pub use plan::{Action, EngineOptions, Event, Plan};
+pub use plan::{EngineOptions, Event, Plan};
 pub use readers::{Contact, Matrix, Point, UpDown, Write};

@@ -302,7 +302,7 @@ pub(crate) fn is_open_metric(name: &str) -> bool {
 }
 
 /// What the applications of whole engines measure. A metric is one of these, a dot, and a statistic.
-const SERIES: [(&str, Measure); 8] = [
+const SERIES: [(&str, Measure); 14] = [
     ("file_time", Measure::Seconds),
     ("file_speed", Measure::Number),
     ("file_repeated", Measure::Number),
@@ -311,8 +311,14 @@ const SERIES: [(&str, Measure); 8] = [
     ("call_replied", Measure::Ratio),
     ("call_refused", Measure::Ratio),
     ("find_time", Measure::Seconds),
+    ("post_reached", Measure::Ratio),
+    ("post_time", Measure::Seconds),
+    ("post_proof_time", Measure::Seconds),
+    ("publication_time", Measure::Seconds),
+    ("publication_time_to_all", Measure::Seconds),
+    ("publication_copies", Measure::Number),
 ];
-pub(crate) const STATISTICS: [&str; 5] = ["min", "mean", "p50", "p99", "max"];
+pub(crate) const STATISTICS: [&str; 6] = ["min", "mean", "p50", "p99", "p999", "max"];
 
 /// The series, the statistic and the unit of such a metric.
 pub(crate) fn sampled(metric: &str) -> Option<(&str, &str, Measure)> {

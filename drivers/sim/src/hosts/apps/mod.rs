@@ -2,8 +2,10 @@
 
 mod calls;
 mod files;
+mod group;
 mod names;
 mod samples;
+mod topic;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,6 +14,7 @@ use tom_engine::{Output, Port};
 
 use super::{Due, Hosts};
 use crate::check::Invariant;
+use crate::draw::mix;
 use crate::engine::Queue;
 use crate::scenario::Action;
 use crate::time::Span;
@@ -24,6 +27,9 @@ pub(super) enum Task {
     /// It may find its node down.
     Act(Action),
     Find(u32),
+    Subscribe,
+    /// The mean times up and down, and whether this is the first turn.
+    ComeOrGo(Span, Span, bool),
 }
 
 /// Why a request was made.
@@ -32,6 +38,8 @@ pub(super) enum Asked {
     /// The run fails if it does.
     Surely,
     Perhaps,
+    /// Its answer is taken at once.
+    Now,
     Accept(u32),
     Call(usize),
     Grant(usize),
@@ -50,6 +58,10 @@ pub(super) struct Apps {
     files: files::Files,
     /// The provider of each name.
     names: Vec<u32>,
+    group: group::Group,
+    topic: topic::Topic,
+    pub(super) answer: Option<Result<Reply, RequestError>>,
+    draws: u64,
     pub(super) samples: Samples,
 }
 
@@ -95,6 +107,21 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
         Ok(())
     }
 
+    /// For a request that is answered at once.
+    fn query(&mut self, node: u32, request: impl Into<Request>) -> Result<Reply, String> {
+        self.ask(node, request, Asked::Now)?;
+        self.apps
+            .answer
+            .take()
+            .ok_or("no answer has come")?
+            .map_err(|error| error.to_string())
+    }
+
+    fn draw(&mut self, bound: u64) -> u64 {
+        self.apps.draws += 1;
+        mix(mix(self.setup.seed) ^ self.apps.draws) % bound.max(1)
+    }
+
     pub(super) fn do_task(&mut self, number: u32) {
         let Some((node, start, task)) = self.apps.tasks.remove(&number) else {
             return;
@@ -103,12 +130,18 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
         let result = match task {
             Task::Act(action) => self.act(action).or(Ok(())),
             Task::Find(name) => self.find(node, name).or(Ok(())),
-            Task::Output(_) | Task::Ask(..) if !runs => Ok(()),
+            Task::ComeOrGo(up, down, is_first) => self.come_or_go(node, up, down, is_first),
+            Task::Output(_) | Task::Ask(..) | Task::Subscribe if !runs => Ok(()),
+            Task::Subscribe => self.subscribe(node),
             Task::Ask(request, why) => self.ask(node, request, why),
             Task::Output(Output::Reply { id, result, .. }) => self.on_reply(node, id, result),
             Task::Output(Output::File(job)) => self.do_file_job(node, job),
             Task::Output(Output::Event(Event::Transfer { .. })) => {
                 self.ask(node, request::Transfers::new(), Asked::Surely)
+            }
+            Task::Output(Output::Event(event)) => {
+                self.on_group_event(node, event);
+                Ok(())
             }
             Task::Output(_) => Ok(()),
         };
@@ -136,6 +169,7 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
             (Some(Asked::Find(name, sample)), Ok(Reply::Providers(found))) => {
                 self.on_found(name, sample, &found)
             }
+            (_, Ok(Reply::Publications(page))) => self.on_publications(node, &page)?,
             (_, Ok(Reply::Transfers(transfers))) => self.on_transfers(node, transfers)?,
             (Some(Asked::Perhaps | Asked::Grant(_)), _) | (_, Ok(_)) => {}
             (_, Err(error)) => return Err(error.to_string()),
@@ -203,7 +237,12 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
             Action::SendFile { from, to, size } => self.send_file(from, to, size),
             Action::OfferNames { count } => self.offer_names(count),
             Action::FindNames { count, over } => self.find_names(count, over),
-            _ => self.act_on_calls(action),
+            Action::Subscribe { people, over } => {
+                self.subscribe_all(people, over);
+                Ok(())
+            }
+            Action::Publish { from, size } => self.publish(from, size),
+            _ => self.act_on_group(action),
         }
     }
 }

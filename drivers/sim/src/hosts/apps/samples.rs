@@ -51,6 +51,7 @@ impl Samples {
             "min" => quantile(values, 0.0),
             "p50" => quantile(values, 0.5),
             "p99" => quantile(values, 0.99),
+            "p999" => quantile(values, 0.999),
             "max" => quantile(values, 1.0),
             _ => Some(values.clone().sum::<f64>() / values.count() as f64)
                 .filter(|mean| !mean.is_nan()),

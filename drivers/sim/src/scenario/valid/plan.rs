@@ -86,6 +86,8 @@ fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
         Action::Start { node, .. }
         | Action::Stop { node }
         | Action::Crash { node }
+        | Action::BackUp { node }
+        | Action::RollBack { node }
         | Action::Turn { node, .. }
         | Action::Restart { node, .. } => exists("node", node),
         Action::Restore { every, .. } => ensure(
@@ -102,7 +104,27 @@ fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
         Action::OfferNames { count } | Action::FindNames { count, .. } => {
             in_range(key("count"), count, 1..=MAX_TIMES)
         }
-        Action::JoinAll { .. }
+        Action::Group {
+            people, invited, ..
+        } => in_range(
+            key("invited"),
+            invited.unwrap_or(0),
+            0..=people.saturating_sub(1),
+        ),
+        Action::Post { size, .. } | Action::Publish { size, .. } => {
+            in_range(key("size"), size, 0..=16_384)
+        }
+        Action::ComeAndGo { up, down } => {
+            in_range(key("up"), up.min(down).as_secs(), 1..=31_536_000)
+        }
+        Action::Invite { .. }
+        | Action::Remove { .. }
+        | Action::Admin { .. }
+        | Action::CrashKeeper { .. }
+        | Action::Stir {}
+        | Action::ExpectGroup {}
+        | Action::Subscribe { .. }
+        | Action::JoinAll { .. }
         | Action::OpenPort { .. }
         | Action::Block { .. }
         | Action::Unblock { .. }
