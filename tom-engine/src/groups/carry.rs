@@ -1,6 +1,5 @@
 //! Brings posts to those who lack them, and receipts to their authors. Spec: groups, "Carrying".
 
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use tom_core::identity::{Keys, PublicKey};
@@ -10,20 +9,13 @@ use super::held::{Bits, Held, Plan};
 use super::posts::TURN;
 use super::{Group, HOUR, State};
 use crate::Engine;
-use crate::api::{Event, Hex};
-use crate::wire::Reader;
-use crate::wire::group::{DIRECT, Frame, HUB, READER, Receipt, SHADOW, receipt};
+use crate::wire::group::{DIRECT, Frame, HUB, READER, SHADOW};
 use crate::wire::roster::ShortId;
 
 /// So many receipts fit a message that every relay carries.
-const RECEIPTS_IN_FRAME: usize = 56;
+pub(super) const RECEIPTS_IN_FRAME: usize = 56;
 const MAX_HUBS: u8 = 3;
 const FIRST_OFFER: Span = Span::from_secs(10);
-/// A keeper collects receipts for so long: while it is the hub of a new post, and later.
-const COLLECT: [Span; 2] = [Span::from_millis(200), Span::from_secs(2)];
-/// A post that was asked for is not asked for again for so long.
-const WANTED_FOR: Span = Span::from_secs(3);
-const MAX_WANTED: usize = 2_048;
 const LOOK_AGAIN: Span = Span::from_millis(100);
 
 /// What a node knows of another member's presence.
@@ -33,13 +25,13 @@ pub(super) struct Peer {
     offer_at: Option<Instant>,
     /// The offers since it was last heard.
     unanswered: u32,
-    is_silent: bool,
+    pub(super) is_silent: bool,
     /// The last offer could not name all.
-    is_owed_more: bool,
+    pub(super) is_owed_more: bool,
 }
 
 impl Peer {
-    fn offer_by(&mut self, at: Instant) {
+    pub(super) fn offer_by(&mut self, at: Instant) {
         self.offer_at = Some(self.offer_at.map_or(at, |known| known.min(at)));
     }
 
@@ -56,21 +48,6 @@ impl Peer {
             offer_at: Some(now),
             ..Self::default()
         }
-    }
-}
-
-/// Receipts that are still to be sent, by their recipient and whether they go live.
-#[derive(Debug, Default)]
-pub(super) struct Receipts {
-    all: BTreeMap<(PublicKey, bool), Vec<Receipt>>,
-    /// When those go that are not live.
-    report_at: Option<Instant>,
-    wanted: BTreeMap<ShortId, Instant>,
-}
-
-impl Receipts {
-    fn report_by(&mut self, at: Instant) {
-        self.report_at = Some(self.report_at.map_or(at, |known| known.min(at)));
     }
 }
 
@@ -174,143 +151,6 @@ impl<K: Keys> Engine<K> {
             until: self.now.plus(TURN),
         };
         Some(())
-    }
-
-    /// Spec GRP-18.
-    pub(super) fn prove(
-        &mut self,
-        group: &mut Group,
-        id: &ShortId,
-        to: PublicKey,
-        is_live: bool,
-    ) -> Option<()> {
-        let held = group
-            .posts
-            .all
-            .get_mut(id)
-            .filter(|held| !held.is_own() && held.to.number_of(&to).is_some())?;
-        if !held.is_durable && !planted!(proves_before_storing) {
-            held.receipt_for.get_or_insert((to, is_live));
-            return None;
-        }
-        let proof = receipt(
-            self.node.keys(),
-            &held.key(held.author),
-            &held.hash,
-            &self.address(),
-        )?;
-        let bytes = [&id[..], &(held.own as u16).to_le_bytes(), &proof].concat();
-        group
-            .outgoing
-            .all
-            .entry((to, is_live))
-            .or_default()
-            .push(bytes.try_into().ok()?);
-        (!is_live).then(|| group.outgoing.report_by(self.now.plus(COLLECT[0])))
-    }
-
-    pub(super) fn on_receipts(
-        &mut self,
-        group: &mut Group,
-        from: PublicKey,
-        receipts: &[Receipt],
-    ) -> Option<()> {
-        let mut proven = BTreeMap::<ShortId, Vec<_>>::new();
-        for bytes in receipts {
-            if let Some((id, member)) = self.on_receipt(group, from, bytes) {
-                proven.entry(id).or_default().push(member.into());
-            }
-        }
-        for (id, members) in proven {
-            self.emit(Event::Proven {
-                group: Hex(group.id.into()),
-                id: Hex(id.into()),
-                members,
-            });
-        }
-        Some(())
-    }
-
-    /// Returns what it proves about one of the application's posts. Spec GRP-15, GRP-19.
-    fn on_receipt(
-        &mut self,
-        group: &mut Group,
-        from: PublicKey,
-        bytes: &Receipt,
-    ) -> Option<(ShortId, PublicKey)> {
-        let (now, mut r) = (self.now, Reader(bytes));
-        let (id, number, proof) = (
-            r.array()?,
-            usize::from(u16::from_le_bytes(r.array()?)),
-            r.array()?,
-        );
-        let held = group
-            .posts
-            .all
-            .get_mut(&id)
-            .filter(|held| held.owed.has(number))?;
-        let (member, is_hub) = (held.key(number), !held.standbys.is_empty());
-        if held.is_own() {
-            (receipt(self.node.keys(), &member, &held.hash, &member) == Some(proof)
-                || planted!(trusts_the_hub))
-            .then_some(())?;
-        } else {
-            (member == from).then_some(())?;
-            group
-                .outgoing
-                .all
-                .entry((held.key(held.author), false))
-                .or_default()
-                .push(*bytes);
-        }
-        held.owed.set(number, false);
-        held.queue.set(number, false);
-        if matches!(held.plan, Plan::HandOver { hub, .. } if hub == number) {
-            held.plan = Plan::StandBy(now.plus(if planted!(author_stops) {
-                super::DAY
-            } else {
-                TURN.times(3)
-            }));
-        }
-        group.posts.unsaved.insert(id);
-        group
-            .outgoing
-            .report_by(now.plus(COLLECT[usize::from(!is_hub)]));
-        if let Some(peer) = group.peers.get_mut(&member) {
-            peer.is_silent = false;
-            if member == from && core::mem::take(&mut peer.is_owed_more) {
-                peer.offer_by(now.plus(COLLECT[0]));
-            }
-        }
-        (held.is_own() && held.post()?.kind != crate::wire::group::ENTRIES).then_some((id, member))
-    }
-
-    /// Spec GRP-11.
-    pub(super) fn on_have(
-        &mut self,
-        group: &mut Group,
-        from: PublicKey,
-        prove: bool,
-        ids: &[ShortId],
-    ) -> Option<()> {
-        let (now, mut lacking) = (self.now, Vec::new());
-        group.outgoing.wanted.retain(|_, until| *until > now);
-        for id in ids {
-            let wanted = &mut group.outgoing.wanted;
-            if group.posts.all.contains_key(id) {
-                prove.then(|| self.prove(group, id, from, true));
-            } else if wanted.len() >= MAX_WANTED
-                || wanted.insert(*id, now.plus(WANTED_FOR)).is_none()
-            {
-                lacking.push(*id);
-            }
-        }
-        if !prove {
-            group
-                .catching_up
-                .note_answer(now, from, !lacking.is_empty());
-        }
-        (!lacking.is_empty()).then(|| self.tell_live(&group.id, from, &Frame::Want(&lacking)))
     }
 
     pub(super) fn carry(&mut self, group: &mut Group) {
@@ -437,46 +277,5 @@ impl<K: Keys> Engine<K> {
             },
         );
         Some(())
-    }
-
-    fn send_receipts(&mut self, group: &mut Group) {
-        let reports = group.is_due(self.now, group.outgoing.report_at);
-        for ((to, is_live), receipts) in group
-            .outgoing
-            .all
-            .extract_if(.., |(_, is_live), _| *is_live || reports)
-        {
-            for frame in receipts.chunks(RECEIPTS_IN_FRAME).map(Frame::Receipts) {
-                if is_live {
-                    self.tell_live(&group.id, to, &frame);
-                } else {
-                    let _its_author_asks_again = self.tell(&group.id, to, &frame);
-                }
-            }
-        }
-        if !reports {
-            return;
-        }
-        group.outgoing.report_at = None;
-        for id in core::mem::take(&mut group.posts.unsaved) {
-            let Some(held) = group.posts.all.get(&id) else {
-                continue;
-            };
-            self.store_owed(&group.id, held);
-            for standby in held
-                .standbys
-                .iter()
-                .filter(|standby| !held.owed.has(**standby))
-            {
-                self.tell_live(
-                    &group.id,
-                    held.key(*standby),
-                    &Frame::Owed {
-                        post: id,
-                        bits: &held.owed.0,
-                    },
-                );
-            }
-        }
     }
 }

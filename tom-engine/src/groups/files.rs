@@ -21,7 +21,7 @@ const MAX_SERVED: (usize, usize) = (8, 2);
 const ASK_NEXT: Span = Span::from_secs(3);
 const STALLED: Span = Span::from_secs(30);
 /// After it has asked the last member, it waits so long for one that is still hashing.
-const LAST_WAIT: Span = Span::from_secs(120);
+const LAST_WAIT: Span = Span::from_secs(60);
 
 /// A file that is being hashed for a post.
 #[derive(Debug)]

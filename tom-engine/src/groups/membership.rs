@@ -6,39 +6,18 @@ use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span, UnixTime};
 
 use super::carry::Peer;
-use super::held::oldest_of_heaviest;
 use super::{DAY, Group, HOUR, State};
 use crate::Engine;
 use crate::api::{Event, Hex, RequestError};
 use crate::wire::group::{ENTRIES, Frame};
-use crate::wire::prefix;
-use crate::wire::roster::{
-    COMPUTER, Change, Charter, ENTRY_LEN, EntryBytes, Log, Member, ON_RADIO, SERVER, ShortId,
-};
+use crate::wire::roster::{COMPUTER, Change, ENTRY_LEN, EntryBytes, Log, Member, ON_RADIO, SERVER};
 
-const MAX_INVITATIONS: usize = 32;
-const MAX_OF_INVITER: usize = 4;
 const MAX_ENTRIES: usize = 4_096;
 const SEAL_AFTER: Span = Span::from_secs(7 * 24 * 3_600);
 /// A node that has left asks to be removed for so long.
 const LEAVING_FOR: Span = Span::from_secs(30 * 24 * 3_600);
 /// Announcements are so far apart for each member, so that a crowd that joins costs few.
 const ANNOUNCE_PAUSE: Span = Span::from_millis(20);
-
-/// One that this node has got.
-#[derive(Clone, Debug)]
-pub(super) struct Invitation {
-    pub(super) charter: Charter,
-    pub(super) inviter: PublicKey,
-    pub(super) stay: u32,
-    pub(super) until: UnixTime,
-}
-
-impl Invitation {
-    pub(super) fn group(&self) -> ShortId {
-        prefix(&self.charter.hash())
-    }
-}
 
 #[derive(Debug, Default)]
 pub(super) struct Duties {
@@ -158,109 +137,6 @@ impl<K: Keys> Engine<K> {
         }
         group.is_changed = true;
         Ok(())
-    }
-
-    pub(super) fn on_invitation(
-        &mut self,
-        inviter: PublicKey,
-        stay: u32,
-        charter: Charter,
-    ) -> Option<()> {
-        let invitation = Invitation {
-            charter,
-            inviter,
-            stay,
-            until: self.time().plus(DAY),
-        };
-        let id = invitation.group();
-        let is_needless = |group: &Group| {
-            group.roster.charter != invitation.charter
-                || group.part.consent >= stay && group.state != State::Left
-        };
-        (!self.groups.all.get(&id).is_some_and(is_needless)).then_some(())?;
-        self.drop_invitations(|old| old.group() == id && old.inviter == inviter);
-        let mut inviters: Vec<_> = self
-            .groups
-            .invitations
-            .iter()
-            .map(|old| old.inviter)
-            .collect();
-        inviters.push(inviter);
-        let evicted = if inviters.iter().filter(|other| **other == inviter).count() > MAX_OF_INVITER
-        {
-            inviters.iter().position(|other| *other == inviter)
-        } else {
-            (inviters.len() > MAX_INVITATIONS).then(|| oldest_of_heaviest(&inviters))
-        };
-        if let Some(old) = evicted.map(|at| self.groups.invitations.remove(at)) {
-            self.unstore_invitation(&old);
-        }
-        self.store_invitation(&invitation);
-        self.groups.invitations.push(invitation);
-        self.emit(Event::Group {
-            group: Hex(id.into()),
-            state: State::Invited,
-        });
-        Some(())
-    }
-
-    /// Takes out those chosen. Those that have expired go too.
-    pub(super) fn drop_invitations(
-        &mut self,
-        is_chosen: impl Fn(&Invitation) -> bool,
-    ) -> Vec<Invitation> {
-        let time = self.time();
-        let mut dropped: Vec<_> = self
-            .groups
-            .invitations
-            .extract_if(.., |old| old.until <= time || is_chosen(old))
-            .collect();
-        dropped.iter().for_each(|old| self.unstore_invitation(old));
-        dropped.retain(|old| old.until > time);
-        dropped
-    }
-
-    fn take_invited(&mut self, group: &mut Group, key: &PublicKey, stay: u32) -> Option<()> {
-        group
-            .invited
-            .get(key)
-            .filter(|(invited, _)| *invited == stay)?;
-        group.invited.remove(key);
-        self.unstore_invited(&group.id, key);
-        Some(())
-    }
-
-    /// Spec GRP-5.
-    pub(super) fn on_acceptance(
-        &mut self,
-        group: &mut Group,
-        key: PublicKey,
-        mut stay: u32,
-        class: u8,
-    ) -> Option<()> {
-        self.take_invited(group, &key, stay)?;
-        if planted!(stay_fixed_late) {
-            stay = group.roster.removed_stay(&key) + 1;
-        }
-        (stay > group.roster.removed_stay(&key)).then_some(())?;
-        group
-            .check_room((!group.is_member(&key)).into(), Some(class))
-            .ok()?;
-        self.sign(group, Change::Add { key, stay, class }).ok()
-    }
-
-    pub(super) fn on_refusal(
-        &mut self,
-        group: &mut Group,
-        key: PublicKey,
-        stay: u32,
-    ) -> Option<()> {
-        self.take_invited(group, &key, stay)?;
-        self.emit(Event::Declined {
-            group: Hex(group.id.into()),
-            by: key.into(),
-        });
-        Some(())
     }
 
     /// Spec GRP-6.

@@ -3,9 +3,12 @@
 mod carry;
 mod files;
 mod held;
+mod invitations;
 mod membership;
 mod posts;
+mod receipts;
 mod record;
+mod replies;
 mod requests;
 mod sync;
 
@@ -25,7 +28,7 @@ use crate::wire::prefix;
 use crate::wire::roster::{COMPUTER, Charter, Member, ON_RADIO, PHONE, Roster, SERVER, ShortId};
 use crate::{Engine, Output};
 use held::Posts;
-use membership::Invitation;
+use invitations::Invitation;
 
 const MAX_GROUPS: usize = 64;
 const DAY: Span = Span::from_secs(24 * 3_600);
@@ -86,7 +89,7 @@ struct Group {
     catching_up: sync::CatchingUp,
     posts: Posts,
     peers: BTreeMap<PublicKey, carry::Peer>,
-    outgoing: carry::Receipts,
+    outgoing: receipts::Receipts,
     /// The requests that wait for a post, each with the last place that it has had.
     readers: Vec<(RequestId, u64)>,
     wake_at: Instant,
@@ -111,7 +114,7 @@ impl Group {
             catching_up: sync::CatchingUp::default(),
             posts: Posts::default(),
             peers: BTreeMap::new(),
-            outgoing: carry::Receipts::default(),
+            outgoing: receipts::Receipts::default(),
             readers: Vec::new(),
             wake_at: Instant::ZERO,
         }

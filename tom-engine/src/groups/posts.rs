@@ -2,15 +2,13 @@
 
 use alloc::{format, vec::Vec};
 
-use tom_core::api::Outgoing;
 use tom_core::identity::{Keys, PublicKey, Signature};
 use tom_core::time::Span;
-use tom_core::wire::port::PortHeader;
 
 use super::held::{Bits, Held, Plan};
 use super::{Group, State, record};
 use crate::api::{Event, Hex, RequestError};
-use crate::ports::{Port, kind};
+use crate::ports::kind;
 use crate::wire::group::{
     CANDIDATE, DIRECT, ENTRIES, Frame, HUB, MAX_BODY, POST_LABEL, Post, SHADOW,
 };
@@ -120,33 +118,36 @@ impl<K: Keys> Engine<K> {
             .ok_or(RequestError::NoRoomForPosts)?;
         group.part.number = number;
         self.store_group(group);
-        if signature.is_some() {
-            self.hand_to_hub(group, &id, 0);
-            return Ok(id);
+        match signature {
+            Some(_) => _ = self.hand_to_hub(group, &id, 0),
+            None => self.send_to_each(group, id, post),
         }
-        let mut bytes = Vec::new();
-        Frame::Post {
-            role: DIRECT,
-            signature,
-            post,
-        }
-        .write(&group.id, &mut bytes);
+        Ok(id)
+    }
+
+    /// Spec GRP-12.
+    fn send_to_each(&mut self, group: &mut Group, id: ShortId, post: Post<'_>) {
+        let (own, frame) = (
+            self.address(),
+            Frame::Post {
+                role: DIRECT,
+                signature: None,
+                post,
+            },
+        );
         for member in group
             .current
             .members
             .iter()
             .filter(|member| member.key != own)
         {
-            let header = PortHeader::new(Port::GROUPS.0, self.quiet_flag(&member.key));
-            let _offered_later = self.accept_message(header, Outgoing::new(member.key, &bytes));
+            let _offered_later = self.tell(&group.id, member.key, &frame);
         }
         group
             .posts
             .all
-            .get_mut(&id)
-            .into_iter()
-            .for_each(|held| held.plan = Plan::StandBy(self.now.plus(TURN.times(3))));
-        Ok(id)
+            .entry(id)
+            .and_modify(|held| held.plan = Plan::StandBy(self.now.plus(TURN.times(3))));
     }
 
     /// `None`: there is no room, or it is held already.
@@ -282,7 +283,12 @@ impl<K: Keys> Engine<K> {
                 Some(post) if group.state != State::Joining && group.roster.knows(post.view) => {
                     _ = self.on_post(group, copy, &post)
                 }
-                Some(_) => group.posts.held_back.push_back((copy, bytes)),
+                Some(post) => {
+                    group.wake(self.now.plus(Span::from_secs(
+                        u64::from(post.expiry) - self.time().as_secs(),
+                    )));
+                    group.posts.held_back.push_back((copy, bytes));
+                }
                 None => {}
             }
         }

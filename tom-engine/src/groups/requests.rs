@@ -6,151 +6,15 @@ use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey};
 
 use super::held::Held;
-use super::{DAY, Group, MAX_GROUPS, Part, State, short_id};
+use super::{Group, MAX_GROUPS, Part, State, short_id};
 use crate::Engine;
-use crate::api::{
-    Hex, MemberRole as Role, Reply, Request, RequestError, RequestId, reply, request,
-};
-use crate::wire::group::{BYTES, ENTRIES, FILE, Frame};
-use crate::wire::notice::Notice;
-use crate::wire::roster::{Change, Charter, ShortId};
+use crate::api::{Hex, Reply, Request, RequestError, RequestId, reply, request};
+use crate::wire::group::{BYTES, ENTRIES};
+use crate::wire::roster::{Change, Charter};
 
 const MAX_OPEN_LOGS: usize = 16;
 const MAX_READERS: usize = 64;
-/// One reply has posts up to this many bytes, counting 256 more for each.
-const PAGE: usize = 100_000;
-
 type Answer = Result<Option<Reply>, RequestError>;
-
-impl Group {
-    fn describe(&self, own: &PublicKey) -> reply::Group {
-        let keepers = self
-            .present(&self.current)
-            .take(if self.has_hub(own) { 3 } else { 0 });
-        reply::Group {
-            group: Hex(self.id.into()),
-            name: self.roster.charter.name.clone(),
-            owner: self.roster.charter.owner.into(),
-            state: self.state,
-            inviter: (self.part.inviter != *own).then(|| self.part.inviter.into()),
-            members: self.current.members.len() as u32,
-            keepers: keepers
-                .map(|number| self.current.members[number].key.into())
-                .collect(),
-        }
-    }
-
-    fn list_members(&self) -> Vec<reply::Member> {
-        let role = |key, is_admin| {
-            if key == self.roster.charter.owner {
-                Role::Owner
-            } else if is_admin {
-                Role::Admin
-            } else {
-                Role::Member
-            }
-        };
-        let members = self
-            .current
-            .members
-            .iter()
-            .map(|member| (member.key, role(member.key, member.is_admin)));
-        let invited = self
-            .invited
-            .keys()
-            .filter(|key| !self.is_member(key))
-            .map(|key| (*key, Role::Invited));
-        members
-            .chain(invited)
-            .map(|(key, role)| reply::Member {
-                address: key.into(),
-                role,
-            })
-            .collect()
-    }
-
-    pub(super) fn describe_post(&self, id: &ShortId) -> Option<reply::Post> {
-        let (held, mut file) = (self.posts.all.get(id)?, None);
-        let post = held.post().filter(|post| post.kind != ENTRIES)?;
-        if post.kind == FILE {
-            let Notice::Offer {
-                size,
-                manifest,
-                files,
-                name,
-                ..
-            } = Notice::parse(post.body)?
-            else {
-                return None;
-            };
-            file = Some(reply::PostedFile {
-                name: name.into(),
-                size: size - u64::from(manifest),
-                files,
-            });
-        }
-        Some(reply::Post {
-            id: Hex(id.into()),
-            author: held.key(held.author).into(),
-            number: post.number,
-            place: held.place,
-            order: Hex([post.clock.to_be_bytes(), *id].concat()),
-            expires: post.expiry,
-            hex: Hex(if file.is_some() { &[] } else { post.body }.into()),
-            file,
-            unproven: held.is_own().then(|| held.owed.iter().count() as u32),
-        })
-    }
-
-    /// It ends before a post that is not durable yet, so that a reader skips none.
-    fn page(&self, after: u64) -> Vec<reply::Post> {
-        let (mut later, mut size): (Vec<_>, _) = (
-            self.posts
-                .all
-                .values()
-                .filter(|held| held.place > after)
-                .collect(),
-            0,
-        );
-        later.sort_unstable_by_key(|held| held.place);
-        let posts = later
-            .into_iter()
-            .take_while(|held| held.is_durable)
-            .filter_map(|held| self.describe_post(&held.id()));
-        posts
-            .take_while(|post| {
-                size += post.hex.0.len() + 256;
-                size < PAGE
-            })
-            .collect()
-    }
-
-    pub(super) fn named_post(&self, id: &Hex) -> Result<&Held, RequestError> {
-        self.posts
-            .all
-            .get(&short_id(id)?)
-            .ok_or_else(|| RequestError::input("there is no such post; posts are kept for a day"))
-    }
-
-    fn proofs(&self, id: &Hex) -> Result<Vec<reply::Proof>, RequestError> {
-        let held = Some(self.named_post(id)?)
-            .filter(|held| held.is_own())
-            .ok_or_else(|| RequestError::input("only its author has the proofs of a post"))?;
-        let others = (0..held.to.members.len()).filter(|number| *number != held.own);
-        Ok(others
-            .map(|number| reply::Proof {
-                address: held.key(number).into(),
-                proven: !held.owed.has(number),
-            })
-            .collect())
-    }
-
-    fn open_logs_of(&self, key: &PublicKey) -> Vec<usize> {
-        (1..self.roster.logs.len())
-            .filter(|at| self.roster.logs[*at].signer == *key && !self.roster.logs[*at].is_closed)
-            .collect()
-    }
-}
 
 impl<K: Keys> Engine<K> {
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others are for topics")]
@@ -232,7 +96,7 @@ impl<K: Keys> Engine<K> {
     }
 
     /// A group that this node has left makes room.
-    fn add_group(
+    pub(super) fn add_group(
         &mut self,
         charter: Charter,
         consent: u32,
@@ -263,6 +127,12 @@ impl<K: Keys> Engine<K> {
         }
         let (id, part) = (new.id, new.part);
         let group = self.groups.all.entry(id).or_insert(new);
+        // A false invitation must not end a membership.
+        let part = if group.state == State::Member {
+            group.part
+        } else {
+            part
+        };
         (group.part, group.is_changed) = (
             Part {
                 number: group.part.number,
@@ -313,82 +183,6 @@ impl<K: Keys> Engine<K> {
             });
         }
         all
-    }
-
-    /// Spec GRP-5.
-    fn invite_member(&mut self, group: &mut Group, key: PublicKey) -> Result<(), RequestError> {
-        if group.own_log(&self.address()).is_none() {
-            return Err(RequestError::input(
-                "only the group's owner and its admins can invite",
-            ));
-        } else if group.is_member(&key) {
-            return Err(RequestError::input("that address is a member already"));
-        }
-        group.check_room(
-            group.invited.len() + usize::from(!group.invited.contains_key(&key)),
-            None,
-        )?;
-        // An acceptance may be under way for a day.
-        let invited = (
-            group
-                .roster
-                .removed_stay(&key)
-                .checked_add(1)
-                .ok_or(RequestError::RosterFull)?,
-            self.time().plus(DAY.times(3)),
-        );
-        self.tell(
-            &group.id,
-            key,
-            &Frame::Invite {
-                stay: invited.0,
-                charter: group.roster.charter.clone(),
-            },
-        )?;
-        self.store_invited(&group.id, &key, invited);
-        group.invited.insert(key, invited);
-        Ok(())
-    }
-
-    /// Every inviter gets an answer, since anybody who knows a charter can invite. Accepting twice changes nothing.
-    fn accept_invitation(&mut self, id: &ShortId) -> Result<reply::Group, RequestError> {
-        self.drop_invitations(|_| false);
-        let all: Vec<_> = self
-            .groups
-            .invitations
-            .iter()
-            .filter(|invitation| invitation.group() == *id)
-            .cloned()
-            .collect();
-        let Some(first) = all.iter().min_by_key(|invitation| invitation.stay) else {
-            let own = self.address();
-            let joined = self
-                .with_group(id, |_, group| group.describe(&own))
-                .filter(|group| group.state != State::Left);
-            return joined.ok_or_else(no_invitation);
-        };
-        let group = self.add_group(first.charter.clone(), first.stay, first.inviter)?;
-        for invitation in &all {
-            self.tell(
-                id,
-                invitation.inviter,
-                &Frame::Accept {
-                    stay: invitation.stay,
-                    class: self.class(),
-                },
-            )?;
-        }
-        self.drop_invitations(|invitation| invitation.group() == *id);
-        Ok(group)
-    }
-
-    fn decline_invitation(&mut self, id: &ShortId) -> Result<(), RequestError> {
-        let all = Some(self.drop_invitations(|invitation| invitation.group() == *id))
-            .filter(|all| !all.is_empty())
-            .ok_or_else(no_invitation)?;
-        all.iter().try_for_each(|invitation| {
-            self.tell(id, invitation.inviter, &Frame::Decline(invitation.stay))
-        })
     }
 
     /// It also withdraws an invitation, and any other admin's with the same stay.
@@ -485,8 +279,4 @@ impl<K: Keys> Engine<K> {
         self.store_group(group);
         Ok(())
     }
-}
-
-fn no_invitation() -> RequestError {
-    RequestError::input("there is no invitation to that group; one lasts a day")
 }

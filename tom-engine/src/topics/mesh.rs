@@ -152,9 +152,9 @@ impl<K: Keys> Engine<K> {
         }
     }
 
-    /// Spec TOP-3, TOP-5.
+    /// Spec TOP-5.
     pub(super) fn keep_mesh(&mut self, topic: &mut Subscription) {
-        let (now, own) = (self.now, self.address());
+        let now = self.now;
         topic
             .peers
             .retain(|key, peer| now < peer.heard.plus(DROP_AFTER) && !self.ports.is_blocked(key));
@@ -176,6 +176,12 @@ impl<K: Keys> Engine<K> {
                 self.tell_subscriber(&topic.id, key, &Frame::Join(self.proof_for(topic, &key)));
             }
         }
+        self.seek_peers(topic);
+    }
+
+    /// Spec TOP-3.
+    fn seek_peers(&mut self, topic: &mut Subscription) {
+        let (now, own) = (self.now, self.address());
         if topic.is_due(now, topic.search.began.plus(HOUR)) {
             topic.search = Search {
                 missing: 1,

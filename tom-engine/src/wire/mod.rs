@@ -3,6 +3,7 @@
 //! What a parser accepts is written as the same bytes again. `None` means that the bytes are to be ignored.
 
 pub mod directory;
+mod entry;
 pub mod grant;
 pub mod group;
 pub mod manifest;

@@ -138,7 +138,7 @@ fn calls_and_searches_under_way_have_a_limit() {
     assert_eq!(net.echo(1, call(b"x")).outcome, Outcome::Replied);
 }
 
-fn ring() -> Net {
+pub(super) fn ring() -> Net {
     let mut net = Net::new();
     for number in 1..=6 {
         net.start(number, open(), Config::default());

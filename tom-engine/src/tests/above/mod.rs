@@ -4,8 +4,11 @@ mod calls;
 mod disk;
 mod files;
 mod grants;
+mod groups;
 mod ports;
+mod rosters;
 mod streams;
+mod topics;
 
 use super::*;
 use crate::api::{Address, Hex, Outcome, reply, request};

@@ -228,12 +228,11 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
                 Span(self.draw(self.apps.group.hesitation.0)),
                 request::AcceptInvitation::new(self.group_id()),
             );
-            self.apps
-                .group
-                .truth
-                .person(node)
-                .accepted
-                .get_or_insert(self.now.plus(wait));
+            let (at, accepted) = (
+                self.now.plus(wait),
+                &mut self.apps.group.truth.person(node).accepted,
+            );
+            *accepted = Some(accepted.map_or(at, |earlier| earlier.min(at)));
             self.later(wait, node, Task::Ask(accept.into(), Asked::Perhaps));
         }
     }
@@ -303,10 +302,12 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
         let rosters: Vec<_> = (0..self.apps.group.people)
             .filter_map(|node| Some((node, self.roster_at(node)?)))
             .collect();
-        let (truth, (first, agreed)) = (
-            &self.apps.group.truth,
-            rosters.first().ok_or("no member runs")?,
-        );
+        let (first, agreed) = rosters.first().ok_or("no member runs")?;
+        self.apps
+            .group
+            .truth
+            .note_roster(|node| agreed.contains_key(&node));
+        let truth = &self.apps.group.truth;
         let expired = truth
             .posts
             .iter()

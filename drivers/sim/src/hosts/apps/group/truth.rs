@@ -11,6 +11,7 @@ use crate::time::{Span, Time};
 pub(super) const LIFE: Span = Span::from_secs(86_100);
 /// A node that runs for less has not returned.
 const VISIT: Span = Span::from_secs(60);
+const MAX_DIRECT: usize = 8;
 
 #[derive(Clone, Copy, Default)]
 pub(super) struct Copy {
@@ -36,6 +37,8 @@ pub(super) struct Person {
     pub(super) inviters: Vec<u32>,
     /// An admin that invited it has ceased to be one, perhaps before the owner knew of the addition.
     is_in_doubt: bool,
+    /// It is in doubt, and the roster has turned out to lack it.
+    is_void: bool,
     /// When anybody last removed it, or it left.
     pub(super) departed: Option<Time>,
     /// Who has ended its first stay, while that one has lost nothing and is a member itself.
@@ -71,10 +74,16 @@ impl Truth {
             .for_each(|person| person.is_in_doubt |= person.inviters.contains(&admin));
     }
 
+    pub(super) fn note_roster(&mut self, is_member: impl Fn(u32) -> bool) {
+        self.people
+            .iter_mut()
+            .for_each(|(node, person)| person.is_void |= person.is_in_doubt && !is_member(*node));
+    }
+
     /// Whether nothing has happened that may have ended its membership.
     pub(super) fn has_stayed(&self, node: u32) -> bool {
         self.people.get(&node).is_some_and(|person| {
-            person.departed.is_none() && person.rolled_back.is_none() && !person.is_in_doubt
+            person.departed.is_none() && person.rolled_back.is_none() && !person.is_void
         })
     }
 
@@ -126,11 +135,14 @@ impl Truth {
 
     /// The copies that had to arrive: the post was stored, and its addressee stayed a member and returned in time.
     pub(super) fn due<'a>(&'a self, post: &'a Post, end: Time) -> impl Iterator<Item = &'a Copy> {
-        let is_safe = post.copies[&post.author].read.is_some()
-            && self
-                .people
-                .get(&post.author)
-                .is_none_or(|author| author.rolled_back < Some(post.at));
+        // Only members carry, and only a signed post can come from another than its author.
+        let is_carried = self.has_stayed(post.author)
+            || post.copies.len() > MAX_DIRECT
+                && post
+                    .copies
+                    .iter()
+                    .any(|(node, copy)| copy.read.is_some() && self.has_stayed(*node));
+        let is_safe = post.copies[&post.author].read.is_some() && is_carried;
         let until = post.at.plus(LIFE).min(end);
         let is_due = move |node: &u32| {
             self.people.get(node).is_some_and(|person| {

@@ -1,0 +1,142 @@
+//! Spec: topics.
+
+use super::calls::ring;
+use super::*;
+
+impl Net {
+    fn subscribe(
+        &mut self,
+        numbers: impl IntoIterator<Item = u8>,
+        subscribe: &request::Subscribe,
+    ) -> Hex {
+        let ids: Vec<_> = numbers
+            .into_iter()
+            .map(|number| reply_of!(Subscription, self.call(number, subscribe.clone())).topic)
+            .collect();
+        self.run(20);
+        ids[0].clone()
+    }
+
+    fn publish(&mut self, from: u8, topic: &Hex, text: &str) {
+        self.ok(from, request::Publish::new(topic.clone(), Hex(text.into())));
+        self.run(2);
+    }
+
+    fn heard(&mut self, number: u8, topic: &Hex) -> Vec<String> {
+        let page = reply_of!(
+            Publications,
+            self.call(number, request::Publications::new(topic.clone()))
+        );
+        page.into_iter()
+            .map(|publication| String::from_utf8(publication.hex.0).unwrap())
+            .collect()
+    }
+
+    fn subscription(&mut self, number: u8) -> reply::Subscription {
+        reply_of!(
+            Subscriptions,
+            self.call(number, request::Subscriptions::new())
+        )
+        .remove(0)
+    }
+}
+
+fn news() -> request::Subscribe {
+    request::Subscribe::new("news".into())
+}
+
+#[test]
+fn each_subscriber_gets_a_publication_once_also_after_the_tree_has_lost_a_node() {
+    let mut net = ring();
+    let topic = net.subscribe(1..=5, &news());
+    net.publish(1, &topic, "one");
+    let copies = net.subscription(5).copies;
+    net.publish(1, &topic, "two");
+    assert_eq!(net.subscription(5).copies, copies + 1);
+    net.stop(1);
+    net.publish(2, &topic, "three");
+    (2..=5).for_each(|number| assert_eq!(net.heard(number, &topic), ["one", "two", "three"]));
+    net.ok(4, request::Unsubscribe::new(topic.clone()));
+    net.run(91);
+    assert_eq!(
+        (net.subscription(5).peers, net.heard(5, &topic).len()),
+        (2, 0)
+    );
+}
+
+#[test]
+fn what_is_published_before_the_first_peer_arrives_with_it() {
+    let mut net = ring();
+    let topic = net.subscribe([1], &news());
+    net.publish(1, &topic, "early");
+    net.subscribe([6], &news());
+    assert_eq!(net.heard(6, &topic), ["early"]);
+}
+
+#[test]
+fn an_owned_topic_takes_a_grant_and_a_private_one_its_secret() {
+    let mut net = ring();
+    let owned = net.subscribe(
+        1..=3,
+        &request::Subscribe::new(format!("news@{}", address(1))),
+    );
+    let publish = || request::Publish::new(owned.clone(), Hex(b"granted".into()));
+    let grant = reply_of!(
+        Granted,
+        net.call(1, request::Grant::new(address(2), "news".into()))
+    )
+    .grant;
+    net.refuses(2, publish(), "grant");
+    net.refuses(3, publish().grant(Some(grant.clone())), "grant");
+    net.ok(2, publish().grant(Some(grant)));
+    net.publish(1, &owned, "owner");
+    assert_eq!(net.heard(3, &owned).len(), 2);
+
+    let private = net.subscribe(4..=5, &news().secret(Some("word".into())));
+    let mut join = crate::ports::live_payload(crate::Port::TOPICS, 0, 0);
+    crate::wire::topic::Frame::Join([0; 16]).write(private.0.first_chunk().unwrap(), &mut join);
+    net.host(6).engine.send_loose(key(4), &join);
+    net.subscribe([6], &news().secret(Some("guess".into())));
+    assert_eq!([4, 6].map(|number| net.subscription(number).peers), [1, 0]);
+}
+
+#[test]
+fn a_subscriber_takes_twelve_peers_and_refers_the_rest() {
+    let mut net = star(10..40);
+    net.start(RELAY, Settings::default(), Config::default());
+    net.run(60);
+    let topic = (10..40)
+        .map(|number| net.subscribe([number], &news()))
+        .last()
+        .unwrap();
+    let peers: Vec<_> = (10..40)
+        .map(|number| net.subscription(number).peers)
+        .collect();
+    assert!(
+        peers.contains(&12) && peers.iter().all(|peers| (4..=12).contains(peers)),
+        "{peers:?}"
+    );
+    net.publish(39, &topic, "all");
+    (10..40).for_each(|number| assert_eq!(net.heard(number, &topic), ["all"]));
+}
+
+#[test]
+fn a_busy_publisher_has_a_share_of_the_room_and_topics_have_a_limit() {
+    let mut net = ring();
+    let topic = net.subscribe(1..=3, &news());
+    let is_refused = |net: &mut Net| {
+        net.run_while(Span::from_millis(100), |_| true);
+        net.call(
+            1,
+            request::Publish::new(topic.clone(), Hex(vec![b'x'; 16_384])),
+        )
+        .is_err()
+    };
+    assert!((230..260).contains(&(0..300).position(|_| is_refused(&mut net)).unwrap()));
+    net.run(5);
+    let before = net.subscription(3).received;
+    net.publish(2, &topic, "quiet");
+    assert_eq!(net.subscription(3).received, before + 1);
+    (0..64).for_each(|number| net.ok(6, request::Subscribe::new(format!("topic-{number}"))));
+    net.refuses(6, news(), "unsubscribe");
+}
