@@ -12,7 +12,7 @@ from tom.entropy import Stream
 from tom.envelope import DataBody, Envelope, RespBody, SealBody
 from tom.identity import Identity, address_of, check_pk, handle_of, pk_of_address, x_pk_of
 
-from . import above, fields, radio, ring, roles, traversal
+from . import above, fields, groups, radio, ring, roles, traversal
 
 Request = dict[str, Any]
 Fields = dict[str, Any]
@@ -278,6 +278,7 @@ _WHAT: dict[str, Callable[[Request], Fields]] = {
     "data": _data,
     "openData": _open_data,
     **above.WHAT,
+    **groups.WHAT,
 }
 
 

@@ -1,0 +1,1 @@
+"""The codecs, the roster and the hashes of the chapters "Groups" and "Topics"."""
