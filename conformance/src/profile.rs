@@ -137,15 +137,18 @@ pub enum Extension {
     Encounters,
     /// The codecs of ports, streams, services and files.
     Ports,
+    /// The codecs of groups and topics, and the roster.
+    Groups,
 }
 
 impl Extension {
-    pub(crate) const ALL: [Self; 5] = [
+    pub(crate) const ALL: [Self; 6] = [
         Self::Traversal,
         Self::Ring,
         Self::Roles,
         Self::Encounters,
         Self::Ports,
+        Self::Groups,
     ];
 
     /// Its name.
@@ -157,6 +160,7 @@ impl Extension {
             Self::Roles => "roles",
             Self::Encounters => "encounters",
             Self::Ports => "ports",
+            Self::Groups => "groups",
         }
     }
 
@@ -171,6 +175,7 @@ impl Extension {
             "bridge" => Some(Self::Ring),
             "accounts" | "presence" | "audits" => Some(Self::Roles),
             "streams" | "services" | "files" => Some(Self::Ports),
+            "topics" => Some(Self::Groups),
             chapter => Self::named(chapter),
         }
     }
@@ -206,7 +211,7 @@ impl FromStr for Selection {
             wanted: wanted.map_err(|why: String| {
                 why.replace(
                     "custody",
-                    "custody, traversal, ring, roles, encounters, ports",
+                    "custody, traversal, ring, roles, encounters, ports, groups",
                 )
             })?,
             extensions: names.split('+').filter_map(Extension::named).collect(),

@@ -22,6 +22,7 @@ mod envelope;
 mod forge;
 mod frames;
 mod gossip;
+mod groups;
 mod hand;
 mod keys;
 mod oneshot;
@@ -75,6 +76,7 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("radio", "the radio mesh", radio::cases),
     ("encounters", "encounters", encounters::cases),
     ("ports", "ports, streams, services and files", ports::cases),
+    ("groups", "groups and topics", groups::cases),
 ];
 
 /// Generates all vector files, each with its name.

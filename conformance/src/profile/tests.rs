@@ -50,3 +50,11 @@ fn ports_has_the_cases_of_four_chapters() {
     assert_eq!(both.extensions, [Extension::Ports].into());
     assert_eq!(both.wanted.addons, [Addon::Stream].into());
 }
+
+#[test]
+fn groups_has_the_cases_of_two_chapters() {
+    for chapter in ["groups", "topics"] {
+        let extension = Extension::of(&format!("{chapter}.md#frames"));
+        assert_eq!(extension, Some(Extension::Groups), "{chapter}");
+    }
+}

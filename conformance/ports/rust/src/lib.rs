@@ -113,8 +113,11 @@ impl Port {
 /// The profiles and add-ons that it claims.
 fn profiles() -> Vec<&'static str> {
     let of_core = "codec leaf relay full stream open custody traversal ring roles radio encounters";
-    let of_engine = cfg!(feature = "engine").then_some("ports");
-    of_core.split(' ').chain(of_engine).collect()
+    let of_engine = cfg!(feature = "engine").then_some(["ports", "groups"]);
+    of_core
+        .split(' ')
+        .chain(of_engine.into_iter().flatten())
+        .collect()
 }
 
 /// The name of the field that contains byte `at` of an envelope or datagram. `None` if the bytes

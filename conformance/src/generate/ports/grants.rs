@@ -228,9 +228,9 @@ fn forged(sheet: &mut Sheet, line: &Line) -> Result<()> {
 }
 
 /// Adds the order to the S of the last signature, which leaves its equation true.
-fn with_order_added(grant: &[u8]) -> Vec<u8> {
-    let (mut bytes, mut carry) = (grant.to_vec(), 0);
-    for (byte, more) in bytes[grant.len() - 32..].iter_mut().zip(ORDER) {
+pub(crate) fn with_order_added(signed: &[u8]) -> Vec<u8> {
+    let (mut bytes, mut carry) = (signed.to_vec(), 0);
+    for (byte, more) in bytes[signed.len() - 32..].iter_mut().zip(ORDER) {
         [*byte, carry] = (u16::from(*byte) + u16::from(more) + u16::from(carry)).to_le_bytes();
     }
     bytes

@@ -15,10 +15,12 @@ use super::frames::Layout;
 use super::sheet::Sheet;
 use crate::craft::*;
 
+pub(super) use grants::with_order_added;
+
 /// The neutral point: a key of small order.
-const WEAK_KEY: [u8; 32] = key_of(1);
+pub(super) const WEAK_KEY: [u8; 32] = key_of(1);
 /// No point of the curve has this y.
-const NO_POINT: [u8; 32] = key_of(2);
+pub(super) const NO_POINT: [u8; 32] = key_of(2);
 
 const fn key_of(y: u8) -> [u8; 32] {
     let mut key = [0; 32];
@@ -38,21 +40,26 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
 }
 
 /// Bytes that have these fields.
-fn good(sheet: &mut Sheet, comment: &str, flag: &str, (bytes, fields): Layout) -> Result<()> {
+pub(super) fn good(
+    sheet: &mut Sheet,
+    comment: &str,
+    flag: &str,
+    (bytes, fields): Layout,
+) -> Result<()> {
     sheet.valid(comment, flag, of(&bytes), fields)
 }
 
 /// Bytes that are ignored or refused. Each case has one fault, so that no other check hides it.
-fn bad(sheet: &mut Sheet, comment: &str, flag: &str, bytes: &[u8]) -> Result<()> {
+pub(super) fn bad(sheet: &mut Sheet, comment: &str, flag: &str, bytes: &[u8]) -> Result<()> {
     sheet.refused(comment, flag, of(bytes))
 }
 
-fn cut(sheet: &mut Sheet, name: &str, bytes: &[u8]) -> Result<()> {
+pub(super) fn cut(sheet: &mut Sheet, name: &str, bytes: &[u8]) -> Result<()> {
     let comment = format!("{name} without its last byte");
     bad(sheet, &comment, "Cut", &bytes[..bytes.len() - 1])
 }
 
-fn trailing(sheet: &mut Sheet, name: &str, bytes: &[u8]) -> Result<()> {
+pub(super) fn trailing(sheet: &mut Sheet, name: &str, bytes: &[u8]) -> Result<()> {
     let comment = format!("{name} and a byte more");
     bad(sheet, &comment, "Trailing", &cat![bytes, [0]])
 }

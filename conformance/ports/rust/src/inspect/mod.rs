@@ -12,10 +12,13 @@
 //! | `roles.rs` | accounts, presence and audits |
 //! | `encounters.rs` | the frames of encounters |
 //! | `ports.rs` | names, streams, grants, the directory and files; needs the feature `engine` |
+//! | `groups.rs` | rosters, posts and topics; needs it too |
 
 mod custody;
 mod encounters;
 mod gossip;
+#[cfg(feature = "engine")]
+mod groups;
 mod keys;
 mod oneshot;
 mod open;

@@ -23,7 +23,7 @@ pub(super) fn inspect(ask: Ask<'_>) -> Result<Value, Not> {
         "fileTree" => file_tree(ask),
         "fileGroup" => file_group(ask),
         "fileNotice" => read(file_notice),
-        _ => Err(unclear("what", "is nothing of the book's")),
+        _ => super::groups::inspect(ask),
     }
 }
 
