@@ -14,6 +14,7 @@ pub mod engine;
 pub mod file_notice;
 pub mod framing;
 pub mod grant;
+pub mod group_frame;
 pub mod invite;
 pub mod kiss;
 pub mod manifest;
@@ -21,10 +22,12 @@ pub mod node_sequence;
 pub mod noise_link;
 pub mod port_content;
 pub mod radio_mesh;
+pub mod roster;
 pub mod round_trip;
 pub mod scenario;
 pub mod session_windows;
 pub mod stream_frame;
+pub mod topic_frame;
 // Here and not in a folder of tests: the engines link no other test binary of this crate.
 #[cfg(test)]
 mod targets;
@@ -147,6 +150,24 @@ pub const TARGETS: &[Target] = &[
         run: file_notice::run,
         goal: "notices read",
         seeds: file_notice::seeds,
+    },
+    Target {
+        name: "group_frame",
+        run: group_frame::run,
+        goal: "frames read and entries taken",
+        seeds: group_frame::seeds,
+    },
+    Target {
+        name: "roster",
+        run: roster::run,
+        goal: "entries taken",
+        seeds: roster::seeds,
+    },
+    Target {
+        name: "topic_frame",
+        run: topic_frame::run,
+        goal: "frames read",
+        seeds: topic_frame::seeds,
     },
 ];
 

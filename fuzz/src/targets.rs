@@ -31,5 +31,8 @@ targets!(
     grant,
     directory_frame,
     manifest,
-    file_notice
+    file_notice,
+    group_frame,
+    roster,
+    topic_frame
 );
