@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-const STEPS: [&str; 8] = [
+const STEPS: [&str; 9] = [
     "relayed",
     "acked",
     "read",
@@ -11,6 +11,7 @@ const STEPS: [&str; 8] = [
     "failover",
     "direct",
     "tamper_refused",
+    "group",
 ];
 
 fn demo(args: &[&str]) -> (i32, Value) {
@@ -34,8 +35,10 @@ fn all_promises_hold() {
         assert_eq!(step["ok"], true, "{name}: {step:#}");
         assert!(step["ms"].as_f64().unwrap() > 0.0, "{name}");
         let ids = step["message_ids"].as_array().unwrap();
+        // A post has a shorter id than a message.
+        let digits = if name == "group" { 16 } else { 32 };
         assert!(
-            !ids.is_empty() && ids.iter().all(|id| id.as_str().unwrap().len() == 32),
+            !ids.is_empty() && ids.iter().all(|id| id.as_str().unwrap().len() == digits),
             "{name}"
         );
     }
@@ -57,6 +60,7 @@ fn all_promises_hold() {
     }
     assert_eq!(steps["hops"]["drop"], 22);
     assert_eq!(steps["tamper_refused"]["drop"], 42);
+    assert_eq!(steps["group"]["proven"], 7);
     let forwarded = &steps["direct"]["forwarded"];
     assert_eq!(forwarded[0], forwarded[1]);
     for loss in ["killed", "stopped", "swallowing"] {

@@ -22,6 +22,8 @@ mod everyday;
 #[cfg(unix)]
 mod files;
 mod friends;
+#[cfg(unix)]
+mod groups;
 mod local_api;
 mod memory;
 mod messages;

@@ -1,20 +1,24 @@
-//! The services and streams of one connection. They end with it, so a program that dies leaves none behind.
+//! The services, streams and subscriptions of one connection. They end with it, so a program that dies leaves none behind.
 
 use std::collections::BTreeMap;
 
-use tom_engine::api::{Reply, Request, request};
+use tom_engine::api::{Hex, Reply, Request, request};
 
+use super::WrongInput;
 use super::connection::Connection;
 use crate::Client;
 use crate::client::Farewell;
 
 /// With more streams than a node can have, some were closed over other connections.
 const MAX_STREAMS: usize = 1_024;
+/// A connection may subscribe to one topic many times, so the node's limit of topics does not bound these.
+const MAX_SUBSCRIPTIONS: usize = 1_024;
 
 #[derive(Default)]
 pub(super) struct Owned {
     services: BTreeMap<String, Farewell>,
     streams: BTreeMap<u64, Farewell>,
+    subscriptions: Vec<(Hex, Farewell)>,
 }
 
 impl Owned {
@@ -39,7 +43,12 @@ impl Owned {
                 .remove(&close.stream)
                 .into_iter()
                 .for_each(Farewell::cancel),
+            Request::Subscribe(_) => return self.subscribe(client, request).await,
+            Request::Unsubscribe(unsubscribe) => self.release(&unsubscribe.topic)?,
+            Request::Posts(posts) => waits = posts.wait,
+            Request::Publications(publications) => waits = publications.wait,
             Request::Accept(_)
+            | Request::FetchFile(_)
             | Request::Connect(_)
             | Request::StreamRead(_)
             | Request::StreamWrite(_)
@@ -83,5 +92,30 @@ impl Owned {
                 .for_each(|(_, close)| close.cancel());
         }
         Ok(reply)
+    }
+
+    async fn subscribe(&mut self, client: &Client, subscribe: Request) -> anyhow::Result<Reply> {
+        anyhow::ensure!(
+            self.subscriptions.len() < MAX_SUBSCRIPTIONS,
+            WrongInput(format!(
+                "a connection has at most {MAX_SUBSCRIPTIONS} subscriptions"
+            ))
+        );
+        let reply = client.call(subscribe).await?;
+        if let Reply::Subscription(subscription) = &reply {
+            let topic = subscription.topic.clone();
+            let end = Farewell::new(client, request::Unsubscribe::new(topic.clone()));
+            self.subscriptions.push((topic, end));
+        }
+        Ok(reply)
+    }
+
+    /// The engine only counts a topic's subscriptions, so one too many `unsubscribe` would end another client's.
+    fn release(&mut self, topic: &Hex) -> Result<(), WrongInput> {
+        let at = self.subscriptions.iter().position(|(own, _)| own == topic);
+        let at = at
+            .ok_or_else(|| WrongInput("this connection has not subscribed to that topic".into()))?;
+        self.subscriptions.swap_remove(at).1.cancel();
+        Ok(())
     }
 }

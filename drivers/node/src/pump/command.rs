@@ -130,6 +130,15 @@ impl Pump {
                         | Request::Revoke(_)
                         | Request::OpenPort(_)
                         | Request::ClosePort(_)
+                        | Request::CreateGroup(_)
+                        | Request::InviteMember(_)
+                        | Request::AcceptInvitation(_)
+                        | Request::DeclineInvitation(_)
+                        | Request::RemoveMember(_)
+                        | Request::SetAdmin(_)
+                        | Request::LeaveGroup(_)
+                        | Request::Post(_)
+                        | Request::PostFile(_)
                 );
                 match self.engine.request(self.now, request) {
                     Ok(id) => _ = self.callers.insert(id, (caller, is_stored)),

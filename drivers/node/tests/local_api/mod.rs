@@ -8,6 +8,7 @@ mod queues;
 mod receiving;
 mod schema;
 mod tcp;
+mod topics;
 
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::net::TcpStream;

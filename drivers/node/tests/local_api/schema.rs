@@ -147,6 +147,77 @@ fn move_a_file(sender: &mut Api, recipient: &mut Api, to: &Node) {
     );
 }
 
+fn join_a_group(owner: &mut Api, member: &mut Api, at: &Node) -> Value {
+    let group = done(owner, json!({ "do": "create_group", "name": "club" }))["group"].take();
+    let list = json!({ "do": "groups" });
+    for answer in ["decline_invitation", "accept_invitation"] {
+        done(
+            owner,
+            json!({ "do": "invite_member", "group": group, "address": at.address() }),
+        );
+        wait_for("an invitation", || member.ask(list.clone())[0].is_object());
+        done(member, json!({ "do": answer, "group": group }));
+        wait_for("the answer", || {
+            owner
+                .ask(json!({ "do": "members", "group": group }))
+                .as_array()
+                .unwrap()
+                .iter()
+                .all(|member| member["role"] != "invited")
+        });
+    }
+    wait_for("the roster", || {
+        member.ask(list.clone())[0]["state"] == "member"
+    });
+    group
+}
+
+fn use_a_group(owner: &mut Api, member: &mut Api, at: &Node) {
+    let group = join_a_group(owner, member, at);
+    let [from, into] = ["posted", "fetched"].map(Dir::new);
+    for dir in [&from, &into] {
+        std::fs::create_dir(dir.path()).unwrap();
+    }
+    std::fs::write(from.path().join("note"), "hi").unwrap();
+    let post = done(owner, json!({ "do": "post", "group": group, "hex": "01" }));
+    let posts = done(
+        member,
+        json!({ "do": "posts", "group": group, "wait": true }),
+    );
+    assert_eq!(posts[0]["id"], post["id"]);
+    let file = done(
+        owner,
+        json!({ "do": "post_file", "group": group, "path": from.text() }),
+    );
+    wait_for("a proof", || {
+        owner.ask(json!({ "do": "proofs", "group": group, "post": file["id"] }))[0]["proven"]
+            == true
+    });
+    done(
+        member,
+        json!({ "do": "fetch_file", "group": group, "post": file["id"], "into": into.text() }),
+    );
+    for request in [
+        json!({ "do": "set_admin", "group": group, "address": at.address(), "admin": true }),
+        json!({ "do": "remove_member", "group": group, "address": at.address() }),
+        json!({ "do": "leave_group", "group": group, "force": true }),
+    ] {
+        done(owner, request);
+    }
+}
+
+fn use_a_topic(api: &mut Api) {
+    let topic = done(api, json!({ "do": "subscribe", "name": "news" }))["topic"].take();
+    for request in [
+        json!({ "do": "subscriptions" }),
+        json!({ "do": "publish", "topic": topic, "hex": "01" }),
+        json!({ "do": "publications", "topic": topic, "wait": true }),
+        json!({ "do": "unsubscribe", "topic": topic }),
+    ] {
+        assert_ne!(done(api, request), json!([]));
+    }
+}
+
 #[test]
 fn every_request_and_its_answers_match_the_schema() {
     let [dir, home_dir] = ["schema", "home"].map(Dir::new);
@@ -196,6 +267,11 @@ fn every_request_and_its_answers_match_the_schema() {
     use_a_service(&mut api, &mut owner, &home);
     move_a_file(&mut api, &mut owner, &home);
     events.until("event", "transfer");
+    use_a_group(&mut api, &mut owner, &home);
+    for event in ["declined", "post", "proven"] {
+        events.until("event", event);
+    }
+    use_a_topic(&mut api);
     owner.ask(json!({ "do": "shutdown" }));
 
     let clients = [

@@ -131,7 +131,7 @@ impl Running {
         line.ok().map(|line| serde_json::from_str(&line).unwrap())
     }
 
-    fn put(&self, line: impl std::fmt::Display) {
+    pub(crate) fn put(&self, line: impl std::fmt::Display) {
         writeln!(self.process.stdin.as_ref().unwrap(), "{line}").unwrap();
     }
 
@@ -148,7 +148,7 @@ impl Running {
         )
     }
 
-    fn initialized(self) -> Self {
+    pub(crate) fn initialized(self) -> Self {
         assert_eq!(self.initialize()["result"]["serverInfo"]["name"], "tom");
         self.put(json!({ "jsonrpc": "2.0", "method": "notifications/initialized" }));
         self
@@ -168,7 +168,7 @@ impl Running {
             .collect()
     }
 
-    fn call(&self, name: &str, arguments: Value) -> Value {
+    pub(crate) fn call(&self, name: &str, arguments: Value) -> Value {
         self.request(
             "tools/call",
             json!({ "name": name, "arguments": arguments }),
@@ -176,7 +176,7 @@ impl Running {
     }
 
     /// A tool's result, which has to fit its schema.
-    fn result(&self, name: &str, arguments: Value) -> Value {
+    pub(crate) fn result(&self, name: &str, arguments: Value) -> Value {
         let answer = self.call(name, arguments);
         assert_eq!(answer["result"]["isError"], false, "{answer}");
         let tool = self

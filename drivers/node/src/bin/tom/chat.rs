@@ -2,6 +2,7 @@
 //!
 //! | file | subject |
 //! |---|---|
+//! | `group` | the same in a group |
 //! | `heard` | what comes in |
 //! | `screen` | a terminal with a line editor, or plain input and output |
 //! | `typed` | the lines of plain input |
@@ -9,6 +10,8 @@
 //! | `lines` | own lines, and how far they have come |
 //! | `text` | how messages are shown |
 
+#[cfg(feature = "cli")]
+mod group;
 mod heard;
 mod lines;
 mod post;
@@ -47,7 +50,7 @@ const SOON: Duration = Duration::from_secs(1);
                   Exit code 3: not every line is proven delivered. 1: the node has ended."
 )]
 pub(crate) struct ChatArgs {
-    /// The other person: an address, a name from `tom names` or `tom peers`, or an invite
+    /// The other person: an address, a name from `tom names` or `tom peers`, or an invite. Or one of your groups
     who: String,
     /// After the last line, how many seconds to wait for proofs of delivery
     #[arg(long, value_name = "SECS", default_value_t = 10)]
@@ -65,6 +68,10 @@ struct Chat<'a> {
 }
 
 pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
+    #[cfg(feature = "cli")]
+    if group::is_meant(common, &args.who).await {
+        return group::run(common, &args.who, args.wait).await;
+    }
     let who = who::recipient(common, &args.join, &args.who, Bare::Told).await?;
     let host = Host::open(common, &args.join, &who).await?;
     let (mut screen, typed) = Screen::open(common.json)?;

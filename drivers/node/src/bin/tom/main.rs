@@ -19,6 +19,8 @@ mod control;
 mod decode;
 mod demo;
 mod ending;
+#[cfg(feature = "cli")]
+mod groups;
 mod host;
 mod id;
 mod invite;
@@ -146,7 +148,7 @@ enum What {
     Get(transfer::GetArgs),
     /// Print messages as they arrive
     Listen(listen::ListenArgs),
-    /// Chat with somebody
+    /// Chat with somebody, or in a group
     #[command(hide = ROUTER)]
     Chat(chat::ChatArgs),
     /// Print an invite to the running node, and its QR code
@@ -172,6 +174,9 @@ enum What {
     Anchor(anchor::AnchorArgs),
     /// Send an empty message and show its route
     Trace(trace::TraceArgs),
+    #[cfg(feature = "cli")]
+    #[command(flatten)]
+    Groups(groups::Command),
     #[cfg(feature = "cli")]
     #[command(flatten)]
     Services(services::Command),
@@ -318,6 +323,8 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Recall { id } => block_on(outbox::recall(&common, id)),
         What::Peers(args) => block_on(peers::run(&common, &args)),
         What::Anchor(args) => block_on(anchor::run(&common, args)),
+        #[cfg(feature = "cli")]
+        What::Groups(command) => block_on(groups::run(&common, command)),
         #[cfg(feature = "cli")]
         What::Services(command) => block_on(services::run(&common, command)),
         #[cfg(feature = "cli")]

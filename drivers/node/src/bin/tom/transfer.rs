@@ -37,7 +37,7 @@ pub(crate) struct GetArgs {
     join: Join,
 }
 
-fn whole(path: &Path) -> anyhow::Result<String> {
+pub(crate) fn whole(path: &Path) -> anyhow::Result<String> {
     let wrong = |why: String| WrongInput(format!("cannot use {}: {why}", path.display()));
     let whole = std::fs::canonicalize(path)
         .map_err(|error| wrong(format!("{error}; {}", tom_host::remedy(&error))))?;

@@ -84,6 +84,16 @@ impl Screen {
         }
     }
 
+    #[cfg(feature = "cli")]
+    pub(super) fn greet_group(&self, json: bool, name: &str) {
+        match self {
+            Self::Edited(_) => self.print(format_args!(
+                "chat in the group {name}; ✓ proven by every member; end with Ctrl-D"
+            )),
+            Self::Plain(_) => self.greet(json, &format!("the group {name}")),
+        }
+    }
+
     pub(super) fn error(&self, json: bool, error: &anyhow::Error) {
         match self {
             Self::Plain(_) => say::error(json, error),

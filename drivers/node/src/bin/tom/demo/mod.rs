@@ -12,13 +12,14 @@
 //! | `memory.rs` | the search for plaintext in another process |
 //! | `cable.rs` | a wire that can be cut |
 //! | `report.rs` | what is printed |
-//! | `relayed.rs`, `hops.rs`, `failover.rs`, `direct.rs`, `tamper.rs` | the steps |
+//! | `relayed.rs`, `hops.rs`, `failover.rs`, `direct.rs`, `tamper.rs`, `group.rs` | the steps |
 
 pub(crate) mod cable;
 mod child;
 mod direct;
 mod ears;
 mod failover;
+mod group;
 mod hops;
 mod memory;
 mod relayed;
@@ -60,11 +61,12 @@ pub(crate) enum Step {
     Failover,
     Direct,
     TamperRefused,
+    Group,
 }
 
 impl Step {
     /// All of them.
-    pub(crate) const ALL: [Self; 8] = [
+    pub(crate) const ALL: [Self; 9] = [
         Self::Relayed,
         Self::Acked,
         Self::Read,
@@ -73,6 +75,7 @@ impl Step {
         Self::Failover,
         Self::Direct,
         Self::TamperRefused,
+        Self::Group,
     ];
 
     /// Its name in the report.
@@ -86,6 +89,7 @@ impl Step {
             Self::Failover => "failover",
             Self::Direct => "direct",
             Self::TamperRefused => "tamper_refused",
+            Self::Group => "group",
         }
     }
 }
@@ -172,6 +176,8 @@ async fn play(stage: &Stage, report: &mut Report) -> anyhow::Result<()> {
     report.show(Step::Direct, direct::play(stage).await?);
     report.start(Step::TamperRefused);
     report.show(Step::TamperRefused, tamper::play(stage).await?);
+    report.start(Step::Group);
+    report.show(Step::Group, group::play(stage).await?);
     Ok(())
 }
 

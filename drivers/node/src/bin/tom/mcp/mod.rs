@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `server.rs` | the node's own server: its list of tools, and custom ones |
 //! | `tool.rs` | what a tool is, and its schemas |
-//! | `messages.rs`, `network.rs`, `files.rs`, `calls.rs` | the tools |
+//! | `messages.rs`, `network.rs`, `files.rs`, `calls.rs`, `groups.rs` | the tools |
 //! | `http.rs` | that server over HTTP |
 //! | `bridge.rs` | `tom mcp serve` and `tom mcp connect` |
 //! | `access.rs` | who may use which tools, and what passes the bridge |
@@ -13,6 +13,7 @@ mod access;
 mod bridge;
 mod calls;
 mod files;
+mod groups;
 mod http;
 mod messages;
 mod network;

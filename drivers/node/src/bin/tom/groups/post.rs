@@ -1,0 +1,124 @@
+//! `tom group post` and `tom group proofs`
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+use tom::api::{Hex, request};
+
+use super::named::{Group, GroupArg};
+use crate::services::text;
+use crate::{Common, DONE, NOT_PROVEN, say, transfer, who};
+
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const EXIT_CODES: &str = "Exit code 3: not every member has proven the post, or there is no other member. The node \
+    goes on trying for a day, so do not post it again.";
+
+#[derive(Debug, Args)]
+#[command(after_help = EXIT_CODES)]
+pub(crate) struct PostArgs {
+    #[command(flatten)]
+    group: GroupArg,
+    /// The text; `-` reads it from stdin, byte for byte
+    #[arg(required_unless_present = "file", conflicts_with = "file")]
+    text: Option<String>,
+    /// Post this file or folder. A proof then covers its name and hash; members fetch it with `tom group get`
+    #[arg(long, value_name = "PATH")]
+    file: Option<PathBuf>,
+    /// How many seconds to wait for the proofs
+    #[arg(long, value_name = "SECS", default_value_t = 10)]
+    wait: u32,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = EXIT_CODES)]
+pub(crate) struct ProofsArgs {
+    #[command(flatten)]
+    group: GroupArg,
+    /// The post's id, from `tom group post` or `tom group read`
+    post: Hex,
+    /// How many seconds to wait for those that are missing
+    #[arg(long, value_name = "SECS", default_value_t = 0)]
+    wait: u32,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub(crate) struct Proof {
+    pub(crate) address: String,
+    pub(crate) proven: bool,
+}
+
+/// A post that is for nobody is not delivered.
+pub(crate) fn is_delivered(proofs: &[Proof]) -> bool {
+    !proofs.is_empty() && proofs.iter().all(|proof| proof.proven)
+}
+
+impl Group {
+    /// The proofs of an own post, once all have come or `wait` has passed.
+    pub(crate) async fn proofs(
+        &mut self,
+        post: &Hex,
+        wait: Duration,
+    ) -> anyhow::Result<Vec<Proof>> {
+        let end = Instant::now() + wait;
+        let request = |group| request::Proofs::new(group, post.clone());
+        let mut proofs: Vec<Proof> = self.ask(request).await?;
+        while proofs.iter().any(|proof| !proof.proven) && Instant::now() < end {
+            sleep(LOOK_AGAIN).await;
+            // The node has the post. An error would invite posting it again.
+            let Ok(later) = self.ask(request).await else {
+                break;
+            };
+            proofs = later;
+        }
+        Ok(proofs)
+    }
+}
+
+pub(super) async fn post(common: &Common, args: PostArgs) -> anyhow::Result<u8> {
+    let mut group = args.group.open(common).await?;
+    let post: Value = if let Some(path) = &args.file {
+        let path = transfer::whole(path)?;
+        group.ask(|id| request::PostFile::new(id, path)).await?
+    } else {
+        let hex = super::given_body(args.text.unwrap_or_default())?;
+        group.ask(|id| request::Post::new(id, hex)).await?
+    };
+    report(common, group, &say::parse(text(&post, "id"))?, args.wait).await
+}
+
+pub(super) async fn proofs(common: &Common, args: ProofsArgs) -> anyhow::Result<u8> {
+    let group = args.group.open(common).await?;
+    report(common, group, &args.post, args.wait).await
+}
+
+async fn report(common: &Common, mut group: Group, post: &Hex, wait_s: u32) -> anyhow::Result<u8> {
+    let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
+    let wait = Duration::from_secs(wait_s.into());
+    let proofs = group.proofs(post, wait).await?;
+    let delivered = is_delivered(&proofs);
+    let code = if delivered { DONE } else { NOT_PROVEN };
+    if common.json {
+        say::line(
+            json!({ "group": group.id, "id": post, "delivered": delivered, "proofs": proofs }),
+        );
+        return Ok(code);
+    }
+    for proof in &proofs {
+        let state = if proof.proven { "proven " } else { "not yet" };
+        let name = people.full_name(&proof.address);
+        say::line(format_args!("{state}  {name}"));
+    }
+    let proven = proofs.iter().filter(|proof| proof.proven).count();
+    say::line(match proofs.len() {
+        0 => format!("post {post} is for nobody: the group had no other member"),
+        all if delivered => format!("post {post} is delivered: proven by {all} of {all}"),
+        all => format!(
+            "post {post} is proven by {proven} of {all}; the node goes on trying while it runs"
+        ),
+    });
+    Ok(code)
+}

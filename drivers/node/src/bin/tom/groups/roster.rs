@@ -1,0 +1,172 @@
+//! Making, joining and leaving a group, and its members.
+
+use std::time::Duration;
+
+use clap::Args;
+use serde_json::Value;
+use tokio::time::{Instant, sleep};
+use tom::api::{Address, request};
+
+use super::named::{self, GroupArg};
+use crate::control::Conversation;
+use crate::services::{target, text};
+use crate::{Common, DONE, NOT_PROVEN, say, who};
+
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+
+#[derive(Debug, Args)]
+pub(crate) struct MemberArgs {
+    #[command(flatten)]
+    group: GroupArg,
+    /// An address, a name from `tom names` or `tom peers`, or an invite
+    who: String,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Exit code 3: accepted, but the inviter has not added you yet.")]
+pub(crate) struct AcceptArgs {
+    #[command(flatten)]
+    group: GroupArg,
+    /// How many seconds to wait until the inviter has added you
+    #[arg(long, value_name = "SECS", default_value_t = 10)]
+    wait: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct AdminArgs {
+    #[command(flatten)]
+    member: MemberArgs,
+    /// Make them a plain member again
+    #[arg(long)]
+    remove: bool,
+    /// Also take back all that they did from their first removal of a member on
+    #[arg(long, requires = "remove")]
+    undo: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct LeaveArgs {
+    #[command(flatten)]
+    group: GroupArg,
+    /// Even if some of your posts are not proven by every member
+    #[arg(long)]
+    force: bool,
+}
+
+fn tell(common: &Common, answer: &Value, words: impl std::fmt::Display) -> u8 {
+    if common.json {
+        say::line(answer);
+    } else {
+        say::line(words);
+    }
+    DONE
+}
+
+pub(super) async fn create(common: &Common, name: String) -> anyhow::Result<u8> {
+    let mut node = Conversation::running(common).await?;
+    let group = node.call(request::CreateGroup::new(name)).await?;
+    let (id, name) = (text(&group, "group"), text(&group, "name"));
+    Ok(tell(common, &group, format_args!("{id}  {name}")))
+}
+
+pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
+    let mut node = Conversation::running(common).await?;
+    let people = who::Directory::ask(&common.dir()?, Some(&mut node)).await?;
+    let all = named::all(&mut node).await?;
+    for group in &all {
+        let part = match text(group, "state") {
+            "invited" => format!("invited by {}", people.full_name(text(group, "inviter"))),
+            "member" => format!("one of {}", group["members"]),
+            state => state.to_owned(),
+        };
+        // The name comes last, so that it cannot imitate another column.
+        let (id, name) = (text(group, "group"), say::printable(text(group, "name")));
+        tell(common, group, format_args!("{id}  {part}  {name}"));
+    }
+    if all.is_empty() && !common.json {
+        say::aside("tom: no groups yet; make one with `tom group create NAME`");
+    }
+    Ok(DONE)
+}
+
+pub(super) async fn members(common: &Common, group: GroupArg) -> anyhow::Result<u8> {
+    let mut group = group.open(common).await?;
+    let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
+    let members: Vec<Value> = group.ask(request::Members::new).await?;
+    for member in &members {
+        let (role, name) = (text(member, "role"), text(member, "address"));
+        let name = people.full_name(name);
+        tell(common, member, format_args!("{role:<7}  {name}"));
+    }
+    Ok(DONE)
+}
+
+pub(super) async fn invite(common: &Common, args: MemberArgs) -> anyhow::Result<u8> {
+    let mut group = args.group.open(common).await?;
+    let address: Address = say::parse(&target::reach(common, &args.who).await?)?;
+    let answer = group
+        .ask(|id| request::InviteMember::new(id, address))
+        .await?;
+    let words = format!(
+        "invited; they have a day for `tom group accept {}`",
+        group.id
+    );
+    Ok(tell(common, &answer, words))
+}
+
+pub(super) async fn accept(common: &Common, args: AcceptArgs) -> anyhow::Result<u8> {
+    let mut group = args.group.open(common).await?;
+    let mut now: Value = group.ask(request::AcceptInvitation::new).await?;
+    let end = Instant::now() + Duration::from_secs(args.wait.into());
+    while now["state"] == "joining" && Instant::now() < end {
+        sleep(LOOK_AGAIN).await;
+        let mut all = named::all(&mut group.node).await?.into_iter();
+        if let Some(later) = all.find(|other| other["group"] == now["group"]) {
+            now = later;
+        }
+    }
+    if now["state"] == "member" {
+        return Ok(tell(common, &now, format_args!("joined {}", group.name)));
+    }
+    let words = "accepted; you are a member once the inviter's node has added you";
+    tell(common, &now, words);
+    Ok(NOT_PROVEN)
+}
+
+pub(super) async fn decline(common: &Common, group: GroupArg) -> anyhow::Result<u8> {
+    let mut group = group.open(common).await?;
+    let answer = group.ask(request::DeclineInvitation::new).await?;
+    Ok(tell(common, &answer, "declined"))
+}
+
+pub(super) async fn remove(common: &Common, args: MemberArgs) -> anyhow::Result<u8> {
+    let mut group = args.group.open(common).await?;
+    let who = who::find(common, &args.who).await?;
+    let answer = group
+        .ask(|id| request::RemoveMember::new(id, who.address.into()))
+        .await?;
+    let words = format!(
+        "{} is removed, and gets no post whose author has heard of that",
+        who.shown
+    );
+    Ok(tell(common, &answer, words))
+}
+
+pub(super) async fn admin(common: &Common, args: AdminArgs) -> anyhow::Result<u8> {
+    let mut group = args.member.group.open(common).await?;
+    let who = who::find(common, &args.member.who).await?;
+    let answer = group
+        .ask(|id| request::SetAdmin::new(id, who.address.into(), !args.remove).undo(args.undo))
+        .await?;
+    let role = if args.remove { "no admin" } else { "an admin" };
+    let words = format!("{} is {role}", who.shown);
+    Ok(tell(common, &answer, words))
+}
+
+pub(super) async fn leave(common: &Common, args: LeaveArgs) -> anyhow::Result<u8> {
+    let mut group = args.group.open(common).await?;
+    let answer = group
+        .ask(|id| request::LeaveGroup::new(id).force(args.force))
+        .await?;
+    Ok(tell(common, &answer, format_args!("left {}", group.name)))
+}

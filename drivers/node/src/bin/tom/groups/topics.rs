@@ -1,0 +1,152 @@
+//! `tom pub` and `tom sub`
+
+use std::env::VarError;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{bail, ensure};
+use clap::Args;
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+use tom::api::{Hex, request};
+
+use super::read::{shown, utf8};
+use crate::control::Conversation;
+use crate::services::{target, text};
+use crate::{Common, DONE, NOT_PROVEN, WrongInput, ending, say, who};
+
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+/// Peers that have only heard of a publication ask for it within this time.
+const LINGER: Duration = Duration::from_secs(1);
+/// The secret is no option, since every user of a machine can read command lines.
+const SECRET: &str = "TOM_TOPIC_SECRET";
+
+#[derive(Debug, Args)]
+pub(crate) struct TopicArgs {
+    /// NAME, in which anybody can publish, or NAME@OWNER, in which only OWNER and the holders of their grant can
+    topic: String,
+    /// Make the topic private to those who know the secret in this file [default: that in TOM_TOPIC_SECRET, or none]
+    #[arg(long, value_name = "FILE")]
+    secret_file: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Nothing proves that a publication arrives; `tom group post` does that.\n\n\
+                  Exit code 3: no other node that subscribes was found."
+)]
+pub(crate) struct PubArgs {
+    #[command(flatten)]
+    topic: TopicArgs,
+    /// The text; `-` reads it from stdin, byte for byte
+    text: String,
+    /// What the owner's `tom grant WHO NAME --right 0` has printed
+    #[arg(long)]
+    grant: Option<Hex>,
+    /// How many seconds to wait for another subscriber
+    #[arg(long, value_name = "SECS", default_value_t = 10)]
+    wait: u32,
+}
+
+impl TopicArgs {
+    async fn join(&self, common: &Common) -> anyhow::Result<Topic> {
+        let secret = match (&self.secret_file, std::env::var(SECRET)) {
+            (Some(file), _) => Some(
+                std::fs::read_to_string(file)
+                    .map_err(|why| WrongInput(format!("cannot read {}: {why}", file.display())))?,
+            ),
+            (None, Ok(secret)) => Some(secret),
+            (None, Err(VarError::NotPresent)) => None,
+            (None, Err(why)) => bail!(WrongInput(format!("{SECRET}: {why}"))),
+        };
+        let secret = secret.map(|secret| secret.trim_end_matches(['\r', '\n']).to_owned());
+        Topic::join(common, &self.topic, secret).await
+    }
+}
+
+/// A subscription, which ends with this.
+#[derive(Debug)]
+pub(crate) struct Topic {
+    id: Hex,
+    node: Conversation,
+}
+
+impl Topic {
+    pub(crate) async fn join(
+        common: &Common,
+        name: &str,
+        secret: Option<String>,
+    ) -> anyhow::Result<Self> {
+        ensure!(
+            secret.as_deref() != Some(""),
+            WrongInput("the secret is empty, so the topic would be public".into())
+        );
+        let subscribe = request::Subscribe::new(target::service(common, name).await?);
+        let mut node = Conversation::running(common).await?;
+        let subscription = node.call(subscribe.secret(secret)).await?;
+        let id = say::parse(text(&subscription, "topic"))?;
+        Ok(Self { id, node })
+    }
+
+    async fn peers(&mut self) -> anyhow::Result<u64> {
+        let all = self.node.call(request::Subscriptions::new()).await?;
+        let (mut all, id) = (all.as_array().into_iter().flatten(), self.id.to_string());
+        let own = all.find(|other| other["topic"] == id);
+        Ok(own.and_then(|own| own["peers"].as_u64()).unwrap_or(0))
+    }
+
+    /// Publishes once there is a peer, or else after `wait` for this node's other subscribers. Counts the peers.
+    pub(crate) async fn publish(
+        &mut self,
+        hex: Hex,
+        grant: Option<Hex>,
+        wait: Duration,
+    ) -> anyhow::Result<u64> {
+        let end = Instant::now() + wait;
+        while self.peers().await? == 0 && Instant::now() < end {
+            sleep(LOOK_AGAIN).await;
+        }
+        let publish = request::Publish::new(self.id.clone(), hex).grant(grant);
+        let published = self.node.call(publish).await?;
+        sleep(LINGER).await;
+        Ok(published["peers"].as_u64().unwrap_or(0))
+    }
+}
+
+pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8> {
+    let hex = super::given_body(args.text)?;
+    let mut topic = args.topic.join(common).await?;
+    let wait = Duration::from_secs(args.wait.into());
+    let peers = topic.publish(hex, args.grant, wait).await?;
+    if common.json {
+        say::line(json!({ "topic": topic.id, "peers": peers }));
+    } else if peers == 0 {
+        say::line("published, but no other node that subscribes was found");
+    } else {
+        say::line("published; nothing proves that it arrives");
+    }
+    Ok(if peers == 0 { NOT_PROVEN } else { DONE })
+}
+
+pub(super) async fn subscribe(common: &Common, args: TopicArgs) -> anyhow::Result<u8> {
+    let Topic { id, mut node } = args.join(common).await?;
+    let people = who::Directory::ask(&common.dir()?, Some(&mut node)).await?;
+    let (mut after, mut ended) = (0, ending::requested(false));
+    loop {
+        let next = request::Publications::new(id.clone()).after(after);
+        let page: Vec<Value> = tokio::select! {
+            page = node.call(next.wait(true)) => serde_json::from_value(page?)?,
+            () = &mut ended => return Ok(DONE),
+        };
+        for mut publication in page {
+            after = publication["place"].as_u64().unwrap_or(after);
+            publication["text"] = utf8(&publication).into();
+            if common.json {
+                say::line(publication);
+            } else {
+                let publisher = people.full_name(text(&publication, "publisher"));
+                say::line(shown(&publisher, &publication));
+            }
+        }
+    }
+}

@@ -1,0 +1,286 @@
+//! The commands and MCP tools for groups and topics, between real nodes. `.ci/groups` adds a larger group.
+
+use std::io::Write;
+use std::process::Stdio;
+
+use serde_json::{Value, json};
+
+use crate::common::{Dir, LOCAL, Node, SOMEBODY, tom, wait_for};
+use crate::services::{Person, pair};
+
+fn lines(person: &Person, args: &[&str]) -> Vec<Value> {
+    let out = person.ok(&[&["--json"], args].concat());
+    let parse = |line| serde_json::from_str(line).unwrap();
+    out.lines().map(parse).collect()
+}
+
+fn texts(person: &Person) -> Vec<Value> {
+    let posts = lines(person, &["group", "read", "club"]);
+    posts.iter().map(|post| post["text"].clone()).collect()
+}
+
+/// The exit code and stdout of a command with this input.
+fn fed(person: &Person, args: &[&str], input: &str) -> (i32, String) {
+    let mut command = tom();
+    command.args(["--data", person.dir.text()]).args(args);
+    let mut process = command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    process
+        .stdin
+        .take()
+        .unwrap()
+        .write_all(input.as_bytes())
+        .unwrap();
+    let output = process.wait_with_output().unwrap();
+    (
+        output.status.code().unwrap(),
+        String::from_utf8(output.stdout).unwrap(),
+    )
+}
+
+/// Ann, who owns the group `club`, and Ben, who is invited.
+fn invited() -> (Person, Person) {
+    let (ann, ben) = pair();
+    ann.ok(&["group", "create", "club"]);
+    ann.ok(&["group", "invite", "club", "ben"]);
+    wait_for("the invitation", || {
+        ben.ok(&["group", "list"]).ends_with("invited by ann  club")
+    });
+    (ann, ben)
+}
+
+fn club() -> (Person, Person) {
+    let (ann, ben) = invited();
+    ben.ok(&["group", "accept", "club", "--wait", "60"]);
+    (ann, ben)
+}
+
+#[test]
+fn members_read_the_same_posts_and_their_text_stays_text() {
+    let (ann, ben) = club();
+    let posted = ann.ok(&["group", "post", "club", "one", "--wait", "60"]);
+    assert!(
+        posted.starts_with("proven   ben\n") && posted.contains("is delivered"),
+        "{posted}"
+    );
+    let follower = ann.start(&["group", "read", "club", "--follow"]);
+    assert_eq!(follower.next().unwrap()["text"], "one");
+    let two = "two\x1b[2J\nann: three";
+    assert_eq!(
+        fed(&ben, &["group", "post", "club", "-", "--wait", "60"], two).0,
+        0
+    );
+    assert_eq!(follower.next().unwrap()["text"], two);
+    assert_eq!([texts(&ann), texts(&ben)], [["one", two]; 2]);
+    let shown = ann.ok(&["group", "read", "club"]);
+    assert!(
+        shown.ends_with(" ben: two\u{fffd}[2J\n         ann: three"),
+        "{shown}"
+    );
+}
+
+#[test]
+fn a_post_is_not_delivered_before_its_proof_and_survives_its_author_being_killed() {
+    let (ann, ben) = club();
+    let Person { node, dir: bens } = ben;
+    drop(node);
+    let (code, out, _) = ann.dir.run(&["group", "post", "club", "hi", "--wait", "0"]);
+    assert!(
+        code == 3 && out.starts_with("not yet  ben\n") && !out.contains("delivered"),
+        "{out}"
+    );
+    let Person { node, dir } = ann;
+    drop(node);
+
+    let restart = |dir: Dir, flags: &[&str]| Person {
+        node: Node::start(&dir, &[&LOCAL, &["--no-lan"][..], flags].concat()),
+        dir,
+    };
+    let ann = restart(dir, &[]);
+    let post = lines(&ann, &["group", "read", "club"])[0]["id"].take();
+    let proofs = ["group", "proofs", "club", post.as_str().unwrap()];
+    assert_eq!(ann.dir.run(&proofs).0, 3);
+    ann.fails(&["group", "leave", "club"], 1, "not proven");
+    let ben = restart(bens, &["--seed", &ann.node.peer]);
+    let proven = lines(&ann, &[&proofs[..], &["--wait", "120"]].concat());
+    assert_eq!(proven[0]["delivered"], true);
+    assert_eq!(texts(&ben), ["hi"]);
+}
+
+#[test]
+fn a_name_that_two_groups_have_is_refused_and_a_post_for_nobody_is_not_delivered() {
+    let (ann, ben) = invited();
+    let own = lines(&ben, &["group", "create", "club"])[0]["group"].take();
+    let own = own.as_str().unwrap();
+    ben.fails(&["group", "post", "club", "hi"], 2, "several groups");
+    ben.fails(&["group", "read", "other"], 2, "no name or id");
+    ben.fails(
+        &["group", "post", own, &"x".repeat(16_385)],
+        2,
+        "16384 bytes",
+    );
+    let (code, out, _) = ben.dir.run(&["group", "post", own, "hi"]);
+    assert!(code == 3 && out.contains("is for nobody"), "{out}");
+
+    let anns = lines(&ann, &["group", "list"])[0]["group"].take();
+    ben.ok(&["group", "decline", anns.as_str().unwrap()]);
+    assert_eq!(texts(&ben), ["hi"]);
+    wait_for("the answer", || {
+        lines(&ann, &["group", "members", "club"]).len() == 1
+    });
+}
+
+#[test]
+fn only_an_admin_invites_and_a_removed_member_cannot_post() {
+    let (ann, ben) = club();
+    ben.fails(&["group", "invite", "club", SOMEBODY], 2, "admins");
+    ann.ok(&["group", "admin", "club", "ben"]);
+    assert!(
+        ann.ok(&["group", "members", "club"])
+            .contains("admin    ben")
+    );
+    wait_for("the right", || {
+        ben.dir.run(&["group", "invite", "club", SOMEBODY]).0 == 0
+    });
+    ann.ok(&["group", "admin", "club", "ben", "--remove"]);
+    assert!(
+        ann.ok(&["group", "members", "club"])
+            .contains("member   ben")
+    );
+    ann.ok(&["group", "remove", "club", "ben"]);
+    wait_for("the removal", || {
+        lines(&ben, &["group", "list"])[0]["state"] == "left"
+    });
+    ben.fails(&["group", "post", "club", "hi"], 2, "no member");
+    ann.ok(&["group", "leave", "club"]);
+    assert_eq!(lines(&ann, &["group", "list"])[0]["state"], "left");
+}
+
+#[test]
+fn a_posted_file_is_fetched_into_the_named_folder() {
+    let (ann, ben) = club();
+    let root = Dir::new("posted");
+    let [note, into] = ["note", "in"].map(|name| format!("{}/{name}", root.text()));
+    std::fs::create_dir_all(&into).unwrap();
+    std::fs::write(&note, "minutes").unwrap();
+    ann.ok(&["group", "post", "club", "--file", &note, "--wait", "60"]);
+    let post = lines(&ben, &["group", "read", "club"]).remove(0);
+    assert_eq!(
+        (&post["file"]["name"], &post["text"]),
+        (&json!("note"), &Value::Null)
+    );
+    let path = ben.ok(&[
+        "group",
+        "get",
+        "club",
+        post["id"].as_str().unwrap(),
+        "--into",
+        &into,
+    ]);
+    assert!(path.ends_with("/in/note"), "{path}");
+    assert_eq!(std::fs::read_to_string(path).unwrap(), "minutes");
+}
+
+#[test]
+fn a_chat_in_a_group_posts_its_lines_unless_a_person_has_that_name() {
+    let (ann, ben) = club();
+    let bens = ben.start(&["chat", "club"]);
+    let chat = ["chat", "club", "--wait", "60"];
+    assert_eq!(
+        fed(&ann, &chat, "hi\n"),
+        (0, "  ✓ proven by ben (1 of 1): hi\n".into())
+    );
+    assert_eq!(bens.next().unwrap()["post"]["text"], "hi");
+    bens.put("hello");
+    assert_eq!(bens.next().unwrap()["sent"]["delivered"], true);
+
+    ann.ok(&["name", "club", SOMEBODY]);
+    assert_eq!(
+        fed(&ann, &["chat", "club", "--wait", "0"], "private\n").0,
+        3
+    );
+    assert_eq!(texts(&ann), ["hi", "hello"]);
+}
+
+#[test]
+fn a_publication_reaches_those_with_the_secret_and_is_never_called_delivered() {
+    let (ann, ben) = pair();
+    let file = format!("{}/secret", ann.dir.text());
+    std::fs::write(&file, "\n").unwrap();
+    ann.fails(&["pub", "news", "hi", "--secret-file", &file], 2, "empty");
+    std::fs::write(&file, "sesame\n").unwrap();
+    let reader = ben.start(&["sub", "news", "--secret-file", &file]);
+    assert_eq!(ann.dir.run(&["pub", "news", "public", "--wait", "1"]).0, 3);
+    let mut command = tom();
+    command
+        .env("TOM_TOPIC_SECRET", "sesame")
+        .args(["--data", ann.dir.text()]);
+    let output = command
+        .args(["pub", "news", "private", "--wait", "60"])
+        .output()
+        .unwrap();
+    assert_eq!(
+        output.stdout,
+        b"published; nothing proves that it arrives\n"
+    );
+    let got = reader.next().unwrap();
+    assert_eq!(
+        (&got["text"], &got["publisher"]),
+        (&json!("private"), &json!(ann.node.address()))
+    );
+}
+
+#[test]
+fn an_owned_topic_takes_publications_only_with_its_owners_grant() {
+    let (ann, ben) = pair();
+    let reader = ann.start(&["sub", &format!("news@{}", ann.node.address())]);
+    ben.fails(&["pub", "news@ann", "without", "--wait", "0"], 2, "grant");
+    let grant = ann.ok(&["grant", "ben", "news", "--right", "0"]);
+    ben.ok(&["pub", "news@ann", "with", "--grant", &grant, "--wait", "60"]);
+    assert_eq!(reader.next().unwrap()["text"], "with");
+}
+
+#[test]
+fn an_mcp_client_posts_reads_and_publishes() {
+    let (ann, ben) = club();
+    let [author, reader] = [&ann, &ben].map(|person| person.start(&["mcp"]).initialized());
+    assert_eq!(
+        reader.result("groups", json!({}))["groups"][0]["untrusted_name"],
+        "club"
+    );
+    let post = author.result(
+        "post",
+        json!({ "group": "club", "text": "hi", "wait_s": 50 }),
+    );
+    assert_eq!(
+        (&post["delivered"], &post["proofs"][0]["name"]),
+        (&json!(true), &json!("ben"))
+    );
+    let proofs = json!({ "group": "club", "post": post["id"] });
+    assert_eq!(author.result("proofs", proofs.clone()), post);
+    assert_eq!(reader.call("proofs", proofs)["result"]["isError"], true);
+    let page = reader.result("read_posts", json!({ "group": "club" }));
+    assert_eq!(
+        (
+            &page["posts"][0]["untrusted_text"],
+            &page["posts"][0]["name"]
+        ),
+        (&json!("hi"), &json!("ann"))
+    );
+    let rest = reader.result(
+        "read_posts",
+        json!({ "group": "club", "after": page["after"], "wait_s": 1 }),
+    );
+    assert_eq!(rest, json!({ "posts": [], "after": page["after"] }));
+
+    let subscriber = ben.start(&["sub", "news"]);
+    let published = author.result(
+        "publish",
+        json!({ "topic": "news", "text": "hi", "wait_s": 50 }),
+    );
+    assert_eq!(published, json!({ "peers": 1 }));
+    assert_eq!(subscriber.next().unwrap()["text"], "hi");
+}
