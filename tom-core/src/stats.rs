@@ -17,11 +17,41 @@ const fn wide(n: Count) -> u64 {
     n as u64
 }
 
+/// The place of each reason's counter, by the reason's number. The numbers have gaps.
+#[expect(
+    clippy::indexing_slicing,
+    clippy::cast_possible_truncation,
+    clippy::arithmetic_side_effects,
+    reason = "the compiler evaluates it"
+)]
+const PLACES: [u8; 80] = {
+    let (mut places, mut place) = ([0; 80], 0);
+    while place < DropReason::ALL.len() {
+        places[DropReason::ALL[place].code() as usize] = place as u8;
+        place += 1;
+    }
+    places
+};
+
+/// Without an allocator the gaps stay, since flash is scarcer there than RAM.
+const DROP_COUNTERS: usize = if cfg!(feature = "heap") {
+    DropReason::ALL.len()
+} else {
+    PLACES.len()
+};
+
+#[inline(always)]
+fn place(reason: DropReason) -> usize {
+    let code = usize::from(reason.code());
+    let place = PLACES.get(code).filter(|_| cfg!(feature = "heap"));
+    place.map_or(code, |place| usize::from(*place))
+}
+
 /// A node's counters since it started.
 #[derive(Clone, Debug)]
 pub struct Stats {
-    /// Drops, one counter per reason, indexed by the reason's number.
-    drops: [Count; 80],
+    /// Drops, one counter per reason.
+    drops: [Count; DROP_COUNTERS],
     /// Envelopes forwarded for others.
     pub forwarded: u64,
     /// ACK references forwarded for others.
@@ -59,7 +89,7 @@ pub struct Stats {
 impl Default for Stats {
     fn default() -> Self {
         Self {
-            drops: [0; 80],
+            drops: [0; DROP_COUNTERS],
             forwarded: 0,
             acks_passed: 0,
             sent: 0,
@@ -84,9 +114,7 @@ impl Stats {
     /// How often `reason` was counted.
     #[must_use]
     pub fn drops(&self, reason: DropReason) -> u64 {
-        self.drops
-            .get(usize::from(reason.code()))
-            .map_or(0, |n| wide(*n))
+        self.drops.get(place(reason)).map_or(0, |n| wide(*n))
     }
 
     /// All drops together.
@@ -98,7 +126,7 @@ impl Stats {
     }
 
     pub(crate) fn count(&mut self, reason: DropReason) {
-        if let Some(n) = self.drops.get_mut(usize::from(reason.code())) {
+        if let Some(n) = self.drops.get_mut(place(reason)) {
             *n = n.saturating_add(1);
         }
     }
