@@ -102,8 +102,12 @@ impl File {
             Found::Database(database) => {
                 let cipher = (head.version > 1).then(cipher).transpose()?;
                 let in_the_clear = cipher.is_none().then(|| disk::open(path));
-                let mut all = earlier::records(&database, cipher)
-                    .map_err(|error| earlier::refusal(path, error))?;
+                let mut all = earlier::records(&database, cipher).ok_or_else(|| {
+                    failed(io::Error::new(
+                        io::ErrorKind::InvalidData,
+                        "it has no table of records",
+                    ))
+                })?;
                 (replace(path, owner, &mut keys, &mut all), in_the_clear)
             }
         };
@@ -256,7 +260,7 @@ fn patiently<T>(mut attempt: impl FnMut() -> Result<T, Error>) -> Result<T, Erro
 /// A store in one of its formats.
 enum Found {
     Log(fs::File),
-    Database(redb::Database),
+    Database(earlier::Database),
 }
 
 /// Refuses a file that is not this identity's store.
@@ -277,7 +281,7 @@ fn open_as_found(path: &Path, owner: &PublicKey) -> Result<(Found, Head), Error>
         let head = Head::read(&file).map_err(failed)?;
         (Found::Log(file), head)
     } else if magic == earlier::MAGIC {
-        earlier::open(path).map(|(database, head)| (Found::Database(database), head))?
+        earlier::open(path, file).map(|(database, head)| (Found::Database(database), head))?
     } else {
         return Err(refused(
             path,

@@ -1,38 +1,25 @@
 //! The layout of the first release: records in the clear. Such a store is read once, and written anew.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Read, Seek, Write};
 
-use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
 use tom_core::time::UnixTime;
 
-use super::super::record::{Kept, Key};
+use super::super::record::{Kept, Key, take};
 
-/// Version, expiry (0: none), position, creation time, bytes.
-type Row<'a> = (u32, u64, u64, u64, &'a [u8]);
-const RECORDS: TableDefinition<'_, &[u8], Row<'_>> = TableDefinition::new("records");
-
-pub(super) fn read(database: &Database) -> Result<BTreeMap<Key, Kept>, redb::Error> {
-    let records = database.begin_read()?.open_table(RECORDS)?;
-    let mut all = BTreeMap::new();
-    for row in records.iter()? {
-        let (key, row) = row?;
-        // No valid record has a longer key.
-        let Ok(key) = key.value().try_into() else {
-            continue;
-        };
-        let (version, end, place, since, bytes) = row.value();
-        let kept = Kept {
-            version,
-            end: (end > 0).then(|| UnixTime::from_secs(end)),
-            place,
-            since: UnixTime::from_secs(since),
-            bytes: bytes.to_vec(),
-        };
-        all.insert(key, kept);
-    }
-    Ok(all)
+/// A value has the version, the expiry or 0, the position, the creation time and the bytes.
+pub(super) fn record(key: &[u8], mut value: &[u8]) -> Option<(Key, Kept)> {
+    let version = u32::from_le_bytes(take(&mut value)?);
+    let mut number = || take(&mut value).map(u64::from_le_bytes);
+    let (end, place, since) = (number()?, number()?, number()?);
+    let kept = Kept {
+        version,
+        end: (end > 0).then(|| UnixTime::from_secs(end)),
+        place,
+        since: UnixTime::from_secs(since),
+        bytes: value.to_vec(),
+    };
+    Some((key.try_into().ok()?, kept))
 }
 
 /// Overwrites an unlinked file, whose blocks would otherwise keep their data.

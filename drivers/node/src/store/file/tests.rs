@@ -157,6 +157,14 @@ fn a_store_of_the_first_release_opens_whole_and_is_encrypted_from_then_on() {
 }
 
 #[test]
+fn a_store_that_an_earlier_release_has_open_is_left_to_it() {
+    let place = Place::new("first-in-use");
+    first_release(&place, b"");
+    let _running = Database::open(place.path()).unwrap();
+    assert!(refusal(place.path()).contains("another program uses"));
+}
+
+#[test]
 fn a_missing_or_wrong_key_is_told_apart_from_damage() {
     let (place, other) = (Place::new("keys"), Place::new("keys-other"));
     for place in [&place, &other] {
