@@ -16,6 +16,7 @@ declare -A INPUTS=(
   [mcp]='.ci/mcp .ci/mcp_clients.py natlab Cargo.lock drivers/node/src/bin/tom/mcp drivers/node/src/bin/tom/services :!*.md'
   [files]='.ci/files .ci/files_check.py Cargo.lock tom-engine/src/files tom-engine/src/streams drivers/host/src/transfer.rs
     drivers/node/src/bin/tom/transfer.rs'
+  [groups]='.ci/groups .ci/groups_check.py tom-engine/src/groups bindings/c/examples'
   [mutants]='.ci/mutants conformance/mutants conformance/src/mutants.rs conformance/src/cli/mutants.rs conformance/src/judge*
     conformance/vectors conformance/transcripts conformance/ports/rust tom-core/src'
 )
@@ -25,7 +26,7 @@ declare -A INPUTS=(
 CORE='rust-toolchain.toml Cargo.toml Cargo.lock .ci/build.sh tom-core/Cargo.toml tom-core/src'
 INPUTS+=(
   [sim]="$CORE .ci/sim .ci/with_planted_bugs tom-core/tests drivers/sim drivers/tape :!*.md"
-  [large]="$CORE tom-engine/src drivers/sim/src drivers/sim/scenarios/engine/large"
+  [large]="$CORE .ci/large tom-engine/src drivers/sim/src drivers/sim/scenarios/engine"
   [coverage]="$CORE .ci/coverage tom-core/tests drivers/framing/src"
   [mixed]="$CORE .ci/mixed"
   [fuzz]="$CORE .ci/fuzz tom-core/tests/tape fuzz drivers/framing/src drivers/radio/src/rnode/kiss.rs drivers/sim/src/scenario

@@ -3,15 +3,16 @@
 
 use core::sync::atomic::{AtomicUsize, Ordering};
 
-pub const BUGS: [&str; 14] = [
+pub const BUGS: [&str; 15] = [
     "trusts_the_ack",
     "trusts_the_hub",
     "proves_before_storing",
     "dedups_by_number",
     "hub_uses_own_roster",
+    "hub_is_no_addressee",
     "stay_fixed_late",
     "closing_voids_removals",
-    "removes_what_it_saw",
+    "removes_one_addition",
     "author_stops",
     "refuses_removed_authors",
     "holds_nothing_back",

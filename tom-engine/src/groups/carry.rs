@@ -10,7 +10,7 @@ use super::posts::TURN;
 use super::{Group, HOUR, State};
 use crate::Engine;
 use crate::wire::group::{DIRECT, Frame, HUB, READER, SHADOW};
-use crate::wire::roster::ShortId;
+use crate::wire::roster::{Member, ShortId};
 
 /// So many receipts fit a message that every relay carries.
 pub(super) const RECEIPTS_IN_FRAME: usize = 56;
@@ -134,6 +134,28 @@ impl<K: Keys> Engine<K> {
         Some(())
     }
 
+    /// Only planted bugs call this.
+    pub(super) fn misdirect(
+        &mut self,
+        group: &Group,
+        id: &ShortId,
+        members: &[Member],
+    ) -> Option<()> {
+        let held = group.posts.all.get(id)?;
+        let frame = Frame::Post {
+            role: READER,
+            signature: held.signature,
+            post: held.post()?,
+        };
+        for member in members
+            .iter()
+            .filter(|member| held.to.get(&member.key).is_none())
+        {
+            self.tell_live(&group.id, member.key, &frame);
+        }
+        Some(())
+    }
+
     /// Spec GRP-13.
     pub(super) fn hand_to_hub(&mut self, group: &mut Group, id: &ShortId, tries: u8) -> Option<()> {
         let held = group.posts.all.get(id)?;
@@ -145,6 +167,10 @@ impl<K: Keys> Engine<K> {
             return group.become_hub(id);
         };
         self.send_copy(&group.id, held, hub, HUB);
+        if planted!(hub_is_no_addressee) {
+            let (_, former) = group.views.back()?;
+            self.misdirect(group, id, &former.members[*former.ranking.first()?..][..1]);
+        }
         group.posts.all.get_mut(id)?.plan = Plan::HandOver {
             hub,
             tries: tries + 1,

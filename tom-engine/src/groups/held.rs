@@ -109,13 +109,16 @@ impl Held {
     ) -> Option<Self> {
         let (bytes, author) = (post.to_bytes(), usize::from(post.author));
         (author < to.members.len()).then_some(())?;
+        let reads_any = planted!(hub_uses_own_roster) || planted!(hub_is_no_addressee);
         Some(Self {
             cost: OVERHEAD + bytes.len() + to.members.len() / 4,
             bytes,
             signature,
             hash: post.hash(group),
             author,
-            own: to.number_of(own)?,
+            own: to
+                .number_of(own)
+                .or(reads_any.then_some((author + 1) % to.members.len()))?,
             to,
             expiry: post.expiry,
             place: 0,

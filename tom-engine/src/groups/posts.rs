@@ -264,6 +264,9 @@ impl<K: Keys> Engine<K> {
             HUB if sender == held.author => {
                 held.owed = Bits::all_but(held.to.members.len(), &[held.own, sender]);
                 group.become_hub(id)?;
+                if planted!(hub_uses_own_roster) {
+                    self.misdirect(group, id, &group.current.members);
+                }
             }
             SHADOW | CANDIDATE if is_member && held.owed.is_empty() => {
                 held.owed = Bits::all_but(held.to.members.len(), &[held.own, held.author]);

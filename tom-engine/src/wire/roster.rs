@@ -256,12 +256,22 @@ impl Roster {
             (self.evaluate(view), &self.charter);
         // Each key's highest stay with its class, and its highest removed stay.
         let mut stays = BTreeMap::from([(*owner, ((1, *class), 0))]);
-        for change in changes {
+        for change in changes.iter().copied() {
             if let Change::Add { key, stay, class } = change {
                 let (added, _) = stays.entry(key).or_default();
                 *added = (stay, class).max(*added);
             } else if let Change::Remove { key, stay } = change {
-                let (_, removed) = stays.entry(key).or_default();
+                let ((_, class), removed) = stays.entry(key).or_default();
+                let same = Change::Add {
+                    key,
+                    stay,
+                    class: *class,
+                };
+                if planted!(removes_one_addition)
+                    && changes.iter().filter(|other| **other == same).count() > 1
+                {
+                    continue;
+                }
                 *removed = stay.max(*removed);
             }
         }

@@ -125,7 +125,8 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
                     .group_at(of)
                     .and_then(|group| group.keepers.get(place as usize).copied())
                     .ok_or("there is no such keeper")?;
-                self.stop(self.number_of(&keeper), false)
+                let _may_be_down = self.stop(self.number_of(&keeper), false);
+                Ok(())
             }
             Action::ExpectGroup {} => self.expect_group(),
             Action::Stir {} => self.stir().or(Ok(())),
@@ -297,8 +298,26 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
         }
     }
 
+    /// What the authors answer when asked, beside what their events have said.
+    fn check_proofs(&mut self) {
+        for (id, number) in self.apps.group.truth.numbers.clone() {
+            let author = self.apps.group.truth.posts[number].author;
+            let Ok(Reply::Proofs(proofs)) =
+                self.query(author, request::Proofs::new(self.group_id(), Hex(id)))
+            else {
+                continue;
+            };
+            for proof in proofs.iter().filter(|proof| proof.proven) {
+                let member = self.number_of(&proof.address);
+                let result = self.apps.group.truth.proven(self.now, number, member);
+                self.check(author, result);
+            }
+        }
+    }
+
     /// All members that run have one roster, which lacks those removed. None has a post that has expired.
     fn expect_group(&mut self) -> Result<(), String> {
+        self.check_proofs();
         let rosters: Vec<_> = (0..self.apps.group.people)
             .filter_map(|node| Some((node, self.roster_at(node)?)))
             .collect();

@@ -25,15 +25,17 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
             .get(self.draw(admins.len() as u64) as usize)
             .copied()
             .unwrap_or(0);
+        // Two plain members stay, so that some post has to arrive.
+        let is_exposed = |node: u32| !matches!(node, 1 | 2);
         match self.draw(100) {
             ..45 => self.post(node, 100),
             45..63 => self.invite(admin, other),
-            63..70 => self.remove(admin, other),
-            70..80 => self.act(Action::Admin {
+            63..70 if is_exposed(other) => self.remove(admin, other),
+            70..80 if is_exposed(other) => self.act(Action::Admin {
                 member: other,
                 is: !admins.contains(&other),
             }),
-            80..82 if node > 0 => {
+            80..82 if node > 0 && is_exposed(node) => {
                 self.query(node, request::LeaveGroup::new(self.group_id()).force(true))?;
                 self.apps.group.truth.person(node).departed = Some(self.now);
                 self.apps.group.truth.distrust(node);

@@ -136,12 +136,14 @@ impl Truth {
     /// The copies that had to arrive: the post was stored, and its addressee stayed a member and returned in time.
     pub(super) fn due<'a>(&'a self, post: &'a Post, end: Time) -> impl Iterator<Item = &'a Copy> {
         // Only members carry, and only a signed post can come from another than its author.
-        let is_carried = self.has_stayed(post.author)
-            || post.copies.len() > MAX_DIRECT
-                && post
-                    .copies
-                    .iter()
-                    .any(|(node, copy)| copy.read.is_some() && self.has_stayed(*node));
+        let author = self.people.get(&post.author);
+        let is_carried = author.is_some_and(|author| {
+            author.departed.is_none() && !author.is_void && author.rolled_back < Some(post.at)
+        }) || post.copies.len() > MAX_DIRECT
+            && post
+                .copies
+                .iter()
+                .any(|(node, copy)| copy.read.is_some() && self.has_stayed(*node));
         let is_safe = post.copies[&post.author].read.is_some() && is_carried;
         let until = post.at.plus(LIFE).min(end);
         let is_due = move |node: &u32| {
