@@ -1,6 +1,6 @@
 // A full member that prints its invite and what it receives. It sends each line of its input to TO, or else to the
 // maker of the invite that it joins by, or else to the first writer. It ends with its input. With --store, its
-// address, its contacts and its unproven messages survive a restart.
+// address, its contacts and its unproven messages survive a restart. With --requests, each line is a request in JSON.
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <poll.h>
@@ -15,7 +15,7 @@
 
 #define USAGE \
     "usage: chat [--listen IPV4:PORT] [--join INVITE] [--peer tom1...@IP:PORT] [--name NAME] [--store FILE] " \
-    "[--closed] [TO]"
+    "[--closed] [--requests] [TO]"
 #ifndef CLOCK_BOOTTIME // It also counts the time in suspend.
 #define CLOCK_BOOTTIME CLOCK_MONOTONIC
 #endif
@@ -25,6 +25,7 @@ static int udp = -1;
 static const char *store, *to;
 static char partner[TOM_ADDRESS_SIZE];
 static int invite_request = -1, join_request = -1;
+static bool takes_requests;
 
 static int64_t millis(clockid_t clock) {
     struct timespec t;
@@ -72,13 +73,13 @@ static void show_reply(int request, const char *json) {
     } else if (request == join_request) {
         fail(json);
     } else {
-        puts(json);
+        printf("reply: %s\n", json);
     }
 }
 
 static void drain(void) {
     tom_output out;
-    static uint8_t data[TOM_LONG_BUFFER_SIZE];
+    static uint8_t data[1 << 20]; // A page of posts is longer than any message.
     while (check(tom_poll(node, &out, data, sizeof data))) {
         switch (out.kind) {
         case TOM_OUT_PACKET:
@@ -112,7 +113,15 @@ static void drain(void) {
     }
 }
 
-static void send_line(const char *line, size_t len) {
+static void send_line(char *line, size_t len) {
+    if (takes_requests) {
+        int request;
+        line[len] = 0;
+        int result = tom_call(node, now(), line, &request);
+        if (result < 0) puts(tom_strerror(result));
+        drain();
+        return;
+    }
     int result = tom_send(node, now(), to, line, len, 0, NULL);
     drain(); // This stores the message's record.
     puts(!to ? "nobody has written yet" : result < 0 ? tom_strerror(result) : "accepted");
@@ -120,13 +129,13 @@ static void send_line(const char *line, size_t len) {
 
 // Reads what has been typed, and sends each line that is complete. Returns false at the end of the input.
 static bool read_input(void) {
-    static char line[TOM_MAX_LONG_PAYLOAD + 1];
+    static char line[TOM_MAX_LONG_PAYLOAD + 2];
     static size_t len;
     char typed[4096];
     ssize_t count = read(STDIN_FILENO, typed, sizeof typed);
     for (ssize_t i = 0; i < count; i++) {
         if (typed[i] != '\n') {
-            if (len < sizeof line) line[len++] = typed[i];
+            if (len < sizeof line - 1) line[len++] = typed[i];
         } else if (len > 0) {
             send_line(line, len);
             len = 0;
@@ -195,6 +204,7 @@ int main(int argc, char **argv) {
         else if (!strcmp(argv[i], "--join") && i + 1 < argc) invite = argv[++i];
         else if (!strcmp(argv[i], "--name") && i + 1 < argc) options.name = argv[++i];
         else if (!strcmp(argv[i], "--closed")) options.flags |= TOM_CLOSED;
+        else if (!strcmp(argv[i], "--requests")) takes_requests = true;
         else if (argv[i][0] != '-' && !to) to = argv[i];
         else fail(USAGE);
     }
