@@ -62,6 +62,8 @@ impl Pump {
         for answer in answers {
             if let Answer::Persisted { key, version, ok } = answer {
                 let _restoring_has_ended = self.engine.stored(self.now, key.into(), version, ok);
+            } else if let Answer::PersistedAbove { key, ok } = answer {
+                let _never_refused = self.engine.stored(self.now, key, 1, ok);
             } else {
                 self.store_fails = answer == Answer::Fails;
                 self.notify(if self.store_fails {

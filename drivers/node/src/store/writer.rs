@@ -9,6 +9,7 @@ use std::time::Duration;
 use tom_core::api::RecordKey;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
+use tom_engine::StoreKey;
 use tom_host::clock;
 
 use super::file::File;
@@ -41,6 +42,13 @@ pub enum Answer {
         key: RecordKey,
         /// Which version.
         version: u32,
+        /// It is durable.
+        ok: bool,
+    },
+    /// The same for a record of what lies above messages, such as a post.
+    PersistedAbove {
+        /// Which record.
+        key: StoreKey,
         /// It is durable.
         ok: bool,
     },
@@ -78,7 +86,7 @@ struct Inner {
 struct Batch {
     changes: BTreeMap<Key, Change>,
     /// The writes to answer, in order.
-    puts: Vec<(RecordKey, u32)>,
+    puts: Vec<(Key, u32)>,
     then: Vec<Callback>,
     /// The records to read afterwards.
     loads: Vec<Loaded>,
@@ -103,10 +111,12 @@ impl Batch {
     }
 
     fn answers(&self, ok: bool) -> impl Iterator<Item = Answer> {
-        let answer = move |(key, version): &(RecordKey, u32)| Answer::Persisted {
-            key: *key,
-            version: *version,
-            ok,
+        let answer = move |&(key, version): &(Key, u32)| match RecordKey::from_bytes(key) {
+            Some(key) => Answer::Persisted { key, version, ok },
+            None => Answer::PersistedAbove {
+                key: StoreKey(key),
+                ok,
+            },
         };
         self.puts.iter().map(answer)
     }
@@ -127,7 +137,8 @@ impl Queue {
 
     pub(super) fn change(&self, key: Key, change: Change) {
         let mut inner = self.lock();
-        if let (Some(key), Some(kept)) = (RecordKey::from_bytes(key), &change) {
+        let is_awaited = RecordKey::from_bytes(key).is_some() || StoreKey(key).is_above();
+        if let Some(kept) = change.as_ref().filter(|_| is_awaited) {
             inner.batch.puts.push((key, kept.version));
         }
         inner.batch.changes.insert(key, change);
