@@ -13,8 +13,8 @@ from typing import Any
 
 from mcp import Client, StdioServerParameters
 
-TOOLS = """send receive peers status trace find_service call_service groups post read_posts proofs publish
-    send_file transfers get_file""".split()
+TOOLS = """send receive peers status trace find_service call_service groups post read_posts proofs members
+    change_group publish read_topic send_file transfers get_file""".split()
 # The others need sessions, or the tools, prompts and resources of the conformance tool's own example server.
 SCENARIOS = "server-initialize ping tools-list dns-rebinding-protection".split()
 

@@ -284,3 +284,32 @@ fn an_mcp_client_posts_reads_and_publishes() {
     assert_eq!(published, json!({ "peers": 1 }));
     assert_eq!(subscriber.next().unwrap()["text"], "hi");
 }
+
+#[test]
+fn an_mcp_client_makes_a_group_and_reads_a_topic() {
+    let (ann, ben) = pair();
+    let [owner, guest] = [&ann, &ben].map(|person| person.start(&["mcp"]).initialized());
+    let change = |action: &str| json!({ "action": action, "group": "club", "who": "ben" });
+    let roles = || {
+        owner
+            .result("members", json!({ "group": "club" }))
+            .to_string()
+    };
+    owner.result("change_group", change("create"));
+    owner.result("change_group", change("invite"));
+    wait_for("the invitation", || {
+        guest.result("groups", json!({}))["groups"][0].is_object()
+    });
+    guest.result("change_group", change("accept"));
+    wait_for("the acceptance", || !roles().contains("invited"));
+    owner.result("change_group", change("promote"));
+    assert!(roles().contains("admin"));
+    assert_eq!(
+        owner.result("change_group", change("remove"))["groups"][0]["members"],
+        1
+    );
+
+    let _publisher = ann.start(&["pub", "news", "hi", "--wait", "60"]);
+    let heard = guest.result("read_topic", json!({ "topic": "news", "wait_s": 50 }));
+    assert_eq!(heard["publications"][0]["untrusted_text"], "hi");
+}

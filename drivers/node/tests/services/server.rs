@@ -78,8 +78,8 @@ fn a_described_service_is_a_tool_and_others_call_it() {
     }));
     ann.echo(json!({ "service": "undescribed" }));
     let own = ann.start(&["mcp"]).initialized();
-    assert_eq!(own.tool_names()[12..], ["echo"]);
-    assert_eq!(own.tools()[12]["inputSchema"], schema);
+    assert_eq!(own.tool_names()[15..], ["echo"]);
+    assert_eq!(own.tools()[15]["inputSchema"], schema);
     assert_eq!(own.result("echo", json!({ "n": 1 })), json!({ "n": 1 }));
 
     let other = ben.start(&["mcp"]).initialized();

@@ -95,6 +95,16 @@ impl Topic {
         Ok(own.and_then(|own| own["peers"].as_u64()).unwrap_or(0))
     }
 
+    /// Waits for the publications beyond a place, and adds the field `text`.
+    pub(crate) async fn next(&mut self, after: u64) -> anyhow::Result<Vec<Value>> {
+        let next = request::Publications::new(self.id.clone()).after(after);
+        let mut page: Vec<Value> = serde_json::from_value(self.node.call(next.wait(true)).await?)?;
+        for publication in &mut page {
+            publication["text"] = utf8(publication).into();
+        }
+        Ok(page)
+    }
+
     /// Publishes once there is a peer, or else after `wait` for this node's other subscribers. Counts the peers.
     pub(crate) async fn publish(
         &mut self,
@@ -129,18 +139,16 @@ pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8
 }
 
 pub(super) async fn subscribe(common: &Common, args: TopicArgs) -> anyhow::Result<u8> {
-    let Topic { id, mut node } = args.join(common).await?;
-    let people = who::Directory::ask(&common.dir()?, Some(&mut node)).await?;
+    let mut topic = args.join(common).await?;
+    let people = who::Directory::ask(&common.dir()?, Some(&mut topic.node)).await?;
     let (mut after, mut ended) = (0, ending::requested(false));
     loop {
-        let next = request::Publications::new(id.clone()).after(after);
-        let page: Vec<Value> = tokio::select! {
-            page = node.call(next.wait(true)) => serde_json::from_value(page?)?,
+        let page = tokio::select! {
+            page = topic.next(after) => page?,
             () = &mut ended => return Ok(DONE),
         };
-        for mut publication in page {
+        for publication in page {
             after = publication["place"].as_u64().unwrap_or(after);
-            publication["text"] = utf8(&publication).into();
             if common.json {
                 say::line(publication);
             } else {

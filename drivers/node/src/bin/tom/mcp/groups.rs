@@ -1,17 +1,17 @@
-//! The tools `groups`, `post`, `read_posts`, `proofs` and `publish`.
+//! The tools `groups`, `post`, `read_posts`, `proofs`, `members` and `change_group`.
 
+use anyhow::Context;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tom::api::{Hex, request};
+use tom::api::{Address, Hex, Request, request};
 
 use super::server::Server;
 use super::tool::{Effect, Tool, wait};
 use crate::groups::named::Group;
 use crate::groups::post::is_delivered;
 use crate::groups::read::Cursor;
-use crate::groups::topics::Topic;
-use crate::services::{ask, text};
+use crate::services::{ask, target, text};
 use crate::{groups, say, who};
 
 /// The most posts in one result.
@@ -23,7 +23,7 @@ pub(super) struct Groups {}
 
 #[derive(Serialize, JsonSchema)]
 pub(super) struct AllGroups {
-    /// With the invitations, which only the user can accept.
+    /// With the invitations.
     groups: Vec<Listed>,
 }
 
@@ -229,38 +229,87 @@ impl Tool for ReadPosts {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Publish {
-    /// NAME, or NAME@OWNER if only the owner and the holders of their grant may publish.
-    topic: String,
-    /// The publication, up to 16,384 bytes.
-    text: String,
-    /// The secret of a private topic. Without it, anybody can read the publication.
-    secret: Option<String>,
-    /// The owner's grant, in hexadecimal.
-    grant: Option<String>,
-    /// Seconds to wait for another subscriber, up to 50. Default: 10.
-    wait_s: Option<u32>,
+pub(super) struct Members {
+    /// The group's id or name, from `groups`.
+    group: String,
 }
 
 #[derive(Serialize, JsonSchema)]
-pub(super) struct Published {
-    /// How many other subscribers it was sent to. This is no delivery.
-    peers: u64,
+pub(super) struct Roster {
+    /// With those whom the user has invited.
+    members: Vec<Member>,
 }
 
-impl Tool for Publish {
-    const NAME: &str = "publish";
-    const DESCRIPTION: &str = "Publishes a text to whoever subscribes to a topic now. Nothing proves that it \
-        arrives, so never say that it was delivered.";
-    const EFFECT: Effect = Effect::Adds;
-    type Output = Published;
+#[derive(Deserialize, Serialize, JsonSchema)]
+struct Member {
+    /// Their address.
+    address: String,
+    /// One of owner, admin, member and invited.
+    role: String,
+}
 
-    async fn run(self, server: &Server) -> anyhow::Result<Published> {
-        let hex = groups::body(self.text.into_bytes())?;
-        let grant = self.grant.as_deref().map(say::parse).transpose()?;
-        let mut topic = Topic::join(&server.common, &self.topic, self.secret).await?;
-        let wait = wait(self.wait_s.unwrap_or(10));
-        let peers = topic.publish(hex, grant, wait).await?;
-        Ok(Published { peers })
+impl Tool for Members {
+    const NAME: &str = "members";
+    const DESCRIPTION: &str = "Lists the members of a group.";
+    const EFFECT: Effect = Effect::Reads;
+    type Output = Roster;
+
+    async fn run(self, server: &Server) -> anyhow::Result<Roster> {
+        let mut group = Group::open(&server.common, &self.group).await?;
+        Ok(Roster {
+            members: group.ask(request::Members::new).await?,
+        })
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ChangeGroup {
+    /// What to do.
+    action: Action,
+    /// The group's id or name, from `groups`. For `create`, its name.
+    group: String,
+    /// For invite, remove, promote and demote: an address, or the user's name for somebody.
+    who: Option<String>,
+}
+
+#[derive(Clone, Copy, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+enum Action {
+    Create,
+    Invite,
+    Accept,
+    Decline,
+    Remove,
+    Promote,
+    Demote,
+    Leave,
+}
+
+impl Tool for ChangeGroup {
+    const NAME: &str = "change_group";
+    const DESCRIPTION: &str = "Creates or leaves a group, answers an invitation, invites or removes somebody, or \
+        promotes a member to admin or demotes one. Use it only if the user asks for that. It shows the groups then.";
+    const EFFECT: Effect = Effect::Any;
+    type Output = AllGroups;
+
+    async fn run(self, server: &Server) -> anyhow::Result<AllGroups> {
+        let group = async || anyhow::Ok(Group::open(&server.common, &self.group).await?.id);
+        let who = async || {
+            let who = self.who.as_deref().context("this action needs `who`")?;
+            say::parse::<Address>(&target::reach(&server.common, who).await?)
+        };
+        let request: Request = match self.action {
+            Action::Create => request::CreateGroup::new(self.group.clone()).into(),
+            Action::Invite => request::InviteMember::new(group().await?, who().await?).into(),
+            Action::Accept => request::AcceptInvitation::new(group().await?).into(),
+            Action::Decline => request::DeclineInvitation::new(group().await?).into(),
+            Action::Remove => request::RemoveMember::new(group().await?, who().await?).into(),
+            Action::Promote => request::SetAdmin::new(group().await?, who().await?, true).into(),
+            Action::Demote => request::SetAdmin::new(group().await?, who().await?, false).into(),
+            Action::Leave => request::LeaveGroup::new(group().await?).into(),
+        };
+        ask::<Value>(&server.common, serde_json::to_value(request)?).await?;
+        Groups {}.run(server).await
     }
 }

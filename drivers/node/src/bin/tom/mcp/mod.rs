@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `server.rs` | the node's own server: its list of tools, and custom ones |
 //! | `tool.rs` | what a tool is, and its schemas |
-//! | `messages.rs`, `network.rs`, `files.rs`, `calls.rs`, `groups.rs` | the tools |
+//! | `messages.rs`, `network.rs`, `files.rs`, `calls.rs`, `groups.rs`, `topics.rs` | the tools |
 //! | `http.rs` | that server over HTTP |
 //! | `bridge.rs` | `tom mcp serve` and `tom mcp connect` |
 //! | `access.rs` | who may use which tools, and what passes the bridge |
@@ -19,6 +19,7 @@ mod messages;
 mod network;
 mod server;
 mod tool;
+mod topics;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::files::{self, Folder};
 use super::tool::{Entry, entry};
-use super::{calls, groups, messages, network};
+use super::{calls, groups, messages, network, topics};
 use crate::services::{ask, text};
 use crate::{Common, who};
 
@@ -44,7 +44,10 @@ impl Server {
             entry::<groups::Post>(),
             entry::<groups::ReadPosts>(),
             entry::<groups::Proofs>(),
-            entry::<groups::Publish>(),
+            entry::<groups::Members>(),
+            entry::<groups::ChangeGroup>(),
+            entry::<topics::Publish>(),
+            entry::<topics::ReadTopic>(),
         ];
         if folder.is_some() {
             tools.extend([
