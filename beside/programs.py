@@ -14,6 +14,7 @@ OWN = TARGET / "beside"
 RNS = "1.5.7"
 SENDME = "0.37.1"
 WORMHOLE = "0.24.0"
+IROH_GOSSIP = "0.101.0"
 RELEASE = "4d8f416b"
 
 
@@ -61,6 +62,15 @@ def sendme() -> Path:
     if not (root / "bin/sendme").exists():
         output("cargo", "install", "--quiet", "--locked", "--root", root, f"sendme@{SENDME}")
     return root / "bin/sendme"
+
+
+def iroh_gossip() -> Path:
+    """Its simulator. Only simulated time counts, so it needs no optimisation."""
+    root = OWN / f"iroh-gossip-{IROH_GOSSIP}"
+    if not (root / "bin/sim").exists():
+        parts = ("--debug", "--no-default-features", "--features", "simulator", "--bin", "sim")
+        output("cargo", "install", "--quiet", "--locked", *parts, "--root", root, f"iroh-gossip@{IROH_GOSSIP}")
+    return root / "bin/sim"
 
 
 def wormhole() -> Path:
