@@ -21,7 +21,6 @@ const fn wide(n: Count) -> u64 {
 #[expect(
     clippy::indexing_slicing,
     clippy::cast_possible_truncation,
-    clippy::arithmetic_side_effects,
     reason = "the compiler evaluates it"
 )]
 const PLACES: [u8; 80] = {

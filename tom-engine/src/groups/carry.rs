@@ -168,7 +168,7 @@ impl<K: Keys> Engine<K> {
         };
         self.send_copy(&group.id, held, hub, HUB);
         if planted!(hub_is_no_addressee) {
-            let (_, former) = group.views.back()?;
+            let (_, former) = group.views.get(1)?;
             self.misdirect(group, id, &former.members);
         }
         group.posts.all.get_mut(id)?.plan = Plan::HandOver {

@@ -109,7 +109,8 @@ impl Held {
     ) -> Option<Self> {
         let (bytes, author) = (post.to_bytes(), usize::from(post.author));
         (author < to.members.len()).then_some(())?;
-        let reads_any = planted!(hub_uses_own_roster) || planted!(hub_is_no_addressee);
+        let reads_any =
+            [planted!(hub_uses_own_roster), planted!(hub_is_no_addressee)].contains(&true);
         Some(Self {
             cost: OVERHEAD + bytes.len() + to.members.len() / 4,
             bytes,

@@ -71,7 +71,7 @@ impl Party {
             .collect()
     }
 
-    fn unproven(&mut self, author: u8, post: &Hex) -> Vec<Address> {
+    pub(super) fn unproven(&mut self, author: u8, post: &Hex) -> Vec<Address> {
         let proofs = reply_of!(
             Proofs,
             self.net
@@ -89,7 +89,7 @@ impl Party {
     }
 
     /// An author that is no keeper, and its keepers.
-    fn keepers(&mut self) -> (u8, Vec<u8>) {
+    pub(super) fn keepers(&mut self) -> (u8, Vec<u8>) {
         let keepers: Vec<_> = self
             .describe(10)
             .keepers

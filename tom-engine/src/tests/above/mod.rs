@@ -4,6 +4,7 @@ mod calls;
 mod disk;
 mod files;
 mod grants;
+mod group_cost;
 mod groups;
 mod ports;
 mod rosters;
