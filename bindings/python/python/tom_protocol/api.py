@@ -30,6 +30,25 @@ class Accepted(_Accepted):
 
 AcceptAnswer: TypeAlias = Accepted
 
+class AcceptInvitationRequest(TypedDict):
+    """Accepts an invitation. This node is a member once its inviter has heard of that."""
+    do: Literal["accept_invitation"]
+    group: Hex  # The group.
+
+GroupState: TypeAlias = Literal["invited"] | Literal["joining"] | Literal["member"] | Literal["left"]
+
+class Group(TypedDict):
+    """A group, or an invitation to one."""
+    group: Hex  # Its id.
+    inviter: Address | None  # Who has invited this node.
+    keepers: list[Address]  # The hub, the shadow and the candidate of this node's next post. A small group has none.
+    members: int  # How many it has, as far as this node knows.
+    name: str  # What its owner calls it.
+    owner: Address  # Who has made it.
+    state: GroupState  # This node's part in it.
+
+AcceptInvitationAnswer: TypeAlias = Group
+
 _AnchorRequest = TypedDict("_AnchorRequest", {
     "do": Literal["anchor"],
 })
@@ -172,6 +191,20 @@ class Connected(TypedDict):
 
 ConnectAnswer: TypeAlias = Connected
 
+class CreateGroupRequest(TypedDict):
+    """Makes a group, with this node as its owner."""
+    do: Literal["create_group"]
+    name: str  # Up to 64 bytes.
+
+CreateGroupAnswer: TypeAlias = Group
+
+class DeclineInvitationRequest(TypedDict):
+    """Declines an invitation, and tells its inviter."""
+    do: Literal["decline_invitation"]
+    group: Hex  # The group.
+
+DeclineInvitationAnswer: TypeAlias = Done
+
 _DialRequest = TypedDict("_DialRequest", {
     "do": Literal["dial"],
     "peer": str,  # `ADDRESS@HOST:PORT`
@@ -182,6 +215,15 @@ class DialRequest(_DialRequest, total=False):
     retry: bool  # Answers within 5 s, and goes on trying as `join` does.
 
 DialAnswer: TypeAlias = Done
+
+class FetchFileRequest(TypedDict):
+    """Fetches a post's file, and answers when it is whole. `transfers` shows its progress."""
+    do: Literal["fetch_file"]
+    group: Hex  # The group.
+    into: str  # The whole path of an existing folder.
+    post: Hex  # Its id.
+
+FetchFileAnswer: TypeAlias = Transfer
 
 _FindRequest = TypedDict("_FindRequest", {
     "do": Literal["find"],
@@ -237,6 +279,12 @@ class GrantsRequest(TypedDict):
 
 GrantsAnswer: TypeAlias = list[Granted]
 
+class GroupsRequest(TypedDict):
+    """Lists this node's groups, and its invitations."""
+    do: Literal["groups"]
+
+GroupsAnswer: TypeAlias = list[Group]
+
 _InviteRequest = TypedDict("_InviteRequest", {
     "do": Literal["invite"],
 })
@@ -257,6 +305,14 @@ class Invite(TypedDict):
 
 InviteAnswer: TypeAlias = Invite
 
+class InviteMemberRequest(TypedDict):
+    """Invites somebody, who has a day to answer. It needs the owner or an admin."""
+    address: Address  # Whom to invite.
+    do: Literal["invite_member"]
+    group: Hex  # The group.
+
+InviteMemberAnswer: TypeAlias = Done
+
 class JoinRequest(TypedDict):
     """Dials the maker of an invite until they answer, and again whenever they are lost."""
     do: Literal["join"]
@@ -276,12 +332,37 @@ class KeepRequest(TypedDict):
 
 KeepAnswer: TypeAlias = Done
 
+_LeaveGroupRequest = TypedDict("_LeaveGroupRequest", {
+    "do": Literal["leave_group"],
+    "group": Hex,  # The group.
+})
+
+class LeaveGroupRequest(_LeaveGroupRequest, total=False):
+    """Leaves a group. If its owner leaves, its admins stay as they are."""
+    force: bool  # Even if some of this node's posts are not proven.
+
+LeaveGroupAnswer: TypeAlias = Done
+
 class LookUpRequest(TypedDict):
     """Starts a lookup, whose results appear in `peers`."""
     do: Literal["look_up"]
     handle: Hex  # The handle to look near: 16 digits.
 
 LookUpAnswer: TypeAlias = Done
+
+class MembersRequest(TypedDict):
+    """Lists the members of a group, and whom this node has invited."""
+    do: Literal["members"]
+    group: Hex  # The group.
+
+MemberRole: TypeAlias = Literal["owner"] | Literal["admin"] | Literal["member"] | Literal["invited"]
+
+class Member(TypedDict):
+    """Somebody in a group."""
+    address: Address  # Who it is.
+    role: MemberRole  # What they may do.
+
+MembersAnswer: TypeAlias = list[Member]
 
 _OpenPortRequest = TypedDict("_OpenPortRequest", {
     "do": Literal["open_port"],
@@ -376,6 +457,102 @@ class PortsRequest(TypedDict):
 
 PortsAnswer: TypeAlias = list[OpenedPort]
 
+class PostRequest(TypedDict):
+    """Posts to a group. It is delivered to a member only once `proofs` says so."""
+    do: Literal["post"]
+    group: Hex  # The group.
+    hex: Hex  # At most 16,384 bytes, or 800 if a member is on a radio.
+
+class PostedFile(TypedDict):
+    """The file or the folder of a post."""
+    files: int  # Their number.
+    name: str  # What its author calls it.
+    size: int  # The bytes of all its files.
+
+class Post(TypedDict):
+    """A post. Each member keeps it for a day."""
+    author: Address  # Who has written it.
+    expires: int  # In Unix seconds.
+    file: PostedFile | None  # What `fetch_file` gets.
+    hex: Hex  # Its bytes, or none if it has a file.
+    id: Hex  # Its id.
+    number: int  # Counts that author's posts, so a gap shows one that is late or has expired.
+    order: Hex  # Sorting by this gives every member the same order.
+    place: int  # Rises in the order of arrival at this node. It is the `after` that gives the later ones.
+    unproven: int | None  # Of this node's own post: how many members have not proven it yet.
+
+PostAnswer: TypeAlias = Post
+
+class PostFileRequest(TypedDict):
+    """Hashes a file or a folder, and then posts it. Members fetch it from whoever has it."""
+    do: Literal["post_file"]
+    group: Hex  # The group.
+    path: str  # Its whole path.
+
+PostFileAnswer: TypeAlias = Post
+
+_PostsRequest = TypedDict("_PostsRequest", {
+    "do": Literal["posts"],
+    "group": Hex,  # The group.
+})
+
+class PostsRequest(_PostsRequest, total=False):
+    """Gives the next posts in the order of arrival, with this node's own. Ask again for more."""
+    after: int  # The `place` of the last one that you have had.
+    wait: bool  # Answers only once there is one.
+
+PostsAnswer: TypeAlias = list[Post]
+
+class ProofsRequest(TypedDict):
+    """Says for each member whether it has proven one of this node's posts."""
+    do: Literal["proofs"]
+    group: Hex  # The group.
+    post: Hex  # Its id.
+
+class Proof(TypedDict):
+    """What the author of a post knows of one member."""
+    address: Address  # The member.
+    proven: bool  # Its node has stored the post, and has shown that with a receipt.
+
+ProofsAnswer: TypeAlias = list[Proof]
+
+_PublicationsRequest = TypedDict("_PublicationsRequest", {
+    "do": Literal["publications"],
+    "topic": Hex,  # Its id.
+})
+
+class PublicationsRequest(_PublicationsRequest, total=False):
+    """Gives the next publications in the order of arrival, with this node's own."""
+    after: int  # The `place` of the last one that you have had.
+    wait: bool  # Answers only once there is one.
+
+class Publication(TypedDict):
+    """A publication. Each subscriber keeps it for 90 s."""
+    hex: Hex  # Its bytes.
+    place: int  # Rises in the order of arrival at this node. It is the `after` that gives the later ones.
+    publisher: Address  # Who has signed it.
+
+PublicationsAnswer: TypeAlias = list[Publication]
+
+_PublishRequest = TypedDict("_PublishRequest", {
+    "do": Literal["publish"],
+    "hex": Hex,  # At most 16,384 bytes.
+    "topic": Hex,  # Its id.
+})
+
+class PublishRequest(_PublishRequest, total=False):
+    """Publishes in a topic that this node has subscribed to. Nothing proves that it arrives."""
+    grant: Hex | None  # The owner's, for the topic's name and with right 0.
+
+class Subscription(TypedDict):
+    """A topic that this node has subscribed to."""
+    copies: int  # The same with duplicates.
+    peers: int  # The subscribers that it exchanges publications with. Without one, nobody gets them yet.
+    received: int  # How many publications it has had from them.
+    topic: Hex  # Its id.
+
+PublishAnswer: TypeAlias = Subscription
+
 ReceivedId: TypeAlias = str
 
 _ReadRequest = TypedDict("_ReadRequest", {
@@ -395,6 +572,14 @@ class RecallRequest(TypedDict):
     id: Id  # The message.
 
 RecallAnswer: TypeAlias = Done
+
+class RemoveMemberRequest(TypedDict):
+    """Removes a member, or withdraws an invitation. They get no post whose author knows of that."""
+    address: Address  # Whom to remove.
+    do: Literal["remove_member"]
+    group: Hex  # The group.
+
+RemoveMemberAnswer: TypeAlias = Done
 
 class ReplyRequest(TypedDict):
     """Answers a call, and closes its stream."""
@@ -456,6 +641,19 @@ class Served(TypedDict):
     tags: list[str]  # Its tags there.
 
 ServicesAnswer: TypeAlias = list[Served]
+
+_SetAdminRequest = TypedDict("_SetAdminRequest", {
+    "address": Address,  # The member.
+    "admin": bool,  # Whether they are to be one.
+    "do": Literal["set_admin"],
+    "group": Hex,  # The group.
+})
+
+class SetAdminRequest(_SetAdminRequest, total=False):
+    """Makes a member an admin, or ends that. It needs the owner."""
+    undo: bool  # Also takes back all that they did from their first removal on.
+
+SetAdminAnswer: TypeAlias = Done
 
 _SetAnchorRequest = TypedDict("_SetAnchorRequest", {
     "do": Literal["set_anchor"],
@@ -637,6 +835,23 @@ class Submitted(TypedDict):
 
 SubmitAnswer: TypeAlias = Submitted
 
+_SubscribeRequest = TypedDict("_SubscribeRequest", {
+    "do": Literal["subscribe"],
+    "name": str,  # `NAME`, or `NAME@ADDRESS` if only that address and those with its grant may publish.
+})
+
+class SubscribeRequest(_SubscribeRequest, total=False):
+    """Subscribes to a topic, until as many `unsubscribe` have come or the node stops."""
+    secret: str | None  # Makes it private to those who know this. Choose one that nobody can guess.
+
+SubscribeAnswer: TypeAlias = Subscription
+
+class SubscriptionsRequest(TypedDict):
+    """Lists this node's topics."""
+    do: Literal["subscriptions"]
+
+SubscriptionsAnswer: TypeAlias = list[Subscription]
+
 class TransfersRequest(TypedDict):
     """Lists offers and transfers, the one that has rested longest first."""
     do: Literal["transfers"]
@@ -656,6 +871,13 @@ class UnserveRequest(TypedDict):
     service: str  # Its name.
 
 UnserveAnswer: TypeAlias = Done
+
+class UnsubscribeRequest(TypedDict):
+    """Ends a subscription."""
+    do: Literal["unsubscribe"]
+    topic: Hex  # Its id.
+
+UnsubscribeAnswer: TypeAlias = Done
 
 class MessageEvent(TypedDict):
     """An outgoing message has reached a state."""
@@ -754,6 +976,32 @@ class TransferEvent(TypedDict):
     peer: Address  # The other end.
     state: TransferState  # The state.
 
+class GroupEvent(TypedDict):
+    """An invitation has come, or the members of a group have changed."""
+    event: Literal["group"]
+    group: Hex  # The group.
+    state: GroupState  # This node's part in it.
+
+class DeclinedEvent(TypedDict):
+    """Somebody has declined this node's invitation."""
+    by: Address  # Who was invited.
+    event: Literal["declined"]
+    group: Hex  # The group.
+
+class PostEvent(TypedDict):
+    """A post is stored, and `posts` gives it."""
+    author: Address  # Who has written it.
+    event: Literal["post"]
+    group: Hex  # The group.
+    id: Hex  # The post.
+
+class ProvenEvent(TypedDict):
+    """Members have proven one of this node's posts."""
+    event: Literal["proven"]
+    group: Hex  # The group.
+    id: Hex  # The post.
+    members: list[Address]  # Those who are new.
+
 class StoreFailsEvent(TypedDict):
     """The driver cannot write its store. Messages wait."""
     event: Literal["store_fails"]
@@ -784,6 +1032,10 @@ Event: TypeAlias = (
     | AnchorSetEvent
     | BugEvent
     | TransferEvent
+    | GroupEvent
+    | DeclinedEvent
+    | PostEvent
+    | ProvenEvent
     | StoreFailsEvent
     | StoreWorksEvent
     | MissedEvent
@@ -791,6 +1043,7 @@ Event: TypeAlias = (
 
 Request: TypeAlias = (
     AcceptRequest
+    | AcceptInvitationRequest
     | AnchorRequest
     | BlockRequest
     | BlockedRequest
@@ -799,27 +1052,42 @@ Request: TypeAlias = (
     | CancelTransferRequest
     | ClosePortRequest
     | ConnectRequest
+    | CreateGroupRequest
+    | DeclineInvitationRequest
     | DialRequest
+    | FetchFileRequest
     | FindRequest
     | GetFileRequest
     | GrantRequest
     | GrantsRequest
+    | GroupsRequest
     | InviteRequest
+    | InviteMemberRequest
     | JoinRequest
     | KeepRequest
+    | LeaveGroupRequest
     | LookUpRequest
+    | MembersRequest
     | OpenPortRequest
     | OutboxRequest
     | PathRequest
     | PeersRequest
     | PortsRequest
+    | PostRequest
+    | PostFileRequest
+    | PostsRequest
+    | ProofsRequest
+    | PublicationsRequest
+    | PublishRequest
     | ReadRequest
     | RecallRequest
+    | RemoveMemberRequest
     | ReplyRequest
     | RevokeRequest
     | SendFileRequest
     | ServeRequest
     | ServicesRequest
+    | SetAdminRequest
     | SetAnchorRequest
     | StatusRequest
     | StreamCloseRequest
@@ -827,7 +1095,10 @@ Request: TypeAlias = (
     | StreamWaitRequest
     | StreamWriteRequest
     | SubmitRequest
+    | SubscribeRequest
+    | SubscriptionsRequest
     | TransfersRequest
     | UnblockRequest
     | UnserveRequest
+    | UnsubscribeRequest
 )
