@@ -297,7 +297,9 @@ impl Tool for ChangeGroup {
         let group = async || anyhow::Ok(Group::open(&server.common, &self.group).await?.id);
         let who = async || {
             let who = self.who.as_deref().context("this action needs `who`")?;
-            say::parse::<Address>(&target::reach(&server.common, who).await?)
+            anyhow::Ok(say::parse::<Address>(
+                &target::reach(&server.common, who).await?,
+            )?)
         };
         let request: Request = match self.action {
             Action::Create => request::CreateGroup::new(self.group.clone()).into(),
