@@ -15,6 +15,8 @@ use crate::wire::directory::Entry;
 use crate::wire::name;
 
 const STEP: Span = Span::from_millis(300);
+/// After the first entry, other keepers get so long to add theirs.
+const GRACE: Span = Span::from_millis(100);
 const PATIENCE: Span = Span::from_secs(4);
 /// So many keepers should answer at each point.
 const KEEPERS: usize = 2;
@@ -132,9 +134,8 @@ impl<K: Keys> Engine<K> {
                     address: entry.provider.into(),
                     tags: entry.tags.split_terminator(',').map(Into::into).collect(),
                 });
-                // Other keepers get a moment to add theirs.
                 if from != own {
-                    lookup.until = lookup.until.min(self.now.plus(STEP));
+                    lookup.until = lookup.until.min(self.now.plus(GRACE));
                 }
             }
         }
