@@ -355,11 +355,13 @@ impl<K: Keys> Engine<K> {
             self.send_payload(id, credit);
         }
         has_payload.then(|| {
-            if !is_short && self.takes_long(&peer) {
-                LONG
-            } else {
-                SHORT
-            }
+            let is_long = !is_short && self.takes_long(&peer);
+            // A node without long messages takes less than a short segment.
+            let most = self
+                .node
+                .max_payload()
+                .saturating_sub(PortHeader::LEN + SEGMENT_HEAD);
+            most.clamp(1, if is_long { LONG } else { SHORT })
         })
     }
 }
