@@ -4,7 +4,7 @@ import json
 
 from . import programs
 
-# Like thousand-subscribers.toml: each publication comes from a node that the seed chooses.
+# In the second, as in ours, the seed chooses a publisher for each publication.
 SCENARIO = """
 seeds = [0, 1, 2]
 config.latency.dynamic = { min = "10ms", max = "50ms" }
