@@ -8,7 +8,7 @@ use super::{Behaviour, defaults};
 use crate::draw::Chance;
 use crate::time::Span;
 
-/// What happens in an [`Event`].
+/// What happens in an [`Event`](super::Event).
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize, strum::IntoStaticStr)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[strum(serialize_all = "kebab-case")]
