@@ -64,7 +64,11 @@ impl<K: Keys> Engine<K> {
         match frame {
             Frame::Ask { nonce } => {
                 let token = self.streams.tokens.give(now, from, nonce);
-                self.send_frame(from, PortHeader::QUIET, Frame::Token { nonce, token });
+                self.send_frame(
+                    from,
+                    PortHeader::SESSION | PortHeader::QUIET,
+                    Frame::Token { nonce, token },
+                );
             }
             Frame::Token { nonce, token } => self.streams.tokens.take(&from, nonce, token),
             _ if !header.has(PortHeader::SESSION) => {}

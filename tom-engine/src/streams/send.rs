@@ -193,7 +193,11 @@ impl<K: Keys> Engine<K> {
     /// Asks a provider for a token, or whether it is there, unless it has just been asked.
     pub(crate) fn ask_provider(&mut self, provider: PublicKey) {
         if let Some(nonce) = self.streams.tokens.ask(self.now, provider) {
-            self.send_frame(provider, PortHeader::QUIET, Frame::Ask { nonce });
+            self.send_frame(
+                provider,
+                PortHeader::SESSION | PortHeader::QUIET,
+                Frame::Ask { nonce },
+            );
         }
     }
 
