@@ -134,9 +134,11 @@ impl<K: Keys> Engine<K> {
                     address: entry.provider.into(),
                     tags: entry.tags.split_terminator(',').map(Into::into).collect(),
                 });
-                if from != own {
-                    lookup.until = lookup.until.min(self.now.plus(GRACE));
-                }
+            }
+            // It may know an entry already because it keeps that one itself.
+            let lookup = &mut self.directory.lookups[at];
+            if from != own && !lookup.found.is_empty() {
+                lookup.until = lookup.until.min(self.now.plus(GRACE));
             }
         }
         Some(())
