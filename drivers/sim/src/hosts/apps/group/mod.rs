@@ -125,7 +125,8 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
                     .group_at(of)
                     .and_then(|group| group.keepers.get(place as usize).copied())
                     .ok_or("there is no such keeper")?;
-                let _may_be_down = self.stop(self.number_of(&keeper), false);
+                let keeper = self.number_of(&keeper);
+                let _may_be_down = (keeper != of).then(|| self.stop(keeper, false));
                 Ok(())
             }
             Action::ExpectGroup {} => self.expect_group(),
