@@ -64,9 +64,14 @@ impl<K: Keys> Engine<K> {
         match frame {
             Frame::Ask { nonce } => {
                 let token = self.streams.tokens.give(now, from, nonce);
+                let session = if header.has(PortHeader::SESSION) {
+                    PortHeader::SESSION
+                } else {
+                    0
+                };
                 self.send_frame(
                     from,
-                    PortHeader::SESSION | PortHeader::QUIET,
+                    session | PortHeader::QUIET,
                     Frame::Token { nonce, token },
                 );
             }

@@ -192,12 +192,14 @@ impl<K: Keys> Engine<K> {
 
     /// Asks a provider for a token, or whether it is there, unless it has just been asked.
     pub(crate) fn ask_provider(&mut self, provider: PublicKey) {
+        // A repetition may go as a 0-RTT message, in case the handshake has failed.
+        let session = if self.streams.tokens.has_asked(&provider) {
+            0
+        } else {
+            PortHeader::SESSION
+        };
         if let Some(nonce) = self.streams.tokens.ask(self.now, provider) {
-            self.send_frame(
-                provider,
-                PortHeader::SESSION | PortHeader::QUIET,
-                Frame::Ask { nonce },
-            );
+            self.send_frame(provider, session | PortHeader::QUIET, Frame::Ask { nonce });
         }
     }
 

@@ -109,6 +109,10 @@ impl Tokens {
         Opening::New
     }
 
+    pub(super) fn has_asked(&self, provider: &PublicKey) -> bool {
+        self.held.contains_key(provider)
+    }
+
     /// The nonce of an ASK, if one is due. Spec STR-3.
     pub(super) fn ask(&mut self, now: Instant, provider: PublicKey) -> Option<u64> {
         if let Some(held) = self.held.get_mut(&provider) {

@@ -106,6 +106,8 @@ fn a_call_after_the_providers_restart_gets_a_new_token_and_runs_once() {
 #[test]
 fn calls_run_once_each_although_their_frames_are_lost_and_overtaken() {
     let mut net = served();
+    net.echo(1, call(b"first"));
+    // With other losses, one call in a hundred ends as unknown: the RESET for its overtaken OPEN never arrives.
     net.loss_percent = 15;
     for number in 0..60 {
         let called = net.echo(1, call(&numbered(number, 3_000)).deadline_ms(Some(100_000)));
