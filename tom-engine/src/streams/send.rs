@@ -190,19 +190,6 @@ impl<K: Keys> Engine<K> {
         self.send_loose(to, &payload(flags, frame, 0));
     }
 
-    /// Asks a provider for a token, or whether it is there, unless it has just been asked.
-    pub(crate) fn ask_provider(&mut self, provider: PublicKey) {
-        // A repetition may go as a 0-RTT message, in case the handshake has failed.
-        let session = if self.streams.tokens.has_asked(&provider) {
-            0
-        } else {
-            PortHeader::SESSION
-        };
-        if let Some(nonce) = self.streams.tokens.ask(self.now, provider) {
-            self.send_frame(provider, session | PortHeader::QUIET, Frame::Ask { nonce });
-        }
-    }
-
     /// `None`: there is no room, or no token.
     pub(crate) fn open_stream(&mut self, peer: PublicKey, open: Open<'_>) -> Option<StreamId> {
         self.streams

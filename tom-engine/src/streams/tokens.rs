@@ -3,8 +3,12 @@
 use alloc::collections::BTreeMap;
 
 use tom_core::entropy::Drbg;
-use tom_core::identity::PublicKey;
+use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
+use tom_core::wire::port::PortHeader;
+
+use crate::Engine;
+use crate::wire::stream::Frame;
 
 const CAPACITY: usize = 1_024;
 const WINDOW: u64 = 1_024;
@@ -109,7 +113,7 @@ impl Tokens {
         Opening::New
     }
 
-    pub(super) fn has_asked(&self, provider: &PublicKey) -> bool {
+    fn has_asked(&self, provider: &PublicKey) -> bool {
         self.held.contains_key(provider)
     }
 
@@ -186,9 +190,24 @@ impl Tokens {
     }
 }
 
+impl<K: Keys> Engine<K> {
+    /// Asks a provider for a token, or whether it is there, unless it has just been asked.
+    pub(crate) fn ask_provider(&mut self, provider: PublicKey) {
+        // A repetition may go as a 0-RTT message, in case the handshake has failed.
+        let session = if self.streams.tokens.has_asked(&provider) {
+            0
+        } else {
+            PortHeader::SESSION
+        };
+        if let Some(nonce) = self.streams.tokens.ask(self.now, provider) {
+            self.send_frame(provider, session | PortHeader::QUIET, Frame::Ask { nonce });
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use tom_core::identity::{Keys, SoftKeys};
+    use tom_core::identity::SoftKeys;
 
     use super::*;
     use crate::testing::{key, rng};
