@@ -4,6 +4,7 @@ use alloc::{format, vec::Vec};
 
 use tom_core::identity::{Keys, PublicKey, Signature};
 use tom_core::time::Span;
+use tom_core::wire::port::PortHeader;
 
 use super::held::{Bits, Held, Plan};
 use super::{Group, State, record};
@@ -74,12 +75,6 @@ impl<K: Keys> Engine<K> {
         let author = author.ok_or_else(|| {
             RequestError::input("this node is no member of that group, or not yet")
         })?;
-        if body.len() > group.max_body() {
-            return Err(RequestError::input(format!(
-                "a post to this group has at most {} bytes; send more as a file",
-                group.max_body()
-            )));
-        }
         let expiry = u32::try_from(time + life.as_secs())
             .ok()
             .filter(|_| time > 0)
@@ -100,6 +95,7 @@ impl<K: Keys> Engine<K> {
             view: &view,
             body,
         };
+        self.check_length(group, post)?;
         let signature = group.has_hub(&own).then(|| {
             self.node
                 .keys()
@@ -123,6 +119,36 @@ impl<K: Keys> Engine<K> {
             None => self.send_to_each(group, id, post),
         }
         Ok(id)
+    }
+
+    /// A node without long messages could store a longer post, but never send it.
+    fn check_length(&mut self, group: &Group, post: Post<'_>) -> Result<(), RequestError> {
+        let (mut head, signature) = (
+            Vec::new(),
+            group.has_hub(&self.address()).then_some([0; 64]),
+        );
+        let (len, role, post) = (post.body.len(), DIRECT, Post { body: &[], ..post });
+        Frame::Post {
+            role,
+            signature,
+            post,
+        }
+        .write(&group.id, &mut head);
+        let room = self
+            .node
+            .max_payload()
+            .saturating_sub(PortHeader::LEN + head.len());
+        // Members also get a change of the roster when they compare theirs.
+        let most = group.max_body().min(if post.kind == ENTRIES {
+            usize::MAX
+        } else {
+            room
+        });
+        (len <= most).then_some(()).ok_or_else(|| {
+            RequestError::input(format!(
+                "a post to this group has at most {most} bytes; send more as a file"
+            ))
+        })
     }
 
     /// Spec GRP-12.
