@@ -20,7 +20,7 @@ PREFIX = {"conventions": "CON", "identity": "IDN", "link": "LNK", "link-noise": 
           "accounts": "ACC", "presence": "PRS", "audits": "AUD", "gossip": "GSP",
           "link-quic": "QLK", "custody": "CUS", "prekeys": "PRE", "traversal": "NAT", "radio": "RAD",
           "encounters": "ENC", "ports": "PRT", "streams": "STR", "services": "SRV", "files": "FIL",
-          "groups": "GRP", "topics": "TOP"}
+          "groups": "GRP", "topics": "TOP", "web": "WEB"}
 # The sections of driver.md that have a table of stable numbers, each with its enum in the core.
 NUMBERED = {"Inputs": "Input", "Commands": "Command", "Outputs": "Output", "Events": "Event", "Wake reasons": "WakeReason", "Records": "RecordKind"}
 wrong = []
