@@ -28,6 +28,7 @@ pub mod scenario;
 pub mod session_windows;
 pub mod stream_frame;
 pub mod topic_frame;
+pub mod web;
 // Here and not in a folder of tests: the engines link no other test binary of this crate.
 #[cfg(test)]
 mod targets;
@@ -138,6 +139,12 @@ pub const TARGETS: &[Target] = &[
         run: directory_frame::run,
         goal: "frames read",
         seeds: directory_frame::seeds,
+    },
+    Target {
+        name: "web",
+        run: web::run,
+        goal: "requests, streams and descriptions read",
+        seeds: web::seeds,
     },
     Target {
         name: "manifest",

@@ -34,5 +34,6 @@ targets!(
     file_notice,
     group_frame,
     roster,
-    topic_frame
+    topic_frame,
+    web
 );

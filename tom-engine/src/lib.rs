@@ -43,6 +43,7 @@
 //! | `groups/`, `topics/` | the same among many |
 //! | `wire/` | their layouts |
 //! | `links/` | the table of links, dials, the fallback to TCP, and links that the driver feeds: QUIC, streams, a radio |
+//! | `web/` | the links of a node in a web page |
 //! | `noise/` | the Noise link over packets and streams |
 //! | `join/`, `invite/` | finding the first link, and friends |
 //! | `address/` | which addresses may be dialled |
@@ -84,6 +85,8 @@ mod testing;
 #[cfg(test)]
 mod tests;
 mod topics;
+#[doc(hidden)]
+pub mod web;
 #[doc(hidden)]
 pub mod wire;
 

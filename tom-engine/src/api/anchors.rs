@@ -274,7 +274,7 @@ fn anchor(of: PublicKey, report: Option<AnchorReport>, set: Option<AnchorChange>
 }
 
 /// The date in UTC. The wire counts days in 16 bits, so the loop is short.
-fn date(time: UnixTime) -> String {
+pub(crate) fn date(time: UnixTime) -> String {
     let (mut year, mut month, mut days) = (1970_u32, 1, time.as_secs() / 86_400);
     loop {
         let leap = year.is_multiple_of(4) && !year.is_multiple_of(100) || year.is_multiple_of(400);

@@ -21,6 +21,7 @@ mod status;
 mod values;
 
 pub use above::{Outcome, TransferState};
+pub(crate) use anchors::date;
 pub use error::RequestError;
 pub use event::Event;
 pub use groups::{GroupState, MemberRole};

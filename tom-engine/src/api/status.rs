@@ -129,7 +129,7 @@ replies! {
         peer: Address,
         /// The peer's UDP address.
         remote: String,
-        /// `quic`, `noise`, `tcp`, `ws` or `wss`.
+        /// `quic`, `noise`, `tcp`, `ws`, `wss`, `webtransport` or `webrtc`.
         transport: &'static str,
         /// This node dialled.
         dialed: bool,

@@ -38,6 +38,7 @@ use crate::ports::{Gate, Live, Ports};
 use crate::services::Services;
 use crate::spool::MaybeSpool;
 use crate::streams::Streams;
+use crate::wire::web::signal::Signal;
 pub use backlog::Backlog;
 pub use config::{Config, TransportConfig};
 pub use output::{Message, Output, Transmit};
@@ -97,6 +98,8 @@ pub struct Engine<K: Keys> {
     pub(crate) live: Live,
     /// Messages for the engine's own ports. They stay in the core's inbox meanwhile, which bounds them.
     pub(crate) notices: VecDeque<Message>,
+    /// The same for a tab that wants data channels.
+    pub(crate) signals: Option<VecDeque<(PublicKey, Signal)>>,
     pub(crate) streams: Streams,
     pub(crate) services: Services,
     pub(crate) directory: Directory,
@@ -158,6 +161,7 @@ impl<K: Keys> Engine<K> {
             ports: Ports::new(inbox, outbox, blocks),
             live: Live::new(outbox, blocks),
             notices: VecDeque::new(),
+            signals: None,
             streams: Streams::new(Drbg::new(seed, "streams"), now),
             services: Services::new(own),
             directory: Directory::new(Drbg::new(seed, "directory")),
@@ -334,6 +338,7 @@ impl<K: Keys> Engine<K> {
             transfers: &self.transfers,
             groups: &self.groups,
             topics: &self.topics,
+            takes_signals: self.signals.is_some(),
         };
         let admission = self.has_ports.then_some::<&dyn Admission>(&gate);
         let Some(recorder) = &mut self.recorder else {

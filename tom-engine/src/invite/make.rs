@@ -41,10 +41,14 @@ fn is_public(addr: &SocketAddr) -> bool {
     AddressKind::of(addr.ip()).is_public()
 }
 
+fn is_tab(peer: &Peer) -> bool {
+    peer.places().eq([crate::web::NO_HOST])
+}
+
 /// Whether strangers can probably dial it. Most homes have a firewall for IPv6, and many have no IPv6.
 fn is_open(peer: &Peer) -> bool {
     let mut addrs = peer.literal_addresses().into_iter();
-    peer.is_named() || addrs.any(|addr| addr.is_ipv4() && is_public(&addr))
+    peer.is_named() && !is_tab(peer) || addrs.any(|addr| addr.is_ipv4() && is_public(&addr))
 }
 
 impl<K: Keys> Engine<K> {
@@ -64,14 +68,16 @@ impl<K: Keys> Engine<K> {
         places.extend(useful.map(|addr| self.own_places.stable(*addr).to_string()));
         let mut peer = Peer::parse(&format!("{}@{}", self.address(), places.join(","))).ok()?;
         if !is_open(&peer) {
+            let relays = self.relays(is_tab(&peer));
             peer.place
-                .extend(self.relays().iter().map(|relay| format!(",{relay}")));
+                .extend(relays.iter().map(|relay| format!(",{relay}")));
         }
         Some(peer)
     }
 
-    /// The public nodes that this one has dialled, neighbours first. They are known to accept strangers.
-    fn relays(&mut self) -> Vec<Peer> {
+    /// The public nodes that this one has dialled, neighbours first. They are known to accept strangers. A tab has
+    /// no other way in, so it names private ones too.
+    fn relays(&mut self, is_tab: bool) -> Vec<Peer> {
         let known = self.node.known_peers();
         let mut relays: Vec<Peer> = Vec::new();
         for neighbours in [true, false] {
@@ -79,13 +85,15 @@ impl<K: Keys> Engine<K> {
                 let is_neighbour = known.iter().any(|peer| peer.key == link.peer && peer.near);
                 if is_neighbour == neighbours
                     && link.dialed
-                    && is_public(&link.remote)
+                    && (is_tab || is_public(&link.remote))
                     && relays.len() < MAX_RELAYS
                     && relays.iter().all(|relay| relay.address != link.peer)
                 {
                     // A host name outlasts an address.
                     let named = self.seeker.host_of(&link.peer);
-                    relays.push(named.unwrap_or_else(|| Peer::at(link.peer, &[link.remote])));
+                    let seen =
+                        (link.remote.port() != 0).then(|| Peer::at(link.peer, &[link.remote]));
+                    relays.extend(named.or(seen));
                 }
             }
         }

@@ -243,7 +243,8 @@ impl Peer {
 
     /// Its hosts and ports. IPv6 addresses come without brackets, as resolvers want them.
     pub fn hosts(&self) -> impl Iterator<Item = (&str, u16)> {
-        let places = self.places().filter_map(split);
+        let places = self.places().filter(|place| *place != crate::web::NO_HOST);
+        let places = places.filter_map(split);
         places.map(|(host, port)| (host.trim_matches(['[', ']']), port))
     }
 

@@ -125,6 +125,11 @@ impl Seeker {
         self.circle.is_friend(peer)
     }
 
+    /// Whether the user has named this peer, in the settings or in an invite.
+    pub(crate) fn is_seed(&self, peer: &PublicKey) -> bool {
+        self.seeds.iter().any(|seed| seed.address == *peer)
+    }
+
     pub(crate) fn linked(&mut self, peer: PublicKey, now: Instant) {
         self.circle.linked(peer, now);
         self.remember_soon(now);

@@ -14,6 +14,10 @@ pub enum TransportKind {
     WebSocket,
     /// Noise over WebSocket inside TLS.
     SecureWebSocket,
+    /// Noise over WebTransport, which a browser has dialled.
+    WebTransport,
+    /// Noise over a data channel of WebRTC, between two browsers.
+    DataChannel,
 }
 
 impl TransportKind {
@@ -30,6 +34,8 @@ impl TransportKind {
             Self::Tcp => "tcp",
             Self::WebSocket => "ws",
             Self::SecureWebSocket => "wss",
+            Self::WebTransport => "webtransport",
+            Self::DataChannel => "webrtc",
         }
     }
 }

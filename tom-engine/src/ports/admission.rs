@@ -19,6 +19,7 @@ pub(crate) struct Gate<'a> {
     pub(crate) transfers: &'a Transfers,
     pub(crate) groups: &'a crate::groups::Groups,
     pub(crate) topics: &'a crate::topics::Topics,
+    pub(crate) takes_signals: bool,
 }
 
 impl Ports {
@@ -71,6 +72,7 @@ impl Admission for Gate<'_> {
             Port::GROUPS | Port::GROUPS_LIVE => {
                 self.groups.admits(message.bytes, is_welcome() && !is_live)
             }
+            Port::CHANNELS => self.takes_signals && is_welcome(),
             Port::TOPICS => self.topics.admits(message.bytes),
             Port::REVOCATIONS => self.services.takes_revocation(from, message.bytes),
             Port::FILES => match self.transfers.admit(

@@ -52,6 +52,7 @@ impl Port {
     pub(crate) const GROUPS: Self = Self(wire_port::Port([0x67, 0x2d, 0x7d, 0x30]));
     pub(crate) const GROUPS_LIVE: Self = Self(wire_port::Port([0xc4, 0x2e, 0x92, 0x95]));
     pub(crate) const TOPICS: Self = Self(wire_port::Port([0xc6, 0x37, 0x97, 0x9b]));
+    pub(crate) const CHANNELS: Self = Self(wire_port::Port([0x6a, 0x8a, 0x9e, 0x1d]));
 
     /// The port with a name such as `org.example.chat`.
     ///
@@ -87,6 +88,7 @@ impl Port {
             Self::DIRECTORY,
             Self::GROUPS_LIVE,
             Self::TOPICS,
+            Self::CHANNELS,
         ]
         .contains(&self)
     }

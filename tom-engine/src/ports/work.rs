@@ -8,6 +8,7 @@ use tom_core::wire::port::PortHeader;
 use super::live::Arrived;
 use super::{HAS_STREAMS, Port, kind};
 use crate::Engine;
+use crate::wire::web::signal::Signal;
 
 impl<K: Keys> Engine<K> {
     /// Returns false if there was nothing to do.
@@ -38,6 +39,12 @@ impl<K: Keys> Engine<K> {
                 }
                 Some((header, frame)) if Port(header.port) == Port::TOPICS => {
                     _ = self.on_topic_frame(from, frame)
+                }
+                Some((header, frame)) if Port(header.port) == Port::CHANNELS => {
+                    if let (Some(signals), Some(signal)) = (&mut self.signals, Signal::parse(frame))
+                    {
+                        signals.push_back((from, signal));
+                    }
                 }
                 Some((_, frame)) => self.on_directory_frame(from, frame),
                 None => {}

@@ -13,6 +13,7 @@ pub mod roster;
 pub mod stream;
 pub mod topic;
 pub mod tree;
+pub mod web;
 
 use sha2::{Digest, Sha256};
 use tom_core::identity::PublicKey;

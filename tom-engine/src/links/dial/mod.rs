@@ -126,6 +126,10 @@ impl<K: Keys> Engine<K> {
         self.dialer.kept.contains_key(peer)
     }
 
+    pub(crate) fn kept_peer(&self, peer: &PublicKey) -> Option<Peer> {
+        self.dialer.kept.get(peer).map(|kept| kept.peer.clone())
+    }
+
     /// Answers [`Output::Resolve`], with no address if no name resolves.
     pub fn resolved(&mut self, now: Instant, peer: &Peer, addrs: &[SocketAddr]) {
         self.start(now);

@@ -105,6 +105,17 @@ impl<K: Keys> Engine<K> {
         }
     }
 
+    /// Each `HOST:PORT` of the running dials to a peer, and whether a request waits for one of them.
+    pub(crate) fn places_being_dialled(&self, peer: &PublicKey) -> (Vec<String>, bool) {
+        let attempts = self.dialer.attempts.iter();
+        let mut attempts = attempts.filter(|attempt| attempt.peer.address == *peer);
+        let places = attempts.clone().flat_map(|attempt| attempt.peer.places());
+        (
+            places.map(Into::into).collect(),
+            attempts.any(|attempt| matches!(attempt.purpose, Purpose::Request(_))),
+        )
+    }
+
     fn end_attempts(&mut self, peer: &PublicKey, linked: bool) {
         let waits = |attempt: &mut Attempt| !attempt.resolving && attempt.peer.address == *peer;
         for attempt in self

@@ -1,0 +1,203 @@
+//! The Noise link of each of the browser's connections.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use tom_core::api::LinkId;
+use tom_core::entropy::Seed;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::{Instant, Span};
+
+use super::channels::Stage;
+use super::{Order, Report, Tab, UNKNOWN};
+use crate::noise::{StreamError, StreamLink};
+use crate::{Link, LinkEvent, Transmit, TransportKind};
+
+/// The time from the first order to an authenticated peer.
+const HANDSHAKE: Span = Span::from_secs(10);
+/// Frames are bundled as on UDP, so that a small node can read them. A single frame may be longer.
+const MTU: u32 = 1_207;
+
+#[derive(Debug)]
+pub(super) struct Carrier<K> {
+    pub(super) peer: PublicKey,
+    pub(super) kind: TransportKind,
+    /// The `HOST:PORT` that was dialled. A data channel has none.
+    pub(super) place: String,
+    pub(super) stage: Option<Stage>,
+    pub(super) since: Instant,
+    pub(super) is_up: bool,
+    is_full: bool,
+    /// `None` until the browser has opened it.
+    noise: Option<StreamLink<K>>,
+}
+
+impl<K> Carrier<K> {
+    pub(super) const fn is_open(&self) -> bool {
+        self.noise.is_some()
+    }
+
+    pub(super) const fn is_channel(&self) -> bool {
+        self.stage.is_some()
+    }
+}
+
+impl<K: Keys + Clone> Tab<K> {
+    /// The tables of dials and of channels bound their number.
+    pub(super) fn open(
+        &mut self,
+        peer: PublicKey,
+        place: String,
+        stage: Option<Stage>,
+        order: Order,
+    ) {
+        let kind = match order {
+            Order::WebTransport(..) => TransportKind::WebTransport,
+            Order::WebSocket(_) => TransportKind::SecureWebSocket,
+            Order::Channel(..) | Order::Accept(_) | Order::Send(_) | Order::Close => {
+                TransportKind::DataChannel
+            }
+        };
+        // The engine's own links have the numbers from 2^31 on.
+        self.last_carrier = (self.last_carrier + 1) % (1 << 31);
+        let id = LinkId(self.last_carrier);
+        let carrier = Carrier {
+            peer,
+            kind,
+            place,
+            stage,
+            since: self.engine.now,
+            is_up: false,
+            is_full: false,
+            noise: None,
+        };
+        self.carriers.insert(id, carrier);
+        self.orders.push_back((id, order));
+    }
+
+    /// Takes what the browser reports. A carrier that is not known any more is ignored.
+    pub fn report(&mut self, now: Instant, id: LinkId, report: Report<'_>) {
+        self.engine.advance(now);
+        let (now, unix_ms) = (self.engine.now, self.engine.unix_ms());
+        let Some(carrier) = self.carriers.get_mut(&id) else {
+            return;
+        };
+        match report {
+            Report::Described(sdp) => self.described(id, sdp),
+            Report::Opened if carrier.is_open() => {}
+            Report::Opened => {
+                let offered = matches!(carrier.stage, Some(Stage::Offered(_) | Stage::Accepted));
+                let (peer, seed) = (
+                    (!offered).then_some(carrier.peer),
+                    Seed::new(self.rng.array()),
+                );
+                // Its milliseconds wrap within a second, and every connection is new to its responder anyway.
+                let noise = StreamLink::new(self.keys.clone(), peer, &seed, now, unix_ms);
+                let result = noise.map(|noise| carrier.noise = Some(noise));
+                self.settle(id, result);
+            }
+            Report::Received(packet) => {
+                let Some(noise) = &mut carrier.noise else {
+                    return;
+                };
+                let admit = self.gate.admit(now, &id.0.to_le_bytes(), packet);
+                let datagram = noise.receive(now, admit);
+                self.settle(id, datagram.as_ref().map(drop).map_err(|error| *error));
+                if let Ok(Some(bytes)) = datagram {
+                    self.named.read(bytes);
+                    self.engine.datagram(now, id, bytes);
+                }
+            }
+            Report::Full => carrier.is_full = true,
+            Report::Writable => {
+                carrier.is_full = false;
+                self.engine.link_event(now, LinkEvent::Writable(id));
+            }
+            Report::Closed => {
+                self.close(id);
+                self.continue_dials();
+            }
+        }
+    }
+
+    /// Sends what the link has made, and reports when it has come up.
+    fn settle(&mut self, id: LinkId, result: Result<(), StreamError>) -> Option<()> {
+        let carrier = self.carriers.get_mut(&id)?;
+        let (peer, proven) = (
+            carrier.peer,
+            carrier.noise.as_ref().and_then(StreamLink::peer),
+        );
+        // Spec WEB-9.
+        if result.is_err() || proven.is_some_and(|proven| proven != peer) {
+            self.close(id);
+            return None;
+        }
+        while let Some(packet) = carrier.noise.as_mut()?.poll_packet() {
+            self.orders.push_back((id, Order::Send(packet)));
+        }
+        if proven.is_some() && !core::mem::replace(&mut carrier.is_up, true) {
+            let remote = carrier.place.parse().unwrap_or(UNKNOWN);
+            let link = Link::new(peer, remote, true, carrier.kind, MTU);
+            self.dials.end(&peer);
+            for other in self.carriers_where(|it| it.peer == peer) {
+                if other != id {
+                    self.close(other);
+                }
+            }
+            self.engine
+                .link_event(self.engine.now, LinkEvent::Up(id, link));
+        }
+        Some(())
+    }
+
+    pub(super) fn carriers_where(&self, holds: impl Fn(&Carrier<K>) -> bool) -> Vec<LinkId> {
+        let found = self.carriers.iter().filter(|(_, carrier)| holds(carrier));
+        found.map(|(id, _)| *id).collect()
+    }
+
+    pub(super) fn count(&self, holds: impl Fn(&Carrier<K>) -> bool) -> usize {
+        self.carriers.values().filter(|it| holds(it)).count()
+    }
+
+    pub(super) fn transmit(&mut self, transmit: Transmit) {
+        match self.carriers.get_mut(&transmit.link) {
+            Some(Carrier { is_full: true, .. }) => self.engine.blocked(transmit),
+            Some(Carrier {
+                noise: Some(noise), ..
+            }) => {
+                noise.send(self.engine.now, &transmit.bytes);
+                self.settle(transmit.link, Ok(()));
+            }
+            _ => self.engine.lost(&transmit),
+        }
+    }
+
+    pub(super) fn close(&mut self, id: LinkId) {
+        let Some(carrier) = self.carriers.remove(&id) else {
+            return;
+        };
+        self.orders.push_back((id, Order::Close));
+        if carrier.is_up {
+            self.engine
+                .link_event(self.engine.now, LinkEvent::Closed(id));
+        } else if carrier.kind == TransportKind::WebTransport && !carrier.is_open() {
+            self.dials.note_failure(self.engine.now);
+        }
+    }
+
+    pub(super) fn tick_carriers(&mut self) {
+        let now = self.engine.now;
+        for id in self.carriers_where(|_| true) {
+            let result = match self.carriers.get_mut(&id) {
+                Some(it) if !it.is_up && now.since(it.since) >= HANDSHAKE => {
+                    Err(StreamError::TimedOut)
+                }
+                Some(Carrier {
+                    noise: Some(noise), ..
+                }) => noise.tick(now),
+                _ => Ok(()),
+            };
+            self.settle(id, result);
+        }
+    }
+}

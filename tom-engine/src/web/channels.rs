@@ -1,0 +1,195 @@
+//! Which other tabs get a data channel. Spec: web, "Data channels".
+
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::string::String;
+use alloc::{format, vec::Vec};
+
+use tom_core::api::LinkId;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::{Instant, Span};
+use tom_core::wire::port::PortHeader;
+
+use super::{Order, Tab};
+use crate::TransportKind;
+use crate::address::may_be_dialled;
+use crate::ports::{Port, live_payload};
+use crate::wire::web::signal::{Candidate, Description, Nonce, Signal};
+
+/// A tab with fewer asks strangers.
+const WANTED: usize = 3;
+/// The channels at a time, and twice as many are begun in a period. Strangers get half of each.
+const MAX_CHANNELS: usize = 32;
+const MAX_BEGUN_PER_PEER: usize = 8;
+const PERIOD: Span = Span::from_secs(600);
+const MAX_ASKED: usize = 512;
+const FIRST_PAUSE: Span = Span::from_secs(10);
+/// An ASK is outstanding for so long.
+const PATIENCE: Span = Span::from_secs(5);
+const MAX_STUN_SERVERS: usize = 2;
+
+/// This end's part in setting up a channel.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    Offered(Nonce),
+    Accepted,
+    Answered(Nonce),
+}
+
+#[derive(Debug)]
+struct Asked {
+    /// `None` once it is answered.
+    nonce: Option<Nonce>,
+    at: Instant,
+    pause: Span,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Channels {
+    asked: BTreeMap<PublicKey, Asked>,
+    /// Those of the last period.
+    begun: VecDeque<(Instant, PublicKey)>,
+}
+
+impl<K: Keys + Clone> Tab<K> {
+    /// Spec WEB-10.
+    fn has_room_for(&self, peer: &PublicKey) -> bool {
+        let (begun, is_friend) = (&self.channels.begun, self.engine.seeker.is_friend(peer));
+        let most = MAX_CHANNELS / if is_friend { 1 } else { 2 };
+        self.count(|it| it.is_channel()) < most
+            && begun.len() < 2 * most
+            && begun.iter().filter(|(_, other)| other == peer).count() < MAX_BEGUN_PER_PEER
+    }
+
+    pub(super) fn ask_for_channels(&mut self) {
+        let now = self.engine.now;
+        self.channels
+            .begun
+            .retain(|(at, _)| now.since(*at) < PERIOD);
+        for carrier in self.carriers.values().filter(|it| it.is_up) {
+            // So that a lost channel is asked for again at once.
+            self.channels.asked.remove(&carrier.peer);
+        }
+        if self.engine.signals.is_none() || self.count(|it| it.is_up) == 0 {
+            return;
+        }
+        let known = self.engine.node.known_peers();
+        let (tabs, others): (Vec<_>, Vec<_>) = known
+            .iter()
+            .partition(|peer| peer.addresses.as_slice().is_empty());
+        let friends = self.engine.missing_friends();
+        let friends = friends.filter(|key| others.iter().all(|other| other.key != *key));
+        let friends = friends.filter(|key| self.may_ask(key)).take(WANTED);
+        for friend in friends.collect::<Vec<_>>() {
+            self.ask(friend);
+        }
+        let mut strangers: Vec<_> = tabs.iter().map(|peer| peer.key).collect();
+        strangers.retain(|key| self.may_ask(key));
+        for _ in (self.count(|it| it.is_channel())..WANTED).take(strangers.len()) {
+            let at = self.rng.below(strangers.len() as u64) as usize;
+            self.ask(strangers.swap_remove(at));
+        }
+    }
+
+    fn may_ask(&self, peer: &PublicKey) -> bool {
+        let is_due = |asked: &Asked| self.engine.now.since(asked.at) >= asked.pause;
+        self.channels.asked.get(peer).is_none_or(is_due)
+            && *peer != self.engine.address()
+            && !self.engine.ports.is_blocked(peer)
+            && self.count(|it| it.peer == *peer) == 0
+            && self.has_room_for(peer)
+    }
+
+    fn ask(&mut self, peer: PublicKey) {
+        let (asked, nonce) = (&mut self.channels.asked, self.rng.array());
+        let earlier = asked.remove(&peer);
+        let pause = earlier.map_or(FIRST_PAUSE, |asked| asked.pause.times(2).min(PERIOD));
+        if asked.len() >= MAX_ASKED
+            && let Some((&oldest, _)) = asked.iter().min_by_key(|(_, asked)| asked.at)
+        {
+            asked.remove(&oldest);
+        }
+        let (at, outstanding) = (self.engine.now, Some(nonce));
+        asked.insert(
+            peer,
+            Asked {
+                nonce: outstanding,
+                at,
+                pause,
+            },
+        );
+        self.signal(peer, &Signal::Ask(nonce));
+    }
+
+    fn signal(&mut self, to: PublicKey, signal: &Signal) {
+        let mut payload = live_payload(Port::CHANNELS, PortHeader::QUIET, 0);
+        signal.write(&mut payload);
+        self.engine.send_loose(to, &payload);
+    }
+
+    /// Spec WEB-7.
+    pub(super) fn on_signal(&mut self, from: PublicKey, signal: Signal) -> Option<()> {
+        let (now, own) = (self.engine.now, self.engine.address());
+        let is_busy = self.count(|it| it.peer == from && !it.is_up) > 0;
+        let is_free = !is_busy && self.has_room_for(&from);
+        let asked = self.channels.asked.get_mut(&from);
+        match signal {
+            Signal::Ask(nonce) => {
+                let wins = asked.is_some_and(|asked| {
+                    asked.nonce.is_some() && now.since(asked.at) < PATIENCE && own < from
+                });
+                let is_late =
+                    self.count(|it| it.peer == from && now.since(it.since) < PATIENCE) > 0;
+                (is_free && !wins && !is_late).then_some(())?;
+                // The peer has lost its end, so the OFFER must take another way.
+                for id in self.carriers_where(|it| it.peer == from && it.is_channel()) {
+                    self.close(id);
+                }
+                self.begin(from, Stage::Offered(nonce), None);
+                Some(())
+            }
+            Signal::Offer(nonce, offer) => {
+                asked?.nonce.take_if(|expected| *expected == nonce)?;
+                is_free.then(|| self.begin(from, Stage::Answered(nonce), Some(sdp(offer, true))))
+            }
+            Signal::Answer(nonce, answer) => {
+                let mut carriers = self.carriers.iter_mut();
+                let (id, carrier) = carriers
+                    .find(|(_, it)| it.peer == from && it.stage == Some(Stage::Offered(nonce)))?;
+                carrier.stage = Some(Stage::Accepted);
+                self.orders
+                    .push_back((*id, Order::Accept(sdp(answer, false))));
+                Some(())
+            }
+        }
+    }
+
+    fn begin(&mut self, peer: PublicKey, stage: Stage, offer: Option<String>) {
+        let dialled = self.carriers.values();
+        let dialled = dialled.filter(|it| it.is_up && it.kind == TransportKind::WebTransport);
+        let stun = dialled.map(|it| format!("stun:{}", it.place));
+        let order = Order::Channel(stun.take(MAX_STUN_SERVERS).collect(), offer);
+        self.channels.begun.push_back((self.engine.now, peer));
+        self.open(peer, String::new(), Some(stage), order);
+    }
+
+    pub(super) fn described(&mut self, id: LinkId, sdp: &str) {
+        let Some(carrier) = self.carriers.get(&id) else {
+            return;
+        };
+        let signal = match (carrier.stage, Description::from_sdp(sdp)) {
+            (Some(Stage::Offered(nonce)), Some(own)) => Signal::Offer(nonce, own),
+            (Some(Stage::Answered(nonce)), Some(own)) => Signal::Answer(nonce, own),
+            _ => return self.close(id),
+        };
+        self.signal(carrier.peer, &signal);
+    }
+}
+
+/// Spec WEB-8.
+fn sdp(mut description: Description, is_offer: bool) -> String {
+    description.candidates.retain(|candidate| match candidate {
+        Candidate::Address(addr) => may_be_dialled(*addr, false),
+        Candidate::Name(..) => true,
+    });
+    description.to_sdp(is_offer)
+}

@@ -1,0 +1,155 @@
+//! Dials over WebTransport and WebSocket, at the pace that a browser tolerates. Spec WEB-5.
+
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::string::{String, ToString};
+use alloc::{format, vec::Vec};
+use core::net::SocketAddr;
+
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::{Instant, Span};
+
+use super::{INTERVAL, NO_HOST, Order, Tab};
+use crate::address::AddressKind;
+use crate::wire::web::certificate;
+use crate::{LinkEvent, TransportKind};
+
+/// The nodes being dialled, and how many of them may be such as nobody waits for.
+const MAX_DIALS: usize = 32;
+const MAX_CASUAL: usize = 8;
+const MAX_PLACES: usize = 4;
+const FAILURE_COUNTS_FOR: Span = Span::from_secs(300);
+/// After so many failures only urgent dials begin, and after so many more only one in each pause.
+const FEW_FAILURES: usize = 3;
+const MANY_FAILURES: usize = 5;
+const PAUSE: Span = Span::from_secs(30);
+
+#[derive(Debug)]
+struct Dial {
+    /// Each `HOST:PORT` that is left for WebTransport.
+    places: VecDeque<String>,
+    /// The one for WebSocket, which needs a certificate for its name.
+    named: Option<String>,
+    /// The user has named the peer, or there is no link at all.
+    is_urgent: bool,
+    /// When the next is tried, unless the last has failed by then.
+    next: Instant,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Dials {
+    all: BTreeMap<PublicKey, Dial>,
+    failures: VecDeque<Instant>,
+}
+
+impl Dials {
+    pub(super) fn end(&mut self, peer: &PublicKey) {
+        self.all.remove(peer);
+    }
+
+    pub(super) fn note_failure(&mut self, now: Instant) {
+        self.failures.push_front(now);
+        self.failures.truncate(MANY_FAILURES);
+    }
+
+    fn may_risk_failure(&self, now: Instant, is_urgent: bool) -> bool {
+        let within = |span| {
+            self.failures
+                .iter()
+                .filter(move |at| now.since(**at) < span)
+        };
+        let failures = within(FAILURE_COUNTS_FOR).count();
+        failures < FEW_FAILURES
+            || is_urgent && (failures < MANY_FAILURES || within(PAUSE).count() == 0)
+    }
+}
+
+fn is_private(place: &str) -> bool {
+    let addr = place.parse::<SocketAddr>();
+    addr.is_ok_and(|addr| !AddressKind::of(addr.ip()).is_public())
+}
+
+impl<K: Keys + Clone> Tab<K> {
+    /// The search for friends redials.
+    pub(super) fn keep(&mut self, peer: &PublicKey) {
+        if let Some(kept) = self.engine.kept_peer(peer) {
+            let _reported_as_unreachable = self.engine.join(kept);
+        }
+    }
+
+    pub(super) fn dial(&mut self, peer: PublicKey, addrs: &[SocketAddr]) {
+        let (mut places, is_requested) = self.engine.places_being_dialled(&peer);
+        if places.is_empty() {
+            places.extend(addrs.iter().map(ToString::to_string));
+        }
+        let is_named = is_requested || self.engine.seeker.is_seed(&peer);
+        let is_inside = self.count(|it| it.is_up && is_private(&it.place)) > 0;
+        places.retain(|place| place != NO_HOST && (is_named || is_inside || !is_private(place)));
+        let is_urgent = is_named || self.count(|it| it.is_up) == 0;
+        let room = if is_urgent { MAX_DIALS } else { MAX_CASUAL };
+        if places.is_empty() || self.dials.all.len() >= room && !self.dials.all.contains_key(&peer)
+        {
+            return self.fail(peer, "it has no address that a browser may dial");
+        }
+        let dial = self.dials.all.entry(peer).or_insert(Dial {
+            places: VecDeque::new(),
+            named: None,
+            is_urgent,
+            next: self.engine.now,
+        });
+        dial.is_urgent |= is_urgent;
+        for place in places {
+            let is_tried = |it: &super::Carrier<K>| it.peer == peer && it.place == place;
+            if !dial.places.contains(&place) && !self.carriers.values().any(is_tried) {
+                if place.parse::<SocketAddr>().is_err() {
+                    dial.named.get_or_insert(place.clone());
+                }
+                dial.places.push_back(place);
+            }
+        }
+        dial.places.truncate(MAX_PLACES);
+        self.continue_dials();
+    }
+
+    pub(super) fn continue_dials(&mut self) {
+        for peer in self.dials.all.keys().copied().collect::<Vec<_>>() {
+            self.continue_dial(peer);
+        }
+    }
+
+    fn continue_dial(&mut self, peer: PublicKey) -> Option<()> {
+        let now = self.engine.now;
+        let is_trying = self.count(|it| it.peer == peer && !it.is_up && !it.is_channel()) > 0;
+        let running = self.count(|it| it.kind == TransportKind::WebTransport && !it.is_open());
+        let is_urgent = self.dials.all.get(&peer)?.is_urgent;
+        let may_risk = self.dials.may_risk_failure(now, is_urgent);
+        let dial = self.dials.all.get_mut(&peer)?;
+        if is_trying && now < dial.next {
+            return None;
+        }
+        dial.next = now.plus(INTERVAL);
+        dial.places.retain(|_| may_risk);
+        // The second place stays free for an urgent dial.
+        let has_room = running < 1 + usize::from(is_urgent);
+        if let Some(place) = dial.places.pop_front_if(|_| has_room) {
+            let hashes = certificate::hashes(self.engine.time());
+            let order = Order::WebTransport(format!("https://{place}/tom"), hashes);
+            self.open(peer, place, None, order);
+        } else if let Some(place) = dial.named.take() {
+            let order = Order::WebSocket(format!("wss://{}/tom", place.rsplit_once(':')?.0));
+            self.open(peer, place, None, order);
+        } else if !is_trying && dial.places.is_empty() {
+            self.dials.end(&peer);
+            self.fail(
+                peer,
+                "no answer over WebTransport; the node is down or behind a NAT, UDP is blocked on the way, or the \
+                 node accepts no browsers, as with `--strict` and before release 0.3",
+            );
+        }
+        Some(())
+    }
+
+    fn fail(&mut self, peer: PublicKey, reason: &str) {
+        let failed = LinkEvent::DialFailed(peer, reason.into());
+        self.engine.link_event(self.engine.now, failed);
+    }
+}

@@ -1,0 +1,62 @@
+//! A page shows who is there, so a tab looks up the neighbours of its neighbours. Spec WEB-11.
+
+use alloc::collections::{BTreeSet, VecDeque};
+
+use tom_core::api::Command;
+use tom_core::identity::Keys;
+use tom_core::wire::open::{RingFrame, RingFrameType};
+use tom_core::wire::{Frames, Handle};
+
+use super::Tab;
+
+/// A tab that has so many peer records looks for no more.
+const ENOUGH: usize = 32;
+/// Each answer has up to four records, and a link carries only so many (OVL-8).
+const LOOKUPS_AT_ONCE: usize = 3;
+
+/// The first bytes of the handles that lists have named, in the order in which they came.
+#[derive(Debug, Default)]
+pub(super) struct Named(VecDeque<[u8; 4]>);
+
+impl Named {
+    pub(super) fn read(&mut self, datagram: &[u8]) {
+        let mut frames = Frames::new(datagram);
+        while let [kind, _, _, behind @ ..] = frames.rest() {
+            frames.next();
+            let body = &behind[..behind.len().saturating_sub(frames.rest().len())];
+            if *kind == RingFrameType::Links.code()
+                && let Ok(RingFrame::Links(_, slots)) = RingFrame::parse(RingFrameType::Links, body)
+            {
+                for (_, listed) in slots.filter(|(_, listed)| listed.delay != 0) {
+                    let head = listed.head.to_be_bytes();
+                    if self.0.len() < ENOUGH && !self.0.contains(&head) {
+                        self.0.push_back(head);
+                    }
+                }
+            }
+        }
+    }
+}
+
+impl<K: Keys + Clone> Tab<K> {
+    pub(super) fn look_up_named(&mut self) {
+        if self.named.0.is_empty() {
+            return;
+        }
+        let peers = self.engine.node.known_peers();
+        let keys = peers.iter().map(|peer| peer.key);
+        let known: BTreeSet<_> = keys
+            .chain([self.engine.address()])
+            .filter_map(|key| key.handle().0.first_chunk::<4>().copied())
+            .collect();
+        self.named
+            .0
+            .retain(|head| peers.len() < ENOUGH && !known.contains(head));
+        for _ in 0..LOOKUPS_AT_ONCE {
+            if let Some([a, b, c, d]) = self.named.0.pop_front() {
+                let nearest = Handle([a, b, c, d, 0, 0, 0, 0]);
+                let _refused = self.engine.command(Command::LookUp(nearest));
+            }
+        }
+    }
+}

@@ -1,0 +1,8 @@
+//! Spec: web.
+
+pub mod certificate;
+mod sdp;
+pub mod signal;
+pub mod stun;
+#[cfg(test)]
+mod tests;
