@@ -7,7 +7,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::error::code;
 use crate::transport::Shared;
-use crate::{early, moved, tls};
+use crate::{ALPN, browsers, early, moved, tls};
 
 /// Accepts links until the endpoint closes.
 pub(crate) async fn run(shared: Arc<Shared>) {
@@ -46,7 +46,10 @@ async fn handshake(shared: Arc<Shared>, incoming: Incoming, permit: OwnedSemapho
     };
     drop(permit);
     let (connection, unread) = (&done.connection, done.unread.take());
-    let peer = tls::proved_identity(connection).filter(|_| tls::speaks_tom(connection));
+    if browsers::take(&shared, connection) {
+        return;
+    }
+    let peer = tls::proved_identity(connection).filter(|_| tls::speaks(connection, ALPN));
     let Some(peer) = peer else {
         connection.close(VarInt::from_u32(code::VIOLATION), b"no identity was proved");
         return shared.counters.handshakes_failed.add(1);

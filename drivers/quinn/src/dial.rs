@@ -153,7 +153,9 @@ async fn handshake(
         }
     })?;
     // The verifier has checked the key; this holds the two layers to one answer.
-    if tls::proved_identity(&done.connection) != Some(peer) || !tls::speaks_tom(&done.connection) {
+    if tls::proved_identity(&done.connection) != Some(peer)
+        || !tls::speaks(&done.connection, crate::ALPN)
+    {
         return Err(refused(&"the handshake ended without a proof of identity"));
     }
     if shared.options.early_data {

@@ -5,7 +5,7 @@ use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
-use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
+use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{
     ClientConfig, Endpoint, EndpointConfig, IdleTimeout, MtuDiscoveryConfig, ServerConfig,
     TokioRuntime, TransportConfig, VarInt,
@@ -45,7 +45,7 @@ pub(crate) fn open(
     })?;
     let parameters = Arc::new(parameters(config, options)?);
     let server = tls.server().map_err(io::Error::other)?;
-    let server = server_config(server, parameters.clone(), config);
+    let server = server_config(Arc::new(server), parameters.clone(), config);
     let socket = socket(addr, config).map_err(|error| {
         io::Error::new(
             error.kind(),
@@ -72,12 +72,12 @@ pub(crate) fn client_config(
     config
 }
 
-fn server_config(
-    tls: QuicServerConfig,
+pub(crate) fn server_config(
+    tls: Arc<dyn quinn::crypto::ServerConfig>,
     parameters: Arc<TransportConfig>,
     config: &Config,
 ) -> ServerConfig {
-    let mut server = ServerConfig::with_crypto(Arc::new(tls));
+    let mut server = ServerConfig::with_crypto(tls);
     server
         .transport_config(parameters)
         .max_incoming(config.max_handshakes.saturating_mul(2))

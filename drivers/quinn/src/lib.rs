@@ -39,11 +39,13 @@
 //! | `transport`, `registry` | the handle, and the live links |
 //! | `accept`, `dial`, `keep`, `backoff` | how links come up and come back |
 //! | `early/` | session tickets and 0-RTT |
+//! | `browsers/` | WebTransport on the same port |
 //! | `moved` | what becomes of links when addresses change |
 //! | `link`, `lane`, `inbox` | how bytes go out and come in |
 
 mod accept;
 mod backoff;
+mod browsers;
 mod config;
 mod dial;
 mod early;
@@ -63,6 +65,8 @@ mod stats;
 mod tls;
 mod transport;
 
+#[doc(hidden)]
+pub use browsers::{Browser, BrowserStream, Browsers};
 pub use config::Config;
 pub use early::Early;
 pub use error::{DialError, DownReason, KeyRefusal};

@@ -34,7 +34,7 @@ pub(crate) type Session = (Arc<QuicClientConfig>, Arc<PeerVerifier>);
 
 /// What every handshake of one transport shares.
 pub(crate) struct Tls {
-    provider: Arc<CryptoProvider>,
+    pub(crate) provider: Arc<CryptoProvider>,
     certified: Arc<CertifiedKey>,
     early_data: bool,
 }
@@ -110,7 +110,7 @@ impl Tls {
     }
 }
 
-fn no_initial_suite(_: quinn::crypto::rustls::NoInitialCipherSuite) -> Error {
+pub(crate) fn no_initial_suite(_: quinn::crypto::rustls::NoInitialCipherSuite) -> Error {
     Error::General("the cryptography provider lacks AES-128-GCM, which QUIC needs".into())
 }
 
@@ -309,9 +309,9 @@ pub(crate) fn proved_identity(connection: &quinn::Connection) -> Option<PeerId> 
 }
 
 /// Whether the connection agreed on this protocol.
-pub(crate) fn speaks_tom(connection: &quinn::Connection) -> bool {
+pub(crate) fn speaks(connection: &quinn::Connection, protocol: &[u8]) -> bool {
     connection
         .handshake_data()
         .and_then(|data| data.downcast::<quinn::crypto::rustls::HandshakeData>().ok())
-        .is_some_and(|data| data.protocol.as_deref() == Some(ALPN))
+        .is_some_and(|data| data.protocol.as_deref() == Some(protocol))
 }

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
 use quinn::{Endpoint, TransportConfig, VarInt};
-use tokio::sync::{Notify, Semaphore};
+use tokio::sync::{Notify, Semaphore, mpsc};
 
+use crate::browsers::Browser;
 use crate::config::Config;
 use crate::early::{Established, Tickets, Unproven};
 use crate::error::{DialError, code};
@@ -54,6 +55,7 @@ pub(crate) struct Shared {
     pub(crate) tickets: Tickets<Session>,
     pub(crate) unproven: Unproven,
     pub(crate) moves: moved::Moves,
+    pub(crate) browsers: OnceLock<mpsc::Sender<Browser>>,
     pub(crate) own: PeerId,
     pub(crate) local: SocketAddr,
     pub(crate) inbox: Arc<Inbox>,
@@ -129,6 +131,7 @@ impl Transport {
             tickets: Tickets::new(),
             unproven: Unproven::default(),
             moves: moved::Moves::default(),
+            browsers: OnceLock::new(),
             config,
         });
         tokio::spawn(accept::run(shared.clone()));

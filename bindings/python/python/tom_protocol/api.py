@@ -700,7 +700,7 @@ class LinkStatus(TypedDict):
     dialed: bool  # This node dialled.
     peer: Address  # Who is at the other end.
     remote: str  # The peer's UDP address.
-    transport: str  # `quic`, `noise`, `tcp`, `ws` or `wss`.
+    transport: str  # `quic`, `noise`, `tcp`, `ws`, `wss`, `webtransport` or `webrtc`.
 
 class Network(TypedDict):
     """A node's place in the open network."""

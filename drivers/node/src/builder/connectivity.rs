@@ -64,12 +64,13 @@ impl Connectivity {
         self
     }
 
-    /// Turns off four things that a security policy may forbid. Default: no.
+    /// Turns off five things that a security policy may forbid. Default: no.
     ///
     /// - QUIC 0-RTT data, which an eavesdropper can replay. The protocol's own 0-RTT messages are not affected.
     /// - Port mapping, which changes the router's configuration.
     /// - The port search against symmetric NATs, which looks like a port scan. Plain hole punching stays on.
     /// - Links to and from 6to4 and Teredo addresses. The node's own are not candidates either.
+    /// - Links from browsers, whose TLS has a published key, and the answers to their STUN requests.
     #[must_use]
     pub const fn strict(mut self, strict: bool) -> Self {
         self.strict = strict;

@@ -208,7 +208,14 @@ impl Builder {
             })?;
         let streams = self.tcp.open(identity, local, translator)?;
         let bind = |addr| NoiseSocket::bind(addr).map_err(|source| Error::Bind { addr, source });
-        let media = Media::new(quic, self.noise.map(bind).transpose()?, streams);
+        let mut media = Media::new(quic, self.noise.map(bind).transpose()?, streams);
+        if !self.connectivity.strict {
+            let accepted = media.accept_browsers(random()?);
+            accepted.map_err(|source| Error::Bind {
+                addr: local,
+                source,
+            })?;
+        }
         Ok((media, QuicEvents(Some(events))))
     }
 

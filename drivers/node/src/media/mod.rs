@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
+use tom_engine::web::StunServer;
 use tom_engine::{Link, LinkEvent};
 use tom_host::{Identity, Translator};
 use tom_quinn::{DialError, Event, LinkId, SendOutcome, Transport};
@@ -47,6 +48,8 @@ pub(crate) struct Media {
     /// The checks read in this round.
     checks: VecDeque<punch::Arrived>,
     streams: Streams,
+    /// Only at a node that accepts browsers.
+    stun: Option<Box<StunServer>>,
 }
 
 fn noise_links(engine: &Engine) -> impl Iterator<Item = (LinkId, &Link)> {
@@ -77,7 +80,17 @@ impl Media {
             noise,
             checks: VecDeque::new(),
             streams,
+            stun: None,
         }
+    }
+
+    /// Accepts browsers, and tells them their addresses. Call it before [`prepare_udp`](Self::prepare_udp).
+    pub(crate) fn accept_browsers(&mut self, salt: [u8; 16]) -> std::io::Result<()> {
+        if let Some(quic) = self.quic.get() {
+            self.streams.accept_browsers(quic)?;
+            self.stun = Some(StunServer::new(salt).into());
+        }
+        Ok(())
     }
 
     /// Where QUIC listens, or else Noise.

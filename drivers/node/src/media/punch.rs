@@ -8,6 +8,7 @@ use tom_core::link::Packet;
 use tom_core::time::Instant;
 use tom_core::wire::punch::{CHECK_LEN, is_check};
 use tom_engine::noise::Path;
+use tom_engine::wire::web::stun;
 use tom_host::Translator;
 
 use super::noise::{NOISE_PORT, NoiseSocket, QUIC_SOCKETS};
@@ -57,12 +58,16 @@ fn is_check_or_noise(bytes: &[u8]) -> bool {
 }
 
 impl Media {
-    /// Makes the UDP sockets carry checks, and Noise if asked to, and translate addresses. Call it once all are open.
+    /// Makes the UDP sockets carry checks and STUN, and Noise if asked to, and translate addresses. Call it once all are open.
     pub(crate) fn prepare_udp(&mut self, translator: &Translator, noise: bool) {
         self.translator = translator.clone();
         if let Some(quic) = self.quic.get() {
             quic.translate(ForQuic(translator.clone()));
-            quic.divert(if noise { is_check_or_noise } else { is_check });
+            quic.divert(if noise {
+                |bytes| is_check_or_noise(bytes) || stun::is_request(bytes)
+            } else {
+                |bytes| is_check(bytes) || stun::is_request(bytes)
+            });
         }
     }
 
@@ -78,6 +83,13 @@ impl Media {
             let (socket, remote, local) = (SocketId(bare.socket), bare.remote, bare.local);
             if let Some(check) = Arrived::parse(socket, remote, &bare.bytes) {
                 self.checks.push_back(check);
+                continue;
+            }
+            if stun::is_request(&bare.bytes) {
+                let server = self.stun.as_mut().filter(|_| socket == SocketId::LISTENER);
+                if let Some(answer) = server.and_then(|it| it.answer(now, remote, &bare.bytes)) {
+                    quic.send_bare(remote, local, &answer);
+                }
                 continue;
             }
             let expected = |noise: &mut NoiseSocket| noise.routes.admit(QUIC_SOCKETS, remote);

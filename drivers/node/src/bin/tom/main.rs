@@ -50,6 +50,8 @@ mod tcp;
 mod trace;
 #[cfg(feature = "cli")]
 mod transfer;
+#[cfg(feature = "cli")]
+mod web;
 mod who;
 
 use std::path::PathBuf;
@@ -183,6 +185,9 @@ enum What {
     #[cfg(feature = "cli")]
     #[command(flatten)]
     Mcp(mcp::Command),
+    /// Serve a page on this machine in which a browser tab is a node, and print its link
+    #[cfg(feature = "cli")]
+    Web(Box<web::WebArgs>),
     /// Write your identity, contacts and settings to a file, under a passphrase
     #[command(hide = ROUTER)]
     Backup(backup::BackupArgs),
@@ -329,6 +334,8 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Services(command) => block_on(services::run(&common, command)),
         #[cfg(feature = "cli")]
         What::Mcp(command) => block_on(mcp::run(&common, command)),
+        #[cfg(feature = "cli")]
+        What::Web(args) => block_on(web::run(&common, *args)),
         What::Demo(args) => block_on(demo::run(&common, args)),
         What::DemoCable => block_on(demo::cable::run()),
     }

@@ -13,7 +13,8 @@ pub(super) struct Restrictions {
     /// Send messages over direct links only. Relays still help to set those up, and this node still relays for others
     #[arg(long)]
     no_relay: bool,
-    /// Use no QUIC 0-RTT data, no port mapping, no port search against symmetric NATs, and no 6to4 or Teredo address
+    /// Use no QUIC 0-RTT data, no port mapping, no port search against symmetric NATs and no 6to4 or Teredo address,
+    /// and accept no browsers
     #[arg(long)]
     strict: bool,
 }

@@ -120,7 +120,7 @@ impl Queue {
 /// The addresses of a connection.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Ends {
-    local: SocketAddr,
+    pub(super) local: SocketAddr,
     pub(super) remote: SocketAddr,
 }
 

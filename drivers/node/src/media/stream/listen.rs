@@ -5,12 +5,15 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
+use tom_quinn::Browsers;
 
 use super::connection::{Connection, Ends, HANDSHAKE};
-use super::{Note, Shared, wire};
+use super::wire::{self, Wire};
+use super::{Note, Shared};
+use crate::media::TransportKind;
 
 /// Accepted connections on all listeners: half of the usual limit on open files.
 pub(super) const MAX_CONNECTIONS: usize = 512;
@@ -73,31 +76,49 @@ pub(super) async fn run(shared: Arc<Shared>, listener: TcpListener, tls: TlsAcce
             tokio::time::sleep(PAUSE).await;
             continue;
         };
-        while handshakes.try_join_next().is_some() {}
         from.set_ip(from.ip().to_canonical());
-        if let Some(from) = shared.translator.inbound(from)
-            && let Some(permit) = shared.quota.admit(from.ip())
-        {
-            handshakes.spawn(answer(shared.clone(), tcp, from, tls.clone(), permit));
+        if let Some(from) = shared.translator.inbound(from) {
+            let tls = tls.clone();
+            answer(&shared, &mut handshakes, from, async move {
+                let ends = Ends::prepare(&tcp, from)?;
+                Ok((wire::accept(tcp, &tls).await?, ends))
+            });
         }
     }
 }
 
-async fn answer(
-    shared: Arc<Shared>,
-    tcp: TcpStream,
-    from: SocketAddr,
-    tls: TlsAcceptor,
-    permit: Permit,
-) {
-    let handshake = async {
-        let ends = Ends::prepare(&tcp, from)?;
-        let wire = wire::accept(tcp, &tls).await?;
-        Connection::handshake(shared.local.clone(), None, wire, ends).await
-    };
-    let ended = tokio::time::timeout(HANDSHAKE, handshake).await;
-    match ended.unwrap_or_else(|late| Err(late.into())) {
-        Ok(connection) => shared.notes.send(Note::Accepted(connection, permit)).await,
-        Err(why) => tracing::debug!(%from, %why, "no handshake over TCP"),
+/// The same for the browsers that reach QUIC's port. Spec WEB-1.
+pub(super) async fn run_for_browsers(shared: Arc<Shared>, mut browsers: Browsers) {
+    let mut handshakes = JoinSet::new();
+    while let Some(browser) = browsers.next().await {
+        let ip = browser.local_ip().unwrap_or(Ipv4Addr::UNSPECIFIED.into());
+        let (local, remote) = ((ip.to_canonical(), 0).into(), browser.remote());
+        answer(&shared, &mut handshakes, remote, async move {
+            let wire = wire::of_browser(browser.accept().await?);
+            Ok(((wire, TransportKind::WebTransport), Ends { local, remote }))
+        });
     }
+}
+
+fn answer(
+    shared: &Arc<Shared>,
+    handshakes: &mut JoinSet<()>,
+    from: SocketAddr,
+    framing: impl Future<Output = io::Result<((Wire, TransportKind), Ends)>> + Send + 'static,
+) {
+    while handshakes.try_join_next().is_some() {}
+    let (Some(permit), shared) = (shared.quota.admit(from.ip()), shared.clone()) else {
+        return;
+    };
+    handshakes.spawn(async move {
+        let handshake = async {
+            let (wire, ends) = framing.await?;
+            Connection::handshake(shared.local.clone(), None, wire, ends).await
+        };
+        let ended = tokio::time::timeout(HANDSHAKE, handshake).await;
+        match ended.unwrap_or_else(|late| Err(late.into())) {
+            Ok(connection) => shared.notes.send(Note::Accepted(connection, permit)).await,
+            Err(why) => tracing::debug!(%from, %why, "no handshake on a connection"),
+        }
+    });
 }

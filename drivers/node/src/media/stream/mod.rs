@@ -1,4 +1,5 @@
-//! Noise links over TCP and WebSocket, for networks that block UDP. Spec: link-noise, "Where UDP is blocked".
+//! Noise links over TCP and WebSocket, for networks that block UDP, and over WebTransport, for browsers.
+//! Spec: link-noise, "Where UDP is blocked"; web.
 //!
 //! Each connection is one link with its own task. It reports the same events as a QUIC link. The engine decides
 //! when to dial.
@@ -6,7 +7,7 @@
 //! | file | subject |
 //! |---|---|
 //! | `dial.rs`, `listen.rs` | how a connection comes about |
-//! | `wire.rs`, `tls.rs` | the three framings |
+//! | `wire.rs`, `tls.rs` | the framings |
 //! | `connection.rs` | the task that runs the Noise link of a connection |
 
 mod connection;
@@ -27,10 +28,11 @@ use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinSet;
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
-use tom_core::time::Instant;
-use tom_engine::TcpFallback;
-use tom_host::{Identity, Translator};
-use tom_quinn::{DialError, DownReason, Event, LinkId, SendOutcome};
+use tom_core::time::{Instant, UnixTime};
+use tom_engine::wire::web::certificate;
+use tom_engine::{TcpFallback, TransportKind};
+use tom_host::{Identity, Translator, clock};
+use tom_quinn::{DialError, DownReason, Event, LinkId, SendOutcome, Transport};
 
 use super::LinkTransport;
 use connection::{Connection, Local, Queue};
@@ -146,6 +148,15 @@ impl Streams {
             self.openers
                 .spawn(listen::run(self.shared.clone(), listener, tls));
         }
+        Ok(())
+    }
+
+    /// Accepts WebTransport at the port of QUIC.
+    pub(crate) fn accept_browsers(&mut self, quic: &Transport) -> io::Result<()> {
+        let of_this_week = || certificate::at(UnixTime::from_secs(clock::unix_ms() / 1_000));
+        let browsers = quic.accept_browsers(certificate::key(), of_this_week)?;
+        self.openers
+            .spawn(listen::run_for_browsers(self.shared.clone(), browsers));
         Ok(())
     }
 
@@ -269,7 +280,8 @@ impl Streams {
         let (peer, rtt, dialed) = (connection.peer, connection.rtt, permit.is_none());
         let transport = LinkTransport {
             kind: connection.kind,
-            tcp_remote: Some(connection.ends.remote),
+            tcp_remote: Some(connection.ends.remote)
+                .filter(|_| connection.kind != TransportKind::WebTransport),
         };
         let (queue, orders) = Queue::new();
         self.links.insert(

@@ -1,4 +1,4 @@
-//! Packets on one TCP connection: bare, in WebSocket, or in WebSocket inside TLS.
+//! Packets on one connection: bare, in WebSocket, in WebSocket inside TLS, or in WebTransport.
 
 use std::future::ready;
 use std::io::{self, Cursor};
@@ -14,7 +14,7 @@ use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
 use tokio_tungstenite::{WebSocketStream, accept_async_with_config, client_async_with_config};
-use tokio_util::codec::{AnyDelimiterCodec, Decoder, Encoder, Framed};
+use tokio_util::codec::{AnyDelimiterCodec, Decoder, Encoder, Framed, LengthDelimitedCodec};
 use tom_core::link::packet::DATA_OVERHEAD;
 use tom_framing::{Deframer, Step};
 
@@ -64,6 +64,13 @@ pub(super) async fn open(
     };
     let opened = client_async_with_config(url, io, Some(limits())).await;
     Ok(messages(opened.map_err(io::Error::other)?.0))
+}
+
+/// Each packet after its length. Spec WEB-3.
+pub(super) fn of_browser(stream: tom_quinn::BrowserStream) -> Wire {
+    let mut codec = LengthDelimitedCodec::builder();
+    codec.little_endian().max_frame_length(MAX_PACKET);
+    Box::pin(codec.new_framed(stream))
 }
 
 /// Recognises the framing by the first two bytes, and answers in it. Spec NLK-34.
