@@ -1,4 +1,4 @@
-"""Nodes in Rust, C and Python join by each other's invites, and prove messages of 60 kB in every order.
+"""Nodes in Rust, C, Python and JavaScript join by each other's invites, and prove messages of 60 kB in every order.
 
 They have their default settings, except that they listen on loopback and ask no router or local network. In each order
 the first and the last join by the invite of the one in the middle. The first writes to the last, and the last and
@@ -15,6 +15,7 @@ import tempfile
 from contextlib import ExitStack
 from functools import partial
 from itertools import permutations
+from pathlib import Path
 
 from seats import BUILT, HERE, PATIENCE, Missing, Process, Wheel, report
 
@@ -48,6 +49,10 @@ class Python(Chat):
     command = [str(part) for part in Wheel.command if part != "--closed"]
 
 
+class JavaScript(Chat):
+    command = ["node", str(Path(__file__).parents[2] / "bindings/js/examples/chat.js")]
+
+
 class Rust:
     """`tom node`, and the commands that talk with it."""
 
@@ -74,7 +79,7 @@ class Rust:
         return str(json.loads(self._ears.wait(f'"from":"{sender}"'))["text"])
 
 
-Member = C | Python | Rust
+Member = C | JavaScript | Python | Rust
 
 
 def prove(sender: Member, recipient: Member) -> None:
@@ -95,10 +100,10 @@ def play(first: type[Member], middle: type[Member], last: type[Member]) -> None:
 
 
 def main() -> int:
-    kinds: list[type[Member]] = [Rust, C, Python]
+    kinds: list[type[Member]] = [Rust, C, Python, JavaScript]
     results = [
         report(f"60 kB: {first.__name__} and {last.__name__} join {middle.__name__}", partial(play, first, middle, last))
-        for first, middle, last in permutations(kinds)
+        for first, middle, last in permutations(kinds, 3)
     ]
     return 0 if all(results) else 1
 

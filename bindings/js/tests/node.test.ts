@@ -1,0 +1,187 @@
+/** Both packages in Node.js. */
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { appendFile, mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { type Change, Node, openStore } from "tom-protocol";
+import {
+  connect,
+  type Options,
+  RefusedError,
+  RequestError,
+  type Tom,
+  UnknownOutcomeError,
+  UnprovenError,
+} from "tom-sdk";
+import { folder, native, until } from "./helpers.js";
+
+const listen = "127.0.0.1:0";
+
+async function node(t: TestContext, invite: string[] = [], options: Options = {}): Promise<Tom> {
+  const tom = await connect(invite, { listen, ...options });
+  t.after(() => tom.close());
+  return tom;
+}
+
+async function pair(t: TestContext): Promise<[Tom, Tom]> {
+  const ann = await node(t, [], { data: folder() });
+  return [ann, await node(t, [await ann.invite()], { data: folder() })];
+}
+
+function inbox(tom: Tom, port?: string): string[] {
+  const texts: string[] = [];
+  tom.onMessage(({ text }) => texts.push(text), { port });
+  return texts;
+}
+
+test("it proves long messages with a native node, and knows its role and score", async (t) => {
+  const home = await native(t);
+  const [tom, text] = [await node(t), randomBytes(30_000).toString("hex")];
+  const heard = inbox(tom);
+  await tom.send(home.invite, text);
+  await home.hears(text);
+  await home.sends(tom.address, text);
+  assert.deepEqual(await until(() => heard.length > 0 && heard), [text]);
+  assert.equal(await tom.role(), "client");
+  assert.equal((await tom.score()).given_bytes, 0);
+});
+
+test("more messages than the outbox holds all arrive once", async (t) => {
+  const [ann, ben] = await pair(t);
+  const [heard, texts] = [inbox(ann), Array.from({ length: 3_000 }, (_, at) => String(at))];
+  await Promise.all(texts.map((text) => ben.send(ann.address, text, { timeout_ms: 120_000 })));
+  await until(() => heard.length >= texts.length);
+  assert.deepEqual(heard.toSorted(), texts.toSorted());
+});
+
+test("without a store, only a handler that has finished gives the proof", async (t) => {
+  const ann = await node(t);
+  const ben = await node(t, [await ann.invite()]);
+  t.mock.method(console, "error", () => {});
+  const stop = ann.onMessage(() => Promise.reject(new Error("not now")));
+  const error = await ben.send(ann.address, "hi", { timeout_ms: 1_000 }).catch((error) => error);
+  assert.ok(error instanceof UnprovenError);
+  stop();
+  const heard = inbox(ann);
+  await until(async () => (await ben.request({ do: "path", id: error.id }))?.state === "delivered");
+  assert.deepEqual(heard, ["hi"]);
+});
+
+test("a proof waits for the write, also while the store fails", async (t) => {
+  const [store, events] = [await openStore(folder()), [] as string[]];
+  let fails = false;
+  const write = (changes: Change[]) => (fails ? Promise.reject(new Error("full")) : store.write(changes));
+  const ann: Node = await Node.start({
+    listen,
+    store: { load: () => store.load(), write, close: () => store.close() },
+    onMessage: (message) => ann.confirm(message),
+    onEvent: ({ event }) => events.push(event),
+  });
+  t.after(() => ann.close());
+  const ben = await node(t, [(await ann.request({ do: "invite" })).invite]);
+  await ben.send(ann.address, "first");
+  fails = true;
+  const error = await ben.send(ann.address, "second", { timeout_ms: 2_000 }).catch((error) => error);
+  assert.ok(error instanceof UnprovenError && events.includes("store_fails"));
+  fails = false;
+  await until(async () => (await ben.request({ do: "path", id: error.id }))?.state === "delivered");
+  assert.ok(events.includes("store_works"));
+});
+
+test("identity, outbox, inbox and invites survive a restart and half a line", async (t) => {
+  const [ann, data] = [await node(t), folder()];
+  const before = await node(t, [await ann.invite()], { data });
+  await ann.send(before.address, "unread");
+  await before.submit(ann.address, "unconfirmed");
+  await assert.rejects(connect([], { data }), /uses this folder/);
+  await before.close();
+  await appendFile(join(data, "records"), '0123456789abcdef[{"key"');
+  await assert.rejects(connect([], { data, secret: new Uint8Array(32) }), /another identity/);
+  const after = await node(t, [], { data });
+  const [heard, atAnn] = [inbox(after), inbox(ann)];
+  await until(async () => heard.length > 0 && (await after.request({ do: "outbox" })).length === 0);
+  assert.deepEqual([after.address, heard, atAnn], [before.address, ["unread"], ["unconfirmed"]]);
+  await after.close();
+  const records = (await readFile(join(data, "records"), "utf8")).split("\n").filter(Boolean);
+  const bytes = records.map((line) => Buffer.from(JSON.parse(line.slice(16))[0].bytes, "base64"));
+  assert.ok(bytes.every((it) => !it.includes("unread")));
+});
+
+test("wrong input gets an error that says so", async (t) => {
+  const tom = await node(t);
+  const isInput = (error: unknown) => error instanceof RequestError && error.input;
+  await assert.rejects(tom.send("nobody", "hi"), isInput);
+  await assert.rejects(tom.send((await node(t)).address, new Uint8Array(70_000)), /too long/);
+  await assert.rejects(connect("tom://nothing", { listen }), isInput);
+  await assert.rejects(connect([], { listen: "localhost" }), isInput);
+  await assert.rejects(connect([], { listen, name: "x".repeat(33) }), /32 bytes/);
+});
+
+test("a port keeps its messages apart, and a read receipt comes back", async (t) => {
+  const [ann, ben] = await pair(t);
+  await ann.request({ do: "open_port", port: "chat", public: true });
+  const [other, states] = [inbox(ann), [] as string[]];
+  ann.onMessage((message) => ann.markRead(message), { port: "chat" });
+  ben.onEvent((event) => event.event === "message" && states.push(event.state));
+  await ben.send(ann.address, "hi", { port: "chat" });
+  await until(() => states.includes("read"));
+  assert.deepEqual(other, []);
+});
+
+test("a folder arrives whole and writes over nothing, and a link inside is refused", async (t) => {
+  const [[ann, ben], source, into, bytes] = [await pair(t), join(folder(), "photos"), folder(), randomBytes(3_000_000)];
+  await mkdir(join(source, "é"), { recursive: true });
+  await Promise.all([writeFile(join(source, "é/a"), bytes), writeFile(join(source, "empty"), "")]);
+  async function transfer(): Promise<unknown> {
+    const sent = await ben.files.offer(ann.address, source);
+    const { id } = await until(async () => (await ann.files.list()).find(({ state }) => state === "offered"));
+    await ann.files.accept(id, into);
+    await ann.files.done(id);
+    return ben.files.done(sent.id);
+  }
+  await transfer();
+  assert.deepEqual(
+    [await readFile(join(into, "photos/é/a")), await readFile(join(into, "photos/empty"), "utf8")],
+    [bytes, ""],
+  );
+  await assert.rejects(transfer(), /exists already/);
+  await symlink("a", join(source, "é/link"));
+  await assert.rejects(ben.files.done((await ben.files.offer(ann.address, join(source, "é"))).id), /is a link/);
+});
+
+test("a post is proven by each member, and a topic carries publications", async (t) => {
+  const [ann, ben] = await pair(t);
+  const group = await ann.createGroup("club");
+  await group.invite(ben.address);
+  await until(async () => (await ben.groups()).length);
+  await ben.group(group.id).accept();
+  await until(async () => (await ann.groups())[0]?.members === 2);
+  const post = await group.post("hello");
+  assert.equal((await ben.group(group.id).posts().next()).value?.text, "hello");
+  await until(async () => (await group.proofs(post.id)).every(({ proven }) => proven));
+
+  const [theirs, ours] = [await ann.subscribe("news"), await ben.subscribe("news")];
+  await until(() => ours.peers());
+  await ours.publish("extra");
+  const { value } = await theirs[Symbol.asyncIterator]().next();
+  assert.deepEqual([value.publisher, value.text], [ben.address, "extra"]);
+});
+
+test("a call is replied, refused or unknown, and a stream carries both ways", async (t) => {
+  const [ann, ben] = await pair(t);
+  const to = [ann.address];
+  t.mock.method(console, "error", () => {});
+  await assert.rejects(ben.call("shout", "hi", { to }), RefusedError);
+  await ann.serve("shout", {
+    allow: [ben.address],
+    onCall: ({ text }) => (text ? text.toUpperCase() : Promise.reject(new Error("nothing to shout"))),
+    onStream: ({ readable, writable }) => readable.pipeTo(writable),
+  });
+  assert.equal(new TextDecoder().decode(await ben.call("shout", "hi", { to })), "HI");
+  await assert.rejects(ben.call("shout", "", { to }), UnknownOutcomeError);
+  const [{ readable, writable }, bytes] = [await ben.openStream("shout", { to }), randomBytes(2_000_000)];
+  const [echo] = await Promise.all([new Response(readable).arrayBuffer(), new Blob([bytes]).stream().pipeTo(writable)]);
+  assert.ok(bytes.equals(Buffer.from(echo)));
+});

@@ -1,0 +1,58 @@
+/** The packed packages, installed into an empty project, with the lines of their READMEs. */
+
+import assert from "node:assert/strict";
+import { readdir, readFile, writeFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { test } from "node:test";
+import { gzipSync } from "node:zlib";
+import { launch, serve } from "./browsers.js";
+import { folder, native, run, until } from "./helpers.js";
+
+/** The goal is 450 kB. This keeps it from growing unnoticed. */
+const MAX_DOWNLOAD = 700_000;
+
+const project = folder();
+await run("npm", ["pack", "--workspaces", "--pack-destination", project]);
+const archives = (await readdir(project)).map((name) => join(project, name));
+await writeFile(join(project, "package.json"), '{ "type": "module" }');
+await run("npm", ["install", "--offline", ...archives], { cwd: project });
+
+async function readme(name: string, invite: string): Promise<string> {
+  const text = await readFile(join(project, "node_modules", name, "README.md"), "utf8");
+  return `const invite = "${invite}";\n${/```js\n(.*?)```/s.exec(text)?.[1]}\nconsole.log("proven");`;
+}
+
+for (const name of ["tom-protocol", "tom-sdk"]) {
+  test(`${name} passes publint and attw`, async () => {
+    const archive = archives.find((path) => path.includes(name)) ?? "";
+    await run("npx", ["publint", "--strict", archive]);
+    await run("npx", ["attw", "--profile", "esm-only", "--no-definitely-typed", archive]);
+  });
+
+  test(`the lines in the README of ${name} prove a message in Node.js`, async (t) => {
+    const home = await native(t);
+    await writeFile(join(project, "main.js"), await readme(name, home.invite));
+    assert.match((await run("node", ["main.js"], { cwd: project, timeout: 60_000 })).stdout, /proven/);
+    await home.hears("hi");
+  });
+
+  test(`the lines in the README of ${name} prove a message in a page built with Vite`, async (t) => {
+    const [home, page, said] = [await native(t), await (await launch(t)).newPage(), [] as string[]];
+    await writeFile(join(project, "main.js"), await readme(name, home.invite));
+    await writeFile(join(project, "index.html"), '<!doctype html><script type="module" src="main.js"></script>');
+    await run(resolve("node_modules/.bin/vite"), ["build"], { cwd: project });
+    page.on("console", (line) => said.push(line.text()));
+    await page.goto(await serve(t, join(project, "dist")));
+    await until(() => said.includes("proven"));
+    await home.hears("hi");
+  });
+}
+
+test("the whole demo page stays within its size", async (t) => {
+  const names = await readdir("examples/web/dist");
+  const files = await Promise.all(names.map((name) => readFile(join("examples/web/dist", name))));
+  const sizes = files.map((bytes) => gzipSync(bytes, { level: 9 }).length);
+  const total = sizes.reduce((sum, size) => sum + size);
+  t.diagnostic(`${total} bytes gzipped, ${sizes[names.indexOf("tom.wasm")]} of them the engine`);
+  assert.ok(total <= MAX_DOWNLOAD);
+});

@@ -1,0 +1,107 @@
+/** The WebAssembly module. Its source, in `bindings/js/wasm`, says what the body of each input and output is. */
+
+import type { Relay } from "./api.js";
+import { type Bytes, toBytes, toText } from "./bytes.js";
+import type { Found, Step } from "./disk.js";
+import { RequestError } from "./errors.js";
+
+export type Happened = "described" | "opened" | "received" | "full" | "writable" | "closed";
+
+export type Input =
+  | { start: { is_tab: boolean; durable: boolean; direct: boolean; name: string | undefined } }
+  | { tick: number }
+  | { clock: number }
+  | { restore: [key: string, version: number] }
+  | { stored: [key: string, version: number, ok: boolean] }
+  | { request: number }
+  | { cancel: number }
+  | { confirm: [from: string, id: string] }
+  | { carrier: [carrier: number, happened: Happened] }
+  | { packet: string }
+  | { advertise: string[] }
+  | { resolved: [peer: string, addresses: string[]] }
+  | { file_done: [ticket: number, found: Found[]] }
+  | { file_failed: [ticket: number, why: string | null] };
+
+export type NetworkOutput =
+  | { is: "packet"; host: string; port: number }
+  | { is: "resolve"; peer: string; hosts: [host: string, port: number][] }
+  | { is: "web_transport" | "web_socket"; carrier: number; url: string }
+  | { is: "channel"; carrier: number; stun: string[]; offer: string | null }
+  | { is: "accept"; carrier: number; answer: string }
+  | { is: "send" | "close"; carrier: number };
+
+/** All of a message but its payload. */
+export interface Heading {
+  /** The same at both ends. A message that is handed out again has the same `from` and `id`. */
+  id: string;
+  /** The authenticated sender. */
+  from: string;
+  /** The name of its port, or null for the default one. */
+  port: string | null;
+  /** A message that its sender wrote later has come already. */
+  late: boolean;
+  /** When it was written, by the sender's clock, in Unix seconds. */
+  written: number;
+  /** Where it came from last: the sender itself, or a relay. */
+  neighbour: string;
+  /** The relays that named themselves, if the sender asked for a trace. Nothing verifies this. */
+  relays: Relay[];
+}
+
+export type Output =
+  | NetworkOutput
+  | ({ is: "message" } & Heading)
+  | { is: "event" }
+  | { is: "broadcast"; neighbour: string }
+  | { is: "reply"; number: number; ok: boolean }
+  | { is: "store"; key: string; version: number; expires: number | null }
+  | { is: "forget"; key: string }
+  | { is: "file"; ticket: number; steps: Step[] };
+
+export type Feed = (input: Input, body?: Uint8Array) => void;
+
+interface Exports {
+  memory: WebAssembly.Memory;
+  reserve(length: number): number;
+  input(now: number, headLength: number): number;
+  poll(): number;
+  buffer(): number;
+  head_len(): number;
+  deadline(): number;
+}
+
+export class Engine {
+  readonly #exports: Exports;
+
+  constructor(instance: WebAssembly.Instance) {
+    this.#exports = instance.exports as unknown as Exports;
+  }
+
+  feed(input: Input, body: Uint8Array = new Uint8Array()): void {
+    const head = toBytes(JSON.stringify(input));
+    const length = head.length + body.length;
+    const buffer = this.#view(this.#exports.reserve(length), length);
+    buffer.set(head);
+    buffer.set(body, head.length);
+    const error = this.#exports.input(performance.now(), head.length);
+    if (error) throw new RequestError(toText(this.#view(this.#exports.buffer(), error)), true);
+  }
+
+  poll(): [Output, Bytes] | undefined {
+    const length = this.#exports.poll();
+    if (!length) return undefined;
+    const [buffer, head] = [this.#view(this.#exports.buffer(), length), this.#exports.head_len()];
+    return [JSON.parse(toText(buffer.subarray(0, head))), buffer.slice(head)];
+  }
+
+  /** When the next tick is due, on the clock of `performance.now`. */
+  deadline(): number {
+    return this.#exports.deadline();
+  }
+
+  /** Valid until the next call, since the memory may grow. */
+  #view(at: number, length: number): Bytes {
+    return new Uint8Array(this.#exports.memory.buffer, at >>> 0, length);
+  }
+}

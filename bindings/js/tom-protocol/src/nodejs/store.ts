@@ -1,0 +1,130 @@
+/** Records in one file, `records`. Each line is a batch of changes in JSON, after the start of its SHA-256. */
+
+import { createHash } from "node:crypto";
+import { type FileHandle, mkdir, open, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Change, Store, StoredRecord } from "../store.js";
+import { codeOf, sync } from "./disk.js";
+
+/** What was removed is overwritten after this time, or once the file has doubled. */
+const REWRITE_MS = 60_000;
+const LEAST_GROWTH = 1 << 20;
+
+const checksum = (json: string) => createHash("sha256").update(json).digest("hex").slice(0, 16);
+
+function line(changes: Change[]): string {
+  const written = (it: Change) =>
+    typeof it === "string" ? it : { ...it, bytes: Buffer.from(it.bytes).toString("base64") };
+  const json = JSON.stringify(changes.map(written));
+  return `${checksum(json)}${json}\n`;
+}
+
+/** Only the last line can have been cut off, and nobody was told that it is durable. */
+function parse(path: string, text: string): Change[] {
+  const lines = text.split("\n").filter((it) => it !== "");
+  return lines.flatMap((it, at) => {
+    if (checksum(it.slice(16)) === it.slice(0, 16)) {
+      return JSON.parse(it.slice(16), (key, value) => (key === "bytes" ? Buffer.from(value, "base64") : value));
+    }
+    if (at === lines.length - 1) return [];
+    throw new Error(`${path} is damaged in line ${at + 1}; restore it, or remove that line to lose what it held`);
+  });
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return pid > 0 && process.kill(pid, 0);
+  } catch (error) {
+    return codeOf(error) === "EPERM";
+  }
+}
+
+/** The locks of this process. Its own id in another is left over from an earlier one, as in a container. */
+const held = new Set<string>();
+
+async function lock(path: string): Promise<void> {
+  const owner = Number(await readFile(path, "utf8").catch(() => 0));
+  if (held.has(path) || (owner !== process.pid && isRunning(owner))) {
+    throw new Error(`process ${owner} uses this folder; end it, or remove ${path} if it is no node`);
+  }
+  held.add(path);
+  await rm(path, { force: true });
+  await writeFile(path, String(process.pid), { flag: "wx" });
+}
+
+class FileStore implements Store {
+  readonly #records = new Map<string, StoredRecord>();
+  #file: FileHandle | undefined;
+  #room = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(private readonly folder: string) {}
+
+  apply(changes: Change[], to = this.#records): void {
+    for (const it of changes) typeof it === "string" ? to.delete(it) : to.set(it.key, it);
+  }
+
+  async load(): Promise<StoredRecord[]> {
+    return [...this.#records.values()];
+  }
+
+  write(changes: Change[]): Promise<void> {
+    return this.#inTurn(async () => {
+      const text = line(changes);
+      const room = this.#room - text.length;
+      // After a failure the file may end in half a line.
+      this.#room = 0;
+      if (this.#file && room >= 0) {
+        await this.#file.appendFile(text);
+        await this.#file.datasync();
+        this.#room = room;
+        this.#timer ??= setTimeout(() => this.#inTurn(() => this.#rewrite([])).catch(() => {}), REWRITE_MS).unref();
+      } else await this.#rewrite(changes);
+      this.apply(changes);
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#timer) await this.#rewrite([]).catch(() => {});
+      await this.#file?.close();
+      if (held.delete(join(this.folder, "lock"))) await rm(join(this.folder, "lock"), { force: true });
+    });
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#last.then(work);
+    this.#last = done.catch(() => {});
+    return done;
+  }
+
+  async #rewrite(changes: Change[]): Promise<void> {
+    clearTimeout(this.#timer);
+    [this.#timer, this.#room] = [undefined, 0];
+    const [path, records] = [join(this.folder, "records"), new Map(this.#records)];
+    this.apply(changes, records);
+    const text = [...records.values()].map((record) => line([record])).join("");
+    await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
+    await this.#file?.close();
+    await rename(`${path}.new`, path);
+    await sync(this.folder);
+    this.#file = await open(path, "a");
+    this.#room = Math.max(text.length, LEAST_GROWTH);
+  }
+}
+
+export async function openStore(name: string): Promise<Store> {
+  await mkdir(name, { recursive: true, mode: 0o700 });
+  const folder = await realpath(name);
+  await lock(join(folder, "lock"));
+  const [store, path] = [new FileStore(folder), join(folder, "records")];
+  try {
+    store.apply(parse(path, await readFile(path, "utf8")));
+  } catch (error) {
+    if (codeOf(error) === "ENOENT") return store;
+    await store.close();
+    throw error;
+  }
+  return store;
+}

@@ -1,0 +1,99 @@
+/** Records, and their way to a store. */
+
+import type { Event } from "./api.js";
+import type { Feed } from "./engine.js";
+
+/** Its bytes hold keys and messages, so keep them secret. */
+export interface StoredRecord {
+  key: string;
+  version: number;
+  /** From this Unix second on, it is removed. */
+  expires: number | null;
+  bytes: Uint8Array;
+}
+
+/** A record that replaces any other with its key, or the key of one to remove. */
+export type Change = StoredRecord | string;
+
+export interface Store {
+  /** All records, in any order. */
+  load(): Promise<StoredRecord[]>;
+  /** Makes all changes or none, and resolves once they would survive a power cut. */
+  write(changes: Change[]): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** A store may also hold an application's records, under other keys. */
+const IS_THE_ENGINES = /^[0-9a-f]{34}$/;
+const RETRY_MS = 1_000;
+
+/** Writes in batches: what comes during one write goes into the next. */
+export class Writer {
+  readonly #expiries = new Map<string, number>();
+  #changes: Change[] = [];
+  #waiting: (() => void)[] = [];
+  #writing: Promise<void> | undefined;
+  #isClosed = false;
+
+  constructor(
+    private readonly store: Store,
+    private readonly feed: Feed,
+    private readonly report: (event: Event) => void,
+  ) {}
+
+  /** The records that have not expired, in the order in which the engine takes them. */
+  async load(): Promise<StoredRecord[]> {
+    const records = (await this.store.load()).filter(({ key }) => IS_THE_ENGINES.test(key));
+    for (const { key, expires } of records) if (expires !== null) this.#expiries.set(key, expires);
+    const expired = new Set(this.sweep());
+    return records.filter(({ key }) => !expired.has(key)).sort((a, b) => (a.key < b.key ? -1 : 1));
+  }
+
+  /** Removes what has expired, and returns its keys. */
+  sweep(): string[] {
+    const expired = [...this.#expiries].flatMap(([key, expires]) => (1_000 * expires <= Date.now() ? key : []));
+    for (const key of expired) this.add(key);
+    return expired;
+  }
+
+  add(change: Change): void {
+    if (typeof change === "string") this.#expiries.delete(change);
+    else if (change.expires === null) this.#expiries.delete(change.key);
+    else this.#expiries.set(change.key, change.expires);
+    this.#changes.push(change);
+    this.#writing ??= Promise.resolve().then(() => this.#write());
+  }
+
+  /** Calls back when the latest change is durable. Call it right after {@link add}. */
+  afterwards(callback: () => void): void {
+    this.#waiting.push(callback);
+  }
+
+  async #write(): Promise<void> {
+    let fails = false;
+    while (this.#changes.length > 0) {
+      const [changes, waiting] = [this.#changes.splice(0), this.#waiting.splice(0)];
+      const failed = await this.store.write(changes).then(
+        () => false,
+        () => true,
+      );
+      if (failed !== fails) this.report({ event: failed ? "store_fails" : "store_works" });
+      fails = failed;
+      if (!failed) {
+        for (const it of changes) if (typeof it !== "string") this.feed({ stored: [it.key, it.version, true] });
+        for (const callback of waiting) callback();
+      } else if (!this.#isClosed) {
+        this.#changes = changes.concat(this.#changes);
+        this.#waiting = waiting.concat(this.#waiting);
+        await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      }
+    }
+    this.#writing = undefined;
+  }
+
+  /** Waits for what is being written, but tries nothing again. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#writing;
+  }
+}

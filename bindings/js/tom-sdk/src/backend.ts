@@ -1,0 +1,95 @@
+/** The node behind a {@link Tom}, with its stored identity and invites. */
+
+import {
+  type Answer,
+  type api,
+  type Broadcast,
+  type Message,
+  Node,
+  type NodeOptions,
+  openDisk,
+  openStore,
+  RequestError,
+  type Store,
+  toBytes,
+  toHex,
+} from "tom-protocol";
+
+export interface Options extends Pick<NodeOptions, "name" | "direct" | "listen" | "wasm"> {
+  /**
+   * Where identity, contacts and messages are kept: a database's name in a browser, else a folder. With null nothing
+   * is. Default: "tom" in a browser, else null. All tabs of an origin with the same `data` are one node.
+   */
+  data?: string | null;
+  /** The identity's 32 secret bytes. Default: those in `data`, or else new ones. */
+  secret?: Uint8Array;
+}
+
+export type Name = Pick<Message, "from" | "id">;
+
+/** What a node tells everybody who uses it. After `restarted`, it has no services, streams or subscriptions. */
+export type Notice =
+  { message: Message } | { confirmed: Name } | { event: api.Event } | { broadcast: Broadcast } | { restarted: true };
+
+export interface Backend {
+  readonly address: string;
+  readonly secret: Uint8Array;
+  request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>>;
+  confirm(message: Name): void;
+  close(): Promise<void>;
+}
+
+const MAX_INVITES = 8;
+
+export const keyOf = ({ from, id }: Name) => `${from}/${id}`;
+const record = (key: string, bytes: Uint8Array) => ({ key, version: 1, expires: null, bytes });
+
+async function restore(store: Store | undefined, given: Uint8Array | undefined) {
+  const records = new Map((await store?.load())?.map(({ key, bytes }) => [key, bytes]));
+  const secret = records.get("secret") ?? given ?? crypto.getRandomValues(new Uint8Array(32));
+  if (secret.length !== 32) throw new RequestError("a secret has 32 bytes", true);
+  if (given && toHex(given) !== toHex(secret))
+    throw new RequestError("`data` holds another identity than `secret`", true);
+  if (!records.has("secret")) await store?.write([record("secret", secret)]);
+  const invites: string[] = JSON.parse(new TextDecoder().decode(records.get("invites")) || "[]");
+  return { secret, invites };
+}
+
+/** Runs the node here. */
+export async function startNode(options: Options, notify: (notice: Notice) => void): Promise<Backend> {
+  const store = options.data ? await openStore(options.data) : undefined;
+  try {
+    let { secret, invites } = await restore(store, options.secret);
+    const node = await Node.start({
+      ...options,
+      secret,
+      store,
+      disk: openDisk(options.data ?? "tom"),
+      onMessage: (message) => notify({ message }),
+      onEvent: (event) => notify({ event }),
+      onBroadcast: (broadcast) => notify({ broadcast }),
+    });
+    // A tab dials a private address only if an invite names it, so its contacts would not do.
+    await Promise.allSettled(invites.map((invite) => node.connect(invite)));
+    return {
+      address: node.address,
+      secret,
+      async request(request, signal) {
+        const answer = await node.request(request, signal);
+        if (request.do === "join" && !invites.includes(request.invite)) {
+          invites = [...invites, request.invite].slice(-MAX_INVITES);
+          await store?.write([record("invites", toBytes(JSON.stringify(invites)))]);
+        }
+        return answer;
+      },
+      confirm({ from, id }) {
+        node.confirm({ from, id });
+        notify({ confirmed: { from, id } });
+      },
+      close: () => node.close().finally(() => store?.close()),
+    };
+  } catch (error) {
+    await store?.close();
+    throw error;
+  }
+}

@@ -1,0 +1,73 @@
+import { type api, type Disk, RequestError } from "tom-protocol";
+import { type Link, patiently, pause } from "./link.js";
+
+const LOOK_EVERY_MS = 200;
+
+/** Files and folders of any size. Each piece is verified, and a transfer resumes by itself, also after a restart. */
+export class Files {
+  readonly #link: Link;
+  readonly #disk: Disk;
+
+  constructor(link: Link, disk: Disk) {
+    this.#link = link;
+    this.#disk = disk;
+  }
+
+  /** The path that requests take: a `File` in a browser, or else the whole path of a file or a folder. */
+  async pathOf(source: File | string): Promise<string> {
+    if (typeof source === "string") return source;
+    if (!this.#disk.add) throw new RequestError("outside a browser, give the whole path of a file", true);
+    return this.#disk.add(source);
+  }
+
+  /** Where to put what arrives. A browser needs no choice. */
+  folderFor(id: string, into: string | undefined): string {
+    if (into === undefined && !this.#disk.open)
+      throw new RequestError("give the whole path of a folder to put it in", true);
+    return into ?? `/received/${id}`;
+  }
+
+  /** Offers a file. It moves once its recipient asks for it. */
+  async offer(to: string, source: File | string): Promise<api.Transfer> {
+    return this.#link.request({ do: "send_file", to, path: await this.pathOf(source) });
+  }
+
+  /** Accepts an offer, or resumes a transfer that has failed. It writes over nothing. */
+  async accept(id: string, into?: string): Promise<api.Transfer> {
+    return this.#link.request({ do: "get_file", transfer: id, into: this.folderFor(id, into) });
+  }
+
+  /** Declines an offer, or ends a transfer. */
+  cancel(id: string): Promise<api.Transfer> {
+    return this.#link.request({ do: "cancel_transfer", transfer: id });
+  }
+
+  /** The offers and transfers in both directions. The event `transfer` reports each change of state. */
+  list(): Promise<api.Transfer[]> {
+    return patiently(this.#link, { do: "transfers" });
+  }
+
+  /** Waits until the recipient has all of it, verified and durable. Throws if it fails or is cancelled. */
+  async done(id: string, onProgress?: (transfer: api.Transfer) => void): Promise<api.Transfer> {
+    for (; ; await pause(LOOK_EVERY_MS)) {
+      const transfer = (await this.list()).find((it) => it.id === id);
+      if (!transfer) throw new RequestError("that transfer is not known here any more", true);
+      onProgress?.(transfer);
+      if (transfer.state === "done") return transfer;
+      if (transfer.state === "failed" || transfer.state === "cancelled") {
+        throw new RequestError(transfer.error ?? `the transfer was ${transfer.state}`, false);
+      }
+    }
+  }
+
+  /** In a browser: the file at a finished transfer's `path`, or all files of that folder. */
+  async open(path: string): Promise<File[]> {
+    if (!this.#disk.open) throw new RequestError("outside a browser, read the file at its path", true);
+    return this.#disk.open(path);
+  }
+
+  /** In a browser: deletes what has arrived at a path, or all of it. */
+  async remove(path = "/received"): Promise<void> {
+    await this.#disk.remove?.(path);
+  }
+}

@@ -1,0 +1,85 @@
+import { type api, type Bytes, fromHex, toHex } from "tom-protocol";
+import type { Files } from "./files.js";
+import { type Link, patiently, unlessEnded } from "./link.js";
+
+/** Sorting posts by `order` gives every member the same order. */
+export interface Post extends api.Post {
+  data: Bytes;
+  text: string;
+}
+
+/** A group, or an invitation to one. Its admins are set with `request`. */
+export class Group {
+  readonly #link: Link;
+  readonly #files: Files;
+
+  constructor(
+    link: Link,
+    files: Files,
+    readonly id: string,
+  ) {
+    this.#link = link;
+    this.#files = files;
+  }
+
+  /** Invites somebody, who has a day to answer. It needs the owner or an admin. */
+  async invite(address: string): Promise<void> {
+    await this.#link.request({ do: "invite_member", group: this.id, address });
+  }
+
+  /** This node is a member once its inviter has heard of this. The event `group` says so. */
+  async accept(): Promise<void> {
+    await this.#link.request({ do: "accept_invitation", group: this.id });
+  }
+
+  async decline(): Promise<void> {
+    await this.#link.request({ do: "decline_invitation", group: this.id });
+  }
+
+  async remove(address: string): Promise<void> {
+    await this.#link.request({ do: "remove_member", group: this.id, address });
+  }
+
+  /** Throws while some of this node's posts are not proven, unless `force` is set. */
+  async leave(force = false): Promise<void> {
+    await this.#link.request({ do: "leave_group", group: this.id, force });
+  }
+
+  members(): Promise<api.Member[]> {
+    return patiently(this.#link, { do: "members", group: this.id });
+  }
+
+  /** Posts up to 16,384 bytes. It is delivered to a member only once {@link proofs} says so. */
+  post(data: string | Uint8Array): Promise<api.Post> {
+    return this.#link.request({ do: "post", group: this.id, hex: toHex(data) });
+  }
+
+  /** Says for each member whether it has proven one of this node's posts. */
+  proofs(post: string): Promise<api.Proof[]> {
+    return patiently(this.#link, { do: "proofs", group: this.id, post });
+  }
+
+  async postFile(source: File | string): Promise<api.Post> {
+    return this.#link.request({ do: "post_file", group: this.id, path: await this.#files.pathOf(source) });
+  }
+
+  /** Fetches a post's file from any member that has it, and resolves when it is whole. */
+  async fetchFile(post: string, into?: string): Promise<api.Transfer> {
+    return this.#link.request({ do: "fetch_file", group: this.id, post, into: this.#files.folderFor(post, into) });
+  }
+
+  /** Yields the posts of the last day in the order of arrival, with this node's own, and then each new one. */
+  async *posts({ after = 0, signal }: { after?: number; signal?: AbortSignal } = {}): AsyncGenerator<Post, void> {
+    try {
+      for (;;) {
+        for (const post of await patiently(this.#link, { do: "posts", group: this.id, after, wait: true }, signal)) {
+          const data = fromHex(post.hex);
+          after = post.place;
+          yield { ...post, data, text: new TextDecoder().decode(data) };
+        }
+      }
+    } catch (error) {
+      unlessEnded(error, signal, this.#link.closed);
+    }
+  }
+}

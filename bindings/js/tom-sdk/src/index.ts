@@ -1,0 +1,26 @@
+/** ToM in two lines: `const tom = await connect(invite)`, then `await tom.send(to, "hi")`. */
+
+export {
+  type Answer,
+  type api,
+  type Broadcast,
+  ClosedError,
+  fromHex,
+  type Message,
+  RequestError,
+  toHex,
+} from "tom-protocol";
+export type { Options } from "./backend.js";
+export type { Files } from "./files.js";
+export type { Group, Post } from "./groups.js";
+export {
+  type Call,
+  type CallOptions,
+  RefusedError,
+  type ServeOptions,
+  type Service,
+  type Stream,
+  UnknownOutcomeError,
+} from "./services.js";
+export { connect, type SendOptions, type Tom, UnprovenError } from "./tom.js";
+export type { Publication, Topic } from "./topics.js";

@@ -1,0 +1,41 @@
+/** What the parts of the SDK share: the node's requests and notices. */
+
+import { type Answer, type api, ClosedError } from "tom-protocol";
+import type { Notice } from "./backend.js";
+
+export interface Link {
+  request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>>;
+  /** Returns what ends it. */
+  listen(listener: (notice: Notice) => void): () => void;
+  /** Aborted by `close`. */
+  readonly closed: AbortSignal;
+}
+
+export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+/** Repeats a request that changes nothing for as long as the node moves to another tab. */
+export async function patiently<R extends api.Request>(
+  link: Link,
+  request: R,
+  signal?: AbortSignal,
+): Promise<Answer<R>> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await link.request(request, signal);
+    } catch (error) {
+      if (!(error instanceof ClosedError) || link.closed.aborted || tries === 5) throw error;
+    }
+  }
+}
+
+/** Rethrows unless the error only says that the node or the wait has ended. */
+export function unlessEnded(error: unknown, ...signals: (AbortSignal | undefined)[]): void {
+  if (!signals.some((signal) => signal?.aborted)) throw error;
+}
+
+/** After the error of a wait: rethrows it, unless the wait was ended or the node has moved to another tab. */
+export async function afterRestart(error: unknown, link: Link, signal: AbortSignal): Promise<void> {
+  if (!(error instanceof ClosedError) || link.closed.aborted) return unlessEnded(error, signal, link.closed);
+  // The notice `restarted` has come once the next node answers, and its listeners have asked it first.
+  await patiently(link, { do: "ports" });
+}

@@ -1,0 +1,158 @@
+import { type api, type Bytes, fromHex, toHex } from "tom-protocol";
+import { afterRestart, type Link, unlessEnded } from "./link.js";
+
+/** The most bytes of one request to the node. */
+const MAX_CHUNK = 120_000;
+
+/** A call has not run, and never will. */
+export class RefusedError extends Error {
+  override name = "RefusedError";
+}
+
+/** A call may have run. */
+export class UnknownOutcomeError extends Error {
+  override name = "UnknownOutcomeError";
+}
+
+/** Only this node, those in `allow` and holders of a grant get in, or everybody with `public`. */
+export type ServeOptions = Omit<api.ServeRequest, "do" | "service">;
+/** Without `to`, the providers come from the directory. */
+export type CallOptions = Omit<api.CallRequest, "do" | "service" | "hex">;
+
+/** Closing `writable` resolves once the other application has read up to the end. Nothing else proves that. */
+export interface Stream {
+  /** The authenticated other end. */
+  peer: string;
+  readable: ReadableStream<Bytes>;
+  writable: WritableStream<Uint8Array>;
+}
+
+export interface Call {
+  /** The authenticated caller. */
+  from: string;
+  /** The bits of its grant. */
+  rights: number;
+  data: Bytes;
+  text: string;
+}
+
+/** What a service lacks a handler for is reset, and so is what a handler fails on. */
+export interface Handlers {
+  /** Returns the reply: up to 120,000 bytes. */
+  onCall?(call: Call): string | Uint8Array | Promise<string | Uint8Array>;
+  onStream?(stream: Stream, rights: number): unknown;
+}
+
+export interface Service {
+  /** Frees the name. Calls and streams that were accepted go on. */
+  close(): Promise<void>;
+}
+
+const letGo = (link: Link, stream: number) => void link.request({ do: "stream_close", stream }).catch(() => {});
+
+function wrap(link: Link, stream: number, peer: string): Stream {
+  let halves = 2;
+  const reset = () => letGo(link, stream);
+  const endHalf = () => --halves === 0 && reset();
+  const ask: Link["request"] = (request) =>
+    link.request(request).catch((error) => {
+      reset();
+      throw error;
+    });
+  const readable = new ReadableStream<Bytes>(
+    {
+      async pull(controller) {
+        const { hex, ended } = await ask({ do: "stream_read", stream });
+        if (hex) controller.enqueue(fromHex(hex));
+        if (!ended) return;
+        controller.close();
+        endHalf();
+      },
+      cancel: reset,
+    },
+    // Reading ahead would tell the writer that the application has the bytes.
+    { highWaterMark: 0 },
+  );
+  const writable = new WritableStream<Uint8Array>({
+    async write(bytes) {
+      for (let at = 0; at < bytes.length; at += MAX_CHUNK) {
+        await ask({ do: "stream_write", stream, hex: toHex(bytes.subarray(at, at + MAX_CHUNK)) });
+      }
+    },
+    async close() {
+      await ask({ do: "stream_write", stream, hex: "", end: true });
+      await ask({ do: "stream_wait", stream });
+      endHalf();
+    },
+    abort: reset,
+  });
+  return { peer, readable, writable };
+}
+
+export async function openStream(
+  link: Link,
+  service: string,
+  options: Omit<CallOptions, "idempotent">,
+): Promise<Stream> {
+  const { stream, provider } = await link.request({ ...options, do: "connect", service });
+  return wrap(link, stream, provider);
+}
+
+export async function call(
+  link: Link,
+  service: string,
+  data: string | Uint8Array,
+  options: CallOptions,
+): Promise<Bytes> {
+  const { outcome, hex, reason } = await link.request({ ...options, do: "call", service, hex: toHex(data) });
+  if (outcome === "refused") throw new RefusedError(`the call has not run: ${reason}`);
+  if (outcome !== "replied") throw new UnknownOutcomeError(`the call may have run: ${reason}`);
+  return fromHex(hex);
+}
+
+async function handle(
+  link: Link,
+  { stream, from, rights, request }: api.Accepted,
+  { onCall, onStream }: Handlers,
+): Promise<void> {
+  try {
+    if (typeof request === "string" && onCall) {
+      const data = fromHex(request);
+      const hex = toHex(await onCall({ from, rights, data, text: new TextDecoder().decode(data) }));
+      // A caller may leave at any time, and must not be able to fill the log that way.
+      return await link.request({ do: "reply", stream, hex }).then(
+        () => {},
+        () => letGo(link, stream),
+      );
+    }
+    if (typeof request !== "string" && onStream) return void (await onStream(wrap(link, stream, from), rights));
+  } catch (error) {
+    console.error("the handler of a service has failed:", error);
+  }
+  letGo(link, stream);
+}
+
+export async function serve(link: Link, service: string, options: ServeOptions & Handlers): Promise<Service> {
+  const { onCall, onStream, ...settings } = options;
+  const renew = () => link.request({ ...settings, do: "serve", service });
+  await renew();
+  const ending = new AbortController();
+  const unlisten = link.listen((notice) => "restarted" in notice && void renew().catch(() => {}));
+  async function accept(): Promise<void> {
+    while (!ending.signal.aborted && !link.closed.aborted) {
+      await link.request({ do: "accept", service }, ending.signal).then(
+        (accepted) => void handle(link, accepted, { onCall, onStream }),
+        (error) => afterRestart(error, link, ending.signal),
+      );
+    }
+  }
+  accept().catch((error) => console.error(`the service ${service} has ended:`, error));
+  return {
+    async close() {
+      if (ending.signal.aborted) return;
+      ending.abort();
+      unlisten();
+      await link.request({ do: "unserve", service }).catch((error) => unlessEnded(error, link.closed));
+    },
+  };
+}

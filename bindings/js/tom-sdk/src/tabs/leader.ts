@@ -1,0 +1,82 @@
+/** The tab that holds the lock runs the node, and serves the others over a BroadcastChannel. */
+
+import { type api, type Message, RequestError } from "tom-protocol";
+import { type Backend, keyOf, type Name, type Notice, type Options, startNode } from "../backend.js";
+
+/** `term` names one run of the node, and `tab` is also the name of a lock that the tab holds while it lives. */
+export type ToLeader =
+  { hello: true } | { confirm: Name } | { term: string; tab: string; number: number; request?: api.Request };
+
+export type FromLeader =
+  | { leader: string; address: string; secret: Uint8Array; unconfirmed: Message[] }
+  | { notice: Notice }
+  | { to: string; number: number; answer?: unknown; error?: string; input?: boolean };
+
+/** What another tab has begun, and how to end it if the tab goes. */
+interface Guest {
+  waiting: Map<number, AbortController>;
+  undo: api.Request[];
+}
+
+function track({ undo }: Guest, request: api.Request, answer: unknown): void {
+  const { stream, topic } = (answer ?? {}) as { stream: number; topic: string };
+  if (request.do === "serve") undo.push({ do: "unserve", service: request.service });
+  else if (request.do === "subscribe") undo.push({ do: "unsubscribe", topic });
+  else if (request.do === "accept" || request.do === "connect") undo.push({ do: "stream_close", stream });
+  else if (undo.length > 0) {
+    const done = JSON.stringify(request.do === "reply" ? { do: "stream_close", stream: request.stream } : request);
+    const at = undo.findIndex((it) => JSON.stringify(it) === done);
+    if (at >= 0) undo.splice(at, 1);
+  }
+}
+
+export async function lead(
+  options: Options,
+  channel: BroadcastChannel,
+  notify: (notice: Notice) => void,
+): Promise<Backend> {
+  const [term, guests, unconfirmed] = [crypto.randomUUID(), new Map<string, Guest>(), new Map<string, Message>()];
+  const post = (message: FromLeader) => channel.postMessage(message);
+  const node = await startNode(options, (notice) => {
+    if ("message" in notice) unconfirmed.set(keyOf(notice.message), notice.message);
+    if ("confirmed" in notice) unconfirmed.delete(keyOf(notice.confirmed));
+    post({ notice });
+    notify(notice);
+  });
+  const announce = () =>
+    post({ leader: term, address: node.address, secret: node.secret, unconfirmed: [...unconfirmed.values()] });
+
+  function admit(tab: string): Guest {
+    const guest: Guest = { waiting: new Map(), undo: [] };
+    guests.set(tab, guest);
+    void navigator.locks.request(tab, () => {
+      guests.delete(tab);
+      for (const waiting of guest.waiting.values()) waiting.abort();
+      return Promise.allSettled(guest.undo.map((request) => node.request(request)));
+    });
+    return guest;
+  }
+
+  async function serve(to: string, number: number, request: api.Request | undefined): Promise<void> {
+    const [guest, waiting] = [guests.get(to) ?? admit(to), new AbortController()];
+    if (!request) return guest.waiting.get(number)?.abort();
+    guest.waiting.set(number, waiting);
+    try {
+      const answer = await node.request(request, waiting.signal);
+      track(guest, request, answer);
+      post({ to, number, answer });
+    } catch (error) {
+      // If the node has closed, the next leader's announcement ends the wait.
+      if (error instanceof RequestError) post({ to, number, error: error.message, input: error.input });
+    }
+    guest.waiting.delete(number);
+  }
+
+  channel.onmessage = ({ data }: MessageEvent<ToLeader | FromLeader>) => {
+    if ("hello" in data) announce();
+    else if ("confirm" in data) node.confirm(data.confirm);
+    else if ("term" in data && data.term === term) void serve(data.tab, data.number, data.request);
+  };
+  announce();
+  return node;
+}

@@ -1,0 +1,246 @@
+import {
+  type Answer,
+  type api,
+  type Broadcast,
+  type Bytes,
+  IS_TAB,
+  type Message,
+  openDisk,
+  RequestError,
+  toHex,
+} from "tom-protocol";
+import { type Backend, type Notice, type Options, startNode } from "./backend.js";
+import { Files } from "./files.js";
+import { Group } from "./groups.js";
+import { type Handler, Inbox } from "./inbox.js";
+import { type Link, patiently, pause } from "./link.js";
+import * as services from "./services.js";
+import { shareNode } from "./tabs/shared.js";
+import { subscribe, type Topic } from "./topics.js";
+
+/** `port` has to be open at the recipient. With `trace`, relays name themselves to it. */
+export interface SendOptions extends Pick<api.SubmitRequest, "port" | "trace" | "quiet" | "life_s"> {
+  /** How long `send` waits for the proof. Default: 10,000. */
+  timeout_ms?: number;
+}
+
+/** There is no proof yet. Unless it has expired, the node goes on trying, so sending again makes a second message. */
+export class UnprovenError extends Error {
+  override name = "UnprovenError";
+
+  constructor(
+    readonly id: string,
+    readonly state: api.State,
+  ) {
+    super(`no proof of delivery; the message's state is ${state}`);
+  }
+}
+
+const ROOM_PAUSE_MS = 50;
+/** How many messages' states are remembered: twice as many as can be under way. */
+const MAX_STATES = 2_048;
+
+/** A node, as {@link connect} gives it. */
+export class Tom {
+  readonly files: Files;
+  readonly #listeners = new Set<(notice: Notice) => void>();
+  readonly #ending = new AbortController();
+  readonly #inbox = new Inbox((message) => this.#backend.confirm(message));
+  readonly #states = new Map<string, api.State>();
+  readonly #senders = new Map<string, () => void>();
+  readonly #link: Link = {
+    request: (request, signal) => this.#backend.request(request, signal),
+    listen: (listener) => {
+      this.#listeners.add(listener);
+      return () => void this.#listeners.delete(listener);
+    },
+    closed: this.#ending.signal,
+  };
+  #backend!: Backend;
+
+  private constructor(data: string) {
+    this.files = new Files(this.#link, openDisk(data));
+  }
+
+  /** Use {@link connect}. */
+  static async start(options: Options): Promise<Tom> {
+    const data = options.data === undefined && IS_TAB ? "tom" : options.data;
+    const tom = new Tom(data ?? "tom");
+    tom.#backend = await (IS_TAB && data ? shareNode : startNode)({ ...options, data }, (notice) => tom.#hear(notice));
+    return tom;
+  }
+
+  /** The address that others send to. */
+  get address(): string {
+    return this.#backend.address;
+  }
+
+  /** The identity, for the option `secret`. Whoever has it can read and write as this node. */
+  exportSecret(): Uint8Array {
+    return Uint8Array.from(this.#backend.secret);
+  }
+
+  /** Carries out any request that a node knows. */
+  request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>> {
+    return this.#backend.request(request, signal);
+  }
+
+  /** Begins to dial the maker of an invite, now and after every restart, and returns their address. */
+  async join(invite: string): Promise<string> {
+    return (await patiently(this.#link, { do: "join", invite })).address;
+  }
+
+  /** A `tom://` link to this node. That of a tab names the nodes that it has dialled, so make it once it is linked. */
+  async invite(): Promise<string> {
+    return (await patiently(this.#link, { do: "invite" })).invite;
+  }
+
+  /** Resolves only with the recipient's proof, and gives the message's id. `to` is an address or an invite. */
+  async send(to: string, data: string | Uint8Array, options: SendOptions = {}): Promise<string> {
+    const until = performance.now() + (options.timeout_ms ?? 10_000);
+    const id = await this.submit(to, data, options);
+    const state = () => this.#states.get(id) ?? "pending";
+    if (!isSettled(state())) {
+      await new Promise<void>((resolve) => {
+        const timer = setTimeout(resolve, Math.min(until - performance.now(), 2 ** 31 - 1));
+        this.#senders.set(id, () => resolve(clearTimeout(timer)));
+      });
+      this.#senders.delete(id);
+    }
+    if (state() !== "delivered" && state() !== "read") throw new UnprovenError(id, state());
+    return id;
+  }
+
+  /** Resolves once the message is in the outbox, for which it waits up to `timeout_ms`. Events report its progress. */
+  async submit(
+    to: string,
+    data: string | Uint8Array,
+    { timeout_ms = 10_000, ...options }: SendOptions = {},
+  ): Promise<string> {
+    const request = {
+      ...options,
+      do: "submit",
+      to: to.includes("@") ? await this.join(to) : to,
+      hex: toHex(data),
+    } as const;
+    for (const until = performance.now() + timeout_ms; ; await pause(ROOM_PAUSE_MS)) {
+      try {
+        return (await this.request(request)).id;
+      } catch (error) {
+        if (!(error instanceof RequestError) || error.input || performance.now() >= until) throw error;
+      }
+    }
+  }
+
+  /**
+   * Gives the messages of a port to `handler`, one at a time, and confirms each when that has resolved. Otherwise it
+   * comes again after a restart. The request `open_port` opens a named port. Returns what ends it.
+   */
+  onMessage(handler: Handler, { port = null }: { port?: string | null } = {}): () => void {
+    return this.#inbox.read(port, handler);
+  }
+
+  /** Returns what ends it. */
+  onEvent(listener: (event: api.Event) => void): () => void {
+    return this.#link.listen((notice) => "event" in notice && listener(notice.event));
+  }
+
+  /** Returns what ends it. */
+  onBroadcast(listener: (broadcast: Broadcast) => void): () => void {
+    return this.#link.listen((notice) => "broadcast" in notice && listener(notice.broadcast));
+  }
+
+  /** Sends a read receipt. */
+  async markRead({ from, id }: Pick<Message, "from" | "id">): Promise<void> {
+    await this.request({ do: "read", from, id });
+  }
+
+  /** The nodes that it has heard of, with the names that they claim. Anybody may claim any name. */
+  peers(): Promise<api.KnownPeer[]> {
+    return patiently(this.#link, { do: "peers" });
+  }
+
+  status(): Promise<api.Status> {
+    return patiently(this.#link, { do: "status" });
+  }
+
+  /** The work that the open network has lately given this node. */
+  async role(): Promise<api.Role> {
+    return (await this.status()).role;
+  }
+
+  /** What it has forwarded or held for others, and they for it. */
+  async score(): Promise<api.Score> {
+    return (await this.status()).score;
+  }
+
+  /** This node's groups, and its invitations. */
+  groups(): Promise<api.Group[]> {
+    return patiently(this.#link, { do: "groups" });
+  }
+
+  group(id: string): Group {
+    return new Group(this.#link, this.files, id);
+  }
+
+  async createGroup(name: string): Promise<Group> {
+    return this.group((await this.request({ do: "create_group", name })).group);
+  }
+
+  /** Subscribes to `NAME`, or to `NAME@ADDRESS` if only that address may publish. A `secret` makes it private. */
+  subscribe(name: string, { secret }: { secret?: string } = {}): Promise<Topic> {
+    return subscribe(this.#link, name, secret);
+  }
+
+  /** Takes calls and streams under a name. */
+  serve(service: string, options: services.ServeOptions & services.Handlers): Promise<services.Service> {
+    return services.serve(this.#link, service, options);
+  }
+
+  /** Returns the reply. Throws `RefusedError` if the call has not run. After any other failure it may have. */
+  call(service: string, data: string | Uint8Array, options: services.CallOptions = {}): Promise<Bytes> {
+    return services.call(this.#link, service, data, options);
+  }
+
+  openStream(service: string, options: Omit<services.CallOptions, "idempotent"> = {}): Promise<services.Stream> {
+    return services.openStream(this.#link, service, options);
+  }
+
+  /** Stops using the node. Unsettled messages wait in `data`; without that they are lost. */
+  async close(): Promise<void> {
+    this.#ending.abort();
+    await this.#backend.close();
+    for (const wake of this.#senders.values()) wake();
+  }
+
+  #hear(notice: Notice): void {
+    if ("message" in notice) this.#inbox.add(notice.message);
+    else if ("confirmed" in notice) this.#inbox.remove(notice.confirmed);
+    else if ("event" in notice && notice.event.event === "message") {
+      const { id, state } = notice.event;
+      this.#states.delete(id);
+      this.#states.set(id, state);
+      if (this.#states.size > MAX_STATES) this.#states.delete(this.#states.keys().next().value ?? id);
+      if (isSettled(state)) this.#senders.get(id)?.();
+    }
+    // Each in a turn of its own, so that one's exception costs the others nothing.
+    for (const listener of this.#listeners) queueMicrotask(() => listener(notice));
+  }
+}
+
+const isSettled = (state: api.State) => state === "delivered" || state === "read" || state === "expired";
+
+/** Starts a node, or finds the one in another tab, and joins by these invites. It does not wait for a link. */
+export async function connect(invites: string | string[] = [], options: Options = {}): Promise<Tom> {
+  if (IS_TAB && !isSecureContext) throw new Error("a browser runs a node only on https or on localhost");
+  const tom = await Tom.start(options);
+  try {
+    for (const invite of [invites].flat()) await tom.join(invite);
+  } catch (error) {
+    await tom.close();
+    throw error;
+  }
+  // The site's claim, which the browser extension shows.
+  if (IS_TAB) dispatchEvent(new Event("tom-connected"));
+  return tom;
+}

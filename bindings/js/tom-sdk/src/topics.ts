@@ -1,0 +1,53 @@
+import { type Bytes, fromHex, toHex } from "tom-protocol";
+import { afterRestart, type Link, unlessEnded } from "./link.js";
+
+export interface Publication {
+  /** Who has signed it. */
+  publisher: string;
+  data: Bytes;
+  text: string;
+}
+
+/** A subscription. Iterating it yields the publications, with this node's own. Nothing in a topic is proven. */
+export interface Topic extends AsyncIterable<Publication> {
+  /** Publishes up to 16,384 bytes. `grant` is the owner's, for a topic that has one. */
+  publish(data: string | Uint8Array, grant?: string): Promise<void>;
+  /** The subscribers that it exchanges publications with. Without one, nobody gets them yet. */
+  peers(): Promise<number>;
+  close(): Promise<void>;
+}
+
+export async function subscribe(link: Link, name: string, secret: string | undefined): Promise<Topic> {
+  const renew = () => link.request({ do: "subscribe", name, secret });
+  const { topic } = await renew();
+  const ending = new AbortController();
+  const unlisten = link.listen((notice) => {
+    if ("restarted" in notice) void renew().catch(() => {});
+  });
+  return {
+    async publish(data, grant) {
+      await link.request({ do: "publish", topic, hex: toHex(data), grant });
+    },
+    peers: async () => (await link.request({ do: "subscriptions" })).find((it) => it.topic === topic)?.peers ?? 0,
+    async close() {
+      if (ending.signal.aborted) return;
+      ending.abort();
+      unlisten();
+      await link.request({ do: "unsubscribe", topic }).catch((error) => unlessEnded(error, link.closed));
+    },
+    async *[Symbol.asyncIterator]() {
+      for (let after = 0; !ending.signal.aborted && !link.closed.aborted; ) {
+        try {
+          for (const it of await link.request({ do: "publications", topic, after, wait: true }, ending.signal)) {
+            const data = fromHex(it.hex);
+            after = it.place;
+            yield { publisher: it.publisher, data, text: new TextDecoder().decode(data) };
+          }
+        } catch (error) {
+          await afterRestart(error, link, ending.signal);
+          after = 0;
+        }
+      }
+    },
+  };
+}
