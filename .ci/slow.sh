@@ -17,6 +17,8 @@ declare -A INPUTS=(
   [files]='.ci/files .ci/files_check.py Cargo.lock tom-engine/src/files tom-engine/src/streams drivers/host/src/transfer.rs
     drivers/node/src/bin/tom/transfer.rs'
   [groups]='.ci/groups .ci/groups_check.py tom-engine/src/groups bindings/c/examples'
+  [web]='.ci/web natlab/browsers.py package-lock.json bindings/js examples/web/src examples/web/*.html examples/web/*.css
+    examples/browser-extension examples/vscode tom-engine/src/web tom-engine/src/wire/web drivers/quinn/src/browsers'
   [mutants]='.ci/mutants conformance/mutants conformance/src/mutants.rs conformance/src/cli/mutants.rs conformance/src/judge*
     conformance/vectors conformance/transcripts conformance/ports/rust tom-core/src'
 )
@@ -30,7 +32,7 @@ INPUTS+=(
   [coverage]="$CORE .ci/coverage tom-core/tests drivers/framing/src"
   [mixed]="$CORE .ci/mixed"
   [fuzz]="$CORE .ci/fuzz tom-core/tests/tape fuzz drivers/framing/src drivers/radio/src/rnode/kiss.rs drivers/sim/src/scenario
-    tom-engine/src :!*.md"
+    drivers/quinn/src/browsers/preface.rs tom-engine/src :!*.md"
   [instructions]="$CORE .ci/instructions* tom-core/benches"
   [benches]="$CORE tom-core/benches"
 )

@@ -69,6 +69,22 @@ unpack_packages() {
   )
 }
 
+# need_node VERSION: puts a Node.js of at least that version on the PATH, with npm. Returns 1 if there is none to be had.
+need_node() {
+  local root=$TOOLS/nodejs-22.22.3
+  has_node() { printf 'v%s\n%s\n' "$1" "$(node --version 2>/dev/null)" | sort --version-sort --check=quiet; }
+  if has_node "$1" && command -v npm >/dev/null; then return; fi
+  if ! [ -x "$root/bin/node" ] && command -v micromamba >/dev/null; then
+    timeout 300 micromamba create --quiet --yes --prefix "$root" --channel conda-forge nodejs=22.22.3 >&2 || true
+  fi
+  # Debian 12 has only 18, but its npm can fetch a newer one.
+  if ! [ -x "$root/bin/node" ] && need_packages npm npm; then
+    npm install --global --prefix "$root" --loglevel error node@22.22.3 >&2 || true
+  fi
+  PATH=$root/bin:$PATH
+  has_node "$1"
+}
+
 # Puts cargo-zigbuild on the PATH, with the Zig that it links with.
 need_zig() {
   local root=$TOOLS/zig-0.15.2
