@@ -8,7 +8,7 @@ use core::net::SocketAddr;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
 
-use super::{INTERVAL, NO_HOST, Order, Tab};
+use super::{INTERVAL, NO_HOST, Order, Tab, UNKNOWN};
 use crate::address::AddressKind;
 use crate::wire::web::certificate;
 use crate::{LinkEvent, TransportKind};
@@ -63,6 +63,11 @@ impl Dials {
     }
 }
 
+/// Not what stands for a tab's address, in its invite or at the end of a data channel.
+fn is_real(place: &str) -> bool {
+    place != NO_HOST && place.parse() != Ok(UNKNOWN)
+}
+
 fn is_private(place: &str) -> bool {
     let addr = place.parse::<SocketAddr>();
     addr.is_ok_and(|addr| !AddressKind::of(addr.ip()).is_public())
@@ -83,7 +88,7 @@ impl<K: Keys + Clone> Tab<K> {
         }
         let is_named = is_requested || self.engine.seeker.is_seed(&peer);
         let is_inside = self.count(|it| it.is_up && is_private(&it.place)) > 0;
-        places.retain(|place| place != NO_HOST && (is_named || is_inside || !is_private(place)));
+        places.retain(|place| is_real(place) && (is_named || is_inside || !is_private(place)));
         let is_urgent = is_named || self.count(|it| it.is_up) == 0;
         let room = if is_urgent { MAX_DIALS } else { MAX_CASUAL };
         if places.is_empty() || self.dials.all.len() >= room && !self.dials.all.contains_key(&peer)

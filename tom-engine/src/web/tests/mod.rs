@@ -145,6 +145,15 @@ fn a_tab_joins_by_the_invite_of_a_tab() {
 }
 
 #[test]
+fn the_unknown_address_of_a_data_channel_is_never_dialled() {
+    let mut web = Web::with_tabs(2..3, true);
+    web.run(10);
+    web.tabs.get_mut(&2).unwrap().dial(key(NATIVE), &[UNKNOWN]);
+    web.run(1);
+    assert_eq!(web.dialled(2).len(), 1);
+}
+
+#[test]
 fn a_host_name_is_tried_over_websocket_when_webtransport_fails() {
     let mut web = Web::new();
     web.open_tab(2, true);
