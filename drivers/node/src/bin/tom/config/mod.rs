@@ -72,8 +72,9 @@ fn is_given(matches: &ArgMatches, arg: &Arg) -> bool {
 /// Reads the command line again, with the file's values as its defaults.
 pub(crate) fn apply(cli: Cli, given: &ArgMatches) -> anyhow::Result<(Cli, InForce)> {
     let (name, own) = given.subcommand().context("there is no command")?;
+    let joins = |command: &Command| command.get_arguments().any(|arg| long(arg) == "seed");
     let may_run_node =
-        ["send", "listen", "chat", "trace", "mcp"].contains(&name) && cli.common.api_file.is_none();
+        Cli::command().find_subcommand(name).is_some_and(joins) && cli.common.api_file.is_none();
     let dir = match cli.common.dir() {
         Ok(dir) if name == "node" || name == "config" => dir,
         Ok(dir) if may_run_node && !tom::local_api::is_served(&dir) => dir,
