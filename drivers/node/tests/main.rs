@@ -8,6 +8,8 @@ mod common;
 mod access;
 mod addresses;
 mod bootstrap;
+#[cfg(unix)]
+mod bot;
 mod chaos;
 mod chat;
 mod clocks;
@@ -41,5 +43,7 @@ mod roles;
 mod services;
 mod store;
 mod streams;
+#[cfg(unix)]
+mod stress;
 mod tape;
 mod tcp;

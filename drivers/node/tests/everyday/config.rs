@@ -53,3 +53,14 @@ fn a_wrong_file_gets_its_line_and_a_suggestion_and_starts_no_node() {
         );
     }
 }
+
+#[test]
+fn every_command_that_starts_a_node_reads_the_file() {
+    let dir = Dir::new("config");
+    std::fs::create_dir_all(dir.path()).unwrap();
+    std::fs::write(dir.path().join("config.toml"), "strict = 'perhaps'").unwrap();
+    for command in [&["get"][..], &["web"], &["bot"], &["stress", "ann"]] {
+        let (code, _, err) = dir.run(command);
+        assert!(code == 2 && err.contains("strict"), "{command:?}: {err}");
+    }
+}

@@ -13,6 +13,8 @@ mod access;
 mod addresses;
 mod anchor;
 mod backup;
+#[cfg(feature = "cli")]
+mod bot;
 mod chat;
 mod config;
 mod control;
@@ -46,6 +48,8 @@ mod service;
 mod services;
 mod status;
 mod stop;
+#[cfg(feature = "cli")]
+mod stress;
 mod tcp;
 mod trace;
 #[cfg(feature = "cli")]
@@ -153,6 +157,9 @@ enum What {
     /// Chat with somebody, or in a group
     #[command(hide = ROUTER)]
     Chat(chat::ChatArgs),
+    /// Answer each message with an echo, or with the output of a command
+    #[cfg(feature = "cli")]
+    Bot(bot::BotArgs),
     /// Print an invite to the running node, and its QR code
     Invite(invite::InviteArgs),
     /// Give somebody a name that you can use instead of their address
@@ -176,6 +183,9 @@ enum What {
     Anchor(anchor::AnchorArgs),
     /// Send an empty message and show its route
     Trace(trace::TraceArgs),
+    /// Send pings and a burst to somebody, and report delivery, delays and reconnections
+    #[cfg(feature = "cli")]
+    Stress(stress::StressArgs),
     #[cfg(feature = "cli")]
     #[command(flatten)]
     Groups(groups::Command),
@@ -336,6 +346,10 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Mcp(command) => block_on(mcp::run(&common, command)),
         #[cfg(feature = "cli")]
         What::Web(args) => block_on(web::run(&common, *args)),
+        #[cfg(feature = "cli")]
+        What::Bot(args) => block_on(bot::run(&common, args)),
+        #[cfg(feature = "cli")]
+        What::Stress(args) => block_on(stress::run(&common, args)),
         What::Demo(args) => block_on(demo::run(&common, args)),
         What::DemoCable => block_on(demo::cable::run()),
     }

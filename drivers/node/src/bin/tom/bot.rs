@@ -1,0 +1,226 @@
+//! `tom bot`
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::process::Stdio;
+use std::time::Duration;
+
+use anyhow::{Context, bail, ensure};
+use clap::Args;
+use futures_util::future::try_join_all;
+use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::time::Instant;
+use tom::api::{Hex, request};
+
+use super::control::Conversation;
+use super::host::Host;
+use super::{Common, DONE, Join, WrongInput, ending, say, who};
+
+/// An output of up to this length fits a message.
+const MAX_OUTPUT: usize = 65_000;
+/// Otherwise two bots would answer each other for ever.
+const ANSWERS_A_MINUTE: u32 = 60;
+const MAX_SENDERS: usize = 4_096;
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "The command runs once for each message, without a shell. It gets the message on stdin and the \
+                  sender's address in TOM_FROM. What it prints is the answer; if it prints nothing, there is none. \
+                  After a crash, it may run again for the same message.\n\nA sender gets at most 60 answers a minute.\n\n\
+                  Example: tom bot --allow Ann -- tr a-z A-Z"
+)]
+pub(crate) struct BotArgs {
+    /// Answer only these people; messages from others stay in the inbox
+    #[arg(long, value_name = "WHO", value_delimiter = ',')]
+    allow: Vec<String>,
+    /// Run the command for everybody
+    #[arg(long, conflicts_with = "allow")]
+    anybody: bool,
+    /// How many seconds the command may take
+    #[arg(long, value_name = "SECS", default_value_t = 30)]
+    timeout: u64,
+    #[command(flatten)]
+    join: Join,
+    /// The program and its arguments; without one, the answer is an echo
+    #[arg(last = true)]
+    command: Vec<OsString>,
+}
+
+pub(crate) async fn run(common: &Common, args: BotArgs) -> anyhow::Result<u8> {
+    ensure!(
+        args.command.is_empty() || args.anybody || !args.allow.is_empty(),
+        WrongInput("say who may run the command, with --allow WHO or --anybody".into())
+    );
+    let mut senders = Vec::new();
+    for who in &args.allow {
+        senders.push(Some(who::find(common, who).await?.address.to_string()));
+    }
+    if senders.is_empty() {
+        senders.push(None);
+    }
+    let host = Host::alone(common, &args.join).await?;
+    let mut listeners = Vec::new();
+    for sender in senders {
+        let mut node = host.talk().await?;
+        if node.listen(sender, 1).await? {
+            say::aside("somebody else listens here too: each message goes to one of you");
+        }
+        listeners.push(node);
+    }
+    let (ended, status) = (ending::requested(false), request::Status::new());
+    let address = host.talk().await?.call(status).await?["address"].take();
+    let shown = address.as_str().unwrap_or_default();
+    say::never_wait();
+    if common.json {
+        say::line(json!({ "answering": address }));
+    } else {
+        say::line(format_args!("answering as {shown}; end with Ctrl-C"));
+    }
+    let serving = listeners
+        .iter_mut()
+        .map(|node| serve(common, &args, &host, node));
+    let result = tokio::select! {
+        result = try_join_all(serving) => result.map(drop),
+        () = ended => Ok(()),
+    };
+    for node in listeners {
+        node.finish().await;
+    }
+    host.end().await;
+    result.map(|()| DONE)
+}
+
+/// Confirms a message only once its answer is in the outbox.
+async fn serve(
+    common: &Common,
+    args: &BotArgs,
+    host: &Host,
+    node: &mut Conversation,
+) -> anyhow::Result<()> {
+    let mut answered = Answered::new(Instant::now());
+    loop {
+        let messages = node.next_messages().await?;
+        ensure!(!messages.is_empty(), say::NODE_STOPPED);
+        // `tom trace` sends empty ones.
+        for message in messages.iter().filter(|message| message["hex"] != "") {
+            let from = message["from"].as_str().unwrap_or_default();
+            let outcome = if answered.admit(Instant::now(), from) {
+                answer(args, host, from, message).await?
+            } else {
+                format!("no answer: they have had {ANSWERS_A_MINUTE} in this minute")
+            };
+            if common.json {
+                say::line(json!({ "from": from, "id": message["id"], "outcome": outcome }));
+            } else {
+                let name = who::Directory::open(&common.dir()?, Vec::new())?.full_name(from);
+                say::line(format_args!("{name}: {outcome}"));
+            }
+        }
+        node.confirm(messages.len()).await?;
+    }
+}
+
+/// Says what became of the message. Fails only if no message could be answered.
+async fn answer(args: &BotArgs, host: &Host, to: &str, message: &Value) -> anyhow::Result<String> {
+    let input = say::unhex(message["hex"].as_str().unwrap_or_default()).map_err(WrongInput)?;
+    let (output, outcome) = match args.command.split_first() {
+        None => (input, "answered".to_owned()),
+        Some((program, arguments)) => {
+            let mut command = tokio::process::Command::new(program);
+            command.args(arguments).env("TOM_FROM", to);
+            command.stdin(Stdio::piped()).stdout(Stdio::piped());
+            let child = command.kill_on_drop(true).spawn();
+            let child = child.with_context(|| format!("cannot run {}", program.display()))?;
+            match output_of(child, &input, args.timeout).await {
+                Ok(output) => (output, "answered".to_owned()),
+                Err(error) => (format!("tom bot: {error}").into(), error.to_string()),
+            }
+        }
+    };
+    if output.is_empty() {
+        return Ok("no answer: the command printed nothing".into());
+    }
+    // Unlike `send`, this does not wait for room, so an absent sender holds up nobody.
+    let submit = tom::api::Request::from(request::Submit::new(say::parse(to)?, Hex(output)));
+    let mut node = host.talk().await?;
+    node.put(&submit).await?;
+    let accepted = node.answer_or_error().await?.context(say::NODE_STOPPED)?;
+    let refusal = accepted["error"].as_str();
+    Ok(refusal.map_or(outcome, |error| format!("no answer: {error}")))
+}
+
+async fn output_of(
+    mut child: tokio::process::Child,
+    input: &[u8],
+    secs: u64,
+) -> anyhow::Result<Vec<u8>> {
+    let pipes = child.stdin.take().zip(child.stdout.take());
+    let (mut stdin, stdout) = pipes.context("the command has no pipes")?;
+    let write = async move {
+        let _it_need_not_read = stdin.write_all(input).await;
+        Ok(())
+    };
+    let read = async {
+        let mut output = Vec::new();
+        let mut stdout = stdout.take(MAX_OUTPUT as u64 + 1);
+        stdout.read_to_end(&mut output).await?;
+        ensure!(
+            output.len() <= MAX_OUTPUT,
+            "the command printed more than {MAX_OUTPUT} bytes"
+        );
+        Ok((output, child.wait().await?))
+    };
+    let both = async { tokio::try_join!(write, read) };
+    let Ok(result) = tokio::time::timeout(Duration::from_secs(secs), both).await else {
+        bail!("the command took more than {secs} s");
+    };
+    let ((), (mut output, status)) = result?;
+    ensure!(
+        status.success() || !output.is_empty(),
+        "the command failed ({status})"
+    );
+    if str::from_utf8(&output).is_ok() {
+        output.pop_if(|last| *last == b'\n');
+    }
+    Ok(output)
+}
+
+/// How many answers each sender has had in the current minute.
+struct Answered {
+    since: Instant,
+    counts: BTreeMap<String, u32>,
+}
+
+impl Answered {
+    const fn new(since: Instant) -> Self {
+        let counts = BTreeMap::new();
+        Self { since, counts }
+    }
+
+    fn admit(&mut self, now: Instant, sender: &str) -> bool {
+        // A full table starts anew, since refusing would let a crowd shut others out.
+        if now - self.since >= Duration::from_secs(60) || self.counts.len() >= MAX_SENDERS {
+            *self = Self::new(now);
+        }
+        let count = self.counts.entry(sender.to_owned()).or_default();
+        *count = count.saturating_add(1);
+        *count <= ANSWERS_A_MINUTE
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_sender_has_a_share_of_a_minute_and_a_crowd_shuts_out_nobody() {
+        let now = Instant::now();
+        let mut answered = Answered::new(now);
+        assert_eq!((0..99).filter(|_| answered.admit(now, "ann")).count(), 60);
+        assert!(answered.admit(now, "ben"));
+        assert!(answered.admit(now + Duration::from_secs(60), "ann"));
+        assert!((0..3 * MAX_SENDERS).all(|sender| answered.admit(now, &sender.to_string())));
+        assert!(answered.counts.len() <= MAX_SENDERS);
+    }
+}

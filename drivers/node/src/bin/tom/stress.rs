@@ -1,0 +1,231 @@
+//! `tom stress`
+#![expect(clippy::float_arithmetic, reason = "figures for a report")]
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use anyhow::Context;
+use clap::{Args, value_parser};
+use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
+use serde::Serialize;
+use serde_json::{Value, json};
+use tokio::time::Instant;
+use tom::api::request;
+
+use super::control::{Conversation, Request};
+use super::host::Host;
+use super::{Common, DONE, Join, NOT_PROVEN, ending, say, trace, who};
+
+/// Each message that waits for its proof takes one connection to the node.
+const IN_FLIGHT: usize = 32;
+const HEADS: &str = "         sent  delivered  per second     median        p99        max  direct";
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "The recipient needs no program for this: like `tom trace`, it sends ordinary messages, which \
+                  expire after the wait. Up to 32 are under way at a time. A delay lasts from the node's accepting a \
+                  message to its proof. The burst is left out if no ping was proven.\n\n\
+                  Exit code 3: a message was not proven delivered."
+)]
+pub(crate) struct StressArgs {
+    /// The recipient: an address, a name from `tom names` or `tom peers`, or an invite
+    address: String,
+    /// How many messages to send at a steady pace
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = value_parser!(u32).range(..=1_000_000))]
+    pings: u32,
+    /// The milliseconds between two pings
+    #[arg(long, value_name = "MS", default_value_t = 100)]
+    interval: u16,
+    /// How many to send after that, as fast as they are proven
+    #[arg(long, value_name = "N", default_value_t = 200, value_parser = value_parser!(u32).range(..=1_000_000))]
+    burst: u32,
+    /// The bytes in each message; `tom listen` at the recipient prints those that are not empty
+    #[arg(long, value_name = "BYTES", default_value_t = 0)]
+    size: u16,
+    /// How many seconds to wait for each proof
+    #[arg(long, value_name = "SECS", default_value_t = 10, value_parser = value_parser!(u64).range(1..=3_600))]
+    wait: u64,
+    #[command(flatten)]
+    join: Join,
+}
+
+struct Proof {
+    us: u64,
+    /// Whether its last attempt went directly, if the node still knows that.
+    direct: Option<bool>,
+}
+
+/// The figures of one phase. Delays and the direct share are those of the proven messages.
+#[derive(Debug, PartialEq, Serialize)]
+struct Phase {
+    sent: usize,
+    delivered: usize,
+    per_second: f64,
+    median_ms: Option<f64>,
+    p99_ms: Option<f64>,
+    max_ms: Option<f64>,
+    direct_share: Option<f64>,
+}
+
+impl Phase {
+    fn new(results: &[Option<Proof>], took: Duration) -> Self {
+        let proofs = || results.iter().flatten();
+        let mut delays: Vec<u64> = proofs().map(|proof| proof.us).collect();
+        delays.sort_unstable();
+        let percentile = |percent: usize| {
+            let rank = (delays.len() * percent).div_ceil(100).checked_sub(1)?;
+            Some(delays[rank] as f64 / 1_000.0)
+        };
+        let went = |direct| proofs().filter(|it| it.direct == Some(direct)).count();
+        let known = went(true) + went(false);
+        Self {
+            sent: results.len(),
+            delivered: delays.len(),
+            per_second: delays.len() as f64 / took.as_secs_f64().max(1e-6),
+            median_ms: percentile(50),
+            p99_ms: percentile(99),
+            max_ms: percentile(100),
+            direct_share: (known > 0).then(|| went(true) as f64 / known as f64),
+        }
+    }
+
+    fn print(&self, name: &str) {
+        let (sent, delivered, rate) = (self.sent, self.delivered, self.per_second);
+        let [median, p99, max] = [self.median_ms, self.p99_ms, self.max_ms]
+            .map(|delay| delay.map_or("-".into(), |ms| format!("{ms:.1} ms")));
+        let percent = |share| format!("{:.0} %", 100.0 * share);
+        let direct = self.direct_share.map_or("-".into(), percent);
+        say::line(format_args!(
+            "{name:5} {sent:7} {delivered:10} {rate:11.0} {median:>10} {p99:>10} {max:>10} {direct:>7}"
+        ));
+    }
+}
+
+/// What happened to this node's links during the run.
+#[derive(Default)]
+struct Links {
+    lost: u64,
+    reconnections: u64,
+    down: BTreeSet<String>,
+}
+
+impl Links {
+    /// Ends only with the node.
+    async fn watch(&mut self, mut node: Conversation) -> anyhow::Result<(Phase, Phase)> {
+        loop {
+            let event = node.answer().await?.context(say::NODE_STOPPED)?;
+            let peer = event["peer"].as_str().unwrap_or_default();
+            match event["event"].as_str() {
+                Some("neighbour_down") => self.lost += u64::from(self.down.insert(peer.into())),
+                Some("neighbour_up") => self.reconnections += u64::from(self.down.remove(peer)),
+                _ => {}
+            }
+        }
+    }
+}
+
+pub(crate) async fn run(common: &Common, args: StressArgs) -> anyhow::Result<u8> {
+    let who = who::recipient(common, &args.join, &args.address, who::Bare::Refused).await?;
+    let host = Host::open(common, &args.join, &who).await?;
+    let (mut links, mut events) = (Links::default(), host.talk().await?);
+    events.ask(&Request::Events).await?;
+    let result = tokio::select! {
+        result = phases(&args, &host, who.address.to_string()) => result,
+        result = links.watch(events) => result,
+    };
+    let is_proven = |phase: &Phase| phase.delivered == phase.sent;
+    let is_whole = matches!(&result, Ok((pings, burst)) if is_proven(pings) && is_proven(burst));
+    if !is_whole {
+        host.warn(common.json).await;
+    }
+    host.end().await;
+    let ((pings, burst), lost, reconnections) = (result?, links.lost, links.reconnections);
+    if common.json {
+        say::line(json!({
+            "to": who.address.to_string(), "pings": pings, "burst": burst,
+            "links_lost": lost, "reconnections": reconnections,
+        }));
+    } else {
+        say::line(HEADS);
+        pings.print("pings");
+        burst.print("burst");
+        say::line(format_args!(
+            "links lost: {lost}; reconnections: {reconnections}"
+        ));
+    }
+    Ok(if is_whole { DONE } else { NOT_PROVEN })
+}
+
+/// After Ctrl-C it sends no more, and waits for those under way.
+async fn phases(args: &StressArgs, host: &Host, to: String) -> anyhow::Result<(Phase, Phase)> {
+    let message = Request::Follow {
+        to,
+        hex: say::hex(&vec![b'.'; args.size.into()]),
+        life_s: Some(args.wait),
+        trace: false,
+        port: None,
+    };
+    let (ended, wait) = (ending::requested(false).shared(), args.wait);
+    let phase = async |count: u32, interval: Duration| {
+        let begun = Instant::now();
+        let due = stream::iter(0..count).then(async |number| {
+            if !interval.is_zero() {
+                tokio::time::sleep_until(begun + interval * number).await;
+            }
+        });
+        let results = due
+            .take_until(ended.clone())
+            .map(|()| prove(host, &message, Duration::from_secs(wait)));
+        let results: Vec<_> = results.buffer_unordered(IN_FLIGHT).try_collect().await?;
+        anyhow::Ok(Phase::new(&results, begun.elapsed()))
+    };
+    let pings = phase(args.pings, Duration::from_millis(args.interval.into())).await?;
+    let is_there = pings.sent == 0 || pings.delivered > 0;
+    let burst = phase(if is_there { args.burst } else { 0 }, Duration::ZERO).await?;
+    Ok((pings, burst))
+}
+
+async fn prove(host: &Host, message: &Request, wait: Duration) -> anyhow::Result<Option<Proof>> {
+    let (mut node, mut last) = (host.talk().await?, Value::Null);
+    node.put(message).await?;
+    let proven = tokio::time::timeout(wait, trace::furthest(&mut node, &mut last)).await;
+    proven.unwrap_or(Ok(()))?;
+    let (true, Some(id), Some(us)) = (
+        last["delivered"] == true,
+        last["id"].as_str(),
+        last["us"].as_u64(),
+    ) else {
+        return Ok(None);
+    };
+    drop(node);
+    let path = request::Path::new(say::parse(id)?);
+    let path = host.talk().await?.call(path).await?;
+    let attempt = path["attempts"].as_array().and_then(|all| all.last());
+    let direct = attempt.and_then(|attempt| attempt["direct"].as_bool());
+    Ok(Some(Proof { us, direct }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_proven_messages_count_and_percentiles_are_nearest_ranks() {
+        let proof = |ms: u64| {
+            let (us, direct) = (ms * 1_000, (ms <= 100).then_some(ms <= 25));
+            Some(Proof { us, direct })
+        };
+        let results: Vec<_> = (1..=200).rev().map(proof).chain([None]).collect();
+        let expected = Phase {
+            sent: 201,
+            delivered: 200,
+            per_second: 50.0,
+            median_ms: Some(100.0),
+            p99_ms: Some(198.0),
+            max_ms: Some(200.0),
+            direct_share: Some(0.25),
+        };
+        assert_eq!(Phase::new(&results, Duration::from_secs(4)), expected);
+        assert_eq!(Phase::new(&[None], Duration::ZERO).median_ms, None);
+    }
+}

@@ -1,0 +1,100 @@
+//! `tom bot`
+
+use serde_json::Value;
+
+use crate::common::{status, wait_for, wait_for_link};
+use crate::services::{Person, Running, pair};
+
+fn bot(owner: &Person, args: &[&str]) -> Running {
+    let bot = owner.start(&[&["bot"], args].concat());
+    assert_eq!(bot.next().unwrap()["answering"], owner.node.address());
+    bot
+}
+
+fn answer(from: &Person, to: &Person, text: &str) -> Value {
+    from.ok(&["send", "--wait", "60", to.node.address(), "--", text]);
+    let listen = from.start(&["listen", "--count", "1"]);
+    let text = listen.next().unwrap()["text"].take();
+    // Only its end shows that the answer is confirmed.
+    assert_eq!(listen.next(), None);
+    text
+}
+
+#[test]
+fn it_echoes_to_anybody_but_not_a_trace() {
+    let (ann, ben) = pair();
+    let _bot = bot(&ben, &[]);
+    ann.ok(&["trace", "ben", "--wait", "60"]);
+    assert_eq!(answer(&ann, &ben, "日本語\n"), "日本語\n");
+}
+
+#[test]
+fn a_command_gets_the_text_on_stdin_and_only_from_those_allowed() {
+    let (ann, ben) = pair();
+    ben.fails(&["bot", "--", "cat"], 2, "--allow WHO or --anybody");
+    let script = r#"echo "$TOM_FROM $# $(tr a-z A-Z)""#;
+    let _bot = bot(&ben, &["--allow", "ann", "--", "sh", "-c", script]);
+    let cat = Person::new("cat", &["--seed", &ben.node.peer]);
+    wait_for_link(&cat.dir);
+    cat.ok(&["send", "--wait", "60", ben.node.address(), "not allowed"]);
+    assert_eq!(
+        answer(&ann, &ben, "$(id); `id` --help"),
+        format!("{} 0 $(ID); `ID` --HELP", ann.node.address())
+    );
+    assert_eq!(
+        ben.start(&["listen"]).next().unwrap()["text"],
+        "not allowed"
+    );
+}
+
+#[test]
+fn a_command_that_hangs_floods_or_fails_is_reported_and_the_bot_goes_on() {
+    let (ann, ben) = pair();
+    let script = "case $(head -c 4) in hang) exec sleep 60;; pour) exec yes;; fail) exit 7;; *) echo fine;; esac";
+    let _bot = bot(
+        &ben,
+        &["--anybody", "--timeout", "5", "--", "sh", "-c", script],
+    );
+    for (text, words) in [
+        ("hang", "took more than 5 s"),
+        ("pour", "more than 65000 bytes"),
+        ("fail", "exit status: 7"),
+        (&"x".repeat(65_000), "fine"),
+    ] {
+        let answer = answer(&ann, &ben, text);
+        assert!(answer.as_str().unwrap().contains(words), "{answer}");
+    }
+}
+
+#[test]
+fn the_longest_output_arrives() {
+    let (ann, ben) = pair();
+    let _bot = bot(&ben, &["--anybody", "--", "cat"]);
+    let text = "x".repeat(65_000);
+    assert_eq!(answer(&ann, &ben, &text), text);
+}
+
+#[test]
+fn a_program_that_is_missing_ends_the_bot_and_loses_no_message() {
+    let (ann, ben) = pair();
+    ann.ok(&["send", "--wait", "60", "ben", "kept"]);
+    ben.fails(
+        &["bot", "--anybody", "--", "/no/such"],
+        1,
+        "cannot run /no/such",
+    );
+    assert_eq!(ben.start(&["listen"]).next().unwrap()["text"], "kept");
+}
+
+#[test]
+fn two_bots_stop_answering_each_other() {
+    let (ann, ben) = pair();
+    let (_anns, bens) = (bot(&ann, &[]), bot(&ben, &[]));
+    ann.ok(&["send", "--wait", "60", "ben", "ping"]);
+    let outcomes = std::iter::from_fn(|| bens.next());
+    let answers = outcomes.take_while(|line| line["outcome"] == "answered");
+    assert_eq!(answers.take(100).count(), 60);
+    wait_for("the last proof", || {
+        status(&ann.dir)["counters"]["delivered"] == 61
+    });
+}
