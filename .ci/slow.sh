@@ -25,7 +25,9 @@ declare -A INPUTS=(
 
 # These steps have fixed seeds and no real network, and their inputs hold all the code that they run.
 # With the same inputs they would give the same result, so skipping them loses nothing.
-CORE='rust-toolchain.toml Cargo.toml Cargo.lock .ci/build.sh tom-core/Cargo.toml tom-core/src'
+# Of Cargo.lock, only what CORE_CRATES depend on counts for them.
+CORE_CRATES='tom-core tom-engine tom-framing tom-radio tom-sim tom-tape'
+CORE='rust-toolchain.toml Cargo.toml .ci/build.sh tom-core/Cargo.toml tom-core/src'
 INPUTS+=(
   [sim]="$CORE .ci/sim .ci/with_planted_bugs tom-core/tests drivers/sim drivers/tape :!*.md"
   [large]="$CORE .ci/large tom-engine/src :!tom-engine/src/web drivers/sim/src drivers/sim/scenarios/engine"
@@ -43,9 +45,12 @@ is_slow() { [ -n "${INPUTS[$1]:-}" ]; }
 inputs_hash() (
   set -f
   # shellcheck disable=SC2086  # one word per pathspec
-  git ls-files -z --cached --others --exclude-standard -- ${INPUTS[$1]} | LC_ALL=C sort -zu |
-    while IFS= read -rd '' file; do if [ -f "$file" ]; then printf '%s\0' "$file"; fi; done |
-    xargs -0r sha256sum | sha256sum | cut -c1-16
+  {
+    git ls-files -z --cached --others --exclude-standard -- ${INPUTS[$1]} | LC_ALL=C sort -zu |
+      while IFS= read -rd '' file; do if [ -f "$file" ]; then printf '%s\0' "$file"; fi; done |
+      xargs -0r sha256sum
+    if [[ ${INPUTS[$1]} == "$CORE"* ]]; then python3 .ci/locked.py $CORE_CRATES; fi
+  } | sha256sum | cut -c1-16
 )
 
 # has_passed STEP HASH
