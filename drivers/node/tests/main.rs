@@ -47,3 +47,5 @@ mod streams;
 mod stress;
 mod tape;
 mod tcp;
+#[cfg(unix)]
+mod ui;

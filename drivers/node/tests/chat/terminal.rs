@@ -2,6 +2,7 @@
 
 use std::io::Write;
 use std::process::{Command, Output};
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use crate::common::{Dir, wait_for};
 
@@ -14,8 +15,11 @@ impl Terminal {
     /// Starts the command in a terminal of so many columns. `None`, and a word about the reason, where there
     /// is no tmux.
     pub(crate) fn open(dir: &Dir, columns: u16, args: &[&str]) -> Option<Self> {
+        // An earlier server may still be ending.
+        static COUNT: AtomicU32 = AtomicU32::new(0);
+        let number = COUNT.fetch_add(1, Ordering::Relaxed);
         let terminal = Self {
-            socket: format!("{}/tmux-{columns}", dir.text()),
+            socket: format!("{}/tmux-{number}", dir.text()),
         };
         let columns = columns.to_string();
         let new = ["new-session", "-d", "-x", &columns, "-y", "24"];

@@ -55,6 +55,8 @@ mod trace;
 #[cfg(feature = "cli")]
 mod transfer;
 #[cfg(feature = "cli")]
+mod ui;
+#[cfg(feature = "cli")]
 mod web;
 mod who;
 
@@ -157,6 +159,9 @@ enum What {
     /// Chat with somebody, or in a group
     #[command(hide = ROUTER)]
     Chat(chat::ChatArgs),
+    /// Show all conversations, groups and files in one window
+    #[cfg(feature = "cli")]
+    Ui(ui::UiArgs),
     /// Answer each message with an echo, or with the output of a command
     #[cfg(feature = "cli")]
     Bot(bot::BotArgs),
@@ -350,6 +355,8 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Bot(args) => block_on(bot::run(&common, args)),
         #[cfg(feature = "cli")]
         What::Stress(args) => block_on(stress::run(&common, args)),
+        #[cfg(feature = "cli")]
+        What::Ui(args) => block_on(ui::run(&common, args)),
         What::Demo(args) => block_on(demo::run(&common, args)),
         What::DemoCable => block_on(demo::cable::run()),
     }

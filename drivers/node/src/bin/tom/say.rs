@@ -3,6 +3,7 @@
 use std::io::{self, Write};
 use std::str::FromStr;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::mpsc::{self, SyncSender};
 use std::time::Duration;
 
@@ -75,12 +76,21 @@ pub(crate) fn flush() {
     }
 }
 
+static IS_MUTED: AtomicBool = AtomicBool::new(false);
+
+/// Drops what goes to stderr while that is a terminal that a window fills.
+#[cfg(feature = "cli")]
+pub(crate) fn mute(on: bool) {
+    IS_MUTED.store(on && io::IsTerminal::is_terminal(&io::stderr()), Relaxed);
+}
+
 /// Stderr, on which a failure is no error.
 pub(crate) struct Log;
 
 impl Write for Log {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match PRINTER.get() {
+            _ if IS_MUTED.load(Relaxed) => {}
             Some(printer) => _ = printer.try_send(Printed::Err(bytes.into())),
             None => _ = io::stderr().write_all(bytes),
         }

@@ -195,7 +195,7 @@ fn tell(who: &Who, names: &Names, last: &Value, path: &Value) {
 }
 
 /// An attempt's outcome, as neighbours report it.
-fn fate(attempt: &Value) -> String {
+pub(crate) fn fate(attempt: &Value) -> String {
     let Some(taken) = after(attempt, "taken_ms") else {
         return "not taken".into();
     };

@@ -142,7 +142,7 @@ fn can_resume(transfer: &Value) -> bool {
 }
 
 /// The folder that holds a part of it. In any other, all would have to come again.
-fn begun_in(transfer: &Value) -> Option<&str> {
+pub(crate) fn begun_in(transfer: &Value) -> Option<&str> {
     let (folder, _name) = text(transfer, "path").rsplit_once('/')?;
     (transfer["done"] != 0).then_some(folder)
 }

@@ -92,6 +92,12 @@ impl Directory {
         Ok(())
     }
 
+    /// Everybody who has a petname.
+    #[cfg(feature = "cli")]
+    pub(crate) fn named(&self) -> impl Iterator<Item = &Address> {
+        self.names.iter().map(|(_, address)| address)
+    }
+
     pub(crate) fn petname(&self, address: &str) -> Option<&str> {
         self.names.of(&address.parse().ok()?)
     }

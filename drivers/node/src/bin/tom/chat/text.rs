@@ -15,7 +15,7 @@ pub(crate) fn columns() -> Option<usize> {
 }
 
 /// The local time, with the date unless it is today.
-pub(super) fn clock(at: Timestamp) -> String {
+pub(crate) fn clock(at: Timestamp) -> String {
     let now = ZonedDateTime::now();
     let at = at.to_zoned_datetime(TimeZone::system());
     let format = if at.date() == now.date() {
@@ -63,7 +63,7 @@ pub(super) fn short(text: &str) -> String {
 }
 
 /// Replaces control and text-direction characters with a marker, and all white space with spaces.
-fn harmless(c: char) -> char {
+pub(crate) fn harmless(c: char) -> char {
     match c {
         '\t' => c,
         '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => char::REPLACEMENT_CHARACTER,

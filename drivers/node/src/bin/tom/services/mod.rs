@@ -80,6 +80,11 @@ pub(crate) fn text<'a>(answer: &'a Value, field: &str) -> &'a str {
     answer[field].as_str().unwrap_or_default()
 }
 
+/// The items of an answer that is a list, or none.
+pub(crate) fn list(answer: &Value) -> &[Value] {
+    answer.as_array().map_or(&[], Vec::as_slice)
+}
+
 pub(crate) async fn own_address(common: &Common) -> anyhow::Result<String> {
     let status = ask(common, serde_json::json!({ "do": "status" })).await?;
     Ok(text(&status, "address").to_owned())

@@ -1,0 +1,175 @@
+//! What a typed line does.
+
+use std::path::Path;
+
+use anyhow::{Context, bail, ensure};
+use serde_json::Value;
+use tom::api::{Hex, Request, request};
+
+use super::history::Entry;
+use super::model::{Model, is_person};
+use super::news::entry;
+use crate::services::text;
+use crate::{say, transfer, who};
+
+/// The files of groups that are being hashed or fetched.
+const MAX_JOBS: usize = 8;
+
+impl Model<'_> {
+    /// Returns a notice, which may be empty.
+    pub(super) async fn carry_out(&mut self, line: &str) -> anyhow::Result<String> {
+        let command = match line.strip_prefix('/') {
+            Some(command) if !line.trim_end().contains('\n') => command.trim_end(),
+            _ => return self.send(line).await,
+        };
+        if command.starts_with('/') {
+            return self.send(command).await;
+        }
+        let (name, rest) = command.split_once(' ').unwrap_or((command, ""));
+        match (name, rest.trim()) {
+            ("quit", "") => self.has_ended = true,
+            ("help", "") => self.open(String::new()),
+            ("open", who) if !who.is_empty() => {
+                let who = who::find(self.common, who).await?;
+                if let Some(invite) = who.invite {
+                    self.ask(request::Join::new(invite.to_string())).await?;
+                }
+                self.open(who.address.to_string());
+            }
+            ("search", words) if !words.is_empty() => {
+                self.open(self.view.open.clone());
+                self.view.search = Some(words.to_lowercase());
+            }
+            ("name", name) if !name.is_empty() => {
+                who::names(&self.common.dir()?)?.set(name, self.person()?)?;
+                self.people.reread_petnames()?;
+            }
+            ("block", "") => {
+                let address = self.person()?;
+                self.ask(request::Block::new(address.into())).await?;
+                self.history.forget(&self.view.open);
+                self.open(String::new());
+                return Ok("blocked; `tom unblock` undoes that".into());
+            }
+            ("file", path) if !path.is_empty() => self.offer(path).await?,
+            ("accept", folder) => self.accept(folder).await?,
+            ("decline", "") => self.decline().await?,
+            ("history", "on") => self.history.switch_on()?,
+            ("history", "off") => self.history.switch_off()?,
+            _ => bail!("no such command; F1 lists them, and // sends a line that begins with /"),
+        }
+        Ok(String::new())
+    }
+
+    fn person(&self) -> anyhow::Result<tom::Address> {
+        let address = self.view.open.parse().ok();
+        address.context("first choose a person, with Tab or /open")
+    }
+
+    fn open_group(&self) -> Option<Hex> {
+        let open = &self.view.open;
+        say::parse(open).ok().filter(|_| !open.is_empty())
+    }
+
+    async fn send(&mut self, line: &str) -> anyhow::Result<String> {
+        ensure!(self.view.search.is_none(), "first end the search, with Esc");
+        let hex = Hex(line.into());
+        if let Some(group) = self.open_group() {
+            self.ask(request::Post::new(group, hex)).await?;
+        } else {
+            let submit = request::Submit::new(self.person()?.into(), hex).trace(true);
+            let accepted = self.ask(submit).await?;
+            self.history.add(Entry {
+                text: line.into(),
+                state: "pending".into(),
+                ..entry(&self.view.open, "", text(&accepted, "id"))
+            });
+        }
+        self.open(self.view.open.clone());
+        Ok(String::new())
+    }
+
+    async fn offer(&mut self, path: &str) -> anyhow::Result<()> {
+        let path = whole(path)?;
+        if let Some(group) = self.open_group() {
+            return self.begin(request::PostFile::new(group, path)).await;
+        }
+        let request = request::SendFile::new(self.person()?.into(), path);
+        let file = self.ask(request).await?;
+        let entry = entry(&self.view.open, "", text(&file, "id"));
+        let text = text(&file, "name").into();
+        self.history.add(Entry {
+            text,
+            file,
+            ..entry
+        });
+        Ok(())
+    }
+
+    /// Starts a request that answers only when it is done.
+    async fn begin(&mut self, request: impl Into<Request>) -> anyhow::Result<()> {
+        ensure!(self.jobs.len() < MAX_JOBS, "first let other files finish");
+        let (mut node, request) = (self.host.talk().await?, request.into());
+        self.jobs.push(Box::pin(async move {
+            let answer = node.call(request).await?;
+            let saved = answer["path"].as_str().map(|it| format!("saved as {it}"));
+            Ok(saved.unwrap_or_default())
+        }));
+        Ok(())
+    }
+
+    fn invitation(&self) -> Option<Hex> {
+        let group = self.group(&self.view.open)?;
+        self.open_group().filter(|_| group["state"] == "invited")
+    }
+
+    /// The selected file, or else the last one that `fits`.
+    fn file(&self, fits: impl Fn(&Entry) -> bool) -> anyhow::Result<(Hex, Value)> {
+        let is_meant = |entry: &&Entry| self.view.selected.as_ref().is_none_or(|key| entry.is(key));
+        let found = (self.shown().into_iter().filter(is_meant))
+            .rfind(|entry| entry.chat == self.view.open && entry.file.is_object() && fits(entry))
+            .context("there is no such file or invitation here")?;
+        Ok((say::parse(&found.id)?, found.file.clone()))
+    }
+
+    async fn accept(&mut self, folder: &str) -> anyhow::Result<()> {
+        if let Some(group) = self.invitation() {
+            return self
+                .ask(request::AcceptInvitation::new(group))
+                .await
+                .map(drop);
+        }
+        let (id, file) = self.file(|entry| !entry.is_own() && !is_over(entry))?;
+        let into = whole(match folder {
+            "" => transfer::begun_in(&file).unwrap_or("."),
+            folder => folder,
+        })?;
+        match self.open_group() {
+            Some(group) => self.begin(request::FetchFile::new(group, id, into)).await,
+            None => self.ask(request::GetFile::new(id, into)).await.map(drop),
+        }
+    }
+
+    async fn decline(&mut self) -> anyhow::Result<()> {
+        if let Some(group) = self.invitation() {
+            self.ask(request::DeclineInvitation::new(group)).await?;
+            self.open(String::new());
+            return Ok(());
+        }
+        let (id, _) = self.file(|entry| is_person(&entry.chat) && !is_over(entry))?;
+        self.ask(request::CancelTransfer::new(id)).await.map(drop)
+    }
+}
+
+fn is_over(entry: &Entry) -> bool {
+    matches!(text(&entry.file, "state"), "done" | "cancelled")
+}
+
+/// No shell has seen the path, so `~` is still there.
+fn whole(path: &str) -> anyhow::Result<String> {
+    let in_home = Path::new(path).strip_prefix("~").ok();
+    match in_home.zip(std::env::home_dir()) {
+        Some((rest, home)) => transfer::whole(&home.join(rest)),
+        None => transfer::whole(Path::new(path)),
+    }
+}

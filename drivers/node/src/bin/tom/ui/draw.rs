@@ -1,0 +1,225 @@
+//! The layout of the window.
+
+use ratatui::Frame;
+use ratatui::layout::Constraint::{Fill, Length};
+use ratatui::layout::{Layout, Rect};
+use ratatui::style::{Style, Stylize};
+use ratatui::text::Line;
+use ratatui::widgets::{Block, Borders, List, ListState, Padding, Paragraph};
+use textwrap::core::display_width;
+
+use super::history::Key;
+use super::model::{Chat, Model, is_person};
+use super::rows;
+use crate::chat::text::harmless;
+use crate::services::{list, text};
+
+const SIDE: u16 = 22;
+/// A narrower window has no list at the side.
+const NARROW: u16 = 50;
+const MAX_TRANSFERS: usize = 3;
+const HINT: &str = "Tab conversation · ↑↓ select · Ctrl-P path · Ctrl-F search · F1 help";
+const HELP: &str = "\
+Tab, Shift-Tab   next and previous conversation
+↑ ↓, PgUp PgDn   select a message, scroll
+Ctrl-P           its path, or who has proven it
+Esc              end a selection or a search
+Ctrl-C, /quit    end
+
+/open WHO        a name, an address or an invite
+/search WORDS    in all conversations; Enter goes
+                 to the selected message
+/name NAME       give this person a name
+/block           shut them out, delete their messages
+/file PATH       offer a file or a folder
+/accept [FOLDER] take a file, or join a group
+/decline         refuse either, or end a transfer
+/history off|on  delete the history, or keep one
+
+`tom invite` and `tom group` work beside this window.";
+
+/// Returns the entries that are on the screen.
+pub(super) fn window(frame: &mut Frame<'_>, model: &mut Model<'_>) -> Vec<Key> {
+    let area = frame.area();
+    let foot = match &model.notice {
+        Some((notice, is_problem)) => {
+            let style = if *is_problem {
+                Style::new().red()
+            } else {
+                Style::new()
+            };
+            let rows = rows::wrap("", notice, area.width).into_iter().take(4);
+            rows.map(|row| row.style(style)).collect()
+        }
+        None => vec![Line::from(HINT).dim()],
+    };
+    let heights = [Length(1), Fill(1), Length(foot.len() as u16)];
+    let [top, middle, bottom] = area.layout(&Layout::vertical(heights));
+    let side = if area.width < NARROW { 0 } else { SIDE };
+    let [left, right] = middle.layout(&Layout::horizontal([Length(side), Fill(1)]).spacing(1));
+    frame.render_widget(Paragraph::new(status(model)).reversed(), top);
+    frame.render_widget(Paragraph::new(foot), bottom);
+    sidebar(frame, model, left);
+
+    let title = rows::wrap("", &title(model), right.width);
+    let heights = [Length(title.len() as u16 + 1), Fill(1), Length(2)];
+    let [head, pane, input] = right.layout(&Layout::vertical(heights));
+    let rule = |side| Block::new().borders(side).border_style(Style::new().dim());
+    frame.render_widget(Paragraph::new(title).block(rule(Borders::BOTTOM)), head);
+    frame.render_widget(rule(Borders::TOP), input);
+    draft(frame, model, rule(Borders::TOP).inner(input));
+    if model.view.open.is_empty() && model.view.search.is_none() {
+        frame.render_widget(Paragraph::new(HELP), pane);
+        return Vec::new();
+    }
+    entries(frame, model, pane)
+}
+
+fn status(model: &Model<'_>) -> String {
+    let (status, address) = (&model.status, text(&model.status, "address"));
+    let name = status["name"]
+        .as_str()
+        .map_or(model.name(address), Into::into);
+    let links = match list(&status["links"]).len() {
+        0 => "no link".into(),
+        1 => "1 link".into(),
+        count => format!("{count} links"),
+    };
+    let history = if model.history.is_kept() {
+        ""
+    } else {
+        " · history off"
+    };
+    format!(
+        " {name} · role: {} · {links}{history}",
+        text(status, "role")
+    )
+}
+
+fn title(model: &Model<'_>) -> String {
+    let (open, name) = (&model.view.open, model.name(&model.view.open));
+    if let Some(words) = &model.view.search {
+        return format!("Found {} with \"{words}\"", model.shown().len());
+    }
+    match model.group(open) {
+        Some(group) if group["state"] == "invited" => {
+            let inviter = model.people.full_name(text(group, "inviter"));
+            format!("{name}: /accept or /decline\ninvited by {inviter}")
+        }
+        Some(group) if group["state"] == "member" => {
+            format!("{name} · members: {}", group["members"])
+        }
+        Some(group) => format!("{name} · {}", text(group, "state")),
+        None if open.is_empty() => "Keys and commands".into(),
+        None if model.strangers().contains(open) => {
+            format!("{name} is a stranger: answer, /name or /block\n{open}")
+        }
+        None if is_person(open) && model.people.petname(open).is_none() => {
+            format!("{name}\n{open}")
+        }
+        None if list(&model.status["links"])
+            .iter()
+            .any(|it| it["peer"] == *open) =>
+        {
+            format!("{name} · direct link")
+        }
+        None => name,
+    }
+}
+
+/// A name is cut, so that the number after it stays visible.
+fn with_number(name: &str, number: &str) -> Line<'static> {
+    let room = usize::from(SIDE - 2).saturating_sub(display_width(number));
+    let mut name: String = name.chars().map(harmless).take(room).collect();
+    while display_width(&name) >= room && name.pop().is_some() {}
+    let gap = " ".repeat(room.saturating_sub(display_width(&name)));
+    Line::from(format!("{name}{gap}{number}"))
+}
+
+fn sidebar(frame: &mut Frame<'_>, model: &Model<'_>, area: Rect) {
+    let block = Block::new()
+        .borders(Borders::RIGHT)
+        .padding(Padding::left(1));
+    let moving = list(&model.transfers)
+        .iter()
+        .filter(|it| it["state"] == "moving");
+    let progress = |it| with_number(text(it, "name"), &format!("{} %", rows::percent(it)));
+    let moving: Vec<_> = moving.take(MAX_TRANSFERS).map(progress).collect();
+    let heights = [Fill(1), Length(moving.len() as u16)];
+    let [chats, files] = block.inner(area).layout(&Layout::vertical(heights));
+    frame.render_widget(block.border_style(Style::new().dim()), area);
+    frame.render_widget(Paragraph::new(moving), files);
+
+    let (mut items, mut state) = (Vec::new(), ListState::default());
+    for section in model
+        .chats()
+        .chunk_by(|one, next| one.section == next.section)
+    {
+        items.push(
+            Line::from(format!("{:?}", section[0].section))
+                .dim()
+                .underlined(),
+        );
+        for Chat {
+            name, id, unread, ..
+        } in section
+        {
+            if *id == model.view.open {
+                state.select(Some(items.len()));
+            }
+            items.push(match unread {
+                0 => with_number(name, ""),
+                _ => with_number(name, &format!("({unread})")).bold(),
+            });
+        }
+    }
+    let items = List::new(items).highlight_style(Style::new().reversed());
+    frame.render_stateful_widget(items.scroll_padding(1), chats, &mut state);
+}
+
+/// Builds the rows from the bottom, and only as many as are needed.
+fn entries(frame: &mut Frame<'_>, model: &mut Model<'_>, area: Rect) -> Vec<Key> {
+    let (height, mut scroll) = (usize::from(area.height), model.view.scroll);
+    let mut sought = model.view.selected.as_ref().filter(|_| model.view.reveal);
+    let mut rows = Vec::new();
+    for entry in model.shown().into_iter().rev() {
+        if rows.len() >= scroll + height && sought.is_none() {
+            break;
+        }
+        let below = rows.len();
+        let own = rows::entry(model, entry, area.width).into_iter();
+        rows.extend(own.rev().map(|row| (entry, row)));
+        if sought.take_if(|key| entry.is(key)).is_some() {
+            scroll = scroll.min(below).max(rows.len().saturating_sub(height));
+        }
+    }
+    scroll = scroll.min(rows.len().saturating_sub(height));
+    let visible = rows.into_iter().skip(scroll).take(height).rev();
+    let (keys, rows): (Vec<_>, Vec<_>) = visible.map(|(entry, row)| (entry.key(), row)).unzip();
+    frame.render_widget(Paragraph::new(rows), area);
+    (model.view.scroll, model.view.reveal) = (scroll, false);
+    keys
+}
+
+/// One row, which scrolls so that the cursor stays in it.
+fn draft(frame: &mut Frame<'_>, model: &mut Model<'_>, area: Rect) {
+    let (draft, width) = (model.draft(), usize::from(area.width));
+    let shown = |c| {
+        if c == '\n' {
+            '↵'
+        } else if c == '\t' {
+            ' '
+        } else {
+            harmless(c)
+        }
+    };
+    let chars = draft.value().chars().map(shown);
+    let before = chars.clone().take(draft.cursor());
+    let mut before: String = before.skip(draft.cursor().saturating_sub(width)).collect();
+    while display_width(&before) + 3 > width && !before.is_empty() {
+        before.remove(0);
+    }
+    let after: String = chars.skip(draft.cursor()).take(width).collect();
+    frame.render_widget(Line::from(format!("> {before}{after}")), area);
+    frame.set_cursor_position((area.x + 2 + display_width(&before) as u16, area.y));
+}

@@ -1,0 +1,90 @@
+//! What a key does.
+
+use ratatui::crossterm::event::{Event, KeyCode, KeyModifiers};
+use tui_input::Input;
+use tui_input::backend::crossterm::EventHandler;
+
+use super::model::Model;
+
+/// The rows that PgUp and PgDn move, which is less than the pane of a small window has.
+const PAGE: usize = 12;
+
+impl Model<'_> {
+    pub(super) async fn take(&mut self, event: &Event) {
+        if let Event::Paste(text) = event {
+            self.paste(text);
+        }
+        let Some(key) = event.as_key_event().filter(|key| !key.is_release()) else {
+            return;
+        };
+        self.notice = None;
+        match (key.code, key.modifiers.contains(KeyModifiers::CONTROL)) {
+            (KeyCode::Char('c'), true) => self.has_ended = true,
+            (KeyCode::Char('f'), true) if self.draft().value().is_empty() => self.paste("/search "),
+            (KeyCode::Char('p'), true) => {
+                if self.view.selected.is_none() {
+                    self.select(-1);
+                }
+                (self.view.shows_path, self.view.reveal) = (!self.view.shows_path, true);
+            }
+            (KeyCode::F(1), _) => self.open(String::new()),
+            (KeyCode::Esc, _) => self.open(self.view.open.clone()),
+            (KeyCode::Tab, _) => self.open_next(1),
+            (KeyCode::BackTab, _) => self.open_next(-1),
+            (KeyCode::Up, _) => self.select(-1),
+            (KeyCode::Down, _) => self.select(1),
+            (KeyCode::PageUp, _) => self.view.scroll += PAGE,
+            (KeyCode::PageDown, _) => self.view.scroll = self.view.scroll.saturating_sub(PAGE),
+            (KeyCode::Enter, _) => self.enter().await,
+            _ => drop(self.draft().handle_event(event)),
+        }
+    }
+
+    /// Pasted lines stay together, and only Enter sends them.
+    fn paste(&mut self, text: &str) {
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        let draft = self.draft();
+        let (old, cursor) = (draft.value().chars(), draft.cursor());
+        let new = old
+            .clone()
+            .take(cursor)
+            .chain(text.chars())
+            .chain(old.skip(cursor));
+        *draft = Input::new(new.collect()).with_cursor(cursor + text.chars().count());
+    }
+
+    fn open_next(&mut self, step: isize) {
+        let mut chats: Vec<_> = self.chats().into_iter().map(|chat| chat.id).collect();
+        if step < 0 {
+            chats.reverse();
+        }
+        let place = chats.iter().position(|id| *id == self.view.open);
+        if let Some(next) = chats.iter().cycle().nth(place.map_or(0, |at| at + 1)) {
+            self.open(next.clone());
+        }
+    }
+
+    /// Below the last entry, nothing is selected.
+    fn select(&mut self, step: isize) {
+        let (shown, selected) = (self.shown(), self.view.selected.as_ref());
+        let place = selected.and_then(|key| shown.iter().position(|entry| entry.is(key)));
+        let place = place.unwrap_or(shown.len()).saturating_add_signed(step);
+        self.view.selected = shown.get(place).map(|entry| entry.key());
+        self.view.reveal = true;
+    }
+
+    async fn enter(&mut self) {
+        let (chat, line) = (self.view.open.clone(), self.draft().value().to_owned());
+        if !line.trim().is_empty() {
+            let outcome = self.carry_out(&line).await;
+            // A line that has failed stays, so that it can be corrected.
+            if outcome.is_ok() {
+                self.drafts.remove(&chat);
+            }
+            self.report(outcome);
+        } else if let (Some(_), Some(found)) = (&self.view.search, self.view.selected.clone()) {
+            self.open(found[0].clone());
+            (self.view.selected, self.view.reveal) = (Some(found), true);
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! `tom ui`: all conversations in one window, as a client of the local API.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `history` | the entries of all conversations, and their file |
+//! | `model` | what is known and chosen, and the list at the side |
+//! | `news` | what the node tells |
+//! | `keys` | what a key does |
+//! | `commands` | what a typed line does |
+//! | `draw` | the layout |
+//! | `rows` | how an entry looks |
+
+mod commands;
+mod draw;
+mod history;
+mod keys;
+mod model;
+mod news;
+mod rows;
+
+use std::io::{self, IsTerminal};
+use std::time::Duration;
+
+use anyhow::{Context, ensure};
+use clap::Args;
+use futures_util::StreamExt;
+use ratatui::DefaultTerminal;
+use ratatui::crossterm::{event, execute};
+use tokio::sync::mpsc;
+use tokio::time::MissedTickBehavior;
+
+use crate::chat::text;
+use crate::control::Request;
+use crate::host::Host;
+use crate::{Common, DONE, Join, WrongInput, ending, say};
+use history::History;
+use model::Model;
+
+const REFRESH: Duration = Duration::from_millis(400);
+/// The messages or keys that are handled before the next drawing.
+const BATCH: usize = 64;
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "F1 lists the keys and commands. Conversations are kept in the file `history` of the data directory, \
+                  not encrypted. It holds 8 MB, of which strangers get 1 MB; then the longest conversation loses its \
+                  oldest messages. `/history off` deletes it and keeps none from then on.\n\n\
+                  Without a history, messages that you have not opened are printed at the end."
+)]
+pub(crate) struct UiArgs {
+    /// Neither read nor write the history, this time
+    #[arg(long)]
+    no_history: bool,
+    #[command(flatten)]
+    join: Join,
+}
+
+pub(crate) async fn run(common: &Common, args: UiArgs) -> anyhow::Result<u8> {
+    ensure!(
+        io::stdin().is_terminal() && io::stdout().is_terminal() && !common.json,
+        WrongInput("`tom ui` needs a terminal; scripts use `tom listen` and `tom send`".into())
+    );
+    let history = History::open(&common.dir()?, !args.no_history)?;
+    let host = Host::alone(common, &args.join).await?;
+    let mut model = Model::new(common, &host, history)?;
+    let result = match Screen::open() {
+        Ok(mut screen) => show(&mut model, &mut screen.0).await,
+        Err(error) => Err(error).context("cannot use the terminal"),
+    };
+    let saved = model.history.save();
+    let unseen = model.history.entries().iter().filter(|entry| entry.unread);
+    for entry in unseen.filter(|_| !model.history.is_kept() || saved.is_err()) {
+        let head = format!("{}: ", model.people.full_name(&entry.author));
+        say::line(text::message(&head, &entry.text, text::columns()));
+    }
+    let unproven = model.history.entries().iter();
+    match unproven.filter(|entry| entry.is_under_way()).count() {
+        0 => {}
+        count => say::line(format_args!(
+            "not proven delivered yet: {count}; {}",
+            host.afterwards()
+        )),
+    }
+    drop(model);
+    host.end().await;
+    result.and(saved).map(|()| DONE)
+}
+
+/// Gives the terminal back when it is dropped.
+struct Screen(DefaultTerminal);
+
+impl Screen {
+    fn open() -> io::Result<Self> {
+        let screen = Self(ratatui::try_init()?);
+        say::mute(true);
+        let _then_a_paste_is_typed = execute!(io::stdout(), event::EnableBracketedPaste);
+        Ok(screen)
+    }
+}
+
+impl Drop for Screen {
+    fn drop(&mut self) {
+        let _may_be_gone = execute!(io::stdout(), event::DisableBracketedPaste);
+        let _may_be_gone = (self.0.show_cursor(), ratatui::try_restore());
+        say::mute(false);
+    }
+}
+
+/// Reading cannot be cancelled, so it has a thread of its own.
+fn keyboard() -> mpsc::Receiver<event::Event> {
+    let (sender, keys) = mpsc::channel(BATCH);
+    std::thread::spawn(
+        move || while event::read().is_ok_and(|it| sender.blocking_send(it).is_ok()) {},
+    );
+    keys
+}
+
+async fn show(model: &mut Model<'_>, terminal: &mut DefaultTerminal) -> anyhow::Result<()> {
+    let (mut events, mut inbox) = (model.host.talk().await?, model.host.talk().await?);
+    events.ask(&Request::Events).await?;
+    if inbox.listen(None, BATCH).await? {
+        model.complain("somebody else listens here too: each message goes to one of you");
+    }
+    model.refresh().await?;
+    model.catch_up().await?;
+    let (mut keys, mut ended) = (keyboard(), ending::requested(false));
+    let mut ticks = tokio::time::interval(REFRESH);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    while !model.has_ended {
+        let mut typed = Vec::new();
+        tokio::select! {
+            event = events.answer() => {
+                // The next tick draws it, so that a flood of events costs no drawing.
+                model.hear(&event?.context(say::NODE_STOPPED)?).await?;
+                continue;
+            }
+            messages = inbox.next_messages() => {
+                let messages = messages?;
+                ensure!(!messages.is_empty(), say::NODE_STOPPED);
+                messages.iter().for_each(|message| model.receive(message));
+                model.history.save()?;
+                inbox.confirm(messages.len()).await?;
+            }
+            count = keys.recv_many(&mut typed, BATCH) => {
+                model.has_ended = count == 0;
+                for event in typed {
+                    model.take(&event).await;
+                }
+            }
+            Some(outcome) = model.jobs.next() => model.report(outcome),
+            _ = ticks.tick() => model.refresh().await?,
+            () = &mut ended => break,
+        }
+        let mut shown = Vec::new();
+        terminal.draw(|frame| shown = draw::window(frame, model))?;
+        model.mark_read(&shown).await?;
+        model.history.save()?;
+    }
+    inbox.finish().await;
+    Ok(())
+}

@@ -1,0 +1,226 @@
+//! What the window knows, and what its user has chosen.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::Context;
+use futures_util::future::LocalBoxFuture;
+use futures_util::stream::FuturesUnordered;
+use serde_json::Value;
+use tom::api::Request;
+use tui_input::Input;
+
+use super::history::{Entry, History, Key};
+use crate::chat::text::harmless;
+use crate::groups::read::Cursor;
+use crate::host::Host;
+use crate::services::{list, text};
+use crate::{Common, send, who};
+
+/// The most rows for requests, and for others who are present.
+const MAX_STRANGERS: usize = 100;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Section {
+    People,
+    Groups,
+    Requests,
+    Present,
+}
+
+/// A row of the list at the side.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Chat {
+    pub(super) section: Section,
+    pub(super) name: String,
+    pub(super) id: String,
+    pub(super) unread: usize,
+}
+
+/// What the large pane shows.
+#[derive(Default)]
+pub(super) struct View {
+    /// A conversation. Empty for the help.
+    pub(super) open: String,
+    /// In lower case.
+    pub(super) search: Option<String>,
+    pub(super) selected: Option<Key>,
+    pub(super) shows_path: bool,
+    /// The rows below the pane.
+    pub(super) scroll: usize,
+    /// The next drawing scrolls to the selected entry.
+    pub(super) reveal: bool,
+}
+
+pub(super) struct Model<'a> {
+    pub(super) common: &'a Common,
+    pub(super) host: &'a Host,
+    pub(super) history: History,
+    pub(super) people: who::Directory,
+    pub(super) status: Value,
+    pub(super) peers: Value,
+    pub(super) groups: Value,
+    pub(super) transfers: Value,
+    pub(super) cursors: BTreeMap<String, Cursor>,
+    pub(super) view: View,
+    /// One for each conversation, so that a line cannot go to the wrong one.
+    pub(super) drafts: BTreeMap<String, Input>,
+    /// The line at the bottom, and whether it reports a problem.
+    pub(super) notice: Option<(String, bool)>,
+    /// Requests that take long. Each ends with a notice.
+    pub(super) jobs: FuturesUnordered<LocalBoxFuture<'static, anyhow::Result<String>>>,
+    pub(super) has_ended: bool,
+}
+
+impl<'a> Model<'a> {
+    pub(super) fn new(
+        common: &'a Common,
+        host: &'a Host,
+        history: History,
+    ) -> anyhow::Result<Self> {
+        Ok(Self {
+            common,
+            host,
+            history,
+            people: who::Directory::open(&common.dir()?, Vec::new())?,
+            status: Value::Null,
+            peers: Value::Null,
+            groups: Value::Null,
+            transfers: Value::Null,
+            cursors: BTreeMap::new(),
+            view: View::default(),
+            drafts: BTreeMap::new(),
+            notice: None,
+            jobs: FuturesUnordered::new(),
+            has_ended: false,
+        })
+    }
+
+    /// Each request has its own connection, so that one can be given up.
+    pub(super) async fn ask(&self, request: impl Into<Request>) -> anyhow::Result<Value> {
+        let answer = async { self.host.talk().await?.call(request).await };
+        let answer = tokio::time::timeout(send::ACCEPTED, answer).await;
+        answer
+            .context("the node has not answered in 10 s, and may still do it; see `tom status`")?
+    }
+
+    pub(super) fn complain(&mut self, problem: impl ToString) {
+        self.notice = Some((problem.to_string(), true));
+    }
+
+    pub(super) fn report(&mut self, outcome: anyhow::Result<String>) {
+        match outcome {
+            Ok(notice) => self.notice = (!notice.is_empty()).then_some((notice, false)),
+            Err(error) => self.complain(crate::once(&error)),
+        }
+    }
+
+    pub(super) fn draft(&mut self) -> &mut Input {
+        self.drafts.entry(self.view.open.clone()).or_default()
+    }
+
+    pub(super) fn open(&mut self, chat: String) {
+        self.drafts.retain(|_, draft| !draft.value().is_empty());
+        self.view = View::default();
+        self.view.open = chat;
+    }
+
+    pub(super) fn group(&self, id: &str) -> Option<&Value> {
+        list(&self.groups).iter().find(|group| group["group"] == id)
+    }
+
+    /// A group has `#` before its name, which no person has.
+    pub(super) fn name(&self, chat: &str) -> String {
+        match self.group(chat) {
+            Some(group) => format!("#{}", text(group, "name"))
+                .chars()
+                .map(harmless)
+                .collect(),
+            None if is_person(chat) => match self.people.name(chat) {
+                address if address == chat => format!("…{}", &chat[chat.len() - 12..]),
+                name => name,
+            },
+            None => format!("#{chat}"),
+        }
+    }
+
+    /// Those who have written, but have neither a name nor an answer.
+    pub(super) fn strangers(&self) -> BTreeSet<String> {
+        let mut is_answered = BTreeMap::<&str, bool>::new();
+        for entry in self.history.entries() {
+            *is_answered.entry(&entry.chat).or_default() |= entry.is_own();
+        }
+        let unanswered = is_answered.into_iter().filter(|(_, is)| !is);
+        unanswered
+            .filter(|(chat, _)| is_person(chat) && self.people.petname(chat).is_none())
+            .map(|(chat, _)| chat.to_owned())
+            .collect()
+    }
+
+    pub(super) fn chats(&self) -> Vec<Chat> {
+        let mut rows = BTreeMap::<String, (Section, usize)>::new();
+        let named = list(&self.peers).iter().filter(|peer| peer["name"] != "");
+        for peer in named.take(MAX_STRANGERS) {
+            rows.insert(text(peer, "address").into(), (Section::Present, 0));
+        }
+        for address in self.people.named() {
+            rows.insert(address.to_string(), (Section::People, 0));
+        }
+        for group in list(&self.groups).iter().filter(|it| it["state"] != "left") {
+            let is_invitation = group["state"] == "invited";
+            let row = if is_invitation {
+                (Section::Requests, 1)
+            } else {
+                (Section::Groups, 0)
+            };
+            rows.insert(text(group, "group").into(), row);
+        }
+        let (strangers, mut requests) = (self.strangers(), BTreeSet::new());
+        for Entry { chat, unread, .. } in self.history.entries() {
+            let section = match (is_person(chat), strangers.contains(chat)) {
+                (false, _) => Section::Groups,
+                (true, false) => Section::People,
+                _ if requests.len() >= MAX_STRANGERS && !requests.contains(chat) => continue,
+                _ => {
+                    requests.insert(chat);
+                    Section::Requests
+                }
+            };
+            let row = rows.entry(chat.clone()).or_insert((section, 0));
+            *row = (section, row.1 + usize::from(*unread));
+        }
+        if !self.view.open.is_empty() {
+            rows.entry(self.view.open.clone())
+                .or_insert((Section::People, 0));
+        }
+        let chat = |(id, (section, unread)): (String, _)| {
+            let name = self.name(&id);
+            Chat {
+                section,
+                name,
+                id,
+                unread,
+            }
+        };
+        let mut chats: Vec<_> = rows.into_iter().map(chat).collect();
+        chats.sort();
+        chats
+    }
+
+    /// The entries of the large pane, from top to bottom.
+    pub(super) fn shown(&self) -> Vec<&Entry> {
+        let all = self.history.entries().iter();
+        if let Some(words) = &self.view.search {
+            return all
+                .filter(|it| it.text.to_lowercase().contains(words))
+                .collect();
+        }
+        let mut shown: Vec<_> = all.filter(|it| it.chat == self.view.open).collect();
+        shown.sort_by_key(|entry| &entry.order);
+        shown
+    }
+}
+
+/// A group's id is hexadecimal.
+pub(super) fn is_person(chat: &str) -> bool {
+    chat.starts_with("tom1") && chat.is_ascii() && chat.len() > 12
+}
