@@ -112,6 +112,7 @@ class Book:
     def __init__(self) -> None:
         table = tomllib.loads((SPEC / "chapters.toml").read_text())
         self.parts = [Part(part["title"], part["about"], [Chapter(**fields) for fields in part["chapters"]]) for part in table["part"]]
+        self.manual = [Chapter(f"manual/{page['page']}", page["subject"]) for page in table["manual"]]
         self.chapters = {chapter.page: chapter for part in self.parts for chapter in part.chapters}
         self.rules = {rule.id: rule for chapter in self.chapters.values() for rule in chapter.rules}
         self.modified: dict[str, list[str]] = table["modified"]
@@ -178,6 +179,7 @@ def check_porting(book: Book, cases: list[Case]) -> Iterator[str]:
 
 def summary(book: Book) -> str:
     lines = ["# Summary", "", *(f"[{title}]({page}.md)" for page, title in FRONT.items())]
+    lines += ["", "# Manual", "", *(f"- [{page.title}]({page.page}.md)" for page in book.manual)]
     for part in book.parts:
         lines += ["", f"# {part.title}", "", *(f"- [{chapter.title}]({chapter.page}.md)" for chapter in part.chapters)]
     return "\n".join(lines) + "\n"
@@ -198,6 +200,8 @@ def contents(book: Book) -> Iterator[str]:
 
 
 def index_for_models(book: Book) -> Iterator[str]:
+    yield from ["", "## Manual", ""]
+    yield from (f"- [{page.title}](spec/src/{page.page}.md): {page.subject}" for page in book.manual)
     for part in book.parts:
         yield from ["", f"## Specification: {part.title}", ""]
         yield from (f"- [{chapter.title}](spec/src/{chapter.page}.md): {chapter.subject}" for chapter in part.chapters)

@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use super::*;
 use crate::common::fixed_address;
 
-const MANUAL: &str = include_str!("../../README.md");
+const MANUAL: &str = include_str!("../../../../spec/src/manual/relay.md");
 
 struct Proxy(Child);
 
