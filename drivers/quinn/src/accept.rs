@@ -34,7 +34,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
 }
 
 async fn handshake(shared: Arc<Shared>, incoming: Incoming, permit: OwnedSemaphorePermit) {
-    let limit = shared.config.dial_timeout;
+    let (limit, from) = (shared.config.dial_timeout, incoming.remote_address());
     let mut done = match incoming.accept() {
         Ok(connecting) => {
             match tokio::time::timeout(limit, early::accept(&shared, connecting)).await {
@@ -46,7 +46,7 @@ async fn handshake(shared: Arc<Shared>, incoming: Incoming, permit: OwnedSemapho
     };
     drop(permit);
     let (connection, unread) = (&done.connection, done.unread.take());
-    if browsers::take(&shared, connection) {
+    if browsers::take(&shared, connection, from) {
         return;
     }
     let peer = tls::proved_identity(connection).filter(|_| tls::speaks(connection, ALPN));

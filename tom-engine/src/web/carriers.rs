@@ -111,6 +111,7 @@ impl<K: Keys + Clone> Tab<K> {
             Report::Full => carrier.is_full = true,
             Report::Writable => {
                 carrier.is_full = false;
+                self.settle(id, Ok(()));
                 self.engine.link_event(now, LinkEvent::Writable(id));
             }
             Report::Closed => {
@@ -132,7 +133,10 @@ impl<K: Keys + Clone> Tab<K> {
             self.close(id);
             return None;
         }
-        while let Some(packet) = carrier.noise.as_mut()?.poll_packet() {
+        // What waits in the link has a limit, and what waits in the browser has none.
+        while !carrier.is_full
+            && let Some(packet) = carrier.noise.as_mut()?.poll_packet()
+        {
             self.orders.push_back((id, Order::Send(packet)));
         }
         if proven.is_some() && !core::mem::replace(&mut carrier.is_up, true) {

@@ -11,7 +11,7 @@ use tom_core::wire::port::PortHeader;
 
 use super::{Order, Tab};
 use crate::TransportKind;
-use crate::address::may_be_dialled;
+use crate::address::{AddressKind, may_be_dialled};
 use crate::ports::{Port, live_payload};
 use crate::wire::web::signal::{Candidate, Description, Nonce, Signal};
 
@@ -55,7 +55,7 @@ impl<K: Keys + Clone> Tab<K> {
     fn has_room_for(&self, peer: &PublicKey) -> bool {
         let (begun, is_friend) = (&self.channels.begun, self.engine.seeker.is_friend(peer));
         let most = MAX_CHANNELS / if is_friend { 1 } else { 2 };
-        self.count(|it| it.is_channel()) < most
+        self.count(|it| it.is_channel() && it.peer != *peer) < most
             && begun.len() < 2 * most
             && begun.iter().filter(|(_, other)| other == peer).count() < MAX_BEGUN_PER_PEER
     }
@@ -131,6 +131,7 @@ impl<K: Keys + Clone> Tab<K> {
         let (now, own) = (self.engine.now, self.engine.address());
         let is_busy = self.count(|it| it.peer == from && !it.is_up) > 0;
         let is_free = !is_busy && self.has_room_for(&from);
+        let is_inside = self.is_inside();
         let asked = self.channels.asked.get_mut(&from);
         match signal {
             Signal::Ask(nonce) => {
@@ -149,7 +150,13 @@ impl<K: Keys + Clone> Tab<K> {
             }
             Signal::Offer(nonce, offer) => {
                 asked?.nonce.take_if(|expected| *expected == nonce)?;
-                is_free.then(|| self.begin(from, Stage::Answered(nonce), Some(sdp(offer, true))))
+                is_free.then(|| {
+                    self.begin(
+                        from,
+                        Stage::Answered(nonce),
+                        Some(sdp(offer, true, is_inside)),
+                    )
+                })
             }
             Signal::Answer(nonce, answer) => {
                 let mut carriers = self.carriers.iter_mut();
@@ -157,7 +164,7 @@ impl<K: Keys + Clone> Tab<K> {
                     .find(|(_, it)| it.peer == from && it.stage == Some(Stage::Offered(nonce)))?;
                 carrier.stage = Some(Stage::Accepted);
                 self.orders
-                    .push_back((*id, Order::Accept(sdp(answer, false))));
+                    .push_back((*id, Order::Accept(sdp(answer, false, is_inside))));
                 Some(())
             }
         }
@@ -186,10 +193,31 @@ impl<K: Keys + Clone> Tab<K> {
 }
 
 /// Spec WEB-8.
-fn sdp(mut description: Description, is_offer: bool) -> String {
+fn sdp(mut description: Description, is_offer: bool, is_inside: bool) -> String {
     description.candidates.retain(|candidate| match candidate {
-        Candidate::Address(addr) => may_be_dialled(*addr, false),
+        Candidate::Address(addr) => {
+            may_be_dialled(*addr, false) && (is_inside || AddressKind::of(addr.ip()).is_public())
+        }
         Candidate::Name(..) => true,
     });
     description.to_sdp(is_offer)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_description_leads_into_a_private_network_only_from_inside_one() {
+        let places = b"\x04\xc0\xa8\x01\x01\x01\x01\x04\xc6\x33\x64\x07\x01\x01";
+        let frame = [&[2; 41][..], b"\x04abcd\x16", &[b'p'; 22], places].concat();
+        for is_inside in [false, true] {
+            let Some(Signal::Offer(_, offer)) = Signal::parse(&frame) else {
+                panic!("no offer");
+            };
+            let sdp = sdp(offer, true, is_inside);
+            assert!(sdp.contains("198.51.100.7"));
+            assert_eq!(sdp.contains("192.168.1.1"), is_inside);
+        }
+    }
 }

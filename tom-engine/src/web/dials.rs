@@ -74,6 +74,11 @@ fn is_private(place: &str) -> bool {
 }
 
 impl<K: Keys + Clone> Tab<K> {
+    /// Whether it has a link to an address that is not public.
+    pub(super) fn is_inside(&self) -> bool {
+        self.count(|it| it.is_up && is_private(&it.place)) > 0
+    }
+
     /// The search for friends redials.
     pub(super) fn keep(&mut self, peer: &PublicKey) {
         if let Some(kept) = self.engine.kept_peer(peer) {
@@ -87,7 +92,7 @@ impl<K: Keys + Clone> Tab<K> {
             places.extend(addrs.iter().map(ToString::to_string));
         }
         let is_named = is_requested || self.engine.seeker.is_seed(&peer);
-        let is_inside = self.count(|it| it.is_up && is_private(&it.place)) > 0;
+        let is_inside = self.is_inside();
         places.retain(|place| is_real(place) && (is_named || is_inside || !is_private(place)));
         let is_urgent = is_named || self.count(|it| it.is_up) == 0;
         let room = if is_urgent { MAX_DIALS } else { MAX_CASUAL };

@@ -13,8 +13,8 @@ use quinn::{Connection, RecvStream, SendStream, VarInt};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::mpsc;
 
+use crate::endpoint;
 use crate::transport::{Shared, Transport};
-use crate::{endpoint, link};
 use preface::Preface;
 
 const ALPN: &[u8] = b"h3";
@@ -22,6 +22,8 @@ const ALPN: &[u8] = b"h3";
 const CONTROL: &[u8] = b"\x00\x04\x17\x08\x01\x33\x01\xab\x60\x37\x42\x01\
     \xc0\x00\x00\x00\xc6\x71\x70\x6a\x01\x94\xe9\xcd\x29\x01";
 const STATUS_200: &[u8] = b"\x01\x03\x00\x00\xd9";
+/// A browser opens three: its control stream, and two for QPACK.
+const MAX_UNREAD_STREAMS: usize = 8;
 const H3_NO_ERROR: VarInt = VarInt::from_u32(0x100);
 
 /// The browsers whose TLS handshake has ended.
@@ -37,7 +39,7 @@ impl Browsers {
 
 /// A browser's connection. Nothing about it is authenticated. Dropping it closes it.
 #[derive(Debug)]
-pub struct Browser(Connection);
+pub struct Browser(Connection, SocketAddr);
 
 impl Drop for Browser {
     fn drop(&mut self) {
@@ -69,20 +71,21 @@ impl Transport {
     }
 }
 
-/// Returns false if the connection is no browser's.
-pub(crate) fn take(shared: &Shared, connection: &Connection) -> bool {
+/// Returns false if the connection is no browser's. Its handshake came `from` there.
+pub(crate) fn take(shared: &Shared, connection: &Connection, from: SocketAddr) -> bool {
+    let from = SocketAddr::new(from.ip().to_canonical(), from.port());
     let browsers = shared.browsers.get();
     let browsers = browsers.filter(|_| crate::tls::speaks(connection, ALPN));
     browsers
-        .map(|browsers| browsers.try_send(Browser(connection.clone())))
+        .map(|browsers| browsers.try_send(Browser(connection.clone(), from)))
         .is_some()
 }
 
 impl Browser {
-    /// Where it is.
+    /// Where its handshake came from. A later address may be forged.
     #[must_use]
-    pub fn remote(&self) -> SocketAddr {
-        link::remote(&self.0)
+    pub const fn remote(&self) -> SocketAddr {
+        self.1
     }
 
     /// The address that it has dialled, if the system tells.
@@ -99,7 +102,13 @@ impl Browser {
         let connection = self.0.clone();
         // Unread ones would pile up. Spec WEB-4.
         tokio::spawn(async move {
-            let _or_closed = connection.read_datagram().await;
+            let mut streams = Vec::new();
+            while streams.len() <= MAX_UNREAD_STREAMS {
+                tokio::select! {
+                    Ok(stream) = connection.accept_uni() => streams.push(stream),
+                    _or_closed = connection.read_datagram() => break,
+                }
+            }
             connection.close(H3_NO_ERROR, b"");
         });
         self.0.set_max_concurrent_bi_streams(VarInt::from_u32(2));

@@ -154,6 +154,23 @@ fn the_unknown_address_of_a_data_channel_is_never_dialled() {
 }
 
 #[test]
+fn a_full_carrier_gets_no_packet_until_it_has_room_again() {
+    let mut web = Web::with_tabs(2..3, true);
+    web.run(10);
+    let (now, tab) = (web.now, web.tabs.get_mut(&2).unwrap());
+    let sends = |tab: &mut Tab<_>| {
+        let is_send = |it: &Polled| matches!(it, Polled::Order(_, Order::Send(_)));
+        core::iter::from_fn(|| tab.poll()).filter(is_send).count()
+    };
+    tab.report(now, LinkId(1), Report::Full);
+    let later = now.plus(Span::from_secs(12));
+    tab.tick(later);
+    assert_eq!(sends(tab), 0);
+    tab.report(later, LinkId(1), Report::Writable);
+    assert!(sends(tab) > 0);
+}
+
+#[test]
 fn a_host_name_is_tried_over_websocket_when_webtransport_fails() {
     let mut web = Web::new();
     web.open_tab(2, true);
