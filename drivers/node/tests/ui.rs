@@ -128,6 +128,9 @@ fn a_stranger_is_a_request_and_gets_no_read_receipt() {
     ui.sees(&["Requests"]);
     ui.press("BTab");
     ui.sees(&["it is me"]);
+    ui.enters("/name ben");
+    ui.sees(&["somebody else has that name"]);
+    ui.press("C-u");
     ui.enters("/name dan");
     assert!(!ui.sees(&["dan · direct link"]).contains("Requests"));
     dans.enters("thanks");

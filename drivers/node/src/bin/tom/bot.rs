@@ -19,7 +19,7 @@ use super::{Common, DONE, Join, WrongInput, ending, say, who};
 
 /// An output of up to this length fits a message.
 const MAX_OUTPUT: usize = 65_000;
-/// Otherwise two bots would answer each other for ever.
+/// Otherwise two bots would answer each other as fast as they can.
 const ANSWERS_A_MINUTE: u32 = 60;
 const MAX_SENDERS: usize = 4_096;
 
@@ -27,7 +27,9 @@ const MAX_SENDERS: usize = 4_096;
 #[command(
     after_help = "The command runs once for each message, without a shell. It gets the message on stdin and the \
                   sender's address in TOM_FROM. What it prints is the answer; if it prints nothing, there is none. \
-                  After a crash, it may run again for the same message.\n\nA sender gets at most 60 answers a minute.\n\n\
+                  After a crash, it may run again for the same message.\n\nA sender gets at most 60 answers a minute. \
+                  Further messages wait if --allow names their sender, and are otherwise discarded. \
+                  An answer is also discarded if the outbox has no room for that sender.\n\n\
                   Example: tom bot --allow Ann -- tr a-z A-Z"
 )]
 pub(crate) struct BotArgs {
@@ -91,7 +93,7 @@ pub(crate) async fn run(common: &Common, args: BotArgs) -> anyhow::Result<u8> {
     result.map(|()| DONE)
 }
 
-/// Confirms a message only once its answer is in the outbox.
+/// Confirms a message only once the outbox has taken or refused its answer.
 async fn serve(
     common: &Common,
     args: &BotArgs,
@@ -105,7 +107,11 @@ async fn serve(
         // `tom trace` sends empty ones.
         for message in messages.iter().filter(|message| message["hex"] != "") {
             let from = message["from"].as_str().unwrap_or_default();
-            let outcome = if answered.admit(Instant::now(), from) {
+            // Somebody who is allowed by name has a listener of their own, which may wait.
+            while !args.allow.is_empty() && !answered.admit(Instant::now(), from) {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+            }
+            let outcome = if !args.allow.is_empty() || answered.admit(Instant::now(), from) {
                 answer(args, host, from, message).await?
             } else {
                 format!("no answer: they have had {ANSWERS_A_MINUTE} in this minute")

@@ -40,10 +40,8 @@ impl Model<'_> {
                 self.open(self.view.open.clone());
                 self.view.search = Some(words.to_lowercase());
             }
-            ("name", name) if !name.is_empty() => {
-                who::names(&self.common.dir()?)?.set(name, self.person()?)?;
-                self.people.reread_petnames()?;
-            }
+            ("name", name) if !name.is_empty() => return self.give_name(name),
+            ("read", "") => self.history.mark_all_read(&self.view.open),
             ("block", "") => {
                 let address = self.person()?;
                 self.ask(request::Block::new(address.into())).await?;
@@ -58,6 +56,19 @@ impl Model<'_> {
             ("history", "off") => self.history.switch_off()?,
             _ => bail!("no such command; F1 lists them, and // sends a line that begins with /"),
         }
+        Ok(String::new())
+    }
+
+    /// A stranger may suggest the name of a friend.
+    fn give_name(&mut self, name: &str) -> anyhow::Result<String> {
+        let (address, mut names) = (self.person()?, who::names(&self.common.dir()?)?);
+        let owner = names.get(name).filter(|owner| *owner != address);
+        ensure!(
+            owner.is_none() && names.mistaken_for(name, &address).is_none(),
+            "somebody else has that name, or one like it; choose another, or use `tom name`"
+        );
+        names.set(name, address)?;
+        self.people.reread_petnames()?;
         Ok(String::new())
     }
 

@@ -29,6 +29,7 @@ Ctrl-C, /quit    end
 /open WHO        a name, an address or an invite
 /search WORDS    in all conversations; Enter goes
                  to the selected message
+/read            mark the rest as read, without receipts
 /name NAME       give this person a name
 /block           shut them out, delete their messages
 /file PATH       offer a file or a folder
@@ -90,8 +91,12 @@ fn status(model: &Model<'_>) -> String {
     } else {
         " · history off"
     };
+    let dropped = match model.dropped {
+        0 => String::new(),
+        count => format!(" · {count} unread dropped"),
+    };
     format!(
-        " {name} · role: {} · {links}{history}",
+        " {name} · role: {} · {links}{history}{dropped}",
         text(status, "role")
     )
 }
@@ -127,11 +132,17 @@ fn title(model: &Model<'_>) -> String {
     }
 }
 
-/// A name is cut, so that the number after it stays visible.
+/// A name is cut, so that the mark of a claimed one and the number after it stay visible.
 fn with_number(name: &str, number: &str) -> Line<'static> {
     let room = usize::from(SIDE - 2).saturating_sub(display_width(number));
-    let mut name: String = name.chars().map(harmless).take(room).collect();
-    while display_width(&name) >= room && name.pop().is_some() {}
+    let (name, mark) = name.split_at(name.rfind('·').unwrap_or(name.len()));
+    let cut = |text: &str, room: usize| {
+        let mut text: String = text.chars().map(harmless).take(room).collect();
+        while display_width(&text) >= room && text.pop().is_some() {}
+        text
+    };
+    let mark = cut(mark, room / 2);
+    let name = cut(name, room - display_width(&mark)) + &mark;
     let gap = " ".repeat(room.saturating_sub(display_width(&name)));
     Line::from(format!("{name}{gap}{number}"))
 }

@@ -1,7 +1,7 @@
 //! The entries of all conversations. Their file has one JSON object per line, and a later line replaces an earlier
 //! one of the same entry.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
@@ -12,8 +12,9 @@ use serde_json::Value;
 
 const MAX_BYTES: usize = 8_000_000;
 const MAX_BYTES_OF_STRANGERS: usize = 1_000_000;
-/// What an entry counts for besides its text.
+/// What an entry counts for besides its text, and each of its proofs.
 const OVERHEAD: usize = 500;
+const PROOF: usize = 100;
 
 /// A message, a post or a file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -55,6 +56,15 @@ impl Entry {
 
     pub(super) fn is_own(&self) -> bool {
         self.author.is_empty()
+    }
+
+    fn weight(&self) -> usize {
+        OVERHEAD + self.text.len() + PROOF * self.proofs.len()
+    }
+
+    /// A contact's unread message is nowhere else. The node still has a post.
+    fn must_stay(&self, strangers: &BTreeSet<String>) -> bool {
+        self.unread && self.author == self.chat && !strangers.contains(&self.chat)
     }
 
     pub(super) fn is_under_way(&self) -> bool {
@@ -200,35 +210,55 @@ impl History {
         }
     }
 
+    pub(super) fn mark_all_read(&mut self, chat: &str) {
+        for entry in self.entries.iter_mut().filter(|it| it.chat == chat) {
+            entry.unread = false;
+        }
+        self.needs_rewrite = true;
+    }
+
     pub(super) fn forget(&mut self, chat: &str) {
         self.entries.retain(|entry| entry.chat != chat);
         self.needs_rewrite = true;
     }
 
-    /// Drops the oldest entries of the longest conversations, until strangers and all together are within their room.
-    pub(super) fn trim(&mut self, strangers: &BTreeSet<String>) {
-        self.shrink(MAX_BYTES_OF_STRANGERS, |chat| strangers.contains(chat));
-        self.shrink(MAX_BYTES, |_| true);
+    /// Whether so much of contacts is unread that further messages should stay with the node.
+    pub(super) fn is_crowded(&self, strangers: &BTreeSet<String>) -> bool {
+        let kept = self.entries.iter().filter(|it| it.must_stay(strangers));
+        kept.map(Entry::weight).sum::<usize>() >= MAX_BYTES / 2
     }
 
-    fn shrink(&mut self, room: usize, counts: impl Fn(&str) -> bool) {
-        let weight = |entry: &Entry| OVERHEAD + entry.text.len();
-        let mut sizes = BTreeMap::<&str, usize>::new();
-        for entry in self.entries.iter().filter(|entry| counts(&entry.chat)) {
-            *sizes.entry(&entry.chat).or_default() += weight(entry);
+    /// Drops the oldest entries of the longest conversations, until strangers and all together are within their room.
+    /// Returns how many of them were unread.
+    pub(super) fn trim(&mut self, strangers: &BTreeSet<String>) -> usize {
+        let is_of_stranger = |entry: &Entry| strangers.contains(&entry.chat);
+        let staying = self.entries.iter().filter(|it| it.must_stay(strangers));
+        let room = MAX_BYTES.saturating_sub(staying.map(Entry::weight).sum());
+        self.shrink(MAX_BYTES_OF_STRANGERS, is_of_stranger)
+            + self.shrink(room, |entry| !entry.must_stay(strangers))
+    }
+
+    fn shrink(&mut self, room: usize, counts: impl Fn(&Entry) -> bool) -> usize {
+        let mut chats = BTreeMap::<&str, (usize, VecDeque<usize>)>::new();
+        for (place, entry) in self.entries.iter().enumerate().filter(|it| counts(it.1)) {
+            let (size, places) = chats.entry(&entry.chat).or_default();
+            *size += entry.weight();
+            places.push_back(place);
         }
-        let (mut total, mut dropped) = (sizes.values().sum::<usize>(), BTreeSet::new());
+        let mut total: usize = chats.values().map(|(size, _)| size).sum();
+        let mut dropped = BTreeSet::new();
         while total > room
-            && let Some((chat, size)) = sizes.iter_mut().max_by_key(|(_, size)| **size)
-            && let Some((place, oldest)) = (self.entries.iter().enumerate())
-                .find(|(place, entry)| entry.chat == *chat && !dropped.contains(place))
+            && let Some((size, places)) = chats.values_mut().max_by_key(|(size, _)| *size)
+            && let Some(oldest) = places.pop_front()
         {
-            (total, *size) = (total - weight(oldest), *size - weight(oldest));
-            dropped.insert(place);
+            let weight = self.entries[oldest].weight();
+            (total, *size) = (total - weight, *size - weight);
+            dropped.insert(oldest);
         }
-        for place in dropped.into_iter().rev() {
-            self.entries.remove(place);
-        }
+        let dropped = dropped.into_iter().rev();
+        dropped
+            .filter(|place| self.entries.remove(*place).unread)
+            .count()
     }
 }
 
@@ -277,6 +307,30 @@ mod tests {
         assert_eq!(history.entries().len(), 1 + 138 + 20);
         assert_eq!(of("ben").next_back().unwrap().id, "299");
         assert!(fs::metadata(&history.path).unwrap().len() < 2 * MAX_BYTES as u64);
+        fs::remove_dir_all(dir).unwrap();
+    }
+
+    #[test]
+    fn unread_messages_of_contacts_stay_and_those_of_strangers_are_counted() {
+        let dir = folder("unread");
+        let mut history = History::open(&dir, false).unwrap();
+        let strangers = BTreeSet::from(["eve".to_owned()]);
+        for (chat, count) in [("eve", 30), ("ann", 200)] {
+            assert!(!history.is_crowded(&strangers));
+            for id in 0..count {
+                let (author, unread) = (chat.into(), true);
+                history.add(Entry {
+                    author,
+                    unread,
+                    ..entry(chat, id, 49_500)
+                });
+            }
+        }
+        assert!(history.is_crowded(&strangers));
+        assert_eq!(
+            (history.trim(&strangers), history.entries().len()),
+            (30, 200)
+        );
         fs::remove_dir_all(dir).unwrap();
     }
 

@@ -25,6 +25,7 @@ use anyhow::{Context, ensure};
 use clap::Args;
 use futures_util::StreamExt;
 use ratatui::DefaultTerminal;
+use ratatui::crossterm::terminal::{DisableLineWrap, EnableLineWrap};
 use ratatui::crossterm::{event, execute};
 use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
@@ -44,8 +45,8 @@ const BATCH: usize = 64;
 #[command(
     after_help = "F1 lists the keys and commands. Conversations are kept in the file `history` of the data directory, \
                   not encrypted. It holds 8 MB, of which strangers get 1 MB; then the longest conversation loses its \
-                  oldest messages. `/history off` deletes it and keeps none from then on.\n\n\
-                  Without a history, messages that you have not opened are printed at the end."
+                  oldest messages, but never a contact's unread ones. `/history off` deletes it and keeps none from then on.\n\n\
+                  Without a history, messages that were never on the screen are printed at the end."
 )]
 pub(crate) struct UiArgs {
     /// Neither read nor write the history, this time
@@ -93,6 +94,8 @@ impl Screen {
     fn open() -> io::Result<Self> {
         let screen = Self(ratatui::try_init()?);
         say::mute(true);
+        // Terminals disagree on the width of some characters, so a text could otherwise run into the next row.
+        execute!(io::stdout(), DisableLineWrap)?;
         let _then_a_paste_is_typed = execute!(io::stdout(), event::EnableBracketedPaste);
         Ok(screen)
     }
@@ -100,7 +103,7 @@ impl Screen {
 
 impl Drop for Screen {
     fn drop(&mut self) {
-        let _may_be_gone = execute!(io::stdout(), event::DisableBracketedPaste);
+        let _may_be_gone = execute!(io::stdout(), EnableLineWrap, event::DisableBracketedPaste);
         let _may_be_gone = (self.0.show_cursor(), ratatui::try_restore());
         say::mute(false);
     }
@@ -126,6 +129,7 @@ async fn show(model: &mut Model<'_>, terminal: &mut DefaultTerminal) -> anyhow::
     let (mut keys, mut ended) = (keyboard(), ending::requested(false));
     let mut ticks = tokio::time::interval(REFRESH);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut is_crowded = model.history.is_crowded(&model.strangers());
     while !model.has_ended {
         let mut typed = Vec::new();
         tokio::select! {
@@ -134,7 +138,7 @@ async fn show(model: &mut Model<'_>, terminal: &mut DefaultTerminal) -> anyhow::
                 model.hear(&event?.context(say::NODE_STOPPED)?).await?;
                 continue;
             }
-            messages = inbox.next_messages() => {
+            messages = inbox.next_messages(), if !is_crowded => {
                 let messages = messages?;
                 ensure!(!messages.is_empty(), say::NODE_STOPPED);
                 messages.iter().for_each(|message| model.receive(message));
@@ -150,6 +154,11 @@ async fn show(model: &mut Model<'_>, terminal: &mut DefaultTerminal) -> anyhow::
             Some(outcome) = model.jobs.next() => model.report(outcome),
             _ = ticks.tick() => model.refresh().await?,
             () = &mut ended => break,
+        }
+        is_crowded = model.history.is_crowded(&model.strangers());
+        if is_crowded && model.notice.is_none() {
+            model
+                .complain("so much is unread that new messages wait in the node; /read makes room");
         }
         let mut shown = Vec::new();
         terminal.draw(|frame| shown = draw::window(frame, model))?;

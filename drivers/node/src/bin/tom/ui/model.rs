@@ -16,7 +16,7 @@ use crate::host::Host;
 use crate::services::{list, text};
 use crate::{Common, send, who};
 
-/// The most rows for requests, and for others who are present.
+/// The most rows for the newest requests, and for others who are present.
 const MAX_STRANGERS: usize = 100;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,6 +68,8 @@ pub(super) struct Model<'a> {
     pub(super) notice: Option<(String, bool)>,
     /// Requests that take long. Each ends with a notice.
     pub(super) jobs: FuturesUnordered<LocalBoxFuture<'static, anyhow::Result<String>>>,
+    /// The unread entries that the history had no room for.
+    pub(super) dropped: usize,
     pub(super) has_ended: bool,
 }
 
@@ -91,6 +93,7 @@ impl<'a> Model<'a> {
             drafts: BTreeMap::new(),
             notice: None,
             jobs: FuturesUnordered::new(),
+            dropped: 0,
             has_ended: false,
         })
     }
@@ -175,7 +178,7 @@ impl<'a> Model<'a> {
             rows.insert(text(group, "group").into(), row);
         }
         let (strangers, mut requests) = (self.strangers(), BTreeSet::new());
-        for Entry { chat, unread, .. } in self.history.entries() {
+        for Entry { chat, unread, .. } in self.history.entries().iter().rev() {
             let section = match (is_person(chat), strangers.contains(chat)) {
                 (false, _) => Section::Groups,
                 (true, false) => Section::People,

@@ -63,7 +63,7 @@ impl Model<'_> {
         if let Some(key) = self.view.selected.clone().filter(|_| self.view.shows_path) {
             self.read_path(&key).await?;
         }
-        self.history.trim(&self.strangers());
+        self.dropped += self.history.trim(&self.strangers());
         Ok(())
     }
 
@@ -175,21 +175,17 @@ impl Model<'_> {
         Ok(())
     }
 
-    /// Opening a conversation clears its count. Only what is on the screen gets a read receipt, and no stranger does.
+    /// No stranger gets a read receipt.
     pub(super) async fn mark_read(&mut self, on_screen: &[Key]) -> anyhow::Result<()> {
-        let unread = self.history.entries().iter();
-        let unread = unread.filter(|entry| entry.unread && entry.chat == self.view.open);
-        let unread: Vec<_> = unread.map(|it| (it.key(), it.file.is_null())).collect();
-        if unread.is_empty() || self.view.search.is_some() {
-            return Ok(());
-        }
-        let tells = is_person(&self.view.open) && !self.strangers().contains(&self.view.open);
-        for (key @ [_, from, id], is_message) in unread.iter().map(|(key, is)| (key, *is)) {
-            self.history.change(key, |entry| entry.unread = false);
-            if tells && is_message && on_screen.contains(key) {
+        for key @ [chat, from, id] in on_screen {
+            let Some(entry) = self.history.get(key).filter(|entry| entry.unread) else {
+                continue;
+            };
+            if entry.file.is_null() && is_person(chat) && !self.strangers().contains(chat) {
                 let read = request::Read::new(say::parse(from)?, say::parse(id)?);
                 let _the_node_may_have_forgotten_it = self.ask(read).await;
             }
+            self.history.change(key, |entry| entry.unread = false);
         }
         Ok(())
     }
