@@ -98,12 +98,14 @@ test("three people use the page", async (t) => {
     await until(async () => (await ann.getByText("✓✓ Read").count()) === 2);
     assert.match(
       await ann.locator("details[open] .path").innerText(),
-      /^You\nsent it through Home.*\nHome\nrelay.*\nCleo\nproved it/,
+      // Ben's tab relays too. Cleo hides her address, so only Home has a link to her.
+      /^You\nsent it through (\w+),.*\n(?=\1\n)(Ben\nrelay.*\n)?Home\nrelay.*\nCleo\nproved it/,
     );
-    await sees(ann, "direct, over WebRTC");
+    await ann.getByRole("button", { name: /^Ben.*direct link/ }).waitFor();
     await shoot(ann, "chat");
     await unfold(cleo);
-    assert.match(await cleo.locator("details[open] .path").innerText(), /^Ann\n.*\nHome\nrelay.*\nYou\n/);
+    const wayIn = await cleo.locator("details[open] .path").innerText();
+    assert.match(wayIn, /^Ann\n.*\n(Ben\nrelay.*\n)?Home\nrelay.*\nYou\n/);
   });
 
   await t.test("it works from the keyboard, and other people's text stays text", async () => {
