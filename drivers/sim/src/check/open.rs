@@ -3,7 +3,7 @@
 use super::metrics::share;
 use super::{Checks, Figures, Metric, Told};
 use crate::report::mean;
-use crate::scenario::names::{CLASS_RATE, FIVE_TRIES, RELAYS, SPENT};
+use crate::scenario::names::{CLASS_RATE, FIVE_TRIES, RELAYS, RELAYS_DEVIATION, SPENT, TABLE};
 use crate::time::Time;
 
 impl Checks {
@@ -26,7 +26,14 @@ impl Checks {
         let five = share(counted(), |told| told.within_tries(5));
         let mut all = Vec::new();
         all.extend(five.map(|rate| (FIVE_TRIES.to_owned(), rate)));
-        all.extend(mean(&relays).map(|mean| (RELAYS.to_owned(), mean)));
+        if let Some(centre) = mean(&relays) {
+            let squares: Vec<f64> = relays.iter().map(|it| (it - centre).powi(2)).collect();
+            all.push((RELAYS.to_owned(), centre));
+            all.extend(mean(&squares).map(|it| (RELAYS_DEVIATION.to_owned(), it.sqrt())));
+        }
+        for (name, entries) in &self.tally.tables {
+            all.push((format!("{TABLE}{name}"), *entries));
+        }
         for (class, rate) in &self.tally.class_rates {
             all.push((format!("{CLASS_RATE}{class}"), *rate));
         }

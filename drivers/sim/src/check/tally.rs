@@ -38,6 +38,8 @@ pub struct Tally {
     pub(crate) warm_classes: Vec<Upkeep>,
     /// By class: bytes sent and received per node and second since then.
     pub(crate) class_rates: Vec<(String, f64)>,
+    /// By table and statistic: the most entries at a running node.
+    pub(crate) tables: Vec<(String, f64)>,
     /// Lookups of running nodes: the successful ones, and all.
     pub looked_up: (u64, u64),
     /// Samples of the bytes in custody per running node, with their times.

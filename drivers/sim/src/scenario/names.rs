@@ -279,6 +279,10 @@ named! {
 pub(crate) const FIVE_TRIES: &str = "five_tries_rate";
 /// The mean number of relays that a delivered message crossed.
 pub(crate) const RELAYS: &str = "relays_mean";
+/// The standard deviation of that number.
+pub(crate) const RELAYS_DEVIATION: &str = "relays_deviation";
+/// Followed by a table's name, a dot and `mean`, `max` or `capacity`: the most entries that it held at a node.
+pub(crate) const TABLE: &str = "table.";
 /// Followed by a profile's class: bytes sent and received per node and second since the warm-up.
 pub(crate) const CLASS_RATE: &str = "bytes_per_s.";
 /// Followed by a purpose: bytes on links since the warm-up.
@@ -295,9 +299,10 @@ pub(crate) const THREE_HOPS: &str = "three_hops_rate";
 /// Whether assertions can name this metric beside those of [`Metric`].
 pub(crate) fn is_open_metric(name: &str) -> bool {
     let on_air = [DUTY_PEAK, PACKETS, PROVEN_PER_HOUR, THREE_HOPS];
-    [FIVE_TRIES, RELAYS].contains(&name)
+    [FIVE_TRIES, RELAYS, RELAYS_DEVIATION].contains(&name)
         || on_air.contains(&name)
         || name.starts_with(CLASS_RATE)
+        || name.starts_with(TABLE)
         || sampled(name).is_some()
 }
 

@@ -1,5 +1,7 @@
 //! Periodic checks, and the totals at the end of a run.
 
+use std::collections::BTreeMap;
+
 use tom_core::api::Input;
 use tom_core::error::TableName;
 
@@ -156,6 +158,25 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         (of_all(near), of_all(largest))
     }
 
+    /// For each table: the mean and the highest of its peaks at the running nodes, and its largest capacity.
+    fn table_peaks(&self) -> Vec<(String, f64)> {
+        let cores = || self.members.iter().filter_map(Member::core);
+        let running = cores().count() as f64;
+        let mut tables = BTreeMap::<String, [f64; 3]>::new();
+        for usage in cores().flat_map(|core| core.table_usage()) {
+            let name = format!("{:?}", usage.table).to_lowercase();
+            let [mean, max, capacity] = tables.entry(name).or_default();
+            *mean += f64::from(usage.high_water) / running;
+            *max = max.max(usage.high_water.into());
+            *capacity = capacity.max(usage.capacity.into());
+        }
+        let named = tables.into_iter().flat_map(|(table, values)| {
+            let names = ["mean", "max", "capacity"].map(|it| format!("{table}.{it}"));
+            names.into_iter().zip(values)
+        });
+        named.collect()
+    }
+
     /// The totals of the run. Call this at its end.
     #[must_use]
     pub fn figures(&mut self) -> Figures {
@@ -194,6 +215,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         if self.scenario.open().is_some() {
             figures.upkeep = self.upkeep().since(tally.warm);
             tally.class_rates = self.class_rates();
+            tally.tables = self.table_peaks();
             (figures.neighbours, figures.connected) = self.company();
             figures.residue.0 += u64::from(self.kept().0);
         }
