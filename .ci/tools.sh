@@ -18,12 +18,18 @@ need_crate() {
   PATH=$root/bin:$PATH
 }
 
-# need_prebuilt NAME VERSION [FLAGS...]: the same, but takes conda-forge's build if micromamba is installed.
-need_prebuilt() {
+# fetch_conda PACKAGE VERSION [PROGRAM]: installs conda-forge's build into $TOOLS/PACKAGE-VERSION. Returns 1 if it cannot.
+fetch_conda() {
   local root=$TOOLS/$1-$2
-  if ! has_version "$root/bin/$1" "$2" && command -v micromamba >/dev/null; then
-    timeout 300 micromamba create --quiet --yes --prefix "$root" --channel conda-forge "$1=$2" >&2 || true
-  fi
+  [ -x "$root/bin/${3:-$1}" ] || {
+    command -v micromamba >/dev/null &&
+      timeout 600 micromamba create --quiet --yes --prefix "$root" --channel conda-forge "$1=$2" >&2
+  }
+}
+
+# need_prebuilt NAME VERSION [FLAGS...]: as need_crate, but takes conda-forge's build if micromamba is installed.
+need_prebuilt() {
+  fetch_conda "$1" "$2" || true
   need_crate "$@"
 }
 
@@ -31,10 +37,7 @@ need_prebuilt() {
 need_cargo_c() {
   local version=0.10.19
   local root=$TOOLS/cargo-c-$version
-  if ! [ -x "$root/bin/cargo-cinstall" ] && command -v micromamba >/dev/null; then
-    timeout 600 micromamba create --quiet --yes --prefix "$root" --channel conda-forge "cargo-c=$version" >&2 || true
-  fi
-  if ! [ -x "$root/bin/cargo-cinstall" ]; then
+  if ! fetch_conda cargo-c "$version" cargo-cinstall; then
     need_packages make make
     need_crate cargo-c "$version" --bin cargo-cinstall --features vendored-openssl
   fi
@@ -74,11 +77,8 @@ need_node() {
   local root=$TOOLS/nodejs-22.22.3
   has_node() { printf 'v%s\n%s\n' "$1" "$(node --version 2>/dev/null)" | sort --version-sort --check=quiet; }
   if has_node "$1" && command -v npm >/dev/null; then return; fi
-  if ! [ -x "$root/bin/node" ] && command -v micromamba >/dev/null; then
-    timeout 300 micromamba create --quiet --yes --prefix "$root" --channel conda-forge nodejs=22.22.3 >&2 || true
-  fi
   # Debian 12 has only 18, but its npm can fetch a newer one.
-  if ! [ -x "$root/bin/node" ] && need_packages npm npm; then
+  if ! fetch_conda nodejs 22.22.3 node && need_packages npm npm; then
     npm install --global --prefix "$root" --loglevel error node@22.22.3 >&2 || true
   fi
   PATH=$root/bin:$PATH
@@ -107,4 +107,26 @@ need_llvm() {
     need_packages "llvm-cov-$major" "llvm-$major"
     LLVM=/usr/lib/llvm-$major/bin
   fi
+}
+
+# need_release COMMIT: makes $TOOLS/tom-COMMIT, the command of that release, from the git history. Needs build.sh and bare.sh.
+# That takes minutes, so a packed binary in ../shared/compat is used if there is one, except by `--full`.
+need_release() {
+  local tom=$TOOLS/tom-$1 packed=../shared/compat/tom-$1.zst sources=$TARGET/releases/$1
+  if [ -x "$tom" ]; then return; fi
+  mkdir -p "$TOOLS"
+  if [ -f "$packed" ] && ! full; then
+    need_packages zstd zstd
+    zstd -dqf "$packed" -o "$tom.part"
+  else
+    need_releases
+    echo "compiling the release $1 into $tom" >&2
+    mkdir -p "$sources"
+    git archive "$1" | tar -xm -C "$sources"
+    CARGO_PROFILE_RELEASE_OPT_LEVEL=1 CARGO_PROFILE_RELEASE_LTO=off cargo build --quiet --release --locked \
+      --manifest-path "$sources/Cargo.toml" --target-dir "$TARGET/releases/target" -p tom --bin tom
+    cp "$TARGET/releases/target/release/tom" "$tom.part"
+  fi
+  chmod +x "$tom.part"
+  mv "$tom.part" "$tom"
 }
