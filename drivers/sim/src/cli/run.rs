@@ -8,7 +8,7 @@ use super::load::{Loaded, suite};
 use super::{code, say, trace};
 use crate::run::{Outcome, QueueKind, Verdict};
 use crate::scenario::model::SuiteKind;
-use crate::scenario::names::SPENT;
+use crate::scenario::names::{SPENT, TABLE};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -123,6 +123,8 @@ fn print(outcome: &Outcome) {
     for (name, value) in &outcome.metrics {
         match name.strip_prefix(SPENT) {
             Some(purpose) => warm.push(format!("{purpose} {:.1}", value / 1e3)),
+            // Three for each table would bury the rest. `--json` has them.
+            None if name.starts_with(TABLE) => {}
             None => say::line(&format!("  {name:<24} {value:.6}")),
         }
     }
