@@ -59,7 +59,7 @@ pub(crate) async fn run(common: &Common, args: ListenArgs) -> anyhow::Result<u8>
         reader.window().min(count.unwrap_or(usize::MAX))
     };
     if node.listen(None, window).await? {
-        say::aside("somebody else listens here too: each message goes to one of you");
+        say::aside(say::OTHER_LISTENER);
     }
     // Only a command that runs its own node needs to clean up on a signal.
     let ended = async {
@@ -87,22 +87,25 @@ async fn print(
     let mut left = args.count.unwrap_or(u64::MAX);
     let (dir, mut asked) = (common.dir()?, None::<Instant>);
     let mut people = who::Directory::open(&dir, Vec::new())?;
+    // The node confirms the oldest, so none that it has handed over may be skipped.
+    let mut unprinted = Vec::new();
     while left > 0 {
-        let messages = tokio::select! {
-            messages = node.next_messages() => messages?,
-            () = reader.gone() => return Ok(()),
-        };
-        anyhow::ensure!(!messages.is_empty(), say::NODE_STOPPED);
+        if unprinted.is_empty() {
+            unprinted = tokio::select! {
+                messages = node.next_messages() => messages?,
+                () = reader.gone() => return Ok(()),
+            };
+        }
+        anyhow::ensure!(!unprinted.is_empty(), say::NODE_STOPPED);
         // They may have been given a name since the last message.
         people.reread_petnames()?;
         if !common.json && asked.is_none_or(|at| at.elapsed() >= NAMES_AGAIN) {
             people = who::Directory::ask(&dir, host.talk().await.ok().as_mut()).await?;
             asked = Some(Instant::now());
         }
-        let messages = &messages[..messages
-            .len()
-            .min(usize::try_from(left).unwrap_or(usize::MAX))];
-        let lines = lines(common, messages, &people);
+        let count = usize::try_from(left).unwrap_or(usize::MAX);
+        let messages: Vec<_> = unprinted.drain(..count.min(unprinted.len())).collect();
+        let lines = lines(common, &messages, &people);
         if !lines.is_empty() {
             reader.read(lines.join("\n")).await?;
         }
@@ -111,7 +114,7 @@ async fn print(
             .context("the node has stopped, and will hand over what was last printed once more")?;
         left -= lines.len() as u64;
         if args.read
-            && let ([message], [_]) = (messages, &lines[..])
+            && let ([message], [_]) = (&messages[..], &lines[..])
         {
             tell_read(host, node, message).await?;
         }

@@ -22,6 +22,9 @@ pub(crate) const NODE_STOPPED: &str = "the node has stopped; start it again with
 /// The same, when nothing was written to disk.
 pub(crate) const NOBODY_TRIES: &str = "this command has ended and no longer tries";
 
+pub(crate) const OTHER_LISTENER: &str =
+    "somebody else listens here too: each message goes to one of you";
+
 /// Writing to stdout failed.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot write to stdout: {0}")]

@@ -122,7 +122,7 @@ async fn show(model: &mut Model<'_>, terminal: &mut DefaultTerminal) -> anyhow::
     let (mut events, mut inbox) = (model.host.talk().await?, model.host.talk().await?);
     events.ask(&Request::Events).await?;
     if inbox.listen(None, BATCH).await? {
-        model.complain("somebody else listens here too: each message goes to one of you");
+        model.complain(say::OTHER_LISTENER);
     }
     model.refresh().await?;
     model.catch_up().await?;
