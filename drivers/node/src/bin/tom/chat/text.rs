@@ -1,13 +1,15 @@
 //! Formats a message for the screen, so that it cannot control the terminal or imitate another line.
 
-use std::borrow::Cow;
 use std::io::IsTerminal;
 
 use jiff::{Timestamp, ZonedDateTime, tz::TimeZone};
+use textwrap::core::display_width;
 use textwrap::{Options, WordSplitter};
 
 /// Where the second and further rows of a message begin: below the name.
 pub(super) const INDENT: &str = "         ";
+/// Takes up a column while a line is wrapped. No harmless text has it.
+const FILLER: char = '\u{2007}';
 
 /// The columns of the terminal on stdout, if there is one.
 pub(crate) fn columns() -> Option<usize> {
@@ -36,20 +38,32 @@ pub(crate) fn message(head: &str, text: &str, columns: Option<usize>) -> String 
             rows.push(format!("{start}{line}"));
             continue;
         };
-        let line = format!("{start}{}", line.replace('\t', "    "));
+        let line = format!("{start}{}", filled(&line.replace('\t', "    ")));
         // The terminal's own wrapping would continue a long line in the name column. A URL stays whole so that it can
         // be opened. It has no spaces, so it cannot imitate a line.
         let options = Options::new(columns)
             .subsequent_indent(INDENT)
             .word_splitter(WordSplitter::NoHyphenation)
             .break_words(!line.is_ascii());
-        rows.extend(
-            textwrap::wrap(&line, options)
-                .into_iter()
-                .map(Cow::into_owned),
-        );
+        let wrapped = textwrap::wrap(&line, options);
+        rows.extend(wrapped.iter().map(|row| row.replace(FILLER, "")));
     }
     rows.join("\n")
+}
+
+/// Leaves room for the characters without width, since some terminals draw them wide. The room follows each, so that a
+/// mark stays with its letter. A row may then be too long by one mark, which cannot imitate a line.
+fn filled(line: &str) -> String {
+    let with_room = |c: char| {
+        let room = match display_width(c.encode_utf8(&mut [0; 4])) {
+            1.. => 0,
+            // No character below U+1100 takes two columns.
+            0 if c < '\u{1100}' => 1,
+            0 => 2,
+        };
+        std::iter::once(c).chain(std::iter::repeat_n(FILLER, room))
+    };
+    line.chars().flat_map(with_room).collect()
 }
 
 /// An excerpt that identifies a line.
@@ -100,6 +114,20 @@ mod tests {
             "         漢字漢字漢字",
         ];
         assert_eq!(message("12:00:00 ann: ", text, Some(22)), rows.join("\n"));
+    }
+
+    #[test]
+    fn characters_without_width_cannot_push_a_text_to_the_margin() {
+        // Each with the columns that some terminals give it.
+        for (piece, drawn) in [("\u{9be}", 1), ("\u{995}\u{9be}", 2), ("\u{3164}", 2)] {
+            let text = format!("{} 12:00:01 eve: hi", piece.repeat(100));
+            let shown = message("12:00:00 ann: ", &text, Some(41));
+            assert_eq!(shown.matches(piece).count(), 100);
+            for row in shown.lines() {
+                let rest = row.replace(piece, &"x".repeat(drawn));
+                assert!(rest.is_ascii() && rest.len() <= 41 + drawn, "{row:?}");
+            }
+        }
     }
 
     #[test]
