@@ -22,7 +22,7 @@ use super::keys::Keys;
 use super::log::Log;
 use super::log::head::{self, Head, VERSION};
 use super::record::{Change, Kept, Key};
-use super::refusal::{open_to_others, refused, unreadable};
+use super::refusal::{damage, open_to_others, refused, unreadable};
 use crate::error::Error;
 
 /// How long to wait for another process to release the file.
@@ -102,12 +102,8 @@ impl File {
             Found::Database(database) => {
                 let cipher = (head.version > 1).then(cipher).transpose()?;
                 let in_the_clear = cipher.is_none().then(|| disk::open(path));
-                let mut all = earlier::records(&database, cipher).ok_or_else(|| {
-                    failed(io::Error::new(
-                        io::ErrorKind::InvalidData,
-                        "it has no table of records",
-                    ))
-                })?;
+                let mut all = earlier::records(&database, cipher)
+                    .ok_or_else(|| failed(damage("it has no table of records")))?;
                 (replace(path, owner, &mut keys, &mut all), in_the_clear)
             }
         };

@@ -33,12 +33,20 @@ pub(super) fn failed(path: &Path, error: &io::Error) -> Error {
     refused(path, format!("it cannot be used ({error})"), remedy)
 }
 
-/// The file is damaged, or else the system denies access to it.
-pub(super) fn unreadable(path: &Path, error: &io::Error) -> Error {
-    if !matches!(
+pub(super) fn damage(what: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, what)
+}
+
+pub(super) fn is_damage(error: &io::Error) -> bool {
+    matches!(
         error.kind(),
         io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof
-    ) {
+    )
+}
+
+/// The file is damaged, or else the system denies access to it.
+pub(super) fn unreadable(path: &Path, error: &io::Error) -> Error {
+    if !is_damage(error) {
         return failed(path, error);
     }
     let remedy = "move it away to begin anew: messages that waited in it are lost";

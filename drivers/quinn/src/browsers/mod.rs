@@ -14,6 +14,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::mpsc;
 
 use crate::endpoint;
+use crate::sockets::canonical;
 use crate::transport::{Shared, Transport};
 use preface::Preface;
 
@@ -73,11 +74,10 @@ impl Transport {
 
 /// Returns false if the connection is no browser's. Its handshake came `from` there.
 pub(crate) fn take(shared: &Shared, connection: &Connection, from: SocketAddr) -> bool {
-    let from = SocketAddr::new(from.ip().to_canonical(), from.port());
     let browsers = shared.browsers.get();
     let browsers = browsers.filter(|_| crate::tls::speaks(connection, ALPN));
     browsers
-        .map(|browsers| browsers.try_send(Browser(connection.clone(), from)))
+        .map(|browsers| browsers.try_send(Browser(connection.clone(), canonical(from))))
         .is_some()
 }
 

@@ -69,7 +69,7 @@ impl Sockets {
 }
 
 /// Converts an IPv4-mapped address to IPv4. Any other keeps its scope.
-fn canonical(mut addr: SocketAddr) -> SocketAddr {
+pub(crate) fn canonical(mut addr: SocketAddr) -> SocketAddr {
     addr.set_ip(addr.ip().to_canonical());
     addr
 }

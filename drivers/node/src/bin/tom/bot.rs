@@ -13,7 +13,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::Instant;
 use tom::api::{Hex, request};
 
-use super::control::Conversation;
+use super::control::{Conversation, text};
 use super::host::Host;
 use super::{Common, DONE, Join, WrongInput, ending, say, who};
 
@@ -66,7 +66,7 @@ pub(crate) async fn run(common: &Common, args: BotArgs) -> anyhow::Result<u8> {
     for sender in senders {
         let mut node = host.talk().await?;
         if node.listen(sender, 1).await? {
-            say::aside("somebody else listens here too: each message goes to one of you");
+            say::aside(say::OTHER_LISTENER);
         }
         listeners.push(node);
     }
@@ -106,7 +106,7 @@ async fn serve(
         ensure!(!messages.is_empty(), say::NODE_STOPPED);
         // `tom trace` sends empty ones.
         for message in messages.iter().filter(|message| message["hex"] != "") {
-            let from = message["from"].as_str().unwrap_or_default();
+            let from = text(message, "from");
             // Somebody who is allowed by name has a listener of their own, which may wait.
             while !args.allow.is_empty() && !answered.admit(Instant::now(), from) {
                 tokio::time::sleep(Duration::from_secs(1)).await;
@@ -129,7 +129,7 @@ async fn serve(
 
 /// Says what became of the message. Fails only if no message could be answered.
 async fn answer(args: &BotArgs, host: &Host, to: &str, message: &Value) -> anyhow::Result<String> {
-    let input = say::unhex(message["hex"].as_str().unwrap_or_default()).map_err(WrongInput)?;
+    let input = say::unhex(text(message, "hex")).map_err(WrongInput)?;
     let (output, outcome) = match args.command.split_first() {
         None => (input, "answered".to_owned()),
         Some((program, arguments)) => {

@@ -223,3 +223,13 @@ pub(crate) fn checked(answer: Value) -> anyhow::Result<Value> {
     }
     bail!("{error}")
 }
+
+/// A field of an answer, or nothing.
+pub(crate) fn text<'a>(answer: &'a Value, field: &str) -> &'a str {
+    answer[field].as_str().unwrap_or_default()
+}
+
+/// The items of an answer that is a list, or none.
+pub(crate) fn list(answer: &Value) -> &[Value] {
+    answer.as_array().map_or(&[], Vec::as_slice)
+}

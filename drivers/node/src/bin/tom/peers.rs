@@ -9,7 +9,7 @@ use tom::Address;
 use tom::api::request;
 use tom::names::claimed;
 
-use super::control::Conversation;
+use super::control::{Conversation, list, text};
 use super::{Common, DONE, say, who};
 
 /// Pages beyond this node's neighbourhood: each is a sixteenth of all handles.
@@ -45,7 +45,7 @@ pub(crate) async fn run(common: &Common, args: &PeersArgs) -> anyhow::Result<u8>
     }
     let peers = node.call(request::Peers::new()).await?;
     let status = node.call(request::Status::new()).await?;
-    let shown = peers.as_array().into_iter().flatten().filter(|peer| {
+    let shown = list(&peers).iter().filter(|peer| {
         args.page.is_none_or(|page| {
             let digit = text(peer, "handle").get(..1).unwrap_or_default();
             u8::from_str_radix(digit, 16).ok() == Some(page - 1)
@@ -55,7 +55,7 @@ pub(crate) async fn run(common: &Common, args: &PeersArgs) -> anyhow::Result<u8>
         tracing::warn!("these names hold only while the node knows them: {error:#}");
     }
     let names = who::names(&dir)?;
-    let links = status["links"].as_array().into_iter().flatten();
+    let links = list(&status["links"]);
     let now = tom_host::clock::unix().as_secs();
     for peer in shown {
         if common.json {
@@ -68,7 +68,7 @@ pub(crate) async fn run(common: &Common, args: &PeersArgs) -> anyhow::Result<u8>
             .map_or_else(|| claimed(text(peer, "name"), &address), str::to_owned);
         let near = if peer.get("near") == Some(&Value::Bool(true)) {
             "neighbour".into()
-        } else if links.clone().any(|link| link["peer"] == peer["address"]) {
+        } else if links.iter().any(|link| link["peer"] == peer["address"]) {
             "linked".into()
         } else {
             // A peer record outlives its owner by up to 25 minutes.
@@ -84,8 +84,4 @@ pub(crate) async fn run(common: &Common, args: &PeersArgs) -> anyhow::Result<u8>
         ));
     }
     Ok(DONE)
-}
-
-fn text<'a>(peer: &'a Value, field: &str) -> &'a str {
-    peer.get(field).and_then(Value::as_str).unwrap_or_default()
 }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tom::api::request;
 use tom::names::{Names, claimed};
 
-use super::control::{Conversation, Request};
+use super::control::{Conversation, Request, list, text};
 use super::host::Host;
 use super::who::Who;
 use super::{Common, DONE, Join, NOT_PROVEN, say, who};
@@ -98,10 +98,10 @@ pub(crate) async fn path(
     let request = tom::api::Request::from(request::Path::new(say::parse(&id)?));
     loop {
         let path = node.ask(&request).await?;
-        let relayed = list(&path, "attempts")
+        let relayed = list(&path["attempts"])
             .last()
             .is_some_and(|attempt| !is_direct(attempt));
-        let expected = open && relayed && is_delivered(last) && list(&path, "declared").is_empty();
+        let expected = open && relayed && is_delivered(last) && list(&path["declared"]).is_empty();
         if !expected || begun.elapsed() >= wait {
             return Ok(path);
         }
@@ -117,8 +117,7 @@ fn relays(path: &Value, names: &Names, peers: &Value) -> Vec<String> {
         {
             return Some(name.to_owned());
         }
-        let mut known = peers
-            .as_array()?
+        let mut known = list(peers)
             .iter()
             .filter(|peer| !text(peer, "name").is_empty());
         let peer = known.find(|peer| text(peer, "handle").starts_with(relay))?;
@@ -134,26 +133,15 @@ fn relays(path: &Value, names: &Names, peers: &Value) -> Vec<String> {
             .unwrap_or_default();
         format!("relay {at}    {relay}{name}: says it held it for {held} ms")
     };
-    (1..).zip(list(path, "declared")).map(line).collect()
+    (1..).zip(list(&path["declared"])).map(line).collect()
 }
 
 fn is_delivered(delivery: &Value) -> bool {
     delivery.get("delivered").and_then(Value::as_bool) == Some(true)
 }
 
-fn text<'a>(value: &'a Value, name: &str) -> &'a str {
-    value.get(name).and_then(Value::as_str).unwrap_or_default()
-}
-
-fn list<'a>(value: &'a Value, name: &str) -> &'a [Value] {
-    value
-        .get(name)
-        .and_then(Value::as_array)
-        .map_or(&[], Vec::as_slice)
-}
-
 fn tell(who: &Who, names: &Names, last: &Value, path: &Value) {
-    let attempts = list(path, "attempts");
+    let attempts = list(&path["attempts"]);
     let there = |attempt: &Value| is_direct(attempt) && after(attempt, "taken_ms").is_some();
     let shown = &who.shown;
     if is_delivered(last) {
@@ -187,7 +175,7 @@ fn tell(who: &Who, names: &Names, last: &Value, path: &Value) {
     } else if sends > attempts.len() as u64 {
         say::line(format_args!("{sends} attempts in all"));
     }
-    let backups = list(path, "backups").iter().filter_map(Value::as_str);
+    let backups = list(&path["backups"]).iter().filter_map(Value::as_str);
     let backups: Vec<String> = backups.map(way).collect();
     if !backups.is_empty() {
         say::line(format_args!("next ways  {}", backups.join(", ")));

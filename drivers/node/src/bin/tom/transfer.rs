@@ -9,7 +9,7 @@ use indicatif::{DecimalBytes, ProgressBar, ProgressStyle};
 use serde_json::Value;
 use tom::api::{Hex, request};
 
-use super::control::Conversation;
+use super::control::{Conversation, text};
 use super::host::Host;
 use super::who::{self, Directory, Who};
 use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, ending, say};
@@ -46,10 +46,6 @@ pub(crate) fn whole(path: &Path) -> anyhow::Result<String> {
         .ok_or_else(|| wrong("its name is not UTF-8; rename it".into()))?;
     // With this prefix, Windows does not take `/` between components.
     Ok(text.strip_prefix(r"\\?\").unwrap_or(text).into())
-}
-
-fn text<'a>(transfer: &'a Value, field: &str) -> &'a str {
-    transfer[field].as_str().unwrap_or_default()
 }
 
 fn id(transfer: &Value) -> Result<Hex, WrongInput> {

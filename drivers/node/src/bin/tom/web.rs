@@ -10,9 +10,10 @@ use bytes::Bytes;
 use clap::Args;
 use futures_util::StreamExt;
 use http_body_util::Full;
+use hyper::body::{Body, Incoming};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper::{Response, StatusCode};
+use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use serde_json::json;
 use tokio::net::TcpListener;
@@ -76,23 +77,33 @@ pub(crate) async fn run(common: &Common, args: WebArgs) -> anyhow::Result<u8> {
     if args.open {
         open(&url);
     }
-    let serving =
-        tunnel::connections(listener).for_each_concurrent(MAX_CONNECTIONS, |socket| async {
-            let answer = |request: hyper::Request<_>| async move {
-                Ok::<_, Infallible>(answer(page, request.uri().path()).await)
-            };
-            let mut http = http1::Builder::new();
-            http.timer(TokioTimer::new()).header_read_timeout(IDLE);
-            let _the_browser_has_gone = http
-                .serve_connection(TokioIo::new(socket), service_fn(answer))
-                .await;
-        });
+    let serving = serve(listener, async |request| {
+        answer(page, request.uri().path()).await
+    });
     tokio::select! {
         () = serving => {}
         () = ended => {}
     }
     host.end().await;
     Ok(DONE)
+}
+
+/// Answers the HTTP requests to this listener, and never ends.
+pub(crate) async fn serve<B>(
+    listener: TcpListener,
+    answer: impl AsyncFn(Request<Incoming>) -> Response<B>,
+) where
+    B: Body<Error = Infallible> + 'static,
+{
+    let answer = &answer;
+    let service = service_fn(|request| async move { Ok::<_, Infallible>(answer(request).await) });
+    let serving =
+        tunnel::connections(listener).for_each_concurrent(MAX_CONNECTIONS, |socket| async move {
+            let mut http = http1::Builder::new();
+            http.timer(TokioTimer::new()).header_read_timeout(IDLE);
+            let _the_client_has_gone = http.serve_connection(TokioIo::new(socket), service).await;
+        });
+    serving.await;
 }
 
 fn open(url: &str) {

@@ -8,6 +8,7 @@ use std::io::{self, Read, Seek, SeekFrom};
 use twox_hash::XxHash3_128;
 
 use super::super::record::take;
+use super::super::refusal::{damage, is_damage};
 
 #[cfg(test)]
 mod tests;
@@ -42,10 +43,6 @@ pub(in crate::store) struct Database {
     /// In pages: a region's header, and all of it.
     region: (u64, u64),
     tables: Vec<(Vec<u8>, Table)>,
-}
-
-fn damage(what: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, what)
 }
 
 fn field<const N: usize>(bytes: &[u8], at: usize) -> Option<[u8; N]> {
@@ -162,11 +159,7 @@ impl Database {
                     database.tables = tables;
                     return Ok(database);
                 }
-                Err(error)
-                    if matches!(
-                        error.kind(),
-                        io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof
-                    ) => {}
+                Err(error) if is_damage(&error) => {}
                 Err(error) => return Err(error),
             }
         }

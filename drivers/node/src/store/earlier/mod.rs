@@ -10,7 +10,7 @@ use std::{fs, io};
 use super::cipher::Cipher;
 use super::log::head::Head;
 use super::record::{Kept, Key, take};
-use super::refusal::{refused, unreadable};
+use super::refusal::{damage, refused, unreadable};
 use crate::error::Error;
 pub(super) use database::Database;
 
@@ -78,8 +78,6 @@ pub(super) fn records(
                 Some((take(&mut text)?, Kept::from_value(text)?))
             }),
         };
-        record.ok_or_else(|| {
-            io::Error::new(io::ErrorKind::InvalidData, "a record does not fit its key")
-        })
+        record.ok_or_else(|| damage("a record does not fit its key"))
     }))
 }

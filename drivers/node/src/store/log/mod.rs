@@ -18,6 +18,7 @@ use tom_host::new_private;
 use super::cipher::Cipher;
 use super::disk;
 use super::record::{Change, Kept, Key, read_change, write_change};
+use super::refusal::damage;
 use block::Block;
 use head::{Head, VERSION};
 
@@ -90,7 +91,7 @@ struct Commit {
 }
 
 fn damaged(what: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("{what} cannot be read"))
+    damage(&format!("{what} cannot be read"))
 }
 
 impl Log {

@@ -9,11 +9,10 @@ use tom::api::request;
 
 use super::screen::{Screen, Typed};
 use super::{gone, text::short};
-use crate::control::{Conversation, Request};
+use crate::control::{Conversation, Request, text};
 use crate::groups::named::{self, Group};
 use crate::groups::post::is_delivered;
 use crate::groups::read::{Cursor, shown};
-use crate::services::text;
 use crate::{Common, DONE, NOT_PROVEN, ending, groups, say, who};
 
 /// An own post that lacks a proof.

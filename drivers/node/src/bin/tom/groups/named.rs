@@ -6,8 +6,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tom::api::{Hex, Request, request};
 
-use crate::control::Conversation;
-use crate::services::text;
+use crate::control::{Conversation, text};
 use crate::{Common, WrongInput, say};
 
 #[derive(Debug, Args)]

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 use tom::api::{Hex, request};
 
 use super::named::{Group, GroupArg};
-use crate::services::text;
+use crate::control::text;
 use crate::{Common, DONE, NOT_PROVEN, say, transfer, who};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);

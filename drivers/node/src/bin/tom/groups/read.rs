@@ -9,7 +9,7 @@ use tom::api::{Hex, request};
 
 use super::named::{Group, GroupArg};
 use crate::chat::text::{columns, message};
-use crate::services::text;
+use crate::control::text;
 use crate::{Common, DONE, NOT_PROVEN, ending, say, transfer, who};
 
 #[derive(Debug, Args)]

@@ -8,8 +8,8 @@ use tokio::time::{Instant, sleep};
 use tom::api::{Address, request};
 
 use super::named::{self, GroupArg};
-use crate::control::Conversation;
-use crate::services::{target, text};
+use crate::control::{Conversation, text};
+use crate::services::target;
 use crate::{Common, DONE, NOT_PROVEN, say, who};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);

@@ -11,8 +11,8 @@ use tokio::time::{Instant, sleep};
 use tom::api::{Hex, request};
 
 use super::read::{shown, utf8};
-use crate::control::Conversation;
-use crate::services::{target, text};
+use crate::control::{Conversation, text};
+use crate::services::target;
 use crate::{Common, DONE, NOT_PROVEN, WrongInput, ending, say, who};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);

@@ -7,9 +7,10 @@ use serde_json::{Value, json};
 
 use super::server::Server;
 use super::tool::{Effect, Tool, wait};
+use crate::control::text;
 use crate::services::call::request_hex;
 use crate::services::target::{self, TargetArgs};
-use crate::services::{ask, own_address, text};
+use crate::services::{ask, own_address};
 use crate::{Common, say};
 
 #[derive(Deserialize, JsonSchema)]

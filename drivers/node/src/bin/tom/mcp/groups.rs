@@ -8,10 +8,11 @@ use tom::api::{Address, Hex, Request, request};
 
 use super::server::Server;
 use super::tool::{Effect, Tool, wait};
+use crate::control::text;
 use crate::groups::named::Group;
 use crate::groups::post::is_delivered;
 use crate::groups::read::Cursor;
-use crate::services::{ask, target, text};
+use crate::services::{ask, target};
 use crate::{groups, say, who};
 
 /// The most posts in one result.

@@ -1,19 +1,13 @@
 //! The node's MCP server over streamable HTTP. Every local user and web page can reach loopback, so it takes a secret.
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use futures_util::StreamExt;
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper::header::AUTHORIZATION;
-use hyper::server::conn::http1;
-use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
-use hyper_util::rt::{TokioIo, TokioTimer};
 use rmcp::transport::streamable_http_server::session::never::NeverSessionManager;
 use rmcp::transport::{StreamableHttpServerConfig, StreamableHttpService};
 use serde_json::json;
@@ -22,11 +16,8 @@ use tokio::net::TcpListener;
 
 use super::server::Server;
 use crate::services::tunnel;
-use crate::{WrongInput, say};
+use crate::{WrongInput, say, web};
 
-const MAX_CONNECTIONS: usize = 64;
-/// A connection without a request gives up its place after this time.
-const IDLE: Duration = Duration::from_secs(10);
 /// Not an option, since other users can read a command line.
 const TOKEN: &str = "TOM_MCP_TOKEN";
 
@@ -80,25 +71,16 @@ pub(super) async fn serve(server: Server, at: SocketAddr) -> anyhow::Result<()> 
         .with_allowed_hosts(hosts);
     let sessions = Arc::new(NeverSessionManager::default());
     let mcp = StreamableHttpService::new(move || Ok(server.clone()), sessions, config);
-    let (mcp, token) = (&mcp, &token);
-    let answer = move |request| async move {
-        if has_token(&request, token) {
-            return Ok::<_, Infallible>(mcp.handle(request).await);
+    let answer = async |request| {
+        if has_token(&request, &token) {
+            return mcp.handle(request).await;
         }
         // With 401 a client would start to look for an OAuth server.
         let mut refusal =
             Response::new(Full::from("use the URL that `tom mcp` has printed\n").boxed());
         *refusal.status_mut() = StatusCode::FORBIDDEN;
-        Ok(refusal)
+        refusal
     };
-    let serving =
-        tunnel::connections(listener).for_each_concurrent(MAX_CONNECTIONS, |socket| async move {
-            let mut http = http1::Builder::new();
-            http.timer(TokioTimer::new()).header_read_timeout(IDLE);
-            let _the_client_has_gone = http
-                .serve_connection(TokioIo::new(socket), service_fn(answer))
-                .await;
-        });
-    serving.await;
+    web::serve(listener, answer).await;
     Ok(())
 }

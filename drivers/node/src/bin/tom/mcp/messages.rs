@@ -10,8 +10,8 @@ use tokio::time::{Instant, timeout_at};
 
 use super::server::Server;
 use super::tool::{Effect, Tool, wait};
-use crate::control::{Conversation, Request};
-use crate::services::{target, text};
+use crate::control::{Conversation, Request, text};
+use crate::services::target;
 use crate::{say, send, who};
 
 /// The most bytes in a message.

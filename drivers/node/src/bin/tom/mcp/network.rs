@@ -6,13 +6,9 @@ use serde_json::{Value, json};
 
 use super::server::Server;
 use super::tool::{Effect, Tool, wait};
-use crate::control::{Conversation, Request};
-use crate::services::{ask, target, text};
+use crate::control::{Conversation, Request, list, text};
+use crate::services::{ask, target};
 use crate::{send, trace, who};
-
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
-}
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -48,7 +44,8 @@ impl Tool for Peers {
         let known: Vec<Value> = ask(common, json!({ "do": "peers" })).await?;
         let status: Value = ask(common, json!({ "do": "status" })).await?;
         let names = who::names(&common.dir()?)?;
-        let linked: Vec<&str> = items(&status["links"])
+        let linked: Vec<&str> = list(&status["links"])
+            .iter()
             .map(|link| text(link, "peer"))
             .collect();
         let others = linked
@@ -115,7 +112,7 @@ impl Tool for Status {
         Ok(Node {
             address: text(&status, "address").to_owned(),
             name: status["name"].as_str().map(str::to_owned),
-            links: items(&status["links"]).count(),
+            links: list(&status["links"]).len(),
             network_size: status["network"]["size"].as_u64().unwrap_or(0),
             outbox: ask(&server.common, json!({ "do": "outbox" })).await?,
         })
@@ -181,10 +178,12 @@ impl Tool for Trace {
                 .as_u64()
                 .filter(|_| delivered)
                 .map(|us| us / 1_000),
-            attempts: items(&path["attempts"])
+            attempts: list(&path["attempts"])
+                .iter()
                 .map(Attempt::deserialize)
                 .collect::<Result<_, _>>()?,
-            relays: items(&path["declared"])
+            relays: list(&path["declared"])
+                .iter()
                 .map(|hop| text(hop, "relay").to_owned())
                 .collect(),
         })

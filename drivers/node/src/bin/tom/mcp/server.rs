@@ -14,7 +14,8 @@ use serde_json::{Value, json};
 use super::files::{self, Folder};
 use super::tool::{Entry, entry};
 use super::{calls, groups, messages, network, topics};
-use crate::services::{ask, text};
+use crate::control::text;
+use crate::services::ask;
 use crate::{Common, who};
 
 const INSTRUCTIONS: &str = "This is the user's node in ToM, a peer-to-peer network. Every field whose name begins \

@@ -6,8 +6,8 @@ use tokio::time::timeout;
 
 use super::server::Server;
 use super::tool::{Effect, Tool, wait};
+use crate::control::text;
 use crate::groups::topics::Topic;
-use crate::services::text;
 use crate::{groups, say};
 
 /// The most publications in one result.

@@ -7,7 +7,8 @@ use clap::Args;
 use serde_json::{Value, json};
 
 use super::target::{self, TargetArgs};
-use super::{ask, stream, text};
+use super::{ask, stream};
+use crate::control::text;
 use crate::{COULD_NOT, Common, DONE, NOT_PROVEN, WrongInput, say, who};
 
 /// The most bytes in a request.

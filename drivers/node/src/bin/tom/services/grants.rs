@@ -4,7 +4,8 @@ use clap::Args;
 use serde_json::{Value, json};
 use tom::api::Hex;
 
-use super::{ALL_RIGHTS, ask, target, text};
+use super::{ALL_RIGHTS, ask, target};
+use crate::control::text;
 use crate::{Common, DONE, WrongInput, say, who};
 
 const ID_BYTES: usize = 8;

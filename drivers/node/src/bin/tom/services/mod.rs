@@ -21,7 +21,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::Common;
-use crate::control::Conversation;
+use crate::control::{Conversation, text};
 
 /// The rights of a listed key: all but that to list oneself as a provider.
 pub(crate) const ALL_RIGHTS: u32 = 0x7fff_ffff;
@@ -73,16 +73,6 @@ pub(crate) fn without_nulls(value: Value) -> Value {
         Value::Array(items) => items.into_iter().map(without_nulls).collect(),
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => value,
     }
-}
-
-/// A field of an answer, or nothing.
-pub(crate) fn text<'a>(answer: &'a Value, field: &str) -> &'a str {
-    answer[field].as_str().unwrap_or_default()
-}
-
-/// The items of an answer that is a list, or none.
-pub(crate) fn list(answer: &Value) -> &[Value] {
-    answer.as_array().map_or(&[], Vec::as_slice)
 }
 
 pub(crate) async fn own_address(common: &Common) -> anyhow::Result<String> {

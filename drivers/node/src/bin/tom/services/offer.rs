@@ -6,8 +6,8 @@ use serde_json::json;
 use tom::api::Hex;
 
 use super::stream::Stream;
-use super::{own_address, target, text, without_nulls};
-use crate::control::Conversation;
+use super::{own_address, target, without_nulls};
+use crate::control::{Conversation, text};
 use crate::{Common, DONE, ending, say, who};
 
 #[derive(Debug, Args)]

@@ -9,8 +9,7 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 use super::target::Target;
-use super::text;
-use crate::control::Conversation;
+use crate::control::{Conversation, text};
 use crate::{Common, say};
 
 /// The most bytes in one write.

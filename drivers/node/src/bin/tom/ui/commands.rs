@@ -9,7 +9,7 @@ use tom::api::{Hex, Request, request};
 use super::history::Entry;
 use super::model::{Model, is_person};
 use super::news::entry;
-use crate::services::text;
+use crate::control::text;
 use crate::{say, transfer, who};
 
 /// The files of groups that are being hashed or fetched.

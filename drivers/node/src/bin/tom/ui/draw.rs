@@ -12,7 +12,7 @@ use super::history::Key;
 use super::model::{Chat, Model, is_person};
 use super::rows;
 use crate::chat::text::harmless;
-use crate::services::{list, text};
+use crate::control::{list, text};
 
 const SIDE: u16 = 22;
 /// A narrower window has no list at the side.

@@ -11,9 +11,9 @@ use tui_input::Input;
 
 use super::history::{Entry, History, Key};
 use crate::chat::text::harmless;
+use crate::control::{list, text};
 use crate::groups::read::Cursor;
 use crate::host::Host;
-use crate::services::{list, text};
 use crate::{Common, send, who};
 
 /// The most rows for the newest requests, and for others who are present.

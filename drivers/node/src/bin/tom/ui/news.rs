@@ -6,8 +6,8 @@ use tom::api::request;
 
 use super::history::{Entry, Key};
 use super::model::{Model, is_person};
+use crate::control::{list, text};
 use crate::groups::named::Group;
-use crate::services::{list, text};
 use crate::{say, who};
 
 /// The digits of a message's id that every answer and event has.

@@ -10,7 +10,7 @@ use tom::MessageState;
 use super::history::Entry;
 use super::model::{Model, is_person};
 use crate::chat::text::{clock, harmless};
-use crate::services::{list, text};
+use crate::control::{list, text};
 use crate::{say, trace};
 
 const BAR: u64 = 20;
