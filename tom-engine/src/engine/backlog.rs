@@ -64,13 +64,8 @@ impl<T> Backlog<T> {
 
 #[cfg(test)]
 mod tests {
-    use tom_core::identity::{Keys, SoftKeys};
-
     use super::*;
-
-    fn key(number: u8) -> PublicKey {
-        *SoftKeys::from_seed([number; 32]).public()
-    }
+    use crate::testing::key;
 
     #[test]
     fn a_full_recipient_holds_up_only_its_own_calls() {

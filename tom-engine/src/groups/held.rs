@@ -111,21 +111,23 @@ impl Held {
         (author < to.members.len()).then_some(())?;
         let reads_any =
             [planted!(hub_uses_own_roster), planted!(hub_is_no_addressee)].contains(&true);
+        let own = to
+            .number_of(own)
+            .or(reads_any.then_some((author + 1) % to.members.len()))?;
+        let owed = (author == own).then(|| Bits::all_but(to.members.len(), &[own]));
         Some(Self {
             cost: OVERHEAD + bytes.len() + to.members.len() / 4,
             bytes,
             signature,
             hash: post.hash(group),
             author,
-            own: to
-                .number_of(own)
-                .or(reads_any.then_some((author + 1) % to.members.len()))?,
+            own,
             to,
             expiry: post.expiry,
             place: 0,
             is_durable: false,
             receipt_for: None,
-            owed: Bits::default(),
+            owed: owed.unwrap_or_default(),
             queue: Bits::default(),
             standbys: Vec::new(),
             plan: Plan::Nothing,

@@ -186,9 +186,6 @@ impl<K: Keys> Engine<K> {
                 .has_room(&held, self.groups.budget.saturating_sub(others)))
         .then_some(())?;
         held.place = (group.posts.last_place + 1).max(self.unix_ms());
-        if held.is_own() {
-            held.owed = Bits::all_but(held.to.members.len(), &[held.own]);
-        }
         self.store_post(&group.id, group.posts.insert(held));
         if !is_durable {
             self.on_post_stored(group, &id);

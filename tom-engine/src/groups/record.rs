@@ -222,9 +222,6 @@ impl<K: Keys> Engine<K> {
                     &own,
                 )?;
                 (held.place, held.is_durable) = (place, true);
-                if held.is_own() {
-                    held.owed = Bits::all_but(held.to.members.len(), &[held.own]);
-                }
                 group.posts.insert(held);
             }
             _ => {

@@ -136,11 +136,10 @@ impl<K: Keys> Engine<K> {
             return Err(RequestError::input(
                 "a topic with an owner needs that one's valid grant with right 0, and any other takes none",
             ));
-        } else if !topic.peers.is_empty()
-            && topic
-                .peers
-                .values()
-                .all(|peer| !peer.is_eager || peer.queue.len() >= MAX_OWN_QUEUE)
+        } else if topic
+            .peers
+            .values()
+            .all(|peer| !peer.is_eager || peer.queue.len() >= MAX_OWN_QUEUE)
             && topic.peers.values().any(|peer| peer.is_eager)
         {
             return Err(Refusal::Backpressure.into());
