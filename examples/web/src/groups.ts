@@ -19,7 +19,9 @@ function proofs(model: Model, post: Post): Child {
 }
 
 function fetching(model: Model, group: string, post: Post): Child {
-  const transfer = model.transfers.findLast(({ outgoing, path }) => !outgoing && path?.includes(post.id));
+  // By its folder, since a sender chooses the name.
+  const folder = `${model.tom.files.folderFor(post.id, undefined)}/`;
+  const transfer = model.transfers.findLast(({ outgoing, path }) => !outgoing && path?.startsWith(folder));
   if (transfer?.state === "done" && transfer.path) return row(saveButton(model, transfer.path));
   if (transfer?.state === "moving") return progress(transfer);
   return row(button("Fetch", () => model.tom.group(group).fetchFile(post.id), "primary"));
