@@ -48,8 +48,13 @@ async function lock(path: string): Promise<void> {
     throw new Error(`process ${owner} uses this folder; end it, or remove ${path} if it is no node`);
   }
   held.add(path);
-  await rm(path, { force: true });
-  await writeFile(path, String(process.pid), { flag: "wx" });
+  try {
+    await rm(path, { force: true });
+    await writeFile(path, String(process.pid), { flag: "wx" });
+  } catch (error) {
+    held.delete(path);
+    throw error;
+  }
 }
 
 class FileStore implements Store {
