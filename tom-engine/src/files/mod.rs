@@ -281,17 +281,19 @@ impl<K: Keys> Engine<K> {
         self.take_pulls();
         let (time, mut all) = (self.time(), core::mem::take(&mut self.transfers.all));
         self.transfers.wake_at = None;
+        // Offers that the user never took go first, so that others cannot push out the user's own transfers.
+        let rank = |transfer: &Transfer| (!transfer.path.is_empty(), transfer.moved);
         let mut ended: Vec<_> = all
             .values()
             .filter(|transfer| transfer.has_ended())
-            .map(|transfer| transfer.moved)
+            .map(rank)
             .collect();
         ended.sort_unstable();
         let mut surplus = ended.len().saturating_sub(MAX_ENDED);
-        let newest_surplus = surplus.checked_sub(1).map(|at| ended[at]);
+        let last_surplus = surplus.checked_sub(1).map(|at| ended[at]);
         all.retain(|id, transfer| {
             let is_surplus =
-                surplus > 0 && transfer.has_ended() && Some(transfer.moved) <= newest_surplus;
+                surplus > 0 && transfer.has_ended() && Some(rank(transfer)) <= last_surplus;
             surplus -= usize::from(is_surplus);
             let stays =
                 !is_surplus && (transfer.is_changed || time < transfer.moved.plus(KEPT_FOR));

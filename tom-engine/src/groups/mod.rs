@@ -11,6 +11,7 @@ mod record;
 mod replies;
 mod requests;
 mod sync;
+mod wanted;
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::sync::Arc;

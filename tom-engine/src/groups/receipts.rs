@@ -10,6 +10,7 @@ use super::Group;
 use super::carry::RECEIPTS_IN_FRAME;
 use super::held::Plan;
 use super::posts::TURN;
+use super::wanted::Wanted;
 use crate::Engine;
 use crate::api::{Event, Hex};
 use crate::wire::Reader;
@@ -18,9 +19,6 @@ use crate::wire::roster::ShortId;
 
 /// A keeper collects receipts for so long: while it is the hub of a new post, and later.
 const COLLECT: [Span; 2] = [Span::from_millis(200), Span::from_secs(2)];
-/// A post that was asked for is not asked for again for so long.
-const WANTED_FOR: Span = Span::from_secs(3);
-const MAX_WANTED: usize = 2_048;
 
 /// Receipts that are still to be sent, by their recipient and whether they go live.
 #[derive(Debug, Default)]
@@ -28,7 +26,7 @@ pub(super) struct Receipts {
     all: BTreeMap<(PublicKey, bool), Vec<Receipt>>,
     /// When those go that are not live.
     report_at: Option<Instant>,
-    wanted: BTreeMap<ShortId, Instant>,
+    wanted: Wanted,
 }
 
 impl Receipts {
@@ -156,14 +154,12 @@ impl<K: Keys> Engine<K> {
         ids: &[ShortId],
     ) -> Option<()> {
         let (now, mut lacking) = (self.now, Vec::new());
-        group.outgoing.wanted.retain(|_, until| *until > now);
+        let is_missing = |id: &ShortId| !group.posts.all.contains_key(id);
+        group.outgoing.wanted.keep_only(now, is_missing);
         for id in ids {
-            let wanted = &mut group.outgoing.wanted;
             if group.posts.all.contains_key(id) {
                 prove.then(|| self.prove(group, id, from, true));
-            } else if wanted.len() >= MAX_WANTED
-                || wanted.insert(*id, now.plus(WANTED_FOR)).is_none()
-            {
+            } else if group.outgoing.wanted.should_ask(now, *id, from) {
                 lacking.push(*id);
             }
         }

@@ -218,3 +218,22 @@ fn offers_have_a_share_for_each_sender_and_strangers_leave_room_for_contacts() {
     };
     assert_eq!([10, 11, 12, 13, 14, 1].map(of), [16, 16, 16, 16, 0, 16]);
 }
+
+#[test]
+fn withdrawn_offers_do_not_push_out_a_transfer_that_the_user_took() {
+    let mut net = offered();
+    net.get(State::Offered);
+    net.assert_delivered();
+    for round in 0..17 {
+        (0..16).for_each(|number| net.offer_file(4, &format!("/out/{round}-{number}")));
+        net.run(5);
+        for offer in net.transfers(4) {
+            if offer.state == State::Offered {
+                net.ok(4, request::CancelTransfer::new(offer.id));
+            }
+        }
+        net.run(5);
+    }
+    let listed = net.transfers(3);
+    assert_eq!((listed.len(), listed[0].state), (256, State::Done));
+}
