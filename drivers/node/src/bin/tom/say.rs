@@ -165,11 +165,16 @@ pub(crate) fn parse<T: FromStr<Err = String>>(text: &str) -> Result<T, WrongInpu
     text.parse().map_err(WrongInput)
 }
 
+/// Whether it is a control character other than a tab, or changes the direction of text.
+pub(crate) fn steers_terminal(c: char) -> bool {
+    (c.is_control() && c != '\t') || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
 /// Sanitises untrusted text, so that it cannot control the terminal.
 pub(crate) fn printable(text: &str) -> String {
     text.chars()
         .map(|c| {
-            if c.is_control() && c != '\n' && c != '\t' {
+            if steers_terminal(c) && c != '\n' {
                 '\u{fffd}'
             } else {
                 c

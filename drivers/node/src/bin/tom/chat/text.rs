@@ -80,8 +80,7 @@ pub(super) fn short(text: &str) -> String {
 pub(crate) fn harmless(c: char) -> char {
     match c {
         '\t' => c,
-        '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => char::REPLACEMENT_CHARACTER,
-        _ if c.is_control() => char::REPLACEMENT_CHARACTER,
+        _ if crate::say::steers_terminal(c) => char::REPLACEMENT_CHARACTER,
         _ if c.is_whitespace() => ' ',
         _ => c,
     }
