@@ -19,16 +19,17 @@ pub fn run(bytes: &[u8]) -> u64 {
     let node = Node::with_settings(heap, &keys, settings, Seed::new([2; 32]), now).unwrap();
     let mut config = Config::default();
     (config.noise, config.spool) = (None, Some(SpoolLimits::default()));
+    config.files = true;
     let mut engine = Engine::new(node, &keys, config, &Seed::new([3; 32]), now);
     engine.clock(now, 1_800_000_000_000);
     let (mut records, mut understood) = (Vec::new(), 0);
     for (number, line) in (0..16).zip(bytes.split(|byte| *byte == b'\n')) {
         if let [kind @ 0x80..=0xFF, record @ ..] = line {
             let mut key = StoreKey([number; 17]);
-            key.0[0] = if *kind > 0xF0 {
-                *kind
-            } else {
-                kind & if *kind < 0x82 { 0xFF } else { 0x0F }
+            key.0[0] = match *kind {
+                0x80 | 0x81 | 0x90..=0x9A | 0xF1.. => *kind,
+                // The core's kinds.
+                _ => kind & 0x0F,
             };
             understood += u64::from(engine.restore(now, key, 1, record, Span::ZERO).is_ok());
             records.push((key, record));
@@ -86,5 +87,10 @@ pub fn seeds() -> Vec<(String, Vec<u8>)> {
         &requests,
     ]
     .concat();
-    vec![("requests".into(), requests), ("spooled".into(), spooled)]
+    let above = [&[0x90][..], &party, b"\n\x91\x00\x04chat", &party].concat();
+    vec![
+        ("requests".into(), requests),
+        ("spooled".into(), spooled),
+        ("above".into(), above),
+    ]
 }
