@@ -137,12 +137,6 @@ impl Adversary {
         Self::with_behaviour(kind.into(), now)
     }
 
-    /// What it does.
-    #[must_use]
-    pub const fn behaviour(&self) -> Behaviour {
-        self.behaviour
-    }
-
     pub(crate) fn with_behaviour(behaviour: Behaviour, now: Time) -> Self {
         Self {
             kind: behaviour.try_into().unwrap_or(AdversaryKind::Lie),

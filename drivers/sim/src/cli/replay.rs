@@ -222,7 +222,7 @@ fn date(args: &Args, again: &Again, seeds: u32) -> anyhow::Result<u8> {
     };
     let at = outcome.wrong.first().and_then(moment);
     let at = at.unwrap_or(Time(again.setup.scenario.scenario.duration.0));
-    let jobs = super::shrink::jobs(args.jobs);
+    let jobs = crate::parallel::threads(args.jobs);
     let suite = again.setup.scenario.scenario.suite;
     say::line(&told(&outcome));
     let rows = suite.run(Job(&again.setup, &predicate, at, seeds, jobs))?;

@@ -37,14 +37,6 @@ pub(super) struct Args {
     quiet: bool,
 }
 
-/// How many runs at a time.
-pub(super) fn jobs(asked: usize) -> usize {
-    match asked {
-        0 => std::thread::available_parallelism().map_or(1, usize::from),
-        jobs => jobs,
-    }
-}
-
 /// `a/b.repro` becomes `a/b.small.repro`.
 fn beside(file: &Path, seed: u64) -> PathBuf {
     match file.extension() {
@@ -88,7 +80,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     }
     let options = Options {
         budget: Duration::from_secs(args.budget),
-        jobs: jobs(args.jobs),
+        jobs: crate::parallel::threads(args.jobs),
         predicate,
         another: None,
         stop: Some(&failed),

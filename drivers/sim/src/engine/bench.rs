@@ -221,16 +221,9 @@ fn later(n: u32) -> Span {
 }
 
 /// The CPU time this thread has taken: other work on the machine does not count.
-#[cfg(unix)]
 fn cpu_time() -> Option<Duration> {
     let time = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
     time.try_into().ok()
-}
-
-/// CPU time is not read here.
-#[cfg(not(unix))]
-fn cpu_time() -> Option<Duration> {
-    None
 }
 
 fn since(start: Option<Duration>) -> Option<Duration> {

@@ -1,0 +1,92 @@
+#!/usr/bin/env python3
+"""Carries the figures of simulated networks on to three million nodes, and prints them as a table.
+
+A way over the ring grows by a fixed number of relays each time the network doubles, and so does its variance.
+So each figure is modelled as a straight line over the logarithm of the size. The line through the smaller sizes
+has to predict the largest, or this exits with 1. The line through all sizes gives the last column.
+"""
+
+import argparse
+import json
+import math
+import statistics
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+SCENARIO = Path(__file__).parent / "scenarios/size.toml"
+GOAL = 3_000_000
+MAX_RELAYS = 8
+TOLERANCE = 0.2
+
+Metrics = dict[str, float]
+FIGURES = {
+    "relays on the way, mean": "relays_mean",
+    "their variance": "relays_variance",
+    "delay in ms, median": "latency_p50_ms",
+    "delay in ms, P99": "latency_p99_ms",
+    "upkeep of a node, B/s": "maintenance",
+    "all traffic of a phone, B/s": "bytes_per_s.mobile",
+    "all traffic of a server, B/s": "bytes_per_s.server",
+    "neighbours": "neighbours",
+    **{f"entries in the table `{name}`": f"table.{name}.mean" for name in ["links", "peers", "routes", "returns", "accounts"]},
+}
+
+
+def simulate(simulator: str, nodes: int, folder: Path) -> Metrics:
+    """Reuses a result that is in the folder, since a large run takes an hour."""
+    file = folder / f"size-{nodes}.json"
+    if not file.exists():
+        command = [simulator, "run", str(SCENARIO), "--nodes", str(nodes), "--seed", "1", "--json"]
+        # The scenario's own limits are for 3,000 nodes, so the exit code does not count.
+        output = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False).stdout
+        if not output or json.loads(output)["verdict"] not in ["passed", "failed"]:
+            sys.exit(f"the run with {nodes} nodes broke off: {output[:500]}")
+        folder.mkdir(parents=True, exist_ok=True)
+        file.write_text(output)
+    metrics: Metrics = json.loads(file.read_text())["metrics"]
+    metrics["relays_variance"] = metrics["relays_deviation"] ** 2
+    return metrics | {f"{name}_ms": metrics[name] * 1000 for name in ["latency_p50", "latency_p99"]}
+
+
+def fit(runs: dict[int, Metrics]) -> Callable[[int], Metrics]:
+    sizes = [math.log(nodes) for nodes in runs]
+    lines = {name: statistics.linear_regression(sizes, [run[name] for run in runs.values()]) for name in FIGURES.values()}
+    return lambda nodes: {name: line.intercept + line.slope * math.log(nodes) for name, line in lines.items()}
+
+
+def too_far(model: Metrics) -> float:
+    """The share of first attempts that need more relays than an envelope may cross, if their number is normal."""
+    return 1 - statistics.NormalDist(model["relays_mean"], math.sqrt(model["relays_variance"])).cdf(MAX_RELAYS + 0.5)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("simulator", help="an optimised tom-sim")
+    parser.add_argument("folder", type=Path, help="where the results of the runs are kept")
+    parser.add_argument("sizes", type=int, nargs="+", help="three or more numbers of nodes")
+    args = parser.parse_args()
+    if len(set(args.sizes)) < 3:
+        parser.error("two sizes make the line, and a third checks it")
+    runs = {nodes: simulate(args.simulator, nodes, args.folder) for nodes in sorted(args.sizes)}
+    *smaller, largest = runs
+    simulated, predicted = runs[largest], fit({nodes: runs[nodes] for nodes in smaller})(largest)
+    carried = fit(runs)(GOAL)
+
+    print(f"| | {largest:,}, simulated | {largest:,}, model from up to {smaller[-1]:,} | {GOAL:,}, model |")
+    print("|---|---:|---:|---:|")
+    for what, name in FIGURES.items():
+        cells = [f"{it[name]:,.{int(it[name] < 20)}f}" for it in [simulated, predicted, carried]]
+        print(f"| {what} | {' | '.join(cells)} |")
+    shares = [1 - simulated["first_try_rate"], too_far(predicted), too_far(carried)]
+    print(f"| first attempts that do not arrive | {' | '.join(f'{100 * share:.1f} %' for share in shares)} |")
+
+    missed = [what for what, name in FIGURES.items() if abs(predicted[name] / simulated[name] - 1) > TOLERANCE]
+    if missed:
+        print(f"the model is off by over {TOLERANCE:.0%} in: {'; '.join(missed)}", file=sys.stderr)
+    return int(bool(missed))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
