@@ -1,6 +1,6 @@
 # Sourced by the scripts here, after build.sh and tools.sh.
 
-WHEEL=$TARGET/wheel
+WHEEL=${TOM_WHEEL:-$TARGET/wheel}
 
 # Builds the wheel `tom-protocol` and installs it, alone, for $WHEEL/venv/bin/python.
 install_wheel() {

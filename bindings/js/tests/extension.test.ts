@@ -7,9 +7,11 @@ import { setTimeout as pause } from "node:timers/promises";
 import { launchProfile, openTab, serve, TEST_PAGE } from "./browsers.js";
 import { FULL, folder, native, until } from "./helpers.js";
 
+const EXTENSION = resolve(process.env.TOM_BROWSER_EXTENSION ?? "examples/browser-extension/dist");
+
 test("it keeps a node running, shows its role, and marks a site that says it uses ToM", async (t) => {
   const [home, url] = [await native(t), await serve(t, TEST_PAGE)];
-  const browser = await launchProfile(t, folder(), `--load-extension=${resolve("examples/browser-extension/dist")}`);
+  const browser = await launchProfile(t, folder(), `--load-extension=${EXTENSION}`);
   const worker = await until(() => browser.serviceWorkers()[0]);
   const popup = await browser.newPage();
   await popup.setViewportSize({ width: 360, height: 260 });

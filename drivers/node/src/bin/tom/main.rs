@@ -223,6 +223,10 @@ enum What {
         /// Which shell
         shell: clap_complete::Shell,
     },
+    /// Write a manual page for each command into a folder, for packagers
+    #[cfg(feature = "cli")]
+    #[command(hide = true)]
+    ManPages { folder: PathBuf },
 }
 
 fn not_built(what: &str) -> WrongInput {
@@ -326,6 +330,10 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
             say::line(String::from_utf8_lossy(&text).trim_end());
             Ok(DONE)
         }
+        #[cfg(feature = "cli")]
+        What::ManPages { folder } => clap_mangen::generate_to(Cli::command(), &folder)
+            .map(|()| DONE)
+            .with_context(|| format!("cannot write to {}", folder.display())),
         What::Node(args) => block_on(node::run(&common, *args, &options)),
         What::Service(args) => service::run(&common, &args),
         What::Send(args) => block_on(send::run(&common, args)),
