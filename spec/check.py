@@ -163,8 +163,6 @@ def traceability(found):
             continue
         name, spec, code, proof = cells
         have.append(name)
-        if proof == "not built yet":
-            continue
         for chapter, names in re.findall(r"\]\(src/([\w-]+)\.md[^)]*\)([^;\[]*)", spec):
             for rule in re.findall(r"[A-Z]+-\d+", names):
                 if found.get(rule) != chapter:

@@ -37,6 +37,32 @@ fn a_message_outlives_its_sender() {
     village.assert_sound();
 }
 
+/// A holder knows only what was sent to it, and keeps only its records.
+#[test]
+fn holders_get_neither_the_text_nor_its_sender() {
+    let mut village = without_one(1);
+    village.keep_sent = true;
+    let text = b"an unmistakable text, long enough to be found";
+    village.send(3, AWAY, text);
+    village.run(Span::from_secs(20));
+    let has = |hay: &[u8], needle: &[u8]| hay.windows(needle.len()).any(|it| it == needle);
+    for (_, datagram) in village.houses.iter().flat_map(|house| &house.sent) {
+        assert!(!text.windows(16).any(|piece| has(datagram, piece)));
+    }
+    let records = village.houses.iter().flat_map(|house| &house.persisted);
+    let held: Vec<_> = records
+        .filter(|(key, _)| key.kind == RecordKind::Custody)
+        .collect();
+    assert!(held.len() >= 3);
+    let (sender, recipient) = (village.key(3), village.key(AWAY));
+    for (_, record) in held {
+        // The search works: what routing needs is there.
+        assert!(has(record, &recipient.handle().0));
+        assert!(!text.windows(16).any(|piece| has(record, piece)));
+        assert!(!has(record, sender.as_bytes()) && !has(record, &sender.to_x().0));
+    }
+}
+
 /// Longer than what relays promise to carry, to a stranger and to somebody with whom there was a session.
 #[test]
 fn a_long_message_outlives_its_sender_too() {

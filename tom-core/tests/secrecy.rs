@@ -364,3 +364,20 @@ fn wire_shows_neither_text_nor_sender() {
         }
     }
 }
+
+/// The node keeps a relayed envelope once, while it waits. Every other use borrows it.
+#[test]
+fn relay_holds_one_copy_of_what_waits() {
+    let mut village = over_small_relay(false);
+    village.send(0, 2, b"the way is known");
+    village.run(Span::from_secs(1));
+    let link = village.links(1, 2)[0];
+    let blocked = tom_core::api::LinkEvent::Blocked { link };
+    village.input(1, tom_core::api::Input::Link(blocked));
+    village.send(0, 2, &[9; 200]);
+    village.run(Span::from_millis(50));
+    let storage = storage_of(village.houses[1].node.as_ref());
+    let body = bodies(&village, 0).pop().expect("sent");
+    let copies = |piece: &[u8]| storage.windows(16).filter(|it| *it == piece).count();
+    assert_eq!(body.windows(16).map(copies).max(), Some(1));
+}

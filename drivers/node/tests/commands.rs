@@ -1,6 +1,6 @@
 //! What the command says, and how it exits.
 
-use crate::common::{Dir, Node, SOMEBODY, run, status, tom, wait_for};
+use crate::common::{Dir, LOCAL, Node, SOMEBODY, run, status, tom, wait_for};
 use serde_json::Value;
 
 #[test]
@@ -126,6 +126,45 @@ fn completions_are_made_for_every_shell() {
         assert_eq!(code, 0);
         assert!(out.contains("decode") && out.contains("peer"), "{shell}");
     }
+}
+
+#[cfg(feature = "cli")]
+#[test]
+fn manual_pages_are_made_for_every_command() {
+    let dir = Dir::new("man");
+    std::fs::create_dir_all(dir.path()).unwrap();
+    assert_eq!(run(&["man-pages", dir.text()]).0, 0);
+    let page = |name| std::fs::read_to_string(dir.path().join(name)).unwrap();
+    assert!(page("tom.1").contains(r"tom\-send(1)"));
+    assert!(page("tom-send.1").contains(r"\-\-wait"));
+}
+
+#[test]
+fn the_log_goes_to_stderr_on_demand_and_leaves_json_intact() {
+    let (ann, ben) = (Dir::new("log-a"), Dir::new("log-b"));
+    let node = Node::start(&ann, &LOCAL);
+    let send = ["--json", "send", node.address(), "a private text"];
+    let send = [&send[..], &LOCAL, &["--peer", &node.peer]].concat();
+    for (level, is_logged) in [("warn", false), ("debug", true)] {
+        let (code, out, err) = ben.run(&[&["--log", level], &send[..]].concat());
+        assert_eq!(code, 0, "{err}");
+        assert_eq!(err.contains("link up"), is_logged, "{err}");
+        assert!(!err.contains("private text"), "{err}");
+        let lines = out.lines().map(serde_json::from_str::<Value>);
+        let lines: Vec<Value> = lines.map(Result::unwrap).collect();
+        assert_eq!(lines.last().unwrap()["delivered"], true);
+    }
+}
+
+#[test]
+fn words_reach_somebody_only_where_they_were_given_as_a_name() {
+    let (ann, ben, cat) = (Dir::new("word-a"), Dir::new("word-b"), Dir::new("word-c"));
+    let node = Node::start(&ann, &LOCAL);
+    let words = "amber-river-song";
+    assert_eq!(ben.run(&["name", words, node.address()]).0, 0);
+    let send = [&["send", words, "hi", "--peer", &node.peer][..], &LOCAL].concat();
+    assert_eq!(ben.run(&send).0, 0);
+    assert_eq!(cat.run(&send).0, 2);
 }
 
 #[test]

@@ -249,6 +249,24 @@ fn the_first_read_receipt_starts_no_second_handshake() {
 }
 
 #[test]
+fn a_trace_before_the_last_counted_message_loses_nothing() {
+    let two = Two::start("counted");
+    let file = two.dir.path().join("heard");
+    let listen = two.listen(&["--count", "2"], File::create(&file).unwrap());
+    two.write(&["one"]);
+    wait_for("a line", || status(&two.dir)["waiting"] == 0);
+    // So the trace and the second message come in one batch.
+    kill_process(Pid::from_child(&listen), Signal::STOP).unwrap();
+    assert_eq!(two.from.run(&["trace", two.node.address()]).0, 0);
+    two.write(&["two"]);
+    kill_process(Pid::from_child(&listen), Signal::CONT).unwrap();
+    two.write(&["three"]);
+    assert_eq!(end(listen).0, Some(0));
+    assert!(text(File::open(file).unwrap()).ends_with(": two\n"));
+    assert_eq!(two.rest(), ["three"]);
+}
+
+#[test]
 fn nobody_sees_an_old_trace() {
     let two = Two::start("traced");
     let trace = ["--data", two.from.text(), "trace", two.node.address()];

@@ -19,6 +19,9 @@ use ed25519_dalek::{Signer, SigningKey};
 use tokio::time::Instant;
 use tom_quinn::{Config, Event, Events, LinkId, LinkKeys, SendOutcome, Transport};
 
+/// What a link has to carry, in Gbit/s.
+const GOAL_GBITS: f64 = 0.1;
+
 struct Keys(SigningKey);
 
 impl LinkKeys for Keys {
@@ -235,6 +238,7 @@ fn report(work: &[Workload], figures: &[Vec<Figure>]) {
              ({bits_min:.2} to {bits_max:.2})   lost {lost}",
             one.name
         );
+        assert!(bits >= GOAL_GBITS, "{} is too slow", one.name);
     }
 }
 

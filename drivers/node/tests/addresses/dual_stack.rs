@@ -24,6 +24,28 @@ fn a_default_node_advertises_all_addresses_and_accepts_both_families() {
 }
 
 #[test]
+fn ipv6_is_preferred_and_ipv4_takes_over_where_it_is_broken() {
+    let Some(lab) = Lab::new("broken6", 2) else {
+        return;
+    };
+    add_ipv6(&lab, 0, "3fff:c");
+    add_ipv6(&lab, 1, "3fff:d");
+    let server = Host::start(&lab.machine(0), &["--closed"]);
+    let peer = server.at(&["[3fff:c::2]", "10.77.0.2"]);
+    let before = Host::start(&lab.machine(1), &["--peer", &peer]);
+    before.wait_for("/links", "3fff:c::2");
+    // Both keep their addresses and routes, and nothing reports an error.
+    let drop_all = "nft add table ip6 broken
+        nft add chain ip6 broken through '{ type filter hook forward priority 0; policy drop; }'";
+    sh(&lab.router(), drop_all);
+    let after = Host::start(&lab.machine(1), &["--peer", &peer]);
+    for client in [after, before] {
+        assert!(client.reaches(&server, "60"));
+        assert!(client.shows("/links", "10.77.0.2"));
+    }
+}
+
+#[test]
 fn a_link_local_peer_is_reached_with_and_without_a_scope() {
     let Some(lab) = Lab::new("scope", 2) else {
         return;
