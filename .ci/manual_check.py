@@ -1,6 +1,6 @@
 """Types the `console` blocks of the manual into real shells, and compares what they print. `.ci/manual` isolates it.
 
-Each page begins after the blocks of start.md. `INVITE` and `ADDRESS` are the last that a command has printed.
+Each page begins after the blocks of start.md. `INVITE`, `ADDRESS`, `GRANT` and `ID` are the last that a command has printed.
 """
 
 import os
@@ -14,7 +14,19 @@ from contextlib import ExitStack
 from pathlib import Path
 
 MANUAL = Path("spec/src/manual")
-PATIENCE_S = 60
+PATIENCE_S = 150
+COPIED = {"INVITE": r"^tom://\S+", "ADDRESS": r"^tom1\w+$", "GRANT": r"^[0-9a-f]{100,}$", "ID": r"^[0-9a-f]{16}\b"}
+# These fail until something arrives, and a script is quicker than a person.
+WAITS = ("tom status", "tom group accept")
+# The pages with `sh` blocks, which build or install, and the step that runs those.
+OTHER_STEPS = {"c": "c", "javascript": "web", "routers": "routers"}
+
+
+def read(page: Path) -> str:
+    """The text of a page, or of the one that it embeds."""
+    text = page.read_text()
+    embedded = re.search(r"^This page is \[.*\]\((.*)\)\.$", text, re.M)
+    return (page.parent / embedded[1]).read_text() if embedded else text
 
 
 class Reader:
@@ -29,7 +41,7 @@ class Reader:
 
     def _start(self, person: str, command: str, output: Path) -> subprocess.Popen[bytes]:
         environment = {**os.environ, **self._copied, "TOM_DATA": str(self._home / person), "TOM_PASSPHRASE": "a long passphrase"}
-        shell = ["bash", "-c", "exec " + re.sub(r"\b(INVITE|ADDRESS)\b", r'"$\1"', command)]
+        shell = ["bash", "-c", re.sub(rf"\b({'|'.join(COPIED)})\b", r'"$\1"', command)]
         with output.open("wb") as file:
             process = subprocess.Popen(shell, cwd=self._home, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
         self._ends.callback(process.wait)
@@ -37,7 +49,7 @@ class Reader:
         return process
 
     def type(self, person: str, command: str, expected: list[str]) -> None:
-        """Tries again for a while, since a script is quicker than a person, and than an invitation on its way."""
+        """Repeats a command until it prints what is expected. Only those of WAITS may fail meanwhile."""
         output = Path(tempfile.mkstemp(dir=self._home)[1])
         if command.endswith("&"):
             process = self._start(person, command[:-1], output)
@@ -53,15 +65,15 @@ class Reader:
             code, said = self._start(person, command, output).wait(PATIENCE_S), output.read_text()
             if code == 0 and all(re.search(f"^{pattern}$", said, re.M) for pattern in patterns):
                 break
-            if time.monotonic() > end:
+            if time.monotonic() > end or (code != 0 and not command.startswith(WAITS)):
                 sys.exit(f"{person}$ {command}\nends with {code}, and should print {expected}:\n{said}")
             time.sleep(1)
-        for name, pattern in [("INVITE", r"^tom://\S+"), ("ADDRESS", r"^tom1\w+$")]:
+        for name, pattern in COPIED.items():
             if found := re.search(pattern, said, re.M):
                 self._copied[name] = found[0]
 
     def follow(self, page: Path) -> None:
-        for block in re.findall(r"^```console\n(.*?)^```", page.read_text(), re.M | re.S):
+        for block in re.findall(r"^```console\n(.*?)^```", read(page), re.M | re.S):
             for step in re.split(r"^(?=\w+\$ )", block, flags=re.M)[1:]:
                 typed, *expected = step.splitlines()
                 person, _, command = typed.partition("$ ")
@@ -71,8 +83,8 @@ class Reader:
 def main() -> None:
     start = MANUAL / "start.md"
     for page in sorted(MANUAL.glob("*.md")):
-        text = page.read_text()
-        if "```sh" in text:
+        text = read(page)
+        if "```sh" in text and page.stem not in OTHER_STEPS:
             sys.exit(f"{page}: only `console` blocks are run")
         if "```console" in text and page != start:
             with ExitStack() as ends:

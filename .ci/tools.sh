@@ -49,7 +49,7 @@ need_cargo_c() {
 # need_pypi NAME VERSION: puts a program from PyPI on the PATH.
 need_pypi() {
   local root=$TOOLS/$1-$2
-  if ! "$root/bin/$1" --version >/dev/null 2>&1; then
+  if ! "$root/bin/$1" --help >/dev/null 2>&1; then
     "${PYTHON:-python3}" -m venv --clear "$root/venv"
     "$root/venv/bin/pip" install --quiet --disable-pip-version-check "$1==$2"
     mkdir -p "$root/bin"

@@ -125,7 +125,7 @@ class Book:
 
 
 def check_chapters(book: Book, cases: list[Case]) -> Iterator[str]:
-    for page in sorted({path.stem for path in (SPEC / "src").glob("*.md")} - {"SUMMARY", *FRONT, *book.chapters}):
+    for page in sorted({path.stem for path in (SPEC / "src").glob("*.md")} - {"SUMMARY", "index", *FRONT, *book.chapters}):
         yield f"{page}.md is in no part"
     tables = source("conformance").read_text().partition("## Profiles\n")[2].partition("\n#")[0]
     addons = set(re.findall(r"^\| `(\w+)` \|", tables, re.M)) - set(PROFILES)
@@ -178,8 +178,9 @@ def check_porting(book: Book, cases: list[Case]) -> Iterator[str]:
 
 
 def summary(book: Book) -> str:
-    lines = ["# Summary", "", *(f"[{title}]({page}.md)" for page, title in FRONT.items())]
+    lines = ["# Summary", "", "[ToM](index.md)"]
     lines += ["", "# Manual", "", *(f"- [{page.title}]({page.page}.md)" for page in book.manual)]
+    lines += ["", "# Specification", "", *(f"- [{title}]({page}.md)" for page, title in FRONT.items())]
     for part in book.parts:
         lines += ["", f"# {part.title}", "", *(f"- [{chapter.title}]({chapter.page}.md)" for chapter in part.chapters)]
     return "\n".join(lines) + "\n"

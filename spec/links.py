@@ -75,7 +75,7 @@ class Checker:
         """A specRef, `chapter.md#section`, into the pages as they are built."""
         self.checked += 1
         name, _, anchor = ref.partition("#")
-        page = self.pages.get(self.book / ("index.html" if name == "README.md" else name.removesuffix(".md") + ".html"))
+        page = self.pages.get(self.book / (name.removesuffix(".md") + ".html"))
         if page is None or not name.endswith(".md"):
             self.say(where, f"refers to {ref}, and there is no such chapter")
         elif anchor not in page.ids:
