@@ -58,9 +58,9 @@ fn custom_io_has_at_most_80_lines() {
     assert!(lines <= 80, "{lines} lines");
 }
 
-/// The one in the crate's documentation is compiled and run; the README shows the same.
+/// The one in the crate's documentation is compiled and run; the page on drivers shows the same.
 #[test]
-fn the_readme_shows_the_run_loop_of_the_crate() {
+fn the_page_on_drivers_shows_the_run_loop_of_the_crate() {
     let docs = source("tom-core/src/lib.rs");
     let visible: String = docs
         .lines()
@@ -80,7 +80,7 @@ fn the_readme_shows_the_run_loop_of_the_crate() {
         .collect();
     assert_eq!(visible.lines().count(), 30, "{visible}");
     assert!(
-        source("README.md").contains(&format!("```rust\n{visible}```")),
+        source("drivers/README.md").contains(&format!("```rust\n{visible}```")),
         "{visible}"
     );
 }
