@@ -19,6 +19,13 @@ declare -A INPUTS=(
   [groups]='.ci/groups .ci/groups_check.py tom-engine/src/groups bindings/c/examples'
   [web]='.ci/web natlab/browsers.py package-lock.json bindings/js examples/web/src examples/web/*.html examples/web/*.css
     examples/browser-extension examples/vscode tom-engine/src/web tom-engine/src/wire/web drivers/quinn/src/browsers'
+  [release]='release packages/build bindings/c/package bindings/js/build bindings/python/pyproject.toml
+    examples/vscode/package.json examples/browser-extension/manifest.json :!*.md'
+  [readme]='.ci/readme'
+  [throughput]='drivers/quinn/src drivers/quinn/benches'
+  [firmware]='.ci/firmware .ci/bare.sh examples/firmware conformance/matrix tom-core/Cargo.toml tom-core/src drivers/flash/src
+    drivers/framing/src drivers/radio/src drivers/smol/src tom-engine/src/noise Cargo.lock :!*.md'
+  [semver]='.ci/semver .ci/inline.py .ci/build.sh rust-toolchain.toml Cargo.lock *Cargo.toml :(glob)**/src/**/*.rs :!drivers/node/src/bin'
   [mutants]='.ci/mutants conformance/mutants conformance/src/mutants.rs conformance/src/cli/mutants.rs conformance/src/judge*
     conformance/vectors conformance/transcripts conformance/ports/rust tom-core/src'
 )
@@ -30,13 +37,17 @@ CORE_CRATES='tom-core tom-engine tom-framing tom-radio tom-sim tom-tape'
 CORE='rust-toolchain.toml Cargo.toml .ci/build.sh tom-core/Cargo.toml tom-core/src'
 INPUTS+=(
   [sim]="$CORE .ci/sim .ci/with_planted_bugs tom-core/tests drivers/sim drivers/tape :!*.md"
-  [large]="$CORE .ci/large tom-engine/src :!tom-engine/src/web drivers/sim/src drivers/sim/scenarios/engine"
+  [large]="$CORE .ci/large tom-engine/src drivers/sim/src drivers/sim/scenarios/engine"
   [coverage]="$CORE .ci/coverage tom-core/tests drivers/framing/src"
   [mixed]="$CORE .ci/mixed"
   [fuzz]="$CORE .ci/fuzz tom-core/tests/tape fuzz drivers/framing/src drivers/radio/src/rnode/kiss.rs drivers/sim/src/scenario
     drivers/quinn/src/browsers/preface.rs tom-engine/src :!*.md"
   [instructions]="$CORE .ci/instructions* tom-core/benches"
   [benches]="$CORE tom-core/benches"
+  [engines]="$CORE tom-engine/src drivers/sim/src drivers/sim/scenarios/engine"
+  [footprint]="$CORE .ci/footprint .ci/firmware .ci/bare.sh examples/firmware drivers/flash/src drivers/framing/src drivers/radio/src :!*.md"
+  [bare]="$CORE .ci/bare .ci/bare.sh .ci/probe tom-engine/Cargo.toml tom-engine/src"
+  [conformance]="$CORE .ci/conformance .ci/venv.sh Cargo.lock conformance spec/src/*.md tom-engine/src drivers/framing/src drivers/tape/src :!spec/src/manual"
 )
 
 is_slow() { [ -n "${INPUTS[$1]:-}" ]; }
@@ -49,6 +60,7 @@ inputs_hash() (
     git ls-files -z --cached --others --exclude-standard -- ${INPUTS[$1]} | LC_ALL=C sort -zu |
       while IFS= read -rd '' file; do if [ -f "$file" ]; then printf '%s\0' "$file"; fi; done |
       xargs -0r sha256sum
+    if [ "$1" = readme ]; then sed -n '/^## Use it in a program/,/^## /p' README.md; fi
     if [[ ${INPUTS[$1]} == "$CORE"* ]]; then python3 .ci/locked.py $CORE_CRATES; fi
   } | sha256sum | cut -c1-16
 )
