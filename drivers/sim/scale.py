@@ -2,8 +2,9 @@
 """Carries the figures of simulated networks on to three million nodes, and prints them as a table.
 
 A way over the ring grows by a fixed number of relays each time the network doubles, and so does its variance.
-So each figure is modelled as a straight line over the logarithm of the size. The line through the smaller sizes
-has to predict the largest, or this exits with 1. The line through all sizes gives the last column.
+So delay and traffic are modelled as straight lines over the logarithm of the size. Tables follow a node's neighbours,
+whose number levels off, so they keep their last value. The model of the smaller sizes has to predict the largest,
+or this exits with 1. The model of all sizes gives the last column.
 """
 
 import argparse
@@ -21,7 +22,7 @@ MAX_RELAYS = 8
 TOLERANCE = 0.2
 
 Metrics = dict[str, float]
-FIGURES = {
+GROWING = {
     "relays on the way, mean": "relays_mean",
     "their variance": "relays_variance",
     "delay in ms, median": "latency_p50_ms",
@@ -29,9 +30,15 @@ FIGURES = {
     "upkeep of a node, B/s": "maintenance",
     "all traffic of a phone, B/s": "bytes_per_s.mobile",
     "all traffic of a server, B/s": "bytes_per_s.server",
-    "neighbours": "neighbours",
-    **{f"entries in the table `{name}`": f"table.{name}.mean" for name in ["links", "peers", "routes", "returns", "accounts"]},
+    "return routes at a node": "table.returns.mean",
 }
+LEVEL = {
+    "neighbours": "neighbours",
+    "known peers": "table.peers.mean",
+    "contacts": "table.contacts.mean",
+    "accounts": "table.accounts.mean",
+}
+FIGURES = GROWING | LEVEL
 
 
 def simulate(simulator: str, nodes: int, folder: Path) -> Metrics:
@@ -52,8 +59,8 @@ def simulate(simulator: str, nodes: int, folder: Path) -> Metrics:
 
 def fit(runs: dict[int, Metrics]) -> Callable[[int], Metrics]:
     sizes = [math.log(nodes) for nodes in runs]
-    lines = {name: statistics.linear_regression(sizes, [run[name] for run in runs.values()]) for name in FIGURES.values()}
-    return lambda nodes: {name: line.intercept + line.slope * math.log(nodes) for name, line in lines.items()}
+    lines = {name: statistics.linear_regression(sizes, [run[name] for run in runs.values()]) for name in GROWING.values()}
+    return lambda nodes: runs[max(runs)] | {name: line.intercept + line.slope * math.log(nodes) for name, line in lines.items()}
 
 
 def too_far(model: Metrics) -> float:
