@@ -34,7 +34,13 @@ impl Node {
         priority: &str,
         port: Option<&str>,
     ) -> PyResult<Call> {
-        let mut message = Outgoing::new(parse("address", to)?, &*data)
+        let invite = to.contains('@').then(|| parse::<Invite>("invite", to));
+        let invite = invite.transpose()?;
+        let address = match &invite {
+            Some(invite) => invite.peer.address,
+            None => parse("address", to)?,
+        };
+        let mut message = Outgoing::new(address, &*data)
             .class(class(priority)?)
             .port(named(port)?);
         if let Some(lifetime) = lifetime {
@@ -42,6 +48,9 @@ impl Node {
         }
         let client = self.0.clone();
         Ok(Call::new(async move {
+            if let Some(invite) = invite {
+                client.join(invite).await.map_err(raised)?;
+            }
             client
                 .submit(message)
                 .await

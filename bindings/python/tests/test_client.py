@@ -114,6 +114,11 @@ class Delivery(Nodes):
         await alice.send(await alice.join(invite), b"hi", timeout=PATIENCE)
         self.assertIn(bob.address, (await alice.status()).neighbours)
 
+    async def test_a_message_to_an_invite_needs_no_other_contact(self) -> None:
+        alice, bob = await self.node(), await self.node(name="Bob", data=self.data)
+        await alice.send(await bob.invite(), b"hi", timeout=PATIENCE)
+        self.assertEqual((await bob.receive()).data, b"hi")
+
     async def test_a_node_outside_the_open_network_has_no_work_and_no_score(self) -> None:
         node = await self.node(open=False, secret=bytes(32))
         score = await node.score()
@@ -245,6 +250,7 @@ class WrongUse(Nodes):
         node = await self.node(advertise=[])
         calls = [
             node.send("tom1x", b""),
+            node.send(f"tom://{ABSENT}@nowhere", b""),
             node.send(node.address, b"", timeout=None),
             node.send(ABSENT, bytes(1 << 20), timeout=None),
             node.send(ABSENT, b"", timeout=math.nan),

@@ -122,7 +122,7 @@ class Client(AsyncCalls):
         """Returns only with the recipient's proof. Raises `UnprovenError` after `timeout` seconds or on expiry.
 
         Neither the timeout nor cancellation recalls the message. The node tries for `lifetime` seconds, by default
-        for nearly 24 hours. A `port` has to be open at the recipient.
+        for nearly 24 hours. `to` is an address or an invite. A `port` has to be open at the recipient.
         """
         bridge, node = self._started()
         deadline = deadline_after(timeout)
