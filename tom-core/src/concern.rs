@@ -1,7 +1,7 @@
 //! What every concern offers.
 //!
-//! A concern is one folder. It owns its tables and the code that is about them alone, and it implements these
-//! traits in its `concern.rs`. It may borrow the tables of a concern below it:
+//! A concern is one module. It owns its tables and the code that is about them alone, and it implements these
+//! traits, usually in its `concern.rs`. It may borrow the tables of a concern below it:
 //!
 //! | concern | subject | borrows |
 //! |---|---|---|

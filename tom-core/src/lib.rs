@@ -89,8 +89,8 @@
 //! [`Node::handle_input`] accepts every [`Input`](api::Input), and the typed calls above are
 //! shortcuts for it. For complete programs, see `examples/two_nodes.rs` (no I/O),
 //! `examples/custom_io.rs` (pipes) and, in the repository, firmware for a Cortex-M4. The
-//! crates `tom-quinn` (QUIC) and `tom` (the node for computers) are ready-made drivers. To test
-//! your own, use `driver_check` with the feature `driver-check`.
+//! crate `tom-engine` makes a whole node of this one, still without I/O, and `tom` runs that on a computer.
+//! To test your own driver, use `driver_check` with the feature `driver-check`.
 //!
 //! # The contract
 //!

@@ -42,7 +42,7 @@ pub enum Output<'b> {
     /// Open a link to this peer at one of these addresses (a candidate list).
     ///
     /// Another node chose them, so **the driver must filter them**. Otherwise a stranger can aim packets at a
-    /// multicast group or at a service on this machine. `tom_host::may_be_dialled` is such a filter.
+    /// multicast group or at a service on this machine. `tom_engine::address::may_be_dialled` is such a filter.
     Dial {
         /// The identity that the other end must prove.
         peer: PublicKey,

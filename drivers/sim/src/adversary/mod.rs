@@ -26,7 +26,7 @@ use seen::Seen;
 /// An adversary's state.
 #[derive(Clone, Debug)]
 pub struct Adversary {
-    /// Its [behaviour](Self::behaviour) in the closed enum, or `Lie` if that cannot express it.
+    /// What it does, or `Lie` if this closed enum cannot express that.
     pub kind: AdversaryKind,
     /// What it has done.
     pub did: Did,

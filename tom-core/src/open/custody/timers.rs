@@ -1,6 +1,6 @@
 //! Custody's deadlines: envelopes expire, and each place has a turn now and then. Spec CUS-9, CUS-11.
 //!
-//! An expiry is first set where its entry is made (`keep.rs`, `done.rs`). `deposit.rs` plans deposits.
+//! An expiry is first set where its entry is made (`keep.rs`, `proofs.rs`). `deposit.rs` plans deposits.
 
 use super::Tables;
 use super::burst::continue_hand_over;
