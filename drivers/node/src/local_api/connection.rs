@@ -111,6 +111,17 @@ impl Connection {
         poll_fn(|cx| self.poll_flush(cx)).await
     }
 
+    /// Flushes, unless input comes first: a client may read nothing until it has written all. Returns whether it came.
+    pub(super) async fn flush_until_input(&mut self) -> io::Result<bool> {
+        poll_fn(|cx| {
+            if self.poll_flush(cx)?.is_ready() {
+                return Poll::Ready(Ok(false));
+            }
+            Pin::new(&mut self.lines).poll_peek(cx).map(|_| Ok(true))
+        })
+        .await
+    }
+
     fn poll_flush(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         while !self.queued.is_empty() {
             let stream = Pin::new(self.lines.get_mut().get_mut());

@@ -51,7 +51,9 @@ pub(super) async fn run(
         recipient: None,
     };
     let (mut other, mut reads) = (this.take(first).await?, true);
-    while !this.steps.is_empty() {
+    while !this.steps.is_empty()
+        || (reads && other.is_none() && this.connection.flush_until_input().await?)
+    {
         let may_read = reads && other.is_none() && this.unaccepted < MAX_UNACCEPTED;
         let line = async {
             if !may_read {

@@ -25,6 +25,12 @@ fn a_client_that_writes_before_it_reads_gets_both_answers_for_each_tag_and_keeps
     let mut api = Api::unix(&from);
     for tag in 0..COUNT {
         api.put(tagged(node.address(), &format!("{tag:0200}"), 120_000, tag));
+        if tag == COUNT / 2 {
+            // Now the node has nothing left to do but to write more answers than the socket holds.
+            wait_for("all so far have arrived", || {
+                status(&dir)["waiting"] == tag + 1
+            });
+        }
     }
     let mut ids = BTreeMap::new();
     for _ in 0..2 * COUNT {

@@ -61,6 +61,7 @@ impl Api {
     fn unix(dir: &Dir) -> Self {
         let socket = UnixStream::connect(dir.path().join("control")).unwrap();
         socket.set_read_timeout(PATIENCE).unwrap();
+        socket.set_write_timeout(PATIENCE).unwrap();
         Self::new(socket)
     }
 
