@@ -118,9 +118,10 @@ impl Pump {
     }
 
     pub(super) fn command(&mut self, command: Command, end: &mut Option<oneshot::Sender<()>>) {
+        // A message among the outputs would count neither for the engine nor for the inbox.
+        self.drain();
         match command {
             Command::Call(request, caller) => {
-                self.drain();
                 self.cancel_abandoned_requests();
                 // These are answered only once they would survive a crash. Spec DRV-30.
                 let is_stored = matches!(
