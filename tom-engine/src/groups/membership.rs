@@ -40,6 +40,17 @@ impl Group {
         open.next().filter(|_| self.state == State::Member)
     }
 
+    /// Whether a node has signed an ADD of this former member, which the end of its log has undone. Spec GRP-7.
+    fn has_added_in_vain(&self, own: &PublicKey, member: &Member) -> bool {
+        let roster = &self.roster;
+        !self.is_member(&member.key)
+            && roster.removed_stay(&member.key) < member.stay
+            && roster.entries.iter().any(|entry| {
+                matches!(entry.change, Change::Add { key, .. } if key == member.key)
+                    && roster.logs[entry.log].signer == *own
+            })
+    }
+
     pub(super) fn check_room(
         &self,
         newcomers: usize,
@@ -71,8 +82,13 @@ impl<K: Keys> Engine<K> {
         core::mem::take(&mut group.is_changed).then_some(())?;
         let (now, own, is_first) = (self.now, self.address(), group.current.members.is_empty());
         let current = group.at_view(&group.roster.view())?;
-        let is_news =
-            core::mem::replace(&mut group.current, current.clone()).members != current.members;
+        let former = core::mem::replace(&mut group.current, current.clone());
+        let is_news = former.members != current.members;
+        for member in &former.members {
+            if group.has_added_in_vain(&own, member) {
+                self.send_entries(group, member.key);
+            }
+        }
         group
             .peers
             .retain(|key, _| current.number_of(key).is_some());

@@ -117,8 +117,10 @@ impl<Q: Queue<Due>> Hosts<'_, Q> {
                 let up: Vec<_> = (0..self.apps.group.people)
                     .filter(|node| self.hosts[*node as usize].is_up())
                     .collect();
-                let drawn = up.get(self.draw(up.len() as u64) as usize).copied();
-                self.post(from.or(drawn).ok_or("no member runs")?, size)
+                let (before, rest) = up.split_at(self.draw(up.len() as u64) as usize);
+                let mut drawn = rest.iter().chain(before).copied();
+                let author = from.or_else(|| drawn.find(|node| self.roster_at(*node).is_some()));
+                self.post(author.ok_or("no member runs")?, size)
             }
             Action::CrashKeeper { of, place } => {
                 let keeper = self
