@@ -165,7 +165,7 @@ impl<K: Keys> Engine<K> {
             streams: Streams::new(Drbg::new(seed, "streams"), now),
             services: Services::new(own),
             directory: Directory::new(Drbg::new(seed, "directory")),
-            transfers: Transfers::new(Drbg::new(seed, "files"), config.files),
+            transfers: Transfers::new(own, Drbg::new(seed, "files"), config.files),
             groups: crate::groups::Groups::new(Drbg::new(seed, "groups"), room_for_posts),
             topics: crate::topics::Topics::new(Drbg::new(seed, "topics"), room_for_posts / 4),
             numbers_messages: config.numbers_messages,

@@ -177,17 +177,20 @@ pub(crate) struct Transfers {
     wake_at: Option<Instant>,
     /// Whether the driver does jobs.
     is_enabled: bool,
+    /// The peer of a posted file's transfer.
+    own: PublicKey,
     rng: Drbg,
 }
 
 impl Transfers {
-    pub(crate) const fn new(rng: Drbg, is_enabled: bool) -> Self {
+    pub(crate) const fn new(own: PublicKey, rng: Drbg, is_enabled: bool) -> Self {
         Self {
             all: BTreeMap::new(),
             pulls: Vec::new(),
             last_ticket: 0,
             wake_at: None,
             is_enabled,
+            own,
             rng,
         }
     }
@@ -222,7 +225,8 @@ impl Transfers {
         let active = self
             .all
             .values()
-            .filter(|transfer| !transfer.has_ended() && !transfer.is_unasked());
+            .filter(|transfer| !transfer.has_ended() && !transfer.is_unasked())
+            .filter(|transfer| !self.is_posted(transfer));
         if !self.is_enabled {
             Err(RequestError::input(
                 "this node's driver reads and writes no files",
@@ -322,6 +326,12 @@ impl<K: Keys> Engine<K> {
         }
         if transfer.has_ended() && transfer.is_changed {
             self.stop_transfer(id, transfer);
+        }
+        if self.transfers.is_posted(transfer)
+            && let Side::Sending(source) = &mut transfer.side
+        {
+            // Each fetch is a transfer of its own, so this one needs neither listing nor leaves.
+            *source = Source::with_tree(source.fingerprint, core::mem::take(&mut source.roots));
         }
         // That of a post is offered to nobody.
         if transfer.peer == self.address() {

@@ -1,7 +1,7 @@
 //! What groups need to know of transfers.
 
 use alloc::string::String;
-use alloc::vec::Vec;
+use alloc::{format, vec::Vec};
 
 use tom_core::identity::PublicKey;
 
@@ -10,6 +10,8 @@ use super::{Contents, State, Transfer, Transfers};
 use crate::api::{Hex, RequestError, reply};
 use crate::wire::Hash;
 use crate::wire::notice::Notice;
+
+const MAX_POSTED: usize = 256;
 
 impl Contents {
     pub(super) fn offer(&self, transfer: [u8; 8]) -> Notice<'_> {
@@ -31,6 +33,21 @@ impl Transfers {
 
     pub(crate) fn get(&self, id: &Hex) -> Option<reply::Transfer> {
         Some(self.named(id)?.describe(*id.0.first_chunk()?))
+    }
+
+    /// Whether it only remembers where the file of an own post is.
+    pub(super) fn is_posted(&self, transfer: &Transfer) -> bool {
+        transfer.peer == self.own && transfer.state == State::Offered
+    }
+
+    pub(crate) fn check_room_for_post(&self) -> Result<(), RequestError> {
+        let is_own = |transfer: &&Transfer| transfer.peer == self.own && !transfer.has_ended();
+        if self.all.values().filter(is_own).count() >= MAX_POSTED {
+            return Err(RequestError::input(format!(
+                "{MAX_POSTED} files have been posted within a day; wait, or cancel the transfer of one"
+            )));
+        }
+        Ok(())
     }
 
     pub(crate) fn check_folder(&self, path: &str) -> Result<String, RequestError> {

@@ -104,6 +104,7 @@ impl<K: Keys> Engine<K> {
         } else if self.groups.files.postings.len() >= MAX_UNDER_WAY {
             return Err(Refusal::Backpressure.into());
         }
+        self.transfers.check_room_for_post()?;
         let transfer = self.offer_file(self.address(), path)?.id;
         self.groups.files.postings.push(Posting {
             request,

@@ -1,4 +1,4 @@
-//! Spec: groups, "Catching up", "Carrying", "Files".
+//! Spec: groups, "Catching up", "Carrying".
 
 use tom_core::wire::port::PortHeader;
 
@@ -354,28 +354,4 @@ fn an_author_has_a_share_of_the_room_and_a_member_without_room_proves_nothing() 
         request::Post::new(party.id.clone(), Hex(vec![0; 16_385])),
         "as a file",
     );
-}
-
-#[test]
-fn a_posted_file_comes_from_another_member_while_its_author_is_away() {
-    let mut party = Party::new(10..13, &[]);
-    let (id, net) = (party.id.clone(), &mut party.net);
-    net.files
-        .all
-        .insert("/out/plan".into(), Some(noise(300_000)));
-    let post = reply_of!(
-        Post,
-        net.call(10, request::PostFile::new(id.clone(), "/out/plan".into()))
-    );
-    assert_eq!(post.file.unwrap().size, 300_000);
-    net.run(1);
-    let fetch = |into: &str| request::FetchFile::new(id.clone(), post.id.clone(), into.into());
-    net.ok(11, fetch("/one"));
-    net.stop(10);
-    net.files.all.remove("/out/plan");
-    net.host(12).engine.admit_only_contacts(Some(Vec::new()));
-    net.ok(12, fetch("/two"));
-    assert!(net.files.all["/two/plan"] == Some(noise(300_000)));
-    net.stop(11);
-    net.refuses(12, fetch("/three"), "online");
 }

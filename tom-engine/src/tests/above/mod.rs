@@ -5,6 +5,7 @@ mod disk;
 mod files;
 mod grants;
 mod group_cost;
+mod group_files;
 mod groups;
 mod ports;
 mod rosters;
