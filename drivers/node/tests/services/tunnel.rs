@@ -7,6 +7,7 @@ use std::thread;
 use serde_json::Value;
 
 use super::{PATIENCE, Person, pair};
+use crate::chat::terminal::Terminal;
 
 /// The port of a server that sends back what it gets.
 fn echo_server() -> String {
@@ -104,4 +105,24 @@ fn wrong_input_is_named() {
         ann.fails(&words.split(' ').collect::<Vec<_>>(), 2, error);
     }
     ann.fails(&["mcp", "--files", ann.dir.text()], 2, "keys");
+}
+
+#[test]
+fn a_terminal_shows_a_character_and_a_line_end_that_come_in_two_parts() {
+    let (ann, ben) = pair();
+    let server = TcpListener::bind("127.0.0.1:0").unwrap();
+    let at = server.local_addr().unwrap().to_string();
+    let _exposed = ann.ready(&["expose", &at, "--as", "text", "--allow", "ben"]);
+    let Some(terminal) = Terminal::open(&ben.dir, 80, &["connect", "ann/text"]) else {
+        return;
+    };
+    let (mut socket, _) = server.accept().unwrap();
+    for (part, shown) in [
+        (&b"caf\xc3"[..], "caf"),
+        (b"\xa9\r", "café"),
+        (b"\nend", "café\nend"),
+    ] {
+        socket.write_all(part).unwrap();
+        terminal.wait(shown, |rows| rows.join("\n").ends_with(shown));
+    }
 }

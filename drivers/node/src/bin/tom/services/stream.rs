@@ -1,6 +1,6 @@
 //! A stream over the local API. A connection handles one request at a time, so each direction has its own.
 
-use std::io;
+use std::io::{self, IsTerminal};
 
 use anyhow::Context;
 use bytes::Bytes;
@@ -102,17 +102,28 @@ impl Reader {
 
     /// Copies to stdout. A terminal gets only text.
     pub(crate) async fn print(&mut self) -> anyhow::Result<()> {
+        let (is_text, mut waiting) = (io::stdout().is_terminal(), Vec::new());
         while let Some(bytes) = self.next().await? {
-            print(&bytes).await?;
+            waiting.extend_from_slice(&bytes);
+            let held = if is_text { unfinished_len(&waiting) } else { 0 };
+            print(waiting.drain(..waiting.len() - held).as_slice()).await?;
         }
-        Ok(())
+        Ok(print(&waiting).await?)
+    }
+}
+
+/// The bytes at the end that may be the start of a character, or of CR LF.
+fn unfinished_len(bytes: &[u8]) -> usize {
+    match bytes.utf8_chunks().last() {
+        Some(last) if !last.invalid().is_empty() => last.invalid().len(),
+        _ => bytes.ends_with(b"\r").into(),
     }
 }
 
 /// Prints somebody else's bytes: exactly, except to a terminal.
 pub(super) async fn print(bytes: &[u8]) -> Result<(), say::Unprinted> {
     let mut out = tokio::io::stdout();
-    let written = if io::IsTerminal::is_terminal(&io::stdout()) {
+    let written = if io::stdout().is_terminal() {
         out.write_all(as_text(bytes).as_bytes()).await
     } else {
         out.write_all(bytes).await
