@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::common::{status, wait_for, wait_for_link};
-use crate::services::{Person, Running, pair};
+use crate::services::{Person, Running, is_running, pair};
 
 fn bot(owner: &Person, args: &[&str]) -> Running {
     let bot = owner.start(&[&["bot"], args].concat());
@@ -64,6 +64,23 @@ fn a_command_that_hangs_floods_or_fails_is_reported_and_the_bot_goes_on() {
         let answer = answer(&ann, &ben, text);
         assert!(answer.as_str().unwrap().contains(words), "{answer}");
     }
+}
+
+#[test]
+fn a_command_that_takes_too_long_ends_with_its_children() {
+    let (ann, ben) = pair();
+    let script = r#"sleep 600 & echo $! >"$0/child"; wait"#;
+    let command = ["--", "sh", "-c", script, ben.dir.text()];
+    let _bot = bot(
+        &ben,
+        &[&["--anybody", "--timeout", "3"][..], &command].concat(),
+    );
+    assert_eq!(
+        answer(&ann, &ben, "go"),
+        "tom bot: the command took more than 3 s"
+    );
+    let child = std::fs::read_to_string(ben.dir.path().join("child")).unwrap();
+    wait_for("the child's end", || !is_running(child.trim()));
 }
 
 #[test]

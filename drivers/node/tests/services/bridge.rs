@@ -19,18 +19,7 @@ fn share_mirror(owner: &Person, flags: &[&str]) -> Running {
 /// For each server that was started, whether its child still runs.
 fn started(owner: &Person) -> Vec<bool> {
     let ids = std::fs::read_to_string(owner.dir.path().join("started")).unwrap_or_default();
-    let runs = |id| {
-        let state = std::process::Command::new("ps")
-            .args(["-o", "stat=", "-p", id])
-            .output();
-        state
-            .unwrap()
-            .stdout
-            .trim_ascii()
-            .first()
-            .is_some_and(|state| *state != b'Z')
-    };
-    ids.lines().map(runs).collect()
+    ids.lines().map(super::is_running).collect()
 }
 
 fn assert_refused(mut client: Running, words: &str) {

@@ -7,7 +7,7 @@ mod tunnel;
 
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::Duration;
 
@@ -202,4 +202,12 @@ impl Drop for Running {
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
+}
+
+pub(crate) fn is_running(process_id: &str) -> bool {
+    let ps = Command::new("ps")
+        .args(["-o", "stat=", "-p", process_id])
+        .output();
+    let state = ps.unwrap().stdout;
+    state.trim_ascii().first().is_some_and(|it| *it != b'Z')
 }

@@ -15,6 +15,7 @@ use tom::api::{Hex, request};
 
 use super::control::{Conversation, text};
 use super::host::Host;
+use super::process::Process;
 use super::{Common, DONE, Join, WrongInput, ending, say, who};
 
 /// An output of up to this length fits a message.
@@ -130,18 +131,13 @@ async fn serve(
 /// Says what became of the message. Fails only if no message could be answered.
 async fn answer(args: &BotArgs, host: &Host, to: &str, message: &Value) -> anyhow::Result<String> {
     let input = say::unhex(text(message, "hex")).map_err(WrongInput)?;
-    let (output, outcome) = match args.command.split_first() {
-        None => (input, "answered".to_owned()),
-        Some((program, arguments)) => {
-            let mut command = tokio::process::Command::new(program);
-            command.args(arguments).env("TOM_FROM", to);
-            command.stdin(Stdio::piped()).stdout(Stdio::piped());
-            let child = command.kill_on_drop(true).spawn();
-            let child = child.with_context(|| format!("cannot run {}", program.display()))?;
-            match output_of(child, &input, args.timeout).await {
-                Ok(output) => (output, "answered".to_owned()),
-                Err(error) => (format!("tom bot: {error}").into(), error.to_string()),
-            }
+    let (output, outcome) = if args.command.is_empty() {
+        (input, "answered".to_owned())
+    } else {
+        let mut process = Process::start(&args.command, "TOM_FROM", to, Stdio::inherit())?;
+        match output_of(&mut process.0, &input, args.timeout).await {
+            Ok(output) => (output, "answered".to_owned()),
+            Err(error) => (format!("tom bot: {error}").into(), error.to_string()),
         }
     };
     if output.is_empty() {
@@ -157,7 +153,7 @@ async fn answer(args: &BotArgs, host: &Host, to: &str, message: &Value) -> anyho
 }
 
 async fn output_of(
-    mut child: tokio::process::Child,
+    child: &mut tokio::process::Child,
     input: &[u8],
     secs: u64,
 ) -> anyhow::Result<Vec<u8>> {

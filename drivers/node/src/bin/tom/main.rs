@@ -37,6 +37,8 @@ mod narrator;
 mod node;
 mod outbox;
 mod peers;
+#[cfg(feature = "cli")]
+mod process;
 mod radio;
 #[cfg_attr(not(unix), path = "plain_reader.rs")]
 mod reader;

@@ -7,18 +7,19 @@ use std::io::{IsTerminal, Write};
 use std::process::Stdio;
 use std::time::Duration;
 
-use anyhow::{Context, anyhow, bail, ensure};
+use anyhow::{Context, bail, ensure};
 use clap::Args;
 use futures_util::TryStreamExt;
 use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
-use tokio::process::{Child, ChildStderr, Command};
+use tokio::process::{Child, ChildStderr};
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 use tokio_util::codec::{FramedRead, LinesCodec};
 
 use super::access::{self, Access, REFUSED, Rules};
-use crate::services::offer::{Caller, OfferArgs};
+use crate::process::Process;
+use crate::services::offer::OfferArgs;
 use crate::services::stream::{Stream, as_text};
 use crate::services::target::TargetArgs;
 use crate::{Common, DONE, WrongInput, say, who};
@@ -87,14 +88,15 @@ pub(super) async fn serve(common: &Common, args: &ServeArgs) -> anyhow::Result<u
         if own >= MAX_SERVERS_EACH || running.borrow().len() >= MAX_SERVERS {
             return turn_away(stream, "too many connections are open").await;
         }
-        let mut process = match Process::start(&args.command, caller) {
-            Ok(process) => process,
-            Err(error) => {
-                return turn_away(stream, "the server cannot start")
-                    .await
-                    .context(error);
-            }
-        };
+        let mut process =
+            match Process::start(&args.command, "TOM_CALLER", &caller.address, Stdio::piped()) {
+                Ok(process) => process,
+                Err(error) => {
+                    return turn_away(stream, "the server cannot start")
+                        .await
+                        .context(error);
+                }
+            };
         running.borrow_mut().push(caller.address.clone());
         let result = relay(&access, &mut process.0, stream).await;
         let mut running = running.borrow_mut();
@@ -104,45 +106,6 @@ pub(super) async fn serve(common: &Common, args: &ServeArgs) -> anyhow::Result<u
         result
     });
     serving.await
-}
-
-/// A server, which is killed with this.
-struct Process(Child);
-
-impl Process {
-    fn start(words: &[OsString], caller: &Caller) -> anyhow::Result<Self> {
-        let (program, arguments) = words.split_first().context("there is no command")?;
-        let mut command = Command::new(program);
-        command
-            .args(arguments)
-            .env("TOM_CALLER", &caller.address)
-            .kill_on_drop(true);
-        command
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
-        #[cfg(unix)]
-        command.process_group(0);
-        let child = command.spawn();
-        child
-            .map(Self)
-            .map_err(|error| anyhow!("{}: {error}", program.display()))
-    }
-}
-
-/// Launchers such as npx run the server as their child. The process is never waited for, so its id is still its own.
-#[cfg(unix)]
-impl Drop for Process {
-    fn drop(&mut self) {
-        use rustix::process::{Pid, Signal, kill_process_group};
-        if let Some(group) = self
-            .0
-            .id()
-            .and_then(|id| Pid::from_raw(id.try_into().ok()?))
-        {
-            let _or_ended_already = kill_process_group(group, Signal::KILL);
-        }
-    }
 }
 
 fn lines<R: AsyncRead>(input: R, limit: usize) -> FramedRead<R, LinesCodec> {
