@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { appendFile, mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -15,7 +16,7 @@ import {
   UnknownOutcomeError,
   UnprovenError,
 } from "tom-sdk";
-import { folder, native, until } from "./helpers.js";
+import { folder, native, start, until } from "./helpers.js";
 
 const listen = "127.0.0.1:0";
 
@@ -107,6 +108,26 @@ test("identity, outbox, inbox and invites survive a restart and half a line", as
   const records = (await readFile(join(data, "records"), "utf8")).split("\n").filter(Boolean);
   const bytes = records.map((line) => Buffer.from(JSON.parse(line.slice(16))[0].bytes, "base64"));
   assert.ok(bytes.every((it) => !it.includes("unread")));
+});
+
+test("of the processes that start together after a crash, one gets the folder", async (t) => {
+  const folders = Array.from({ length: 200 }, folder);
+  const program = `
+    import { createInterface } from "node:readline";
+    import { openStore } from "tom-protocol";
+    for await (const name of createInterface({ input: process.stdin }))
+      console.log(await openStore(name).then(() => "open", (error) => error.message));`;
+  const opener = () => start(t, process.execPath, ["--input-type=module", "--eval", program]);
+  const [crashing, rivals] = [opener(), Array.from({ length: 4 }, opener)];
+  crashing.child.stdin?.end(folders.join("\n"));
+  await once(crashing.child, "close");
+  assert.deepEqual(crashing.lines, Array(folders.length).fill("open"));
+  for (const { child } of rivals) child.stdin?.write(`${folders.join("\n")}\n`);
+  await until(() => rivals.every(({ lines }) => lines.length === folders.length));
+  for (const at of folders.keys()) {
+    const unrefused = rivals.map(({ lines }) => lines[at]).filter((line) => !line?.includes("uses this folder"));
+    assert.deepEqual(unrefused, ["open"]);
+  }
 });
 
 test("wrong input gets an error that says so", async (t) => {

@@ -1,7 +1,18 @@
 /** Records in one file, `records`. Each line is a batch of changes in JSON, after the start of its SHA-256. */
 
 import { createHash } from "node:crypto";
-import { type FileHandle, mkdir, open, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
+import {
+  type FileHandle,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  realpath,
+  rename,
+  rm,
+  rmdir,
+  writeFile,
+} from "node:fs/promises";
 import { join } from "node:path";
 import type { Change, Store, StoredRecord } from "../store.js";
 import { codeOf, sync } from "./disk.js";
@@ -41,19 +52,30 @@ function isRunning(pid: number): boolean {
 
 /** The locks of this process. Its own id in another is left over from an earlier one, as in a container. */
 const held = new Set<string>();
+const OWN = String(process.pid);
+const remove = (path: string) => rm(path, { recursive: true, force: true });
 
+/**
+ * Node.js has no file locks. A lock is a folder whose one entry is named after its process: a stale entry can be
+ * removed without touching a newer one, and a rename replaces no folder that has an entry.
+ */
 async function lock(path: string): Promise<void> {
-  const owner = Number(await readFile(path, "utf8").catch(() => 0));
-  if (held.has(path) || (owner !== process.pid && isRunning(owner))) {
-    throw new Error(`process ${owner} uses this folder; end it, or remove ${path} if it is no node`);
-  }
+  const owners = () => readdir(path).catch(() => []);
+  const inUse = (owner: string) =>
+    new Error(`process ${owner} uses this folder; end it, or remove ${path} if it is no node`);
+  if (held.has(path)) throw inUse(OWN);
   held.add(path);
+  const draft = `${path}.${OWN}`;
   try {
-    await rm(path, { force: true });
-    await writeFile(path, String(process.pid), { flag: "wx" });
+    for (const owner of await owners()) if (owner === OWN || !isRunning(Number(owner))) await remove(join(path, owner));
+    await mkdir(join(draft, OWN), { recursive: true });
+    // Windows does not replace even an empty one.
+    await rmdir(path).catch(() => {});
+    await rename(draft, path);
   } catch (error) {
-    held.delete(path);
-    throw error;
+    await remove(draft).finally(() => held.delete(path));
+    const [owner] = await owners();
+    throw owner ? inUse(owner) : error;
   }
 }
 
@@ -94,7 +116,8 @@ class FileStore implements Store {
     return this.#inTurn(async () => {
       if (this.#timer) await this.#rewrite([]).catch(() => {});
       await this.#file?.close();
-      if (held.delete(join(this.folder, "lock"))) await rm(join(this.folder, "lock"), { force: true });
+      const path = join(this.folder, "owner");
+      if (held.has(path)) await remove(join(path, OWN)).finally(() => held.delete(path));
     });
   }
 
@@ -122,7 +145,7 @@ class FileStore implements Store {
 export async function openStore(name: string): Promise<Store> {
   await mkdir(name, { recursive: true, mode: 0o700 });
   const folder = await realpath(name);
-  await lock(join(folder, "lock"));
+  await lock(join(folder, "owner"));
   const [store, path] = [new FileStore(folder), join(folder, "records")];
   try {
     store.apply(parse(path, await readFile(path, "utf8")));
