@@ -120,6 +120,18 @@ test("two tabs of one origin are one node, and the second takes over with the un
   );
 });
 
+test("a tab learns that its request has failed in the store of the tab that runs the node", async (t) => {
+  const [home, browser, url] = [await native(t), await launchProfile(t), await serve(t, TEST_PAGE)];
+  const [first, second] = [await openTab(browser, url, []), await openTab(browser, url, [])];
+  await first.page.evaluate(() => {
+    IDBObjectStore.prototype.put = () => {
+      throw new DOMException("no room", "QuotaExceededError");
+    };
+  });
+  const join = (invite: string) => tom.request({ do: "join", invite }, AbortSignal.timeout(30_000));
+  await assert.rejects(second.page.evaluate(join, home.invite), /no room/);
+});
+
 test("a hidden tab stays reachable, with no debugger attached", async (t) => {
   const [home, url] = [await native(t), await serve(t, TEST_PAGE)];
   const asRoot = process.getuid?.() === 0 ? ["--no-sandbox"] : [];

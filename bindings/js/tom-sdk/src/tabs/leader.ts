@@ -1,6 +1,6 @@
 /** The tab that holds the lock runs the node, and serves the others over a BroadcastChannel. */
 
-import { type api, type Message, RequestError } from "tom-protocol";
+import { type api, ClosedError, type Message, RequestError } from "tom-protocol";
 import { type Backend, keyOf, type Name, type Notice, type Options, startNode } from "../backend.js";
 
 /** `term` names one run of the node, and `tab` is also the name of a lock that the tab holds while it lives. */
@@ -66,8 +66,9 @@ export async function lead(
       track(guest, request, answer);
       post({ to, number, answer });
     } catch (error) {
-      // If the node has closed, the next leader's announcement ends the wait.
       if (error instanceof RequestError) post({ to, number, error: error.message, input: error.input });
+      // If the node has closed, the next leader's announcement ends the wait.
+      else if (!(error instanceof ClosedError)) post({ to, number, error: String(error) });
     }
     guest.waiting.delete(number);
   }
