@@ -5,6 +5,7 @@ import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import jsQR from "jsqr";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+import { connect } from "tom-sdk";
 import { launch, serve } from "./browsers.js";
 import { folder, native, PUBLIC, start, TOM, until } from "./helpers.js";
 
@@ -204,6 +205,26 @@ test("`tom web` prints a link that joins through its node, and serves nothing el
   for (const path of ["/..%2frun", "/../index.html/x", "//etc/passwd", "/nothing.js"]) {
     assert.equal((await fetch(new URL(url).origin + path)).status, 404);
   }
+});
+
+test("a stranger who fills the history pushes out only their own messages", async (t) => {
+  const home = await native(t);
+  const page = await visit(await launch(t), `${await serve(t, PAGE)}#${home.invite}`, "Ann");
+  await click(page, /^Home/);
+  await say(page, "keep this");
+  const { from } = await home.hears("keep this");
+  const eve = await connect(home.invite, { name: "Eve", listen: "127.0.0.1:0" });
+  t.after(() => eve.close());
+  const send = (text: string) => eve.send(from, text, { timeout_ms: 120_000 });
+  await send("the first");
+  for (let round = 0; round < 40; round++) await Promise.all(Array(50).fill("more").map(send));
+  await send("the last");
+  await click(page, /^Eve/);
+  await sees(page, "the last");
+  assert.equal(await page.getByText("the first").count(), 0);
+  await page.reload();
+  await click(page, /^Home/);
+  await sees(page, "keep this");
 });
 
 test("a wrong invite gets an error, and the form stays", async (t) => {

@@ -30,6 +30,19 @@ const result = <T>(request: IDBRequest<T>) =>
 /** A sender chooses its ids, so they must not meet those of this tab's messages. */
 export const keyOf = ({ id, peer, mine }: Pick<Entry, "id" | "peer" | "mine">) => (mine ? id : `${peer}/${id}`);
 
+/** The oldest entry of the longest conversation. All those whom the user has never written to count as one. */
+function firstToGo(entries: Entry[]): Entry {
+  const answered = new Set(entries.filter(({ mine }) => mine).map(({ peer }) => peer));
+  const party = largestGroup(entries, ({ peer }) => (answered.has(peer) ? peer : "strangers"));
+  return largestGroup(party, ({ peer }) => peer)[0] as Entry;
+}
+
+function largestGroup(entries: Entry[], nameOf: (entry: Entry) => string): Entry[] {
+  const groups = new Map(entries.map((entry): [string, Entry[]] => [nameOf(entry), []]));
+  for (const entry of entries) groups.get(nameOf(entry))?.push(entry);
+  return [...groups.values()].reduce((largest, group) => (group.length > largest.length ? group : largest));
+}
+
 export class History {
   readonly entries = new Map<string, Entry>();
   /** Other tabs of this page show the same. */
@@ -52,8 +65,7 @@ export class History {
     const added = this.#show(entry);
     this.#others.postMessage(added);
     await this.#write((store) => store.put(added, keyOf(added)));
-    const [oldest] = this.entries.keys();
-    if (oldest && this.entries.size > MAX_ENTRIES) await this.remove([oldest]);
+    if (this.entries.size > MAX_ENTRIES) await this.remove([keyOf(firstToGo([...this.entries.values()]))]);
   }
 
   async change(key: string, changes: Partial<Entry>): Promise<void> {
