@@ -52,28 +52,49 @@ INPUTS+=(
 
 is_slow() { [ -n "${INPUTS[$1]:-}" ]; }
 
-# inputs_hash STEP: of the names and contents in the working tree, committed or not.
+is_deterministic() { [[ ${INPUTS[$1]:-} == "$CORE"* ]]; }
+
+# checksums PATHSPEC...: of the names and contents in the working tree, committed or not.
+checksums() {
+  git ls-files -z --cached --others --exclude-standard -- "$@" | LC_ALL=C sort -zu |
+    while IFS= read -rd '' file; do if [ -f "$file" ]; then printf '%s\0' "$file"; fi; done |
+    xargs -0r sha256sum
+}
+
+short_hash() { sha256sum | cut -c1-16; }
+
 inputs_hash() (
   set -f
   # shellcheck disable=SC2086  # one word per pathspec
   {
-    git ls-files -z --cached --others --exclude-standard -- ${INPUTS[$1]} | LC_ALL=C sort -zu |
-      while IFS= read -rd '' file; do if [ -f "$file" ]; then printf '%s\0' "$file"; fi; done |
-      xargs -0r sha256sum
+    checksums ${INPUTS[$1]}
     if [ "$1" = readme ]; then sed -n '/^## Use it in a program/,/^## /p' README.md; fi
-    if [[ ${INPUTS[$1]} == "$CORE"* ]]; then python3 .ci/locked.py $CORE_CRATES; fi
-  } | sha256sum | cut -c1-16
+    if is_deterministic "$1"; then python3 .ci/locked.py $CORE_CRATES; fi
+  } | short_hash
 )
 
-# has_passed STEP HASH
-has_passed() { grep -qx "$1 $2" "$PASSED"; }
-
-# record_pass STEP HASH
-record_pass() {
-  local lines
-  lines=$({ sed "/^$1 /d" "$PASSED"; echo "$1 $2"; } | LC_ALL=C sort)
-  echo "$lines" >"$PASSED"
+# passes_of STEP: the lines of $PASSED that it would earn now, that of a full run last.
+# A full pass depends on all that the step might run: every file except those that take a run's results.
+passes_of() {
+  local owner=${1/#soak_*/large}
+  if is_slow "$1"; then echo "$1 $(inputs_hash "$1")"; fi
+  full || return 0
+  if is_deterministic "$owner"; then
+    echo "full:$1 $(inputs_hash "$owner")"
+  else
+    echo "full:$1 $(checksums . ":!$PASSED" ':!MEASUREMENTS.md' | short_hash)"
+  fi
 }
+
+# has_passed LINE
+has_passed() { grep -qx "$1" "$PASSED"; }
+
+# record_pass LINE: the background's steps do that too, hence the lock.
+record_pass() (
+  flock 9
+  { sed "/^${1% *} /d" "$PASSED"; echo "$1"; } | LC_ALL=C sort -o "$TOM_RUN/passed"
+  mv "$TOM_RUN/passed" "$PASSED"
+) 9>"$TOM_RUN/lock"
 
 # Fails if a pathspec matches nothing: after a move, its step would no longer notice changes.
 check_inputs() (
