@@ -130,6 +130,14 @@ test("of the processes that start together after a crash, one gets the folder", 
   }
 });
 
+test("a file that lies where the lock goes is kept", async () => {
+  const data = folder();
+  await mkdir(join(data, "owner"));
+  await writeFile(join(data, "owner", "notes"), "mine");
+  await assert.rejects(openStore(data));
+  assert.equal(await readFile(join(data, "owner", "notes"), "utf8"), "mine");
+});
+
 test("wrong input gets an error that says so", async (t) => {
   const tom = await node(t);
   const isInput = (error: unknown) => error instanceof RequestError && error.input;

@@ -1,18 +1,7 @@
 /** Records in one file, `records`. Each line is a batch of changes in JSON, after the start of its SHA-256. */
 
 import { createHash } from "node:crypto";
-import {
-  type FileHandle,
-  mkdir,
-  open,
-  readdir,
-  readFile,
-  realpath,
-  rename,
-  rm,
-  rmdir,
-  writeFile,
-} from "node:fs/promises";
+import { type FileHandle, mkdir, open, readdir, readFile, realpath, rename, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Change, Store, StoredRecord } from "../store.js";
 import { codeOf, sync } from "./disk.js";
@@ -53,7 +42,8 @@ function isRunning(pid: number): boolean {
 /** The locks of this process. Its own id in another is left over from an earlier one, as in a container. */
 const held = new Set<string>();
 const OWN = String(process.pid);
-const remove = (path: string) => rm(path, { recursive: true, force: true });
+/** Only an empty folder, so that nobody loses files that happen to lie there. */
+const remove = (path: string) => rmdir(path).catch(() => {});
 
 /**
  * Node.js has no file locks. A lock is a folder whose one entry is named after its process: a stale entry can be
@@ -70,10 +60,12 @@ async function lock(path: string): Promise<void> {
     for (const owner of await owners()) if (owner === OWN || !isRunning(Number(owner))) await remove(join(path, owner));
     await mkdir(join(draft, OWN), { recursive: true });
     // Windows does not replace even an empty one.
-    await rmdir(path).catch(() => {});
+    await remove(path);
     await rename(draft, path);
   } catch (error) {
-    await remove(draft).finally(() => held.delete(path));
+    await remove(join(draft, OWN));
+    await remove(draft);
+    held.delete(path);
     const [owner] = await owners();
     throw owner ? inUse(owner) : error;
   }
