@@ -34,6 +34,11 @@ pub(crate) struct Answered {
 /// In a smaller table, sessions that are in use would push each other out all the time.
 const MANY_SESSIONS: u32 = 64;
 
+/// Spec FLW-17.
+const fn evicts_sessions_in_use(config: &Settings, capacity: u32) -> bool {
+    config.has_windows() && capacity >= MANY_SESSIONS
+}
+
 impl Tables<'_> {
     /// Creates the session that a 0-RTT message offered. Returns `None` if that is not possible
     /// now, which does not affect the message. Spec ENT-4, SES-2.
@@ -64,7 +69,8 @@ impl Tables<'_> {
         // Its RESP was lost, and a punch waits for it. Spec NAT-35.
         let lost =
             config.punches() && offer.explicit && current.is_some_and(|session| session.resp.live);
-        if recent && !worn && !lost {
+        let evicted = current.is_none() && evicts_sessions_in_use(config, self.sessions.capacity());
+        if recent && !worn && !lost && !evicted {
             return None;
         }
         self.make_room(config, at)?;
@@ -191,7 +197,7 @@ impl Tables<'_> {
                     .iter()
                     .min_by_key(|(_, session)| (is_chosen(session), session.unacked > 0))
             };
-            let evicts = config.has_windows() && self.sessions.capacity() >= MANY_SESSIONS;
+            let evicts = evicts_sessions_in_use(config, self.sessions.capacity());
             let idx = spare.or_else(|| evicts.then(cheapest)?)?.0;
             self.drop_session(idx);
         }

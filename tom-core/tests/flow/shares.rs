@@ -126,6 +126,20 @@ fn a_full_table_of_sessions_prevents_no_new_one() {
 }
 
 #[test]
+fn a_session_that_a_crowd_has_evicted_is_replaced_at_once() {
+    let mut village = Village::new(1);
+    let capacities = Capacities::desktop().sessions(64).opened(128);
+    village.add_with(Settings::default(), capacities);
+    let regular = village.add(Settings::default());
+    village.link(regular, 0, Wire::default());
+    prove(&mut village, regular, 0);
+    strangers_write(&mut village, 140);
+    let took = prove(&mut village, regular, 0);
+    assert!(took < Span::from_secs(1), "{took:?}");
+    assert_eq!(village.sessions(regular), 2);
+}
+
+#[test]
 fn long_messages_to_several_absent_recipients_leave_room_for_a_short_one() {
     let mut village = Village::new(1);
     for _ in 0..8 {
