@@ -57,6 +57,25 @@ test("more messages than the outbox holds all arrive once", async (t) => {
   assert.deepEqual(heard.toSorted(), texts.toSorted());
 });
 
+test("messages that wait for room keep their order and their own timeouts, and hold up nobody else", async (t) => {
+  const [away, [ann, ben]] = [await node(t), await pair(t)];
+  await away.close();
+  const [ids, accepted] = [[] as string[], [] as number[]];
+  await assert.rejects(async () => {
+    for (;;) ids.push(await ben.submit(away.address, "fill", { timeout_ms: 0 }));
+  }, RequestError);
+  const wait = (number: number) =>
+    ben.submit(away.address, "wait", { timeout_ms: 60_000 }).then(() => accepted.push(number));
+  const waiting = [wait(0), wait(1)];
+  await assert.rejects(ben.submit(away.address, "in a hurry", { timeout_ms: 100 }), RequestError);
+  inbox(ann);
+  await ben.send(ann.address, "hi");
+  assert.deepEqual(accepted, []);
+  const recalls = ids.slice(0, 50).map((id) => ben.request({ do: "recall", id }));
+  await Promise.all([...recalls, ...waiting, wait(2)]);
+  assert.deepEqual(accepted, [0, 1, 2]);
+});
+
 test("without a store, only a handler that has finished gives the proof", async (t) => {
   const ann = await node(t);
   const ben = await node(t, [await ann.invite()]);

@@ -1,19 +1,10 @@
-import {
-  type Answer,
-  type api,
-  type Broadcast,
-  type Bytes,
-  IS_TAB,
-  type Message,
-  openDisk,
-  RequestError,
-  toHex,
-} from "tom-protocol";
+import { type Answer, type api, type Broadcast, type Bytes, IS_TAB, type Message, openDisk, toHex } from "tom-protocol";
 import { type Backend, type Notice, type Options, startNode } from "./backend.js";
 import { Files } from "./files.js";
 import { Group } from "./groups.js";
 import { type Handler, Inbox } from "./inbox.js";
-import { type Link, patiently, pause } from "./link.js";
+import { type Link, patiently } from "./link.js";
+import { Outbox } from "./outbox.js";
 import * as services from "./services.js";
 import { shareNode } from "./tabs/shared.js";
 import { subscribe, type Topic } from "./topics.js";
@@ -36,7 +27,6 @@ export class UnprovenError extends Error {
   }
 }
 
-const ROOM_PAUSE_MS = 50;
 /** How many messages' states are remembered: twice as many as can be under way. */
 const MAX_STATES = 2_048;
 
@@ -56,6 +46,7 @@ export class Tom {
     },
     closed: this.#ending.signal,
   };
+  readonly #outbox = new Outbox(this.#link);
   #backend!: Backend;
 
   private constructor(data: string) {
@@ -123,13 +114,7 @@ export class Tom {
       to: to.includes("@") ? await this.join(to) : to,
       hex: toHex(data),
     } as const;
-    for (const until = performance.now() + timeout_ms; ; await pause(ROOM_PAUSE_MS)) {
-      try {
-        return (await this.request(request)).id;
-      } catch (error) {
-        if (!(error instanceof RequestError) || error.input || performance.now() >= until) throw error;
-      }
-    }
+    return this.#outbox.submit(request, timeout_ms);
   }
 
   /**
