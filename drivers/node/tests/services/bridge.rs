@@ -5,7 +5,7 @@ use std::io::Write;
 use serde_json::json;
 
 use super::{Person, Running, pair};
-use crate::common::wait_for;
+use crate::common::{tom, wait_for};
 
 /// Shares a server that sends back each line, and so shows what has reached it. It has a child, as launchers do.
 fn share_mirror(owner: &Person, flags: &[&str]) -> Running {
@@ -59,6 +59,24 @@ fn no_process_starts_without_permission_and_each_ends_with_its_stream() {
     ann.ok(&["revoke", &grant]);
     assert_eq!(clients[0].exit_code(), Some(1));
     wait_for("the end of all", || started(&ann) == [false; 5]);
+}
+
+#[test]
+fn a_character_that_a_server_logs_in_two_parts_stays_whole() {
+    let (ann, ben) = pair();
+    let (log, mut command) = (ann.dir.path().join("server.log"), tom());
+    command.stderr(std::fs::File::create(&log).unwrap());
+    let script = r"printf 'caf\303' >&2; read -r _; printf '\251!' >&2; exec cat";
+    let serve = [
+        "mcp", "serve", "logs", "--allow", "ben", "--", "sh", "-c", script,
+    ];
+    let shared = Running::spawn(command, &ann.dir, &serve);
+    shared.next().unwrap();
+    let client = ben.start(&["mcp", "connect", "ann/logs"]);
+    let is_logged = |text| std::fs::read_to_string(&log).unwrap().contains(text);
+    wait_for("the first part", || is_logged("caf"));
+    client.put(json!({ "id": 1, "method": "ping" }));
+    wait_for("the whole character", || is_logged("café!"));
 }
 
 #[test]

@@ -104,7 +104,10 @@ pub(crate) struct Running {
 
 impl Running {
     pub(crate) fn start(dir: &Dir, args: &[&str]) -> Self {
-        let mut command = tom();
+        Self::spawn(tom(), dir, args)
+    }
+
+    fn spawn(mut command: Command, dir: &Dir, args: &[&str]) -> Self {
         command
             .env_remove("TOM_MCP_TOKEN")
             .args(["--json", "--data", dir.text()])

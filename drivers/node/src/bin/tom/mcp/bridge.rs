@@ -20,7 +20,7 @@ use tokio_util::codec::{FramedRead, LinesCodec};
 use super::access::{self, Access, REFUSED, Rules};
 use crate::process::Process;
 use crate::services::offer::OfferArgs;
-use crate::services::stream::{Stream, as_text};
+use crate::services::stream::{Stream, as_text, unfinished_len};
 use crate::services::target::TargetArgs;
 use crate::{Common, DONE, WrongInput, say, who};
 
@@ -158,10 +158,13 @@ async fn relay(access: &Access, server: &mut Child, stream: &mut Stream) -> anyh
 
 /// A server's log may quote its caller.
 async fn show_log(mut log: ChildStderr) {
-    let mut buffer = vec![0; 4 << 10];
-    while let Ok(count @ 1..) = log.read(&mut buffer).await {
-        let _never_fails = say::Log.write(as_text(&buffer[..count]).as_bytes());
+    let show = |bytes: &[u8]| _ = say::Log.write(as_text(bytes).as_bytes());
+    let mut waiting = Vec::with_capacity(4 << 10);
+    while let Ok(1..) = log.read_buf(&mut waiting).await {
+        let whole = waiting.len() - unfinished_len(&waiting);
+        show(waiting.drain(..whole).as_slice());
     }
+    show(&waiting);
 }
 
 async fn turn_away(stream: &mut Stream, why: &str) -> anyhow::Result<()> {

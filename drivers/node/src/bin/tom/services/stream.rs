@@ -113,7 +113,7 @@ impl Reader {
 }
 
 /// The bytes at the end that may be the start of a character, or of CR LF.
-fn unfinished_len(bytes: &[u8]) -> usize {
+pub(crate) fn unfinished_len(bytes: &[u8]) -> usize {
     match bytes.utf8_chunks().last() {
         Some(last) if !last.invalid().is_empty() => last.invalid().len(),
         _ => bytes.ends_with(b"\r").into(),
