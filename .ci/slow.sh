@@ -26,8 +26,6 @@ declare -A INPUTS=(
   [firmware]='.ci/firmware .ci/bare.sh examples/firmware conformance/matrix tom-core/Cargo.toml tom-core/src drivers/flash/src
     drivers/framing/src drivers/radio/src drivers/smol/src tom-engine/src/noise Cargo.lock :!*.md'
   [semver]='.ci/semver .ci/inline.py .ci/build.sh rust-toolchain.toml Cargo.lock *Cargo.toml :(glob)**/src/**/*.rs :!drivers/node/src/bin'
-  [mutants]='.ci/mutants conformance/mutants conformance/src/mutants.rs conformance/src/cli/mutants.rs conformance/src/judge*
-    conformance/vectors conformance/transcripts conformance/ports/rust tom-core/src'
 )
 
 # These steps have fixed seeds and no real network, and their inputs hold all the code that they run.
@@ -47,6 +45,8 @@ INPUTS+=(
   [engines]="$CORE tom-engine/src drivers/sim/src drivers/sim/scenarios/engine"
   [footprint]="$CORE .ci/footprint .ci/firmware .ci/bare.sh examples/firmware drivers/flash/src drivers/framing/src drivers/radio/src :!*.md"
   [bare]="$CORE .ci/bare .ci/bare.sh .ci/probe tom-engine/Cargo.toml tom-engine/src"
+  [mutants]="$CORE .ci/mutants Cargo.lock conformance/Cargo.toml conformance/src conformance/schema conformance/mutants
+    conformance/vectors conformance/transcripts conformance/ports/rust drivers/framing/Cargo.toml drivers/framing/src"
   [conformance]="$CORE .ci/conformance .ci/venv.sh Cargo.lock conformance spec/src/*.md tom-engine/src drivers/framing/src drivers/tape/src :!spec/src/manual"
 )
 
