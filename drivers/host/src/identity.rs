@@ -56,9 +56,13 @@ impl Identity {
     /// # Errors
     /// The file cannot be read or written, others can read it, or it holds something else.
     pub fn load_or_create(path: &Path) -> Result<Self, Error> {
-        let is_short = || fs::metadata(path).is_ok_and(|about| about.len() < LEN);
         let mut looks = 0;
         loop {
+            // Before reading, because its writer may finish right after a read has failed.
+            let was_unfinished = match fs::metadata(path) {
+                Ok(about) => about.len() < LEN,
+                Err(error) => error.kind() == io::ErrorKind::NotFound,
+            };
             match Self::load(path) {
                 Ok(Some(identity)) => return Ok(identity),
                 Ok(None) => match Self::create(path)? {
@@ -67,7 +71,7 @@ impl Identity {
                     None => continue,
                 },
                 // It may just be writing.
-                Err(_) if looks < PATIENCE && is_short() => {
+                Err(_) if looks < PATIENCE && was_unfinished => {
                     looks += 1;
                     std::thread::sleep(LOOK_AGAIN);
                 }
