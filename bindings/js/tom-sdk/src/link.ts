@@ -13,6 +13,17 @@ export interface Link {
 
 export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
+/** Waits until a time of `performance.now()`, or until `wake` is called. */
+export function pauseUntil(until: number): { woken: Promise<void>; wake: () => void } {
+  let wake!: () => void;
+  const woken = new Promise<void>((resolve) => {
+    // A longer timer would fire at once.
+    const timer = setTimeout(resolve, Math.min(until - performance.now(), 2 ** 31 - 1));
+    wake = () => resolve(clearTimeout(timer));
+  });
+  return { woken, wake };
+}
+
 /** Repeats a request that changes nothing for as long as the node moves to another tab. */
 export async function patiently<R extends api.Request>(
   link: Link,

@@ -1,7 +1,7 @@
 /** Messages that wait for room in the node's outbox. */
 
 import { type api, RequestError } from "tom-protocol";
-import { type Link, pause } from "./link.js";
+import { type Link, pause, pauseUntil } from "./link.js";
 
 const ROOM_PAUSE_MS = 50;
 
@@ -25,19 +25,16 @@ export class Outbox {
 
     const queue = this.#queues.get(key) ?? new Set();
     this.#queues.set(key, queue);
-    let start!: () => void;
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, Math.min(until - performance.now(), 2 ** 31 - 1));
-      start = () => resolve(clearTimeout(timer));
-      if (queue.add(start).size === 1) start();
-    });
+    const { woken, wake } = pauseUntil(until);
+    if (queue.add(wake).size === 1) wake();
+    await woken;
     try {
       for (; ; await pause(ROOM_PAUSE_MS)) {
         id = await this.#attempt(request, until);
         if (id !== undefined) return id;
       }
     } finally {
-      queue.delete(start);
+      queue.delete(wake);
       const [next] = queue;
       if (next) next();
       else this.#queues.delete(key);

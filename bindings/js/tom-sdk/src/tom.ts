@@ -3,7 +3,7 @@ import { type Backend, type Notice, type Options, startNode } from "./backend.js
 import { Files } from "./files.js";
 import { Group } from "./groups.js";
 import { type Handler, Inbox } from "./inbox.js";
-import { type Link, patiently } from "./link.js";
+import { type Link, patiently, pauseUntil } from "./link.js";
 import { Outbox } from "./outbox.js";
 import * as services from "./services.js";
 import { shareNode } from "./tabs/shared.js";
@@ -92,10 +92,9 @@ export class Tom {
     const id = await this.submit(to, data, options);
     const state = () => this.#states.get(id) ?? "pending";
     if (!isSettled(state())) {
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, Math.min(until - performance.now(), 2 ** 31 - 1));
-        this.#senders.set(id, () => resolve(clearTimeout(timer)));
-      });
+      const { woken, wake } = pauseUntil(until);
+      this.#senders.set(id, wake);
+      await woken;
       this.#senders.delete(id);
     }
     if (state() !== "delivered" && state() !== "read") throw new UnprovenError(id, state());
