@@ -42,8 +42,15 @@ test("15 tabs list each other and all can talk, and closing one loses no message
   while (tabs.length < 15) tabs.push(await openTab(browser, url, [], { name: `Tab ${tabs.length}` }));
   const begin = performance.now();
   await Promise.all(tabs.map(({ page }) => page.evaluate((invite) => tom.join(invite), home.invite)));
+  // The page polls by itself: asking 15 of them through the debugger would take CPU time from what is being timed.
   const listsAll = ({ page }: Tab) =>
-    until(() => page.evaluate(async () => (await tom.peers()).filter(({ name }) => name).length === 15));
+    page.evaluate(async () => {
+      const timeout = AbortSignal.timeout(60_000);
+      while ((await tom.peers()).filter(({ name }) => name).length !== 15) {
+        timeout.throwIfAborted();
+        await new Promise((resolve) => setTimeout(resolve, 50));
+      }
+    });
   await Promise.all(tabs.map(listsAll));
   assertWithin(t, "all list each other", performance.now() - begin, 3_000);
 
