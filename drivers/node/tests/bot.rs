@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::common::{status, wait_for, wait_for_link};
+use crate::common::{status, tom, wait_for, wait_for_link};
 use crate::services::{Person, Running, is_running, pair};
 
 fn bot(owner: &Person, args: &[&str]) -> Running {
@@ -81,6 +81,19 @@ fn a_command_that_takes_too_long_ends_with_its_children() {
     );
     let child = std::fs::read_to_string(ben.dir.path().join("child")).unwrap();
     wait_for("the child's end", || !is_running(child.trim()));
+}
+
+#[test]
+fn a_command_that_logs_a_message_does_not_let_it_control_the_terminal() {
+    let (ann, ben) = pair();
+    let (log, mut command) = (ben.dir.path().join("bot.log"), tom());
+    command.stderr(std::fs::File::create(&log).unwrap());
+    let args = ["bot", "--anybody", "--", "sh", "-c", "cat >&2"];
+    let _bot = Running::spawn(command, &ben.dir, &args);
+    ann.ok(&["send", "--wait", "60", "ben", "\x1b]0;title\x07"]);
+    let logged = || std::fs::read_to_string(&log).unwrap();
+    wait_for("the log", || logged().contains("title"));
+    assert_eq!(logged(), "\u{fffd}]0;title\u{fffd}");
 }
 
 #[test]

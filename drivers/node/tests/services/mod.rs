@@ -107,7 +107,7 @@ impl Running {
         Self::spawn(tom(), dir, args)
     }
 
-    fn spawn(mut command: Command, dir: &Dir, args: &[&str]) -> Self {
+    pub(crate) fn spawn(mut command: Command, dir: &Dir, args: &[&str]) -> Self {
         command
             .env_remove("TOM_MCP_TOKEN")
             .args(["--json", "--data", dir.text()])

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
@@ -30,6 +29,7 @@ const MAX_SENDERS: usize = 4_096;
                   sender's address in TOM_FROM. What it prints is the answer; if it prints nothing, there is none. \
                   After a crash, it may run again for the same message.\n\nA sender gets at most 60 answers a minute. \
                   Further messages wait if --allow names their sender, and are otherwise discarded. \
+                  Two bots that stay within that limit answer each other without end. \
                   An answer is also discarded if the outbox has no room for that sender.\n\n\
                   Example: tom bot --allow Ann -- tr a-z A-Z"
 )]
@@ -134,7 +134,7 @@ async fn answer(args: &BotArgs, host: &Host, to: &str, message: &Value) -> anyho
     let (output, outcome) = if args.command.is_empty() {
         (input, "answered".to_owned())
     } else {
-        let mut process = Process::start(&args.command, "TOM_FROM", to, Stdio::inherit())?;
+        let mut process = Process::start(&args.command, "TOM_FROM", to)?;
         match output_of(&mut process.0, &input, args.timeout).await {
             Ok(output) => (output, "answered".to_owned()),
             Err(error) => (format!("tom bot: {error}").into(), error.to_string()),

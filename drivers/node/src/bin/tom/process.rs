@@ -1,33 +1,48 @@
 //! A program that runs on behalf of another node.
 
 use std::ffi::OsString;
+use std::io::Write;
 use std::process::Stdio;
 
 use anyhow::{Context, anyhow};
-use tokio::process::{Child, Command};
+use tokio::io::AsyncReadExt;
+use tokio::process::{Child, ChildStderr, Command};
+
+use crate::say;
+use crate::services::stream::{as_text, unfinished_len};
 
 /// Unless it has been waited for, dropping this kills it, and on Unix its children too.
 pub(crate) struct Process(pub(crate) Child);
 
 impl Process {
     /// Starts it without a shell, with one more variable, and with pipes for stdin and stdout.
-    pub(crate) fn start(
-        words: &[OsString],
-        variable: &str,
-        value: &str,
-        stderr: Stdio,
-    ) -> anyhow::Result<Self> {
+    /// Its stderr goes to ours.
+    pub(crate) fn start(words: &[OsString], variable: &str, value: &str) -> anyhow::Result<Self> {
         let (program, arguments) = words.split_first().context("there is no command")?;
         let mut command = Command::new(program);
         command.args(arguments).env(variable, value);
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         #[cfg(unix)]
         command.process_group(0);
-        let child = command.stderr(stderr).kill_on_drop(true).spawn();
-        child
-            .map(Self)
-            .map_err(|error| anyhow!("cannot run {}: {error}", program.display()))
+        let child = command.stderr(Stdio::piped()).kill_on_drop(true).spawn();
+        let mut child =
+            child.map_err(|error| anyhow!("cannot run {}: {error}", program.display()))?;
+        if let Some(log) = child.stderr.take() {
+            tom::spawn(show_log(log));
+        }
+        Ok(Self(child))
     }
+}
+
+/// The log may quote the other node, which must not control the terminal.
+async fn show_log(mut log: ChildStderr) {
+    let show = |bytes: &[u8]| _ = say::Log.write(as_text(bytes).as_bytes());
+    let mut waiting = Vec::with_capacity(4 << 10);
+    while let Ok(1..) = log.read_buf(&mut waiting).await {
+        let whole = waiting.len() - unfinished_len(&waiting);
+        show(waiting.drain(..whole).as_slice());
+    }
+    show(&waiting);
 }
 
 /// Scripts, and launchers such as npx, do their work in children. A process has an id only while that is its own.

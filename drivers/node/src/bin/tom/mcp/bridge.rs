@@ -3,16 +3,15 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::io::{IsTerminal, Write};
-use std::process::Stdio;
+use std::io::IsTerminal;
 use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
 use clap::Args;
 use futures_util::TryStreamExt;
 use serde_json::Value;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
-use tokio::process::{Child, ChildStderr};
+use tokio::io::{AsyncRead, AsyncWriteExt};
+use tokio::process::Child;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 use tokio_util::codec::{FramedRead, LinesCodec};
@@ -20,7 +19,7 @@ use tokio_util::codec::{FramedRead, LinesCodec};
 use super::access::{self, Access, REFUSED, Rules};
 use crate::process::Process;
 use crate::services::offer::OfferArgs;
-use crate::services::stream::{Stream, as_text, unfinished_len};
+use crate::services::stream::Stream;
 use crate::services::target::TargetArgs;
 use crate::{Common, DONE, WrongInput, say, who};
 
@@ -88,15 +87,14 @@ pub(super) async fn serve(common: &Common, args: &ServeArgs) -> anyhow::Result<u
         if own >= MAX_SERVERS_EACH || running.borrow().len() >= MAX_SERVERS {
             return turn_away(stream, "too many connections are open").await;
         }
-        let mut process =
-            match Process::start(&args.command, "TOM_CALLER", &caller.address, Stdio::piped()) {
-                Ok(process) => process,
-                Err(error) => {
-                    return turn_away(stream, "the server cannot start")
-                        .await
-                        .context(error);
-                }
-            };
+        let mut process = match Process::start(&args.command, "TOM_CALLER", &caller.address) {
+            Ok(process) => process,
+            Err(error) => {
+                return turn_away(stream, "the server cannot start")
+                    .await
+                    .context(error);
+            }
+        };
         running.borrow_mut().push(caller.address.clone());
         let result = relay(&access, &mut process.0, stream).await;
         let mut running = running.borrow_mut();
@@ -117,14 +115,8 @@ fn line(message: &Value) -> Vec<u8> {
 }
 
 async fn relay(access: &Access, server: &mut Child, stream: &mut Stream) -> anyhow::Result<()> {
-    let (Some(mut stdin), Some(stdout), Some(stderr)) = (
-        server.stdin.take(),
-        server.stdout.take(),
-        server.stderr.take(),
-    ) else {
-        bail!("the server has no pipes");
-    };
-    tom::spawn(show_log(stderr));
+    let pipes = server.stdin.take().zip(server.stdout.take());
+    let (mut stdin, stdout) = pipes.context("the server has no pipes")?;
     let writer = Mutex::new(&mut stream.writer);
     let inward = async {
         let mut requests = lines(stream.reader.bytes(), MAX_REQUEST);
@@ -154,17 +146,6 @@ async fn relay(access: &Access, server: &mut Child, stream: &mut Stream) -> anyh
         result = inward => result,
         result = outward => result,
     }
-}
-
-/// A server's log may quote its caller.
-async fn show_log(mut log: ChildStderr) {
-    let show = |bytes: &[u8]| _ = say::Log.write(as_text(bytes).as_bytes());
-    let mut waiting = Vec::with_capacity(4 << 10);
-    while let Ok(1..) = log.read_buf(&mut waiting).await {
-        let whole = waiting.len() - unfinished_len(&waiting);
-        show(waiting.drain(..whole).as_slice());
-    }
-    show(&waiting);
 }
 
 async fn turn_away(stream: &mut Stream, why: &str) -> anyhow::Result<()> {
