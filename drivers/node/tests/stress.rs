@@ -1,5 +1,6 @@
 //! `tom stress`
 
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 
 use crate::common::{Dir, Node, SOMEBODY, fixed_address, status, wait_for, wait_for_link};
@@ -41,6 +42,22 @@ fn nothing_to_an_absent_node_counts_as_delivered_or_lives_beyond_the_wait() {
             .count()
             == 2
     });
+}
+
+#[test]
+fn it_ends_although_its_node_is_frozen() {
+    let (ann, _ben) = pair();
+    let options = ["--pings", "40", "--burst", "0", "--wait", "1"];
+    let mut stress = ann.start(&[&["stress", "ben"][..], &options].concat());
+    wait_for("a first message", || {
+        status(&ann.dir)["counters"]["sent"] != 0
+    });
+    let node = Pid::from_child(&ann.node.process);
+    kill_process(node, Signal::STOP).unwrap();
+    while stress.next().is_some() {}
+    kill_process(node, Signal::CONT).unwrap();
+    // It is 1 if the node froze between a proof and the question about its path.
+    assert!(matches!(stress.exit_code(), Some(1 | 3)));
 }
 
 #[test]

@@ -1,13 +1,14 @@
 //! The node that a long-running command uses: the running one, or its own.
 
-use anyhow::anyhow;
+use anyhow::{Context, anyhow};
+use serde_json::Value;
 use tom::Client;
-use tom::api::request;
+use tom::api::{Request, request};
 use tom::local_api::{self, Control};
 
 use super::control::Conversation;
 use super::who::Who;
-use super::{Common, Join, invited, say};
+use super::{Common, Join, invited, say, send};
 
 /// A node with a control socket.
 #[derive(Debug)]
@@ -89,11 +90,17 @@ impl Host {
             .ok_or_else(|| anyhow!("the node has ended; start it again with `tom node`"))
     }
 
+    /// Makes one request on a connection of its own, so that it can be given up.
+    pub(crate) async fn ask(&self, request: impl Into<Request>) -> anyhow::Result<Value> {
+        let answer = async { self.talk().await?.call(request).await };
+        let answer = tokio::time::timeout(send::ACCEPTED, answer).await;
+        answer
+            .context("the node has not answered in 10 s, and may still do it; see `tom status`")?
+    }
+
     /// Prints the node's problems, if it still runs and has any.
     pub(crate) async fn warn(&self, json: bool) {
-        if let Ok(mut node) = self.talk().await
-            && let Ok(status) = node.call(request::Status::new()).await
-        {
+        if let Ok(status) = self.ask(request::Status::new()).await {
             super::status::warn(json, &status);
         }
     }

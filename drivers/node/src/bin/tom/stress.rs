@@ -25,6 +25,8 @@ const HEADS: &str = "         sent  delivered  per second     median        p99 
     after_help = "The recipient needs no program for this: like `tom trace`, it sends ordinary messages, which \
                   expire after the wait. Up to 32 are under way at a time. A delay lasts from the node's accepting a \
                   message to its proof. The burst is left out if no ping was proven.\n\n\
+                  They take room in the recipient's inbox until something listens there. Once that is full, your \
+                  other messages to it wait too.\n\n\
                   Exit code 3: a message was not proven delivered."
 )]
 pub(crate) struct StressArgs {
@@ -198,8 +200,7 @@ async fn prove(host: &Host, message: &Request, wait: Duration) -> anyhow::Result
         return Ok(None);
     };
     drop(node);
-    let path = request::Path::new(say::parse(id)?);
-    let path = host.talk().await?.call(path).await?;
+    let path = host.ask(request::Path::new(say::parse(id)?)).await?;
     let attempt = path["attempts"].as_array().and_then(|all| all.last());
     let direct = attempt.and_then(|attempt| attempt["direct"].as_bool());
     Ok(Some(Proof { us, direct }))
