@@ -4,7 +4,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::chat::terminal::Terminal;
-use crate::common::{SOMEBODY, wait_for, wait_for_link};
+use crate::common::{SOMEBODY, status, wait_for, wait_for_link};
 use crate::services::{Person, pair};
 
 fn window(person: &Person, flags: &[&str]) -> Option<Terminal> {
@@ -173,6 +173,56 @@ fn the_history_survives_can_be_searched_and_can_be_switched_off() {
 }
 
 #[test]
+fn without_a_history_an_unread_message_outlasts_a_closed_terminal() {
+    let (ann, ben) = pair();
+    let Some(ui) = window(&ann, &["--no-history"]) else {
+        return;
+    };
+    ui.press("Tab");
+    says(&ben, &ann, "seen");
+    ui.sees(&["seen"]);
+    ui.press("F1");
+    ui.sees(&["Keys and commands"]);
+    says(&ben, &ann, "precious");
+    ui.sees(&["ben", "(1)"]);
+    drop(ui);
+    assert_eq!(heard(&ann), "precious");
+}
+
+#[test]
+fn without_a_history_a_strangers_unread_messages_hold_up_nobody() {
+    let (ann, ben) = pair();
+    let Some(ui) = window(&ann, &["--no-history"]) else {
+        return;
+    };
+    let cat = Person::new("cat", &["--seed", &ann.node.peer]);
+    let flood = [
+        "--pings", "0", "--burst", "300", "--size", "1", "--wait", "60",
+    ];
+    cat.ok(&[&["stress", ann.node.address()][..], &flood].concat());
+    ui.sees(&["(300)"]);
+    says(&ben, &ann, "from a friend");
+    ui.sees(&["ben", "(1)"]);
+    assert!(ui.quits().contains("ben: from a friend"));
+    assert_eq!(status(&ann.dir)["waiting"], 0);
+}
+
+#[test]
+fn a_read_receipt_that_came_while_the_window_was_closed_is_shown() {
+    let (ann, ben) = pair();
+    let Some(ui) = window(&ann, &[]) else { return };
+    ui.press("Tab");
+    ui.enters("hello");
+    ui.sees(&["you", "✓ delivered"]);
+    ui.quits();
+    assert_eq!(heard(&ben), "hello");
+    says(&ben, &ann, "this follows the receipt");
+    let ui = window(&ann, &[]).unwrap();
+    ui.press("Tab");
+    ui.sees(&["you", "✓✓ read"]);
+}
+
+#[test]
 fn files_move_both_ways_once_they_are_accepted() {
     let (ann, ben) = pair();
     let Some(ui) = window(&ann, &[]) else { return };
@@ -239,9 +289,17 @@ fn an_invitation_is_a_request_and_a_post_shows_who_has_proven_it() {
 
 #[test]
 fn it_needs_a_terminal_and_ends_with_its_node() {
-    let (ann, _ben) = pair();
+    let (ann, ben) = pair();
     ann.fails(&["ui"], 2, "needs a terminal");
-    let Some(ui) = window(&ann, &[]) else { return };
+    let Some(ui) = window(&ann, &["--no-history"]) else {
+        return;
+    };
+    says(&ben, &ann, "unread");
+    ui.sees(&["ben", "(1)"]);
+    ui.enters(&format!("/open {SOMEBODY}"));
+    ui.enters("anybody there?");
+    ui.sees(&["you", "no proof yet"]);
     ann.ok(&["stop"]);
     assert_eq!(ui.code(), "exit code 1");
+    assert!(ui.rows().contains(&"not proven delivered yet: 1".into()));
 }

@@ -7,6 +7,7 @@ use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -15,6 +16,9 @@ const MAX_BYTES_OF_STRANGERS: usize = 1_000_000;
 /// What an entry counts for besides its text, and each of its proofs.
 const OVERHEAD: usize = 500;
 const PROOF: usize = 100;
+const MAX_TRIMMED_POSTS: usize = 10_000;
+/// The node gives a post again for a day.
+const TRIMMED_POST_SECS: i64 = 2 * 24 * 3_600;
 
 /// A message, a post or a file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -32,6 +36,10 @@ pub(super) struct Entry {
     pub(super) text: String,
     pub(super) unread: bool,
     pub(super) late: bool,
+    /// The user had written in its conversation before. This outlasts the trimming of what they wrote.
+    pub(super) follows_own: bool,
+    /// Only in the file, where such a line removes the entry.
+    pub(super) trimmed: bool,
     /// Of an own message: the node's word for it, or `unknown`.
     pub(super) state: String,
     pub(super) holders: u64,
@@ -58,6 +66,10 @@ impl Entry {
         self.author.is_empty()
     }
 
+    fn shows_answer(&self) -> bool {
+        self.is_own() || self.follows_own
+    }
+
     fn weight(&self) -> usize {
         OVERHEAD + self.text.len() + PROOF * self.proofs.len()
     }
@@ -78,6 +90,8 @@ pub(super) struct History {
     file: Option<File>,
     _lock: File,
     entries: Vec<Entry>,
+    /// Without their contents, oldest first.
+    trimmed_posts: VecDeque<Entry>,
     unsaved: String,
     /// The file has lines that must go, or too many that were replaced.
     needs_rewrite: bool,
@@ -99,6 +113,7 @@ impl History {
             file: None,
             _lock: lock,
             entries: Vec::new(),
+            trimmed_posts: VecDeque::new(),
             unsaved: String::new(),
             needs_rewrite: false,
             appended: 0,
@@ -133,12 +148,19 @@ impl History {
                 None => self.entries.push(entry),
             }
         }
+        let trimmed: Vec<_> = self.entries.extract_if(.., |it| it.trimmed).collect();
+        trimmed.into_iter().for_each(|it| self.remember_trimmed(it));
         Ok(())
     }
 
     fn rewrite(&mut self) -> anyhow::Result<()> {
         self.file = None;
-        let text: String = self.entries.iter().map(line).collect();
+        let text: String = self
+            .trimmed_posts
+            .iter()
+            .chain(&self.entries)
+            .map(line)
+            .collect();
         tom_host::replace(&self.path, &text)?;
         tom_host::sync_dir(&self.path)?;
         self.file = Some(File::options().append(true).open(&self.path)?);
@@ -192,9 +214,21 @@ impl History {
         self.entries.iter().rfind(|entry| entry.is(key))
     }
 
+    /// The conversations in which the user has never written.
+    pub(super) fn unanswered(&self) -> impl Iterator<Item = &str> {
+        let mut is_answered = BTreeMap::<&str, bool>::new();
+        for entry in &self.entries {
+            *is_answered.entry(&entry.chat).or_default() |= entry.shows_answer();
+        }
+        is_answered.into_iter().filter(|it| !it.1).map(|it| it.0)
+    }
+
     /// Ignores a repeat.
-    pub(super) fn add(&mut self, entry: Entry) {
-        if self.get(&entry.key()).is_none() {
+    pub(super) fn add(&mut self, mut entry: Entry) {
+        let key = entry.key();
+        if self.get(&key).is_none() && !self.trimmed_posts.iter().any(|it| it.is(&key)) {
+            let last = self.entries.iter().rfind(|it| it.chat == entry.chat);
+            entry.follows_own = last.is_some_and(Entry::shows_answer);
             self.unsaved += &line(&entry);
             self.entries.push(entry);
         }
@@ -255,10 +289,34 @@ impl History {
             (total, *size) = (total - weight, *size - weight);
             dropped.insert(oldest);
         }
-        let dropped = dropped.into_iter().rev();
-        dropped
-            .filter(|place| self.entries.remove(*place).unread)
-            .count()
+        let mut places = 0..;
+        let is_dropped = |_: &mut Entry| places.next().is_some_and(|it| dropped.contains(&it));
+        let dropped: Vec<_> = self.entries.extract_if(.., is_dropped).collect();
+        let unread = dropped.iter().filter(|entry| entry.unread).count();
+        for entry in dropped {
+            let rest = Entry {
+                chat: entry.chat,
+                author: entry.author,
+                id: entry.id,
+                time: entry.time,
+                order: entry.order,
+                trimmed: true,
+                ..Entry::default()
+            };
+            self.unsaved += &line(&rest);
+            self.remember_trimmed(rest);
+        }
+        unread
+    }
+
+    fn remember_trimmed(&mut self, entry: Entry) {
+        let is_recent = entry.time > Timestamp::now().as_second() - TRIMMED_POST_SECS;
+        if is_recent && !entry.order.is_empty() {
+            self.trimmed_posts.push_back(entry);
+        }
+        if self.trimmed_posts.len() > MAX_TRIMMED_POSTS {
+            self.trimmed_posts.pop_front();
+        }
     }
 }
 
@@ -274,82 +332,4 @@ fn remove(path: &Path) -> anyhow::Result<()> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn entry(chat: &str, id: usize, len: usize) -> Entry {
-        Entry {
-            chat: chat.into(),
-            id: id.to_string(),
-            text: "x".repeat(len),
-            ..Entry::default()
-        }
-    }
-
-    fn folder(name: &str) -> PathBuf {
-        std::env::temp_dir().join(format!("tom-history-{}-{name}", std::process::id()))
-    }
-
-    #[test]
-    fn a_crowd_of_strangers_and_a_busy_friend_push_out_only_their_own() {
-        let dir = folder("full");
-        let mut history = History::open(&dir, true).unwrap();
-        let strangers: BTreeSet<_> = (0..300).map(|number| number.to_string()).collect();
-        history.add(entry("ann", 0, 60_000));
-        for (id, stranger) in strangers.iter().enumerate() {
-            history.add(entry(stranger, id, 49_500));
-            history.add(entry("ben", id, 49_500));
-            history.trim(&strangers);
-            history.save().unwrap();
-        }
-        let of = |chat: &'static str| history.entries().iter().filter(move |it| it.chat == chat);
-        assert_eq!((of("ann").count(), of("ben").count()), (1, 138));
-        assert_eq!(history.entries().len(), 1 + 138 + 20);
-        assert_eq!(of("ben").next_back().unwrap().id, "299");
-        assert!(fs::metadata(&history.path).unwrap().len() < 2 * MAX_BYTES as u64);
-        fs::remove_dir_all(dir).unwrap();
-    }
-
-    #[test]
-    fn unread_messages_of_contacts_stay_and_those_of_strangers_are_counted() {
-        let dir = folder("unread");
-        let mut history = History::open(&dir, false).unwrap();
-        let strangers = BTreeSet::from(["eve".to_owned()]);
-        for (chat, count) in [("eve", 30), ("ann", 200)] {
-            assert!(!history.is_crowded(&strangers));
-            for id in 0..count {
-                let (author, unread) = (chat.into(), true);
-                history.add(Entry {
-                    author,
-                    unread,
-                    ..entry(chat, id, 49_500)
-                });
-            }
-        }
-        assert!(history.is_crowded(&strangers));
-        assert_eq!(
-            (history.trim(&strangers), history.entries().len()),
-            (30, 200)
-        );
-        fs::remove_dir_all(dir).unwrap();
-    }
-
-    #[test]
-    fn half_a_last_line_is_dropped_but_a_damaged_one_is_left_alone() {
-        let (dir, first) = (folder("cut"), entry("ann", 0, 1));
-        let mut history = History::open(&dir, true).unwrap();
-        history.add(first.clone());
-        history.change(&first.key(), |entry| entry.late = true);
-        history.unsaved += r#"{"chat":"an"#;
-        history.save().unwrap();
-        drop(history);
-        let history = History::open(&dir, true).unwrap();
-        assert!(matches!(history.entries(), [Entry { late: true, .. }]));
-        drop(history);
-        fs::write(dir.join("history"), "damaged\n").unwrap();
-        let error = History::open(&dir, true).err().unwrap();
-        assert!(format!("{error:#}").contains("line 1"));
-        assert_eq!(fs::read(dir.join("history")).unwrap(), b"damaged\n");
-        fs::remove_dir_all(dir).unwrap();
-    }
-}
+mod tests;

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `history` | the entries of all conversations, and their file |
 //! | `model` | what is known and chosen, and the list at the side |
+//! | `inbox` | incoming messages, and when the node may forget them |
 //! | `news` | what the node tells |
 //! | `keys` | what a key does |
 //! | `commands` | what a typed line does |
@@ -13,6 +14,7 @@
 mod commands;
 mod draw;
 mod history;
+mod inbox;
 mod keys;
 mod model;
 mod news;
@@ -35,10 +37,11 @@ use crate::control::Request;
 use crate::host::Host;
 use crate::{Common, DONE, Join, WrongInput, ending, say};
 use history::History;
+use inbox::Inbox;
 use model::Model;
 
 const REFRESH: Duration = Duration::from_millis(400);
-/// The messages or keys that are handled before the next drawing.
+/// The keys that are handled before the next drawing.
 const BATCH: usize = 64;
 
 #[derive(Debug, Args)]
@@ -46,7 +49,8 @@ const BATCH: usize = 64;
     after_help = "F1 lists the keys and commands. Conversations are kept in the file `history` of the data directory, \
                   not encrypted. It holds 8 MB, of which strangers get 1 MB; then the longest conversation loses its \
                   oldest messages, but never a contact's unread ones. `/history off` deletes it and keeps none from then on.\n\n\
-                  Without a history, messages that were never on the screen are printed at the end."
+                  Without a history, messages that were never on the screen are printed when you quit. If the terminal \
+                  is closed instead, they stay with the node, except the oldest of strangers once 256 are held."
 )]
 pub(crate) struct UiArgs {
     /// Neither read nor write the history, this time
@@ -64,8 +68,9 @@ pub(crate) async fn run(common: &Common, args: UiArgs) -> anyhow::Result<u8> {
     let history = History::open(&common.dir()?, !args.no_history)?;
     let host = Host::alone(common, &args.join).await?;
     let mut model = Model::new(common, &host, history)?;
+    let mut inbox = Inbox::open(&mut model).await?;
     let result = match Screen::open() {
-        Ok(mut screen) => show(&mut model, &mut screen.0).await,
+        Ok(mut screen) => show(&mut model, &mut inbox, &mut screen.0).await,
         Err(error) => Err(error).context("cannot use the terminal"),
     };
     let saved = model.history.save();
@@ -74,9 +79,12 @@ pub(crate) async fn run(common: &Common, args: UiArgs) -> anyhow::Result<u8> {
         let head = format!("{}: ", model.people.full_name(&entry.author));
         say::line(text::message(&head, &entry.text, text::columns()));
     }
+    inbox.close(model.has_ended && result.is_ok()).await;
     let unproven = model.history.entries().iter();
     match unproven.filter(|entry| entry.is_under_way()).count() {
         0 => {}
+        // The node may be gone.
+        count if result.is_err() => say::line(format_args!("not proven delivered yet: {count}")),
         count => say::line(format_args!(
             "not proven delivered yet: {count}; {}",
             host.afterwards()
@@ -118,12 +126,13 @@ fn keyboard() -> mpsc::Receiver<event::Event> {
     keys
 }
 
-async fn show(model: &mut Model<'_>, terminal: &mut DefaultTerminal) -> anyhow::Result<()> {
-    let (mut events, mut inbox) = (model.host.talk().await?, model.host.talk().await?);
+async fn show(
+    model: &mut Model<'_>,
+    inbox: &mut Inbox,
+    terminal: &mut DefaultTerminal,
+) -> anyhow::Result<()> {
+    let mut events = model.host.talk().await?;
     events.ask(&Request::Events).await?;
-    if inbox.listen(None, BATCH).await? {
-        model.complain(say::OTHER_LISTENER);
-    }
     model.refresh().await?;
     model.catch_up().await?;
     let (mut keys, mut ended) = (keyboard(), ending::requested(false));
@@ -138,15 +147,11 @@ async fn show(model: &mut Model<'_>, terminal: &mut DefaultTerminal) -> anyhow::
                 model.hear(&event?.context(say::NODE_STOPPED)?).await?;
                 continue;
             }
-            messages = inbox.next_messages(), if !is_crowded => {
-                let messages = messages?;
-                ensure!(!messages.is_empty(), say::NODE_STOPPED);
-                messages.iter().for_each(|message| model.receive(message));
-                model.history.save()?;
-                inbox.confirm(messages.len()).await?;
-            }
+            messages = inbox.next(), if !is_crowded => inbox.receive(model, &messages?),
             count = keys.recv_many(&mut typed, BATCH) => {
-                model.has_ended = count == 0;
+                if count == 0 {
+                    break;
+                }
                 for event in typed {
                     model.take(&event).await;
                 }
@@ -155,8 +160,11 @@ async fn show(model: &mut Model<'_>, terminal: &mut DefaultTerminal) -> anyhow::
             _ = ticks.tick() => model.refresh().await?,
             () = &mut ended => break,
         }
+        // A message is on disk before it is drawn, and so before its read receipt leaves.
+        model.history.save()?;
+        inbox.confirm(model).await?;
         is_crowded = model.history.is_crowded(&model.strangers());
-        if is_crowded && model.notice.is_none() {
+        if (is_crowded || inbox.is_full()) && model.notice.is_none() {
             model
                 .complain("so much is unread that new messages wait in the node; /read makes room");
         }
@@ -165,6 +173,5 @@ async fn show(model: &mut Model<'_>, terminal: &mut DefaultTerminal) -> anyhow::
         model.mark_read(&shown).await?;
         model.history.save()?;
     }
-    inbox.finish().await;
     Ok(())
 }

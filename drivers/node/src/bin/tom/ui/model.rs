@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Context;
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;
 use serde_json::Value;
@@ -14,7 +13,7 @@ use crate::chat::text::harmless;
 use crate::control::{list, text};
 use crate::groups::read::Cursor;
 use crate::host::Host;
-use crate::{Common, send, who};
+use crate::{Common, who};
 
 /// The most rows for the newest requests, and for others who are present.
 const MAX_STRANGERS: usize = 100;
@@ -98,12 +97,8 @@ impl<'a> Model<'a> {
         })
     }
 
-    /// Each request has its own connection, so that one can be given up.
     pub(super) async fn ask(&self, request: impl Into<Request>) -> anyhow::Result<Value> {
-        let answer = async { self.host.talk().await?.call(request).await };
-        let answer = tokio::time::timeout(send::ACCEPTED, answer).await;
-        answer
-            .context("the node has not answered in 10 s, and may still do it; see `tom status`")?
+        self.host.ask(request).await
     }
 
     pub(super) fn complain(&mut self, problem: impl ToString) {
@@ -148,14 +143,10 @@ impl<'a> Model<'a> {
 
     /// Those who have written, but have neither a name nor an answer.
     pub(super) fn strangers(&self) -> BTreeSet<String> {
-        let mut is_answered = BTreeMap::<&str, bool>::new();
-        for entry in self.history.entries() {
-            *is_answered.entry(&entry.chat).or_default() |= entry.is_own();
-        }
-        let unanswered = is_answered.into_iter().filter(|(_, is)| !is);
+        let unanswered = self.history.unanswered();
         unanswered
-            .filter(|(chat, _)| is_person(chat) && self.people.petname(chat).is_none())
-            .map(|(chat, _)| chat.to_owned())
+            .filter(|chat| is_person(chat) && self.people.petname(chat).is_none())
+            .map(str::to_owned)
             .collect()
     }
 

@@ -12,6 +12,8 @@ use crate::{say, who};
 
 /// The digits of a message's id that every answer and event has.
 const SHORT_ID: usize = 16;
+/// How many settled messages are checked for a late proof or a read receipt.
+const MAX_RECHECKED: usize = 256;
 
 fn body(item: &Value) -> String {
     String::from_utf8_lossy(&say::unhex(text(item, "hex")).unwrap_or_default()).into()
@@ -30,17 +32,18 @@ pub(super) fn entry(chat: &str, author: &str, id: &str) -> Entry {
 }
 
 impl Model<'_> {
-    pub(super) fn receive(&mut self, message: &Value) {
-        // `tom trace` sends empty ones.
-        if message["hex"] == "" {
-            return;
-        }
+    pub(super) fn receive(&mut self, message: &Value) -> Key {
         let from = text(message, "from");
         let mut entry = entry(from, from, text(message, "id"));
         entry.time = (text(message, "time").parse()).map_or(entry.time, Timestamp::as_second);
         (entry.text, entry.late) = (body(message), message["late"] == true);
         entry.path = json!({ "neighbour": message["neighbour"], "declared": message["declared"] });
-        self.history.add(entry);
+        let key = entry.key();
+        // `tom trace` sends empty ones.
+        if !entry.text.is_empty() {
+            self.history.add(entry);
+        }
+        key
     }
 
     pub(super) async fn refresh(&mut self) -> anyhow::Result<()> {
@@ -140,6 +143,15 @@ impl Model<'_> {
                 entry.state = state.unwrap_or("unknown".into());
                 entry.holders = holders.unwrap_or(0);
             });
+        }
+        let may_advance = |it: &&Entry| matches!(it.state.as_str(), "delivered" | "expired");
+        let settled = self.history.entries().iter().rev().filter(may_advance);
+        for key in Vec::from_iter(settled.take(MAX_RECHECKED).map(Entry::key)) {
+            if let Some(state) = self.read_path(&key).await?
+                && matches!(state.as_str(), "delivered" | "read")
+            {
+                self.history.change(&key, |entry| entry.state = state);
+            }
         }
         // Reading the posts again brings their proofs.
         self.cursors.clear();
