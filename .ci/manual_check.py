@@ -16,8 +16,10 @@ from pathlib import Path
 MANUAL = Path("spec/src/manual")
 PATIENCE_S = 150
 COPIED = {"INVITE": r"^tom://\S+", "ADDRESS": r"^tom1\w+$", "GRANT": r"^[0-9a-f]{100,}$", "ID": r"^[0-9a-f]{16}\b"}
-# These fail until something arrives, and a script is quicker than a person.
-WAITS = ("tom status", "tom group accept")
+# These show or take what another node sends, and cannot wait for it. A script may ask before it has come.
+POLLED = ("tom peers", "tom get", "tom group accept club")
+# It prints nothing when it is ready.
+SILENT = "tom sub "
 # The pages with `sh` blocks, which build or install, and the step that runs those.
 OTHER_STEPS = {"c": "c", "javascript": "web", "routers": "routers"}
 
@@ -41,6 +43,7 @@ class Reader:
 
     def _start(self, person: str, command: str, output: Path) -> subprocess.Popen[bytes]:
         environment = {**os.environ, **self._copied, "TOM_DATA": str(self._home / person), "TOM_PASSPHRASE": "a long passphrase"}
+        environment["PYTHONUNBUFFERED"] = "1"
         shell = ["bash", "-c", re.sub(rf"\b({'|'.join(COPIED)})\b", r'"$\1"', command)]
         with output.open("wb") as file:
             process = subprocess.Popen(shell, cwd=self._home, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
@@ -48,16 +51,24 @@ class Reader:
         self._ends.callback(process.send_signal, signal.SIGKILL)
         return process
 
+    def _leave_running(self, person: str, command: str, output: Path) -> None:
+        """Starts a command, and waits for its first words, with which it says that it is ready."""
+        process = self._start(person, command, output)
+        end = time.monotonic() + PATIENCE_S
+        while not command.startswith(SILENT) and output.stat().st_size == 0 and process.poll() is None:
+            if time.monotonic() > end:
+                sys.exit(f"{person}$ {command}&\nsays nothing")
+            time.sleep(0.05)
+        # Those words may be an error, after which it ends.
+        time.sleep(1)
+        if process.poll() is not None:
+            sys.exit(f"{person}$ {command}&\nhas ended:\n{output.read_text()}")
+
     def type(self, person: str, command: str, expected: list[str]) -> None:
-        """Repeats a command until it prints what is expected. Only those of WAITS may fail meanwhile."""
+        """Runs a command, which must print what is expected. Only those of POLLED are repeated until they do."""
         output = Path(tempfile.mkstemp(dir=self._home)[1])
         if command.endswith("&"):
-            process = self._start(person, command[:-1], output)
-            time.sleep(1)
-            if command.startswith("tom node"):
-                self.type(person, "tom status", [])
-            if process.poll() is not None:
-                sys.exit(f"{person}$ {command}\nhas ended:\n{output.read_text()}")
+            self._leave_running(person, command[:-1], output)
             return
         patterns = [".*".join(map(re.escape, line.split("..."))) for line in expected]
         end = time.monotonic() + PATIENCE_S
@@ -65,7 +76,7 @@ class Reader:
             code, said = self._start(person, command, output).wait(PATIENCE_S), output.read_text()
             if code == 0 and all(re.search(f"^{pattern}$", said, re.M) for pattern in patterns):
                 break
-            if time.monotonic() > end or (code != 0 and not command.startswith(WAITS)):
+            if time.monotonic() > end or command not in POLLED or (code != 0 and expected):
                 sys.exit(f"{person}$ {command}\nends with {code}, and should print {expected}:\n{said}")
             time.sleep(1)
         for name, pattern in COPIED.items():
