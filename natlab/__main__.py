@@ -27,8 +27,10 @@ COMMANDS = """commands:
   shell    start a row's nodes, and run bash beside them
   probe    fail if this machine cannot run the lab
 """
-# A search for ports can miss, so `check` tries a row again.
-TRIES = 8
+# A search among random ports misses once in 50, by design, and the kernel's ports have no seed. All of so many miss
+# once in six million.
+SEARCHES = 4
+NO_DIRECT_LINK = "no direct link"
 # The exit code of `probe` on a machine that lacks something.
 UNSUPPORTED = 77
 # Building a lab takes the most CPU time, so runs start this many seconds apart.
@@ -118,7 +120,7 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
         (logs / "result.json").write_text(json.dumps(asdict(result)))
         lab.inspect()
     except (sandbox.Failure, OSError) as error:
-        result.error, result.crashed = str(error), isinstance(error, sandbox.Crash)
+        result.error = str(error)
     return result
 
 
@@ -138,16 +140,17 @@ def fault(name: str, result: Result) -> str:
     if None in result.pings + result.next_message:
         return "a message was not proven"
     if (ROWS[name].goal and result.direct is None) or None in result.direct_again:
-        return "no direct link"
+        return NO_DIRECT_LINK
     return ", ".join(result.notes)
 
 
 def check(name: str) -> bool:
-    for number in range(1, TRIES + 1):
-        result = run_once(name, number)
-        problem = fault(name, result)
-        print(f"{name}: try {number} of {TRIES}: {problem}" if problem else f"{name}: ok", flush=True)
-        if result.crashed or not problem:
+    """Only a direct link that the row leaves to chance gets another try. Any other fault fails at once."""
+    tries = SEARCHES if ROWS[name].has_random_ports else 1
+    for number in range(1, tries + 1):
+        problem = fault(name, run_once(name, number))
+        print(f"{name}: try {number} of {tries}: {problem}" if problem else f"{name}: ok", flush=True)
+        if problem != NO_DIRECT_LINK:
             return not problem
     return False
 

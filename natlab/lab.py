@@ -7,7 +7,7 @@ import time
 from .network import Host, Internet
 from .nodes import Iroh, Node, Programs, Smol, Tom
 from .rows import SYMMETRIC, Change, Row
-from .sandbox import Crash, Failure, wait_until
+from .sandbox import Failure, wait_until
 
 
 class Lab:
@@ -90,9 +90,9 @@ class Lab:
         """Saves each node's status beside its log. Fails if a node has ended or counted a bug."""
         for node in (self.a, self.b, *self.seeds):
             if node.process.poll() is not None:
-                raise Crash(f"node {node.host.name} has ended")
+                raise Failure(f"node {node.host.name} has ended")
             if isinstance(node, Tom):
                 status = node.status()
                 node.log.with_suffix(".json").write_text(json.dumps(status))
                 if status["counters"]["bugs"]:
-                    raise Crash(f"node {node.host.name} counted a bug")
+                    raise Failure(f"node {node.host.name} counted a bug")

@@ -13,7 +13,7 @@ from queue import Empty, Queue
 from typing import Any
 
 from .network import SEED_NETWORKS, Host
-from .sandbox import FILES, PATIENCE, Crash, Failure
+from .sandbox import FILES, PATIENCE, Failure
 
 
 @dataclass(frozen=True)
@@ -59,7 +59,7 @@ class Node(ABC):
         except Empty:
             raise Failure(f"node {self.host.name} did not answer in {limit:g} s") from None
         if not line:
-            raise Crash(f"node {self.host.name} has ended: {self.log.read_text()[-500:]}")
+            raise Failure(f"node {self.host.name} has ended: {self.log.read_text()[-500:]}")
         return line
 
     def tell(self, line: str, limit: float = PATIENCE) -> str:
@@ -105,7 +105,7 @@ class Tom(Node):
                 if answer and "error" in answer:
                     raise Failure(f"node {self.host.name}: {answer['error']}")
                 yield answer
-        raise Crash(f"node {self.host.name} has ended: {self.log.read_text()[-500:]}")
+        raise Failure(f"node {self.host.name} has ended: {self.log.read_text()[-500:]}")
 
     def follow(self, events: Iterator[Any]) -> None:
         for event in events:

@@ -42,6 +42,12 @@ class Row:
     # The homes meet by a's invite, and know no seed.
     invite: bool = False
 
+    @property
+    def has_random_ports(self) -> bool:
+        """Whether a node is ever behind a NAT that draws its ports at random, as that of mobile data does."""
+        is_mobile = any(change is Change.MOBILE for _, change in self.changes)
+        return is_mobile or any(nat.ports is Ports.RANDOM for nat in self.a + self.b)
+
 
 ROWS = {
     "restricted": Row(),

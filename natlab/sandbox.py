@@ -21,10 +21,6 @@ class Failure(Exception):
     """A run could not go on."""
 
 
-class Crash(Failure):
-    """A node has ended or counted a bug. Neither chance nor a busy machine explains that."""
-
-
 def isolated(*arguments: str) -> list[str]:
     """The command that runs this program in a new sandbox."""
     return python("-S", "-m", "natlab", "--inside", *arguments)

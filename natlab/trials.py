@@ -17,7 +17,6 @@ PING_INTERVAL = 54 * 60 / 2752
 @dataclass
 class Result:
     error: str = ""
-    crashed: bool = False
     joined: float | None = None
     first: float | None = None
     # Counted from the first proof. Negative if the link came before it.
