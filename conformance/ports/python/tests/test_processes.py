@@ -5,13 +5,15 @@ from __future__ import annotations
 import socket
 import unittest
 
+from helpers import skip
 from processes import PATIENCE, Processes
 
 
 class Networks(Processes):
-    @unittest.skipUnless(socket.has_dualstack_ipv6(), "no IPv6 here")
     def test_one_socket_for_both_kinds_of_addresses(self) -> None:
         """Who listens on an IPv6 address is dialled over IPv4, and dials there."""
+        if not socket.has_dualstack_ipv6():
+            skip(self, "needs IPv6")
         b = self.start("b", "--closed", "listen", listen="[::]:0")
         self.assertEqual(self.send(b, b, "four", "--closed"), 0)
         c = self.start("c", "--closed", "listen")

@@ -16,6 +16,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from helpers import skip
 from network import UNIX, Pool
 
 from runner.main import Port
@@ -147,6 +148,10 @@ def orders(seats: int) -> list[tuple[str, ...]]:
 
 
 class OneChannel(unittest.TestCase):
+    def test_the_reference_takes_part(self) -> None:
+        if not REFERENCE:
+            skip(self, "needs TOM_PORT, without which the other tests here have no Rust node")
+
     def test_messages_and_parts_cross_a_relay_in_every_order(self) -> None:
         for kinds in orders(3):
             with self.subTest(kinds):

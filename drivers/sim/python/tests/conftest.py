@@ -42,9 +42,23 @@ def slow(short):
 
 
 @pytest.fixture
-def binary():
+def skip(request, capsys):
+    """Ends a test that cannot run here, and says why. In the gate, which sets `TOM_GATE=1`, that fails it."""
+
+    def skip(why):
+        if os.environ.get("TOM_GATE") == "1":
+            pytest.fail(f"the gate skips no test, and this one {why}")
+        with capsys.disabled():
+            print(f"\nSKIPPED: {request.node.name} {why}")
+        pytest.skip(why)
+
+    return skip
+
+
+@pytest.fixture
+def binary(skip):
     """The command, built from the same sources."""
     path = os.environ.get("TOM_SIM")
     if not path:
-        pytest.skip("TOM_SIM does not name the command to compare with")
+        skip("needs TOM_SIM to name the command to compare with")
     return path
