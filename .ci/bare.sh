@@ -1,5 +1,5 @@
 # Sourced by the scripts here: building for machines without an operating system.
-# Two ways: the toolchain of rust-toolchain.toml with its targets added, or, where rustup cannot
+# Two ways: rustup's toolchain with its targets added, or, where rustup cannot
 # download them, Debian's compiler with the sources of the core library.
 
 BARE_TARGETS="thumbv7em-none-eabihf thumbv6m-none-eabi riscv32imac-unknown-none-elf riscv32imc-unknown-none-elf wasm32-unknown-unknown"
@@ -43,7 +43,8 @@ need_packages() {
   shift
   if command -v "$command" >/dev/null; then return; fi
   if [ "$(id -u)" != 0 ]; then sudo=sudo; fi
-  $sudo apt-get update -qq || true
-  DEBIAN_FRONTEND=noninteractive $sudo apt-get install -y -qq --no-install-recommends "$@" >/dev/null
+  # Steps that run side by side take turns.
+  DEBIAN_FRONTEND=noninteractive $sudo flock /run/lock/tom-apt.lock \
+    sh -c 'apt-get update -qq; apt-get install -y -qq --no-install-recommends "$@"' - "$@" >/dev/null
   command -v "$command" >/dev/null || { echo "error: $command is missing after installing $*" >&2; return 1; }
 }

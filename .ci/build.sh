@@ -1,29 +1,23 @@
-# Sourced by the scripts here: where and how to build, so that little is compiled twice.
+# Sourced by the gate and the packaging scripts: which compiler, where it builds, and the releases.
 
 TARGET=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 # Clippy and rustdoc share this folder. They need no machine code, and there they do not lock out other builds.
 CHECK=$TARGET/check
-# The commits of releases 0.1 and 0.2.
-RELEASES=(98f6eca 4d8f416b)
+# The commits of releases 0.1, 0.2 and 0.3.
+RELEASES=(98f6eca 4d8f416b 10b29516)
 FIRST_RELEASE=${RELEASES[0]}
+# Lints, sizes and instruction counts depend on the compiler. A rust-toolchain.toml would make every user download this one.
+RUST=${TOM_RUST:-1.95.0}
+# With a fixed seed only a change can fail a step. `.ci/run release` draws a new one.
+SEED=${TOM_SEED:-1}
 
 fail() { echo "error: $1" >&2; exit 1; }
 
-# Whether `.ci/run --full` was asked for.
-full() { [ -n "${TOM_FULL:-}" ]; }
-
-# The gate's seed is 1, so that only a change can fail it. `--full` draws a new one.
-SEED=${TOM_SEED:-1}
-
-# skip REASON: ends a step that cannot run here. The gate's summary gives the reason.
-skip() { report_skip "skipped: $1"; exit 0; }
-
-# skip_part REASON: the same for a step that goes on without some of its checks.
-skip_part() { report_skip "partly skipped: $1"; }
-
-report_skip() {
-  echo "$1"
-  if [ -n "${TOM_SKIPPED:-}" ]; then echo "$1" >"$TOM_SKIPPED"; fi
+use_pinned_compiler() {
+  if [[ $(rustc --version) == "rustc $RUST "* ]]; then return; fi
+  command -v rustup >/dev/null || fail "this needs rustup, or Rust $RUST. To try another version, set TOM_RUST to it"
+  rustup --quiet toolchain install --no-self-update --profile minimal --component clippy,rustfmt "$RUST"
+  export RUSTUP_TOOLCHAIN=$RUST
 }
 
 need_releases() {
@@ -37,7 +31,3 @@ need_releases() {
 # With `-p`, cargo would pick other features and compile many dependencies again.
 # The example makes cargo include the features of the dev-dependencies.
 build() { cargo build --quiet --workspace --example two_nodes "$@"; }
-
-# with_sim_build COMMAND...: one optimised build of the simulator serves the sweeps, the planted bugs and the Python wheel.
-# The bugs are off until a run selects one, and runs are compared with those of the ordinary debug build.
-with_sim_build() { RUSTFLAGS='--cfg tom_planted' CARGO_TARGET_DIR=$TARGET/planted "$@"; }

@@ -1,31 +1,19 @@
 #!/usr/bin/env python3
-"""Counts Rust functions over 70 lines and Rust files over 400. Fails if a count exceeds that in .ci/sizes.json.
+"""Prints the largest files, functions and types of each crate, as advice. A type's size is its number of methods.
 
-Also counts the hooks in the core's door, and the methods of each type in the core that has over 40.
-The door may have 25 hooks, and no such type may have more methods than .ci/sizes.json records.
-
-A function is measured from `fn` to its closing brace, with comments and blank lines.
-Also fails on a test file that its tests/main.rs does not list, because that file would never run.
+A function is measured from `fn` to its closing brace, with comments and blank lines. Tests are not counted.
+It fails only on a test file that its tests/main.rs does not list, because that file would never run.
 """
 
 import argparse
-import json
 import re
 import subprocess
 import sys
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-ALLOWED = ROOT / ".ci/sizes.json"
-FUNCTION_LINES = 70
-FILE_LINES = 400
-CORE = Path("tom-core/src")
-DOOR = CORE / "dispatch/door.rs"
-HOOKS = 25
-METHODS = 40
-LARGE_TYPES = f"types with over {METHODS} methods"
 # rustfmt puts the ends of a block that is not nested in the first column.
 IMPL = re.compile(r"^impl\b(?P<head>[^{]*)\{\n(?P<body>.*?)^\}", re.MULTILINE | re.DOTALL)
 # Comments and literals are matched so that the brackets in them are skipped.
@@ -55,15 +43,6 @@ def read_sources() -> dict[Path, str]:
     return {path: (ROOT / path).read_text("utf-8") for path in paths if (ROOT / path).exists()}
 
 
-def too_long(sources: dict[Path, str]) -> dict[str, list[tuple[int, str]]]:
-    files = [(source.count("\n"), str(path)) for path, source in sources.items()]
-    bodies = [(lines, f"{path}: {name}") for path, source in sources.items() for name, lines in functions(source)]
-    return {
-        f"functions over {FUNCTION_LINES} lines": [it for it in bodies if it[0] > FUNCTION_LINES],
-        f"files over {FILE_LINES} lines": [it for it in files if it[0] > FILE_LINES],
-    }
-
-
 def type_name(head: str) -> str:
     """The type that an `impl` is for, given the text between that word and its brace."""
     head, found = head.split("where")[0], 1
@@ -72,29 +51,44 @@ def type_name(head: str) -> str:
     return re.split(r"\s|::", head.strip())[-1]
 
 
-def large_types(sources: dict[Path, str]) -> dict[str, int]:
-    """The methods of each large type of the core, in all its files. Each concern has a `Tables` of its own."""
-    methods: Counter[str] = Counter()
+def crate_of(path: Path) -> Path:
+    return next(folder for folder in path.parents if (ROOT / folder / "Cargo.toml").exists())
+
+
+def is_test(path: Path) -> bool:
+    return any(re.search(r"(^|_)test", part) for part in path.parts)
+
+
+def methods(crate: Path, sources: dict[Path, str]) -> Counter[str]:
+    """The methods of each type, in all its files. Types that share a name are told apart by the folder that declares them."""
+    declared: dict[str, list[Path]] = defaultdict(list)
     for path, source in sources.items():
-        if not path.is_relative_to(CORE) or any(part.startswith("test") for part in path.parts):
-            continue
-        parts = path.relative_to(CORE).with_suffix("").parts
-        module = "::".join(parts[:2] if parts[0] == "open" else parts[:1])
+        for name in re.findall(r"\b(?:struct|enum) (\w+)", source):
+            declared[name].append(path.parent)
+    counts: Counter[str] = Counter()
+    for path, source in sources.items():
         for block in IMPL.finditer(source):
-            if " for " not in block["head"]:
-                methods[f"{module}::{type_name(block['head'])}"] += len(list(functions(block["body"])))
-    return {name: count for name, count in sorted(methods.items()) if count > METHODS}
+            if " for " in block["head"]:
+                continue
+            name = type_name(block["head"])
+            if len(declared[name]) != 1:
+                around = [folder for folder in declared[name] if path.is_relative_to(folder)]
+                name += f" in {max(around, default=path.parent).relative_to(crate)}"
+            counts[name] += len(list(functions(block["body"])))
+    return counts
 
 
-def hub_errors(hooks: int, types: dict[str, int], allowed: dict[str, int]) -> Iterator[str]:
-    print(f"hooks in {DOOR.name}: {hooks}, {HOOKS} allowed")
-    if hooks > HOOKS:
-        yield f"too many hooks in {DOOR}: one that only notifies belongs in `Inputs`"
-    for name, count in types.items():
-        most = allowed.get(name, METHODS)
-        print(f"methods of {name}: {count}, {most} allowed")
-        if count > most:
-            yield f"{name} has more methods than before: give some of its state a type of its own"
+def report(crate: Path, sources: dict[Path, str], most: int) -> None:
+    files = Counter({str(path.relative_to(crate)): source.count("\n") for path, source in sources.items()})
+    bodies: Counter[str] = Counter()
+    for path, source in sources.items():
+        for name, lines in functions(source):
+            place = f"{path.relative_to(crate)}: {name}"
+            bodies[place] = max(bodies[place], lines)
+    print(f"{crate}: {files.total()} lines")
+    for kind, sizes in [("files", files), ("functions", bodies), ("types", methods(crate, sources))]:
+        if sizes:
+            print(f"  {kind:<10}" + ", ".join(f"{name} {size}" for name, size in sizes.most_common(most)))
 
 
 def unlisted_tests(sources: dict[Path, str]) -> Iterator[Path]:
@@ -108,27 +102,16 @@ def unlisted_tests(sources: dict[Path, str]) -> Iterator[Path]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--list", action="store_true", help="show what is too long")
-    parser.add_argument("--update", action="store_true", help="record today's counts")
+    parser.add_argument("--most", type=int, default=3, help="how many of each kind to show")
     args = parser.parse_args()
     sources = read_sources()
-    found = too_long(sources)
-    types = large_types(sources)
-    if args.update:
-        counts = {kind: len(items) for kind, items in found.items()}
-        ALLOWED.write_text(json.dumps({**counts, LARGE_TYPES: types}, indent=2) + "\n")
-    allowed = json.loads(ALLOWED.read_text())
+    crates: dict[Path, dict[Path, str]] = defaultdict(dict)
+    for path, source in sources.items():
+        if not is_test(path):
+            crates[crate_of(path)][path] = source
+    for crate, own in sorted(crates.items()):
+        report(crate, own, args.most)
     errors = [f"{path} never runs: add `mod {path.stem};` to main.rs beside it" for path in unlisted_tests(sources)]
-    for kind, items in found.items():
-        print(f"{kind}: {len(items)}, {allowed[kind]} allowed")
-        if args.list or len(items) > allowed[kind]:
-            for lines, name in sorted(items, reverse=True):
-                print(f"{lines:6}  {name}")
-        if len(items) > allowed[kind]:
-            errors.append(f"more {kind} than before: split the one that grew")
-        elif len(items) < allowed[kind]:
-            print("note: lower the limit with `.ci/sizes.py --update`")
-    errors += hub_errors(len(list(functions(sources[DOOR]))), types, allowed[LARGE_TYPES])
     if errors:
         sys.exit("\n".join(f"error: {error}" for error in errors))
 

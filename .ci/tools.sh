@@ -46,12 +46,21 @@ need_cargo_c() {
   PATH=$root/alone:$PATH
 }
 
+# need_venv FOLDER PIP_ARGUMENT...: a Python environment that has these packages.
+need_venv() {
+  local root=$1
+  shift
+  if ! "$root/bin/python" -m pip --version >/dev/null 2>&1; then
+    "${PYTHON:-python3}" -m venv --clear "$root" || fail 'no virtual environment can be made; on Debian: apt install python3-venv'
+  fi
+  "$root/bin/pip" install --quiet --disable-pip-version-check "$@"
+}
+
 # need_pypi NAME VERSION: puts a program from PyPI on the PATH.
 need_pypi() {
   local root=$TOOLS/$1-$2
   if ! "$root/bin/$1" --help >/dev/null 2>&1; then
-    "${PYTHON:-python3}" -m venv --clear "$root/venv"
-    "$root/venv/bin/pip" install --quiet --disable-pip-version-check "$1==$2"
+    need_venv "$root/venv" "$1==$2"
     mkdir -p "$root/bin"
     ln -sf "../venv/bin/$1" "$root/bin/$1"
   fi
@@ -88,10 +97,7 @@ need_node() {
 # Puts cargo-zigbuild on the PATH, with the Zig that it links with.
 need_zig() {
   local root=$TOOLS/zig-0.15.2
-  if ! "$root/bin/cargo-zigbuild" --version >/dev/null 2>&1; then
-    "${PYTHON:-python3}" -m venv --clear "$root"
-    "$root/bin/pip" install --quiet --disable-pip-version-check ziglang==0.15.2 cargo-zigbuild==0.23.4
-  fi
+  need_venv "$root" ziglang==0.15.2 cargo-zigbuild==0.23.4
   PATH=$root/bin:$PATH
 }
 
@@ -110,12 +116,12 @@ need_llvm() {
 }
 
 # need_release COMMIT: makes $TOOLS/tom-COMMIT, the command of that release, from the git history. Needs build.sh and bare.sh.
-# That takes minutes, so a packed binary in ../shared/compat is used if there is one, except by `--full`.
+# That takes minutes, so a packed binary in ../shared/compat is used if there is one.
 need_release() {
   local tom=$TOOLS/tom-$1 packed=../shared/compat/tom-$1.zst sources=$TARGET/releases/$1
   if [ -x "$tom" ]; then return; fi
   mkdir -p "$TOOLS"
-  if [ -f "$packed" ] && ! full; then
+  if [ -f "$packed" ]; then
     need_packages zstd zstd
     zstd -dqf "$packed" -o "$tom.part"
   else

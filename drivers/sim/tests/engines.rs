@@ -132,3 +132,19 @@ fn a_sweep_reports_a_failure_and_offers_no_replay() {
     let outcome: Outcome = serde_json::from_slice(&saved).unwrap();
     assert_eq!(outcome.verdict, Verdict::Failed);
 }
+
+#[test]
+fn a_sweep_for_invariants_only_reports_a_missed_goal_and_passes() {
+    let dir = tempfile::tempdir().unwrap();
+    let text = text("friend-moves").replace("[engine]", "[engine]\ncontact_memory = false");
+    std::fs::write(dir.path().join("a.toml"), text).unwrap();
+    let output = Command::new(env!("CARGO_BIN_EXE_tom-sim"))
+        .args(["sweep", "a.toml", "--seeds", "1", "--invariants-only"])
+        .current_dir(dir.path())
+        .output()
+        .unwrap();
+    let said = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(output.status.code(), Some(0), "{said}");
+    assert!(said.contains("no link"), "{said}");
+    assert!(said.contains("only goals were missed"), "{said}");
+}

@@ -37,6 +37,10 @@ pub(super) struct Args {
     /// Run each seed twice, once with the plain heap, and compare
     #[arg(long)]
     twice: bool,
+    /// Fail only if an invariant breaks or a run crashes. On new seeds, rates and other goals can be
+    /// missed by chance
+    #[arg(long)]
+    invariants_only: bool,
     /// Print only failures
     #[arg(long, short)]
     quiet: bool,
@@ -165,6 +169,12 @@ fn judge(args: &Args, loaded: &Loaded, outcomes: &[Outcome]) -> u8 {
     }
     if !args.quiet {
         table(&head.name, outcomes, &situations);
+    }
+    if args.invariants_only && worst <= Verdict::Failed {
+        if worst == Verdict::Failed && head.xfail.is_none() {
+            say::line(&format!("{}: only goals were missed", head.name));
+        }
+        return 0;
     }
     match (&head.xfail, worst) {
         (Some(waits_for), Verdict::Passed) => {

@@ -1,4 +1,4 @@
-//! Both cores behind one trait. Today's still has the API of 0.1, so the same code drives them.
+//! Both cores behind one trait. Every release still has the API of 0.1, so the same code drives them.
 #![expect(deprecated, reason = "this is the API that both have")]
 
 pub type Key = [u8; 32];

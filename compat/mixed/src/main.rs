@@ -1,4 +1,4 @@
-//! Runs nodes of release 0.1 and today's in one network, and checks that each kind reaches each kind.
+//! Runs nodes of an earlier release and today's in one network, and checks that each kind reaches each kind.
 //! The same arguments give the same run.
 
 mod cores;
@@ -13,7 +13,7 @@ use net::{Net, SECOND, SEEDS};
 
 const USAGE: &str = "usage: mixed NODES OLD SEED [MINUTES]
   NODES    the size of the network, 4 to 65,536
-  OLD      how many of them run release 0.1
+  OLD      how many of them run the earlier release
   MINUTES  the time before the first message (default 5)";
 
 const MINUTE: Time = 60 * SECOND;

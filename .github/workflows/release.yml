@@ -1,0 +1,16 @@
+name: release checks
+
+on:
+  schedule:
+    - cron: '17 2 * * 1'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  release:
+    uses: ./.github/workflows/tier.yml
+    with:
+      tier: release
+      minutes: 330

@@ -1,0 +1,50 @@
+# One tier of the gate. gate.yml and release.yml say when.
+name: tier
+
+on:
+  workflow_call:
+    inputs:
+      tier:
+        description: The word for .ci/run
+        type: string
+        default: ''
+      rust:
+        description: Another toolchain than the pinned one. Such a job may fail.
+        type: string
+        default: ''
+      minutes:
+        type: number
+        default: 90
+
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.minutes }}
+    continue-on-error: ${{ inputs.rust != '' }}
+    container:
+      image: rust:1-bookworm
+      # Many tests make network namespaces.
+      options: --privileged
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The checks of compatibility build earlier releases.
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Install what the gate does not install itself
+        run: |
+          apt-get update -qq
+          apt-get install -y -qq python3 python3-venv bzip2
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # Pinned tools and the commands of earlier releases. No result of a check is among them.
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/tom-tools
+          key: tools-${{ inputs.tier }}-${{ hashFiles('.ci/**') }}
+          restore-keys: tools-${{ inputs.tier }}-
+      - run: .ci/run --keep-going ${{ inputs.tier }}
+        env:
+          TOM_RUST: ${{ inputs.rust }}
