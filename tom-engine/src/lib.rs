@@ -47,6 +47,7 @@
 //! | `noise/` | the Noise link over packets and streams |
 //! | `join/`, `invite/` | finding the first link, and friends |
 //! | `address/` | which addresses may be dialled |
+//! | `sorted/` | maps, sets and sorts that make little machine code |
 #![cfg_attr(not(test), no_std)]
 
 extern crate alloc;
@@ -78,6 +79,7 @@ mod order;
 pub mod planted;
 mod ports;
 mod services;
+mod sorted;
 mod spool;
 mod streams;
 #[cfg(test)]

@@ -5,6 +5,7 @@ use alloc::{format, vec::Vec};
 use core::ops::Range;
 
 use super::{FileKind, FileStep, Found};
+use crate::sorted::sort_by;
 use crate::wire::manifest::{Entry, MAX_SIZE, Manifest, is_path};
 use crate::wire::{Hash, hash};
 
@@ -17,7 +18,7 @@ pub(super) struct Listing {
 
 impl Listing {
     pub(super) fn new(name: &str, mut found: Vec<Found>) -> Result<Self, String> {
-        found.sort_by(|one, other| one.path.cmp(&other.path));
+        sort_by(&mut found, |one, other| one.path.cmp(&other.path));
         let mut bytes = Vec::new();
         for Found {
             path, kind, size, ..

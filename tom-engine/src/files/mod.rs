@@ -9,7 +9,6 @@ mod record;
 mod send;
 mod shared;
 
-use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::{format, vec::Vec};
 
@@ -20,6 +19,7 @@ use tom_core::time::{Instant, Span, UnixTime};
 use crate::api::{Event, Hex, RequestError, TransferState as State, reply};
 use crate::ports::{kind, record_key};
 use crate::services::Owner;
+use crate::sorted::{SortedMap, sort_by, sort_by_key};
 use crate::streams::{Reason, StreamId};
 use crate::wire::Hash;
 use crate::wire::tree::Shape;
@@ -170,7 +170,7 @@ impl Transfer {
 
 #[derive(Debug)]
 pub(crate) struct Transfers {
-    all: BTreeMap<TransferId, Transfer>,
+    all: SortedMap<TransferId, Transfer>,
     /// Streams whose request has not come yet.
     pulls: Vec<StreamId>,
     last_ticket: u64,
@@ -185,7 +185,7 @@ pub(crate) struct Transfers {
 impl Transfers {
     pub(crate) const fn new(own: PublicKey, rng: Drbg, is_enabled: bool) -> Self {
         Self {
-            all: BTreeMap::new(),
+            all: SortedMap::new(),
             pulls: Vec::new(),
             last_ticket: 0,
             wake_at: None,
@@ -205,7 +205,7 @@ impl Transfers {
 
     pub(crate) fn list(&self) -> Vec<reply::Transfer> {
         let mut all: Vec<_> = self.all.iter().collect();
-        all.sort_by_key(|(_, transfer)| transfer.moved);
+        sort_by_key(&mut all, |(_, transfer)| transfer.moved);
         all.into_iter()
             .map(|(id, transfer)| transfer.describe(*id))
             .collect()
@@ -292,7 +292,7 @@ impl<K: Keys> Engine<K> {
             .filter(|transfer| transfer.has_ended())
             .map(rank)
             .collect();
-        ended.sort_unstable();
+        sort_by(&mut ended, Ord::cmp);
         let mut surplus = ended.len().saturating_sub(MAX_ENDED);
         let last_surplus = surplus.checked_sub(1).map(|at| ended[at]);
         all.retain(|id, transfer| {

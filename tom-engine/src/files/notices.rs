@@ -1,7 +1,7 @@
 //! What the two ends, and their users, say about a transfer. Spec: files, "Notices".
 
+use alloc::format;
 use alloc::string::String;
-use alloc::{format, vec::Vec};
 
 use tom_core::api::ports::{Admit, Arriving};
 use tom_core::identity::{Keys, PublicKey};
@@ -156,10 +156,11 @@ impl<K: Keys> Engine<K> {
     }
 
     pub(crate) fn forget_offers_from(&mut self, peer: &PublicKey) {
-        let offers = self.transfers.all.extract_if(.., |_, transfer| {
-            transfer.peer == *peer && transfer.is_unasked()
-        });
-        for id in offers.map(|(id, _)| id).collect::<Vec<_>>() {
+        let offers = self
+            .transfers
+            .all
+            .take_if(|_, transfer| transfer.peer == *peer && transfer.is_unasked());
+        for (id, _) in offers {
             self.unstore(record_key(kind::TRANSFER, &id));
         }
     }

@@ -1,6 +1,5 @@
 //! The sender of a transfer: it hashes the contents, and serves pulls. Spec: files, "Pulling".
 
-use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::{format, vec::Vec};
 use core::ops::Range;
@@ -11,6 +10,7 @@ use super::listing::Listing;
 use super::notices::SOURCE_CHANGED;
 use super::{BATCH, Contents, FileAnswer, FileError, FileStep, Side, State, Transfer, Transfers};
 use crate::Engine;
+use crate::sorted::SortedMap;
 use crate::streams::{Reason, Stream, StreamId};
 use crate::wire::tree::{self, PIECE, Shape};
 use crate::wire::{Hash, Reader};
@@ -26,7 +26,7 @@ pub(super) struct Source {
     pub(super) fingerprint: Hash,
     pub(super) roots: Vec<Hash>,
     /// Of whole groups, by their first piece.
-    leaves: BTreeMap<u64, Vec<Hash>>,
+    leaves: SortedMap<u64, Vec<Hash>>,
     /// The first piece of the group that is being hashed, and its leaves so far.
     hashing: (u64, Vec<Hash>),
     /// The pieces that the job reads, and whether they are to be hashed.

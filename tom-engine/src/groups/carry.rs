@@ -9,6 +9,7 @@ use super::held::{Bits, Held, Plan};
 use super::posts::TURN;
 use super::{Group, HOUR, State};
 use crate::Engine;
+use crate::sorted::sort_by;
 use crate::wire::group::{DIRECT, Frame, HUB, READER, SHADOW};
 use crate::wire::roster::{Member, ShortId};
 
@@ -283,7 +284,7 @@ impl<K: Keys> Engine<K> {
         peer.offer_at = None;
         (!owed.is_empty() && group.state != State::Joining).then_some(())?;
         // The newest too, so that posts which it refuses hold up no others.
-        owed.sort_unstable();
+        sort_by(&mut owed, Ord::cmp);
         let skipped = RECEIPTS_IN_FRAME / 2..owed.len().saturating_sub(RECEIPTS_IN_FRAME / 2);
         peer.is_owed_more = !skipped.is_empty() && owed.drain(skipped).count() > 0;
         let at = now.plus(FIRST_OFFER.times(1 << peer.unanswered.min(9)).min(HOUR));

@@ -10,6 +10,7 @@ use tom_core::time::{Instant, Span};
 use super::{Group, Groups, State};
 use crate::Engine;
 use crate::api::{Hex, Reply, RequestError, RequestId, TransferState, request};
+use crate::sorted::sort_by_key;
 use crate::wire::Hash;
 use crate::wire::group::{FILE, Frame};
 use crate::wire::notice::Notice;
@@ -275,9 +276,7 @@ impl<K: Keys> Engine<K> {
                 | TransferState::Cancelled => {
                     self.cancel_transfer(&id).ok();
                     // The others are asked again, and this one last.
-                    fetch
-                        .members
-                        .sort_by_key(|member| *member == transfer.peer.0);
+                    sort_by_key(&mut fetch.members, |member| *member == transfer.peer.0);
                     (fetch.asked, fetch.until) = (0, now);
                 }
             }

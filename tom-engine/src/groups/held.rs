@@ -9,6 +9,7 @@ use tom_core::time::Instant;
 
 use super::Addressees;
 use super::posts::Copy;
+use crate::sorted::SortedMap;
 use crate::wire::group::{Post, Sums};
 use crate::wire::roster::{Member, ShortId};
 use crate::wire::{Hash, prefix};
@@ -175,7 +176,7 @@ pub(super) struct Posts {
     pub(super) clock: u64,
     pub(super) last_place: u64,
     pub(super) used: usize,
-    used_by: BTreeMap<PublicKey, usize>,
+    used_by: SortedMap<PublicKey, usize>,
 }
 
 impl Posts {

@@ -1,5 +1,6 @@
 //! Inviting, and answering an invitation. Spec: groups, "Joining and leaving".
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use tom_core::identity::{Keys, PublicKey};
@@ -134,7 +135,8 @@ impl<K: Keys> Engine<K> {
                 || group.state == State::Joining && group.part.inviter == inviter;
             group.roster.charter != invitation.charter || is_answered && group.part.consent >= stay
         };
-        (!self.groups.all.get(&id).is_some_and(is_needless)).then_some(())?;
+        let known = self.groups.all.get(&id).map(Box::as_ref);
+        (!known.is_some_and(is_needless)).then_some(())?;
         self.drop_invitations(|old| old.group() == id && old.inviter == inviter);
         let mut inviters: Vec<_> = self
             .groups

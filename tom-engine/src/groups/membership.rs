@@ -9,6 +9,7 @@ use super::carry::Peer;
 use super::{DAY, Group, HOUR, State};
 use crate::Engine;
 use crate::api::{Event, Hex, RequestError};
+use crate::sorted::SortedSet;
 use crate::wire::group::{ENTRIES, Frame};
 use crate::wire::roster::{COMPUTER, Change, ENTRY_LEN, EntryBytes, Log, Member, ON_RADIO, SERVER};
 
@@ -185,7 +186,7 @@ impl<K: Keys> Engine<K> {
         let last = first_removal.map_or(roster.logs[log].newest, |place| {
             roster.entries[place].before
         });
-        let kept: alloc::collections::BTreeSet<_> = roster.branch(last).collect();
+        let kept: SortedSet<_> = roster.branch(last).collect();
         let others = roster
             .entries
             .iter()
@@ -222,7 +223,7 @@ impl<K: Keys> Engine<K> {
     pub(super) fn do_duties(&mut self, group: &mut Group) -> bool {
         let (now, time, own) = (self.now, self.time(), self.address());
         if group.is_due(now, Some(group.duties.at)) {
-            for (key, _) in group.invited.extract_if(.., |_, (_, until)| *until <= time) {
+            for (key, _) in group.invited.take_if(|_, (_, until)| *until <= time) {
                 self.unstore_invited(&group.id, &key);
             }
             if own == group.roster.charter.owner && group.state == State::Member {

@@ -13,7 +13,8 @@ mod requests;
 mod sync;
 mod wanted;
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::boxed::Box;
+use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::{format, vec::Vec};
 
@@ -24,6 +25,7 @@ use tom_core::wire::port::PortHeader;
 
 use crate::api::{Event, GroupState as State, Hex, RequestError, RequestId};
 use crate::ports::{Port, live_payload};
+use crate::sorted::SortedMap;
 use crate::wire::group::Frame;
 use crate::wire::prefix;
 use crate::wire::roster::{COMPUTER, Charter, Member, ON_RADIO, PHONE, Roster, SERVER, ShortId};
@@ -85,11 +87,11 @@ struct Group {
     state: State,
     views: VecDeque<(Vec<ShortId>, Arc<Addressees>)>,
     /// Whom this node has invited, with which stay and until when.
-    invited: BTreeMap<PublicKey, (u32, UnixTime)>,
+    invited: SortedMap<PublicKey, (u32, UnixTime)>,
     duties: membership::Duties,
     catching_up: sync::CatchingUp,
     posts: Posts,
-    peers: BTreeMap<PublicKey, carry::Peer>,
+    peers: SortedMap<PublicKey, carry::Peer>,
     outgoing: receipts::Receipts,
     /// The requests that wait for a post, each with the last place that it has had.
     readers: Vec<(RequestId, u64)>,
@@ -110,11 +112,11 @@ impl Group {
             is_changed: true,
             state: State::Joining,
             views: VecDeque::new(),
-            invited: BTreeMap::new(),
+            invited: SortedMap::new(),
             duties: membership::Duties::default(),
             catching_up: sync::CatchingUp::default(),
             posts: Posts::default(),
-            peers: BTreeMap::new(),
+            peers: SortedMap::new(),
             outgoing: receipts::Receipts::default(),
             readers: Vec::new(),
             wake_at: Instant::ZERO,
@@ -155,7 +157,8 @@ impl Group {
 
 #[derive(Debug)]
 pub(crate) struct Groups {
-    all: BTreeMap<ShortId, Group>,
+    /// Boxed, since a group is taken out and put back for each frame.
+    all: SortedMap<ShortId, Box<Group>>,
     /// Oldest first.
     invitations: Vec<Invitation>,
     files: files::Files,
@@ -168,7 +171,7 @@ pub(crate) struct Groups {
 impl Groups {
     pub(crate) fn new(rng: Drbg, budget: usize) -> Self {
         Self {
-            all: BTreeMap::new(),
+            all: SortedMap::new(),
             invitations: Vec::new(),
             files: files::Files::default(),
             budget,
@@ -191,7 +194,7 @@ impl Groups {
             bytes
                 .get(1..)
                 .and_then(<[u8]>::first_chunk)
-                .is_some_and(|id| self.all.contains_key::<ShortId>(id))
+                .is_some_and(|id| self.all.contains_key(id))
         };
         if bytes.first() == Some(&1) {
             is_welcome
@@ -372,7 +375,7 @@ impl<K: Keys> Engine<K> {
                 self.answer_readers(&mut group);
                 self.groups.all.insert(id, group);
             } else {
-                self.forget_group(group);
+                self.forget_group(*group);
             }
         }
         self.continue_group_files();

@@ -1,6 +1,5 @@
 //! A member's receipts, on their way to the author. Spec: groups, "Carrying".
 
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use tom_core::identity::{Keys, PublicKey};
@@ -13,6 +12,7 @@ use super::posts::TURN;
 use super::wanted::Wanted;
 use crate::Engine;
 use crate::api::{Event, Hex};
+use crate::sorted::SortedMap;
 use crate::wire::Reader;
 use crate::wire::group::{Frame, Receipt, receipt};
 use crate::wire::roster::ShortId;
@@ -23,7 +23,7 @@ const COLLECT: [Span; 2] = [Span::from_millis(200), Span::from_secs(2)];
 /// Receipts that are still to be sent, by their recipient and whether they go live.
 #[derive(Debug, Default)]
 pub(super) struct Receipts {
-    all: BTreeMap<(PublicKey, bool), Vec<Receipt>>,
+    all: SortedMap<(PublicKey, bool), Vec<Receipt>>,
     /// When those go that are not live.
     report_at: Option<Instant>,
     wanted: Wanted,
@@ -75,7 +75,7 @@ impl<K: Keys> Engine<K> {
         from: PublicKey,
         receipts: &[Receipt],
     ) -> Option<()> {
-        let mut proven = BTreeMap::<ShortId, Vec<_>>::new();
+        let mut proven = SortedMap::<ShortId, Vec<_>>::new();
         for bytes in receipts {
             if let Some((id, member)) = self.on_receipt(group, from, bytes) {
                 proven.entry(id).or_default().push(member.into());
@@ -176,7 +176,7 @@ impl<K: Keys> Engine<K> {
         for ((to, is_live), receipts) in group
             .outgoing
             .all
-            .extract_if(.., |(_, is_live), _| *is_live || reports)
+            .take_if(|(_, is_live), _| *is_live || reports)
         {
             for frame in receipts.chunks(RECEIPTS_IN_FRAME).map(Frame::Receipts) {
                 if is_live {

@@ -1,5 +1,6 @@
 //! The records of groups. A key is its kind, the group's short id, and 8 bytes that name the record in the group.
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use tom_core::identity::{Keys, PublicKey};
@@ -9,6 +10,7 @@ use super::held::{Bits, Held};
 use super::{Group, Invitation, Part};
 use crate::api::RequestError;
 use crate::ports::kind;
+use crate::sorted::sort_by_key;
 use crate::wire::Reader;
 use crate::wire::group::Post;
 use crate::wire::roster::{Charter, ShortId};
@@ -189,9 +191,8 @@ impl<K: Keys> Engine<K> {
                 number: r.u32()?,
                 since: time(&mut r)?,
             };
-            self.groups
-                .all
-                .insert(id, Group::new(Charter::parse(r.rest())?, part));
+            let group = Group::new(Charter::parse(r.rest())?, part);
+            self.groups.all.insert(id, Box::new(group));
             return Some(());
         } else if key.0[0] == kind::INVITATION {
             let (inviter, stay, until) = (r.key()?, r.u32()?, time(&mut r)?);
@@ -201,9 +202,7 @@ impl<K: Keys> Engine<K> {
                 until,
                 charter: Charter::parse(r.rest())?,
             });
-            self.groups
-                .invitations
-                .sort_by_key(|invitation| invitation.until);
+            sort_by_key(&mut self.groups.invitations, |invitation| invitation.until);
             return Some(());
         }
         let group = self.groups.all.get_mut(&id)?;

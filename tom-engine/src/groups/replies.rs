@@ -7,6 +7,7 @@ use tom_core::identity::PublicKey;
 use super::held::Held;
 use super::{Group, short_id};
 use crate::api::{Hex, MemberRole as Role, RequestError, reply};
+use crate::sorted::sort_by_key;
 use crate::wire::group::{ENTRIES, FILE};
 use crate::wire::notice::Notice;
 use crate::wire::roster::ShortId;
@@ -104,7 +105,7 @@ impl Group {
                 .collect(),
             0,
         );
-        later.sort_unstable_by_key(|held| held.place);
+        sort_by_key(&mut later, |held| held.place);
         let posts = later
             .into_iter()
             .take_while(|held| held.is_durable)

@@ -1,5 +1,6 @@
 //! The application's requests about groups.
 
+use alloc::boxed::Box;
 use alloc::{format, vec::Vec};
 
 use tom_core::error::Refusal;
@@ -121,12 +122,12 @@ impl<K: Keys> Engine<K> {
                 .find(|group| group.state == State::Left)
                 .map(|group| group.id);
             let left = left.and_then(|id| self.groups.all.remove(&id));
-            self.forget_group(left.ok_or_else(|| {
+            self.forget_group(*left.ok_or_else(|| {
                 RequestError::input(format!("this node is in {MAX_GROUPS} groups; leave one"))
             })?);
         }
         let (id, part) = (new.id, new.part);
-        let group = self.groups.all.entry(id).or_insert(new);
+        let group = self.groups.all.entry(id).or_insert(Box::new(new));
         // A false invitation must not end a membership.
         let part = if group.state == State::Member {
             group.part

@@ -1,10 +1,9 @@
 //! Whom to ask for a missing post, so that several offers do not bring several copies. Spec GRP-11.
 
-use alloc::collections::BTreeMap;
-
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
+use crate::sorted::SortedMap;
 use crate::wire::roster::ShortId;
 
 /// Nobody else is asked for so long.
@@ -15,7 +14,7 @@ const MAX_WANTED: usize = 2_048;
 
 /// For each post, whose turn it was last, and since when.
 #[derive(Debug, Default)]
-pub(super) struct Wanted(BTreeMap<ShortId, (PublicKey, Instant)>);
+pub(super) struct Wanted(SortedMap<ShortId, (PublicKey, Instant)>);
 
 impl Wanted {
     pub(super) fn keep_only(&mut self, now: Instant, is_missing: impl Fn(&ShortId) -> bool) {

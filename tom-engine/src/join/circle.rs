@@ -1,9 +1,11 @@
 //! Tracks neighbours and friends, and decides whom to dial.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeSet;
 
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
+
+use crate::sorted::SortedMap;
 
 /// A link that lasted this long counts as a success. Losing it starts a new search.
 const STEADY: Span = Span::from_secs(10);
@@ -30,7 +32,7 @@ pub(super) struct Circle {
     /// Those that this node has written to or was invited by.
     friends: BTreeSet<PublicKey>,
     correspondents: usize,
-    linked_since: BTreeMap<PublicKey, Instant>,
+    linked_since: SortedMap<PublicKey, Instant>,
 }
 
 impl Circle {
@@ -39,7 +41,7 @@ impl Circle {
             own,
             friends,
             correspondents: 0,
-            linked_since: BTreeMap::new(),
+            linked_since: SortedMap::new(),
         }
     }
 

@@ -26,6 +26,7 @@ use tom_core::time::Instant;
 
 use crate::address::may_be_dialled;
 use crate::links::Purpose;
+use crate::sorted::SortedSet;
 use crate::{Engine, Output, Peer};
 pub use contacts::Contacts;
 pub(crate) use seek::{Motive, Seeker};
@@ -124,7 +125,7 @@ impl<K: Keys> Engine<K> {
     fn peers_to_remember(&mut self) -> Vec<Peer> {
         let small_ring = !ring_is_large(&self.node.network_status());
         let known = self.node.known_peers();
-        let linked: BTreeSet<PublicKey> = self.links().map(|(_, link)| link.peer).collect();
+        let linked: SortedSet<PublicKey> = self.links().map(|(_, link)| link.peer).collect();
         // A friend that does not serve is probably behind a NAT. A large ring reaches it, and dials would be wasted.
         let others = known.iter().filter(|peer| {
             !linked.contains(&peer.key)

@@ -2,12 +2,13 @@
 //!
 //! They may be dialling its old address, so this node dials them where they were last seen.
 
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
+
+use crate::sorted::SortedMap;
 
 /// The capacity. Further neighbours have to find this node themselves.
 const CAPACITY: usize = 64;
@@ -30,7 +31,7 @@ struct LostNeighbour {
 /// The neighbours to dial again.
 #[derive(Debug, Default)]
 pub(crate) struct CutOff {
-    lost: BTreeMap<PublicKey, LostNeighbour>,
+    lost: SortedMap<PublicKey, LostNeighbour>,
     /// When the network last changed.
     changed: Option<Instant>,
     /// There is no network.

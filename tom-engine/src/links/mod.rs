@@ -12,7 +12,6 @@ mod rest;
 mod tcp;
 mod transport;
 
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::net::{IpAddr, SocketAddr};
 
@@ -22,6 +21,7 @@ use tom_core::report::PeerInfo;
 use tom_core::time::{Instant, Span};
 
 use crate::address::candidate_list;
+use crate::sorted::SortedMap;
 use crate::{Engine, Output, Transmit};
 use cut_off::CutOff;
 pub(crate) use dial::{Dialer, Purpose};
@@ -86,10 +86,10 @@ impl Link {
 /// The core's own table of links bounds all three kinds.
 #[derive(Debug, Default)]
 pub(crate) struct Links {
-    live: BTreeMap<LinkId, Link>,
-    early: BTreeMap<LinkId, EarlyLink>,
+    live: SortedMap<LinkId, Link>,
+    early: SortedMap<LinkId, EarlyLink>,
     /// The radio's channel, and at most one link for each guest.
-    radio: BTreeMap<LinkId, PublicKey>,
+    radio: SortedMap<LinkId, PublicKey>,
     cut_off: CutOff,
     /// This machine's addresses.
     interfaces: Vec<IpAddr>,

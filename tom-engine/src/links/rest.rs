@@ -1,6 +1,5 @@
 //! Keeps idle links of the open network cheap: most get a long keep-alive interval, and spare ones are closed.
 
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use tom_core::api::LinkId;
@@ -10,6 +9,7 @@ use tom_core::wire::{Frame, Frames};
 
 use super::{Links, TransportKind};
 use crate::address::AddressKind;
+use crate::sorted::SortedMap;
 use crate::{Engine, Output};
 
 /// How many contacts are remembered. The one that has been silent longest is forgotten first.
@@ -27,12 +27,12 @@ pub(crate) struct Rest {
     /// The keep-alive interval of a link at rest. `None`: all links have the same.
     interval: Option<Span>,
     /// When each contact last wrote or was written to.
-    contacts: BTreeMap<PublicKey, Instant>,
+    contacts: SortedMap<PublicKey, Instant>,
     /// Whether there was a second message with any contact.
     converses: bool,
     /// The peers that were dialled only to find the network, and when their links may end. An entry outlives its
     /// link by a minute at most.
-    spare: BTreeMap<PublicKey, Instant>,
+    spare: SortedMap<PublicKey, Instant>,
 }
 
 impl Rest {

@@ -13,6 +13,7 @@ use tom_core::wire::{Class, MessageId};
 
 use super::Port;
 use crate::Engine;
+use crate::sorted::SortedMap;
 use crate::streams::StreamId;
 
 const LIFETIME: Span = Span::from_secs(60);
@@ -78,7 +79,7 @@ pub(crate) struct Live {
     max_loose: usize,
     most: Usage,
     total: Usage,
-    by_peer: BTreeMap<PublicKey, Usage>,
+    by_peer: SortedMap<PublicKey, Usage>,
 }
 
 impl Live {

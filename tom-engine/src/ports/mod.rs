@@ -4,7 +4,7 @@ mod admission;
 mod live;
 mod work;
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::{format, vec::Vec};
 
@@ -12,6 +12,7 @@ use tom_core::identity::{Handle, Keys, PublicKey};
 use tom_core::wire::port as wire_port;
 
 use crate::api::{RequestError, reply, request};
+use crate::sorted::SortedMap;
 use crate::wire::{Reader, hash, name, prefix, put_counted};
 use crate::{Engine, Output, StoreKey};
 pub(crate) use admission::Gate;
@@ -135,7 +136,7 @@ impl Access {
 
 #[derive(Debug, Default)]
 pub(crate) struct Ports {
-    open: BTreeMap<Port, (String, Access)>,
+    open: SortedMap<Port, (String, Access)>,
     blocked: BTreeSet<PublicKey>,
     /// With a set, only they and this node's friends are contacts, and only contacts are admitted.
     only_contacts: Option<BTreeSet<PublicKey>>,

@@ -1,6 +1,5 @@
 //! Giving, checking and revoking grants. Spec: services, "Grants", "Revoking".
 
-use alloc::collections::BTreeMap;
 use alloc::{format, vec::Vec};
 
 use tom_core::identity::{Keys, PublicKey};
@@ -11,6 +10,7 @@ use crate::Engine;
 use crate::api::{Hex, RequestError, reply, request};
 use crate::directory::Topic;
 use crate::ports::{Port, kind, record_key};
+use crate::sorted::{SortedMap, SortedSet};
 use crate::streams::Reason;
 use crate::wire::grant::{Grant, Link, PROVIDE, Terms};
 use crate::wire::{Hash, Reader, put_counted};
@@ -33,9 +33,9 @@ struct Revoked {
 
 #[derive(Debug, Default)]
 pub(crate) struct Grants {
-    revoked: BTreeMap<Hash, Revoked>,
+    revoked: SortedMap<Hash, Revoked>,
     /// By the id of the last link, each with the name of its service.
-    issued: BTreeMap<Hash, (Grant, alloc::string::String)>,
+    issued: SortedMap<Hash, (Grant, alloc::string::String)>,
 }
 
 impl Grants {
@@ -69,8 +69,9 @@ impl Grants {
         let below = self
             .revoked
             .values()
-            .filter(|revoked| revoked.first == first.id);
-        if !self.revoked.contains_key(&link.id) && below.count() >= MAX_REVOKED_BELOW {
+            .filter(|revoked| revoked.first == first.id)
+            .count();
+        if !self.revoked.contains_key(&link.id) && below >= MAX_REVOKED_BELOW {
             link = first;
         }
         let has_room = self.revoked.len() < MAX_REVOKED || self.revoked.contains_key(&link.id);
@@ -250,11 +251,9 @@ impl<K: Keys> Engine<K> {
             .iter()
             .map(|address| address.0)
             .chain([grant.issuer()]);
-        for provider in providers
-            .filter(|provider| *provider != own)
-            .collect::<alloc::collections::BTreeSet<_>>()
-        {
-            self.send_notice(provider, Port::REVOCATIONS, grant.as_bytes())?;
+        let others: SortedSet<_> = providers.filter(|provider| *provider != own).collect();
+        for provider in others.iter() {
+            self.send_notice(*provider, Port::REVOCATIONS, grant.as_bytes())?;
         }
         self.services.grants.issued.remove(&grant.last().id);
         self.unstore(record_key(kind::ISSUED, &grant.last().id));
@@ -313,9 +312,9 @@ mod tests {
                 },
             )
         };
-        grants
-            .revoked
-            .extend((grants.revoked.len()..MAX_REVOKED).map(filler));
+        for (id, revoked) in (grants.revoked.len()..MAX_REVOKED).map(filler) {
+            grants.revoked.insert(id, revoked);
+        }
         grants.revoke(&other);
         assert_eq!(
             [&other, &later].map(|grant| grants.lapse(grant, now)),

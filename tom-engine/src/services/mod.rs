@@ -4,7 +4,7 @@ mod attempts;
 mod grants;
 mod requests;
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::string::{String, ToString};
 use alloc::{format, vec::Vec};
 
@@ -16,6 +16,7 @@ use crate::Engine;
 use crate::api::{Address, Hex, Reply, RequestError, RequestId, reply, request};
 use crate::directory::Topic;
 use crate::ports::{Access, checked_name};
+use crate::sorted::SortedMap;
 use crate::streams::{MAX_CHUNK, Reason, StreamId};
 use crate::wire::grant::{Grant, PROVIDE};
 use crate::wire::name::{self, ServiceId};
@@ -71,8 +72,8 @@ struct Guest {
 #[derive(Debug)]
 pub(crate) struct Services {
     own: PublicKey,
-    all: BTreeMap<ServiceId, Service>,
-    guests: BTreeMap<StreamId, Guest>,
+    all: SortedMap<ServiceId, Service>,
+    guests: SortedMap<StreamId, Guest>,
     attempts: Vec<Attempt>,
     pub(crate) grants: Grants,
 }
@@ -81,8 +82,8 @@ impl Services {
     pub(crate) fn new(own: PublicKey) -> Self {
         Self {
             own,
-            all: BTreeMap::new(),
-            guests: BTreeMap::new(),
+            all: SortedMap::new(),
+            guests: SortedMap::new(),
             attempts: Vec::new(),
             grants: Grants::default(),
         }

@@ -1,7 +1,9 @@
 //! The two directions of a stream. Spec: streams, "Bytes".
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
+
+use crate::sorted::SortedMap;
 
 /// What each end may send before any CREDIT.
 pub(super) const INITIAL_CREDIT: u64 = 16_384;
@@ -25,7 +27,7 @@ pub(crate) struct Incoming {
     /// All before this offset has arrived.
     ready: u64,
     /// The start and the end of what has arrived beyond gaps.
-    ahead: BTreeMap<u64, u64>,
+    ahead: SortedMap<u64, u64>,
     pub(super) limit: u64,
     end: Option<u64>,
     /// The application has been told of the end.
@@ -38,7 +40,7 @@ impl Default for Incoming {
             buffer: VecDeque::new(),
             read: 0,
             ready: 0,
-            ahead: BTreeMap::new(),
+            ahead: SortedMap::new(),
             limit: INITIAL_CREDIT,
             end: None,
             is_done: false,

@@ -6,7 +6,8 @@ mod requests;
 mod send;
 mod tokens;
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::boxed::Box;
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::entropy::Drbg;
@@ -17,6 +18,8 @@ use halves::{Incoming, Outgoing};
 pub(crate) use requests::MAX_CHUNK;
 pub(crate) use send::Open;
 use tokens::Tokens;
+
+use crate::sorted::SortedMap;
 
 const MAX_STREAMS: usize = 256;
 /// Of those, the most that callers and strangers may have opened: all of them, and each.
@@ -171,32 +174,33 @@ impl Stream {
 
 #[derive(Debug)]
 pub(crate) struct Streams {
-    all: BTreeMap<StreamId, Stream>,
-    by_number: BTreeMap<(PublicKey, u64), StreamId>,
+    /// Boxed, since a stream is taken out and put back whenever it sends.
+    all: SortedMap<StreamId, Box<Stream>>,
+    by_number: SortedMap<(PublicKey, u64), StreamId>,
     last_id: StreamId,
     /// The stream that has sent last.
     turn: StreamId,
     pub(crate) tokens: Tokens,
     /// The streams that the application has, with its requests.
-    handed: BTreeMap<StreamId, requests::Waiting>,
+    handed: SortedMap<StreamId, requests::Waiting>,
     sweep_at: Option<Instant>,
 }
 
 impl Streams {
     pub(crate) const fn new(rng: Drbg, now: Instant) -> Self {
         Self {
-            all: BTreeMap::new(),
-            by_number: BTreeMap::new(),
+            all: SortedMap::new(),
+            by_number: SortedMap::new(),
             last_id: 0,
             turn: 0,
             tokens: Tokens::new(rng, now),
-            handed: BTreeMap::new(),
+            handed: SortedMap::new(),
             sweep_at: None,
         }
     }
 
     pub(crate) fn get(&mut self, id: StreamId) -> Option<&mut Stream> {
-        self.all.get_mut(&id)
+        self.all.get_mut(&id).map(Box::as_mut)
     }
 
     pub(crate) const fn deadline(&self) -> Option<Instant> {
@@ -220,7 +224,7 @@ impl Streams {
         self.last_id += 1;
         self.by_number
             .insert((stream.peer, stream.number), self.last_id);
-        self.all.insert(self.last_id, stream);
+        self.all.insert(self.last_id, Box::new(stream));
         self.last_id
     }
 

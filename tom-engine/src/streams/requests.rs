@@ -117,7 +117,7 @@ impl Streams {
         } else if stream.outgoing.has_ended && !bytes.is_empty() {
             Err(RequestError::input("the stream's end has been written"))
         } else {
-            broken(stream).transpose().map(|_| stream)
+            broken(stream).transpose().map(|_| stream.as_mut())
         }
     }
 
@@ -182,7 +182,7 @@ impl<K: Keys> Engine<K> {
     }
 
     pub(crate) fn answer_stream_requests(&mut self) {
-        for (id, waiting) in &mut self.streams.handed {
+        for (id, waiting) in self.streams.handed.iter_mut() {
             let Some(stream) = self.streams.all.get_mut(id) else {
                 continue;
             };

@@ -1,13 +1,12 @@
 //! What keeps an OPEN from running twice. Spec: streams, "Tokens".
 
-use alloc::collections::BTreeMap;
-
 use tom_core::entropy::Drbg;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::port::PortHeader;
 
 use crate::Engine;
+use crate::sorted::SortedMap;
 use crate::wire::stream::Frame;
 
 const CAPACITY: usize = 1_024;
@@ -46,8 +45,8 @@ pub(super) enum Opening {
 
 #[derive(Debug)]
 pub(crate) struct Tokens {
-    given: BTreeMap<PublicKey, Given>,
-    held: BTreeMap<PublicKey, Held>,
+    given: SortedMap<PublicKey, Given>,
+    held: SortedMap<PublicKey, Held>,
     forgot: Instant,
     rng: Drbg,
 }
@@ -55,8 +54,8 @@ pub(crate) struct Tokens {
 impl Tokens {
     pub(super) const fn new(rng: Drbg, now: Instant) -> Self {
         Self {
-            given: BTreeMap::new(),
-            held: BTreeMap::new(),
+            given: SortedMap::new(),
+            held: SortedMap::new(),
             forgot: now,
             rng,
         }

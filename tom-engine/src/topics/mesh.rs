@@ -1,6 +1,6 @@
 //! A subscriber finds its peers, and notices when they are gone. Spec: topics, "The mesh".
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::identity::{Keys, PublicKey};
@@ -8,6 +8,7 @@ use tom_core::time::{Instant, Span};
 
 use super::{Peer, Subscription, Topics};
 use crate::Engine;
+use crate::sorted::{SortedMap, sort_by_cached_key};
 use crate::wire::topic::{self, Frame, MAX_REFERRALS};
 
 const WANTED: usize = 4;
@@ -25,7 +26,7 @@ pub(super) struct Search {
     /// The last is asked first, so that referrals lead away from the directory's few.
     candidates: Vec<PublicKey>,
     /// Each with the end of the wait for its answer.
-    asked: BTreeMap<PublicKey, Instant>,
+    asked: SortedMap<PublicKey, Instant>,
     /// How many more are to welcome it.
     missing: usize,
     lookup: Option<u64>,
@@ -38,7 +39,7 @@ impl Search {
     pub(super) const fn new(now: Instant) -> Self {
         Self {
             candidates: Vec::new(),
-            asked: BTreeMap::new(),
+            asked: SortedMap::new(),
             missing: WANTED,
             lookup: None,
             looked: None,
@@ -65,7 +66,7 @@ impl Topics {
             .all
             .values_mut()
             .find(|topic| topic.search.lookup == Some(lookup))?;
-        found.sort_by_cached_key(|_| self.rng.next_u64());
+        sort_by_cached_key(&mut found, |_| self.rng.next_u64());
         topic.search.asked.retain(|_, until| *until > now);
         topic.search.add(found.into_iter());
         (topic.search.lookup, topic.wake_at) = (None, now);
@@ -86,7 +87,7 @@ impl<K: Keys> Engine<K> {
             .copied()
             .filter(|peer| *peer != to)
             .collect();
-        others.sort_by_cached_key(|_| self.topics.rng.next_u64());
+        sort_by_cached_key(&mut others, |_| self.topics.rng.next_u64());
         others.truncate(MAX_REFERRALS);
         self.tell_subscriber(
             &topic.id,

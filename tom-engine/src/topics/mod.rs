@@ -3,7 +3,8 @@
 mod mesh;
 mod tree;
 
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::boxed::Box;
+use alloc::collections::VecDeque;
 use alloc::{format, vec::Vec};
 
 use tom_core::entropy::Drbg;
@@ -16,6 +17,7 @@ use crate::api::{Hex, Reply, Request, RequestError, RequestId, reply, request};
 use crate::directory::Topic as Name;
 use crate::ports::{Port, live_payload};
 use crate::services::parse_topic;
+use crate::sorted::{SortedMap, SortedSet};
 use crate::wire::Hash;
 use crate::wire::roster::{PHONE, ShortId};
 use crate::wire::topic::{self, Frame};
@@ -42,7 +44,7 @@ struct Subscription {
     /// How many applications have subscribed.
     users: u32,
     takes_peers: bool,
-    peers: BTreeMap<PublicKey, Peer>,
+    peers: SortedMap<PublicKey, Peer>,
     search: mesh::Search,
     tree: tree::Tree,
     readers: Vec<(RequestId, u64)>,
@@ -77,9 +79,10 @@ impl Subscription {
 
 #[derive(Debug)]
 pub(crate) struct Topics {
-    all: BTreeMap<ShortId, Subscription>,
+    /// Boxed, since a subscription is taken out and put back for each frame.
+    all: SortedMap<ShortId, Box<Subscription>>,
     /// Those whose queues wait for room.
-    waiting: BTreeSet<ShortId>,
+    waiting: SortedSet<ShortId>,
     /// The bytes that all publications may take.
     budget: usize,
     rng: Drbg,
@@ -88,8 +91,8 @@ pub(crate) struct Topics {
 impl Topics {
     pub(crate) const fn new(rng: Drbg, budget: usize) -> Self {
         Self {
-            all: BTreeMap::new(),
-            waiting: BTreeSet::new(),
+            all: SortedMap::new(),
+            waiting: SortedSet::new(),
             budget,
             rng,
         }
@@ -103,7 +106,7 @@ impl Topics {
         bytes
             .get(1..)
             .and_then(<[u8]>::first_chunk)
-            .is_some_and(|id| self.all.contains_key::<ShortId>(id))
+            .is_some_and(|id| self.all.contains_key(id))
     }
 
     pub(crate) fn cancel(&mut self, request: RequestId) {
@@ -158,7 +161,7 @@ impl<K: Keys> Engine<K> {
                     self.topics
                         .all
                         .values()
-                        .map(Subscription::describe)
+                        .map(|topic| topic.describe())
                         .collect(),
                 )));
             }
@@ -220,7 +223,7 @@ impl<K: Keys> Engine<K> {
             name,
             users: 1,
             takes_peers: self.class() > PHONE,
-            peers: BTreeMap::new(),
+            peers: SortedMap::new(),
             search,
             tree,
             readers: Vec::new(),
@@ -229,7 +232,8 @@ impl<K: Keys> Engine<K> {
         if topic.takes_peers {
             self.offer_in_directory(topic.listed_as(), &[], None)?;
         }
-        Ok(self.topics.all.entry(id).or_insert(topic).describe())
+        let topic = self.topics.all.entry(id).or_insert(Box::new(topic));
+        Ok(topic.describe())
     }
 
     fn unsubscribe(&mut self, topic: &mut Subscription) {

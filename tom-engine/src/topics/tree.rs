@@ -10,6 +10,7 @@ use tom_core::time::{Instant, Span};
 use super::Subscription;
 use crate::Engine;
 use crate::api::{Hex, RequestError, reply, request};
+use crate::sorted::{SortedMap, SortedSet};
 use crate::wire::grant::Grant;
 use crate::wire::group::{MAX_BODY, MAX_ITEMS};
 use crate::wire::prefix;
@@ -42,7 +43,8 @@ struct Kept {
 #[derive(Debug, Default)]
 pub(super) struct Tree {
     kept: BTreeMap<ShortId, Kept>,
-    by_place: BTreeMap<u64, ShortId>,
+    /// No tree, however long it gets: places only rise, and a purge removes all its entries in one pass.
+    by_place: SortedMap<u64, ShortId>,
     /// Who has named it and was not asked yet, and when to ask the next.
     awaited: BTreeMap<ShortId, (VecDeque<PublicKey>, Instant)>,
     name_at: Option<Instant>,
@@ -94,14 +96,17 @@ impl Tree {
     }
 
     fn purge(&mut self, now: Instant) {
+        let mut expired = Vec::new();
         for (_, kept) in self.kept.extract_if(.., |_, kept| kept.until <= now) {
             let cost = kept.bytes.len() + OVERHEAD;
             self.used -= cost;
-            self.by_place.remove(&kept.place);
+            expired.push(kept.place);
             for (used_by, party) in self.used_by.iter_mut().zip([kept.publisher, kept.source]) {
                 used_by.entry(party).and_modify(|used| *used -= cost);
             }
         }
+        let expired = SortedSet::from_iter(expired);
+        self.by_place.retain(|place, _| !expired.contains(place));
         self.used_by
             .iter_mut()
             .for_each(|used_by| used_by.retain(|_, used| *used > 0));
@@ -298,7 +303,7 @@ impl<K: Keys> Engine<K> {
         let name_at = has_news.then(|| *topic.tree.name_at.get_or_insert(now.plus(NAME_AFTER)));
         let names = name_at.is_some_and(|at| topic.is_due(now, at));
         topic.tree.name_at.take_if(|_| names || !has_news);
-        for (key, peer) in &mut topic.peers {
+        for (key, peer) in topic.peers.iter_mut() {
             peer.queue.retain(|id| topic.tree.kept.contains_key(id));
             while self.live.has_loose_room(key)
                 && self.live.has_bulk_room(now)
@@ -323,7 +328,7 @@ impl<K: Keys> Engine<K> {
 
     /// Spec TOP-8.
     fn graft(&mut self, topic: &mut Subscription) {
-        let (now, mut wanted) = (self.now, BTreeMap::<_, Vec<_>>::new());
+        let (now, mut wanted) = (self.now, SortedMap::<_, Vec<_>>::new());
         topic.tree.awaited.retain(|id, (peers, at)| {
             if *at <= now
                 && let Some(peer) = peers.pop_front()

@@ -1,6 +1,6 @@
 //! Which other tabs get a data channel. Spec: web, "Data channels".
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::{format, vec::Vec};
 
@@ -13,6 +13,7 @@ use super::{Order, Tab};
 use crate::TransportKind;
 use crate::address::{AddressKind, may_be_dialled};
 use crate::ports::{Port, live_payload};
+use crate::sorted::SortedMap;
 use crate::wire::web::signal::{Candidate, Description, Nonce, Signal};
 
 /// A tab with fewer asks strangers.
@@ -45,7 +46,7 @@ struct Asked {
 
 #[derive(Debug, Default)]
 pub(super) struct Channels {
-    asked: BTreeMap<PublicKey, Asked>,
+    asked: SortedMap<PublicKey, Asked>,
     /// Those of the last period.
     begun: VecDeque<(Instant, PublicKey)>,
 }

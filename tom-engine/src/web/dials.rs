@@ -1,6 +1,6 @@
 //! Dials over WebTransport and WebSocket, at the pace that a browser tolerates. Spec WEB-5.
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::string::{String, ToString};
 use alloc::{format, vec::Vec};
 use core::net::SocketAddr;
@@ -10,6 +10,7 @@ use tom_core::time::{Instant, Span};
 
 use super::{INTERVAL, NO_HOST, Order, Tab, UNKNOWN};
 use crate::address::AddressKind;
+use crate::sorted::SortedMap;
 use crate::wire::web::certificate;
 use crate::{LinkEvent, TransportKind};
 
@@ -37,7 +38,7 @@ struct Dial {
 
 #[derive(Debug, Default)]
 pub(super) struct Dials {
-    all: BTreeMap<PublicKey, Dial>,
+    all: SortedMap<PublicKey, Dial>,
     failures: VecDeque<Instant>,
 }
 

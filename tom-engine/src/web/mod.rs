@@ -10,7 +10,7 @@ mod stun;
 #[cfg(test)]
 mod tests;
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::net::{Ipv4Addr, SocketAddr};
@@ -23,6 +23,7 @@ use tom_core::link::{Gate, GateConfig};
 use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 
+use crate::sorted::SortedMap;
 use crate::{Config, Engine, Output, TransportConfig};
 use carriers::Carrier;
 pub use stun::StunServer;
@@ -85,7 +86,7 @@ pub struct Tab<K: Keys> {
     keys: K,
     gate: Gate,
     rng: Drbg,
-    carriers: BTreeMap<LinkId, Carrier<K>>,
+    carriers: SortedMap<LinkId, Carrier<K>>,
     last_carrier: u32,
     dials: dials::Dials,
     channels: channels::Channels,
@@ -114,7 +115,7 @@ impl<K: Keys + Clone> Tab<K> {
             engine,
             keys,
             rng: Drbg::new(seed, "tab"),
-            carriers: BTreeMap::new(),
+            carriers: SortedMap::new(),
             last_carrier: 0,
             dials: dials::Dials::default(),
             channels: channels::Channels::default(),

@@ -1,6 +1,6 @@
 //! A page shows who is there, so a tab looks up the neighbours of its neighbours. Spec WEB-11.
 
-use alloc::collections::{BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 
 use tom_core::api::Command;
 use tom_core::identity::Keys;
@@ -8,6 +8,7 @@ use tom_core::wire::open::{RingFrame, RingFrameType};
 use tom_core::wire::{Frames, Handle};
 
 use super::Tab;
+use crate::sorted::SortedSet;
 
 /// A tab that has so many peer records looks for no more.
 const ENOUGH: usize = 32;
@@ -45,7 +46,7 @@ impl<K: Keys + Clone> Tab<K> {
         }
         let peers = self.engine.node.known_peers();
         let keys = peers.iter().map(|peer| peer.key);
-        let known: BTreeSet<_> = keys
+        let known: SortedSet<_> = keys
             .chain([self.engine.address()])
             .filter_map(|key| key.handle().0.first_chunk::<4>().copied())
             .collect();

@@ -1,12 +1,13 @@
 //! The signed entries that say who is in a group. Spec: groups, "Charter", "Roster".
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeMap;
 use alloc::{vec, vec::Vec};
 
 use tom_core::identity::{PublicKey, Signature};
 
 pub use super::entry::{Change, Charter};
 use super::{Hash, Reader, hash, prefix};
+use crate::sorted::{SortedMap, SortedSet, sort_by_cached_key};
 
 pub(super) const LABEL: &[u8] = b"ToM1-entry";
 pub const ENTRY_LEN: usize = 134;
@@ -64,8 +65,8 @@ pub struct Roster {
     pub hash: Hash,
     pub entries: Vec<Entry>,
     pub logs: Vec<Log>,
-    places: BTreeMap<ShortId, usize>,
-    heads: BTreeSet<ShortId>,
+    places: SortedMap<ShortId, usize>,
+    heads: SortedSet<ShortId>,
 }
 
 impl Roster {
@@ -78,8 +79,8 @@ impl Roster {
             hash,
             entries: Vec::new(),
             logs,
-            places: BTreeMap::new(),
-            heads: BTreeSet::new(),
+            places: SortedMap::new(),
+            heads: SortedSet::new(),
         }
     }
 
@@ -294,7 +295,7 @@ impl Roster {
     #[must_use]
     pub fn ranking(&self, members: &[Member]) -> Vec<usize> {
         let mut numbers: Vec<_> = (0..members.len()).collect();
-        numbers.sort_by_cached_key(|at| {
+        sort_by_cached_key(&mut numbers, |at| {
             (
                 SERVER - members[*at].class,
                 hash(&[b"ToM1-rank", &self.hash, members[*at].key.as_bytes()]),

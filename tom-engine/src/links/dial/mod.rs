@@ -6,7 +6,6 @@
 
 mod outcome;
 
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::{format, vec::Vec};
 use core::net::SocketAddr;
 
@@ -18,6 +17,7 @@ use super::Link;
 use crate::api::{RequestError, RequestId};
 use crate::join::Motive;
 use crate::noise::DialError;
+use crate::sorted::{SortedMap, SortedSet};
 use crate::{Config, Engine, Output, Peer, TransportConfig};
 
 /// How often the host names of kept peers are resolved again.
@@ -73,12 +73,12 @@ pub(crate) struct Dialer {
     transport: Option<TransportConfig>,
     resolver: bool,
     attempts: Vec<Attempt>,
-    kept: BTreeMap<PublicKey, Kept>,
-    fallbacks: BTreeMap<PublicKey, Fallback>,
+    kept: SortedMap<PublicKey, Kept>,
+    fallbacks: SortedMap<PublicKey, Fallback>,
     /// Peers that have answered the transport, and have not failed to since.
-    speak_transport: BTreeSet<PublicKey>,
+    speak_transport: SortedSet<PublicKey>,
     /// Peers that were reported as unreachable, and have had no link since.
-    reported: BTreeSet<PublicKey>,
+    reported: SortedSet<PublicKey>,
 }
 
 impl Dialer {
@@ -87,10 +87,10 @@ impl Dialer {
             transport: config.transport,
             resolver: config.resolver,
             attempts: Vec::new(),
-            kept: BTreeMap::new(),
-            fallbacks: BTreeMap::new(),
-            speak_transport: BTreeSet::new(),
-            reported: BTreeSet::new(),
+            kept: SortedMap::new(),
+            fallbacks: SortedMap::new(),
+            speak_transport: SortedSet::new(),
+            reported: SortedSet::new(),
         }
     }
 

@@ -1,6 +1,5 @@
 //! The end of a dial, and who is told.
 
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::{format, vec::Vec};
 
@@ -10,10 +9,11 @@ use tom_core::identity::{Keys, PublicKey};
 use super::{Attempt, CAPACITY, Purpose, RESOLVE_INTERVAL, Style};
 use crate::api::{Event, RequestError};
 use crate::join::Motive;
+use crate::sorted::SortedSet;
 use crate::{Engine, Link, Output, Peer, TransportKind};
 
 /// Returns whether the key is new. A full set forgets one, which costs only a needless dial or report.
-fn insert_bounded(set: &mut BTreeSet<PublicKey>, key: PublicKey) -> bool {
+fn insert_bounded(set: &mut SortedSet<PublicKey>, key: PublicKey) -> bool {
     if set.len() >= CAPACITY && !set.contains(&key) {
         set.pop_first();
     }

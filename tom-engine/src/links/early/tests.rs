@@ -120,7 +120,7 @@ fn a_full_early_link_gets_no_more_datagrams() {
     engine.send_early(LinkId(1), &[0; MAX_EARLY_BYTES]);
     engine.drain_core();
     assert_eq!(
-        engine.links.early[&LinkId(1)].held.len(),
+        engine.links.early.get(&LinkId(1)).unwrap().held.len(),
         1,
         "the core's HELLO waits"
     );

@@ -1,6 +1,5 @@
 //! When a dial over TCP is due, and when one over UDP.
 
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
@@ -10,6 +9,7 @@ use tom_core::time::{Instant, Span};
 
 use super::TcpFallback;
 use crate::address::AddressKind;
+use crate::sorted::SortedMap;
 
 /// The head start of UDP.
 const HEAD_START: Span = Span::from_millis(500);
@@ -77,9 +77,9 @@ impl Wanted {
 #[derive(Debug, Default)]
 pub(crate) struct Schedule {
     scope: TcpFallback,
-    wanted: BTreeMap<PublicKey, Wanted>,
+    wanted: SortedMap<PublicKey, Wanted>,
     /// The peer of every live link, and whether the link shows that UDP works.
-    links: BTreeMap<LinkId, (PublicKey, bool)>,
+    links: SortedMap<LinkId, (PublicKey, bool)>,
     /// The peer of each TCP dial that the driver runs.
     dials: Vec<PublicKey>,
     /// Until then, links may be left over from another network.

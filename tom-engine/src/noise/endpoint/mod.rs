@@ -19,7 +19,7 @@ mod settle;
 #[cfg(test)]
 mod tests;
 
-use alloc::collections::{BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::{vec, vec::Vec};
 use core::net::SocketAddr;
 
@@ -36,6 +36,8 @@ use outgoing::Outgoing;
 pub use outgoing::{Batch, Path};
 use peer::Liveness;
 use peers::{PeerIndex, Peers};
+
+use crate::sorted::SortedSet;
 
 /// The maximum number of peers handled per tick.
 const TIMERS_PER_TICK: usize = 64;
@@ -101,7 +103,7 @@ pub struct Endpoint<K> {
     gate: Gate,
     peers: Peers,
     /// The peers' timers, at most one each.
-    alarms: BTreeSet<(Instant, PeerIndex)>,
+    alarms: SortedSet<(Instant, PeerIndex)>,
     outgoing: Outgoing,
     events: VecDeque<Event>,
     /// Links that were told there is no room.
@@ -125,7 +127,7 @@ impl<K: Keys> Endpoint<K> {
             keys,
             drbg: Drbg::new(seed, "endpoint"),
             peers: Peers::new(config.peers),
-            alarms: BTreeSet::new(),
+            alarms: SortedSet::new(),
             outgoing: Outgoing::new(config.segments, config.waiting),
             events: VecDeque::new(),
             blocked: Vec::new(),

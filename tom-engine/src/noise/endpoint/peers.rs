@@ -1,7 +1,6 @@
 //! The table of peers, indexed by session id, key and link.
 
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 
 use slab::Slab;
 use tom_core::api::LinkId;
@@ -9,6 +8,7 @@ use tom_core::identity::XPublic;
 use tom_core::link::LinkSid;
 
 use super::peer::Peer;
+use crate::sorted::SortedMap;
 
 /// An index into the table.
 pub(super) type PeerIndex = usize;
@@ -17,9 +17,9 @@ pub(super) type PeerIndex = usize;
 pub(super) struct Peers {
     // Boxed: a peer takes some kilobytes, and the table moves when it grows.
     peers: Slab<Box<Peer>>,
-    names: BTreeMap<LinkSid, PeerIndex>,
-    keys: BTreeMap<[u8; 32], PeerIndex>,
-    links: BTreeMap<LinkId, PeerIndex>,
+    names: SortedMap<LinkSid, PeerIndex>,
+    keys: SortedMap<[u8; 32], PeerIndex>,
+    links: SortedMap<LinkId, PeerIndex>,
     most: usize,
 }
 
@@ -27,9 +27,9 @@ impl Peers {
     pub(super) fn new(most: usize) -> Self {
         Self {
             peers: Slab::new(),
-            names: BTreeMap::new(),
-            keys: BTreeMap::new(),
-            links: BTreeMap::new(),
+            names: SortedMap::new(),
+            keys: SortedMap::new(),
+            links: SortedMap::new(),
             most: most.max(1),
         }
     }

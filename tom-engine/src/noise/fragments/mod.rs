@@ -7,7 +7,7 @@ mod burst;
 mod carrier;
 mod wire;
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::{vec, vec::Vec};
 
 use tom_core::api::LinkId;
@@ -15,6 +15,7 @@ use tom_core::time::{Instant, Span};
 
 use super::{Config, Sending};
 use crate::links::MAX_FRAME;
+use crate::sorted::SortedMap;
 use burst::Burst;
 use carrier::Carrier;
 use wire::{Control, FEATURE, FRAGMENT_HEAD, Fragment, MAX_FRAGMENTS, edit_hellos, is_control};
@@ -83,16 +84,16 @@ impl Inbound {
 
 #[derive(Debug, Default)]
 pub(crate) struct Fragments {
-    links: BTreeMap<LinkId, LinkState>,
-    outbound: BTreeMap<(LinkId, u16), Outbound>,
-    inbound: BTreeMap<(LinkId, u16), Inbound>,
+    links: SortedMap<LinkId, LinkState>,
+    outbound: SortedMap<(LinkId, u16), Outbound>,
+    inbound: SortedMap<(LinkId, u16), Inbound>,
     received: u64,
     /// Links whose window was full, and is not any more.
     unblocked: Vec<LinkId>,
 }
 
 fn of_link<T>(
-    all: &BTreeMap<(LinkId, u16), T>,
+    all: &SortedMap<(LinkId, u16), T>,
     link: LinkId,
 ) -> impl Iterator<Item = (&(LinkId, u16), &T)> {
     all.range((link, 0)..=(link, u16::MAX))

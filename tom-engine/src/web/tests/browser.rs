@@ -1,5 +1,7 @@
 //! Tabs, the browsers under them, and one node that accepts them, in simulated time.
 
+use std::collections::BTreeMap;
+
 use tom_core::Settings;
 use tom_core::api::{MessageState, Outgoing};
 use tom_core::config::NetworkSettings;

@@ -1,0 +1,16 @@
+//! Maps, sets and sorts that make little machine code.
+//!
+//! The standard library's B-tree and its sorts are compiled anew for each type of entry, at several kilobytes each
+//! time, and the engine has dozens of tables. [`SortedMap`] and [`SortedSet`] iterate in the same order as a tree, but
+//! an insertion or a removal moves all later entries. So a table is a `BTreeMap` or a `BTreeSet` if it can hold many
+//! thousands of entries, unless each change comes with something dearer: a handshake, a signature or a scan.
+
+mod map;
+mod set;
+mod sort;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use map::SortedMap;
+pub(crate) use set::SortedSet;
+pub(crate) use sort::{sort_by, sort_by_cached_key, sort_by_key};
