@@ -8,8 +8,9 @@ import { gzipSync } from "node:zlib";
 import { launch, serve } from "./browsers.js";
 import { folder, native, run, until } from "./helpers.js";
 
-/** The goal is 450 kB. This keeps it from growing unnoticed. */
-const MAX_DOWNLOAD = 700_000;
+/** Every visitor downloads these. In bytes, gzipped. */
+const MAX_MODULE = 600_000;
+const MAX_REST_OF_DEMO = 36_000;
 
 const project = folder();
 await run("npm", ["pack", "--workspaces", "--pack-destination", project]);
@@ -48,11 +49,20 @@ for (const name of ["tom-protocol", "tom-sdk"]) {
   });
 }
 
-test("the whole demo page stays within its size", async (t) => {
-  const names = await readdir("examples/web/dist");
-  const files = await Promise.all(names.map((name) => readFile(join("examples/web/dist", name))));
-  const sizes = files.map((bytes) => gzipSync(bytes, { level: 9 }).length);
+async function gzippedSize(path: string): Promise<number> {
+  return gzipSync(await readFile(path), { level: 9 }).length;
+}
+
+test("the module stays within its size", async (t) => {
+  const size = await gzippedSize(join(project, "node_modules/tom-protocol/dist/tom.wasm"));
+  t.diagnostic(`the module has ${size} bytes gzipped`);
+  assert.ok(size <= MAX_MODULE, `${size} bytes gzipped are more than ${MAX_MODULE}`);
+});
+
+test("the rest of the demo page stays within its size", async (t) => {
+  const names = (await readdir("examples/web/dist")).filter((name) => name !== "tom.wasm");
+  const sizes = await Promise.all(names.map((name) => gzippedSize(join("examples/web/dist", name))));
   const total = sizes.reduce((sum, size) => sum + size);
-  t.diagnostic(`${total} bytes gzipped, ${sizes[names.indexOf("tom.wasm")]} of them the engine`);
-  assert.ok(total <= MAX_DOWNLOAD);
+  t.diagnostic(`the rest of the demo page has ${total} bytes gzipped`);
+  assert.ok(total <= MAX_REST_OF_DEMO, `${total} bytes gzipped are more than ${MAX_REST_OF_DEMO}`);
 });
