@@ -1,12 +1,19 @@
 /** Tabs among each other. */
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { launch, openTab, serve, type Tab, TEST_PAGE } from "./browsers.js";
 import { assertWithin, native, PUBLIC, run, until } from "./helpers.js";
 
 /** The outside address of home a. */
 const HOME_A = "203.0.113.2";
+
+/** Makes one of the lab's hosts deaf to an address, until the test ends. */
+async function dropFrom(t: TestContext, host: string, source: string): Promise<void> {
+  const nft = (rules: string) => run("ip", ["netns", "exec", host, "nft", rules]);
+  await nft(`table ip cut { chain in { type filter hook input priority 0; ip saddr ${source} drop; }; }`);
+  t.after(() => nft("delete table ip cut"));
+}
 
 test("two tabs behind two NATs get a direct link, relay for each other, and outlive the native node", async (t) => {
   const [home, url] = [await native(t, PUBLIC), await serve(t, TEST_PAGE, PUBLIC)];
@@ -17,13 +24,12 @@ test("two tabs behind two NATs get a direct link, relay for each other, and outl
   await a.send(b.address, "first");
   await until(async () => (await a.linkWith(b.address)) === "webrtc" && (await b.linkWith(a.address)) === "webrtc");
 
-  await run("nft", [`table ip cut { chain in { type filter hook input priority 0; ip saddr ${HOME_A} drop; }; }`]);
-  t.after(() => run("nft", ["delete table ip cut"]));
+  // Both ways: a trace that still reached the tab directly would have no relay to report.
+  await dropFrom(t, "s1", HOME_A);
+  await dropFrom(t, "a", PUBLIC);
   await a.send(home.address, "through b");
   const { handle } = await b.page.evaluate(() => tom.status());
-  // Before the first session, a relay's receipt can be lost.
-  const trace = async () => (await home.tom("trace", "--wait", "60", a.address)).path;
-  const path = await until(() => trace().then((path) => path.declared.length > 0 && path));
+  const { path } = await home.tom("trace", "--wait", "60", a.address);
   assert.equal(path.attempts.at(-1).neighbour, handle);
   assert.deepEqual(
     path.declared.map(({ relay }: { relay: string }) => relay),
