@@ -188,7 +188,7 @@ def block() -> None:
 async def member() -> None:
     """Two engines in memory, on a simulated clock."""
     now = 0.0
-    places = [("10.0.0.1", 4000), ("10.0.0.2", 4000)]
+    places: list[engine.Endpoint] = [("10.0.0.1", 4000), ("10.0.0.2", 4000)]
     alice, bob = nodes = [engine.Engine(bytes([n]) * 32, now, member=True, name=f"Node {n}") for n in (1, 2)]
     outputs: list[engine.Output] = []
     for node, place in zip(nodes, places, strict=True):
