@@ -6,11 +6,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use serde::{Deserialize, Serialize};
 
 use crate::check::{Invariant, Judged, Metric, Situation, Violation, judge};
-use crate::engine::{Heap, Queue, Wheel};
+use crate::engine::Queue;
 use crate::net::Why;
 use crate::scenario::model::{Assert, SuiteKind};
 use crate::scenario::{Action, Event, Scenario};
-use crate::suite::{SimSuite, UnderSuite};
+use crate::suite::{Chosen, SimSuite};
 use crate::time::Time;
 use crate::world::{Item, Restores, Setup, Stop, World};
 
@@ -156,7 +156,7 @@ pub fn run(setup: &Setup, queue: QueueKind) -> Outcome {
 /// Plays a setup to its end, with this suite.
 #[must_use]
 pub fn run_under(setup: &Setup, queue: QueueKind, suite: SuiteKind) -> Outcome {
-    dispatch(setup, queue, suite, &[])
+    guarded(setup, queue, suite, &[])
 }
 
 /// Like [`run`], but also restores nodes from backups. The outcome gains the metric `taken_rate`
@@ -169,29 +169,15 @@ pub fn run_with_restores(setup: &Setup, queue: QueueKind, restores: &[Restores])
 
 /// Like [`run`], with a plan's events.
 pub(crate) fn run_with_events(setup: &Setup, queue: QueueKind, events: &[Event]) -> Outcome {
-    dispatch(setup, queue, setup.scenario.scenario.suite, events)
-}
-
-fn dispatch(setup: &Setup, queue: QueueKind, suite: SuiteKind, events: &[Event]) -> Outcome {
-    struct Job<'a>(&'a Setup, QueueKind, &'a [Event]);
-    impl UnderSuite for Job<'_> {
-        type Out = Outcome;
-        fn run<C: SimSuite>(self) -> Outcome {
-            match self.1 {
-                QueueKind::Wheel => guarded::<C, Wheel<Item>>(self.0, self.2),
-                QueueKind::Heap => guarded::<C, Heap<Item>>(self.0, self.2),
-            }
-        }
-    }
-    suite.run(Job(setup, queue, events))
+    guarded(setup, queue, setup.scenario.scenario.suite, events)
 }
 
 /// A panic in a run is an outcome like any other: with its seed it can be played again.
-fn guarded<C: SimSuite, Q: Queue<Item>>(setup: &Setup, events: &[Event]) -> Outcome {
+fn guarded(setup: &Setup, queue: QueueKind, suite: SuiteKind, events: &[Event]) -> Outcome {
     let started = crate::suite::cpu_ns();
-    let played = catch_unwind(AssertUnwindSafe(|| play::<C, Q>(setup, events)));
+    let played = suite.choose(|| catch_unwind(AssertUnwindSafe(|| play(setup, queue, events))));
     let mut outcome = played.unwrap_or_else(|panic| {
-        let mut outcome = Outcome::blank(setup, C::KIND);
+        let mut outcome = Outcome::blank(setup, suite);
         outcome.crashed(panic.as_ref(), None);
         outcome
     });
@@ -272,9 +258,9 @@ pub const fn suite_name(kind: SuiteKind) -> &'static str {
     }
 }
 
-fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup, events: &[Event]) -> Outcome {
-    let mut outcome = Outcome::blank(setup, C::KIND);
-    let mut world: World<C, Q> = match setup.build() {
+fn play(setup: &Setup, queue: QueueKind, events: &[Event]) -> Outcome {
+    let mut outcome = Outcome::blank(setup, Chosen::kind());
+    let mut world = match setup.build_chosen(queue) {
         Ok(world) => world,
         Err(missing) => {
             outcome.verdict = Verdict::Crash;

@@ -7,7 +7,7 @@ use anyhow::Context;
 
 use super::load::suite;
 use super::{code, say, walk};
-use crate::engine::Wheel;
+use crate::engine::EitherQueue;
 use crate::load::{Loaded, table};
 use crate::repro::{Expect, MAGIC, Repro, file_name, moment, print_of};
 use crate::run::{Outcome, QueueKind, Verdict, run as play};
@@ -16,9 +16,9 @@ use crate::scenario::line::seconds;
 use crate::scenario::model::SuiteKind;
 use crate::scenario::units::read_span;
 use crate::shrink::Predicate;
-use crate::suite::{SimSuite, UnderSuite};
+use crate::suite::Chosen;
 use crate::time::Time;
-use crate::travel::{Blame, blame, knee};
+use crate::travel::{blame, knee};
 use crate::world::{Item, Setup};
 
 #[derive(Debug, clap::Args)]
@@ -142,13 +142,14 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         return date(args, &again, seeds);
     }
     if args.interactive || args.at.is_some() || args.node.is_some() || args.steps.is_some() {
-        return suite.run(walk::Walk {
+        let walk = walk::Walk {
             setup: &again.setup,
             at: args.at,
             node: args.node,
             steps: args.steps,
             interactive: args.interactive,
-        });
+        };
+        return suite.choose(|| walk.run());
     }
     let mut outcome = play(&again.setup, QueueKind::Wheel);
     let parting = again
@@ -209,13 +210,6 @@ pub(super) fn told(outcome: &Outcome) -> String {
 
 /// Finds the time of a failure's cause.
 fn date(args: &Args, again: &Again, seeds: u32) -> anyhow::Result<u8> {
-    struct Job<'a>(&'a Setup, &'a Predicate, Time, u32, usize);
-    impl UnderSuite for Job<'_> {
-        type Out = Result<Vec<Blame>, crate::net::latency::NoTable>;
-        fn run<C: SimSuite>(self) -> Self::Out {
-            blame::<C, Wheel<Item>>(self.0, self.1, self.2, self.3, self.4)
-        }
-    }
     let outcome = play(&again.setup, QueueKind::Wheel);
     let Some(predicate) = Predicate::of(&outcome) else {
         anyhow::bail!("the run passes: there is nothing to blame");
@@ -225,7 +219,8 @@ fn date(args: &Args, again: &Again, seeds: u32) -> anyhow::Result<u8> {
     let jobs = crate::parallel::threads(args.jobs);
     let suite = again.setup.scenario.scenario.suite;
     say::line(&told(&outcome));
-    let rows = suite.run(Job(&again.setup, &predicate, at, seeds, jobs))?;
+    let rows = suite
+        .choose(|| blame::<Chosen, EitherQueue<Item>>(&again.setup, &predicate, at, seeds, jobs))?;
     say::line("other draws from    before the failure    fail all the same");
     for row in &rows {
         let from = format!("{} s", seconds(row.from));

@@ -6,9 +6,8 @@ use super::replay::time;
 use super::say;
 
 use crate::scenario::line::seconds;
-use crate::suite::{SimSuite, UnderSuite};
 use crate::time::{Span, Time};
-use crate::travel::{Traveller, describe, show_message, show_node};
+use crate::travel::{ChosenTraveller, describe, show_message, show_node};
 use crate::world::Setup;
 
 /// The limit on upcoming events shown.
@@ -26,11 +25,9 @@ pub(super) struct Walk<'a> {
     pub(super) interactive: bool,
 }
 
-impl UnderSuite for Walk<'_> {
-    type Out = anyhow::Result<u8>;
-
-    fn run<C: SimSuite>(self) -> Self::Out {
-        let mut traveller: Traveller<C> = Traveller::new(self.setup)?;
+impl Walk<'_> {
+    pub(super) fn run(self) -> anyhow::Result<u8> {
+        let mut traveller = ChosenTraveller::new(self.setup)?;
         match self.at {
             Some(at) => drop(traveller.go(at)),
             // If no time is given, show the end.
@@ -59,7 +56,7 @@ impl UnderSuite for Walk<'_> {
 }
 
 /// Where the traveller is.
-fn place<C: SimSuite>(traveller: &Traveller<C>) -> String {
+fn place(traveller: &ChosenTraveller) -> String {
     let here = traveller.here();
     let mut text = format!(
         "at {} s of {} s: {} events, hash {:016x}",
@@ -77,7 +74,7 @@ fn place<C: SimSuite>(traveller: &Traveller<C>) -> String {
     text
 }
 
-fn next<C: SimSuite>(traveller: &Traveller<C>, count: usize) -> String {
+fn next(traveller: &ChosenTraveller, count: usize) -> String {
     let here = traveller.here();
     let mut text = String::new();
     for event in here.upcoming(count) {
@@ -87,7 +84,7 @@ fn next<C: SimSuite>(traveller: &Traveller<C>, count: usize) -> String {
     text
 }
 
-fn step<C: SimSuite>(traveller: &mut Traveller<C>, count: usize) -> String {
+fn step(traveller: &mut ChosenTraveller, count: usize) -> String {
     let mut text = String::new();
     for _ in 0..count {
         let Some(event) = traveller.coming() else {
@@ -101,7 +98,7 @@ fn step<C: SimSuite>(traveller: &mut Traveller<C>, count: usize) -> String {
 }
 
 /// Answers one command. `None` means quit.
-pub(super) fn answer<C: SimSuite>(traveller: &mut Traveller<C>, line: &str) -> Option<String> {
+pub(super) fn answer(traveller: &mut ChosenTraveller, line: &str) -> Option<String> {
     let mut words = line.split_whitespace();
     let command = words.next().unwrap_or("help");
     let argument = words.next();

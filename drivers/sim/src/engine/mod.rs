@@ -12,11 +12,13 @@ pub mod hash;
 pub mod payload;
 pub mod toy;
 
+mod either;
 mod heap;
 mod wheel;
 
 use std::cmp::Ordering;
 
+pub(crate) use either::EitherQueue;
 pub use heap::Heap;
 pub use wheel::Wheel;
 

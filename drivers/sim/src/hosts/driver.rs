@@ -121,7 +121,7 @@ fn len_on_wire(packet: &[u8]) -> u32 {
     packet.len() as u32 + IP_UDP
 }
 
-impl<Q: Queue<Due>> Hosts<'_, Q> {
+impl Hosts<'_> {
     pub(super) const fn instant(&self) -> Instant {
         Instant::from_millis(self.now.as_millis())
     }

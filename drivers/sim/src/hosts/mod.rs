@@ -19,7 +19,7 @@ use crate::check::{Invariant, Violation};
 use crate::draw::Stream;
 use crate::engine::hash::RunHash;
 use crate::engine::payload::{Handle, Payloads};
-use crate::engine::{Heap, Key, Queue, Wheel};
+use crate::engine::{EitherQueue, Key, Queue};
 use crate::net::Why;
 use crate::net::path::Path;
 use crate::run::{Outcome, QueueKind, Verdict, Wrong};
@@ -63,12 +63,12 @@ struct Packet {
     bytes: Handle,
 }
 
-struct Hosts<'a, Q> {
+struct Hosts<'a> {
     setup: &'a Setup,
     options: EngineOptions,
     events: &'a [Event],
     now: Time,
-    queue: Q,
+    queue: EitherQueue<Due>,
     /// Counts the queue's entries, so that those of one moment keep their order.
     sequence: u32,
     path: Path,
@@ -96,9 +96,8 @@ pub(crate) fn run(
 ) -> Outcome {
     let started = crate::suite::cpu_ns();
     let mut outcome = Outcome::blank(setup, SuiteKind::Real);
-    let played = catch_unwind(AssertUnwindSafe(|| match queue {
-        QueueKind::Wheel => Hosts::<Wheel<Due>>::new(setup, options, events).play(&mut outcome),
-        QueueKind::Heap => Hosts::<Heap<Due>>::new(setup, options, events).play(&mut outcome),
+    let played = catch_unwind(AssertUnwindSafe(|| {
+        Hosts::new(setup, options, events, queue).play(&mut outcome);
     }));
     if let Err(panic) = played {
         outcome.crashed(panic.as_ref(), None);
@@ -107,8 +106,13 @@ pub(crate) fn run(
     outcome
 }
 
-impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
-    fn new(setup: &'a Setup, options: EngineOptions, events: &'a [Event]) -> Self {
+impl<'a> Hosts<'a> {
+    fn new(
+        setup: &'a Setup,
+        options: EngineOptions,
+        events: &'a [Event],
+        queue: QueueKind,
+    ) -> Self {
         let (topology, profiles) = (&setup.scenario.topology, setup.scenario.profiles());
         let profile = |node: u32| &profiles[usize::from(setup.schedule.profiles[node as usize])];
         let users: BTreeSet<_> = events
@@ -137,7 +141,7 @@ impl<'a, Q: Queue<Due>> Hosts<'a, Q> {
             options,
             events,
             now: Time::ZERO,
-            queue: Q::default(),
+            queue: EitherQueue::new(queue),
             sequence: 0,
             path: path.expect("a loaded scenario has its latency table"),
             payloads: Payloads::default(),

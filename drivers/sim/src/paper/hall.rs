@@ -1,12 +1,10 @@
 //! Measures the reach, hops and redundancy of broadcasts, also just after a mass crash.
 
 use crate::draw::Stream;
-use crate::engine::Wheel;
 use crate::load::Loaded;
 use crate::scenario::ScenarioError;
-use crate::suite::Fast;
 use crate::time::Span;
-use crate::world::{Item, Said, World};
+use crate::world::{ChosenWorld, Said};
 
 /// From one broadcast to the next: all have heard it by then.
 const PAUSE: Span = Span::from_secs(2);
@@ -27,7 +25,7 @@ pub(super) struct Round {
 /// A network with occasional broadcasts.
 #[derive(Clone)]
 pub(super) struct Hall {
-    world: World<Fast, Wheel<Item>>,
+    world: ChosenWorld,
     draws: Stream,
 }
 

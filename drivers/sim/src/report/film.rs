@@ -4,13 +4,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use crate::check::Told;
-use crate::engine::{Heap, Queue, Wheel};
 use crate::run::{Outcome, QueueKind, conclude, run};
 use crate::scenario::{Scenario, Schedule};
-use crate::suite::{SimSuite, UnderSuite};
 use crate::time::Time;
 use crate::trace::Trace;
-use crate::world::{Item, Setup, World};
+use crate::world::{ChosenWorld, Setup};
 
 /// A recorded run.
 #[derive(Clone, Debug)]
@@ -46,29 +44,19 @@ pub struct FilmNode {
 /// if the world could not be built.
 #[must_use]
 pub fn watch(setup: &Setup, queue: QueueKind, most: usize) -> (Outcome, Option<Film>) {
-    struct Job(Setup, QueueKind);
-    impl UnderSuite for Job {
-        type Out = (Outcome, Option<Film>);
-        fn run<C: SimSuite>(self) -> Self::Out {
-            match self.1 {
-                QueueKind::Wheel => play::<C, Wheel<Item>>(&self.0, self.1),
-                QueueKind::Heap => play::<C, Heap<Item>>(&self.0, self.1),
-            }
-        }
-    }
     let mut setup = setup.clone();
     setup.trace = Some(most);
     let suite = setup.scenario.scenario.suite;
-    suite.run(Job(setup, queue))
+    suite.choose(|| play(&setup, queue))
 }
 
-fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup, queue: QueueKind) -> (Outcome, Option<Film>) {
+fn play(setup: &Setup, queue: QueueKind) -> (Outcome, Option<Film>) {
     let started = crate::suite::cpu_ns();
-    let built = catch_unwind(AssertUnwindSafe(|| setup.build::<C, Q>()));
+    let built = catch_unwind(AssertUnwindSafe(|| setup.build_chosen(queue)));
     let Ok(Ok(mut world)) = built else {
         return (run(setup, queue), None);
     };
-    let mut outcome = Outcome::blank(setup, C::KIND);
+    let mut outcome = Outcome::blank(setup, setup.scenario.scenario.suite);
     let until = Time(setup.scenario.scenario.duration.0);
     let played = catch_unwind(AssertUnwindSafe(|| {
         let stop = world.run(until);
@@ -84,7 +72,7 @@ fn play<C: SimSuite, Q: Queue<Item>>(setup: &Setup, queue: QueueKind) -> (Outcom
     (outcome, Some(film))
 }
 
-fn film<C: SimSuite, Q: Queue<Item>>(setup: &Setup, outcome: &Outcome, world: World<C, Q>) -> Film {
+fn film(setup: &Setup, outcome: &Outcome, world: ChosenWorld) -> Film {
     let profiles = setup.scenario.profiles();
     let node = |(node, place): (u32, &u16)| {
         let profile = profiles.get(usize::from(*place));

@@ -7,6 +7,7 @@
 #[cfg(unix)]
 mod bench;
 mod cache;
+mod chosen;
 mod fast;
 mod keys;
 mod memo;
@@ -16,6 +17,7 @@ use tom_core::identity::{Keys, SharedSecret, Signature, SoftKeys, WeakKey, XPubl
 
 #[cfg(unix)]
 pub use bench::{Row, bench, cpu_ns};
+pub(crate) use chosen::Chosen;
 pub use fast::Fast;
 pub use keys::SimKeys;
 pub use memo::{Memo, MemoUse};
@@ -32,6 +34,12 @@ pub trait SimSuite: Suite + Send + Sync {
 
     /// How scenarios name it.
     const KIND: SuiteKind;
+
+    /// [`Self::KIND`], unless the suite is chosen at run time.
+    #[doc(hidden)]
+    fn kind() -> SuiteKind {
+        Self::KIND
+    }
 
     /// The identity of a seed. All suites give one seed the same public key.
     fn keys(seed: [u8; 32]) -> Self::Keys;

@@ -57,6 +57,7 @@ where
     World<C, Q>: Send + Sync,
 {
     let mut traveller: Traveller<C, Q> = Traveller::new(setup)?;
+    let suite = C::kind();
     let mut rows = Vec::new();
     let near = BEFORE_MS.into_iter().map(Span::from_millis);
     let near = near.take_while(|before| before.0 < at.0);
@@ -81,7 +82,7 @@ where
                         }
                         let mut other = world.clone();
                         other.reseed(mix(setup.seed ^ mix(number + 1)));
-                        if fails(&mut other, setup, predicate, until) {
+                        if suite.choose(|| fails(&mut other, setup, predicate, until)) {
                             *failed.lock().unwrap_or_else(PoisonError::into_inner) += 1;
                         }
                     }
@@ -104,7 +105,7 @@ fn fails<C: SimSuite, Q: Queue<Item>>(
     predicate: &Predicate,
     until: Time,
 ) -> bool {
-    let mut outcome = Outcome::blank(setup, C::KIND);
+    let mut outcome = Outcome::blank(setup, C::kind());
     let played = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
         let stop = world.run(until);
         conclude(&mut outcome, &setup.scenario, world, &stop);

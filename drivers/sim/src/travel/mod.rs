@@ -8,9 +8,9 @@ mod blame;
 mod show;
 
 use crate::check::Violation;
-use crate::engine::{Key, Queue, Wheel};
+use crate::engine::{EitherQueue, Key, Queue, Wheel};
 use crate::net::latency::NoTable;
-use crate::suite::SimSuite;
+use crate::suite::{Chosen, SimSuite};
 use crate::time::{Span, Time};
 use crate::world::{Item, Setup, World};
 
@@ -32,6 +32,9 @@ pub struct Traveller<C: SimSuite, Q = Wheel<Item>> {
     end: Time,
     every: Span,
 }
+
+/// The traveller in a [`ChosenWorld`](crate::world::ChosenWorld).
+pub(crate) type ChosenTraveller = Traveller<Chosen, EitherQueue<Item>>;
 
 impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
     /// Starts at the beginning of a run.

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use proptest::prelude::*;
 
-use super::{Blame, MOST, Traveller, blame, describe, knee, show_message, show_node};
-use crate::engine::Wheel;
+use super::{Blame, ChosenTraveller, MOST, blame, describe, knee, show_message, show_node};
+use crate::engine::EitherQueue;
 use crate::net::latency::Table;
 use crate::run::{QueueKind, run};
 use crate::scenario::{Files, expand, parse};
 use crate::shrink::Predicate;
-use crate::suite::Fast;
+use crate::suite::Chosen;
 use crate::time::{Span, Time};
 use crate::world::{Item, Setup};
 
@@ -29,7 +29,7 @@ fn setup(seed: u64) -> Setup {
 }
 
 /// Everything that is shown of a world.
-fn all(traveller: &Traveller<Fast>) -> String {
+fn all(traveller: &ChosenTraveller) -> String {
     let here = traveller.here();
     let mut text = format!("{:016x} {}\n", here.hash().total(), here.events());
     for node in 0..10 {
@@ -53,11 +53,11 @@ proptest! {
         ways in prop::collection::vec((0..60_000_u64, 0..30_usize), 1..8),
     ) {
         let setup = setup(seed);
-        let mut wanderer: Traveller<Fast> = Traveller::new(&setup).unwrap();
+        let mut wanderer = ChosenTraveller::new(&setup).unwrap();
         for (ms, steps) in ways {
             let to = Time(ms * 1_000_000);
             wanderer.go(to);
-            let mut direct: Traveller<Fast> = Traveller::new(&setup).unwrap();
+            let mut direct = ChosenTraveller::new(&setup).unwrap();
             direct.go(to);
             prop_assert_eq!(all(&wanderer), all(&direct));
             prop_assert!(wanderer.kept() <= MOST);
@@ -74,7 +74,7 @@ proptest! {
 fn a_traveller_ends_where_the_run_ends() {
     let setup = setup(1);
     let outcome = crate::run::run(&setup, crate::run::QueueKind::Wheel);
-    let mut traveller: Traveller<Fast> = Traveller::new(&setup).unwrap();
+    let mut traveller = ChosenTraveller::new(&setup).unwrap();
     assert_eq!(traveller.find_violation(), None);
     traveller.go(Time(3_000_000_000));
     traveller.go(traveller.end());
@@ -86,7 +86,7 @@ fn a_traveller_ends_where_the_run_ends() {
 #[test]
 fn other_draws_change_only_what_comes() {
     let setup = setup(1);
-    let mut traveller: Traveller<Fast> = Traveller::new(&setup).unwrap();
+    let mut traveller = ChosenTraveller::new(&setup).unwrap();
     let world = traveller.go(Time(10_000_000_000));
     let mut same = world.clone();
     let mut other = world.clone();
@@ -152,7 +152,7 @@ fn blame_finds_the_time_in_which_luck_decides() {
     let (outcome, setup) = failing.expect("one of fifty is late");
     let predicate = Predicate::of(&outcome).unwrap();
     let end = Time(60_000_000_000);
-    let rows = blame::<Fast, Wheel<Item>>(&setup, &predicate, end, 24, 2).unwrap();
+    let rows = blame::<Chosen, EitherQueue<Item>>(&setup, &predicate, end, 24, 2).unwrap();
     assert_eq!(rows.first().map(|row| row.failed), Some(24));
     assert!(rows.last().is_some_and(|row| row.failed < 24), "{rows:?}");
     let (near, far) = knee(&rows).unwrap();

@@ -5,13 +5,11 @@ use std::sync::Arc;
 use crate::adversary::Did;
 use crate::check::{Checks, Metric};
 use crate::draw::Chance;
-use crate::engine::Wheel;
 use crate::net::latency::Table;
 use crate::scenario::model::{AdversaryKind, Priority};
 use crate::scenario::{Deed, External, Schedule, parse};
-use crate::suite::Fast;
 use crate::time::{Span, Time};
-use crate::world::{Item, Setup, Stop, World};
+use crate::world::{ChosenWorld, Setup, Stop};
 
 const TEXT: &str = r#"
 [scenario]
@@ -21,7 +19,7 @@ duration = "5min"
 nodes = 12
 "#;
 
-type Small = World<Fast, Wheel<Item>>;
+type Small = ChosenWorld;
 
 /// Four relays that know each other, the first of them an adversary; eight leaves with three relays each, so that
 /// each leaf with a link to the adversary has two honest ones. Leaves can reach only relays, so all messages stay

@@ -3,13 +3,12 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::{Item, Setup, Stop, World};
+use super::{ChosenWorld, Setup, Stop};
 use crate::check::Metric;
-use crate::engine::Wheel;
 use crate::net::latency::Table;
 use crate::scenario::model::{Latency, Profile, Shape, Size, SuiteKind};
 use crate::scenario::{Files, Scenario, ScenarioError, expand};
-use crate::suite::{SimSuite, UnderSuite, cpu_ns};
+use crate::suite::{Chosen, SimSuite, cpu_ns};
 use crate::time::{Span, Time};
 
 /// Relays of a network of full nodes.
@@ -105,17 +104,15 @@ struct Measure {
     simulated: Span,
 }
 
-impl UnderSuite for Measure {
-    type Out = Result<RunRow, Wrong>;
-
-    fn run<C: SimSuite>(self) -> Self::Out {
-        let scenario = Arc::new(busy(self.nodes, C::KIND, self.simulated)?);
+impl Measure {
+    fn run(self) -> Result<RunRow, Wrong> {
+        let scenario = Arc::new(busy(self.nodes, Chosen::kind(), self.simulated)?);
         let schedule = Arc::new(expand(&scenario, 1, &Files::of("bench"))?);
         let mut setup = Setup::new(scenario, schedule, 1, Arc::new(Table::None));
-        let (events, checked, world) = timed::<C>(&setup, self.simulated)?;
+        let (events, checked, world) = timed(&setup, self.simulated)?;
         drop(world);
         setup.checked = false;
-        let (again, bare, mut world) = timed::<C>(&setup, self.simulated)?;
+        let (again, bare, mut world) = timed(&setup, self.simulated)?;
         let figures = world.figures();
         let window = (
             Time::ZERO.plus(WARM),
@@ -125,14 +122,14 @@ impl UnderSuite for Measure {
             .checks()
             .figure(Metric::ProvenRate, None, window, &figures);
         if proven.is_none_or(|proven| proven < 0.999) {
-            return Err(wrong::<C>(
+            return Err(wrong(
                 self.nodes,
                 format!("{proven:?} of the messages proven"),
             ));
         }
         let seconds = self.simulated.0 as f64 / 1e9;
         Ok(RunRow {
-            suite: C::KIND,
+            suite: Chosen::kind(),
             nodes: self.nodes,
             events,
             checked: events as f64 / checked,
@@ -143,28 +140,28 @@ impl UnderSuite for Measure {
     }
 }
 
-fn wrong<C: SimSuite>(nodes: u32, what: String) -> Wrong {
+fn wrong(nodes: u32, what: String) -> Wrong {
     Wrong::Result {
         nodes,
-        suite: crate::run::suite_name(C::KIND),
+        suite: crate::run::suite_name(Chosen::kind()),
         what,
     }
 }
 
 /// Events, processor seconds, the world at its end.
-type Timed<C> = (u64, f64, World<C, Wheel<Item>>);
+type Timed = (u64, f64, ChosenWorld);
 
 /// Runs past the warm-up, then measures: events, processor seconds, the world at its end.
-fn timed<C: SimSuite>(setup: &Setup, simulated: Span) -> Result<Timed<C>, Wrong> {
+fn timed(setup: &Setup, simulated: Span) -> Result<Timed, Wrong> {
     let nodes = setup.scenario.topology.nodes;
-    let mut world: World<C, Wheel<Item>> = setup
+    let mut world: ChosenWorld = setup
         .build()
-        .map_err(|missing| wrong::<C>(nodes, missing.to_string()))?;
+        .map_err(|missing| wrong(nodes, missing.to_string()))?;
     let mut until = Time::ZERO.plus(WARM);
     for measured in [false, true] {
         let (before, started) = (world.events(), cpu_ns());
         if let Stop::Violated(violation) = world.run(until) {
-            return Err(wrong::<C>(nodes, format!("{violation:?}")));
+            return Err(wrong(nodes, format!("{violation:?}")));
         }
         let seconds = (cpu_ns() - started) as f64 / 1e9;
         if measured {
@@ -172,7 +169,7 @@ fn timed<C: SimSuite>(setup: &Setup, simulated: Span) -> Result<Timed<C>, Wrong>
         }
         until = until.plus(simulated);
     }
-    Err(wrong::<C>(nodes, "nothing was measured".to_owned()))
+    Err(wrong(nodes, "nothing was measured".to_owned()))
 }
 
 /// Measures whole nodes under all suites.
@@ -192,7 +189,7 @@ pub fn runs(quick: bool) -> Result<Vec<RunRow>, Wrong> {
                 nodes: *nodes,
                 simulated: Span::from_secs(*seconds),
             };
-            rows.push(suite.run(measure)?);
+            rows.push(suite.choose(|| measure.run())?);
         }
     }
     Ok(rows)
@@ -217,9 +214,9 @@ pub fn idle(size: Size, nodes: u32) -> Result<IdleRow, Wrong> {
     let mut setup = Setup::new(Arc::new(scenario), schedule, 1, Arc::new(Table::None));
     setup.checked = false;
     let before = resident();
-    let mut world: World<crate::suite::Fast, Wheel<Item>> = setup
+    let mut world: ChosenWorld = setup
         .build()
-        .map_err(|missing| wrong::<crate::suite::Fast>(nodes, missing.to_string()))?;
+        .map_err(|missing| wrong(nodes, missing.to_string()))?;
     world.run(Time::ZERO.plus(Span::from_secs(60)));
     let started = cpu_ns();
     world.run(Time::ZERO.plus(Span::from_secs(660)));
@@ -227,7 +224,7 @@ pub fn idle(size: Size, nodes: u32) -> Result<IdleRow, Wrong> {
     let linked = world.members().iter().all(|member| member.links() >= 4);
     if !linked {
         let what = "not everybody has its links".to_owned();
-        return Err(wrong::<crate::suite::Fast>(nodes, what));
+        return Err(wrong(nodes, what));
     }
     let resident = resident();
     let grown = before

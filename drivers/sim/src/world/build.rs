@@ -11,16 +11,17 @@ use tom_core::storage::Heap;
 use super::member::{Member, PhoneBook};
 use super::radio::Waves;
 use super::recorder::Recorder;
-use super::{By, Item, Traversal, What, World, links, nat, size};
+use super::{By, ChosenWorld, Item, Traversal, What, World, links, nat, size};
 use crate::check::Checks;
 use crate::draw::Stream;
-use crate::engine::Queue;
 use crate::engine::hash::RunHash;
 use crate::engine::payload::Payloads;
+use crate::engine::{EitherQueue, Queue};
 use crate::net::clock::{Clock, true_wall_ms};
 use crate::net::latency::{NoTable, Table};
 use crate::net::path::Path;
 use crate::net::sleep;
+use crate::run::QueueKind;
 use crate::scenario::model::{Nat, Profile, Shape, Transport};
 use crate::scenario::{Deed, External, Scenario, Schedule};
 
@@ -84,7 +85,7 @@ impl Setup {
     /// # Errors
     /// The scenario names a latency file and there is no table.
     pub fn build<C: SimSuite, Q: Queue<Item>>(&self) -> Result<World<C, Q>, NoTable> {
-        self.build_with(self.scenario.traversal().then(Traversal::default))
+        self.build_with(self.traversal())
     }
 
     /// Like [`Self::build`], but with or without NAT traversal, whatever the scenario says.
@@ -93,6 +94,23 @@ impl Setup {
     /// The scenario names a latency file and there is no table.
     pub fn build_with<C: SimSuite, Q: Queue<Item>>(
         &self,
+        traversal: Option<Traversal>,
+    ) -> Result<World<C, Q>, NoTable> {
+        self.build_on(Q::default(), traversal)
+    }
+
+    /// Like [`Self::build`], for the one world that this crate compiles.
+    pub(crate) fn build_chosen(&self, queue: QueueKind) -> Result<ChosenWorld, NoTable> {
+        self.build_on(EitherQueue::new(queue), self.traversal())
+    }
+
+    fn traversal(&self) -> Option<Traversal> {
+        self.scenario.traversal().then(Traversal::default)
+    }
+
+    fn build_on<C: SimSuite, Q: Queue<Item>>(
+        &self,
+        queue: Q,
         traversal: Option<Traversal>,
     ) -> Result<World<C, Q>, NoTable> {
         C::begin();
@@ -115,7 +133,7 @@ impl Setup {
         let mut world = World {
             seed: self.seed,
             now: Time::ZERO,
-            queue: Q::default(),
+            queue,
             payloads: Payloads::default(),
             phone_book: Arc::new(PhoneBook::new(members.iter().map(|m| m.public))),
             natted: members.iter().any(|member| member.nat.is_some()),

@@ -6,13 +6,11 @@ use tom_core::api::{RecordKey, RecordKind};
 
 use super::Disk;
 use crate::check::{Invariant, Told};
-use crate::engine::Wheel;
 use crate::net::latency::Table;
 use crate::scenario::model::Priority;
 use crate::scenario::{Deed, External, Schedule, parse};
-use crate::suite::Fast;
 use crate::time::{Span, Time};
-use crate::world::{Item, Setup, Stop, World};
+use crate::world::{ChosenWorld, Setup, Stop};
 
 const fn at(seconds: u64) -> Time {
     Time(seconds * 1_000_000_000)
@@ -63,7 +61,7 @@ durable = true
 takes_after = "20s"
 "#;
 
-type Small = World<Fast, Wheel<Item>>;
+type Small = ChosenWorld;
 
 /// Node 0 writes to node 1 after a minute; then one of them is restored from a backup.
 fn world(restored: u32, restored_at: u64, age: Span) -> Small {

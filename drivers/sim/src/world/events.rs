@@ -163,8 +163,7 @@ fn durable_nodes_are_restored_until_faults_are_over() {
     let loaded = crate::load::Loaded::of_text(text, "a.toml", None, None).unwrap();
     let setup = loaded.setup(1).unwrap();
     for (restores, count) in [("10min,5min,20%", 20), ("10min,5min,20%,10min", 60)] {
-        let mut world: World<crate::suite::Fast, crate::engine::Wheel<Item>> =
-            setup.build().unwrap();
+        let mut world: crate::world::ChosenWorld = setup.build().unwrap();
         world.plan_restores(&[restores.parse().unwrap()]);
         assert_eq!(world.changes.all.len(), count);
         for (_, node, change) in world.changes.all {

@@ -2,15 +2,13 @@
 
 use std::sync::Arc;
 
-use crate::engine::Wheel;
 use crate::net::latency::Table;
 use crate::scenario::model::{Churn, Pick, Shape};
 use crate::scenario::{Files, Scenario, expand};
-use crate::suite::Fast;
 use crate::time::{Span, Time};
-use crate::world::{Item, Setup, Stop, World};
+use crate::world::{ChosenWorld, Setup, Stop};
 
-type Open = World<Fast, Wheel<Item>>;
+type Open = ChosenWorld;
 
 /// This many nodes and two seeds; those of `gone` crash after a minute, and `back` of them come back
 /// after another one.

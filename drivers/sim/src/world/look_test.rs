@@ -3,13 +3,11 @@
 use std::sync::Arc;
 
 use crate::check::Situation;
-use crate::engine::Wheel;
 use crate::net::latency::Table;
 use crate::scenario::model::Priority;
 use crate::scenario::{Deed, External, Schedule, parse, read_externals};
-use crate::suite::Fast;
 use crate::time::{Span, Time};
-use crate::world::{Item, Setup, Stop, World};
+use crate::world::{ChosenWorld, Setup, Stop};
 
 const TEXT: &str = r#"
 [scenario]
@@ -59,7 +57,7 @@ fn a_rough_run_shows_what_it_went_through() {
     };
     let table = Arc::new(Table::default());
     let setup = Setup::new(Arc::new(scenario), Arc::new(schedule), 1, table);
-    let mut world: World<Fast, Wheel<Item>> = setup.build().expect("a world");
+    let mut world: ChosenWorld = setup.build().expect("a world");
     let stop = world.run(Time::ZERO.plus(Span::from_secs(600)));
     assert_eq!(stop, Stop::Reached, "{:?}", world.checks().broken());
     let _figures = world.figures();

@@ -39,11 +39,11 @@ use std::sync::Arc;
 use crate::check::{Checks, Violation};
 use crate::engine::hash::RunHash;
 use crate::engine::payload::Payloads;
-use crate::engine::{Key, Queue};
+use crate::engine::{EitherQueue, Key, Queue};
 use crate::net::path::Path;
 use crate::scenario::model::Profile;
 use crate::scenario::{Scenario, Schedule};
-use crate::suite::SimSuite;
+use crate::suite::{Chosen, SimSuite};
 use crate::time::Time;
 use crate::trace::{Fact, Trace};
 
@@ -83,6 +83,9 @@ impl By {
         }
     }
 }
+
+/// The world of every run here. Each further pair of suite and queue would compile it again.
+pub(crate) type ChosenWorld = World<Chosen, EitherQueue<Item>>;
 
 /// A run under way.
 #[derive(Clone)]

@@ -2,18 +2,16 @@
 
 use std::sync::Arc;
 
-use crate::engine::Wheel;
 use crate::net::Why;
 use crate::net::latency::Table;
 use crate::net::nat::punches;
 use crate::scenario::model::{Nat, Priority};
 use crate::scenario::{Deed, External, Schedule, parse};
-use crate::suite::Fast;
 use crate::time::{Span, Time};
 use crate::world::member::EndState;
-use crate::world::{Item, Setup, Stop, World};
+use crate::world::{ChosenWorld, Setup, Stop};
 
-type Small = World<Fast, Wheel<Item>>;
+type Small = ChosenWorld;
 
 const KINDS: [(Nat, &str); 7] = [
     (Nat::None, "none"),

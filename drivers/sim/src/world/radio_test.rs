@@ -3,14 +3,12 @@
 use tom_core::time::Instant;
 
 use crate::check::{Invariant, Metric, Situation};
-use crate::engine::Wheel;
 use crate::load::Loaded;
 use crate::scenario::Deed;
-use crate::suite::Fast;
 use crate::time::{Span, Time};
-use crate::world::{Item, Stop, World};
+use crate::world::{ChosenWorld, Stop};
 
-type Small = World<Fast, Wheel<Item>>;
+type Small = ChosenWorld;
 
 const PAIR: &str = "nodes = 2, transport = 'radio'";
 const BUSY: &str = "kind = 'broadcast', source = 0, per_hour = 600, size = '40B'";

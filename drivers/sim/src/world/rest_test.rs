@@ -1,11 +1,9 @@
 //! What resting links cost, when they end, and how the ways of messages are counted.
 
-use crate::engine::Wheel;
 use crate::load::Loaded;
 use crate::run::{QueueKind, run};
-use crate::suite::Fast;
 use crate::time::{Span, Time};
-use crate::world::{Item, Setup, Stop, World};
+use crate::world::{ChosenWorld, Setup, Stop};
 
 const PAIR: &str = "nodes = 2\nshape = { kind = 'open', seeds = 1 }\n";
 
@@ -42,7 +40,7 @@ fn a_link_rests_until_it_carries_a_second_message() {
 #[test]
 fn a_dead_link_ends_after_unanswered_data_or_the_next_keep_alive() {
     for (message, gone_by) in [("['100.1s', 1, 0]", 104), ("['300s', 1, 0]", 128)] {
-        let mut world: World<Fast, Wheel<Item>> = setup(PAIR, message).build().unwrap();
+        let mut world: ChosenWorld = setup(PAIR, message).build().unwrap();
         let at = |seconds| Time::ZERO.plus(Span::from_secs(seconds));
         assert_eq!(world.run(at(100)), Stop::Reached);
         world.crash(0);
@@ -57,7 +55,7 @@ fn a_dead_link_ends_after_unanswered_data_or_the_next_keep_alive() {
 fn a_lost_first_attempt_is_not_a_first_try() {
     let line = "nodes = 3\nshape = 'line'\n[[adversary]]\nkind = 'selective'\npick = [1]\nuntil = '110.5s'";
     for (message, first) in [("['110s', 0, 2]", false), ("['120s', 0, 2]", true)] {
-        let mut world: World<Fast, Wheel<Item>> = setup(line, message).build().unwrap();
+        let mut world: ChosenWorld = setup(line, message).build().unwrap();
         assert_eq!(
             world.run(Time::ZERO.plus(Span::from_secs(200))),
             Stop::Reached

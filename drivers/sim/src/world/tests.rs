@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use tom_core::storage::Heap as Stored;
 
-use super::{Item, Setup, Stop, World};
+use super::ChosenWorld;
+use super::{Setup, Stop};
 use crate::check::{Metric, Situation};
-use crate::engine::{Heap, Queue, Wheel};
 use crate::net::latency::Table;
+use crate::run::QueueKind;
 use crate::scenario::model::{Priority, Profile};
 use crate::scenario::{Deed, External, Schedule, parse};
-use crate::suite::{Fast, Memo, Real, SimSuite};
+use crate::suite::{Chosen, SuiteKind};
 use crate::time::{Span, Time};
 
 const TEXT: &str = r#"
@@ -63,8 +64,8 @@ fn setup(text: &str, seed: u64) -> Setup {
     )
 }
 
-fn run<C: SimSuite, Q: Queue<Item>>(setup: &Setup) -> World<C, Q> {
-    let mut world: World<C, Q> = setup.build().expect("a world");
+fn run(setup: &Setup, queue: QueueKind) -> ChosenWorld {
+    let mut world = setup.build_chosen(queue).expect("a world");
     let stop = world.run(Time(setup.scenario.scenario.duration.0));
     assert_eq!(stop, Stop::Reached, "{:?}", world.checks().broken());
     world
@@ -72,7 +73,7 @@ fn run<C: SimSuite, Q: Queue<Item>>(setup: &Setup) -> World<C, Q> {
 
 #[test]
 fn everything_sent_is_proven() {
-    let mut world = run::<Fast, Wheel<Item>>(&setup(TEXT, 1));
+    let mut world = run(&setup(TEXT, 1), QueueKind::Wheel);
     let figures = world.figures();
     let window = (Time::ZERO, Time::NEVER);
     let proven = world
@@ -93,12 +94,17 @@ fn everything_sent_is_proven() {
 #[test]
 fn heap_and_wheel_and_all_suites_give_one_course() {
     let setup = setup(TEXT, 2);
-    let a = run::<Fast, Wheel<Item>>(&setup);
-    let b = run::<Fast, Heap<Item>>(&setup);
+    let a = run(&setup, QueueKind::Wheel);
+    let b = run(&setup, QueueKind::Heap);
     assert_eq!(a.hash().total(), b.hash().total());
-    let c = run::<Real, Wheel<Item>>(&setup);
-    let d = run::<Memo, Wheel<Item>>(&setup);
+    let c = SuiteKind::Real.choose(|| run(&setup, QueueKind::Wheel));
+    let d = SuiteKind::RealMemo.choose(|| run(&setup, QueueKind::Wheel));
     assert_eq!(c.hash().total(), d.hash().total());
+    assert_ne!(
+        a.hash().total(),
+        c.hash().total(),
+        "the suite was not chosen"
+    );
     assert_eq!(a.events(), c.events());
 }
 
@@ -117,7 +123,7 @@ fn handshakes_that_cross_are_seen() {
     let mut one_way = setup.clone();
     Arc::make_mut(&mut one_way.schedule).externals.truncate(1);
     let seen = |setup: &Setup| {
-        let world = run::<Fast, Wheel<Item>>(setup);
+        let world = run(setup, QueueKind::Wheel);
         let tally = &world.checks().tally;
         tally
             .seen(Situation::CrossedHandshakes)
@@ -132,15 +138,17 @@ fn a_tape_gives_the_same_through_the_world_and_through_a_plain_core() {
     let mut setup = setup(TEXT, 3);
     for node in [0, 7] {
         setup.record = Some(node);
-        let world = run::<Real, Wheel<Item>>(&setup);
+        let world = SuiteKind::Real.choose(|| run(&setup, QueueKind::Wheel));
         let recorder = world.recorder.as_ref().expect("a tape");
         let keys = world.members()[node as usize].keys.clone();
         let limits = super::size::limits(Profile::default().size);
         let (count, hash) = recorder.outputs();
         assert!(count > 50, "{count} outputs");
-        let lazily = recorder.play::<_, Real>(Stored::on_demand(limits.into()), keys.clone());
+        let lazily = SuiteKind::Real
+            .choose(|| recorder.play::<_, Chosen>(Stored::on_demand(limits.into()), keys.clone()));
         assert_eq!(lazily, Ok((count, hash)));
-        let at_once = recorder.play::<_, Real>(Stored::with_capacities(limits.into()), keys);
+        let at_once = SuiteKind::Real
+            .choose(|| recorder.play::<_, Chosen>(Stored::with_capacities(limits.into()), keys));
         assert_eq!(at_once, Ok((count, hash)));
     }
 }

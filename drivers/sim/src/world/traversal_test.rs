@@ -3,15 +3,14 @@
 use tom_core::storage::Heap;
 
 use super::{Traversal, nat};
-use crate::engine::Wheel;
 use crate::load::Loaded;
 use crate::scenario::model::{Priority, Size};
 use crate::scenario::{Deed, External, Schedule};
-use crate::suite::Fast;
+use crate::suite::Chosen;
 use crate::time::{Span, Time};
-use crate::world::{EndState, Item, Setup, Stop, World, size};
+use crate::world::{ChosenWorld, EndState, Setup, Stop, size};
 
-type Small = World<Fast, Wheel<Item>>;
+type Small = ChosenWorld;
 
 const KINDS: [&str; 6] = [
     "none",
@@ -148,7 +147,7 @@ fn a_recorded_search_replays_on_a_plain_core() {
     assert!(direct_by(&mut world, 20_000));
     let recorder = world.recorder.unwrap();
     let storage = Heap::on_demand(size::limits(Size::SimFull).into());
-    let played = recorder.play::<_, Fast>(storage, world.members[2].keys.clone());
+    let played = recorder.play::<_, Chosen>(storage, world.members[2].keys.clone());
     assert_eq!(played, Ok(recorder.outputs()));
 }
 

@@ -8,8 +8,8 @@ use super::samples::Sample;
 use super::{Asked, Task};
 use crate::check::Invariant;
 use crate::engine::Queue;
+use crate::hosts::Hosts;
 use crate::hosts::ledger::Check;
-use crate::hosts::{Due, Hosts};
 use crate::scenario::Action;
 use crate::time::{Span, Time};
 
@@ -139,7 +139,7 @@ impl Calls {
     }
 }
 
-impl<Q: Queue<Due>> Hosts<'_, Q> {
+impl Hosts<'_> {
     fn serve(&mut self, node: u32, number: u32) -> Result<(), String> {
         let is_public = self.apps.calls.services[&(node, number)].is_public;
         self.ask(

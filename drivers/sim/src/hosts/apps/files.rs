@@ -8,7 +8,7 @@ use super::samples::Sample;
 use crate::check::Invariant;
 use crate::draw::mix;
 use crate::engine::Queue;
-use crate::hosts::{Due, Hosts};
+use crate::hosts::Hosts;
 
 /// A file, and its recipient's copy.
 struct File {
@@ -43,7 +43,7 @@ impl Files {
     }
 }
 
-impl<Q: Queue<Due>> Hosts<'_, Q> {
+impl Hosts<'_> {
     pub(super) fn send_file(&mut self, from: u32, to: u32, size: u32) -> Result<(), String> {
         let samples = [
             ("file_time", self.for_ever()),

@@ -15,7 +15,6 @@ use tom_engine::{Output, Port};
 use super::{Due, Hosts};
 use crate::check::Invariant;
 use crate::draw::mix;
-use crate::engine::Queue;
 use crate::scenario::Action;
 use crate::time::Span;
 pub(super) use samples::Samples;
@@ -75,7 +74,7 @@ pub(super) fn port(number: Option<u32>) -> Port {
         .unwrap_or_default()
 }
 
-impl<Q: Queue<Due>> Hosts<'_, Q> {
+impl Hosts<'_> {
     fn address(&self, node: u32) -> Address {
         self.hosts[node as usize].address().into()
     }

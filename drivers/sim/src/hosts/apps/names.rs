@@ -6,14 +6,14 @@ use super::samples::Sample;
 use super::{Asked, Task};
 use crate::draw::Stream;
 use crate::engine::Queue;
-use crate::hosts::{Due, Hosts};
+use crate::hosts::Hosts;
 use crate::time::Span;
 
 fn name(number: u32) -> String {
     format!("name-{number}")
 }
 
-impl<Q: Queue<Due>> Hosts<'_, Q> {
+impl Hosts<'_> {
     fn draw_new_nodes(&self, count: u32) -> Result<(Vec<u32>, Stream), String> {
         let new: Vec<_> = (0..)
             .zip(&self.hosts)

@@ -7,7 +7,7 @@ use tom_engine::api::{Hex, Reply, reply, request};
 use super::{Asked, Task};
 use crate::check::Invariant;
 use crate::engine::Queue;
-use crate::hosts::{Due, Hosts};
+use crate::hosts::Hosts;
 use crate::time::{Span, Time};
 
 struct Publication {
@@ -24,7 +24,7 @@ pub(super) struct Topic {
     publications: Vec<Publication>,
 }
 
-impl<Q: Queue<Due>> Hosts<'_, Q> {
+impl Hosts<'_> {
     pub(super) fn subscribe_all(&mut self, people: u32, over: Span) {
         (0..people).for_each(|node| {
             self.later(

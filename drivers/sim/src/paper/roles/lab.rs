@@ -10,14 +10,13 @@ use tom_core::wire::FRAME_HEAD_LEN;
 use tom_core::wire::open::{RingFrame, RingFrameType, RoleFrame, RoleFrameType};
 
 use crate::draw::Stream;
-use crate::engine::Wheel;
 use crate::load::Loaded;
 use crate::scenario::Deed;
 use crate::scenario::model::Priority;
-use crate::suite::{Fast, SimSuite};
+use crate::suite::{Chosen, SimSuite};
 use crate::time::Span;
 use crate::world::script::{Captured, frames};
-use crate::world::{Item, Stop, World};
+use crate::world::{ChosenWorld, Stop};
 
 pub(super) const MINUTE: u64 = 60;
 pub(super) const HOUR: u64 = 60 * MINUTE;
@@ -28,7 +27,7 @@ pub(super) const PAYLOAD: u32 = 1_000;
 /// A clone is an independent future of the same world, which is how controls are run.
 #[derive(Clone)]
 pub(super) struct Lab {
-    pub(super) world: World<Fast, Wheel<Item>>,
+    pub(super) world: ChosenWorld,
     pub(super) draws: Stream,
     sent: u32,
 }
@@ -98,7 +97,7 @@ impl Lab {
     pub(super) fn core(
         &mut self,
         node: u32,
-    ) -> Result<&mut Node<Heap, <Fast as SimSuite>::Keys, Fast>> {
+    ) -> Result<&mut Node<Heap, <Chosen as SimSuite>::Keys, Chosen>> {
         let core = self.world.members[node as usize].core.as_deref_mut();
         core.with_context(|| format!("node {node} is down"))
     }

@@ -11,7 +11,7 @@ use super::{Asked, Task};
 use crate::check::Invariant;
 use crate::draw::Stream;
 use crate::engine::Queue;
-use crate::hosts::{Due, Hosts};
+use crate::hosts::Hosts;
 use crate::scenario::Action;
 use crate::time::{Span, Time};
 use truth::{Copy, LIFE, Post, Truth};
@@ -35,7 +35,7 @@ fn body(number: usize, size: u32) -> Vec<u8> {
     body
 }
 
-impl<Q: Queue<Due>> Hosts<'_, Q> {
+impl Hosts<'_> {
     fn group_id(&self) -> Hex {
         Hex(self.apps.group.id.clone())
     }

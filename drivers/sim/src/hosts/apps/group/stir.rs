@@ -7,11 +7,11 @@ use tom_engine::wire::group::Frame;
 
 use super::Task;
 use crate::engine::Queue;
-use crate::hosts::{Due, Hosts};
+use crate::hosts::Hosts;
 use crate::scenario::Action;
 use crate::time::Span;
 
-impl<Q: Queue<Due>> Hosts<'_, Q> {
+impl Hosts<'_> {
     /// One deed of a node, which may well be impossible.
     pub(super) fn stir(&mut self) -> Result<(), String> {
         let [node, other] = [(); 2].map(|()| self.draw(self.apps.group.people.into()) as u32);
