@@ -75,3 +75,12 @@ fn a_full_disk_is_said_and_leaves_what_was_written() {
     let head = columns(table.lines().next().expect("a head"));
     assert!(table.ends_with('\n') && table.lines().all(|line| columns(line) == head));
 }
+
+#[test]
+fn cities_without_data_are_left_out_with_a_word() {
+    let empty = tempfile::tempdir().expect("a directory");
+    let output = sim(&["paper", "cities", "--seeds", "1..1"], empty.path());
+    let said = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{output:?}");
+    assert!(said.contains("skipped"), "{said}");
+}

@@ -1,7 +1,7 @@
 use super::hall::Hall;
 use super::play::estimate;
 use super::size::Growth;
-use super::{Claim, Estimate, Extent, Row, Table, rows};
+use super::{Estimate, Extent, Row, Table};
 use crate::load::Loaded;
 
 #[test]
@@ -19,17 +19,6 @@ fn look_ups_find_running_nodes() {
     for row in super::claims::look_ups(&[40], &(1..=1)).unwrap() {
         assert_eq!(row.holds, Some(true), "{row:?}");
     }
-}
-
-#[test]
-fn cities_without_data_are_left_out_with_a_word() {
-    let empty = tempfile::tempdir().unwrap();
-    if crate::oracle::data_dir().is_some() {
-        return;
-    }
-    let rows = rows(Claim::Cities, Extent::Usual, &(1..=1), Some(empty.path())).unwrap();
-    let text = Table(&rows).to_string();
-    assert!(text.contains("skipped"), "{text}");
 }
 
 #[test]

@@ -46,14 +46,10 @@ fn a_line_that_says_nothing_is_named() {
 }
 
 #[test]
-fn the_school_comes_out_as_with_other_programs() {
-    let Some(path) = data_dir()
-        .map(|data| data.join(FILE))
-        .filter(|path| path.exists())
-    else {
-        eprintln!("skipped: TOM_SIM_DATA names no directory with {FILE}");
-        return;
-    };
+#[ignore = "needs the data sets in TOM_SIM_DATA"]
+fn with_data_sets_the_school_comes_out_as_with_other_programs() {
+    let data = data_dir().expect("TOM_SIM_DATA names the directory of the data sets");
+    let path = data.join(FILE);
     let rows = compare(&Trace::read(&path).unwrap());
     assert!(rows.iter().all(|row| row.ok), "\n{}", Table(&rows));
 }

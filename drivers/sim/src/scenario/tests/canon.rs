@@ -5,10 +5,15 @@ use crate::scenario::{Deed, Files, expand, explain, parse};
 
 /// The expected failures. All other scenarios pass.
 const WAITING: [&str; 1] = ["03-broadcast"];
+/// Those that read a data set which the repository does not hold.
+const NEED_DATA: [&str; 1] = ["19a-school"];
+
+fn folder() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios")
+}
 
 fn scenarios() -> Vec<PathBuf> {
-    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
-    let mut paths: Vec<_> = std::fs::read_dir(dir)
+    let mut paths: Vec<_> = std::fs::read_dir(folder())
         .unwrap()
         .map(|entry| entry.unwrap().path())
         .filter(|path| path.extension().is_some_and(|e| e == "toml"))
@@ -27,34 +32,42 @@ fn the_numbered_are_there_and_can_be() {
             continue;
         };
         numbers.insert(number);
-        let text = std::fs::read_to_string(&path).unwrap();
-        let scenario = match parse(&text, path.to_str().unwrap()) {
-            Ok(scenario) => scenario,
-            Err(error) if error.absent => {
-                eprintln!("skipped: {error}");
-                continue;
-            }
-            Err(error) => panic!("{error}"),
-        };
-        assert_eq!(scenario.scenario.name, stem);
-        let waits = WAITING.contains(&stem);
-        assert_eq!(scenario.scenario.xfail.is_some(), waits, "{stem}");
-        assert!(scenario.assert.len() >= 3, "{stem} asserts too little");
-        let files = Files::of(&path);
-        let schedule = expand(&scenario, 1, &files).unwrap();
-        let sends = schedule.externals.iter();
-        let sends = sends
-            .filter(|e| matches!(e.deed, Deed::Send { .. }))
-            .count();
-        assert!(
-            (10..20_000).contains(&sends),
-            "{stem} sends {sends} messages"
-        );
-        let again = parse(
-            &explain(&scenario, 1, &files, false).unwrap(),
-            path.to_str().unwrap(),
-        );
-        assert_eq!(again.unwrap(), scenario, "{stem}");
+        if !NEED_DATA.contains(&stem) {
+            check(&path);
+        }
     }
     assert_eq!(numbers, (1..=21).collect());
+}
+
+#[test]
+#[ignore = "needs the data sets in TOM_SIM_DATA"]
+fn with_data_sets_the_other_numbered_can_be() {
+    for stem in NEED_DATA {
+        check(&folder().join(format!("{stem}.toml")));
+    }
+}
+
+fn check(path: &Path) {
+    let stem = path.file_stem().unwrap().to_str().unwrap();
+    let text = std::fs::read_to_string(path).unwrap();
+    let scenario = parse(&text, path.to_str().unwrap()).unwrap_or_else(|error| panic!("{error}"));
+    assert_eq!(scenario.scenario.name, stem);
+    let waits = WAITING.contains(&stem);
+    assert_eq!(scenario.scenario.xfail.is_some(), waits, "{stem}");
+    assert!(scenario.assert.len() >= 3, "{stem} asserts too little");
+    let files = Files::of(path);
+    let schedule = expand(&scenario, 1, &files).unwrap();
+    let sends = schedule.externals.iter();
+    let sends = sends
+        .filter(|e| matches!(e.deed, Deed::Send { .. }))
+        .count();
+    assert!(
+        (10..20_000).contains(&sends),
+        "{stem} sends {sends} messages"
+    );
+    let again = parse(
+        &explain(&scenario, 1, &files, false).unwrap(),
+        path.to_str().unwrap(),
+    );
+    assert_eq!(again.unwrap(), scenario, "{stem}");
 }

@@ -1,5 +1,4 @@
 use std::io::Write as _;
-use std::path::Path;
 
 use crate::scenario::{Deed, Files, expand, parse};
 
@@ -149,42 +148,34 @@ fn a_node_beyond_the_topology_names_the_line_of_the_trace() {
 }
 
 #[test]
-fn the_traces_there_are_can_be_read() {
-    let Some(data) = std::env::var_os("TOM_SIM_DATA") else {
-        eprintln!("skipped: TOM_SIM_DATA names no directory");
-        return;
-    };
-    let data = Path::new(&data);
+#[ignore = "needs the data sets in TOM_SIM_DATA"]
+fn with_data_sets_each_can_be_read() {
+    let data =
+        crate::oracle::data_dir().expect("TOM_SIM_DATA names the directory of the data sets");
     let files = Files::of(data.join("a.toml"));
-    let there = |name: &str| data.join(name).is_file();
-    if there("school.events.txt.gz") {
-        let contacts = files.contacts("school.events.txt.gz").unwrap();
-        let most = contacts.iter().map(|c| c.a.max(c.b)).max();
-        assert_eq!(most, Some(235));
-        assert_eq!(files.writes("school.events.txt.gz").unwrap().len(), 255);
-    }
-    if there("wondernetwork_rtt_ms_2018.csv.gz") {
-        let cities = files.matrix("wondernetwork_rtt_ms_2018.csv.gz").unwrap();
-        assert_eq!(cities.size, 242);
-    }
-    if there("planetlab490_rtt_ms_slice9.tsv.gz") {
-        let hosts = files.matrix("planetlab490_rtt_ms_slice9.tsv.gz").unwrap();
-        assert_eq!(hosts.size, 490);
-    }
-    if there("oversim_skitter_coords2d_15000.csv.gz") {
-        let points = files
-            .points("oversim_skitter_coords2d_15000.csv.gz")
-            .unwrap();
-        assert_eq!(points.len(), 15_000);
-    }
-    if there("collegemsg_1899users_59835msgs.csv.gz") {
-        let writes = files
-            .writes("collegemsg_1899users_59835msgs.csv.gz")
-            .unwrap();
-        assert_eq!(writes.len(), 59_835);
-        let days = writes.last().unwrap().at_s / 86_400.0;
-        assert!((190.0..197.0).contains(&days), "{days}");
-    }
+
+    let contacts = files.contacts("school.events.txt.gz").unwrap();
+    let most = contacts.iter().map(|c| c.a.max(c.b)).max();
+    assert_eq!(most, Some(235));
+    assert_eq!(files.writes("school.events.txt.gz").unwrap().len(), 255);
+
+    let cities = files.matrix("wondernetwork_rtt_ms_2018.csv.gz").unwrap();
+    assert_eq!(cities.size, 242);
+
+    let hosts = files.matrix("planetlab490_rtt_ms_slice9.tsv.gz").unwrap();
+    assert_eq!(hosts.size, 490);
+
+    let points = files
+        .points("oversim_skitter_coords2d_15000.csv.gz")
+        .unwrap();
+    assert_eq!(points.len(), 15_000);
+
+    let writes = files
+        .writes("collegemsg_1899users_59835msgs.csv.gz")
+        .unwrap();
+    assert_eq!(writes.len(), 59_835);
+    let days = writes.last().unwrap().at_s / 86_400.0;
+    assert!((190.0..197.0).contains(&days), "{days}");
 }
 
 #[test]
