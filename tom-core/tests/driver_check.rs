@@ -66,10 +66,8 @@ const BROKEN: [(Fault, bool, u8); 25] = [
     (Fault::NeverPersists, true, 28),
 ];
 
-/// The driver keeps every rule, and a message it has is not proven: one that came in a session read
-/// back, whose first ACK was lost, is a replay without a proof until its sender seals it again.
+/// A message that came in a session read back is proven, although its first ACK was lost.
 #[test]
-#[ignore = "shows what a node does not do yet"]
 fn a_session_read_back_proves_again() {
     run(&mut Rig::new(Fault::None, true), hard(4)).assert_clean();
 }
