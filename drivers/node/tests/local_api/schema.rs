@@ -1,7 +1,9 @@
 //! The schema describes every request, and what a real node answers.
 
-use std::collections::BTreeSet;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 
+use jsonschema::Validator;
 use serde_json::{Value, json};
 
 use super::{Api, access, send, start};
@@ -25,13 +27,26 @@ fn close(schema: &mut Value) {
     }
 }
 
-fn validate(definition: &str, value: &Value) -> Result<(), String> {
+fn validator(definition: &str) -> Validator {
     let mut schema: Value = serde_json::from_str(SCHEMA).unwrap();
     close(&mut schema);
     schema.as_object_mut().unwrap().remove("anyOf");
     schema["$ref"] = format!("#/$defs/{definition}").into();
-    jsonschema::validate(&schema, value)
-        .map_err(|error| format!("{definition}: {error} in {value}"))
+    jsonschema::validator_for(&schema).unwrap()
+}
+
+fn validate(definition: &str, value: &Value) -> Result<(), String> {
+    thread_local! {
+        // Building a validator costs far more than using it.
+        static VALIDATORS: RefCell<BTreeMap<String, Validator>> = RefCell::default();
+    }
+    VALIDATORS.with_borrow_mut(|validators| {
+        let entry = validators.entry(definition.to_owned());
+        entry
+            .or_insert_with(|| validator(definition))
+            .validate(value)
+            .map_err(|error| format!("{definition}: {error} in {value}"))
+    })
 }
 
 fn ask_about_the_network(api: &mut Api, home: &Node) {
