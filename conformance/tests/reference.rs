@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
-use crate::common::reference;
+use crate::common::{reference, skip};
 
 fn suite(arguments: &[&str]) -> Output {
     let suite = env!("CARGO_BIN_EXE_tom-conformance");
@@ -59,7 +59,7 @@ fn a_list_of_known_failures_that_is_wrong_fails_the_run() {
 #[test]
 fn a_new_port_runs_and_fails_nothing() {
     if Command::new("python3").arg("--version").output().is_err() {
-        println!("skipped: there is no python3");
+        skip("needs python3");
         return;
     }
     let directory = tempfile::tempdir().unwrap();

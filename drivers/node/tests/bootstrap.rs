@@ -5,7 +5,9 @@ use std::net::SocketAddr;
 use std::process::Stdio;
 use std::time::Duration;
 
-use crate::common::{Dir, LOCAL, Node, fixed_address, rebind, run, soon, status, tom, wait_for};
+use crate::common::{
+    Dir, LOCAL, Node, assert_soon, fixed_address, rebind, run, status, tom, wait_for,
+};
 use serde_json::Value;
 use tom::{Builder, Client, Identity, Peer};
 
@@ -282,5 +284,5 @@ fn a_neighbour_is_remembered_as_a_friend_soon_after_the_first_message() {
     assert_eq!(dir.run(&["send", friend.address(), "hi"]).0, 0);
     let begin = std::time::Instant::now();
     wait_for("a friend", || peers().contains("# above"));
-    assert!(begin.elapsed() < soon());
+    assert_soon("a friend", begin.elapsed());
 }

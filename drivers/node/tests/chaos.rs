@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crate::common::clock::clock_shim;
-use crate::common::{Dir, Node, has_joined, tom, wait_for};
+use crate::common::{Dir, Node, has_joined, skip, tom, wait_for};
 use serde_json::Value;
 
 const TALKERS: usize = 5;
@@ -60,8 +60,11 @@ impl Disk {
         std::fs::create_dir_all(at).unwrap();
         let args = ["-t", "tmpfs", "-o", "size=48m,mode=700", "tmpfs"];
         let mounted = Command::new("mount").args(args).arg(at).output();
-        let mounted = mounted.is_ok_and(|it| it.status.success());
-        mounted.then(|| Self(at.to_owned()))
+        if mounted.is_ok_and(|it| it.status.success()) {
+            return Some(Self(at.to_owned()));
+        }
+        skip("needs root for the part with a full disk");
+        None
     }
 
     fn fill(&self, full: bool) {

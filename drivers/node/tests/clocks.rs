@@ -8,7 +8,7 @@ use std::time::Instant;
 use serde_json::Value;
 
 use crate::common::clock::clock_shim;
-use crate::common::{Dir, LOCAL, Node, SOMEBODY, soon, status, tom, wait_for};
+use crate::common::{Dir, LOCAL, Node, SOMEBODY, assert_soon, status, tom, wait_for};
 
 #[test]
 fn a_wrong_clock_is_corrected_and_named_until_it_is_set() {
@@ -45,7 +45,7 @@ fn a_wrong_clock_is_corrected_and_named_until_it_is_set() {
     set(0);
     let begin = Instant::now();
     wait_for("it is right", || status(&wrong)["clock_ahead_s"] == 0);
-    assert!(begin.elapsed() < soon());
+    assert_soon("the clock is right", begin.elapsed());
     assert_eq!(wrong.run(&["outbox"]).1.lines().count(), 1);
 }
 

@@ -88,6 +88,7 @@ async fn the_first_flight_delivers_a_message_once_however_often_it_is_replayed()
         if record_and_replay().await {
             return;
         }
+        println!("the first flight did not hold the message");
     }
     panic!("no first flight held the message");
 }

@@ -6,7 +6,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use crate::common::lab::{Lab, address};
-use crate::common::{Dir, Node, run, soon, status, wait_for};
+use crate::common::{Dir, Node, assert_soon, run, status, wait_for};
 
 /// Where a node is linked with another one.
 fn remotes(dir: &Dir, peer: &str) -> Vec<String> {
@@ -21,8 +21,7 @@ fn remotes(dir: &Dir, peer: &str) -> Vec<String> {
 fn meet_soon(when: &str, dir: &Dir, peer: &str) {
     let begin = Instant::now();
     wait_for(when, || !remotes(dir, peer).is_empty());
-    let took = begin.elapsed();
-    assert!(took < soon(), "{when}: {took:?}");
+    assert_soon(when, begin.elapsed());
 }
 
 /// Waits until a node has written down where another one is.
@@ -32,7 +31,7 @@ fn has_noted(dir: &Dir, what: &str) {
     wait_for("it is written down", || {
         std::fs::read_to_string(&peers).is_ok_and(|text| text.contains(what))
     });
-    assert!(begin.elapsed() < soon(), "{what}: {:?}", begin.elapsed());
+    assert_soon(&format!("{what} is written down"), begin.elapsed());
 }
 
 fn invite(dir: &Dir) -> String {
@@ -116,7 +115,7 @@ fn five_friends_who_were_all_off_for_a_night_are_together_in_the_morning() {
         let (code, out, err) = run(&[&said[..], &["--wait", "60"]].concat());
         assert_eq!(code, 0, "{out}{err}");
     }
-    assert!(begin.elapsed() < soon(), "{:?}", begin.elapsed());
+    assert_soon("all have written", begin.elapsed());
 }
 
 #[test]

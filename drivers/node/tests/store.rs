@@ -164,8 +164,7 @@ impl Disk {
         if mounted.is_ok_and(|it| it.status.success()) {
             return Some(Self(dir));
         }
-        // Past the capture of tests that pass: who reads the log has to see it.
-        let _ = writeln!(std::io::stderr(), "\nSKIPPED: needs root for a small disk");
+        crate::common::skip("needs root for a small disk");
         None
     }
 

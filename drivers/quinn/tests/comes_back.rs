@@ -255,7 +255,7 @@ async fn under_load_a_dialler_must_prove_its_address_and_still_gets_in() {
 async fn one_socket_serves_both_families() {
     let any = "[::]:0".parse().unwrap();
     if UdpSocket::bind(any).is_err() {
-        println!("skipped: this machine has no IPv6");
+        crate::common::skip("needs IPv6");
         return;
     }
     let mut dual = Side::at(1, any, Config::default());

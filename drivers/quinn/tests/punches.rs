@@ -98,7 +98,8 @@ impl Translator for Gateway {
 #[tokio::test]
 async fn behind_nat64_checks_and_links_show_ipv4_addresses() {
     if UdpSocket::bind((Ipv6Addr::LOCALHOST, 0)).is_err() {
-        return eprintln!("skipped: this machine has no IPv6");
+        crate::common::skip("needs IPv6");
+        return;
     }
     let ip = Ipv4Addr::new(127, 0, 0, 64);
     for (socket, synthesised) in [(LISTENER, false), (1, false), (LISTENER, true)] {

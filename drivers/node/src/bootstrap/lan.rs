@@ -130,6 +130,19 @@ mod tests {
     use super::*;
     use crate::Identity;
 
+    /// Says why a test cannot run here. In the gate, which sets `TOM_GATE=1`, that fails it.
+    #[track_caller]
+    fn skip(why: &str) {
+        use std::io::Write;
+
+        let is_gate = std::env::var_os("TOM_GATE").is_some_and(|value| value == "1");
+        assert!(!is_gate, "the gate skips no test, and this one {why}");
+        let thread = std::thread::current();
+        let test = thread.name().unwrap_or("a test");
+        // The harness would swallow what `eprintln!` says in a test that passes.
+        let _ = writeln!(std::io::stderr(), "\nSKIPPED: {test} {why}");
+    }
+
     /// Uses its own port and only loopback, so that it meets no real node.
     fn lan(seed: u8, port: u16) -> mdns_sd::Result<Lan> {
         let daemon = ServiceDaemon::new_with_port(port)?;
@@ -147,7 +160,7 @@ mod tests {
         let port = free.local_addr().unwrap().port();
         drop(free);
         let (Ok(mut a), Ok(_b)) = (lan(1, port), lan(2, port)) else {
-            eprintln!("skipped: no multicast socket can be opened here");
+            skip("needs a multicast socket");
             return;
         };
         let other = Identity::from_seed([2; 32]).address();
@@ -159,9 +172,9 @@ mod tests {
                 }
             }
         };
-        match tokio::time::timeout(Duration::from_secs(5), met).await {
+        match tokio::time::timeout(Duration::from_secs(30), met).await {
             Ok(peer) => assert_eq!(peer.place, "127.0.0.1:4002"),
-            Err(_) => eprintln!("skipped: multicast does not work on loopback here"),
+            Err(_) => skip("has heard nothing, and needs multicast on loopback"),
         }
     }
 }

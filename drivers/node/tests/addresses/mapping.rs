@@ -1,9 +1,9 @@
 //! Port mappings against miniupnpd. Machine 0 is at home behind the router, and machine 1 is the internet.
 
-use std::io::Write;
 use std::process::{Child, Stdio};
 
 use super::*;
+use crate::common::skip;
 
 const RULES: &str = "table inet filter {
     chain miniupnpd {}
@@ -28,10 +28,7 @@ impl Home {
     fn new(name: &'static str, settings: &str) -> Option<Self> {
         let has = |program| Command::new(program).arg("--version").output().is_ok();
         if !has("miniupnpd") || !has("nft") {
-            let _ = writeln!(
-                std::io::stderr(),
-                "\nSKIPPED: needs nftables and miniupnpd-nftables"
-            );
+            skip("needs nftables and miniupnpd-nftables");
             return None;
         }
         let (lab, files) = (Lab::new(name, 2)?, Dir::new(name));
@@ -116,8 +113,10 @@ impl Home {
         self.stop_router();
         self.on_router("ip addr flush dev port1; ip addr add 11.0.0.3/24 dev port1");
         self.restart_router();
-        self.assert_mapped(&host, "11.0.0.3", protocol);
+        // The node can see its new address before it has a new mapping. A stranger who dialled in between would stay
+        // locked out: Linux chooses a flow's translation at its first packet.
         wait_for("the router lists the mapping", || self.forwards_to(&host));
+        self.assert_mapped(&host, "11.0.0.3", protocol);
         drop(host.node.process.stdin.take());
         assert!(host.node.process.wait().unwrap().success());
         wait_for("the mapping is removed", || !self.forwards_to(&host));

@@ -1,10 +1,9 @@
 //! A real terminal, with somebody who types and looks: tmux.
 
-use std::io::Write;
 use std::process::{Command, Output};
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use crate::common::{Dir, wait_for};
+use crate::common::{Dir, skip, wait_for};
 
 /// A terminal in which one command runs. It goes with the test.
 pub(crate) struct Terminal {
@@ -29,8 +28,7 @@ impl Terminal {
         match terminal.tmux(&[&new[..], &shell, &command, args].concat()) {
             Ok(_) => Some(terminal),
             Err(why) => {
-                // Past the capture of tests that pass: who reads the log has to see it.
-                let _ = writeln!(std::io::stderr(), "\nSKIPPED: needs tmux: {why}");
+                skip(&format!("needs tmux: {why}"));
                 None
             }
         }

@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 use std::process::Command;
 
-use super::Dir;
+use super::{Dir, skip};
 
 /// A library that, loaded before others, moves the wall clock of a process: by `CLOCK_AHEAD` seconds, and by those in
-/// the file `CLOCK`, eight bytes that may change while it runs. `None`: there is no C compiler.
+/// the file `CLOCK`, eight bytes that may change while it runs. `None`, and a word about it, without a C compiler.
 pub(crate) fn clock_shim(dir: &Dir) -> Option<PathBuf> {
     const SOURCE: &str = r#"
 #define _GNU_SOURCE
@@ -43,7 +43,10 @@ int clock_gettime(clockid_t id, struct timespec *out) {
         .arg(&source)
         .arg("-ldl")
         .status();
-    built
-        .is_ok_and(|status| status.success())
-        .then_some(library)
+    let Ok(status) = built else {
+        skip("needs a C compiler to set clocks wrong");
+        return None;
+    };
+    assert!(status.success(), "the clock's library does not compile");
+    Some(library)
 }

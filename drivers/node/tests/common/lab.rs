@@ -2,7 +2,6 @@
 //!
 //! Nothing outside of them changes, and they go when the test ends, however it does.
 
-use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Output};
 
@@ -26,11 +25,9 @@ impl Lab {
         match lab.build() {
             Ok(()) => Some(lab),
             Err(why) => {
-                // Past the capture of tests that pass: who reads the log has to see it.
-                let _ = writeln!(
-                    std::io::stderr(),
-                    "\nSKIPPED: needs root and iproute2 for networks of its own: {why}"
-                );
+                super::skip(&format!(
+                    "needs root and iproute2 for networks of its own: {why}"
+                ));
                 None
             }
         }

@@ -23,6 +23,19 @@ pub(crate) const SOMEBODY: &str = "tom1qp6jtp6720jy6hdrp5k0yjagx66p80uzpp2h3vlez
 /// Options for a node on loopback.
 pub(crate) const LOCAL: [&str; 2] = ["--listen", "127.0.0.1:0"];
 
+/// Says why a test cannot run here. In the gate, which sets `TOM_GATE=1`, that fails it.
+#[track_caller]
+pub(crate) fn skip(why: &str) {
+    use std::io::Write;
+
+    let is_gate = std::env::var_os("TOM_GATE").is_some_and(|value| value == "1");
+    assert!(!is_gate, "the gate skips no test, and this one {why}");
+    let thread = std::thread::current();
+    let test = thread.name().unwrap_or("a test");
+    // The harness would swallow what `eprintln!` says in a test that passes.
+    let _ = writeln!(std::io::stderr(), "\nSKIPPED: {test} {why}");
+}
+
 /// The command, without the environment's own settings.
 pub(crate) fn tom() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_tom"));
@@ -250,11 +263,11 @@ pub(crate) async fn rebind(builder: impl Fn() -> tom::Builder) -> tom::Client {
     builder().start().await.unwrap()
 }
 
-/// The limit for what must not wait for a slow timer: those take 30 s or more. `.ci/run --full` is for a quiet
-/// machine, and asks for the 10 s that users can expect.
-pub(crate) fn soon() -> Duration {
-    let full = std::env::var_os("TOM_FULL").is_some();
-    Duration::from_secs(if full { 10 } else { 25 })
+/// Asserts that something has not waited for a slow timer: those take 30 s or more. Users can expect 10 s.
+#[track_caller]
+pub(crate) fn assert_soon(what: &str, took: Duration) {
+    println!("{what}: after {took:?}");
+    assert!(took < Duration::from_secs(10), "{what}: after {took:?}");
 }
 
 /// Waits until a running node has a link.

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use crate::common::clock::clock_shim;
 use crate::common::lab::Lab;
-use crate::common::{Dir, soon, wait_for};
+use crate::common::{Dir, assert_soon, wait_for};
 use friend::{End, Friend};
 use tally::Tally;
 
@@ -77,9 +77,6 @@ fn trouble(name: &'static str, secs: u64, events: u64, seed: u64) {
     let mut dice = Dice(seed);
     let tools = Dir::new(&format!("friends-{name}"));
     let shim = clock_shim(&tools);
-    if shim.is_none() {
-        eprintln!("all clocks stay right: there is no C compiler");
-    }
     let tally = Arc::new(Tally::new());
     let (mut friends, people) = meet(ALL, |at| {
         Friend::new(&lab, at, &tools, shim.as_deref(), tally.clone())
@@ -121,7 +118,7 @@ fn trouble(name: &'static str, secs: u64, events: u64, seed: u64) {
         "all linked {took:?} after the last event, all arrived or given up after {settled:?}"
     );
     tally.judge();
-    assert!(took < soon(), "{took:?}");
+    assert_soon("all are linked again", took);
 }
 
 /// Everybody writes to everybody until it is over.

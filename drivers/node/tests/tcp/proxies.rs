@@ -1,7 +1,6 @@
 //! WebSocket through real reverse proxies that choose their site by name, set up as the README says.
 #![cfg(target_os = "linux")]
 
-use std::io::Write;
 use std::process::{Child, Command, Stdio};
 
 use super::*;
@@ -39,7 +38,7 @@ fn reach_through(language: &str, command: &[&str], config: impl Fn(u16, &str) ->
         .stderr(Stdio::null());
     let homes = ["HOME", "XDG_DATA_HOME", "XDG_CONFIG_HOME"].map(|name| (name, dir.path()));
     let Ok(_proxy) = proxy.envs(homes).spawn().map(Proxy) else {
-        let _ = writeln!(std::io::stderr(), "\nSKIPPED: needs {}", command[0]);
+        crate::common::skip(&format!("needs {}", command[0]));
         return;
     };
     wait_for("the proxy listens", || {

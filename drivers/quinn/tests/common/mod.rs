@@ -22,6 +22,19 @@ use ed25519_dalek::{Signer, SigningKey};
 use tokio::runtime::Runtime;
 use tom_quinn::{Config, Event, Events, LinkId, LinkKeys, Options, PeerId, SendOutcome, Transport};
 
+/// Says why a test cannot run here. In the gate, which sets `TOM_GATE=1`, that fails it.
+#[track_caller]
+pub fn skip(why: &str) {
+    use std::io::Write;
+
+    let is_gate = std::env::var_os("TOM_GATE").is_some_and(|value| value == "1");
+    assert!(!is_gate, "the gate skips no test, and this one {why}");
+    let thread = std::thread::current();
+    let test = thread.name().unwrap_or("a test");
+    // The harness would swallow what `eprintln!` says in a test that passes.
+    let _ = writeln!(std::io::stderr(), "\nSKIPPED: {test} {why}");
+}
+
 /// Keys that follow from one byte.
 pub struct TestKeys(SigningKey);
 
