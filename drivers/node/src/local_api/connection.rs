@@ -6,7 +6,6 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use bytes::{Buf, BufMut, BytesMut};
 use futures_util::StreamExt;
 use futures_util::stream::Peekable;
 use serde::Serialize;
@@ -26,8 +25,8 @@ const MAX_UNREAD: usize = 1 << 20;
 
 pub(super) struct Connection {
     lines: Peekable<FramedRead<Stream, LinesCodec>>,
-    /// Answers that are not written yet.
-    queued: BytesMut,
+    /// Answers that are not written yet. JSON comes in tiny pieces, and unlike `BytesMut` a vector takes them inline.
+    queued: Vec<u8>,
 }
 
 impl Connection {
@@ -35,7 +34,7 @@ impl Connection {
         let lines = FramedRead::new(stream, LinesCodec::new_with_max_length(max_line)).peekable();
         Self {
             lines,
-            queued: BytesMut::new(),
+            queued: Vec::new(),
         }
     }
 
@@ -97,8 +96,8 @@ impl Connection {
 
     /// Adds an answer that leaves with the next flush, so that many share a system call.
     pub(super) fn queue(&mut self, value: &impl Serialize) -> io::Result<()> {
-        serde_json::to_writer((&mut self.queued).writer(), value)?;
-        self.queued.put_u8(b'\n');
+        serde_json::to_writer(&mut self.queued, value)?;
+        self.queued.push(b'\n');
         Ok(())
     }
 
@@ -125,14 +124,15 @@ impl Connection {
     fn poll_flush(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         while !self.queued.is_empty() {
             let stream = Pin::new(self.lines.get_mut().get_mut());
-            match ready!(stream.poll_write(cx, &self.queued))? {
-                0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
-                written => self.queued.advance(written),
+            let written = ready!(stream.poll_write(cx, &self.queued))?;
+            if written == 0 {
+                return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
             }
+            self.queued.drain(..written);
         }
         // An idle connection keeps no large buffer.
-        if self.queued.try_reclaim(4 * BATCH) {
-            self.queued = BytesMut::new();
+        if self.queued.capacity() >= 4 * BATCH {
+            self.queued = Vec::new();
         }
         Poll::Ready(Ok(()))
     }
