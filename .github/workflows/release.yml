@@ -14,3 +14,4 @@ jobs:
     with:
       tier: release
       minutes: 330
+    secrets: inherit

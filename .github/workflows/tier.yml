@@ -15,6 +15,9 @@ on:
       minutes:
         type: number
         default: 90
+    secrets:
+      SIM_DATA_URL:
+        required: false
 
 jobs:
   run:
@@ -45,6 +48,16 @@ jobs:
           path: ~/.cache/tom-tools
           key: tools-${{ inputs.tier }}-${{ hashFiles('.ci/**') }}
           restore-keys: tools-${{ inputs.tier }}-
+      - name: Fetch the simulator's data sets
+        if: inputs.tier == 'release'
+        env:
+          URL: ${{ secrets.SIM_DATA_URL }}
+        # Without them only the step data_sets fails.
+        continue-on-error: true
+        run: |
+          mkdir "$RUNNER_TEMP/data"
+          curl --fail --silent --location "$URL" | tar -x -C "$RUNNER_TEMP/data"
+          echo "TOM_SIM_DATA=$RUNNER_TEMP/data" >>"$GITHUB_ENV"
       - run: .ci/run --keep-going ${{ inputs.tier }}
         env:
           TOM_RUST: ${{ inputs.rust }}
