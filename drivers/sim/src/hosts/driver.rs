@@ -16,7 +16,7 @@ use super::apps::{Asked, Task};
 use super::{Due, Hosts, Packet};
 use crate::check::Invariant;
 use crate::draw::Stream;
-use crate::engine::{Key, Queue};
+use crate::engine::Key;
 use crate::net::Why;
 use crate::net::clock::true_wall_ms;
 use crate::net::cost::IP_UDP;

@@ -7,7 +7,6 @@ use tom_engine::api::{Hex, Outcome, reply, request};
 use super::samples::Sample;
 use super::{Asked, Task};
 use crate::check::Invariant;
-use crate::engine::Queue;
 use crate::hosts::Hosts;
 use crate::hosts::ledger::Check;
 use crate::scenario::Action;

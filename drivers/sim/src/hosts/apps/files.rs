@@ -7,7 +7,6 @@ use super::Asked;
 use super::samples::Sample;
 use crate::check::Invariant;
 use crate::draw::mix;
-use crate::engine::Queue;
 use crate::hosts::Hosts;
 
 /// A file, and its recipient's copy.

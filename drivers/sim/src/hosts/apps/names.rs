@@ -5,7 +5,6 @@ use tom_engine::api::{reply, request};
 use super::samples::Sample;
 use super::{Asked, Task};
 use crate::draw::Stream;
-use crate::engine::Queue;
 use crate::hosts::Hosts;
 use crate::time::Span;
 

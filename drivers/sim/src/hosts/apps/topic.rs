@@ -6,7 +6,6 @@ use tom_engine::api::{Hex, Reply, reply, request};
 
 use super::{Asked, Task};
 use crate::check::Invariant;
-use crate::engine::Queue;
 use crate::hosts::Hosts;
 use crate::time::{Span, Time};
 

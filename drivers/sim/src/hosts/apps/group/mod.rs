@@ -10,7 +10,6 @@ use tom_engine::api::{Address, Event, GroupState, Hex, MemberRole, Reply, reply,
 use super::{Asked, Task};
 use crate::check::Invariant;
 use crate::draw::Stream;
-use crate::engine::Queue;
 use crate::hosts::Hosts;
 use crate::scenario::Action;
 use crate::time::{Span, Time};

@@ -6,7 +6,6 @@ use tom_engine::api::{MemberRole, request};
 use tom_engine::wire::group::Frame;
 
 use super::Task;
-use crate::engine::Queue;
 use crate::hosts::Hosts;
 use crate::scenario::Action;
 use crate::time::Span;
