@@ -40,8 +40,8 @@ async fn linked() -> (Client, Client, Proxy) {
     (a, b, proxy)
 }
 
-/// Returns false if the flight did not hold the message. Early data is best effort, so a stall may cause that.
-async fn record_and_replay() -> bool {
+#[tokio::test]
+async fn the_first_flight_delivers_a_message_once_however_often_it_is_replayed() {
     let (a, b, proxy) = linked().await;
     let mut inbox = b.messages();
     proxy.path().cut = true;
@@ -56,9 +56,8 @@ async fn record_and_replay() -> bool {
     let flight = proxy.path().recorded.clone();
     let mut events = b.events();
     let _first = replay(&flight, b.local_addr()).await;
-    let Ok(message) = timeout(IDLE, inbox.next()).await else {
-        return false;
-    };
+    let message = timeout(PATIENCE, inbox.next()).await;
+    let message = message.expect("the first flight holds the message");
     assert_eq!(message.unwrap().bytes, b"once");
     // Both while the listener remembers the connection, and afterwards.
     for _ in 0..3 {
@@ -79,18 +78,6 @@ async fn record_and_replay() -> bool {
         MessageState::Delivered
     );
     assert!(timeout(IDLE / 6, inbox.next()).await.is_err());
-    true
-}
-
-#[tokio::test]
-async fn the_first_flight_delivers_a_message_once_however_often_it_is_replayed() {
-    for _ in 0..5 {
-        if record_and_replay().await {
-            return;
-        }
-        println!("the first flight did not hold the message");
-    }
-    panic!("no first flight held the message");
 }
 
 #[tokio::test]

@@ -87,19 +87,28 @@ async fn longer_packets_are_found_where_both_ends_allow_them() {
     .await;
 }
 
+/// Closes a transport that has just taken a message, which must still arrive. Returns how long closing took.
+async fn close_after_a_last_word() -> Duration {
+    let (a, to_b, mut b, _) = pair(Config::default()).await;
+    queued(a.transport.send(to_b, b"the last word"));
+    let started = tokio::time::Instant::now();
+    a.transport.shutdown().await;
+    let took = started.elapsed();
+    assert_eq!(b.received().await, b"the last word");
+    took
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn closing_lets_the_last_message_leave() {
+    close_after_a_last_word().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "compares wall time, so it needs a quiet machine"]
 async fn closing_takes_no_longer_than_what_is_to_leave() {
-    // Closing waits half a second at most. One quicker close shows that it does not always wait.
-    for _ in 0..20 {
-        let (a, to_b, mut b, _) = pair(Config::default()).await;
-        queued(a.transport.send(to_b, b"the last word"));
-        let closed = tokio::time::timeout(Duration::from_millis(400), a.transport.shutdown()).await;
-        if closed.is_ok() {
-            assert_eq!(b.received().await, b"the last word");
-            return;
-        }
-    }
-    panic!("nothing was left to wait for");
+    // Closing gives up after half a second.
+    let took = close_after_a_last_word().await;
+    assert!(took < Duration::from_millis(400), "{took:?}");
 }
 
 /// Sends `count` messages of `len` to a reader that pauses, honouring `Blocked`.
