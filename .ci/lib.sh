@@ -60,8 +60,7 @@ END
   chmod +x "$WHEEL/cargo"
   local maturin=(maturin build --quiet --manifest-path bindings/python/Cargo.toml --out "$WHEEL")
   if (($#)); then "${maturin[@]}" "$@"; else CARGO=$WHEEL/cargo "${maturin[@]}" --compression-method stored; fi
-  "${PYTHON:-python3}" -m venv "$WHEEL/venv"
-  "$WHEEL/venv/bin/pip" install --quiet --disable-pip-version-check --no-index --find-links "$WHEEL" tom-protocol
+  need_venv "$WHEEL/venv" --no-index --find-links "$WHEEL" tom-protocol
 }
 
 # Sets VENV to an environment with what the port in Python needs.
