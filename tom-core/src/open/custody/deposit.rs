@@ -100,6 +100,7 @@ impl Tables<'_> {
             own: Some((id, sealed.secret)),
             ample: true,
             end,
+            since: cx.now,
         };
         if !self.put(&new, forgets(cx.config, &mut cx.out)) {
             return Deposit::NoRoom;

@@ -179,6 +179,7 @@ impl Tables<'_> {
                 own: None,
                 ample: cx.config.has_windows(),
                 end,
+                since: now,
             };
             if self.put(&new, forgets(cx.config, &mut cx.out)) {
                 persist(cx, reference);
@@ -289,7 +290,8 @@ impl Tables<'_> {
         if from != Some(dst) {
             let deaf = code == NackCode::NoRoute;
             routing.failed(dst, link, deaf);
-        } else if code == NackCode::NoKey {
+        } else if code == NackCode::NoKey && cx.out.link_is(link, |link| link.speed.is_none()) {
+            // On the air, anybody can speak for the recipient.
             let gone = idx.and_then(|idx| self.forget(idx));
             gone.into_iter().for_each(forgets(cx.config, &mut cx.out));
         }

@@ -26,6 +26,8 @@ pub(crate) struct NewItem<'a> {
     pub(crate) ample: bool,
     /// When it expires, on the monotonic clock.
     pub(crate) end: Instant,
+    /// When it came, or was read back.
+    pub(crate) since: Instant,
 }
 
 impl Place {
@@ -66,6 +68,9 @@ impl Tables<'_> {
         if self.proofs.find(&new.reference.0).is_some() || !self.make_room(new, gone) {
             return false;
         }
+        if self.places.is_full() && self.places.find(&new.place.0).is_none() {
+            self.close_an_empty_place();
+        }
         // The path byte is always stored as 0.
         let Some((head, [_path, rest @ ..])) = new.envelope.split_at_checked(PATH_AT) else {
             return false;
@@ -78,6 +83,7 @@ impl Tables<'_> {
             place: new.place,
             dst: new.dst,
             expiry: new.expiry,
+            since: new.since,
             commit: new.commit,
             envelope,
             source: new.source,
@@ -106,13 +112,22 @@ impl Tables<'_> {
         true
     }
 
+    /// Closes a place that has only proofs to announce. There is one if places are full and items are not. The other
+    /// holders learn of those proofs when they next ask.
+    fn close_an_empty_place(&mut self) {
+        let empty = self.places.values().find(|place| place.count == 0);
+        if let Some(place) = empty.map(|place| place.place) {
+            self.give_up_announcing(place);
+        }
+    }
+
     /// Appends an item to its place's list, creating the place if necessary.
     fn chain(&mut self, idx: Idx, new: &NewItem<'_>) {
         let place = match self.places.find(&new.place.0) {
             Some(place) => place,
             None => match self.places.insert(Place::new(new.place, new.dst)) {
                 Ok(place) => place,
-                // Unreachable: there is room for as many places as items.
+                // Unreachable: `put` has made room.
                 Err(_) => return,
             },
         };

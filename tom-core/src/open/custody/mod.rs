@@ -58,6 +58,8 @@ pub(crate) struct Item {
     pub(crate) place: Handle,
     pub(crate) dst: Handle,
     pub(crate) expiry: u32,
+    /// It is kept for at most a day from then, whatever the wall clock does.
+    since: Instant,
     pub(crate) commit: Commit,
     /// Its bytes, with `path` 0.
     pub(crate) envelope: Chain,
@@ -185,6 +187,7 @@ keyed! { OwnDeposit, |mine| -> [u8; 16] { mine.id.0 } }
 pub(crate) struct State {
     /// When to scan the outbox for messages to deposit.
     pub(crate) deposit_at: Option<Instant>,
+    proof_shares: proofs::Shares,
 }
 
 store! {
@@ -241,7 +244,10 @@ impl Store {
             } else {
                 make.pool(blocks)
             },
-            state: State { deposit_at: None },
+            state: State {
+                deposit_at: None,
+                proof_shares: proofs::Shares::EMPTY,
+            },
         }
     }
 }

@@ -65,7 +65,10 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
             let parsed = Envelope::parse(envelope).map_err(|_| BAD)?;
             let commit = parsed.body.commit().filter(|_| named == Some(reference));
             let (dst, expiry) = (parsed.head.dst, parsed.head.expiry);
-            let end = cx.clock.when(u64::from(expiry));
+            let latest = cx.now.plus(MAX_LIFE);
+            let end = cx.clock.when(u64::from(expiry)).unwrap_or(latest);
+            // The original may have recalled its message, and so have published the secret. Spec HRD-6.
+            let may_be_recalled = own.is_some() && cx.config.copied;
             let new = NewItem {
                 reference,
                 place: place_of(dst, expiry),
@@ -77,9 +80,11 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
                 weight: own.map_or(BLOCK_WEIGHT, |_| FULL_WEIGHT),
                 own,
                 ample: cx.config.has_windows(),
-                end: end.unwrap_or(cx.now.plus(MAX_LIFE)),
+                end: end.min(latest),
+                since: cx.now,
             };
             new.end > cx.now
+                && !may_be_recalled
                 && own.is_none_or(|(id, secret)| host.remember_own(id, Proof { reference, secret }))
                 && host
                     .custody()

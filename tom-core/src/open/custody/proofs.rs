@@ -18,6 +18,30 @@ pub(crate) struct StoredProof {
     announced: bool,
     /// The previous proof of its place. That slot may have been reused since.
     prev_in_place: Idx,
+    /// Who gave the envelope.
+    payer: Handle,
+}
+
+/// Payers are counted in so many groups.
+const GROUPS: usize = 64;
+/// How many proofs an eviction looks at.
+const EVICTION_STEPS: u32 = 64;
+
+/// How many proofs each group of payers has.
+#[derive(Clone, Debug)]
+pub(super) struct Shares([u32; GROUPS]);
+
+impl Shares {
+    pub(super) const EMPTY: Self = Self([0; GROUPS]);
+
+    fn of(&mut self, payer: Handle) -> Option<&mut u32> {
+        let [.., last] = payer.0;
+        self.0.get_mut(usize::from(last) % GROUPS)
+    }
+
+    fn largest(&self) -> u32 {
+        self.0.iter().copied().max().unwrap_or(0)
+    }
 }
 
 keyed! { StoredProof, |proof| -> [u8; 8] { proof.reference.0 } }
@@ -33,7 +57,7 @@ impl Tables<'_> {
     ) -> Option<Handle> {
         let idx = self.items.find(&reference.0)?;
         let item = self.items.get(idx)?;
-        let (place, expiry) = (item.place, item.expiry);
+        let (place, expiry, payer) = (item.place, item.expiry, item.source);
         let at = self.places.find(&place.0).unwrap_or(Idx::NONE);
         let prev_in_place = self.places.get_mut(at).map_or(Idx::NONE, |place| {
             place.unannounced += 1;
@@ -41,9 +65,9 @@ impl Tables<'_> {
         });
         self.forget(idx);
         if self.proofs.is_full()
-            && let Some(oldest) = self.proofs.oldest()
+            && let Some(spare) = self.proof_to_evict()
         {
-            self.drop_proof(oldest).into_iter().for_each(on_evict);
+            self.drop_proof(spare).into_iter().for_each(on_evict);
         }
         let proof = StoredProof {
             reference,
@@ -52,6 +76,7 @@ impl Tables<'_> {
             secret,
             announced: false,
             prev_in_place,
+            payer,
         };
         self.insert_proof(proof, keep_until);
         if let Some((place, newest)) = self.places.get_mut(at).zip(self.proofs.newest()) {
@@ -76,19 +101,44 @@ impl Tables<'_> {
             secret,
             announced: true,
             prev_in_place: Idx::NONE,
+            payer: Handle::NONE,
         };
         self.insert_proof(proof, keep_until)
     }
 
     fn insert_proof(&mut self, proof: StoredProof, keep_until: Instant) -> bool {
-        let idx = self.proofs.insert(proof);
-        idx.is_ok_and(|idx| self.proof_ends.set(idx, keep_until))
+        let payer = proof.payer;
+        let Ok(idx) = self.proofs.insert(proof) else {
+            return false;
+        };
+        if let Some(share) = self.state.proof_shares.of(payer) {
+            *share += 1;
+        }
+        self.proof_ends.set(idx, keep_until)
+    }
+
+    /// The oldest proof of a payer that has many, so that nobody can flush those of others. The ones that are passed
+    /// over move to the end. Spec CUS-18.
+    fn proof_to_evict(&mut self) -> Option<Idx> {
+        let many = self.state.proof_shares.largest().div_ceil(2);
+        for _ in 0..EVICTION_STEPS {
+            let oldest = self.proofs.oldest()?;
+            let payer = self.proofs.get(oldest)?.payer;
+            if *self.state.proof_shares.of(payer)? >= many {
+                break;
+            }
+            self.proofs.touch(oldest);
+        }
+        self.proofs.oldest()
     }
 
     /// Removes a proof and returns its reference.
     pub(crate) fn drop_proof(&mut self, idx: Idx) -> Option<Reference> {
         self.proof_ends.clear(idx);
         let proof = self.proofs.remove(idx)?;
+        if let Some(share) = self.state.proof_shares.of(proof.payer) {
+            *share = share.saturating_sub(1);
+        }
         if !proof.announced {
             self.decrement_unannounced(proof.place);
         }
@@ -109,6 +159,18 @@ impl Tables<'_> {
         {
             let place = proof.place;
             self.decrement_unannounced(place);
+        }
+    }
+
+    /// Marks all proofs of a place as known to other holders.
+    pub(super) fn give_up_announcing(&mut self, place: Handle) {
+        let mut next = self.proofs.oldest();
+        while let Some(idx) = next {
+            next = self.proofs.after(idx);
+            let proof = self.proofs.get(idx).filter(|proof| proof.place == place);
+            if let Some(reference) = proof.map(|proof| proof.reference) {
+                self.mark_announced(reference);
+            }
         }
     }
 

@@ -39,6 +39,7 @@ fn new(number: u32, source: u32, dst: u32, envelope: &[u8]) -> NewItem<'_> {
         own: None,
         ample: false,
         end: now(1_000),
+        since: now(0),
     }
 }
 
@@ -201,6 +202,39 @@ fn the_oldest_proof_makes_room_for_the_newest() {
     let first: Vec<_> = (0..3).map(|number| Reference(handle(number).0)).collect();
     assert_eq!(gone, first);
     assert_eq!(custody.wake(), Some(now(5_000)));
+}
+
+/// CUS-18.
+#[test]
+fn one_payer_cannot_flush_the_proofs_of_another() {
+    let mut store = store(ROOM);
+    let mut custody = store.view();
+    let named = |number| Reference(handle(number).0);
+    for number in 0..10 * ROOM {
+        let payer = if number < ROOM / 4 { 1 } else { 2 };
+        assert!(put(&mut custody, new(number, payer, number, &[1; 20])));
+        custody.replace_with_proof(proof(named(number), Secret([1; 16])), now(9), |_| {});
+    }
+    assert_eq!(custody.proofs.len(), ROOM);
+    for number in 0..ROOM / 4 {
+        assert!(custody.proofs.find(&named(number).0).is_some(), "{number}");
+    }
+}
+
+#[test]
+fn an_envelope_gets_a_place_while_others_only_wait_to_announce_proofs() {
+    let mut store = store(ROOM);
+    let mut custody = store.view();
+    for number in 0..ROOM {
+        assert!(put(&mut custody, new(number, 1, number, &[1; 20])));
+    }
+    let proven = proof(Reference(handle(0).0), Secret([1; 16]));
+    custody.replace_with_proof(proven, now(9), |_| {});
+    assert!(custody.places.is_full());
+
+    assert!(put(&mut custody, new(100, 1, 100, &[1; 20])));
+    assert_eq!(custody.items_of(handle(100)).count(), 1);
+    assert!(custody.proofs.find(&proven.reference.0).is_some());
 }
 
 /// A few that gave long envelopes take more room than many that gave short ones.

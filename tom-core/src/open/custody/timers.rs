@@ -105,10 +105,9 @@ impl Tables<'_> {
 
     /// Recomputes all expiry timers after wall time was set or stepped. Spec CUS-11.
     pub(super) fn reset_ends(&mut self, cx: &Context<'_>) {
-        let latest = cx.now.plus(MAX_LIFE);
         for (idx, item) in self.items.iter() {
             if let Some(end) = cx.clock.when(u64::from(item.expiry)) {
-                self.ends.set(idx, end.min(latest));
+                self.ends.set(idx, end.min(item.since.plus(MAX_LIFE)));
             }
         }
     }
