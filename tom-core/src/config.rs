@@ -216,9 +216,16 @@ pub struct Settings {
     /// Hole punching. The driver must carry [`Check`](crate::api::Check)s, so it is off by default.
     #[cfg(feature = "open")]
     pub traversal: Option<TraversalSettings>,
+    /// Whether the records that it will read back are known to be a copy, or were put back from one. It then sends in
+    /// none of their sessions. Spec HRD-6.
+    pub copied: bool,
     /// Whether a full node keeps windows. The conformance profiles describe one that does not. Spec FLW-7.
     #[cfg(feature = "named-draws")]
     pub windows: bool,
+    /// Whether the node is hardened. The conformance profiles describe one that is not. Spec: hardening.
+    #[cfg(feature = "named-draws")]
+    #[doc(hidden)]
+    pub hardened: bool,
 }
 
 impl Default for Settings {
@@ -240,8 +247,11 @@ impl Default for Settings {
             tell_seen: true,
             #[cfg(feature = "open")]
             traversal: None,
+            copied: false,
             #[cfg(feature = "named-draws")]
             windows: true,
+            #[cfg(feature = "named-draws")]
+            hardened: true,
         }
     }
 }
@@ -258,6 +268,7 @@ impl Settings {
         taken_wait: Span,
         ask_wait: Span,
         hold_max: Span,
+        copied: bool,
         #[cfg(feature = "open")] open: Option<NetworkSettings>,
         #[cfg(feature = "open")] tell_seen: bool,
         #[cfg(feature = "open")] traversal: Option<TraversalSettings>,
@@ -306,6 +317,24 @@ impl Settings {
             return false;
         }
         cfg!(feature = "heap") && matches!(self.profile, Profile::Full)
+    }
+
+    /// Whether the node follows the chapter on hardening. Only a conformance port can switch that off.
+    pub(crate) const fn is_hardened(&self) -> bool {
+        #[cfg(feature = "named-draws")]
+        return self.hardened;
+        #[cfg(not(feature = "named-draws"))]
+        true
+    }
+
+    /// Spec HRD-1, HRD-2.
+    pub(crate) fn binds_proofs(&self) -> bool {
+        self.is_hardened() && !planted!(UnboundProof)
+    }
+
+    /// Spec HRD-8, HRD-9.
+    pub(crate) fn refuses_downgrades(&self) -> bool {
+        self.is_hardened() && !planted!(NackDowngrades)
     }
 
     pub(crate) const fn has_accounts(&self) -> bool {

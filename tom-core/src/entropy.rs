@@ -9,7 +9,8 @@
 //!   A longer draw is several draws, all but the last of 65536 bytes.
 //! * reseed: `key = HMAC-SHA256(key, "tom-reseed" | seed)`
 //!
-//! So neither a stolen state nor a bad later seed reveals earlier output.
+//! So neither a stolen state nor a bad later seed reveals earlier output. If the seed has a
+//! [source](Seed::with_source), a stream is reseeded from that before each draw of bytes.
 
 use core::fmt;
 
@@ -29,7 +30,10 @@ const DRAW_MAX: usize = 65_536;
 
 /// 32 bytes from the platform's random generator. Use a fresh seed for every start, and never store
 /// one. Spec ENT-1.
-pub struct Seed([u8; 32]);
+pub struct Seed([u8; 32], Option<Source>);
+
+/// Fills its argument from the platform's random generator.
+type Source = fn(&mut [u8; 32]);
 
 impl Drop for Seed {
     fn drop(&mut self) {
@@ -43,7 +47,17 @@ impl Seed {
     /// Wraps 32 unpredictable bytes.
     #[must_use]
     pub const fn new(bytes: [u8; 32]) -> Self {
-        Self(bytes)
+        Self(bytes, None)
+    }
+
+    /// Makes every stream of this seed mix in bytes from `source` before it draws a key or an id. A machine that is
+    /// put back from a snapshot then repeats none. A source that fails may leave its argument as it is.
+    ///
+    /// Leave this out where a run must be repeatable. Spec ENT-5.
+    #[must_use]
+    pub const fn with_source(mut self, source: fn(&mut [u8; 32])) -> Self {
+        self.1 = Some(source);
+        self
     }
 
     /// A fingerprint that tells seeds apart without revealing them.
@@ -82,6 +96,7 @@ pub enum Draw {
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Drbg {
     key: [u8; 32],
+    source: Option<Source>,
     // Boxed to keep nodes small. Cargo unifies features, so nodes that never use this field may
     // still have it.
     #[cfg(feature = "named-draws")]
@@ -103,6 +118,7 @@ impl Drbg {
         let key = Tom1::hmac(&seed.0, &[b"tom-drbg", label.as_bytes()]);
         Self {
             key,
+            source: seed.1,
             #[cfg(feature = "named-draws")]
             named: None,
         }
@@ -113,6 +129,7 @@ impl Drbg {
     pub(crate) const fn unseeded() -> Self {
         Self {
             key: [0; 32],
+            source: None,
             #[cfg(feature = "named-draws")]
             named: None,
         }
@@ -123,8 +140,24 @@ impl Drbg {
         self.key = Tom1::hmac(&self.key, &[b"tom-reseed", &seed.0]);
     }
 
-    /// Fills `out` with random bytes. Spec ENT-3.
+    /// A seed for other streams, with this one's source.
+    #[must_use]
+    pub fn seed(&mut self) -> Seed {
+        Seed(self.array(), self.source)
+    }
+
+    /// Fills `out` with random bytes. Spec ENT-5.
     pub fn fill(&mut self, out: &mut [u8]) {
+        if let Some(source) = self.source {
+            let mut fresh = Seed::new([0; 32]);
+            source(&mut fresh.0);
+            self.reseed(&fresh);
+        }
+        self.expand(out);
+    }
+
+    /// Draws from the state alone. Spec ENT-3.
+    fn expand(&mut self, out: &mut [u8]) {
         for draw in out.chunks_mut(DRAW_MAX) {
             let mut stream = ChaCha20::new(&self.key.into(), &[0; 12].into());
             self.key = [0; 32];
@@ -155,10 +188,12 @@ impl Drbg {
         out
     }
 
-    /// A random number: eight bytes, little endian.
+    /// A random number: eight bytes, little endian. It is for jitter and choices, and asks no source.
     #[must_use]
     pub fn next_u64(&mut self) -> u64 {
-        u64::from_le_bytes(self.array())
+        let mut bytes = [0; 8];
+        self.expand(&mut bytes);
+        u64::from_le_bytes(bytes)
     }
 
     /// A random number below `bound`; 0 when `bound` is 0.

@@ -15,6 +15,8 @@
 //! | `hold_blocked` | What is given to a link that takes nothing is held for as long as that lasts. | `RTE-6`, `DLV-22` |
 //! | `restored_held` | A message that waits for a session comes back from its record as one that is sealed, and its bare content leaves. | `DLV-24`, `ENV-8` |
 //! | `no_shares` | Any sender or recipient may take all the room of the outbox, the inbox and the payload blocks. | `FLW-1`, `FLW-2` |
+//! | `unbound_proof` | The secret of a DATA depends only on its session and counter, as in release 0.3. | `HRD-3` |
+//! | `nack_downgrades` | After NO_KEY a session's message is sealed again as a 0-RTT message, as in release 0.3. | `HRD-8`, `HRD-9` |
 
 use core::sync::atomic::{AtomicU8, Ordering};
 
@@ -40,6 +42,10 @@ pub enum Bug {
     RestoredHeld,
     /// One party may use up a node's room.
     NoShares,
+    /// An old ACK's secret proves another message with the same counter.
+    UnboundProof,
+    /// A NACK moves content out of its session.
+    NackDowngrades,
 }
 
 /// The number of the bug that is active, or 0.
@@ -47,7 +53,7 @@ static ACTIVE: AtomicU8 = AtomicU8::new(0);
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 11] = [
         Self::SkipDedup,
         Self::ForgetExpiry,
         Self::StaleAck,
@@ -57,6 +63,8 @@ impl Bug {
         Self::HoldBlocked,
         Self::RestoredHeld,
         Self::NoShares,
+        Self::UnboundProof,
+        Self::NackDowngrades,
     ];
 
     /// Its name, as in the table above.
@@ -72,6 +80,8 @@ impl Bug {
             Self::HoldBlocked => "hold_blocked",
             Self::RestoredHeld => "restored_held",
             Self::NoShares => "no_shares",
+            Self::UnboundProof => "unbound_proof",
+            Self::NackDowngrades => "nack_downgrades",
         }
     }
 

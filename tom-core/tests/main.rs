@@ -25,6 +25,7 @@ mod first_contact;
 mod flow;
 mod full_tables;
 mod gossip;
+mod hardening;
 mod idle_nodes;
 mod introduction;
 mod legacy;

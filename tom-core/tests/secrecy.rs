@@ -26,17 +26,11 @@ impl Tapped {
     /// Opens it with a guessed key.
     fn opens(&self, key: &[u8; 32]) -> bool {
         let envelope = Envelope::parse(&self.bytes).expect("an envelope");
-        let Body::Data {
-            sid,
-            commit,
-            sealed,
-            ..
-        } = envelope.body
-        else {
+        let Body::Data { sid, sealed, .. } = envelope.body else {
             return false;
         };
         let head = envelope.head;
-        let commit = commit.map(|commit| commit.0);
+        // The session is bound, so the commitment is not in the AAD.
         let aad = data_aad(
             Kind::Data.vt(),
             head.flags.byte(),
@@ -44,7 +38,7 @@ impl Tapped {
             &self.to,
             &sid.0,
             self.n,
-            commit.as_ref(),
+            None,
         );
         let (body, tag) = sealed.split_at(sealed.len() - TAG_LEN);
         let (mut body, tag) = (body.to_vec(), tag.try_into().expect("a tag"));

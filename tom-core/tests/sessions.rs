@@ -219,7 +219,7 @@ fn peer_that_lost_its_state_gets_the_message_once() {
         village.houses[2]
             .received
             .last()
-            .is_some_and(|got| !got.in_session)
+            .is_some_and(|got| got.in_session)
     );
     // The id the application holds is that of the first envelope; the recipient sees the same.
     let received = village.houses[2].received.last().expect("one");
@@ -278,13 +278,14 @@ fn forged_no_key_is_honoured_every_ten_seconds() {
     village.run(Span::from_secs(70));
     village.meddler = Some(Box::new(|from, _, bytes| {
         if from == 0 {
-            lose_envelopes(bytes, carries);
+            lose_envelopes(bytes, |envelope| kind(envelope) == Kind::Data);
         }
     }));
     village.send(0, 1, b"a secret text that must stay sealed");
     let link = village.links(0, 1)[0];
     for _ in 0..30 {
-        let envelope = village.carried(0).pop().expect("sent");
+        let mut sent = village.carried(0).into_iter();
+        let envelope = sent.rfind(|it| kind(it) == Kind::Data).expect("sent");
         let expiry = Envelope::parse(&envelope).expect("an envelope").head.expiry;
         let mut bytes = [0; 64];
         let head = tom_core::wire::Head::answer(Kind::Nack, expiry);

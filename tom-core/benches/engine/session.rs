@@ -76,7 +76,8 @@ impl Floor {
 
     /// One end's work: secret, commitment, cipher and id. `seal` selects the sender.
     pub(crate) fn half(&mut self, aad: &[u8], n: u32, seal: bool, tag: [u8; 16]) -> [u8; 16] {
-        let secret = crypto::ack_secret_data::<Tom1>(&self.root, 0, n);
+        let sealed = &self.envelope[29..];
+        let secret = crypto::ack_secret_bound::<Tom1>(&self.root, 0, n, sealed);
         black_box(crypto::commit::<Tom1>(1, &Handle([1; 8]), &secret));
         let key = self.key.as_bytes();
         let tag = if seal {
@@ -94,8 +95,7 @@ impl Floor {
         timed(|| {
             for _ in 0..count {
                 let n = self.n;
-                let aad =
-                    crypto::data_aad(Kind::Data.vt(), 0x22, 1, &public, &[1; 4], n, Some(&[0; 8]));
+                let aad = crypto::data_aad(Kind::Data.vt(), 0x22, 1, &public, &[1; 4], n, None);
                 let tag = self.half(aad.as_bytes(), n, true, [0; 16]);
                 self.half(aad.as_bytes(), n, false, tag);
                 if n.is_multiple_of(64) {

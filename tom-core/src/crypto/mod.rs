@@ -25,6 +25,8 @@ core::cfg_select! {
 }
 
 pub use aad::{DataAad, SEAL_PROLOGUE_LEN, data_aad, seal_prologue};
+#[doc(hidden)]
+pub use proof::{ack_secret_bound, binding_sids, hedged_ephemeral};
 pub use proof::{ack_secret_data, ack_secret_seal, commit, verify_proof};
 pub(crate) use scrub::scrub;
 pub use tom1::Tom1;

@@ -121,6 +121,19 @@ pub fn write1<C: Suite>(
     ss: &SharedSecret,
     rs: &XPublic,
 ) -> Result<Written1, NoiseError> {
+    write1_with::<C>(buf, prologue, e, s_public, ss, rs, &mut |_, _| {})
+}
+
+/// Like [`write1`], for a payload that depends on the chaining key: `complete` gets both just before the encryption.
+pub(crate) fn write1_with<C: Suite>(
+    buf: &mut [u8],
+    prologue: &[u8],
+    e: &[u8; 32],
+    s_public: &XPublic,
+    ss: &SharedSecret,
+    rs: &XPublic,
+    complete: &mut dyn FnMut(&[u8; 32], &mut [u8]),
+) -> Result<Written1, NoiseError> {
     let (head, payload) = split1(buf)?;
     let (e_public, s_part) = head
         .split_first_chunk_mut::<32>()
@@ -138,6 +151,7 @@ pub fn write1<C: Suite>(
     state.seal::<C>(&k, s_part)?;
     let k = state.mix_key::<C>(ss);
     let h = state.h;
+    complete(&state.ck, payload);
     state.seal::<C>(&k, payload)?;
     Ok(Written1 {
         initiator: Initiator { state, e: *e },

@@ -19,6 +19,31 @@ pub fn ack_secret_data<C: Suite>(ack_root: &[u8; 32], dir: u8, n: u32) -> [u8; 1
     first(&C::hmac(ack_root, &[&[dir], &n.to_le_bytes()]))
 }
 
+/// The secret of DATA envelope `n` in a bound session. `sealed` is its ciphertext with the tag. Spec HRD-3.
+#[must_use]
+pub fn ack_secret_bound<C: Suite>(ack_root: &[u8; 32], dir: u8, n: u32, sealed: &[u8]) -> [u8; 16] {
+    let nonce = u64::from(dir) << 32 | u64::from(n);
+    // Two tags under one nonce would give their key away, so only a hash of the tag is ever published.
+    let mut tag = C::aead_seal(ack_root, nonce, sealed, &mut []);
+    let secret = first(&C::sha256(&[b"tom-ackb", &tag]));
+    super::wipe(&mut tag);
+    secret
+}
+
+/// The session ids by which an end shows that it binds proofs. `ck` is the chaining key after the handshake's first
+/// message, and `dir` is 0 for the initiator and 1 for the responder. Spec HRD-1.
+#[must_use]
+pub fn binding_sids<C: Suite>(ck: &[u8; 32], dir: u8) -> [[u8; 4]; 8] {
+    let hash = C::hmac(ck, &[b"tom-sid", &[dir]]);
+    hash.as_chunks().0.try_into().unwrap_or_default()
+}
+
+/// The ephemeral secret of a SEAL. Two payloads get different ones, even from one `random`. Spec HRD-5.
+#[must_use]
+pub fn hedged_ephemeral<C: Suite>(random: &[u8; 32], prologue: &[u8], payload: &[u8]) -> [u8; 32] {
+    C::hmac(random, &[prologue, payload])
+}
+
 /// The commitment to `secret` for a message to `recipient` that expires at `expiry` (Unix seconds).
 #[must_use]
 pub fn commit<C: Suite>(expiry: u32, recipient: &Handle, secret: &[u8; 16]) -> [u8; 8] {

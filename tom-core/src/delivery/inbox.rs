@@ -1,6 +1,6 @@
 //! Messages received: delivered once, acknowledged as often as asked. Spec: delivery, "Receiving".
 
-use super::Tables;
+use super::{Checksum, Tables};
 use crate::api::DeliveryId;
 use crate::bounded::{Chain, Entry, Idx};
 use crate::egress::LinkRef;
@@ -32,6 +32,7 @@ pub(crate) struct InboxEntry {
     pub(crate) version: u32,
     /// With a header, `payload` begins with its bytes.
     pub(crate) port: super::OnPort,
+    pub(crate) checksum: Checksum,
 }
 
 /// A second envelope of a message, and the link its newest copy came over.
@@ -94,6 +95,7 @@ pub(crate) struct DeliveredEntry {
     pub(crate) id: Reference,
     /// Whether `id` names a later envelope of the message instead of the message itself.
     pub(crate) envelope: bool,
+    pub(crate) checksum: Checksum,
 }
 
 keyed! { DeliveredEntry, |entry| -> [u8; 16] { seen_key(entry.sender, entry.id) } }
@@ -142,10 +144,16 @@ impl Tables<'_> {
     /// Remembers a message delivered in a session. Evicts the oldest entry if necessary. Spec
     /// MEM-8.
     pub(crate) fn remember_delivered(&mut self, sender: Handle, id: Reference) {
+        self.remember_content(sender, id, Checksum::default());
+    }
+
+    /// The same for a message whose checksum is known. Spec HRD-7.
+    pub(super) fn remember_content(&mut self, sender: Handle, id: Reference, checksum: Checksum) {
         self.note(DeliveredEntry {
             sender,
             id,
             envelope: false,
+            checksum,
         });
     }
 
@@ -158,6 +166,7 @@ impl Tables<'_> {
                 sender,
                 id,
                 envelope: true,
+                checksum: Checksum::default(),
             });
         }
     }

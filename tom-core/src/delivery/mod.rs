@@ -8,6 +8,7 @@
 //!
 //! This concern does not choose routes or decrypt incoming envelopes.
 
+mod checksum;
 mod concern;
 mod duplicates;
 mod expiry;
@@ -23,6 +24,7 @@ mod retry;
 mod track;
 mod transmit;
 
+pub(crate) use checksum::Checksum;
 pub(crate) use expiry::end_of;
 pub(crate) use inbox::{Again, DecryptedEntry, DeliveredEntry, InboxEntry, Seen};
 pub(crate) use outbox::{Found, Message, Proof, Purpose, keep_until};

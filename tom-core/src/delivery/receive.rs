@@ -1,7 +1,7 @@
 //! A received message waits until the application confirms it. Then its ACK leaves.
 //! Spec: delivery, "Receiving".
 
-use super::{InboxEntry, Tables};
+use super::{Checksum, InboxEntry, Tables};
 use crate::api::{DeliveryId, RecordKey, RecordKind};
 use crate::bounded::Idx;
 use crate::context::{Arrival, Context, Step, Trace};
@@ -22,6 +22,7 @@ pub(crate) struct Receipt {
     pub(crate) secret: Option<Secret>,
     pub(crate) in_session: bool,
     pub(crate) port: super::OnPort,
+    pub(crate) checksum: Checksum,
 }
 
 impl Tables<'_> {
@@ -79,6 +80,7 @@ impl Tables<'_> {
             acknowledged: false,
             version: 0,
             port: receipt.port,
+            checksum: receipt.checksum,
         };
         let id = entry.delivery_id();
         let idx = self
@@ -178,7 +180,7 @@ impl Tables<'_> {
             let decrypted = self.decrypted.find(&entry.reference.0);
             let _gone = decrypted.map(|idx| self.decrypted.discard(idx));
         } else {
-            self.remember_delivered(entry.contact.handle, entry.id);
+            self.remember_content(entry.contact.handle, entry.id, entry.checksum);
             self.remember_envelope(entry.contact.handle, entry.reference);
         }
         if !entry.acknowledged

@@ -60,6 +60,7 @@ impl Tables<'_> {
             hurried: 0,
             queued: false,
             held: held && !planted!(RestoredHeld),
+            refused: false,
             read: false,
             telling: false,
             durable: true,
@@ -107,6 +108,7 @@ impl Tables<'_> {
             expiry: restored.expiry,
             acknowledged: true,
             port: restored.port,
+            checksum: super::Checksum::default(),
             version,
         };
         let id = entry.delivery_id();

@@ -142,16 +142,17 @@ impl Tables<'_> {
         });
     }
 
-    /// Releases the messages that waited for a session with this contact.
-    pub(crate) fn session_ready(&mut self, cx: &Context<'_>, at: ContactRef) {
+    /// Releases the messages that are held for a session with this contact, and if `with_refused` those that got
+    /// NO_KEY.
+    pub(crate) fn session_ready(&mut self, cx: &Context<'_>, at: ContactRef, with_refused: bool) {
         let mut next = self.outbox.oldest();
         while let Some(idx) = next {
             next = self.outbox.after(idx);
-            if self
-                .outbox
-                .get(idx)
-                .is_some_and(|m| m.held && m.contact == at && !m.position.waits())
-            {
+            let is_released = self.outbox.get(idx).is_some_and(|message| {
+                let needs_session = message.held || with_refused && message.refused;
+                needs_session && message.contact == at && !message.position.waits()
+            });
+            if is_released {
                 self.timers.set(idx, cx.now);
             }
         }

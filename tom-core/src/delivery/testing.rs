@@ -69,6 +69,7 @@ pub(super) fn message(n: u8) -> Message {
         hurried: 0,
         queued: false,
         held: false,
+        refused: false,
         read: false,
         telling: false,
         durable: true,
@@ -97,6 +98,7 @@ pub(super) fn waiting(sender: u8, n: u8) -> InboxEntry {
         acknowledged: false,
         version: 0,
         port: super::OnPort::default(),
+        checksum: super::Checksum::default(),
     }
 }
 

@@ -63,6 +63,7 @@ impl Tables<'_> {
             hurried: 0,
             queued: false,
             held,
+            refused: false,
             read: carried.read,
             telling: false,
             durable: !Message::is_stored(purpose, cx.config),

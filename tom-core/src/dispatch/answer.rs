@@ -70,6 +70,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.cx.out.pool.free(chain);
         }
         if let Some((sid, n)) = settled.session {
+            if self.cx.config.refuses_downgrades() && self.session.is_full(sid) {
+                // This proof may make room for those that were held. Spec HRD-9.
+                self.delivery
+                    .session_ready(&self.cx, settled.contact, false);
+            }
             let outdated = self.session.settled(sid, Some(n), settled.current);
             if outdated && self.cx.config.keeps_records() {
                 self.session.persist(&mut self.cx, sid);
@@ -199,9 +204,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let (in_session, lane) = (message.session.is_some(), message.lane());
         match code {
             NackCode::NoKey if flow::is_only_behind(self, idx) && self.reseal(idx) => Ok(None),
+            NackCode::NoKey if self.cx.config.refuses_downgrades() => self.on_no_key(idx, contact),
             NackCode::NoKey => {
                 if !in_session {
-                    self.prekey_lost(idx, contact);
+                    self.prekey_refused(idx, contact);
                 }
                 self.renew(idx, contact)
             }

@@ -103,8 +103,10 @@ pub(super) trait Prekeys {
     }
     /// Tells the application if a prekey could not be used. Spec PRE-7.
     fn note_sealed(&mut self, request: &SealRequest, sealed: &Sealed) {}
-    /// A contact could not decrypt a 0-RTT message. Spec PRE-6.
-    fn prekey_lost(&mut self, idx: Idx, at: ContactRef) {}
+    /// A 0-RTT message got NO_KEY. False: it was not sealed to a prekey. Spec PRE-12.
+    fn prekey_refused(&mut self, idx: Idx, at: ContactRef) -> bool {
+        false
+    }
     /// Decrypts a 0-RTT message. `None`: it names no prekey.
     fn decrypt_by_prekey(
         &mut self,

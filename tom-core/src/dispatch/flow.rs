@@ -62,7 +62,9 @@ pub(super) fn must_hold<K, C>(
 /// Releases the messages that waited for a session with this contact.
 #[inline]
 pub(super) fn session_ready<K, C>(world: &mut World<'_, K, C>, with: ContactRef) {
-    world.delivery.session_ready(&world.cx, with);
+    let cx = &world.cx;
+    let can_send = world.session.sending(cx.now, cx.config, with).is_some();
+    world.delivery.session_ready(cx, with, can_send);
     wake(world, Lane::ordinary(with));
     wake(world, Lane::new(with, Purpose::Live));
 }

@@ -53,6 +53,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.release_held(idx);
             return;
         }
+        if message.refused && self.move_to_session(idx) {
+            return;
+        }
+        let Some(message) = self.delivery.outbox.get(idx) else {
+            return;
+        };
         let (contact, attempt, asked) = (message.contact, message.attempt, message.awaits_route);
         let waited = message.sent.is_some() && !message.awaits_route && attempt > 0;
         let (last, deaf) = (message.link.filter(|_| waited), !message.taken);
@@ -183,15 +189,21 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         self.request_session(idx);
     }
 
-    /// Sends an empty 0-RTT message to get a session for a long message. Spec DLV-24.
+    /// Gets a session for a held message, and sets that message's timer. Spec DLV-24.
     pub(super) fn request_session(&mut self, idx: Idx) {
-        let now = self.cx.now;
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
-        let (at, expiry) = (message.contact, message.expiry);
+        let wait = self.request_if_due(message.contact, message.expiry);
+        self.delivery.wake_at(&self.cx, idx, wait);
+    }
+
+    /// Sends an empty 0-RTT message that offers a session, unless one has just left. Returns the time until the next
+    /// may leave. Spec DLV-35.
+    pub(super) fn request_if_due(&mut self, at: ContactRef, expiry: u32) -> Span {
+        let now = self.cx.now;
         let Some(contact) = self.session.contacts.get(at) else {
-            return;
+            return REQUEST_EVERY;
         };
         let to = contact.key;
         let next = contact
@@ -199,7 +211,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .map_or(now, |last| last.plus(REQUEST_EVERY));
         let due = next <= now;
         let wait = if due { REQUEST_EVERY } else { next.since(now) };
-        self.delivery.wake_at(&self.cx, idx, wait);
         let left = self
             .cx
             .unix()
@@ -208,13 +219,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let stands = self.session.sending(now, self.cx.config, at).is_some()
             || flow::reserve_counters(self, at);
         if !due || left == 0 || stands {
-            return;
+            return wait;
         }
         self.post_request(
             at,
             to,
             Span::from_secs(left).min(self.cx.config.max_lifetime()),
         );
+        wait
     }
 
     /// Requests a session if a proof came without its RESP. Spec NAT-34.
@@ -245,7 +257,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 self.delivery.hasten(&self.cx, request, RetryCause::Route);
                 true
             }
-            None => self.ready_to_offer(at) && self.post(post).is_ok(),
+            None if !self.ready_to_offer(at) => false,
+            None => {
+                self.post(post).is_ok() || self.cx.config.is_hardened() && self.request_once(at)
+            }
         };
         if asked {
             self.session.contacts.note_request(self.cx.now, at);

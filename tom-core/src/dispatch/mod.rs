@@ -16,6 +16,7 @@ mod poll;
 mod ports;
 mod receive;
 mod records;
+mod renewal;
 mod report;
 mod send;
 mod tick;

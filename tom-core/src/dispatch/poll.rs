@@ -139,6 +139,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 arg,
                 expiry,
             } => self.cx.encode_nack(reference, code, arg, expiry, space),
+            LinkJob::Request(to) => self.encode_request(to, space),
             LinkJob::Session(job) => self.session.encode(&mut self.cx, at, job, space),
             LinkJob::Delivery(job) => self.delivery.encode(&mut self.cx, at, job, space),
             LinkJob::Routing(job) => self

@@ -31,7 +31,8 @@ pub(super) enum Carrier {
     Session { is_overtaken: bool },
 }
 
-/// The node's own notices always pass, and so does what is malformed: that is dropped later. Spec PRT-5, PRT-6, PRT-7.
+/// Unless their sender is blocked, the node's own notices pass, and so does what is malformed: that is dropped later.
+/// Spec PRT-5, PRT-6, PRT-7, PRT-12.
 pub(super) fn admit(
     admission: &dyn Admission,
     (out, delivery, contacts): (&Egress<'_>, &delivery::Tables<'_>, &mut Contacts<'_>),
@@ -39,12 +40,15 @@ pub(super) fn admit(
     content: &[u8],
     carrier: Carrier,
 ) -> Result<(), DropReason> {
+    let contact = contacts.get(from).ok_or(DropReason::ContactsFull)?;
+    if admission.is_blocked(&contact.key) {
+        return Err(DropReason::UnknownContent);
+    }
     let (header, bytes) = match (PortContent::parse(content), ContentHead::parse(content)) {
         (Some(Ok(port)), _) => PortHeader::split(port.body).unwrap_or_default(),
         (_, Ok((head, bytes))) if head.kind == ContentKind::Bytes => (PortHeader::default(), bytes),
         _ => return Ok(()),
     };
-    let contact = contacts.get(from).ok_or(DropReason::ContactsFull)?;
     let has_share = header.port != Port::default() && !header.has(PortHeader::LIVE);
     let unread = |sender| {
         if has_share {

@@ -8,7 +8,7 @@ use super::ports;
 use crate::concern::Inputs;
 use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::{self, Suite};
-use crate::delivery::{DecryptedEntry, Receipt, Seen, acknowledge};
+use crate::delivery::{Checksum, DecryptedEntry, Receipt, Seen, acknowledge};
 use crate::egress::{Queue, SessionJob};
 use crate::error::DropReason;
 use crate::flow::{self, IfHeap};
@@ -41,6 +41,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Err(DropReason::OpenedFull.into());
         }
         self.session.seal_budget(&mut self.cx, arrival.link)?;
+        let admission = ports::admission(self);
         let mut evicted = None;
         let decrypted = match self.decrypt_by_prekey(bytes, &arrival, &mut evicted) {
             Some(decrypted) => decrypted,
@@ -51,6 +52,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 bytes,
                 &arrival.head,
                 arrival.reference,
+                admission,
                 &mut evicted,
             ),
         };
@@ -64,6 +66,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     && bytes.get(crate::wire::KID_AT).is_some_and(|kid| *kid != 0);
                 if reason == DropReason::UnknownKid || other_key {
                     self.cx.nack(arrival, NackCode::NoKey, 0);
+                } else if admission.is_some() {
+                    ports::refuse(self, arrival, reason);
                 }
                 return Err(reason.into());
             }
@@ -102,7 +106,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         ports::admit_zero_rtt(self, arrival, &decrypted, bytes)?;
         let content = self.content(bytes, &decrypted.content);
         let parsed = content.as_ref().ok().copied();
-        let receipt = Receipt {
+        let mut receipt = Receipt {
             arrival,
             id: parsed
                 .and_then(|parsed| parsed.orig)
@@ -113,8 +117,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .then_some(decrypted.secret),
             in_session: false,
             port: IfHeap::new(parsed.and_then(|parsed| parsed.port)),
+            checksum: parsed.map(|parsed| parsed.checksum).unwrap_or_default(),
         };
-        let seen = self.delivery.seen(sender, receipt.id);
+        let seen = self.delivery.identify(&mut receipt);
         let step = match content {
             Ok(_) => self.deduplicate(&receipt, seen, bytes, decrypted.content, trace),
             Err(reason) => Err(reason.into()),
@@ -182,6 +187,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Err(DataRefused::Drop(reason)) => {
                 // One of the two nodes may have been restored from a backup. Spec SES-36.
                 let lost = matches!(reason, DropReason::TooOld | DropReason::TooFarAhead);
+                // It may come from another session with this id. Spec HRD-4.
+                let lost = lost || reason == DropReason::BadTag && self.cx.config.is_hardened();
                 if lost || reason == DropReason::UnknownSession {
                     self.cx.nack(arrival, NackCode::NoKey, 0);
                 } else {
@@ -192,16 +199,17 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         self.session.on_confirmed(&mut self.cx, &decrypted);
         let parsed = self.content(bytes, &decrypted.content)?;
-        let receipt = Receipt {
+        let mut receipt = Receipt {
             arrival,
             id: parsed.orig.unwrap_or(arrival.reference),
             contact: decrypted.contact,
             secret: decrypted.secret.filter(|_| parsed.asks_ack),
             in_session: true,
             port: IfHeap::new(parsed.port),
+            checksum: parsed.checksum,
         };
         // A new counter does not mean a new message: another envelope of it may have arrived.
-        let seen = self.delivery.seen(receipt.contact.handle, receipt.id);
+        let seen = self.delivery.identify(&mut receipt);
         let step = self.deduplicate(&receipt, seen, bytes, decrypted.content, trace);
         if is_used(step) {
             self.cx.send_taken(arrival.link, arrival.reference);
@@ -237,6 +245,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Parses the header of an authenticated content.
     fn content(&self, bytes: &[u8], range: &Range<usize>) -> Result<Parsed, DropReason> {
         let content = bytes.get(range.clone()).ok_or(DropReason::BadContent)?;
+        let checksum = |orig: Option<Reference>| match orig {
+            Some(_) if self.cx.config.is_hardened() => Checksum::of(content),
+            // Any other id is a hash of the envelope.
+            _ => Checksum::default(),
+        };
         if let Some(port) = ports::parse(self, content) {
             let PortContent {
                 asks_ack,
@@ -248,6 +261,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 asks_ack,
                 orig,
                 port: Some(header),
+                checksum: checksum(orig),
             });
         }
         let Content { asks_ack, orig, .. } = Content::parse(content)?;
@@ -255,6 +269,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             asks_ack,
             orig,
             port: None,
+            checksum: checksum(orig),
         })
     }
 
@@ -341,6 +356,7 @@ struct Parsed {
     asks_ack: bool,
     orig: Option<Reference>,
     port: Option<PortHeader>,
+    checksum: Checksum,
 }
 
 /// Whether a message is in the inbox now, or was before.

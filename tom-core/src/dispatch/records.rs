@@ -39,7 +39,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
         }
         unix.ok_or(Refusal::NoClock)?;
-        let restored = restored.ok_or(BAD)?;
+        let mut restored = restored.ok_or(BAD)?;
+        // Its counters may be spent. A session of this age only receives, and its next record says so. Spec HRD-6.
+        if self.cx.config.copied {
+            restored.session.aged = restored.session.aged.max(session::SESSION_LIFE);
+        }
         let contact = self
             .session
             .obtain_contact(&mut self.cx, &restored.peer, restored.chosen)?;

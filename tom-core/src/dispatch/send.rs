@@ -214,7 +214,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// if they would block an offer. Spec SES-11.
     fn seal(&mut self, request: SealRequest) -> Result<Sealed, Refusal> {
         let _may = self.ready_to_offer(request.contact);
-        let request = self.with_prekey(request);
+        // The prekey may be what the recipient has lost, and an empty PAD needs none. Spec HRD-10.
+        let needs_prekey = !self.cx.config.refuses_downgrades()
+            || !self.session.is_renewing(request.contact)
+            || !request.asks_for_session(&self.cx.scratch);
+        let request = if needs_prekey {
+            self.with_prekey(request)
+        } else {
+            request
+        };
         let sealed = self.session.seal::<K, C>(
             self.cx.now,
             self.cx.config,
@@ -222,7 +230,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             &mut self.cx.scratch,
             request,
         )?;
-        self.note_sealed(&request, &sealed);
+        if needs_prekey {
+            self.note_sealed(&request, &sealed);
+        }
         if sealed.session.is_none() {
             reserve_counters(self, request.contact);
         }

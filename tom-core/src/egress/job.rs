@@ -28,6 +28,8 @@ pub(crate) enum LinkJob {
         arg: u32,
         expiry: u32,
     },
+    /// A request for a session with this contact, which is not in the outbox.
+    Request(ContactRef),
     Session(SessionJob),
     Delivery(DeliveryJob),
     Routing(RoutingJob),

@@ -8,6 +8,7 @@ use core::ops::Range;
 use super::handshake::Offer;
 use super::keys::{Located, Unusable};
 use super::{Contact, ContactRef, Me, Recover, Session, Tables};
+use crate::api::ports::Admission;
 use crate::config::Settings;
 use crate::crypto::noise::{NoiseError, PAYLOAD1_AT, Read1};
 use crate::crypto::{self, Suite, TAG_LEN};
@@ -75,6 +76,7 @@ impl Tables<'_> {
         bytes: &mut [u8],
         head: &Head,
         reference: Reference,
+        admission: Option<&dyn Admission>,
         evicted: &mut Option<Contact>,
     ) -> Result<Decrypted, DropReason> {
         let noise_at = seal_noise_at(head.flags);
@@ -112,6 +114,10 @@ impl Tables<'_> {
         let sender = claimed.ok_or(DropReason::WeakKey)?.with_sign(sign);
         if sender == *me.public {
             return Err(DropReason::BadContent);
+        }
+        // A RESP would show that this node is there. Spec PRT-12.
+        if admission.is_some_and(|admission| admission.is_blocked(&sender)) {
+            return Err(DropReason::UnknownContent);
         }
         let contact = self
             .contacts
@@ -182,10 +188,13 @@ impl Tables<'_> {
         let idx = self.sessions.find(&sid.0);
         let session = idx.and_then(|idx| self.sessions.get_mut(idx));
         let session = session.ok_or(DropReason::UnknownSession)?;
+        let at = data_sealed_at(head.flags);
+        let sealed = bytes.get(at..).ok_or(DropReason::Truncated)?;
         let (n, key) = match session.rx.locate::<C>(n16) {
             Ok(Located { n, key }) => (n, key),
             Err(Unusable::Replay(n)) => {
-                let (secret, proven) = ack_secret::<C>(session, n, commit, head, &me.handle);
+                let (secret, proven) =
+                    ack_secret::<C>(session, n, sealed, commit, head, &me.handle);
                 if commit.is_some() && !proven {
                     return Err(DropReason::UnknownSession.into());
                 }
@@ -197,7 +206,8 @@ impl Tables<'_> {
         if !room {
             return Err(DropReason::InboxFull.into());
         }
-        let at = data_sealed_at(head.flags);
+        let (secret, proven) = ack_secret::<C>(session, n, sealed, commit, head, &me.handle);
+        let covered = commit.filter(|_| !session.bound);
         let aad = crypto::data_aad(
             Kind::Data.vt(),
             head.flags.byte(),
@@ -205,15 +215,15 @@ impl Tables<'_> {
             me.public,
             &sid.0,
             n,
-            commit.as_ref().map(|commit| &commit.0),
+            covered.as_ref().map(|commit| &commit.0),
         );
         let (front, tag) = bytes.split_last_chunk_mut().ok_or(DropReason::Truncated)?;
         let body = front.get_mut(at..).ok_or(DropReason::Truncated)?;
-        let (secret, proven) = ack_secret::<C>(session, n, commit, head, &me.handle);
         let foreign = commit.is_some() && !proven;
         let unused = session.rx.highest().is_none();
         C::aead_open(key.as_bytes(), u64::from(n), aad.as_bytes(), body, tag).map_err(|_| {
-            if unused || foreign {
+            // In a bound session every change makes the commitment wrong too. Spec HRD-4.
+            if !session.bound && (unused || foreign) {
                 DropReason::UnknownSession
             } else {
                 DropReason::BadTag
@@ -257,21 +267,22 @@ impl Tables<'_> {
                 let at = data_sealed_at(head.flags);
                 let sid: [u8; 4] = envelope.get(15..19)?.try_into().ok()?;
                 let commit: [u8; 8] = envelope.get(21..29)?.try_into().ok()?;
-                let commit = head.flags.has_commit().then_some(commit);
-                let aad = crypto::data_aad(
-                    Kind::Data.vt(),
-                    head.flags.byte(),
-                    head.expiry,
-                    recipient,
-                    &sid,
-                    *n,
-                    commit.as_ref(),
-                );
                 let end = envelope.len().checked_sub(TAG_LEN)?;
-                let (front, tag) = envelope.split_at_mut_checked(end)?;
-                let tag: &[u8; TAG_LEN] = (&*tag).try_into().ok()?;
+                let (front, tag) = envelope.split_last_chunk_mut()?;
                 let body = front.get_mut(at..)?;
-                C::aead_open(key.as_bytes(), u64::from(*n), aad.as_bytes(), body, tag).ok()?;
+                // Its session may be gone, so try the AAD of a bound one and then the other.
+                [None, Some(&commit)].into_iter().find_map(|commit| {
+                    let aad = crypto::data_aad(
+                        Kind::Data.vt(),
+                        head.flags.byte(),
+                        head.expiry,
+                        recipient,
+                        &sid,
+                        *n,
+                        commit,
+                    );
+                    C::aead_open(key.as_bytes(), u64::from(*n), aad.as_bytes(), body, tag).ok()
+                })?;
                 Some(at..end)
             }
         }
@@ -300,11 +311,12 @@ fn seal_payload(
 fn ack_secret<C: Suite>(
     session: &Session,
     n: u32,
+    sealed: &[u8],
     commit: Option<Commit>,
     head: &Head,
     me: &Handle,
 ) -> (Secret, bool) {
-    let secret = crypto::ack_secret_data::<C>(session.ack_root.as_bytes(), session.dir_in(), n);
+    let secret = session.ack_secret::<C>(session.dir_in(), n, sealed);
     let matches = |Commit(commit)| crypto::verify_proof::<C>(&commit, head.expiry, me, &secret);
     (Secret(secret), commit.is_some_and(matches))
 }

@@ -3,8 +3,8 @@
 use super::keys::{RxChain, TxChain};
 use super::{CROSSED, CachedResp, ContactRef, Me, Session, Tables, own_terms};
 use crate::config::Settings;
-use crate::crypto::Suite;
 use crate::crypto::noise::{PAYLOAD2_AT, Responder, Split};
+use crate::crypto::{Suite, binding_sids};
 use crate::entropy::Draw;
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
@@ -39,6 +39,11 @@ const fn evicts_sessions_in_use(config: &Settings, capacity: u32) -> bool {
     config.has_windows() && capacity >= MANY_SESSIONS
 }
 
+/// Whether this node binds proofs, and the peer's session id shows that it does too. Spec HRD-2.
+fn is_bound<C: Suite>(config: &Settings, ck: &[u8; 32], peer_dir: u8, peer_sid: Sid) -> bool {
+    config.binds_proofs() && binding_sids::<C>(ck, peer_dir).contains(&peer_sid.0)
+}
+
 impl Tables<'_> {
     /// Creates the session that a 0-RTT message offered. Returns `None` if that is not possible
     /// now, which does not affect the message. Spec ENT-4, SES-2.
@@ -70,11 +75,18 @@ impl Tables<'_> {
         let lost =
             config.punches() && offer.explicit && current.is_some_and(|session| session.resp.live);
         let evicted = current.is_none() && evicts_sessions_in_use(config, self.sessions.capacity());
-        if recent && !worn && !lost && !evicted {
+        // Its sender's messages wait for this session. Spec HRD-11.
+        let requested = config.refuses_downgrades() && offer.explicit;
+        if recent && !worn && !lost && !evicted && !requested {
             return None;
         }
         self.make_room(config, at)?;
-        let sid = self.fresh_sid();
+        let sid = if config.binds_proofs() {
+            self.binding_sid::<C>(responder.ck(), 1)?
+        } else {
+            self.fresh_sid()
+        };
+        let bound = is_bound::<C>(config, responder.ck(), 0, offer.sid);
         let mut noise = [0; NOISE2_LEN];
         if let Some(payload) = noise.get_mut(PAYLOAD2_AT..) {
             let own = RespPayload {
@@ -100,7 +112,7 @@ impl Tables<'_> {
             noise,
         };
         self.establish(
-            own, now, config, at, false, sid, offer.sid, offer.peer, &split, resp,
+            own, now, config, at, false, bound, sid, offer.sid, offer.peer, &split, resp,
         )?;
         if let Some(contact) = self.contacts.get_mut(at) {
             contact.answered = Some(now);
@@ -147,6 +159,7 @@ impl Tables<'_> {
             terms: peer,
         } = RespPayload::parse(inner)?;
         let at = pending.contact;
+        let bound = is_bound::<C>(config, pending.initiator.ck(), 1, peer_sid);
         self.make_room(config, at).ok_or(DropReason::ContactsFull)?;
         self.pending.discard(idx);
         if let Some(contact) = self.contacts.get_mut(at) {
@@ -158,6 +171,7 @@ impl Tables<'_> {
             config,
             at,
             true,
+            bound,
             sid,
             peer_sid,
             peer,
@@ -216,6 +230,7 @@ impl Tables<'_> {
         config: &Settings,
         at: ContactRef,
         initiator: bool,
+        bound: bool,
         sid: Sid,
         peer_sid: Sid,
         peer: Terms,
@@ -233,6 +248,7 @@ impl Tables<'_> {
             contact: at,
             initiator,
             confirmed: initiator,
+            bound,
             created: now,
             aged: Span::ZERO,
             tx: TxChain::new(k_tx.clone()),

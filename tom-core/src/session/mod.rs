@@ -26,8 +26,8 @@ pub(crate) use seal::{Recover, SealRequest, Sealed};
 
 use crate::bounded::{Entry, Idx, Table};
 use crate::config::{MAX_ENVELOPE, Profile, Settings};
-use crate::crypto::Key;
 use crate::crypto::noise::Initiator;
+use crate::crypto::{self, Key, Suite};
 use crate::entropy::{Draw, Drbg};
 use crate::identity::{PublicKey, XPublic};
 use crate::policy::Bucket;
@@ -68,6 +68,8 @@ pub(crate) struct Session {
     pub(crate) initiator: bool,
     /// The peer has shown that it has the keys.
     pub(crate) confirmed: bool,
+    /// Its proofs depend on their envelopes' content. Spec HRD-2.
+    pub(crate) bound: bool,
     /// When this process created or restored it, and its age at that time.
     pub(crate) created: Instant,
     pub(crate) aged: Span,
@@ -130,6 +132,28 @@ impl Session {
             .saturating_sub(ahead)
             .min(half)
             .max(RESERVE)
+    }
+
+    /// The ACK secret of DATA `n` in the direction `dir`. `sealed` is its ciphertext with the tag.
+    fn ack_secret<C: Suite>(&self, dir: u8, n: u32, sealed: &[u8]) -> [u8; 16] {
+        let root = self.ack_root.as_bytes();
+        if self.bound {
+            crypto::ack_secret_bound::<C>(root, dir, n, sealed)
+        } else {
+            crypto::ack_secret_data::<C>(root, dir, n)
+        }
+    }
+
+    /// Whether the peer could follow another message. Spec SES-21.
+    pub(crate) fn has_room(&self) -> bool {
+        let window = self.peer.window.messages();
+        // The peer can follow only one window beyond what it has seen.
+        self.tx.peek().saturating_sub(self.floor) < window && self.unacked < window
+    }
+
+    /// Whether only missing proofs keep it from sending.
+    fn waits_for_proofs(&self) -> bool {
+        self.unacked > 0 && !self.has_room()
     }
 
     /// The direction byte of what we send: 0 from the initiator, 1 from the responder.
@@ -217,17 +241,28 @@ pub(crate) struct Tables<'a> {
 }
 
 impl Tables<'_> {
-    /// A session id neither a session nor a pending handshake uses. Spec SES-12.
+    /// Whether neither a session nor a pending handshake uses this id. Spec SES-12.
+    fn is_free(&self, sid: [u8; 4]) -> bool {
+        let in_use = self.sessions.find(&sid).is_some()
+            || self.pending.iter().any(|(_, pending)| pending.sid.0 == sid);
+        !in_use && sid != [0; 4]
+    }
+
+    /// A random session id.
     fn fresh_sid(&mut self) -> Sid {
         loop {
             let mut sid = [0; 4];
             self.state.rng.draw(Draw::Sid, &mut sid);
-            let in_use = self.sessions.find(&sid).is_some()
-                || self.pending.iter().any(|(_, pending)| pending.sid.0 == sid);
-            if !in_use && sid != [0; 4] {
+            if self.is_free(sid) {
                 return Sid(sid);
             }
         }
+    }
+
+    /// A session id that tells the peer that this node binds proofs. Spec HRD-1.
+    fn binding_sid<C: Suite>(&self, ck: &[u8; 32], dir: u8) -> Option<Sid> {
+        let mut candidates = crypto::binding_sids::<C>(ck, dir).into_iter();
+        candidates.find(|sid| self.is_free(*sid)).map(Sid)
     }
 
     /// Frees a slot in the sending window after a message was `proven`, expired or was sealed
@@ -246,6 +281,14 @@ impl Tables<'_> {
         session.floor.saturating_sub(session.floor_stored) >= session.block() / 2
     }
 
+    /// The session in use with this contact, unless it is due for renewal. Spec SES-27.
+    pub(crate) fn in_use(&self, now: Instant, at: ContactRef) -> Option<&Session> {
+        let contact = self.contacts.get(at).filter(|contact| !contact.renew)?;
+        let session = self.sessions.get(self.sessions.find(&contact.send?.0)?)?;
+        let is_young = session.age(now) < SESSION_LIFE && !session.tx.is_worn();
+        is_young.then_some(session)
+    }
+
     /// The session that can carry another message to this contact, ignoring its length.
     pub(crate) fn sending(
         &self,
@@ -253,17 +296,27 @@ impl Tables<'_> {
         config: &Settings,
         at: ContactRef,
     ) -> Option<&Session> {
-        let contact = self.contacts.get(at).filter(|contact| !contact.renew)?;
-        let session = self.sessions.get(self.sessions.find(&contact.send?.0)?)?;
-        let n = session.tx.peek();
-        let window = session.peer.window.messages();
-        let usable = session.age(now) < SESSION_LIFE
-            && !session.tx.is_worn()
-            && session.unacked < window
-            // The peer can follow only one window beyond what it has seen.
-            && n.saturating_sub(session.floor) < window
-            && (!config.keeps_records() || n < session.reserved);
+        let session = self.in_use(now, at)?;
+        let is_reserved = !config.keeps_records() || session.tx.peek() < session.reserved;
+        let usable = session.has_room() && is_reserved;
         usable.then_some(session)
+    }
+
+    /// Whether a third party may be the reason why no session carries a message to this contact: by a NACK, or by
+    /// withholding proofs. Spec HRD-9.
+    pub(crate) fn is_obstructed(&self, now: Instant, at: ContactRef) -> bool {
+        self.is_renewing(at) || self.in_use(now, at).is_some_and(Session::waits_for_proofs)
+    }
+
+    /// Whether only missing proofs keep this session from sending.
+    pub(crate) fn is_full(&self, sid: Sid) -> bool {
+        let session = self.sessions.by_key(&sid.0);
+        session.is_some_and(Session::waits_for_proofs)
+    }
+
+    /// Whether NO_KEY has started a renewal that no handshake has completed yet. Spec SES-32.
+    pub(crate) fn is_renewing(&self, at: ContactRef) -> bool {
+        self.contacts.get(at).is_some_and(|contact| contact.renew)
     }
 
     /// Some session with this contact.
@@ -283,7 +336,7 @@ impl Tables<'_> {
     }
 
     /// Gives up on a handshake.
-    fn drop_pending(&mut self, idx: Idx) {
+    pub(crate) fn drop_pending(&mut self, idx: Idx) {
         let contact = self.pending.get(idx).map(|entry| entry.contact);
         self.pending.discard(idx);
         if let Some(contact) = contact.and_then(|at| self.contacts.get_mut(at)) {

@@ -24,6 +24,9 @@ const HAS_KNOWN: u8 = 1 << 2;
 /// Set if the application has never written to the session's contact.
 const WITH_STRANGER: u8 = 1 << 3;
 
+/// Set if the session is bound. Spec HRD-2.
+const BOUND: u8 = 1 << 4;
+
 /// A session read back, before it has a contact.
 pub(crate) struct Restored {
     pub(crate) peer: PublicKey,
@@ -116,6 +119,7 @@ fn write(
     let mut w = RecordWriter::new(out)?;
     let bits = u8::from(session.initiator) | u8::from(session.confirmed) << 1 | HAS_KNOWN;
     let bits = bits | if peer.chosen { 0 } else { WITH_STRANGER };
+    let bits = bits | if session.bound { BOUND } else { 0 };
     let terms = RespPayload {
         sid: session.peer_sid,
         terms: session.peer,
@@ -184,6 +188,7 @@ pub(crate) fn read<C: Suite>(bytes: &[u8], now: Instant, unix: u64) -> Option<Re
         },
         initiator: bits & 1 != 0,
         confirmed: bits & 2 != 0,
+        bound: bits & BOUND != 0,
         created: now,
         aged: age,
         tx,

@@ -31,6 +31,13 @@ pub(crate) struct SealRequest {
 }
 
 impl SealRequest {
+    /// Whether the content at the start of `scratch` is an empty PAD, which has nothing to protect. Spec DLV-35.
+    pub(crate) fn asks_for_session(&self, scratch: &[u8]) -> bool {
+        let content = scratch.get(..self.content_len).unwrap_or_default();
+        ContentHead::parse(content)
+            .is_ok_and(|(head, body)| head.kind == ContentKind::Pad && body.is_empty())
+    }
+
     /// The header of the envelope's first attempt.
     const fn head(&self, kind: Kind, dst: Handle) -> Head {
         Head {
@@ -113,10 +120,21 @@ impl Tables<'_> {
             None if port_header(scratch).is_some_and(|header| header.has(PortHeader::SESSION)) => {
                 Ok(self.hold(request))
             }
+            None if config.refuses_downgrades()
+                && self.is_obstructed(now, request.contact)
+                && !request.asks_for_session(scratch) =>
+            {
+                Ok(self.hold(request))
+            }
             None => {
-                let offer = self
-                    .may_offer(config, request.contact)
-                    .then(|| self.fresh_sid());
+                let offer = self.may_offer(config, request.contact).then(|| {
+                    // The handshake gives a binding id later.
+                    if config.binds_proofs() {
+                        Sid([0; 4])
+                    } else {
+                        self.fresh_sid()
+                    }
+                });
                 if offer.is_some() && self.pending.is_full() {
                     let oldest = self.pending.oldest();
                     oldest.into_iter().for_each(|idx| self.drop_pending(idx));
@@ -202,12 +220,13 @@ impl Tables<'_> {
         }
         scratch.copy_within(..request.content_len, at);
         let (n, key) = session.tx.take::<C>().ok_or(gone)?;
-        let secret =
-            crypto::ack_secret_data::<C>(session.ack_root.as_bytes(), session.dir_out(), n);
-        let commit = crypto::commit::<C>(request.expiry, &handle, &secret);
-        let n16 = (n & 0xFFFF) as u16;
-        emit_data_head(scratch, &head, session.peer_sid, n16, Some(Commit(commit)))
-            .map_err(|_| too_long)?;
+        let prove = |sealed: &[u8]| {
+            let secret = session.ack_secret::<C>(session.dir_out(), n, sealed);
+            let commit = crypto::commit::<C>(request.expiry, &handle, &secret);
+            (secret, commit)
+        };
+        // In a bound session the commitment depends on the ciphertext, so it cannot be in the AAD. Spec HRD-3.
+        let unbound = (!session.bound).then(|| prove(&[]));
         let aad = crypto::data_aad(
             Kind::Data.vt(),
             head.flags.byte(),
@@ -215,15 +234,16 @@ impl Tables<'_> {
             &recipient,
             &session.peer_sid.0,
             n,
-            Some(&commit),
+            unbound.as_ref().map(|(_, commit)| commit),
         );
-        let body = scratch.get_mut(at..end).ok_or(too_long)?;
-        let tag = C::aead_seal(key.as_bytes(), u64::from(n), aad.as_bytes(), body);
         let len = end + TAG_LEN;
-        scratch
-            .get_mut(end..len)
-            .ok_or(too_long)?
-            .copy_from_slice(&tag);
+        let sealed = scratch.get_mut(at..len).ok_or(too_long)?;
+        let (body, tag) = sealed.split_last_chunk_mut().ok_or(too_long)?;
+        *tag = C::aead_seal(key.as_bytes(), u64::from(n), aad.as_bytes(), body);
+        let (secret, commit) = unbound.unwrap_or_else(|| prove(sealed));
+        let n16 = (n & 0xFFFF) as u16;
+        emit_data_head(scratch, &head, session.peer_sid, n16, Some(Commit(commit)))
+            .map_err(|_| too_long)?;
         if request.wants_ack {
             session.unacked += 1;
         }
@@ -241,19 +261,20 @@ impl Tables<'_> {
     }
 
     /// Seals a 0-RTT message with a fresh ephemeral key. Spec ENT-4, SES-2, SES-5.
-    fn seal_one_shot<K: Keys, C: Suite>(
+    pub(super) fn seal_one_shot<K: Keys, C: Suite>(
         &mut self,
         now: Instant,
         config: &Settings,
         me: &Me<'_, K>,
         scratch: &mut [u8],
         request: SealRequest,
-        offer: Option<Sid>,
+        mut offer: Option<Sid>,
     ) -> Result<Sealed, Refusal> {
         let gone = Refusal::Misuse(Misuse::UnknownId);
         let contact = self.contacts.get_mut(request.contact).ok_or(gone)?;
         let to = sealed_to(me.keys, contact, &request).map_err(|_| gone)?;
-        let head = request.head(Kind::Seal, contact.handle);
+        let (recipient, handle) = (contact.key, contact.handle);
+        let head = request.head(Kind::Seal, handle);
         let noise_at = seal_noise_at(head.flags);
         let payload_at = noise_at + noise::PAYLOAD1_AT;
         let payload = SealPayload {
@@ -277,16 +298,30 @@ impl Tables<'_> {
             head.flags.byte(),
             request.expiry,
             to.kid,
-            &contact.key,
+            &recipient,
         );
         let mut e = [0; 32];
         self.state.rng.draw(Draw::Ephemeral, &mut e);
+        if config.is_hardened() {
+            let payload = scratch.get(payload_at..len - TAG_LEN).ok_or(too_long)?;
+            e = crypto::hedged_ephemeral::<C>(&e, &prologue, payload);
+        }
+        let mut bind = |ck: &[u8; 32], payload: &mut [u8]| {
+            if offer.is_some() && config.binds_proofs() {
+                offer = self.binding_sid::<C>(ck, 0);
+                if let (Some(sid), Some([_pflags, slot @ ..])) =
+                    (offer, payload.first_chunk_mut::<{ 1 + Sid::LEN }>())
+                {
+                    *slot = sid.0;
+                }
+            }
+        };
         let buf = scratch.get_mut(noise_at..len).ok_or(too_long)?;
-        let written =
-            noise::write1::<C>(buf, &prologue, &e, me.x, &to.ss, &to.key).map_err(|_| gone)?;
+        let written = noise::write1_with::<C>(buf, &prologue, &e, me.x, &to.ss, &to.key, &mut bind)
+            .map_err(|_| gone)?;
         zeroize::Zeroize::zeroize(&mut e);
         let secret = crypto::ack_secret_seal::<C>(written.initiator.ck());
-        let commit = crypto::commit::<C>(request.expiry, &contact.handle, &secret);
+        let commit = crypto::commit::<C>(request.expiry, &handle, &secret);
         set_commit(scratch, Kind::Seal, Commit(commit)).map_err(|_| too_long)?;
         let id = message_id(scratch.get(..len).ok_or(too_long)?).ok_or(too_long)?;
         if let Some(sid) = offer {
@@ -298,7 +333,9 @@ impl Tables<'_> {
                 expiry: request.expiry,
                 created: now,
             };
-            if self.pending.insert(pending).is_ok() {
+            if self.pending.insert(pending).is_ok()
+                && let Some(contact) = self.contacts.get_mut(request.contact)
+            {
                 contact.pending += 1;
             }
         }

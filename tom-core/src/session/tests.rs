@@ -60,6 +60,7 @@ fn session(sid: u8, contact: ContactRef) -> Session {
         contact,
         initiator: true,
         confirmed: true,
+        bound: false,
         created: NOW,
         aged: Span::ZERO,
         tx: TxChain::new(Key::new([sid; 32])),
@@ -172,12 +173,29 @@ impl End {
         self.seal_within(now, 70_000, content, request(at, content.len()))
     }
 
+    /// Seals a 0-RTT message that offers a session, also during a renewal, as a peer that is not hardened does.
+    fn seal_offer(&mut self, now: Instant, to: &PublicKey) -> Sent {
+        let at = self.tables().chosen(to);
+        if !self.tables().is_renewing(at) {
+            return self.seal(now, to, b"hello").unwrap();
+        }
+        let mut bytes = b"hello".to_vec();
+        let request = request(at, bytes.len());
+        bytes.resize(200, 0);
+        let (mut tables, config, me) = self.parts();
+        let offer = Some(Sid([0; 4]));
+        let sealed = tables.seal_one_shot::<_, Tom1>(now, config, &me, &mut bytes, request, offer);
+        let sealed = sealed.unwrap();
+        bytes.truncate(sealed.len);
+        Sent { bytes, sealed }
+    }
+
     /// Decrypts a 0-RTT message in place.
     fn decrypt_seal(&mut self, now: Instant, bytes: &mut [u8]) -> Result<Decrypted, DropReason> {
         let head = Envelope::parse(bytes)?.head;
         let reference = crate::wire::message_id(bytes).unwrap().reference();
         let (mut tables, config, me) = self.parts();
-        tables.decrypt_seal::<_, Tom1>(now, config, &me, bytes, &head, reference, &mut None)
+        tables.decrypt_seal::<_, Tom1>(now, config, &me, bytes, &head, reference, None, &mut None)
     }
 
     /// Decrypts a session message in place. `room` says whether the inbox has room.
@@ -224,7 +242,7 @@ impl End {
 
 /// Sends `b` a 0-RTT message that offers a session, and returns the RESP, if any.
 fn offer(a: &mut End, b: &mut End, now: Instant) -> Option<CachedResp> {
-    let sent = a.seal(now, &b.public(), b"hello").unwrap();
+    let sent = a.seal_offer(now, &b.public());
     let decrypted = b.decrypt_seal(now, &mut sent.bytes.clone()).unwrap();
     decrypted.answer.map(|sid| b.tables().session(sid).resp)
 }

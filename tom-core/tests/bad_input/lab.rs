@@ -78,6 +78,12 @@ impl Lab {
 
     /// Sends a message and catches the one-shot that leaves with it.
     pub fn send_sealed(&mut self, to: &PublicKey, payload: &[u8]) -> (MessageId, Vec<u8>) {
+        let id = self.send(to, payload);
+        let seal = self.caught(Kind::Seal).pop().expect("a one-shot leaves");
+        (id, seal)
+    }
+
+    pub fn send(&mut self, to: &PublicKey, payload: &[u8]) -> MessageId {
         self.out.clear();
         let input = OwnedInput::Send {
             to: *to,
@@ -89,10 +95,7 @@ impl Lab {
         let Verdict::Accepted(Some(id)) = self.feed(input) else {
             panic!("not accepted")
         };
-        (
-            id,
-            self.caught(Kind::Seal).pop().expect("a one-shot leaves"),
-        )
+        id
     }
 
     /// The envelopes of a kind that came out.

@@ -121,7 +121,7 @@ pub struct House {
     /// Every record it ever put out.
     pub persisted: Vec<(RecordKey, Vec<u8>)>,
     size: Size,
-    config: Settings,
+    pub config: Settings,
     pub identity: [u8; 32],
     /// It is told the time when it starts.
     clocked: bool,

@@ -172,7 +172,7 @@ impl Rig {
         };
         let fault = self.fault;
         let mut now = self.now - house.behind;
-        if fault == Fault::ClockGoesBack && now.is_multiple_of(50) {
+        if fault == Fault::ClockGoesBack && now % 50 < 10 {
             now -= 500;
         }
         house.room = 1;

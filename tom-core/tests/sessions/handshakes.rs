@@ -53,9 +53,8 @@ fn forged_counters_move_no_window() {
         let mut forged = envelope.clone();
         forged[19..21].copy_from_slice(&n16.to_le_bytes());
         let verdict = village.inject(1, link, &framed(&forged));
-        // The commitment is that of another counter: it might be another session's (SES-31).
         let expected = if n16 < 1_088 {
-            DropReason::UnknownSession
+            DropReason::BadTag
         } else {
             DropReason::TooFarAhead
         };

@@ -4,8 +4,8 @@ use crate::api::Event;
 use crate::bounded::Idx;
 use crate::context::Arrival;
 use crate::crypto::Suite;
-use crate::dispatch::World;
 use crate::dispatch::door::Prekeys;
+use crate::dispatch::{World, ports};
 use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::open::ring::note_change;
@@ -41,17 +41,20 @@ impl<K: Keys, C: Suite> Prekeys for World<'_, K, C> {
         }
     }
 
-    fn prekey_lost(&mut self, idx: Idx, at: ContactRef) {
+    fn prekey_refused(&mut self, idx: Idx, at: ContactRef) -> bool {
         let message = self.delivery.outbox.get(idx);
         let head = message.and_then(|message| self.cx.out.pool.parts(message.envelope).next());
         let kid = head.and_then(|head| head.get(crate::wire::KID_AT));
         if kid.is_none_or(|kid| *kid == 0) {
-            return;
+            return false;
         }
-        if let Some(mut prekeys) = self.open.prekeys() {
+        if !self.cx.config.refuses_downgrades()
+            && let Some(mut prekeys) = self.open.prekeys()
+        {
             prekeys.lost(at.handle);
         }
         self.session.contacts.allow_renewal(at);
+        true
     }
 
     fn decrypt_by_prekey(
@@ -66,12 +69,11 @@ impl<K: Keys, C: Suite> Prekeys for World<'_, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Stores the prekey in a contact's peer record. Spec PRE-4.
+    /// Notes what a contact's peer record says about its prekey. Spec PRE-4, HRD-12.
     pub(super) fn remember_prekey(&mut self, handle: Handle, peer_record: &Beat<'_>) {
-        if let Some(prekey) = peer_record.prekey
-            && self.session.contacts.0.find(&peer_record.key).is_some()
+        if self.session.contacts.0.find(&peer_record.key).is_some()
             && let Some(mut prekeys) = self.open.prekeys()
-            && prekeys.remember(handle, prekey, peer_record.head.time)
+            && prekeys.learn(self.cx.config, handle, peer_record)
         {
             self.seal_to_prekey(handle);
         }
@@ -104,9 +106,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if let Some(overlay) = stores.overlay.as_mut().map(overlay::Store::view)
             && let Some(peer) = overlay.ring.peers.get(handle)
             && let Some(peer_record) = peer.peer_record()
-            && let Some(prekey) = peer_record.prekey
         {
-            prekeys.remember(handle, prekey, peer_record.head.time);
+            prekeys.learn(self.cx.config, handle, &peer_record);
         }
         prekeys.of(handle, u64::from(expiry) + self.cx.config.skew.as_secs())
     }
@@ -120,6 +121,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         evicted: &mut Option<Contact>,
     ) -> Result<Decrypted, DropReason> {
         let (head, reference) = (&arrival.head, arrival.reference);
+        let admission = ports::admission(self);
         let prekeys = self.open.prekeys();
         let own = prekeys.as_ref().and_then(|prekeys| prekeys.own(kid));
         let (keys, x) = own
@@ -138,6 +140,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             bytes,
             head,
             reference,
+            admission,
             evicted,
         )
     }

@@ -22,7 +22,7 @@ use crate::policy::push_evicting;
 use crate::report::TableUsage;
 use crate::time::Instant;
 use crate::wire::Handle;
-use crate::wire::open::Prekey;
+use crate::wire::open::{Beat, Prekey};
 
 /// How long a prekey is the current one, in seconds. Spec PRE-1.
 const TURN: u64 = 23 * 3_600;
@@ -53,6 +53,8 @@ pub(crate) struct Known {
     prekey: Prekey,
     /// Whether its owner has lost it.
     lost: bool,
+    /// When the newest peer record that was looked at was signed.
+    signed: u32,
     /// Whether the application was told that it could not be used.
     told: bool,
 }
@@ -168,6 +170,21 @@ impl Tables<'_> {
         self.state.own.iter().find(|own| own.kid == kid)
     }
 
+    /// Notes the prekey of a valid peer record, or that it has none. Returns whether the prekey is new. Spec HRD-12.
+    pub(crate) fn learn(&mut self, config: &Settings, handle: Handle, record: &Beat<'_>) -> bool {
+        let signed = record.head.time;
+        if config.refuses_downgrades()
+            && let Some(known) = self.known.by_key_mut(&handle.0)
+            && known.signed < signed
+        {
+            known.signed = signed;
+            known.lost = record.prekey.is_none();
+        }
+        record
+            .prekey
+            .is_some_and(|prekey| self.remember(handle, prekey, signed))
+    }
+
     /// Stores the prekey from a peer record signed at `time`. Returns whether it is new. Spec
     /// PRE-4.
     pub(crate) fn remember(&mut self, handle: Handle, prekey: Prekey, time: u32) -> bool {
@@ -187,6 +204,7 @@ impl Tables<'_> {
             handle,
             prekey,
             lost: false,
+            signed: time,
             told: false,
         };
         self.known.insert(known).is_ok()

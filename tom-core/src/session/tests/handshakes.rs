@@ -32,16 +32,17 @@ fn the_same_offer_gets_the_same_answer_until_it_is_confirmed() {
     assert_eq!(b.tables().sessions.len(), 1);
 }
 
-/// Sids are drawn by each node for itself, so two may draw the same.
+/// Each node chooses its own sids, so two may choose the same.
 #[test]
 fn two_peers_with_the_same_sid_both_get_an_answer() {
     let mut b = End::new(2);
-    let answers = [1, 3].map(|name| {
-        let mut end = End::new(name);
-        end.heap.seed(&Seed::new([1; 32]), 1_000);
-        offer(&mut end, &mut b, NOW).unwrap()
-    });
-    assert_eq!(answers[0].sid, answers[1].sid);
+    let (mut first, mut second) = (End::new(1), End::new(3));
+    let (_, theirs) = meet(&mut first, &mut b, NOW);
+    let sent = second.seal_offer(NOW, &b.public());
+    let offered = second.tables().pending.iter().next().unwrap().1.sid;
+    b.tables().session(theirs).peer_sid = offered;
+    let decrypted = b.decrypt_seal(NOW, &mut sent.bytes.clone()).unwrap();
+    assert!(decrypted.answer.is_some());
     assert_eq!(b.tables().sessions.len(), 2);
     assert_ne!(b.tables().sids()[0], b.tables().sids()[1]);
 }
@@ -52,7 +53,7 @@ fn a_session_of_our_own_is_not_taken_for_an_answer() {
     let (ours, _) = meet(&mut b, &mut a, NOW);
     let at = a.tables().chosen(&b.public());
     a.tables().contact(at).renew = true;
-    let sent = a.seal(NOW, &b.public(), b"hello").unwrap();
+    let sent = a.seal_offer(NOW, &b.public());
     let offered = a.tables().pending.iter().next().unwrap().1.sid;
     b.tables().session(ours).peer_sid = offered;
     let decrypted = b.decrypt_seal(NOW, &mut sent.bytes.clone()).unwrap();

@@ -8,10 +8,12 @@ const EXPIRY_AT: usize = 3;
 const KID_AT: usize = 15;
 const SEAL_COMMIT: core::ops::Range<usize> = 16..24;
 
-/// Two ends that share a session.
+/// Two ends that share a session which is not bound, as with a peer that is not hardened.
 fn met() -> (End, End) {
     let (mut a, mut b) = (End::new(1), End::new(2));
-    meet(&mut a, &mut b, NOW);
+    let (ours, theirs) = meet(&mut a, &mut b, NOW);
+    a.tables().session(ours).bound = false;
+    b.tables().session(theirs).bound = false;
     (a, b)
 }
 
@@ -118,8 +120,9 @@ fn a_changed_one_shot_leaves_no_state() {
         let mut cut = sent.bytes[..len].to_vec();
         let (mut tables, config, me) = b.parts();
         let reference = Reference([1; 8]);
-        let decrypted =
-            tables.decrypt_seal::<_, Tom1>(NOW, config, &me, &mut cut, &head, reference, &mut None);
+        let decrypted = tables.decrypt_seal::<_, Tom1>(
+            NOW, config, &me, &mut cut, &head, reference, None, &mut None,
+        );
         assert_eq!(decrypted.unwrap_err(), DropReason::Truncated, "{len}");
     }
     let tables = b.tables();
@@ -176,7 +179,7 @@ fn a_known_sender_costs_one_agreement_less() {
             keys.agreements.set(0);
             let reference = Reference([1; 8]);
             let decrypted = tables.decrypt_seal::<_, Tom1>(
-                NOW, &b.config, &me, &mut bytes, &head, reference, &mut None,
+                NOW, &b.config, &me, &mut bytes, &head, reference, None, &mut None,
             );
             assert!(decrypted.is_ok());
             keys.agreements.get()
@@ -211,6 +214,29 @@ fn a_changed_session_message_changes_nothing() {
         }
         assert!(b.read(NOW, sent).is_ok());
     }
+}
+
+/// HRD-2, HRD-3, HRD-4.
+#[test]
+fn a_changed_message_of_a_bound_session_changes_nothing() {
+    let (mut a, mut b) = (End::new(1), End::new(2));
+    let (ours, theirs) = meet(&mut a, &mut b, NOW);
+    assert!(a.tables().session(ours).bound && b.tables().session(theirs).bound);
+    let sent = a.seal(NOW, &key(2), b"first").unwrap();
+    for at in (EXPIRY_AT..EXPIRY_AT + 4).chain(15..sent.bytes.len()) {
+        let mut bytes = sent.bytes.clone();
+        bytes[at] ^= 0x10;
+        let expected = match at {
+            15..19 => DropReason::UnknownSession,
+            20 => DropReason::TooFarAhead,
+            21..29 => DropReason::BadCommit,
+            _ => DropReason::BadTag,
+        };
+        let reason = dropped(b.decrypt_data(NOW, &mut bytes, true));
+        assert_eq!(reason, expected, "{at}");
+    }
+    assert!(b.read(NOW, &sent).is_ok());
+    assert_eq!(proof_again(b.read(NOW, &sent)), Some(sent.sealed.secret));
 }
 
 #[test]

@@ -322,8 +322,8 @@ fn a_sender_reads_its_own_envelopes_and_no_changed_ones() {
             let mut bytes = sent.bytes.clone();
             bytes[at] ^= 1;
             let read = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.sealed.recover, &of);
-            // The counter is the sender's own; its copy in the header is not looked at.
-            let own = sent.sealed.recover.n().is_some() && (19..21).contains(&at);
+            // The counter and the commitment are the sender's own; their copies in the header are not looked at.
+            let own = sent.sealed.recover.n().is_some() && (19..29).contains(&at);
             assert_eq!(read.is_some(), own, "{at}");
         }
         for len in 0..sent.bytes.len() {

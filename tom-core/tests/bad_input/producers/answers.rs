@@ -75,17 +75,24 @@ pub(super) fn hints() -> Vec<(DropReason, Producer)> {
             })
         }),
         (DropReason::NackLimited, || {
-            asked(|lab, envelope, peer| {
-                lab.tell(
-                    NEAR,
-                    &forger::nack(forger::reference(envelope), NackCode::NoKey),
-                );
-                lab.wait(10);
-                let (_, second) = lab.send_sealed(peer.public(), b"second");
-                lab.tell(
-                    NEAR,
-                    &forger::nack(forger::reference(&second), NackCode::NoKey),
-                );
+            in_session(|lab, _| {
+                let refuse_last_data = |lab: &mut Lab| {
+                    let data = lab.caught(Kind::Data).pop().expect("a DATA leaves");
+                    let nack = forger::nack(forger::reference(&data), NackCode::NoKey);
+                    lab.tell(NEAR, &nack);
+                };
+                let mut peer = Forger::new(1);
+                lab.send(peer.public(), b"text");
+                refuse_last_data(lab);
+                // An empty PAD makes the next session, and the message moves there.
+                let request = Shot {
+                    offer: Some(Sid([8; 4])),
+                    ..Shot::new(&[0])
+                };
+                let (seal, _) = peer.seal(lab.a.public(), request);
+                lab.tell(NEAR, &framed(&seal));
+                lab.feed(OwnedInput::Tick);
+                refuse_last_data(lab);
             })
         }),
         (DropReason::ReceiptUnknown, || {

@@ -1,0 +1,109 @@
+//! A hardened node's answer to NO_KEY. It may be true or forged, so the envelope keeps its schedule while an empty
+//! handshake fetches a new session. Spec: hardening, "No downgrade".
+
+use super::World;
+use super::door::Prekeys;
+use crate::bounded::Idx;
+use crate::context::Step;
+use crate::crypto::{self, Suite};
+use crate::delivery::{FRAMING, SEAL_OVERHEAD};
+use crate::egress::{Encoded, LinkJob};
+use crate::error::DropReason;
+use crate::identity::Keys;
+use crate::routing::{Choice, RouteQuery};
+use crate::session::{ContactRef, SealRequest};
+use crate::wire::{Class, ContentKind, ENVELOPE_AT, Trailers, wrap_envelope};
+
+/// The lifetime of a request that is sent only once, in seconds.
+const REQUEST_LIFE: u64 = 60;
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// Handles NO_KEY for a message to this contact. Spec HRD-8.
+    pub(super) fn on_no_key(&mut self, idx: Idx, at: ContactRef) -> Step {
+        let now = self.cx.now;
+        let message = self.delivery.outbox.get(idx).ok_or(DropReason::BadNack)?;
+        let (lost, reference, expiry) = (message.session, message.reference, message.expiry);
+        // Nobody can lack their own identity key.
+        if lost.is_none() && (message.held || !self.prekey_refused(idx, at)) {
+            return Err(DropReason::BadNack.into());
+        }
+        let other = self.session.in_use(now, at);
+        let other = other.filter(|session| lost != Some(session.sid) && session.has_room());
+        if other.is_none() {
+            self.session.contacts.renew(now, at, lost)?;
+        }
+        if self.move_to_session(idx) {
+            return Ok(None);
+        }
+        if let Some(message) = self.delivery.outbox.get_mut(idx) {
+            message.refused = true;
+        }
+        // A handshake with a lost prekey gets no RESP, and must not stand in for the request.
+        let offer = self.session.pending.find(&reference.0);
+        let offer = offer.filter(|_| cfg!(feature = "open"));
+        if let Some(offer) = offer {
+            self.session.drop_pending(offer);
+        }
+        if let Some(contact) = self.session.contacts.get_mut(at)
+            && (offer.is_some() || contact.renewed > contact.requested)
+        {
+            contact.requested = None;
+        }
+        self.request_if_due(at, expiry);
+        Ok(None)
+    }
+
+    /// Seals a message again, if a session can carry it now.
+    pub(super) fn move_to_session(&mut self, idx: Idx) -> bool {
+        let Some(message) = self.delivery.outbox.get(idx) else {
+            return false;
+        };
+        let session = (self.session).sending(self.cx.now, self.cx.config, message.contact);
+        session.is_some() && self.reseal(idx)
+    }
+
+    /// Queues a request for a session that needs no room in the outbox, which the messages that wait for it may
+    /// have filled. Returns whether there is a link for it. Spec HRD-13.
+    pub(super) fn request_once(&mut self, at: ContactRef) -> bool {
+        let query = RouteQuery {
+            dst: at.handle,
+            from: None,
+            last: None,
+            attempt: 0,
+            frame: SEAL_OVERHEAD + FRAMING,
+            asked: true,
+        };
+        match self.routing.choose(&self.cx.out, self.cx.now, query) {
+            Choice::Over(link) => self.cx.out.push_control(link, LinkJob::Request(at)),
+            Choice::Probe | Choice::Nowhere => false,
+        }
+    }
+
+    /// Seals that request where it leaves.
+    #[inline(never)]
+    pub(super) fn encode_request(&mut self, at: ContactRef, space: &mut [u8]) -> Encoded {
+        let Some(envelope) = space.get_mut(ENVELOPE_AT..ENVELOPE_AT + SEAL_OVERHEAD) else {
+            return Encoded::NoRoom;
+        };
+        // The whole content: a PAD that asks for no ACK.
+        envelope.fill(ContentKind::Pad as u8);
+        let end = self.cx.unix().unwrap_or(0).saturating_add(REQUEST_LIFE);
+        let request = SealRequest {
+            contact: at,
+            content_len: 1,
+            class: Class::Control,
+            trace: false,
+            expiry: u32::try_from(end).unwrap_or(0),
+            wants_ack: false,
+            #[cfg(feature = "open")]
+            prekey: None,
+        };
+        let (now, config) = (self.cx.now, self.cx.config);
+        let sealed = (self.session).seal::<K, C>(now, config, &self.me, envelope, request);
+        crypto::scrub();
+        let Ok(sealed) = sealed else {
+            return Encoded::Gone;
+        };
+        wrap_envelope(space, sealed.len, &Trailers::NONE).map_or(Encoded::Gone, Encoded::Done)
+    }
+}
