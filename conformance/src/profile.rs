@@ -139,16 +139,19 @@ pub enum Extension {
     Ports,
     /// The codecs of groups and topics, and the roster.
     Groups,
+    /// Bound proofs, and nodes that allow no downgrade.
+    Hardening,
 }
 
 impl Extension {
-    pub(crate) const ALL: [Self; 6] = [
+    pub(crate) const ALL: [Self; 7] = [
         Self::Traversal,
         Self::Ring,
         Self::Roles,
         Self::Encounters,
         Self::Ports,
         Self::Groups,
+        Self::Hardening,
     ];
 
     /// Its name.
@@ -161,6 +164,7 @@ impl Extension {
             Self::Encounters => "encounters",
             Self::Ports => "ports",
             Self::Groups => "groups",
+            Self::Hardening => "hardening",
         }
     }
 
@@ -211,7 +215,7 @@ impl FromStr for Selection {
             wanted: wanted.map_err(|why: String| {
                 why.replace(
                     "custody",
-                    "custody, traversal, ring, roles, encounters, ports, groups",
+                    "custody, traversal, ring, roles, encounters, ports, groups, hardening",
                 )
             })?,
             extensions: names.split('+').filter_map(Extension::named).collect(),

@@ -168,3 +168,7 @@ pub(crate) fn ack(expiry: u32, reference: &[u8], secret: &[u8]) -> Vec<u8> {
 pub(crate) fn nack(expiry: u32, reference: &[u8], code: u8) -> Vec<u8> {
     answer(NACK, expiry, &cat![reference, [code], [0; 4]])
 }
+
+pub(crate) fn bad_tag(envelope: &[u8]) -> Vec<u8> {
+    flipped(envelope, envelope.len() - 1, 1)
+}

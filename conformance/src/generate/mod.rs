@@ -24,6 +24,7 @@ mod frames;
 mod gossip;
 mod groups;
 mod hand;
+mod hardening;
 mod keys;
 mod oneshot;
 mod open;
@@ -77,6 +78,7 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("encounters", "encounters", encounters::cases),
     ("ports", "ports, streams, services and files", ports::cases),
     ("groups", "groups and topics", groups::cases),
+    ("hardening", "hardening", hardening::cases),
 ];
 
 /// Generates all vector files, each with its name.

@@ -42,6 +42,11 @@ impl<'a> Ask<'a> {
         value.as_bool().ok_or_else(|| unclear(name, "is no bool"))
     }
 
+    /// A bool that is false if absent.
+    pub(crate) fn is_set(self, name: &str) -> Result<bool, Not> {
+        Ok(self.optional(name, Self::truth)?.unwrap_or(false))
+    }
+
     /// A number that fits.
     pub(crate) fn number<T: TryFrom<u64>>(self, name: &str) -> Result<T, Not> {
         number(self.field(name)?, name)

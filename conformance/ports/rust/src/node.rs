@@ -59,6 +59,7 @@ impl Seat {
     pub(crate) fn reset(ask: Ask<'_>) -> Result<Self, Not> {
         let mut config = settings(ask)?;
         config.windows = false;
+        config.hardened = ask.object("config")?.is_set("hardened")?;
         let limits = limits(ask.object("config")?, Capacities::desktop())?;
         let identity = ask.array("seed")?;
         let open = ask.object("config")?.maybe("open");

@@ -9,11 +9,13 @@
 //! | `meeting.rs` | introductions |
 //! | `full.rs` | tables at their capacity |
 //! | `restarts.rs`, `clocks.rs` | restarts, wall clocks |
+//! | `hardening.rs` | hardened nodes |
 
 mod asking;
 mod clocks;
 mod ends;
 mod full;
+mod hardening;
 mod meeting;
 mod relays;
 mod renewal;
@@ -50,6 +52,7 @@ pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
         full::COURSES,
         restarts::COURSES,
         clocks::COURSES,
+        hardening::COURSES,
     ];
     let (mut all, mut wrong) = (Vec::new(), Vec::new());
     for course in files.into_iter().flatten() {

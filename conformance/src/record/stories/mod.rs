@@ -3,6 +3,7 @@
 mod custody;
 mod delivery;
 mod gossip;
+mod hardening;
 pub(super) mod last_reply;
 mod link;
 mod overlay;
@@ -43,6 +44,7 @@ pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
         traversal::checks::STORIES,
         traversal::relays::STORIES,
         radio::STORIES,
+        hardening::STORIES,
     ];
     let (mut all, mut failed) = (Vec::new(), Vec::new());
     for (name, profile, play) in stories.concat() {

@@ -344,7 +344,3 @@ fn before_the_resp(script: &mut Script) -> Result<()> {
     ensure!(script.has("deliver"));
     Ok(())
 }
-
-fn bad_tag(envelope: &[u8]) -> Vec<u8> {
-    flipped(envelope, envelope.len() - 1, 1)
-}

@@ -5,6 +5,7 @@
 //! | `keys.rs` | identities, addresses, commitments, entropy |
 //! | `oneshot.rs` | SEAL and RESP |
 //! | `session.rs` | DATA |
+//! | `hardening.rs` | binding ids and hedged keys |
 //! | `stream.rs` | packets on byte streams |
 //! | `open.rs` | the open network |
 //! | `gossip.rs` | its broadcasts |
@@ -19,6 +20,7 @@ mod encounters;
 mod gossip;
 #[cfg(feature = "engine")]
 mod groups;
+mod hardening;
 mod keys;
 mod oneshot;
 mod open;
@@ -76,6 +78,8 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
         "open" => oneshot::open(*ask),
         "answer" => oneshot::answer(*ask),
         "answered" => oneshot::answered(*ask),
+        "bindingIds" => hardening::binding_ids(*ask),
+        "hedge" => hardening::hedge(*ask),
         "data" => session::data(*ask),
         "openData" => session::open_data(*ask),
         #[cfg(feature = "engine")]

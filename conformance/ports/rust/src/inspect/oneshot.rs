@@ -146,6 +146,13 @@ fn bad_seal(error: NoiseError) -> Not {
     }
 }
 
+/// The chaining key after the handshake message of a SEAL.
+pub(super) fn chaining_key(ask: Ask<'_>) -> Result<[u8; 32], Not> {
+    let keys = SoftKeys::from_seed(ask.array("seed")?);
+    let opened = opened(&keys, &keys.public().to_x(), &ask.bytes("bytes")?)?;
+    Ok(*opened.responder.ck())
+}
+
 pub(super) fn open(ask: Ask<'_>) -> Result<Value, Not> {
     let keys = SoftKeys::from_seed(ask.array("seed")?);
     let bytes = ask.bytes("bytes")?;

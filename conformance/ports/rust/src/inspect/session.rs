@@ -1,7 +1,9 @@
 //! DATA, without a node. Spec: session, "Transport".
 
 use serde_json::{Value, json};
-use tom_core::crypto::{Key, Suite, TAG_LEN, Tom1, ack_secret_data, commit, data_aad};
+use tom_core::crypto::{
+    Key, Suite, TAG_LEN, Tom1, ack_secret_bound, ack_secret_data, commit, data_aad,
+};
 use tom_core::error::DropReason;
 use tom_core::wire::{Body, Commit, Envelope, Kind, Sid, emit_data_head};
 
@@ -21,15 +23,29 @@ fn epoch_key(first: [u8; 32], n: u32) -> Key {
     (0..n / EPOCH).fold(Key::new(first), |key, _| key.next::<Tom1>())
 }
 
+/// The ACK secret of DATA `n`. Only in a bound session does it depend on `sealed`. Spec HRD-3.
+fn ack_secret(ask: Ask<'_>, n: u32, sealed: &[u8]) -> Result<[u8; 16], Not> {
+    let (root, dir) = (ask.array("ackRoot")?, ask.number("dir")?);
+    Ok(if ask.is_set("bound")? {
+        ack_secret_bound::<Tom1>(&root, dir, n, sealed)
+    } else {
+        ack_secret_data::<Tom1>(&root, dir, n)
+    })
+}
+
 pub(super) fn data(ask: Ask<'_>) -> Result<Value, Not> {
     let to = public(ask, "to")?;
     let head = head(ask, Kind::Data, &to)?;
     let (n, sid) = (ask.number::<u32>("n")?, Sid(ask.array("sid")?));
-    let secret = ack_secret_data::<Tom1>(&ask.array("ackRoot")?, ask.number("dir")?, n);
-    let commit = commit::<Tom1>(head.expiry, &head.dst, &secret);
-    let said = head.flags.has_commit().then_some(commit);
-    let n16 = (n & 0xFFFF) as u16;
-    let mut bytes = written(|out| emit_data_head(out, &head, sid, n16, said.map(Commit)))?;
+    let commit_to = |secret: [u8; 16]| {
+        let commit = commit::<Tom1>(head.expiry, &head.dst, &secret);
+        head.flags.has_commit().then_some(commit)
+    };
+    let covered = if ask.is_set("bound")? {
+        None
+    } else {
+        commit_to(ack_secret(ask, n, &[])?)
+    };
     let flags = head.flags.byte();
     let aad = data_aad(
         Kind::Data.vt(),
@@ -38,13 +54,16 @@ pub(super) fn data(ask: Ask<'_>) -> Result<Value, Not> {
         &to,
         &sid.0,
         n,
-        said.as_ref(),
+        covered.as_ref(),
     );
     let key = epoch_key(ask.array("key")?, n);
-    let mut content = ask.bytes("content")?;
-    let tag = Tom1::aead_seal(key.as_bytes(), u64::from(n), aad.as_bytes(), &mut content);
-    bytes.extend(content);
-    bytes.extend(tag);
+    let mut sealed = ask.bytes("content")?;
+    let tag = Tom1::aead_seal(key.as_bytes(), u64::from(n), aad.as_bytes(), &mut sealed);
+    sealed.extend(tag);
+    let secret = ack_secret(ask, n, &sealed)?;
+    let (n16, said) = ((n & 0xFFFF) as u16, commit_to(secret).map(Commit));
+    let mut bytes = written(|out| emit_data_head(out, &head, sid, n16, said))?;
+    bytes.extend(sealed);
     Ok(sent(&bytes, &secret))
 }
 
@@ -68,6 +87,8 @@ pub(super) fn open_data(ask: Ask<'_>) -> Result<Value, Not> {
         return Err(DropReason::TooFarAhead.into());
     }
     let said_bytes = said.map(|said| said.0);
+    let is_bound = ask.is_set("bound")?;
+    let covered = said_bytes.filter(|_| !is_bound);
     let (flags, expiry) = (head.flags.byte(), head.expiry);
     let aad = data_aad(
         Kind::Data.vt(),
@@ -76,7 +97,7 @@ pub(super) fn open_data(ask: Ask<'_>) -> Result<Value, Not> {
         &to,
         &sid.0,
         n,
-        said_bytes.as_ref(),
+        covered.as_ref(),
     );
     let key = epoch_key(ask.array("key")?, n);
     let (content, tag) = sealed
@@ -91,7 +112,7 @@ pub(super) fn open_data(ask: Ask<'_>) -> Result<Value, Not> {
         tag,
     )
     .map_err(|_| DropReason::BadTag)?;
-    let secret = ack_secret_data::<Tom1>(&ask.array("ackRoot")?, ask.number("dir")?, n);
+    let secret = ack_secret(ask, n, sealed)?;
     if said_bytes.is_some_and(|said| said != commit::<Tom1>(expiry, &to.handle(), &secret)) {
         return Err(DropReason::BadCommit.into());
     }

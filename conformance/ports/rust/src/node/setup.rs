@@ -21,6 +21,7 @@ pub(super) fn settings(ask: Ask<'_>) -> Result<Settings, Not> {
         .profile(profile)
         .skew(Span::from_secs(asked.number("skew")?))
         .durable(asked.truth("durable")?)
+        .copied(asked.is_set("copied")?)
         .max_envelope(match asked.maybe_number("maxEnvelope")? {
             Some(most) => most,
             None if profile == Profile::Full => full.max_envelope,

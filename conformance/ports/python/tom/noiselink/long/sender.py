@@ -13,7 +13,7 @@ UNFINISHED = 2  # NLK-47
 WAITING = 16  # datagrams behind those; the node retries what is refused
 FIRST_TIMEOUT, SHORTEST_TIMEOUT, LONGEST_TIMEOUT = 500, 100, 4_000
 TIMEOUTS = 8
-ROUNDS = 32
+ROUNDS = 64
 IDS = 1 << 16
 
 
