@@ -6,6 +6,7 @@
 
 mod corrupt;
 mod delay;
+mod forge;
 mod frames;
 mod hole;
 mod lie;
@@ -34,6 +35,7 @@ pub struct Adversary {
     draws: u64,
     seen: Seen,
     replay: replay::Memory,
+    forged: forge::Memory,
     held: delay::Held,
     spam: spam::Pace,
 }
@@ -146,6 +148,7 @@ impl Adversary {
             draws: now.0,
             seen: Seen::default(),
             replay: replay::Memory::default(),
+            forged: forge::Memory::default(),
             held: delay::Held::default(),
             spam: spam::Pace::default(),
         }
@@ -159,6 +162,7 @@ impl Adversary {
                 self.swallow(scene, link, bytes, &mut doing)
             }
             Behaviour::Lie => self.lie_inward(scene, link, bytes, &mut doing),
+            Behaviour::Forge => self.forge(scene, link, bytes, &mut doing),
             Behaviour::Replay(chance) => {
                 doing.inward = bytes.to_vec();
                 self.remember(scene, link, chance, bytes, &mut doing);
@@ -177,7 +181,7 @@ impl Adversary {
         let mut doing = Doing::default();
         let now = Span::ZERO;
         match self.behaviour {
-            Behaviour::BlackHole | Behaviour::Selective | Behaviour::Spam(_) => {
+            Behaviour::BlackHole | Behaviour::Selective | Behaviour::Spam(_) | Behaviour::Forge => {
                 doing.outward.push((now, link, bytes.to_vec()));
             }
             Behaviour::Delay(span) => self.hold(scene, link, span, bytes, &mut doing),

@@ -4,7 +4,10 @@ use tom_core::api::Output;
 use tom_core::wire::MessageId;
 
 use super::{Checks, Invariant, Own, Situation, wire};
-use crate::time::Time;
+use crate::time::{Span, Time};
+
+/// What a NACK has sealed again leaves once its record is written.
+const RESEALED_WITHIN: Span = Span::from_secs(1);
 
 impl Checks {
     /// Checks an output. Returns the references of the node's own envelopes that are not known yet. `over` is the
@@ -100,13 +103,29 @@ impl Checks {
         self.proofs.expect(node, own, number);
     }
 
-    /// Bytes are about to be an input of a node.
+    /// A message of a session has got NO_KEY.
+    pub(crate) fn refused_in_session(&mut self, number: u32, now: Time) {
+        self.refused
+            .retain(|_, since| now.since(*since) <= RESEALED_WITHIN);
+        self.refused.insert(number, now);
+    }
+
+    /// A message that was sealed again leaves as a 0-RTT message. A NACK must not be the reason. Spec HRD-8.
+    pub(crate) fn leaves_without_session(&mut self, node: u32, number: u32, now: Time) {
+        let refused = self.refused.get(&number).copied();
+        if refused.is_some_and(|at| now.since(at) <= RESEALED_WITHIN && self.truth.ran(node, at)) {
+            let what = format!("a NACK has moved message {number} out of its session");
+            self.violate_about(Invariant::NoPlaintext, now, node, what, Some(number));
+        }
+    }
+
+    /// Bytes are about to be an input of a node. Returns its messages that they answer with NO_KEY.
     pub(crate) fn incoming<C: tom_core::crypto::Suite>(
         &mut self,
         node: u32,
         now: Time,
         bytes: &[u8],
-    ) {
+    ) -> Vec<u32> {
         for (reference, head) in wire::carried(bytes) {
             self.wire.comes(node, now, reference, head.attempt);
             self.truth.reaches(node, reference, &head);
@@ -120,5 +139,6 @@ impl Checks {
                 self.answered(node, told.to, now);
             }
         }
+        came.refused
     }
 }

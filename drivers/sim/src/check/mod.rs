@@ -76,6 +76,8 @@ pub struct Checks {
     sessions: BTreeSet<(u32, Handle)>,
     /// When each pair's handshake was answered.
     answered: BTreeMap<(u32, u32), Time>,
+    /// The messages of sessions that have just got NO_KEY, and when.
+    refused: BTreeMap<u32, Time>,
 }
 
 impl Checks {
@@ -93,6 +95,7 @@ impl Checks {
             converge_within,
             sessions: BTreeSet::new(),
             answered: BTreeMap::new(),
+            refused: BTreeMap::new(),
         }
     }
 

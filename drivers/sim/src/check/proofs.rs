@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use tom_core::crypto::{Suite, verify_proof};
-use tom_core::wire::{Body, Commit, Envelope, Frame, Frames, Handle, Reference};
+use tom_core::wire::{Body, Commit, Envelope, Frame, Frames, Handle, NackCode, Reference};
 
 use super::wire::Own;
 
@@ -29,6 +29,8 @@ pub(crate) struct Came {
     pub(crate) proven: Vec<u32>,
     /// The messages whose handshakes they answer.
     pub(crate) answered: Vec<u32>,
+    /// The messages that they answer with NO_KEY.
+    pub(crate) refused: Vec<u32>,
 }
 
 impl Proofs {
@@ -78,6 +80,14 @@ impl Proofs {
                 Ok(Body::Resp { reference, .. }) => {
                     let answered = self.0.get(&(node, reference));
                     came.answered.extend(answered.map(|it| it.number));
+                    continue;
+                }
+                Ok(Body::Nack {
+                    reference,
+                    code: NackCode::NoKey,
+                    ..
+                }) => {
+                    came.refused.extend(self.number(node, reference));
                     continue;
                 }
                 Ok(Body::Seal { .. } | Body::Data { .. } | Body::Nack { .. }) | Err(_) => continue,

@@ -33,12 +33,15 @@ pub enum Behaviour {
     Lie,
     /// Swallows the messages of applications, but forwards probes. It never confuses the two.
     Selective,
+    /// Answers a counter that is spent twice with the secret of its first ACK, and some messages with NO_KEY.
+    Forge,
 }
 
 impl From<AdversaryKind> for Behaviour {
     fn from(kind: AdversaryKind) -> Self {
         match kind {
             AdversaryKind::SELECTIVE => Self::Selective,
+            AdversaryKind::FORGE => Self::Forge,
             AdversaryKind::BlackHole => Self::BlackHole,
             AdversaryKind::Delay(by) => Self::Delay(by),
             AdversaryKind::Replay(chance) => Self::Replay(chance),
@@ -57,6 +60,7 @@ impl TryFrom<Behaviour> for AdversaryKind {
     fn try_from(behaviour: Behaviour) -> Result<Self, LineError> {
         Ok(match behaviour {
             Behaviour::Selective => Self::SELECTIVE,
+            Behaviour::Forge => Self::FORGE,
             Behaviour::BlackHole => Self::BlackHole,
             Behaviour::Delay(by) => Self::Delay(by),
             Behaviour::Replay(chance) => Self::Replay(chance),

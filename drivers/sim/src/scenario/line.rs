@@ -104,7 +104,10 @@ impl fmt::Display for Deed {
 fn adversary(f: &mut fmt::Formatter<'_>, behaviour: Option<Behaviour>) -> fmt::Result {
     f.write_str(behaviour.map_or("honest", Into::into))?;
     match behaviour {
-        None | Some(Behaviour::BlackHole | Behaviour::Lie | Behaviour::Selective) => Ok(()),
+        None
+        | Some(Behaviour::BlackHole | Behaviour::Lie | Behaviour::Selective | Behaviour::Forge) => {
+            Ok(())
+        }
         Some(Behaviour::Delay(by)) => write!(f, " {}", show_span(by)),
         Some(Behaviour::Replay(chance) | Behaviour::Corrupt(chance)) => {
             write!(f, " {}", show_chance(chance))
@@ -353,6 +356,7 @@ fn turn(words: &mut Words<'_>) -> Result<Option<AdversaryKind>, LineError> {
         "spam" => AdversaryKind::Spam(words.number("packets a second")?),
         "corrupt" => AdversaryKind::Corrupt(words.chance()?),
         "selective" => AdversaryKind::SELECTIVE,
+        "forge" => AdversaryKind::FORGE,
         "lie" => AdversaryKind::Lie,
         other => return Err(Bad::unknown("adversary", other, &known).into()),
     }))

@@ -253,7 +253,7 @@ named! {
         NoFalseExpired = "no_false_expired",
         /// No message is delivered after its expiry.
         Ttl = "ttl",
-        /// Nobody but the two ends sees a payload.
+        /// Nobody but the two ends sees a payload, and no NACK moves one out of its session.
         NoPlaintext = "no_plaintext",
         /// No table holds more than it may, and no radio exceeds its duty cycle.
         TablesInCapacity = "tables_in_capacity",

@@ -141,6 +141,17 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
     }
 
+    /// A message of this node is about to get NO_KEY.
+    pub(super) fn refused(&mut self, node: u32, number: u32) {
+        let id = self.checks.truth.get(number).map(|told| told.id);
+        let member = self.members.get_mut(node as usize);
+        let core = member.and_then(|member| member.core.as_mut());
+        let report = core.zip(id).and_then(|(core, id)| core.message_path(id));
+        if report.is_some_and(|report| report.in_session) {
+            self.checks.refused_in_session(number, self.now);
+        }
+    }
+
     /// An unknown envelope of this node is a resealed message or one of the core's internal ones.
     fn resealed(&mut self, node: u32, own: &Own) {
         let open = self.checks.open_of(node);
@@ -151,11 +162,14 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         else {
             return;
         };
-        let carried = open.into_iter().find(|(_, id)| {
-            let report = core.message_path(*id);
-            report.is_some_and(|report| report.reference == own.reference)
+        let carried = open.into_iter().find_map(|(number, id)| {
+            let report = core.message_path(id)?;
+            (report.reference == own.reference).then_some((number, report.in_session))
         });
-        if let Some((number, _)) = carried {
+        if let Some((number, in_session)) = carried {
+            if !in_session {
+                self.checks.leaves_without_session(node, number, self.now);
+            }
             self.checks.carries(node, own, number, self.now);
             let reference = own.reference;
             self.note(node, Fact::Resealed { number, reference });

@@ -313,9 +313,12 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         } = flight;
         if self.checked {
             let bytes = self.payloads.get(payload);
-            self.checks.incoming::<C>(node, now, bytes);
+            let refused = self.checks.incoming::<C>(node, now, bytes);
             if let Some(trace) = &mut self.trace {
                 trace.arrived(now, node, from, flight.under_way, bytes);
+            }
+            for number in refused {
+                self.refused(node, number);
             }
         }
         let bytes = self.payloads.change(&mut payload);

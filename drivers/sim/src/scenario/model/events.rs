@@ -322,4 +322,6 @@ pub enum AdversaryKind {
 impl AdversaryKind {
     /// [`Behaviour::Selective`]. As this enum is closed, its value is a delay without end.
     pub const SELECTIVE: Self = Self::Delay(Span(u64::MAX));
+    /// [`Behaviour::Forge`], likewise.
+    pub const FORGE: Self = Self::Delay(Span(u64::MAX - 1));
 }
