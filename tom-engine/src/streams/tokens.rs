@@ -29,7 +29,7 @@ struct Given {
 #[derive(Debug)]
 struct Held {
     nonce: u64,
-    /// The token, and how many streams it has opened.
+    /// The token, and how many streams were opened under the nonce.
     token: Option<(u64, u32)>,
     asked: Instant,
     heard: Instant,
@@ -150,8 +150,9 @@ impl Tokens {
             .get_mut(provider)
             .filter(|held| held.nonce == nonce)
         {
-            held.token.take_if(|(known, _)| *known != token);
-            held.token.get_or_insert((token, 0));
+            // A delayed TOKEN can bring an earlier token back, so the count never starts again. Spec STR-5.
+            let opened = held.token.map_or(0, |(_, opened)| opened);
+            held.token = Some((token, opened));
         }
     }
 
@@ -240,5 +241,16 @@ mod tests {
             (CAPACITY, CAPACITY)
         );
         assert_eq!(tokens.see(now, &caller, token), Opening::Seen);
+    }
+
+    #[test]
+    fn a_token_that_comes_back_repeats_no_stream_number() {
+        let mut caller = Tokens::new(rng(), Instant::ZERO);
+        let nonce = caller.ask(Instant::ZERO, key(2)).unwrap();
+        let streams = [500, 100, 500].map(|token| {
+            caller.take(&key(2), nonce, token);
+            caller.next_stream(&key(2)).unwrap()
+        });
+        assert_eq!(streams, [500, 101, 502]);
     }
 }

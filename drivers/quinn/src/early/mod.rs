@@ -146,10 +146,14 @@ pub(crate) async fn accept(
         let bytes = tokio::select! {
             biased;
             _ = &mut ended => break None,
-            Ok(bytes) = connection.read_datagram(), if count < DATAGRAMS => bytes,
+            Ok(bytes) = connection.read_datagram() => bytes,
         };
         if is_complete(&connection) {
             break Some(bytes);
+        }
+        // Read on, or quinn would buffer megabytes for a handshake that never ends. Spec QLK-10.
+        if count == DATAGRAMS {
+            continue;
         }
         count += 1;
         // The ticket holds the identity.

@@ -3,7 +3,6 @@
 use core::net::SocketAddr;
 
 use tom_core::api::LinkId;
-use tom_core::entropy::Seed;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::link::{Accept, NoiseLink};
 use tom_core::time::{Instant, Span};
@@ -67,7 +66,7 @@ impl<K: Keys> Endpoint<K> {
         peer: &PublicKey,
         remote: SocketAddr,
     ) -> Result<(), DialError> {
-        let at = match self.peers.with_key(&peer.to_x()) {
+        let at = match self.entry_of(peer)? {
             Some(at) => at,
             None => self.entry_to_dial(now, peer, &[remote])?,
         };
@@ -108,13 +107,25 @@ impl<K: Keys> Endpoint<K> {
 
     /// Stops dialling and keeping a peer. A link to it stays.
     pub(crate) fn abandon(&mut self, peer: &PublicKey) {
-        if let Some(at) = self.peers.with_key(&peer.to_x())
+        if let Ok(Some(at)) = self.entry_of(peer)
             && let Some(known) = self.peers.get_mut(at).filter(|known| known.is_wanted())
         {
             known.kept = false;
             if known.live.is_none() {
                 self.forget(at);
             }
+        }
+    }
+
+    /// Finds a peer's table entry. A key shares that with its negation, which anybody can name. So this fails if the
+    /// entry is in use for the other of the two.
+    fn entry_of(&self, peer: &PublicKey) -> Result<Option<PeerIndex>, DialError> {
+        let at = self.peers.with_key(&peer.to_x());
+        let known = at.and_then(|at| self.peers.get(at));
+        let in_use = known.filter(|known| known.kept || known.live.is_some());
+        match in_use.and_then(|known| known.who) {
+            Some(who) if who != *peer => Err(DialError::Full),
+            _ => Ok(at),
         }
     }
 
@@ -131,13 +142,12 @@ impl<K: Keys> Endpoint<K> {
         if addresses.is_empty() {
             return Err(DialError::Nowhere);
         }
-        let x = peer.to_x();
-        let at = match self.peers.with_key(&x) {
+        let at = match self.entry_of(peer)? {
             Some(at) => at,
             None => {
                 self.make_room(now);
                 let noise = self.noise(now, Accept::Only(*peer));
-                let fresh = Peer::new(x, noise, now);
+                let fresh = Peer::new(peer.to_x(), noise, now);
                 self.peers.insert(fresh).ok_or(DialError::Full)?
             }
         };
@@ -183,7 +193,7 @@ impl<K: Keys> Endpoint<K> {
     }
 
     pub(super) fn noise(&mut self, now: Instant, accept: Accept) -> NoiseLink {
-        let seed = Seed::new(self.drbg.array());
+        let seed = self.drbg.seed();
         let mut noise = NoiseLink::new(self.keys.public(), accept, &seed, now);
         if let Some((at, unix_ms)) = self.wall {
             noise.clock(at, unix_ms);

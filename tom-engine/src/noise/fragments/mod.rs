@@ -188,17 +188,23 @@ impl Fragments {
         };
         let key = (link, state.next_id);
         state.next_id = state.next_id.wrapping_add(1);
+        let all = u64::MAX >> (MAX_FRAGMENTS - count);
+        // Without room it leaves whole, since no further round will follow.
+        let has_room = self.outbound.len() < CAPACITY;
         let outbound = Outbound {
             bytes: datagram.to_vec(),
             round: 0,
-            bitmap: state.burst.first_of(u64::MAX >> (MAX_FRAGMENTS - count)),
+            bitmap: if has_room {
+                state.burst.first_of(all)
+            } else {
+                all
+            },
             asked_at: now,
             timeouts: 0,
             due: now.plus(state.timeout),
         };
         let sending = outbound.send(now, key, outbound.bitmap, carrier);
-        // Without room it has left all the same, but is not repaired.
-        if sending == Sending::Gone || self.outbound.len() >= CAPACITY {
+        if sending == Sending::Gone || !has_room {
             return sending;
         }
         self.outbound.insert(key, outbound);

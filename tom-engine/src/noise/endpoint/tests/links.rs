@@ -263,3 +263,21 @@ fn a_relay_that_restarts_is_noticed_by_who_says_nothing() {
     assert!(world.ends[1].link().is_some());
     assert_eq!(world.ends[0].events.len(), 3, "up, down, up");
 }
+
+#[test]
+fn a_dial_of_the_negated_key_leaves_a_kept_peer_alone() {
+    let mut world = World::new(2, Config::default());
+    let (peer, at) = (world.ends[1].public(), world.ends[1].at);
+    let mut negated = *peer.as_bytes();
+    negated[31] ^= 0x80;
+    let negated = PublicKey::from_bytes(negated).unwrap();
+    world.keep(0, 1);
+
+    let endpoint = &mut world.ends[0].endpoint;
+    assert!(endpoint.dial(world.now, &negated, &[at]).is_err());
+    assert!(endpoint.connect(world.now, &negated, at).is_err());
+    endpoint.abandon(&negated);
+    world.run(DELAY.times(2));
+    let events = &world.ends[0].events;
+    assert!(matches!(events[..], [Event::Up { peer: up, .. }] if up == peer));
+}
