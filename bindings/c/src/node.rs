@@ -98,12 +98,15 @@ impl tom_node {
         if options.durable && secret.is_none() {
             return Err(TOM_ERR_NULL);
         }
-        let or_random = |given: Secret<'_>| match given {
-            Some(bytes) => Ok(*bytes),
-            None => tom_host::random().map_err(|_| TOM_ERR_ENTROPY),
+        let secret = match secret {
+            Some(bytes) => *bytes,
+            None => tom_host::random().map_err(|_| TOM_ERR_ENTROPY)?,
         };
-        let identity = Identity::from_seed(or_random(secret)?);
-        let seed = Seed::new(or_random(seed)?);
+        let seed = match seed {
+            Some(bytes) => Seed::new(*bytes),
+            None => tom_host::seed().map_err(|_| TOM_ERR_ENTROPY)?,
+        };
+        let identity = Identity::from_seed(secret);
         let engine = Engine::new(identity, options, &seed, now).map_err(code)?;
         let mut addresses = Addresses::default();
         Ok(Self {

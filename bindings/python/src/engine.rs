@@ -8,7 +8,6 @@ use pyo3::pybacked::PyBackedBytes;
 use pyo3::types::PyTuple;
 use tom_embed::tom_core::api::{Outgoing, RecordKey};
 use tom_embed::tom_core::config::Name;
-use tom_embed::tom_core::entropy::Seed;
 use tom_embed::tom_core::time::{Instant, Span, UnixTime};
 use tom_embed::tom_engine::{Output, StoreKey, api};
 use tom_embed::{Error, Identity, Options, Polled};
@@ -64,7 +63,7 @@ impl Engine {
         options.punch = punch.unwrap_or(options.punch);
         options.small = small;
         let identity = Identity::from_seed(array("a secret", secret)?);
-        let seed = Seed::new(tom_host::random().map_err(std::io::Error::other)?);
+        let seed = tom_host::seed().map_err(std::io::Error::other)?;
         let engine = tom_embed::Engine::new(identity, options, &seed, instant(now)?);
         Ok(Self {
             inner: Box::new(engine.map_err(raised)?),

@@ -43,7 +43,7 @@ impl Engine {
         now: Instant,
     ) -> Result<Self, Error> {
         let mut drbg = Drbg::new(seed, "embed");
-        let mut seed = || Seed::new(drbg.array());
+        let mut seed = || drbg.seed();
         let heap = Heap::with_capacities(options.capacities());
         let node = Node::with_settings(
             heap,

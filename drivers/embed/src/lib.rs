@@ -4,10 +4,10 @@
 //! the clock and the storage. It feeds inputs, polls until no output is left, and sleeps until the deadline.
 //!
 //! ```
-//! use tom_embed::tom_core::{api::Outgoing, entropy::Seed, time::Instant};
+//! use tom_embed::tom_core::{api::Outgoing, time::Instant};
 //! use tom_embed::{Engine, Identity, Options, Output};
 //!
-//! let (now, seed) = (Instant::ZERO, Seed::new(tom_host::random()?));
+//! let (now, seed) = (Instant::ZERO, tom_host::seed()?);
 //! let mut engine = Engine::new(Identity::generate()?, Options::default(), &seed, now)?;
 //! engine.clock(now, 1_800_000_000_000)?;
 //! let friend = Identity::generate()?.address();

@@ -28,6 +28,17 @@ pub use files::{
 pub use identity::{Identity, data_dir};
 pub use transfer::take_file_steps;
 
+/// A node's seed. Its streams mix in more of the system's entropy before each key that they draw. Spec ENT-1, ENT-5.
+///
+/// # Errors
+/// The system gives none.
+pub fn seed() -> Result<tom_core::entropy::Seed, Error> {
+    let seed = tom_core::entropy::Seed::new(random()?);
+    Ok(seed.with_source(|bytes| {
+        let _the_stream_still_has_its_seed = getrandom::fill(bytes);
+    }))
+}
+
 /// `N` bytes from the system's generator. Spec ENT-1.
 ///
 /// # Errors

@@ -4,7 +4,6 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use tom_core::api::LinkId;
-use tom_core::entropy::Seed;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
 
@@ -87,10 +86,7 @@ impl<K: Keys + Clone> Tab<K> {
             Report::Opened if carrier.is_open() => {}
             Report::Opened => {
                 let offered = matches!(carrier.stage, Some(Stage::Offered(_) | Stage::Accepted));
-                let (peer, seed) = (
-                    (!offered).then_some(carrier.peer),
-                    Seed::new(self.rng.array()),
-                );
+                let (peer, seed) = ((!offered).then_some(carrier.peer), self.rng.seed());
                 // Its milliseconds wrap within a second, and every connection is new to its responder anyway.
                 let noise = StreamLink::new(self.keys.clone(), peer, &seed, now, unix_ms);
                 let result = noise.map(|noise| carrier.noise = Some(noise));

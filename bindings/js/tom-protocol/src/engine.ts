@@ -69,6 +69,7 @@ interface Exports {
   buffer(): number;
   head_len(): number;
   deadline(): number;
+  entropy(): number;
 }
 
 export class Engine {
@@ -79,6 +80,8 @@ export class Engine {
   }
 
   feed(input: Input, body: Uint8Array = new Uint8Array()): void {
+    // A machine that is put back from a snapshot must not repeat its keys.
+    crypto.getRandomValues(this.#view(this.#exports.entropy(), 32));
     const head = toBytes(JSON.stringify(input));
     const length = head.length + body.length;
     const buffer = this.#view(this.#exports.reserve(length), length);

@@ -7,7 +7,7 @@ mod input;
 mod node;
 mod output;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 
 use node::Node;
 
@@ -20,6 +20,17 @@ struct Module {
 
 thread_local! {
     static MODULE: RefCell<Module> = RefCell::default();
+    static ENTROPY: Cell<[u8; 32]> = const { Cell::new([0; 32]) };
+}
+
+/// Says where to write 32 fresh random bytes before each input. The module imports nothing, so it cannot fetch them.
+#[unsafe(no_mangle)]
+pub extern "C" fn entropy() -> *mut u8 {
+    ENTROPY.with(Cell::as_ptr).cast()
+}
+
+fn read_entropy(bytes: &mut [u8; 32]) {
+    *bytes = ENTROPY.get();
 }
 
 /// Makes room for an input, and says where to write it.

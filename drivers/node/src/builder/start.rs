@@ -7,12 +7,11 @@ use tokio::sync::mpsc;
 use tom_core::Node;
 use tom_core::api::{RecordKey, SocketId};
 use tom_core::config::{Name, NetworkSettings};
-use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::storage::Heap;
 use tom_core::time::Instant;
 use tom_engine::JoinConfig;
-use tom_host::{Identity, Translator, clock, random};
+use tom_host::{Identity, Translator, clock, random, seed};
 use tom_quinn::Transport;
 
 use super::{Builder, identity};
@@ -41,6 +40,7 @@ impl Builder {
         let (address, inbox) = (identity.address(), Arc::new(Inbox::default()));
         // Open the store first. A process that still holds it also holds the port that friends know.
         let (store, records) = open_store(self.store.take(), address, &inbox).await?;
+        self.settings.copied = store.as_ref().is_some_and(Store::was_copied);
         if let Some(file) = file {
             lock = identity::lock(&file).await?;
         }
@@ -108,9 +108,7 @@ impl Builder {
         join: JoinConfig,
         now: Instant,
     ) -> Result<Engine, Error> {
-        let (heap, seed) = (Heap::with_capacities(self.capacities), || {
-            random().map(Seed::new)
-        });
+        let heap = Heap::with_capacities(self.capacities);
         let node = Node::with_settings(heap, identity.clone(), self.settings, seed()?, now)
             .map_err(|why| Error::Settings(format!("{why:?}")))?;
         #[cfg_attr(

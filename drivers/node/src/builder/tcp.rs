@@ -2,8 +2,7 @@
 
 use std::net::SocketAddr;
 
-use tom_core::entropy::Seed;
-use tom_host::{Identity, Translator, clock, random};
+use tom_host::{Identity, Translator, clock};
 
 use super::Builder;
 use crate::error::Error;
@@ -48,7 +47,7 @@ fn streams(
     fallback: TcpFallback,
     translator: &Translator,
 ) -> Result<Streams, Error> {
-    let (identity, seed) = (identity.clone(), Seed::new(random()?));
+    let (identity, seed) = (identity.clone(), tom_host::seed()?);
     Ok(Streams::new(
         identity,
         fallback,

@@ -202,6 +202,11 @@ impl Pump {
                 neighbour = %by,
                 "another node runs with this one's identity, and gets part of its messages: end one of them"
             ),
+            Event::NoPrekey { peer, .. } => tracing::warn!(
+                %peer,
+                "a message is sealed to this peer's lasting key, since it has been away too long or has no short-lived one: \
+                 whoever records it and later steals that key can read it"
+            ),
             Event::Bug { bug, .. } => tracing::error!(
                 ?bug,
                 "a rule inside the engine did not hold; please report it"

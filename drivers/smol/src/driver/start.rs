@@ -7,11 +7,10 @@ use async_io::{Async, Timer};
 use tom_core::Node;
 use tom_core::api::SocketId;
 use tom_core::config::{CARRIED_BY_ALL, TraversalSettings};
-use tom_core::entropy::Seed;
 use tom_core::storage::Heap;
 use tom_core::time::Instant;
 use tom_engine::{Backlog, Config, Engine};
-use tom_host::{Identity, clock, random, source_address};
+use tom_host::{Identity, clock, source_address};
 use tom_udp::{Extras, can_bind};
 
 use super::nat64::Nat64;
@@ -127,7 +126,7 @@ fn engine(
         .traversal(traversal(options, socket.local()))
         .durable(false);
     let heap = Heap::with_capacities(options.limits.scratch(options.limits.scratch.min(longest)));
-    let seed = || random().map(Seed::new);
+    let seed = tom_host::seed;
     let node = Node::with_settings(heap, identity.clone(), settings, seed()?, now)
         .map_err(Error::Config)?;
     let mut config = Config::default();

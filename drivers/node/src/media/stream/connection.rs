@@ -17,7 +17,7 @@ use tom_core::identity::PublicKey;
 use tom_core::link::{Gate, GateConfig};
 use tom_core::time::Instant;
 use tom_engine::noise::{StreamError, StreamLink};
-use tom_host::{Identity, clock, random};
+use tom_host::{Identity, clock};
 use tom_quinn::{DownReason, Event, LinkId, SendOutcome};
 
 use super::wire::Wire;
@@ -236,7 +236,7 @@ impl Connection {
         (wire, kind): (Wire, TransportKind),
         ends: Ends,
     ) -> io::Result<Box<Self>> {
-        let seed = Seed::new(random().map_err(io::Error::other)?);
+        let seed = tom_host::seed().map_err(io::Error::other)?;
         let link = StreamLink::new(
             local.identity.clone(),
             peer,

@@ -7,12 +7,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use tom_core::api::LinkId;
-use tom_core::entropy::Seed;
 use tom_core::radio::{LargeMesh, MeshError};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
 use tom_engine::Output;
-use tom_host::{Identity, clock, random};
+use tom_host::{Identity, clock};
 use tom_radio::rnode::RNodeSettings;
 
 use super::Pump;
@@ -52,7 +51,7 @@ impl Air {
             .collect();
         let (modem, mesh) = Modem::open(port.clone(), settings, waits, ledger).await?;
         let mesh = mesh.gateway(true).join(true).link(LinkId(RADIO_LINKS));
-        let seed = Seed::new(random()?);
+        let seed = tom_host::seed()?;
         let mesh = LargeMesh::new(&identity.address(), mesh, &seed, clock::now());
         let mut mesh = Box::new(mesh.map_err(wrong)?);
         for (ago, airtime) in earlier {
