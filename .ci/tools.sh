@@ -11,8 +11,8 @@ need_crate() {
   shift 2
   if ! has_version "$root/bin/$name" "$version"; then
     echo "compiling $name $version into $root" >&2
-    # Optimising would take far longer than the tool ever runs.
-    CARGO_PROFILE_RELEASE_OPT_LEVEL=0 CARGO_PROFILE_RELEASE_LTO=off CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16 \
+    # Optimising would take far longer than most tools ever run. OPT_LEVEL is for the others.
+    CARGO_PROFILE_RELEASE_OPT_LEVEL=${OPT_LEVEL:-0} CARGO_PROFILE_RELEASE_LTO=off CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16 \
       cargo install --quiet --locked --force --root "$root" "$name@$version" "$@"
   fi
   PATH=$root/bin:$PATH
@@ -45,6 +45,9 @@ need_cargo_c() {
   ln -sf ../bin/cargo-cinstall "$root/alone"
   PATH=$root/alone:$PATH
 }
+
+# Verifpal is under the GPL: run it, but never link it. It asks for a newer Rust than it needs.
+need_verifpal() { OPT_LEVEL=1 need_crate verifpal 1.6.7 --ignore-rust-version; }
 
 # need_venv FOLDER PIP_ARGUMENT...: a Python environment that has these packages.
 need_venv() {
