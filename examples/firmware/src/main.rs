@@ -9,6 +9,7 @@
 mod clock;
 mod device;
 mod host;
+mod memmove;
 mod report;
 mod stack;
 mod uart;

@@ -8,7 +8,7 @@ pub trait Admission {
     /// Judges an authenticated message. A message may be judged several times, and be a duplicate.
     fn admit(&self, message: &Arriving<'_>) -> Admit;
 
-    /// Whether nothing of this sender is answered, not even a handshake. Spec PRT-12.
+    /// Whether nothing of this sender is answered, not even a handshake. Spec PRT-14.
     fn is_blocked(&self, _sender: &PublicKey) -> bool {
         false
     }

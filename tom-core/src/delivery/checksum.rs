@@ -10,7 +10,7 @@ use crate::wire::Reference;
 
 /// Of a message's content, or unknown. Only the sender chooses what goes in, so it need not resist an attacker.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Checksum(IfHeap<u32>);
+pub(crate) struct Checksum(IfHeap<[u8; 4]>);
 
 /// An odd number with well-mixed bits.
 const MULTIPLIER: u64 = 0x9E37_79B9_7F4A_7C15;
@@ -27,12 +27,13 @@ impl Checksum {
         let rest = rest.iter().map(|byte| u64::from(*byte));
         let sum = words.chain(rest).fold(content.len() as u64, mix);
         let high_half = (mix(sum, 0) >> 32) as u32;
-        Self(IfHeap::new(high_half.max(1)))
+        Self(IfHeap::new(high_half.max(1).to_le_bytes()))
     }
 
     #[inline(always)]
     fn get(self) -> Option<u32> {
-        self.0.get().copied().filter(|sum| *sum != 0)
+        let sum = u32::from_le_bytes(*self.0.get()?);
+        (sum != 0).then_some(sum)
     }
 }
 

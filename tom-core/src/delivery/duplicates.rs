@@ -48,6 +48,7 @@ impl Tables<'_> {
 
     /// Handles a repeated counter. Acknowledges only the envelope that first used it, and only once
     /// its message is safe, because a sender restored from a backup reuses counters. Spec DLV-18.
+    #[cfg_attr(not(feature = "heap"), inline(always))]
     pub(crate) fn data_again(
         &mut self,
         cx: &mut Context<'_>,

@@ -70,8 +70,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.cx.out.pool.free(chain);
         }
         if let Some((sid, n)) = settled.session {
-            if self.cx.config.refuses_downgrades() && self.session.is_full(sid) {
-                // This proof may make room for those that were held. Spec HRD-9.
+            // This proof may make room for those that were held. A small outbox hardly fills a window. Spec HRD-9.
+            if cfg!(feature = "heap")
+                && self.cx.config.refuses_downgrades()
+                && self.session.is_full(sid)
+            {
                 self.delivery
                     .session_ready(&self.cx, settled.contact, false);
             }

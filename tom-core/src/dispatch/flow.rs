@@ -63,7 +63,9 @@ pub(super) fn must_hold<K, C>(
 #[inline]
 pub(super) fn session_ready<K, C>(world: &mut World<'_, K, C>, with: ContactRef) {
     let cx = &world.cx;
-    let can_send = world.session.sending(cx.now, cx.config, with).is_some();
+    // Only a session's reservation can be missing now.
+    let can_send =
+        !cx.config.keeps_records() || world.session.sending(cx.now, cx.config, with).is_some();
     world.delivery.session_ready(cx, with, can_send);
     wake(world, Lane::ordinary(with));
     wake(world, Lane::new(with, Purpose::Live));

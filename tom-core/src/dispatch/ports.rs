@@ -32,7 +32,7 @@ pub(super) enum Carrier {
 }
 
 /// Unless their sender is blocked, the node's own notices pass, and so does what is malformed: that is dropped later.
-/// Spec PRT-5, PRT-6, PRT-7, PRT-12.
+/// Spec PRT-5, PRT-6, PRT-7, PRT-14.
 pub(super) fn admit(
     admission: &dyn Admission,
     (out, delivery, contacts): (&Egress<'_>, &delivery::Tables<'_>, &mut Contacts<'_>),

@@ -12,7 +12,7 @@ use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::routing::{Choice, RouteQuery};
 use crate::session::{ContactRef, SealRequest};
-use crate::wire::{Class, ContentKind, ENVELOPE_AT, Trailers, wrap_envelope};
+use crate::wire::{Class, ContentHead, ContentKind, ENVELOPE_AT, Trailers, wrap_envelope};
 
 /// The lifetime of a request that is sent only once, in seconds.
 const REQUEST_LIFE: u64 = 60;
@@ -79,31 +79,40 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// Seals that request where it leaves.
+    /// Seals that request when it leaves.
     #[inline(never)]
     pub(super) fn encode_request(&mut self, at: ContactRef, space: &mut [u8]) -> Encoded {
-        let Some(envelope) = space.get_mut(ENVELOPE_AT..ENVELOPE_AT + SEAL_OVERHEAD) else {
+        if space.len() < ENVELOPE_AT + SEAL_OVERHEAD {
             return Encoded::NoRoom;
+        }
+        let framed = self.seal_request(at).and_then(|envelope| {
+            let slot = space.get_mut(ENVELOPE_AT..ENVELOPE_AT + envelope.len())?;
+            slot.copy_from_slice(envelope);
+            wrap_envelope(space, envelope.len(), &Trailers::NONE).ok()
+        });
+        framed.map_or(Encoded::Gone, Encoded::Done)
+    }
+
+    #[inline(always)]
+    fn seal_request(&mut self, at: ContactRef) -> Option<&[u8]> {
+        let head = ContentHead {
+            kind: ContentKind::Pad,
+            asks_ack: false,
+            orig: None,
         };
-        // The whole content: a PAD that asks for no ACK.
-        envelope.fill(ContentKind::Pad as u8);
-        let end = self.cx.unix().unwrap_or(0).saturating_add(REQUEST_LIFE);
+        let end = self.cx.unix()?.saturating_add(REQUEST_LIFE);
         let request = SealRequest {
             contact: at,
-            content_len: 1,
+            content_len: self.put_content(head, &[]).ok()?,
             class: Class::Control,
             trace: false,
-            expiry: u32::try_from(end).unwrap_or(0),
+            expiry: u32::try_from(end).ok()?,
             wants_ack: false,
             #[cfg(feature = "open")]
             prekey: None,
         };
-        let (now, config) = (self.cx.now, self.cx.config);
-        let sealed = (self.session).seal::<K, C>(now, config, &self.me, envelope, request);
+        let sealed = self.seal(request);
         crypto::scrub();
-        let Ok(sealed) = sealed else {
-            return Encoded::Gone;
-        };
-        wrap_envelope(space, sealed.len, &Trailers::NONE).map_or(Encoded::Gone, Encoded::Done)
+        self.cx.scratch.get(..sealed.ok()?.len)
     }
 }

@@ -212,16 +212,17 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Seals the content at the start of the scratch buffer. Expired handshakes are removed first
     /// if they would block an offer. Spec SES-11.
-    fn seal(&mut self, request: SealRequest) -> Result<Sealed, Refusal> {
+    pub(super) fn seal(&mut self, request: SealRequest) -> Result<Sealed, Refusal> {
         let _may = self.ready_to_offer(request.contact);
         // The prekey may be what the recipient has lost, and an empty PAD needs none. Spec HRD-10.
-        let needs_prekey = !self.cx.config.refuses_downgrades()
-            || !self.session.is_renewing(request.contact)
-            || !request.asks_for_session(&self.cx.scratch);
-        let request = if needs_prekey {
-            self.with_prekey(request)
-        } else {
+        let skips_prekey = cfg!(feature = "open")
+            && self.cx.config.refuses_downgrades()
+            && self.session.is_renewing(request.contact)
+            && request.asks_for_session(&self.cx.scratch);
+        let request = if skips_prekey {
             request
+        } else {
+            self.with_prekey(request)
         };
         let sealed = self.session.seal::<K, C>(
             self.cx.now,
@@ -230,7 +231,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             &mut self.cx.scratch,
             request,
         )?;
-        if needs_prekey {
+        if !skips_prekey {
             self.note_sealed(&request, &sealed);
         }
         if sealed.session.is_none() {

@@ -115,7 +115,7 @@ impl Tables<'_> {
         if sender == *me.public {
             return Err(DropReason::BadContent);
         }
-        // A RESP would show that this node is there. Spec PRT-12.
+        // A RESP would show that this node is there. Spec PRT-14.
         if admission.is_some_and(|admission| admission.is_blocked(&sender)) {
             return Err(DropReason::UnknownContent);
         }
@@ -271,7 +271,7 @@ impl Tables<'_> {
                 let (front, tag) = envelope.split_last_chunk_mut()?;
                 let body = front.get_mut(at..)?;
                 // Its session may be gone, so try the AAD of a bound one and then the other.
-                [None, Some(&commit)].into_iter().find_map(|commit| {
+                let mut opens = |commit: Option<&[u8; 8]>| {
                     let aad = crypto::data_aad(
                         Kind::Data.vt(),
                         head.flags.byte(),
@@ -281,8 +281,11 @@ impl Tables<'_> {
                         *n,
                         commit,
                     );
-                    C::aead_open(key.as_bytes(), u64::from(*n), aad.as_bytes(), body, tag).ok()
-                })?;
+                    C::aead_open(key.as_bytes(), u64::from(*n), aad.as_bytes(), body, tag).is_ok()
+                };
+                if !opens(None) && !opens(Some(&commit)) {
+                    return None;
+                }
                 Some(at..end)
             }
         }

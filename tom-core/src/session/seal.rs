@@ -220,13 +220,13 @@ impl Tables<'_> {
         }
         scratch.copy_within(..request.content_len, at);
         let (n, key) = session.tx.take::<C>().ok_or(gone)?;
-        let prove = |sealed: &[u8]| {
-            let secret = session.ack_secret::<C>(session.dir_out(), n, sealed);
-            let commit = crypto::commit::<C>(request.expiry, &handle, &secret);
-            (secret, commit)
-        };
+        let dir = session.dir_out();
         // In a bound session the commitment depends on the ciphertext, so it cannot be in the AAD. Spec HRD-3.
-        let unbound = (!session.bound).then(|| prove(&[]));
+        let (mut secret, mut commit) = ([0; 16], [0; 8]);
+        if !session.bound {
+            secret = session.ack_secret::<C>(dir, n, &[]);
+            commit = crypto::commit::<C>(request.expiry, &handle, &secret);
+        }
         let aad = crypto::data_aad(
             Kind::Data.vt(),
             head.flags.byte(),
@@ -234,13 +234,16 @@ impl Tables<'_> {
             &recipient,
             &session.peer_sid.0,
             n,
-            unbound.as_ref().map(|(_, commit)| commit),
+            (!session.bound).then_some(&commit),
         );
         let len = end + TAG_LEN;
         let sealed = scratch.get_mut(at..len).ok_or(too_long)?;
         let (body, tag) = sealed.split_last_chunk_mut().ok_or(too_long)?;
         *tag = C::aead_seal(key.as_bytes(), u64::from(n), aad.as_bytes(), body);
-        let (secret, commit) = unbound.unwrap_or_else(|| prove(sealed));
+        if session.bound {
+            secret = session.ack_secret::<C>(dir, n, sealed);
+            commit = crypto::commit::<C>(request.expiry, &handle, &secret);
+        }
         let n16 = (n & 0xFFFF) as u16;
         emit_data_head(scratch, &head, session.peer_sid, n16, Some(Commit(commit)))
             .map_err(|_| too_long)?;

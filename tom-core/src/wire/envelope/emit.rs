@@ -80,6 +80,7 @@ fn answer_head(head: &Head, kind: Kind) -> [u8; HEAD_LEN] {
 ///
 /// # Errors
 /// [`TooShort`] when `out` is too short.
+#[cfg_attr(not(feature = "heap"), inline(always))]
 pub fn emit_seal_head(out: &mut [u8], head: &Head, kid: u8) -> Result<usize, TooShort> {
     let kind = Kind::Seal;
     let mut w = Writer::new(out);
@@ -113,6 +114,7 @@ pub fn emit_resp_head(
 ///
 /// # Errors
 /// [`TooShort`] when `out` is too short.
+#[cfg_attr(not(feature = "heap"), inline(always))]
 pub fn emit_data_head(
     out: &mut [u8],
     head: &Head,
