@@ -1,5 +1,6 @@
 // One proven message. `hello MY_IP` prints where it listens and receives it; `hello MY_IP PEER TEXT` sends it.
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,6 +50,8 @@ int main(int argc, char **argv) {
             if (out.kind == TOM_OUT_PACKET) {
                 sendto(udp, data, out.len, 0, (struct sockaddr *)&out.to, out.to_len);
             } else if (out.kind == TOM_OUT_MESSAGE) {
+                // A stranger's text must not steer the terminal.
+                for (size_t i = 0; i < out.len; i++) data[i] = iscntrl((unsigned char)data[i]) ? '?' : data[i];
                 printf("%s: %.*s\n", out.peer, (int)out.len, data);
                 check(tom_done(node, now(), out.id)); // The proof is among the next packets.
                 finished = argc == 2;

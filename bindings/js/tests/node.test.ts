@@ -16,6 +16,8 @@ import {
   UnknownOutcomeError,
   UnprovenError,
 } from "tom-sdk";
+import type { Link } from "../tom-sdk/src/link.js";
+import { openStream, serve } from "../tom-sdk/src/services.js";
 import { folder, native, start, until } from "./helpers.js";
 
 const listen = "127.0.0.1:0";
@@ -127,6 +129,53 @@ test("identity, outbox, inbox and invites survive a restart and half a line", as
   const records = (await readFile(join(data, "records"), "utf8")).split("\n").filter(Boolean);
   const bytes = records.map((line) => Buffer.from(JSON.parse(line.slice(16))[0].bytes, "base64"));
   assert.ok(bytes.every((it) => !it.includes("unread")));
+});
+
+test("no changed byte of a store loses a record in silence", async () => {
+  const data = folder();
+  const store = await openStore(data);
+  await store.write(["block", "revocation"].map((key) => ({ key, version: 1, expires: null, bytes: randomBytes(3) })));
+  await store.close();
+  const path = join(data, "records");
+  const whole = await readFile(path);
+  for (const [at, byte] of whole.entries()) {
+    await writeFile(path, Buffer.from(whole).fill(byte ^ 1, at, at + 1));
+    await assert.rejects(openStore(data), /is damaged in line/, `byte ${at}`);
+  }
+});
+
+test("text is refused as a secret, and is not stored", async () => {
+  const [data, secret] = [folder(), "x".repeat(32) as unknown as Uint8Array];
+  await assert.rejects(Node.start({ secret }), /Uint8Array/);
+  await assert.rejects(connect([], { data, secret }), /Uint8Array/);
+  const store = await openStore(data);
+  assert.deepEqual(await store.load(), []);
+  await store.close();
+});
+
+test("after the node has moved to another tab, an earlier reply or stream reaches no new caller", async () => {
+  const asked: string[] = [];
+  const calls = [{ stream: 1, from: "ann", rights: 0, request: "" }];
+  let restarts = 0;
+  const link: Link = {
+    async request(request) {
+      asked.push(request.do);
+      if (request.do === "accept") return (calls.pop() ?? new Promise(() => {})) as never;
+      return { stream: 2, provider: "ben" } as never;
+    },
+    listen: () => () => {},
+    closed: new AbortController().signal,
+    restarts: () => restarts,
+  };
+  const stream = await openStream(link, "echo", {});
+  function onCall(): string {
+    restarts++;
+    return "for ann";
+  }
+  await serve(link, "echo", { onCall });
+  await until(() => restarts === 1);
+  await assert.rejects(stream.writable.getWriter().write(new Uint8Array(1)), /has closed/);
+  assert.deepEqual(asked, ["connect", "serve", "accept", "accept"]);
 });
 
 test("of the processes that start together after a crash, one gets the folder", async (t) => {

@@ -103,6 +103,10 @@ test("two tabs of one origin are one node, and the second takes over with the un
   const [home, browser, url] = [await native(t), await launchProfile(t), await serve(t, TEST_PAGE)];
   const [first, second] = [await openTab(browser, url, [home.invite]), await openTab(browser, url, [])];
   assert.equal(first.address, second.address);
+  await assert.rejects(
+    second.page.evaluate(() => connect([], { secret: new Uint8Array(32) }).then(() => {})),
+    /another identity/,
+  );
   await second.send(home.address, "through the first");
   await home.sends(first.address, "for both");
   for (const tab of [first, second]) await until(async () => (await tab.heard()).includes("for both"));

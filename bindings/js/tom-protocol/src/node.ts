@@ -72,6 +72,8 @@ export class Node {
   }
 
   static async start(options: NodeOptions = {}): Promise<Node> {
+    // Copied as bytes, each letter would become 0, and anybody could guess the identity.
+    if (typeof options.secret === "string") throw new RequestError("a secret has 32 bytes, in a Uint8Array", true);
     const node = new Node(new Engine(await WebAssembly.instantiate(await platform.compile(options.wasm))), options);
     try {
       const random = () => crypto.getRandomValues(new Uint8Array(32));

@@ -44,12 +44,17 @@ const MAX_INVITES = 8;
 export const keyOf = ({ from, id }: Name) => `${from}/${id}`;
 const record = (key: string, bytes: Uint8Array) => ({ key, version: 1, expires: null, bytes });
 
+export function expectIdentity(given: Uint8Array | undefined, secret: Uint8Array): void {
+  if (given && toHex(given) !== toHex(secret))
+    throw new RequestError("`data` holds another identity than `secret`", true);
+}
+
 async function restore(store: Store | undefined, given: Uint8Array | undefined) {
   const records = new Map((await store?.load())?.map(({ key, bytes }) => [key, bytes]));
   const secret = records.get("secret") ?? given ?? crypto.getRandomValues(new Uint8Array(32));
-  if (secret.length !== 32) throw new RequestError("a secret has 32 bytes", true);
-  if (given && toHex(given) !== toHex(secret))
-    throw new RequestError("`data` holds another identity than `secret`", true);
+  if (typeof secret === "string" || secret.length !== 32)
+    throw new RequestError("a secret has 32 bytes, in a Uint8Array", true);
+  expectIdentity(given, secret);
   if (!records.has("secret")) await store?.write([record("secret", secret)]);
   const invites: string[] = JSON.parse(new TextDecoder().decode(records.get("invites")) || "[]");
   return { secret, invites };

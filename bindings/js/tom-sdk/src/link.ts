@@ -9,6 +9,20 @@ export interface Link {
   listen(listener: (notice: Notice) => void): () => void;
   /** Aborted by `close`. */
   readonly closed: AbortSignal;
+  /** How often the node has moved to another tab. */
+  restarts(): number;
+}
+
+/** A link for one stream. The next node numbers its streams anew, so the same number would reach somebody else. */
+export function untilRestart(link: Link): Link {
+  const restarts = link.restarts();
+  return {
+    ...link,
+    async request(request, signal) {
+      if (link.restarts() !== restarts) throw new ClosedError("the tab that ran the node has closed");
+      return link.request(request, signal);
+    },
+  };
 }
 
 export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));

@@ -1,5 +1,5 @@
 import { type api, type Bytes, fromHex, toHex } from "tom-protocol";
-import { afterRestart, type Link, unlessEnded } from "./link.js";
+import { afterRestart, type Link, unlessEnded, untilRestart } from "./link.js";
 
 /** The most bytes of one request to the node. */
 const MAX_CHUNK = 120_000;
@@ -95,7 +95,7 @@ export async function openStream(
   options: Omit<CallOptions, "idempotent">,
 ): Promise<Stream> {
   const { stream, provider } = await link.request({ ...options, do: "connect", service });
-  return wrap(link, stream, provider);
+  return wrap(untilRestart(link), stream, provider);
 }
 
 export async function call(
@@ -141,7 +141,7 @@ export async function serve(link: Link, service: string, options: ServeOptions &
   async function accept(): Promise<void> {
     while (!ending.signal.aborted && !link.closed.aborted) {
       await link.request({ do: "accept", service }, ending.signal).then(
-        (accepted) => void handle(link, accepted, { onCall, onStream }),
+        (accepted) => void handle(untilRestart(link), accepted, { onCall, onStream }),
         (error) => afterRestart(error, link, ending.signal),
       );
     }

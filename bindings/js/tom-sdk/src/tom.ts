@@ -45,9 +45,11 @@ export class Tom {
       return () => void this.#listeners.delete(listener);
     },
     closed: this.#ending.signal,
+    restarts: () => this.#restarts,
   };
   readonly #outbox = new Outbox(this.#link);
   #backend!: Backend;
+  #restarts = 0;
 
   private constructor(data: string) {
     this.files = new Files(this.#link, openDisk(data));
@@ -200,6 +202,7 @@ export class Tom {
   #hear(notice: Notice): void {
     if ("message" in notice) this.#inbox.add(notice.message);
     else if ("confirmed" in notice) this.#inbox.remove(notice.confirmed);
+    else if ("restarted" in notice) this.#restarts++;
     else if ("event" in notice && notice.event.event === "message") {
       const { id, state } = notice.event;
       this.#states.delete(id);

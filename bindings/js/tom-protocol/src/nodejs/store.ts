@@ -19,14 +19,20 @@ function line(changes: Change[]): string {
   return `${checksum(json)}${json}\n`;
 }
 
-/** Only the last line can have been cut off, and nobody was told that it is durable. */
+const isWhole = (line: string) => checksum(line.slice(16)) === line.slice(0, 16);
+
+/**
+ * Only the last line can have been cut off, and nobody was told that it is durable. It then lacks its end, or has
+ * blocks that were never written. Any other damage may hide a block or a revocation.
+ */
 function parse(path: string, text: string): Change[] {
   const lines = text.split("\n").filter((it) => it !== "");
   return lines.flatMap((it, at) => {
-    if (checksum(it.slice(16)) === it.slice(0, 16)) {
+    if (isWhole(it)) {
       return JSON.parse(it.slice(16), (key, value) => (key === "bytes" ? Buffer.from(value, "base64") : value));
     }
-    if (at === lines.length - 1) return [];
+    const lacksItsEnd = !text.endsWith("\n") && !isWhole(it.slice(0, -1));
+    if (at === lines.length - 1 && (lacksItsEnd || it.includes("\0\0"))) return [];
     throw new Error(`${path} is damaged in line ${at + 1}; restore it, or remove that line to lose what it held`);
   });
 }

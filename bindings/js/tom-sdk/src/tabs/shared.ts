@@ -1,7 +1,7 @@
 /** One node for all tabs of an origin. When its tab closes, the one that has waited longest takes over. */
 
 import { type api, ClosedError, RequestError } from "tom-protocol";
-import type { Backend, Notice, Options } from "../backend.js";
+import { type Backend, expectIdentity, type Notice, type Options } from "../backend.js";
 import { type FromLeader, lead, type ToLeader } from "./leader.js";
 
 interface Caller {
@@ -105,9 +105,13 @@ class Shared implements Backend {
 
 export async function shareNode(options: Options, notify: (notice: Notice) => void): Promise<Backend> {
   const shared = new Shared(options, notify);
-  await shared.start().catch(async (error) => {
+  try {
+    await shared.start();
+    // The tab that runs the node has not seen these options.
+    expectIdentity(options.secret, shared.secret);
+  } catch (error) {
     await shared.close();
     throw error;
-  });
+  }
   return shared;
 }
