@@ -134,6 +134,8 @@ impl<K: Keys> Engine<K> {
     }
 
     pub(crate) fn continue_attempts(&mut self) {
+        let unix_ms = self.unix_ms();
+        self.streams.tokens.note_clock(self.now, unix_ms);
         for mut attempt in core::mem::take(&mut self.services.attempts) {
             match self
                 .watch_stream(&mut attempt)

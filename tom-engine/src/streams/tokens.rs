@@ -12,6 +12,8 @@ use crate::wire::stream::Frame;
 const CAPACITY: usize = 1_024;
 const WINDOW: u64 = 1_024;
 const ASK_AGAIN: Span = Span::from_secs(2);
+/// A greater step of the wall clock, in milliseconds, is no rounding or drift.
+const MAX_CLOCK_STEP_MS: u64 = 3_000;
 
 /// A caller, as its provider knows it.
 #[derive(Debug)]
@@ -48,6 +50,8 @@ pub(crate) struct Tokens {
     given: SortedMap<PublicKey, Given>,
     held: SortedMap<PublicKey, Held>,
     forgot: Instant,
+    /// Wall time less monotonic time, in milliseconds.
+    clock_offset: u64,
     rng: Drbg,
 }
 
@@ -57,6 +61,7 @@ impl Tokens {
             given: SortedMap::new(),
             held: SortedMap::new(),
             forgot: now,
+            clock_offset: 0,
             rng,
         }
     }
@@ -112,6 +117,16 @@ impl Tokens {
         Opening::New
     }
 
+    /// A step of the clock is the only sign that the machine was put back to a snapshot. The next numbers under its
+    /// tokens may then be those of other calls, whose replies are still to come. Spec STR-17.
+    pub(crate) fn note_clock(&mut self, now: Instant, unix_ms: u64) {
+        let offset = unix_ms.saturating_sub(now.as_millis());
+        if offset.abs_diff(self.clock_offset) > MAX_CLOCK_STEP_MS {
+            self.held = SortedMap::new();
+        }
+        self.clock_offset = offset;
+    }
+
     fn has_asked(&self, provider: &PublicKey) -> bool {
         self.held.contains_key(provider)
     }
@@ -131,7 +146,8 @@ impl Tokens {
                 .min_by_key(|(_, held)| held.asked.max(held.heard));
             self.held.remove(&oldest.map(|(key, _)| *key)?);
         }
-        let nonce = u64::from_le_bytes(self.rng.array());
+        // A snapshot repeats what the generator gives, and the same nonce would bring the same token.
+        let nonce = u64::from_le_bytes(self.rng.array()) ^ self.clock_offset;
         self.held.insert(
             provider,
             Held {
@@ -223,6 +239,30 @@ mod tests {
                 true, false, true, true, false, true, false, true, false, true
             ]
         );
+    }
+
+    #[test]
+    fn a_caller_that_is_put_back_to_a_snapshot_repeats_no_stream_number() {
+        let (mut provider, now) = (Tokens::new(rng(), Instant::ZERO), Instant::ZERO);
+        let mut number_for_call = |caller: &mut Tokens, unix_ms| {
+            caller.note_clock(now, unix_ms);
+            if caller.heard(&key(2)).is_none() {
+                let nonce = caller.ask(now, key(2)).unwrap();
+                caller.take(&key(2), nonce, provider.give(now, key(1), nonce));
+            }
+            caller.next_stream(&key(2)).unwrap()
+        };
+        // Three runs of one snapshot, which was taken after a first call.
+        let mut runs = [(); 3].map(|()| Tokens::new(rng(), now));
+        let first = runs.each_mut().map(|run| number_for_call(run, 10_000));
+        assert_eq!(first, [first[0]; 3]);
+
+        let next = number_for_call(&mut runs[0], 10_000);
+        let after_one_restore = number_for_call(&mut runs[1], 20_000);
+        let after_another = number_for_call(&mut runs[2], 30_000);
+        assert_eq!(next, first[0].wrapping_add(1));
+        assert!(![first[0], next].contains(&after_one_restore));
+        assert!(![first[0], next, after_one_restore].contains(&after_another));
     }
 
     #[test]
