@@ -3,18 +3,16 @@
 use alloc::vec::Vec;
 
 use tom_core::identity::{Keys, PublicKey};
-use tom_core::time::{Instant, Span, UnixTime};
+use tom_core::time::{Instant, Span};
 
 use super::carry::Peer;
 use super::{DAY, Group, HOUR, State};
 use crate::Engine;
 use crate::api::{Event, Hex, RequestError};
-use crate::sorted::SortedSet;
 use crate::wire::group::{ENTRIES, Frame};
 use crate::wire::roster::{COMPUTER, Change, ENTRY_LEN, EntryBytes, Log, Member, ON_RADIO, SERVER};
 
 const MAX_ENTRIES: usize = 4_096;
-const SEAL_AFTER: Span = Span::from_secs(7 * 24 * 3_600);
 /// A node that has left asks to be removed for so long.
 const LEAVING_FOR: Span = Span::from_secs(30 * 24 * 3_600);
 /// Announcements are so far apart for each member, so that a crowd that joins costs few.
@@ -167,62 +165,11 @@ impl<K: Keys> Engine<K> {
         }
     }
 
-    /// Closes an admin's log, or seals it. With `undo`, none of its removals counts. Spec GRP-8.
-    pub(super) fn end_log(
-        &mut self,
-        group: &mut Group,
-        log: usize,
-        seals: bool,
-        undo: bool,
-    ) -> Result<(), RequestError> {
-        let roster = &group.roster;
-        let is_removal =
-            |place: &usize| matches!(roster.entries[*place].change, Change::Remove { .. });
-        let first_removal = roster
-            .branch(roster.logs[log].newest)
-            .filter(is_removal)
-            .last()
-            .filter(|_| undo);
-        let last = first_removal.map_or(roster.logs[log].newest, |place| {
-            roster.entries[place].before
-        });
-        let kept: SortedSet<_> = roster.branch(last).collect();
-        let others = roster
-            .entries
-            .iter()
-            .enumerate()
-            .filter(|(place, entry)| entry.log == log && !kept.contains(place));
-        let is_to_repeat = |change: &Change| match *change {
-            Change::Add { key, stay, .. } => group
-                .current
-                .get(&key)
-                .is_some_and(|member| member.stay == stay),
-            Change::Remove { key, .. } => seals && !undo && !group.is_member(&key),
-            Change::Open(_) | Change::Close { .. } | Change::Seal(_) => false,
-        };
-        let mut changes: Vec<_> = others
-            .map(|(_, entry)| entry.change)
-            .filter(|_| !undo)
-            .filter(is_to_repeat)
-            .collect();
-        let (last, time) = (
-            last.map_or(roster.logs[log].root, |place| roster.entries[place].hash),
-            self.time().as_secs() as u32,
-        );
-        changes.push(if seals || planted!(closing_voids_removals) {
-            Change::Seal(last)
-        } else {
-            Change::Close { last, time }
-        });
-        changes
-            .into_iter()
-            .try_for_each(|change| self.sign(group, change))
-    }
-
     /// Returns false once the group is to be forgotten.
     pub(super) fn do_duties(&mut self, group: &mut Group) -> bool {
         let (now, time, own) = (self.now, self.time(), self.address());
         if group.is_due(now, Some(group.duties.at)) {
+            group.duties.at = now.plus(HOUR);
             for (key, _) in group.invited.take_if(|_, (_, until)| *until <= time) {
                 self.unstore_invited(&group.id, &key);
             }
@@ -245,7 +192,6 @@ impl<K: Keys> Engine<K> {
             if group.state != State::Member && time >= group.part.since.plus(kept_for) {
                 return false;
             }
-            group.duties.at = now.plus(HOUR);
         }
         self.refresh(group);
         if !group.duties.unannounced.is_empty() && group.is_due(now, Some(group.duties.announce_at))
@@ -253,35 +199,6 @@ impl<K: Keys> Engine<K> {
             self.announce(group);
         }
         true
-    }
-
-    /// Spec GRP-8.
-    fn end_stale_logs(&mut self, group: &mut Group) {
-        for (at, log) in group.roster.logs.clone().into_iter().enumerate().skip(1) {
-            let closed = group
-                .roster
-                .entries
-                .iter()
-                .find_map(|entry| match entry.change {
-                    Change::Close { time, .. }
-                        if entry.ends.is_some_and(|(ended, _)| ended == at) =>
-                    {
-                        Some(UnixTime::from_secs(time.into()))
-                    }
-                    Change::Add { .. }
-                    | Change::Remove { .. }
-                    | Change::Open(_)
-                    | Change::Close { .. }
-                    | Change::Seal(_) => None,
-                });
-            if !log.is_sealed
-                && closed.map_or(!group.is_member(&log.signer), |closed| {
-                    self.time() >= closed.plus(SEAL_AFTER)
-                })
-            {
-                let _tried_again = self.end_log(group, at, log.is_closed, false);
-            }
-        }
     }
 
     /// Spec GRP-6.

@@ -1,5 +1,6 @@
 //! Posts to several people, with a proof from each. Spec: groups.
 
+mod admins;
 mod carry;
 mod files;
 mod held;
@@ -178,6 +179,11 @@ impl Groups {
             has_links: false,
             rng,
         }
+    }
+
+    #[cfg(test)]
+    pub(crate) fn roster(&self, id: &ShortId) -> &Roster {
+        &self.all.get(id).unwrap().roster
     }
 
     pub(crate) fn deadline(&self) -> Option<Instant> {

@@ -19,6 +19,10 @@ const MANY_ENTRIES: u8 = 120;
 const MAX_WELCOME: usize = 4;
 const SYNC_PATIENCE: Span = Span::from_secs(3);
 const SYNC_TRIES: u8 = 3;
+/// After so long, a pull gives way to a peer that waits.
+const SYNC_TURN: Span = Span::from_secs(30);
+/// So long after a member's answer, the entries that it has are here too.
+pub(super) const CAUGHT_UP_AFTER: Span = Span::from_secs(60);
 const FIRST_ROUND: Span = Span::from_secs(1);
 const MAX_ROUNDS: u32 = 10;
 /// So many frames answer one HERE.
@@ -30,6 +34,40 @@ struct Pull {
     from: u16,
     tries: u8,
     until: Instant,
+    began: Instant,
+    /// Whose turn is next. Otherwise one peer could keep this node from every other's entries.
+    waiting: Option<PublicKey>,
+}
+
+impl Pull {
+    const fn new(now: Instant, peer: PublicKey) -> Self {
+        Self {
+            peer,
+            from: 0,
+            tries: 0,
+            until: now,
+            began: now,
+            waiting: None,
+        }
+    }
+
+    fn following(self, now: Instant) -> Option<Self> {
+        self.waiting.map(|peer| Self::new(now, peer))
+    }
+
+    /// What goes on after an answer that names the place `next`.
+    fn answered(self, now: Instant, next: u16) -> Option<Self> {
+        let gives_way = self.waiting.is_some() && now.since(self.began) >= SYNC_TURN;
+        if next <= self.from || gives_way {
+            return self.following(now);
+        }
+        Some(Self {
+            from: next,
+            tries: 0,
+            until: now,
+            ..self
+        })
+    }
 }
 
 #[derive(Debug, Default)]
@@ -44,6 +82,8 @@ pub(super) struct CatchingUp {
     source: Option<PublicKey>,
     /// When a HERE was last answered with another.
     echoed: Option<Instant>,
+    /// When the first of this hour's answers came.
+    first_answer: Option<Instant>,
 }
 
 impl CatchingUp {
@@ -52,7 +92,16 @@ impl CatchingUp {
         self.answered.clear();
     }
 
+    /// Whether this node has lately compared its roster with another member's.
+    pub(super) fn is_caught_up(&self, now: Instant) -> bool {
+        self.first_answer
+            .is_some_and(|at| (CAUGHT_UP_AFTER..HOUR).contains(&now.since(at)))
+    }
+
     pub(super) fn note_answer(&mut self, now: Instant, from: PublicKey, has_news: bool) {
+        if self.first_answer.is_none_or(|at| now.since(at) >= HOUR) {
+            self.first_answer = Some(now);
+        }
         if has_news && self.round < MAX_ROUNDS {
             self.source = Some(from);
             self.answered.clear();
@@ -132,7 +181,7 @@ impl<K: Keys> Engine<K> {
         for bytes in entries {
             let is_allowed = group.state == State::Joining
                 || group.is_member(from)
-                || !group.roster.is_for_sealed_log(bytes);
+                || !group.roster.is_for_closed_log(bytes);
             if is_allowed && group.roster.insert(bytes) == Some(true) {
                 self.store_entry(group);
                 group.is_changed = true;
@@ -144,12 +193,11 @@ impl<K: Keys> Engine<K> {
     pub(super) fn begin_sync(&mut self, group: &mut Group, peer: PublicKey) -> Option<()> {
         let is_known =
             group.is_member(&peer) || peer == group.part.inviter && group.state == State::Joining;
-        group.catching_up.pulls[usize::from(!is_known)].get_or_insert(Pull {
-            peer,
-            from: 0,
-            tries: 0,
-            until: self.now,
-        });
+        let slot = &mut group.catching_up.pulls[usize::from(!is_known)];
+        let pull = slot.get_or_insert(Pull::new(self.now, peer));
+        if pull.peer != peer {
+            pull.waiting.get_or_insert(peer);
+        }
         Some(())
     }
 
@@ -194,12 +242,7 @@ impl<K: Keys> Engine<K> {
             .pulls
             .iter_mut()
             .find(|slot| slot.is_some_and(|pull| pull.peer == from))?;
-        *slot = slot.filter(|pull| next > pull.from).map(|pull| Pull {
-            from: next,
-            tries: 0,
-            until: self.now,
-            ..pull
-        });
+        *slot = slot.and_then(|pull| pull.answered(self.now, next));
         Some(())
     }
 
@@ -286,7 +329,7 @@ impl<K: Keys> Engine<K> {
                 continue;
             };
             let until = now.plus(SYNC_PATIENCE);
-            group.catching_up.pulls[slot] = (pull.tries < SYNC_TRIES).then(|| {
+            group.catching_up.pulls[slot] = if pull.tries < SYNC_TRIES {
                 // The way may not carry long messages.
                 let most = if pull.tries + 1 < SYNC_TRIES {
                     MANY_ENTRIES
@@ -302,12 +345,14 @@ impl<K: Keys> Engine<K> {
                         ids: &group.landmarks(),
                     },
                 );
-                Pull {
+                Some(Pull {
                     tries: pull.tries + 1,
                     until,
                     ..pull
-                }
-            });
+                })
+            } else {
+                pull.following(now)
+            };
             group.wake(until);
         }
         if group.state != State::Left && group.is_due(now, group.catching_up.here_at.or(Some(now)))

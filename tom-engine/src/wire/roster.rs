@@ -102,12 +102,12 @@ impl Roster {
             .chain(entry.ends.and_then(place))
     }
 
-    /// Whether an entry would go into a log that is sealed.
-    pub(crate) fn is_for_sealed_log(&self, bytes: &EntryBytes) -> bool {
+    /// Whether an entry would go into a log that is closed or sealed.
+    pub(crate) fn is_for_closed_log(&self, bytes: &EntryBytes) -> bool {
         bytes
             .first_chunk()
             .and_then(|parent| self.locate(parent))
-            .is_some_and(|(log, _)| self.logs[log].is_sealed)
+            .is_some_and(|(log, _)| self.logs[log].is_closed)
     }
 
     /// Returns whether it is new. `None`: it is refused. Spec GRP-1.
@@ -236,9 +236,10 @@ impl Roster {
         )
     }
 
-    /// The highest stay of a key that has ended, or 0.
+    /// The highest stay of a key that has ended, or 0. A void REMOVE must not keep anybody from being invited.
     pub(crate) fn removed_stay(&self, of: &PublicKey) -> u32 {
-        let stays = self.entries.iter().filter_map(|entry| match entry.change {
+        let (counting, _) = self.evaluate(&self.view());
+        let stays = counting.into_iter().filter_map(|change| match change {
             Change::Remove { key, stay } if key == *of => Some(stay),
             Change::Add { .. }
             | Change::Remove { .. }

@@ -3,10 +3,12 @@
 mod calls;
 mod disk;
 mod files;
+mod former_admins;
 mod grants;
 mod group_cost;
 mod group_files;
 mod groups;
+mod merging;
 mod ports;
 mod rosters;
 mod streams;

@@ -9,7 +9,7 @@ use crate::wire::group::Frame;
 use crate::wire::roster::{Change, Charter, Roster};
 
 impl Party {
-    fn members(&mut self, at: u8) -> Vec<u8> {
+    pub(super) fn members(&mut self, at: u8) -> Vec<u8> {
         let members = reply_of!(
             Members,
             self.net.call(at, request::Members::new(self.id.clone()))
@@ -28,14 +28,14 @@ impl Party {
         self.net.run(2);
     }
 
-    fn remove(&mut self, admin: u8, member: u8) {
+    pub(super) fn remove(&mut self, admin: u8, member: u8) {
         self.change(
             admin,
             request::RemoveMember::new(self.id.clone(), address(member)),
         );
     }
 
-    fn set_admin(&mut self, member: u8, is: bool) {
+    pub(super) fn set_admin(&mut self, member: u8, is: bool) {
         self.change(
             10,
             request::SetAdmin::new(self.id.clone(), address(member), is),
