@@ -212,7 +212,9 @@ impl<K: Keys> Engine<K> {
                 .map(|grant| Some(Reply::Granted(grant))),
             Request::Grants(_) => Ok(Some(Reply::Grants(self.list_grants()))),
             Request::Revoke(request) => self.revoke(&request).map(done),
-            Request::SendFile(request) => self.send_file(&request).map(transfer),
+            Request::SendFile(request) => self
+                .send_file(id, &request)
+                .map(|sent| sent.and_then(transfer)),
             Request::GetFile(request) => self.get_file(&request).map(transfer),
             Request::CancelTransfer(request) => {
                 self.cancel_transfer(&request.transfer).map(transfer)

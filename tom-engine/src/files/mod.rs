@@ -3,6 +3,7 @@
 mod job;
 mod listing;
 mod notices;
+mod offer;
 mod pull;
 mod receive;
 mod record;
@@ -25,6 +26,7 @@ use crate::wire::Hash;
 use crate::wire::tree::Shape;
 use crate::{Engine, Output};
 pub use job::{FileAnswer, FileError, FileJob, FileKind, FileStep, Found};
+use offer::Repeat;
 use receive::Sink;
 use send::Source;
 
@@ -44,7 +46,8 @@ type TransferId = [u8; 8];
 
 /// What names the contents.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Contents {
+pub(crate) struct Contents {
+    /// Zero until it is known.
     root: Hash,
     size: u64,
     manifest_len: u32,
@@ -85,6 +88,7 @@ struct Transfer {
     stream: Option<StreamId>,
     is_changed: bool,
     has_failed_on_disk: bool,
+    repeat: Option<Repeat>,
 }
 
 impl Transfer {
@@ -112,6 +116,14 @@ impl Transfer {
             stream: None,
             is_changed: true,
             has_failed_on_disk: false,
+            repeat: None,
+        }
+    }
+
+    const fn source(&self) -> Option<&Source> {
+        match &self.side {
+            Side::Sending(source) => Some(source),
+            Side::Receiving(_) => None,
         }
     }
 
@@ -205,6 +217,7 @@ impl Transfers {
 
     pub(crate) fn list(&self) -> Vec<reply::Transfer> {
         let mut all: Vec<_> = self.all.iter().collect();
+        all.retain(|(_, transfer)| transfer.repeat.is_none());
         sort_by_key(&mut all, |(_, transfer)| transfer.moved);
         all.into_iter()
             .map(|(id, transfer)| transfer.describe(*id))
@@ -309,6 +322,10 @@ impl<K: Keys> Engine<K> {
             }
             stays
         });
+        self.make_offers(&mut all);
+        for (id, transfer) in all.iter_mut() {
+            self.report_transfer(*id, transfer);
+        }
         if !all.is_empty() {
             self.transfers.wake(self.now.plus(Span::from_secs(600)));
         }
@@ -318,11 +335,18 @@ impl<K: Keys> Engine<K> {
     fn continue_transfer(&mut self, id: TransferId, transfer: &mut Transfer) {
         if !transfer.has_ended() {
             let result = if transfer.is_outgoing() {
-                self.continue_sending(transfer)
+                self.continue_sending(id, transfer)
             } else {
                 self.continue_receiving(id, transfer)
             };
             result.unwrap_or_else(|why| transfer.enter(State::Failed, Some(why)));
+        }
+    }
+
+    /// Tells the other end, the store and the application what has changed.
+    fn report_transfer(&mut self, id: TransferId, transfer: &mut Transfer) {
+        if transfer.repeat.is_some() {
+            return;
         }
         if transfer.has_ended() && transfer.is_changed {
             self.stop_transfer(id, transfer);

@@ -6,11 +6,10 @@ use alloc::string::String;
 use tom_core::api::ports::{Admit, Arriving};
 use tom_core::identity::{Keys, PublicKey};
 
-use super::{Contents, Side, Sink, Source, State, Transfer, Transfers};
+use super::{Contents, Side, Sink, State, Transfer, Transfers};
 use crate::Engine;
 use crate::api::{Hex, RequestError, reply, request};
 use crate::ports::{kind, record_key};
-use crate::wire::manifest::is_component;
 use crate::wire::notice::Notice;
 
 const MAX_OFFERS: usize = 256;
@@ -72,7 +71,7 @@ impl Transfers {
         }
     }
 
-    fn numbered(&mut self, peer: &PublicKey, number: [u8; 8]) -> Option<&mut Transfer> {
+    pub(super) fn numbered(&mut self, peer: &PublicKey, number: [u8; 8]) -> Option<&mut Transfer> {
         self.all
             .values_mut()
             .find(|transfer| transfer.peer == *peer && transfer.number == number)
@@ -94,24 +93,13 @@ impl<K: Keys> Engine<K> {
     pub(crate) fn on_file_notice(&mut self, from: PublicKey, bytes: &[u8]) -> Option<()> {
         match Notice::parse(bytes)? {
             Notice::Offer {
-                transfer: number,
-                root,
-                size,
-                manifest,
-                files,
-                name,
+                transfer: number, ..
             } => {
                 self.transfers
                     .numbered(&from, number)
                     .is_none()
                     .then_some(())?;
-                let contents = Contents {
-                    root,
-                    size,
-                    manifest_len: manifest,
-                    files,
-                    name: name.into(),
-                };
+                let contents = Contents::offered_in(bytes)?;
                 let mut offer = Transfer::new(
                     from,
                     number,
@@ -165,73 +153,17 @@ impl<K: Keys> Engine<K> {
         }
     }
 
-    pub(crate) fn send_file(
+    pub(crate) fn get_file(
         &mut self,
-        request: &request::SendFile,
+        request: &request::GetFile,
     ) -> Result<reply::Transfer, RequestError> {
-        if request.to.0 == self.address() {
-            return Err(tom_core::error::Refusal::Misuse(tom_core::error::Misuse::ToSelf).into());
-        }
-        let transfer = self.offer_file(request.to.0, &request.path)?;
-        self.written_to(request.to.0);
+        let transfer = self.accept_offer(request)?;
+        self.written_to(transfer.peer.0);
         Ok(transfer)
     }
 
-    /// The same offer again names the transfer that is under way. One to this node itself is only hashed.
-    pub(crate) fn offer_file(
-        &mut self,
-        peer: PublicKey,
-        path: &str,
-    ) -> Result<reply::Transfer, RequestError> {
-        let (path, own) = (checked_path(path)?, self.address());
-        let is_same = |transfer: &Transfer| {
-            transfer.is_outgoing()
-                && !transfer.has_ended()
-                && transfer.peer == peer
-                && peer != own
-                && transfer.path == path
-        };
-        if let Some((id, transfer)) = self
-            .transfers
-            .all
-            .iter()
-            .find(|(_, transfer)| is_same(transfer))
-        {
-            return Ok(transfer.describe(*id));
-        }
-        self.transfers.check_room()?;
-        let name = path
-            .rsplit(['/', '\\'])
-            .next()
-            .filter(|name| is_component(name));
-        let name = name.ok_or_else(|| {
-            RequestError::input("the path does not end in a name that can be sent; rename the file")
-        })?;
-        let (id, contents) = (
-            self.transfers.rng.array(),
-            Contents {
-                name: name.into(),
-                ..Contents::default()
-            },
-        );
-        let transfer = Transfer::new(
-            peer,
-            id,
-            contents,
-            State::Hashing,
-            Side::Sending(Source::default()),
-            self.time(),
-        );
-        Ok(self
-            .transfers
-            .all
-            .entry(id)
-            .or_insert(Transfer { path, ..transfer })
-            .describe(id))
-    }
-
-    /// Spec FIL-3.
-    pub(crate) fn get_file(
+    /// It makes no contact: the user has not chosen the member that serves a post's file. Spec FIL-3.
+    pub(crate) fn accept_offer(
         &mut self,
         request: &request::GetFile,
     ) -> Result<reply::Transfer, RequestError> {
@@ -254,7 +186,7 @@ impl<K: Keys> Engine<K> {
             }
         }
         // What an earlier transfer of the same contents has left in that folder need not come again.
-        let (peer, contents) = (transfer.peer, transfer.contents.clone());
+        let contents = transfer.contents.clone();
         let earlier = self
             .transfers
             .all
@@ -270,7 +202,6 @@ impl<K: Keys> Engine<K> {
                 Side::Receiving(_) | Side::Sending(_) => None,
             });
         let side = Side::Receiving(Sink::resuming_at(earlier.max().unwrap_or(0)));
-        self.written_to(peer);
         let (_, transfer) = self.transfers.find(&request.transfer)?;
         (transfer.path, transfer.side) = (into, side);
         transfer.enter(State::Moving, None);

@@ -97,18 +97,20 @@ impl Transfers {
         (u64::from(manifest_len) <= size && size <= crate::wire::manifest::MAX_SIZE)
             .then_some(())?;
         let error = (!error.is_empty()).then_some(error);
-        let transfer = Transfer::new(peer, number, contents, state, side, moved);
-        self.all.insert(
-            id,
-            Transfer {
-                error,
-                path,
-                is_from_contact,
-                notice,
-                is_changed: false,
-                ..transfer
-            },
-        );
+        let mut transfer = Transfer {
+            error,
+            path,
+            is_from_contact,
+            notice,
+            is_changed: false,
+            ..Transfer::new(peer, number, contents, state, side, moved)
+        };
+        // Nothing says what was at the path when the user sent it. Spec FIL-8.
+        if state == State::Hashing && !transfer.source().is_some_and(Source::is_scanned) {
+            let why = "the node stopped before it had looked at the file; send it again";
+            transfer.enter(State::Failed, Some(why.into()));
+        }
+        self.all.insert(id, transfer);
         Some(())
     }
 }

@@ -8,7 +8,9 @@ use tom_core::identity::{Keys, PublicKey};
 
 use super::listing::Listing;
 use super::notices::SOURCE_CHANGED;
-use super::{BATCH, Contents, FileAnswer, FileError, FileStep, Side, State, Transfer, Transfers};
+use super::{
+    BATCH, Contents, FileAnswer, FileError, FileStep, Side, State, Transfer, TransferId, Transfers,
+};
 use crate::Engine;
 use crate::sorted::SortedMap;
 use crate::streams::{Reason, Stream, StreamId};
@@ -22,7 +24,7 @@ const PULL_LEN: usize = 24;
 #[derive(Debug, Default)]
 pub(super) struct Source {
     listing: Option<Listing>,
-    /// Of the listing, so that a restart notices a change.
+    /// Of the listing, so that a restart notices a change. Zero before the first scan.
     pub(super) fingerprint: Hash,
     pub(super) roots: Vec<Hash>,
     /// Of whole groups, by their first piece.
@@ -51,6 +53,14 @@ impl Source {
             progress,
             ..Self::default()
         }
+    }
+
+    pub(super) fn is_scanned(&self) -> bool {
+        self.fingerprint != Hash::default()
+    }
+
+    pub(super) fn is_hashed(&self, shape: Shape) -> bool {
+        self.listing.is_some() && self.roots.len() as u64 == shape.groups()
     }
 
     /// `None`: the group is not what it was.
@@ -112,6 +122,17 @@ impl Source {
     }
 }
 
+impl Contents {
+    /// Takes what the source has turned out to be. `Err(None)`: a post has said otherwise.
+    fn settle(&mut self, found: Self) -> Result<(), Option<String>> {
+        if self.root != Hash::default() && *self != found {
+            return Err(None);
+        }
+        *self = found;
+        Ok(())
+    }
+}
+
 impl Transfer {
     /// `Err(None)`: the source has changed.
     fn take_read(
@@ -124,24 +145,21 @@ impl Transfer {
         };
         let Some(listing) = &source.listing else {
             let listing = Listing::new(&contents.name, answer.found)?;
+            // What the first scan has found holds for good, also across a restart. Spec FIL-8.
+            if source.is_scanned() && listing.fingerprint() != source.fingerprint {
+                return Err(None);
+            }
             if self.state == State::Hashing {
-                let (size, manifest_len, files) = (
-                    listing.manifest.size(),
-                    listing.bytes.len() as u32,
-                    listing.manifest.files(),
-                );
-                *contents = Contents {
-                    size,
-                    manifest_len,
-                    files,
+                contents.settle(Contents {
+                    size: listing.manifest.size(),
+                    manifest_len: listing.bytes.len() as u32,
+                    files: listing.manifest.files(),
                     ..contents.clone()
-                };
+                })?;
                 *source = Source::with_tree(listing.fingerprint(), Vec::new());
             }
-            let listing = source.listing.insert(listing);
-            return (listing.fingerprint() == source.fingerprint)
-                .then_some(())
-                .ok_or(None);
+            source.listing = Some(listing);
+            return Ok(());
         };
         let (shape, (pieces, is_for_hashing)) = (contents.shape(), source.reading.clone());
         let bytes = listing
@@ -157,11 +175,11 @@ impl Transfer {
         }
         if self.state == State::Hashing {
             source.progress = pieces.end % shape.pieces();
-            if source.roots.len() as u64 == shape.groups() {
-                contents.root = tree::root(&source.roots);
-                let contents = contents.clone();
-                self.tell(contents.offer(self.number));
-                self.enter(State::Offered, None);
+            if source.is_hashed(shape) {
+                contents.settle(Contents {
+                    root: tree::root(&source.roots),
+                    ..contents.clone()
+                })?;
             }
         }
         Ok(())
@@ -202,16 +220,14 @@ impl<K: Keys> Engine<K> {
         let (time, mut request, stream) = (self.time(), Vec::new(), self.streams.get(id)?);
         stream.incoming.read(PULL_LEN, &mut request).then_some(())?;
         let mut r = Reader(&request);
-        let (transfer, first, count) =
-            (self.transfers.all.get_mut(&r.array()?)?, r.u64()?, r.u64()?);
+        let (number, first, count) = (r.array()?, r.u64()?, r.u64()?);
+        let transfer = self.transfers.numbered(&stream.peer, number)?;
         let end = first
             .checked_add(count)
             .filter(|end| count > 0 && *end <= transfer.contents.shape().pieces())?;
-        let (Side::Sending(source), State::Offered | State::Moving, true) = (
-            &mut transfer.side,
-            transfer.state,
-            transfer.peer == stream.peer,
-        ) else {
+        let (Side::Sending(source), State::Offered | State::Moving) =
+            (&mut transfer.side, transfer.state)
+        else {
             return None;
         };
         (source.pull, stream.is_bulk) = ((first..end, None), true);
@@ -226,7 +242,12 @@ impl<K: Keys> Engine<K> {
         Some(())
     }
 
-    pub(super) fn continue_sending(&mut self, transfer: &mut Transfer) -> Result<(), String> {
+    pub(super) fn continue_sending(
+        &mut self,
+        id: TransferId,
+        transfer: &mut Transfer,
+    ) -> Result<(), String> {
+        let was_scanned = transfer.source().is_some_and(Source::is_scanned);
         let answer = transfer.answer.take().map(|answer| match answer {
             Ok(answer) => {
                 transfer.take_read(answer, transfer.stream.and_then(|id| self.streams.get(id)))
@@ -244,6 +265,9 @@ impl<K: Keys> Engine<K> {
                     transfer.path
                 )
             }));
+        }
+        if answer.is_some() && !was_scanned && transfer.repeat.is_none() {
+            self.store_transfer(id, transfer);
         }
         // Its record must outlast a long pull.
         transfer.is_changed |=

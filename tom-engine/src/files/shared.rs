@@ -8,12 +8,33 @@ use tom_core::identity::PublicKey;
 use super::notices::checked_path;
 use super::{Contents, State, Transfer, Transfers};
 use crate::api::{Hex, RequestError, reply};
-use crate::wire::Hash;
 use crate::wire::notice::Notice;
 
 const MAX_POSTED: usize = 256;
 
 impl Contents {
+    /// What a notice offers, or the body of a post.
+    pub(crate) fn offered_in(bytes: &[u8]) -> Option<Self> {
+        let Notice::Offer {
+            root,
+            size,
+            manifest,
+            files,
+            name,
+            ..
+        } = Notice::parse(bytes)?
+        else {
+            return None;
+        };
+        Some(Self {
+            root,
+            size,
+            manifest_len: manifest,
+            files,
+            name: name.into(),
+        })
+    }
+
     pub(super) fn offer(&self, transfer: [u8; 8]) -> Notice<'_> {
         Notice::Offer {
             transfer,
@@ -33,6 +54,12 @@ impl Transfers {
 
     pub(crate) fn get(&self, id: &Hex) -> Option<reply::Transfer> {
         Some(self.named(id)?.describe(*id.0.first_chunk()?))
+    }
+
+    /// What notices and pulls call a transfer.
+    #[cfg(test)]
+    pub(crate) fn number_of(&self, id: &Hex) -> [u8; 8] {
+        self.named(id).unwrap().number
     }
 
     /// Whether it only remembers where the file of an own post is.
@@ -65,17 +92,22 @@ impl Transfers {
         Some(bytes)
     }
 
-    /// The unanswered offers of these contents.
-    pub(crate) fn offers_of(&self, root: &Hash) -> impl Iterator<Item = (Hex, PublicKey)> {
+    pub(crate) fn has_contents(&self, id: &Hex, contents: &Contents) -> bool {
+        self.named(id)
+            .is_some_and(|transfer| transfer.contents == *contents)
+    }
+
+    /// The unanswered offers that agree with these contents in every field.
+    pub(crate) fn offers_of(&self, contents: &Contents) -> impl Iterator<Item = (Hex, PublicKey)> {
         let offers = self
             .all
             .iter()
-            .filter(move |(_, transfer)| transfer.is_unasked() && transfer.contents.root == *root);
+            .filter(move |(_, transfer)| transfer.is_unasked() && transfer.contents == *contents);
         offers.map(|(id, transfer)| (Hex(id.into()), transfer.peer))
     }
 
-    /// Where these contents are on this machine.
-    pub(crate) fn path_of(&self, root: &Hash) -> Option<String> {
+    /// Where these contents were last seen on this machine.
+    pub(crate) fn path_of(&self, contents: &Contents) -> Option<String> {
         let is_here = |transfer: &Transfer| {
             transfer.state
                 == if transfer.is_outgoing() {
@@ -87,7 +119,8 @@ impl Transfers {
         let (id, transfer) = self
             .all
             .iter()
-            .find(|(_, transfer)| transfer.contents.root == *root && is_here(transfer))?;
+            .filter(|(_, transfer)| transfer.contents == *contents && is_here(transfer))
+            .max_by_key(|(_, transfer)| transfer.moved)?;
         transfer.describe(*id).path
     }
 

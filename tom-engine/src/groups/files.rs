@@ -10,10 +10,9 @@ use tom_core::time::{Instant, Span};
 use super::{Group, Groups, State};
 use crate::Engine;
 use crate::api::{Hex, Reply, RequestError, RequestId, TransferState, request};
+use crate::files::Contents;
 use crate::sorted::sort_by_key;
-use crate::wire::Hash;
 use crate::wire::group::{FILE, Frame};
-use crate::wire::notice::Notice;
 use crate::wire::roster::ShortId;
 
 const MAX_UNDER_WAY: usize = 16;
@@ -37,7 +36,7 @@ struct Fetch {
     request: RequestId,
     group: ShortId,
     post: ShortId,
-    root: Hash,
+    contents: Contents,
     into: String,
     /// The first so many have been asked.
     members: Vec<PublicKey>,
@@ -76,18 +75,14 @@ impl Groups {
 }
 
 impl Group {
-    fn root_of(&self, post: &ShortId) -> Option<Hash> {
+    fn contents_of(&self, post: &ShortId) -> Option<Contents> {
         let post = self
             .posts
             .all
             .get(post)?
             .post()
             .filter(|post| post.kind == FILE)?;
-        if let Notice::Offer { root, .. } = Notice::parse(post.body)? {
-            Some(root)
-        } else {
-            None
-        }
+        Contents::offered_in(post.body)
     }
 }
 
@@ -106,7 +101,7 @@ impl<K: Keys> Engine<K> {
             return Err(Refusal::Backpressure.into());
         }
         self.transfers.check_room_for_post()?;
-        let transfer = self.offer_file(self.address(), path)?.id;
+        let transfer = self.hash_for_post(path)?;
         self.groups.files.postings.push(Posting {
             request,
             group: group.id,
@@ -125,8 +120,8 @@ impl<K: Keys> Engine<K> {
             group.named_post(&request.post)?,
             self.transfers.check_folder(&request.into)?,
         );
-        let root = group
-            .root_of(&held.id())
+        let contents = group
+            .contents_of(&held.id())
             .ok_or_else(|| RequestError::input("that post has no file"))?;
         if self.groups.files.fetches.len() >= MAX_UNDER_WAY {
             return Err(Refusal::Backpressure.into());
@@ -149,7 +144,7 @@ impl<K: Keys> Engine<K> {
             request: id,
             group: group.id,
             post: held.id(),
-            root,
+            contents,
             into,
             members,
             asked: 0,
@@ -167,7 +162,8 @@ impl<K: Keys> Engine<K> {
         post: &ShortId,
     ) -> Option<()> {
         group.posts.all.get(post)?.to.number_of(&from)?;
-        let path = self.transfers.path_of(&group.root_of(post)?)?;
+        let contents = group.contents_of(post)?;
+        let path = self.transfers.path_of(&contents)?;
         let is_under_way = |id: &Hex| {
             self.transfers.get(id).is_some_and(|transfer| {
                 matches!(
@@ -192,8 +188,14 @@ impl<K: Keys> Engine<K> {
             let (_, id) = served.remove(own.or(idle)?);
             self.cancel_transfer(&id).ok();
         }
-        let id = self.offer_file(from, &path).ok()?.id;
-        self.groups.files.served.retain(|(_, known)| *known != id);
+        let served = &mut self.groups.files.served;
+        let same = served
+            .iter()
+            .position(|(asker, id)| *asker == from && self.transfers.has_contents(id, &contents));
+        let id = match same {
+            Some(at) => served.remove(at).1,
+            None => self.offer_posted(from, path, contents).ok()?,
+        };
         self.groups.files.served.push((from, id));
         Some(())
     }
@@ -233,7 +235,7 @@ impl<K: Keys> Engine<K> {
             if result.is_some() || fetch.transfer.is_some() {
                 for (id, _) in self
                     .transfers
-                    .offers_of(&fetch.root)
+                    .offers_of(&fetch.contents)
                     .filter(|(_, peer)| fetch.members.contains(peer))
                     .collect::<Vec<_>>()
                 {
@@ -283,20 +285,20 @@ impl<K: Keys> Engine<K> {
         }
         let offered = self
             .transfers
-            .offers_of(&fetch.root)
+            .offers_of(&fetch.contents)
             .find(|(_, peer)| fetch.members[..fetch.asked].contains(peer));
         if let Some((id, _)) = offered {
             (fetch.transfer, fetch.until, self.live.is_due) =
                 (Some((id.clone(), 0)), now.plus(STALLED), true);
             return self
-                .get_file(&request::GetFile::new(id, fetch.into.clone()))
+                .accept_offer(&request::GetFile::new(id, fetch.into.clone()))
                 .err()
                 .map(Err);
         }
         (fetch.until <= now).then_some(())?;
         let Some(member) = fetch.members.get(fetch.asked).copied() else {
             return Some(Err(RequestError::NotFetched(
-                "no member that has it is online; try again later".into(),
+                "no member that has it unchanged is online; try again later".into(),
             )));
         };
         fetch.asked += 1;

@@ -12,6 +12,8 @@ pub(in crate::tests) struct Files {
     pub(super) written: usize,
     /// The disk is full once so many bytes have been written.
     pub(super) room: Option<usize>,
+    /// No job that reads is answered.
+    pub(super) reads_hang: bool,
 }
 
 impl Files {
@@ -25,6 +27,9 @@ impl Files {
             else {
                 continue;
             };
+            if self.reads_hang && matches!(job.steps.first(), Some(FileStep::Read { .. })) {
+                continue;
+            }
             let done = job
                 .steps
                 .into_iter()

@@ -3,10 +3,10 @@
 use super::*;
 use crate::api::TransferState as State;
 
-const BIG: usize = 3_000_000;
+pub(super) const BIG: usize = 3_000_000;
 
 impl Net {
-    fn transfers(&mut self, number: u8) -> Vec<reply::Transfer> {
+    pub(super) fn transfers(&mut self, number: u8) -> Vec<reply::Transfer> {
         self.host(number).engine.transfers.list()
     }
 
@@ -27,7 +27,7 @@ impl Net {
         self.ok(from, request::SendFile::new(address(3), path.into()));
     }
 
-    fn get(&mut self, from: State) {
+    pub(super) fn get(&mut self, from: State) {
         let id = self.reach(3, from).id;
         self.ok(3, request::GetFile::new(id, "/in".into()));
     }
@@ -45,7 +45,7 @@ impl Net {
     }
 }
 
-fn offered() -> Net {
+pub(super) fn offered() -> Net {
     let mut net = star([1, 3, 4]);
     let all = [
         ("", None),
@@ -159,7 +159,8 @@ fn a_changed_source_or_a_wrong_piece_stops_both_ends_and_what_was_right_is_kept(
 #[test]
 fn a_transfer_is_served_only_to_its_recipient() {
     let mut net = offered();
-    let id = net.transfers(1)[0].id.0.clone();
+    let id = net.transfers(1).remove(0).id;
+    let number = net.host(1).engine.transfers.number_of(&id);
     net.files.all.insert("/out/other".into(), Some(vec![1]));
     net.ok(1, request::SendFile::new(address(4), "/out/other".into()));
     net.reach(4, State::Offered);
@@ -179,7 +180,7 @@ fn a_transfer_is_served_only_to_its_recipient() {
         .get(stream)
         .unwrap()
         .outgoing
-        .write(&[&id[..], &[0; 8], &1_u64.to_le_bytes()].concat(), true);
+        .write(&[&number[..], &[0; 8], &1_u64.to_le_bytes()].concat(), true);
     thief.live.is_due = true;
     net.run(5);
     let stream = net.host(4).engine.streams.get(stream).unwrap();

@@ -2,6 +2,7 @@
 
 use super::groups::Party;
 use super::*;
+use crate::wire::group::{DIRECT, FILE, Frame, Post};
 
 #[test]
 fn a_posted_file_comes_from_another_member_while_its_author_is_away() {
@@ -52,4 +53,66 @@ fn posted_files_fill_a_table_of_their_own_and_stop_no_transfer() {
     let oldest = reply_of!(Transfers, net.call(10, request::Transfers::new())).remove(0);
     net.ok(10, request::CancelTransfer::new(oldest.id));
     net.ok(10, post(256));
+}
+
+#[test]
+fn a_file_that_has_changed_since_its_post_is_offered_to_nobody() {
+    let mut party = Party::new(10..13, &[]);
+    let (id, net) = (party.id.clone(), &mut party.net);
+    net.files.all.insert("/out/plan".into(), Some(vec![1]));
+    let post = request::PostFile::new(id.clone(), "/out/plan".into());
+    let post = reply_of!(Post, net.call(10, post)).id;
+    net.run(1);
+    let fetch = |into: &str| request::FetchFile::new(id.clone(), post.clone(), into.into());
+    net.ok(11, fetch("/one"));
+
+    // The author's has the same size and time. The member has added private notes to its copy.
+    net.files.all.insert("/out/plan".into(), Some(vec![2]));
+    net.files.all.insert("/one/plan".into(), Some(vec![1, 3]));
+    net.refuses(12, fetch("/two"), "unchanged");
+    assert!(net.transfers(12).is_empty());
+}
+
+#[test]
+fn an_offer_is_taken_only_if_it_agrees_with_the_post_in_name_size_and_files() {
+    // In an OFFER: the lowest byte of `size`, of `manifest` and of `files`, and the first of `name`.
+    for altered in [Some(41), Some(49), Some(53), Some(57), None] {
+        let mut party = Party::new(10..12, &[]);
+        let view = party.roster(10).view();
+        let net = &mut party.net;
+        net.files.all.insert("/out/plan".into(), Some(noise(99)));
+        let send = request::SendFile::new(address(11), "/out/plan".into());
+        let sent = reply_of!(Transfer, net.call(10, send)).id;
+        net.run(1);
+        let author = &net.host(10).engine;
+        let mut body = author.transfers.offer_of(&sent).unwrap();
+        if let Some(at) = altered {
+            body[at] ^= 1;
+        }
+        let post = Post {
+            author: (key(10) > key(11)).into(),
+            number: 1,
+            clock: 0,
+            expiry: author.time().as_secs() as u32 + 3_600,
+            kind: FILE,
+            view: &view,
+            body: &body,
+        };
+        let (role, signature) = (DIRECT, None);
+        party.forge(
+            10,
+            11,
+            &Frame::Post {
+                role,
+                signature,
+                post,
+            },
+        );
+
+        let Party { mut net, id } = party;
+        let post = reply_of!(Posts, net.call(11, request::Posts::new(id.clone()))).remove(0);
+        let fetched = net.call(11, request::FetchFile::new(id, post.id, "/in".into()));
+        assert_eq!(fetched.is_ok(), altered.is_none(), "{altered:?}");
+        assert_eq!(net.files.below("/in").is_empty(), altered.is_some());
+    }
 }

@@ -11,6 +11,7 @@ mod groups;
 mod merging;
 mod ports;
 mod rosters;
+mod sent_again;
 mod streams;
 mod topics;
 
