@@ -198,6 +198,41 @@ fn a_wrong_piece_is_noticed_although_size_and_time_are_the_same() {
 }
 
 #[test]
+fn a_file_that_is_sent_again_with_the_same_size_and_time_arrives_with_its_new_bytes() {
+    let ((ann, ben), desk) = (pair(), Desk::new());
+    let file = File::options().write(true).open(&desk.photo).unwrap();
+    let time = file.metadata().unwrap().modified().unwrap();
+    file.write_all_at(b"draft", 0).unwrap();
+    file.set_modified(time).unwrap();
+    desk.offer(&ann, &ben);
+    file.write_all_at(&photo_bytes()[..5], 0).unwrap();
+    file.set_modified(time).unwrap();
+
+    let mut send = ann.start(&["send", "ben", "--file", &desk.photo]);
+    in_state(&ben, "failed");
+    ben.ok(&["get", "ann", "--into", &desk.into]);
+    assert_eq!(send.exit_code(), Some(0));
+    assert!(desk.has_photo());
+}
+
+#[test]
+fn a_hidden_name_is_taken_only_by_its_id() {
+    let ((ann, ben), desk) = (pair(), Desk::new());
+    let hidden = format!("{}/.profile", desk.dir.text());
+    fs::write(&hidden, "echo hello").unwrap();
+    ann.ok(&["send", "ben", "--file", &hidden, "--no-wait"]);
+    desk.offer(&ann, &ben);
+    wait_for("both offers", || ben.ok(&["get"]).lines().count() == 2);
+
+    let (code, _, err) = ben.dir.run(&["get", "ann", "--into", &desk.into]);
+    assert!(code == 0 && desk.has_photo() && !desk.got(".profile").exists());
+    let id = in_state(&ben, "offered")["id"].as_str().unwrap().to_owned();
+    assert!(err.contains(&format!("`tom get {id}`")), "{err}");
+    ben.ok(&["get", &id, "--into", &desk.into]);
+    assert!(desk.got(".profile").exists());
+}
+
+#[test]
 fn either_end_can_cancel() {
     let ((ann, ben), desk) = (pair(), Desk::new());
     let mut send = ann.start(&["send", "ben", "--file", &desk.photo]);

@@ -258,6 +258,23 @@ fn files_move_both_ways_once_they_are_accepted() {
 }
 
 #[test]
+fn a_hidden_file_is_accepted_only_once_it_is_selected() {
+    let (ann, ben) = pair();
+    let Some(ui) = window(&ann, &[]) else { return };
+    let source = format!("{}/.profile", ben.dir.text());
+    std::fs::write(&source, "echo hello").unwrap();
+    ben.ok(&["send", "ann", "--no-wait", "--file", &source]);
+    ui.sees(&["ben", "(1)"]);
+    ui.press("Tab");
+    ui.sees(&["/accept"]);
+    ui.enters(&format!("/accept {}", ann.dir.text()));
+    ui.sees(&["that file is hidden"]);
+    ui.press("Up");
+    ui.press("Enter");
+    ui.sees(&["✓ saved as"]);
+}
+
+#[test]
 fn an_invitation_is_a_request_and_a_post_shows_who_has_proven_it() {
     let (ann, ben) = pair();
     let Some(ui) = window(&ann, &[]) else { return };

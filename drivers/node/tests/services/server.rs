@@ -127,6 +127,27 @@ fn files_move_between_the_named_folders_and_no_others() {
 }
 
 #[test]
+fn a_model_takes_no_hidden_file() {
+    let (ann, ben) = pair();
+    let [out, shared] = ["out", "shared"].map(Dir::new);
+    for folder in [&out, &shared] {
+        std::fs::create_dir_all(folder.path()).unwrap();
+    }
+    let settings = format!("{}/.mcp.json", out.text());
+    std::fs::write(&settings, "{}").unwrap();
+    ann.ok(&["send", "ben", "--file", &settings, "--no-wait"]);
+    let mcp = ben.start(&["mcp", "--files", shared.text()]).initialized();
+    let offer = || mcp.result("transfers", json!({}))["transfers"][0].clone();
+    wait_for("the offer", || offer()["state"] == "offered");
+    let answer = mcp.call("get_file", json!({ "transfer": offer()["id"] }));
+    assert!(
+        answer["result"]["isError"] == true && answer.to_string().contains("hidden"),
+        "{answer}"
+    );
+    assert_eq!(offer()["state"], "offered");
+}
+
+#[test]
 fn http_takes_the_secret_and_its_own_host_and_origin() {
     let ann = Person::new("ann", &[]);
     let (_mcp, ready) = ann.ready(&["mcp", "--http", "0"]);

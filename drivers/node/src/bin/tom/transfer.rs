@@ -17,6 +17,8 @@ use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, ending, say};
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 /// How often a command that runs its own node looks whether the other end has heard of the outcome.
 const LINGER: u32 = 100;
+/// The node answers a send at once, unless it has to compare the path with an earlier transfer.
+const USUAL_ANSWER: Duration = Duration::from_secs(2);
 const BAR: &str = "{msg} {wide_bar} {decimal_bytes} of {decimal_total_bytes}, {decimal_bytes_per_sec}, {eta} left";
 
 #[derive(Debug, Args)]
@@ -25,7 +27,7 @@ const BAR: &str = "{msg} {wide_bar} {decimal_bytes} of {decimal_total_bytes}, {d
     itself whenever both nodes run.\n\nExit code 3: interrupted before it was whole."
 )]
 pub(crate) struct GetArgs {
-    /// The id of an offer, or a sender to take all their offers or wait for the next. Without it, offers and transfers are listed
+    /// The id of an offer, or a sender to take all their offers or wait for the next. A name that begins with a dot is taken only by its id. Without either, offers and transfers are listed
     which: Option<String>,
     /// The folder to write into [default: the one that holds what has arrived earlier, or the current one]
     #[arg(long, value_name = "DIR")]
@@ -46,6 +48,14 @@ pub(crate) fn whole(path: &Path) -> anyhow::Result<String> {
         .ok_or_else(|| wrong("its name is not UTF-8; rename it".into()))?;
     // With this prefix, Windows does not take `/` between components.
     Ok(text.strip_prefix(r"\\?\").unwrap_or(text).into())
+}
+
+/// Whether a name begins with a dot. Shells and other programs run such files unasked, and listings leave them out.
+pub(crate) fn is_hidden(name: &str) -> bool {
+    // Apple's HFS+ skips these when it compares names.
+    let is_skipped =
+        |c| matches!(c, '\u{200c}'..='\u{200f}' | '\u{206a}'..='\u{206f}' | '\u{feff}');
+    name.trim_start_matches(is_skipped).starts_with('.')
 }
 
 fn id(transfer: &Value) -> Result<Hex, WrongInput> {
@@ -173,6 +183,17 @@ async fn finish(
     result
 }
 
+async fn make_offer(node: &mut Conversation, offer: request::SendFile) -> anyhow::Result<Value> {
+    let mut answer = std::pin::pin!(node.call(offer));
+    if let Ok(answer) = tokio::time::timeout(USUAL_ANSWER, &mut answer).await {
+        return answer;
+    }
+    say::aside(
+        "waiting for the node, which reads all of it to see whether an earlier send has the same bytes",
+    );
+    answer.await
+}
+
 pub(crate) async fn send(
     common: &Common,
     join: &Join,
@@ -183,7 +204,7 @@ pub(crate) async fn send(
     let offer = request::SendFile::new(who.address.into(), whole(path)?);
     finish(Host::open(common, join, who).await?, async |host| {
         let mut node = host.talk().await?;
-        let transfer = node.call(offer).await?;
+        let transfer = make_offer(&mut node, offer).await?;
         let transfer = watch(common, &mut node, transfer, no_wait.then_some("hashing")).await?;
         check(&transfer)?;
         match text(&transfer, "state") {
@@ -310,6 +331,7 @@ async fn choose(
     cancels: bool,
 ) -> anyhow::Result<Vec<Value>> {
     let (peer, mut has_said) = (who.map(|who| who.address.to_string()), common.json);
+    let mut left_out = Vec::new();
     loop {
         let mut found = all(node).await?;
         found.retain(|transfer| match &peer {
@@ -323,6 +345,9 @@ async fn choose(
                     && (cancels || transfer["outgoing"] == false)
             }
         });
+        if who.is_some() && !cancels {
+            left_out = leave_out_hidden(&mut found, &left_out);
+        }
         match who {
             _ if !found.is_empty() => return Ok(found),
             Some(who) if !cancels && !std::mem::replace(&mut has_said, true) => {
@@ -336,4 +361,18 @@ async fn choose(
             }
         }
     }
+}
+
+/// Takes out the offers with hidden names, and returns them. It tells the user of those that are not `known`.
+fn leave_out_hidden(transfers: &mut Vec<Value>, known: &[Value]) -> Vec<Value> {
+    let needs_id = |it: &mut Value| it["state"] == "offered" && is_hidden(text(it, "name"));
+    let hidden: Vec<_> = transfers.extract_if(.., needs_id).collect();
+    for offer in hidden.iter().filter(|offer| !known.contains(offer)) {
+        say::aside(format_args!(
+            "not taken: {} is hidden, and programs may run it unasked; if you expect it, run `tom get {}`",
+            describe(offer),
+            text(offer, "id")
+        ));
+    }
+    hidden
 }

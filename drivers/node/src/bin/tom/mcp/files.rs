@@ -10,6 +10,7 @@ use serde_json::json;
 use super::server::Server;
 use super::tool::{Effect, Tool};
 use crate::services::{ask, target};
+use crate::transfer::is_hidden;
 use crate::{Common, WrongInput};
 
 /// The folder of `--files`, without links in its path.
@@ -175,13 +176,25 @@ pub(super) struct GetFile {
 
 impl Tool for GetFile {
     const NAME: &str = "get_file";
-    const DESCRIPTION: &str = "Accepts an offered file into the folder that the user shares. It overwrites nothing. \
+    const DESCRIPTION: &str = "Accepts an offered file into the folder that the user shares. It overwrites nothing, \
+        and takes no name that begins with a dot. \
         `transfers` shows when it is done.";
     const EFFECT: Effect = Effect::Adds;
     type Output = Transfer;
 
     async fn run(self, server: &Server) -> anyhow::Result<Transfer> {
         let folder = Folder::of(server)?;
+        // The sender can talk a model into it, and an assistant's own settings are such files.
+        let all: Vec<Transfer> = ask(&server.common, json!({ "do": "transfers" })).await?;
+        let offer = all
+            .iter()
+            .find(|offer| offer.id.eq_ignore_ascii_case(&self.transfer))
+            .context("there is no such transfer; offers are kept for a day")?;
+        ensure!(
+            !is_hidden(&offer.untrusted_name),
+            "that file is hidden, and programs may run it unasked; only the user can take it, with `tom get {}`",
+            offer.id
+        );
         let get = json!({ "do": "get_file", "transfer": self.transfer, "into": serde_json::to_value(&folder.0)? });
         Ok(folder.relative(ask(&server.common, get).await?))
     }

@@ -151,6 +151,10 @@ impl Model<'_> {
                 .map(drop);
         }
         let (id, file) = self.file(|entry| !entry.is_own() && !is_over(entry))?;
+        ensure!(
+            self.view.selected.is_some() || !transfer::is_hidden(text(&file, "name")),
+            "that file is hidden, and programs may run it unasked; if you expect it, select it with ↑"
+        );
         let into = whole(match folder {
             "" => transfer::begun_in(&file).unwrap_or("."),
             folder => folder,
