@@ -201,6 +201,8 @@ requests! {
         [/** Default: a day. At most 30. */ life_s: Option<u64>],
         [/** How often it may be passed on, up to 3. */ depth: u8],
         [/** A grant that this node holds, to pass on. */ parent: Option<Hex>],
+        [/** It does not let its holder publish in the topic of that name. */ only_service: bool],
+        [/** It lets its holder publish in the topic of that name, and opens no service. */ only_topic: bool],
     }
     /// Lists the valid grants that this node has signed.
     [skip] "grants" Grants -> Vec<reply::Granted> {}

@@ -163,7 +163,7 @@ impl<K: Keys> Engine<K> {
             notices: VecDeque::new(),
             signals: None,
             streams: Streams::new(Drbg::new(seed, "streams"), now),
-            services: Services::new(own),
+            services: Services::new(own, settings.skew),
             directory: Directory::new(Drbg::new(seed, "directory")),
             transfers: Transfers::new(own, Drbg::new(seed, "files"), config.files),
             groups: crate::groups::Groups::new(Drbg::new(seed, "groups"), room_for_posts),
@@ -339,6 +339,7 @@ impl<K: Keys> Engine<K> {
             groups: &self.groups,
             topics: &self.topics,
             takes_signals: self.signals.is_some(),
+            time: self.time(),
         };
         let admission = self.has_ports.then_some::<&dyn Admission>(&gate);
         let Some(recorder) = &mut self.recorder else {

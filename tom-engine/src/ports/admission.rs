@@ -4,6 +4,7 @@ use tom_core::Node;
 use tom_core::api::ports::{Admission, Admit, Arriving, Unread};
 use tom_core::identity::Keys;
 use tom_core::storage::Heap;
+use tom_core::time::UnixTime;
 use tom_core::wire::port::PortHeader;
 
 use super::{HAS_STREAMS, Port, Ports};
@@ -20,6 +21,7 @@ pub(crate) struct Gate<'a> {
     pub(crate) groups: &'a crate::groups::Groups,
     pub(crate) topics: &'a crate::topics::Topics,
     pub(crate) takes_signals: bool,
+    pub(crate) time: UnixTime,
 }
 
 impl Ports {
@@ -74,7 +76,9 @@ impl Admission for Gate<'_> {
             }
             Port::CHANNELS => self.takes_signals && is_welcome(),
             Port::TOPICS => self.topics.admits(message.bytes),
-            Port::REVOCATIONS => self.services.takes_revocation(from, message.bytes),
+            Port::REVOCATIONS => self
+                .services
+                .takes_revocation(from, message.bytes, self.time),
             Port::FILES => match self.transfers.admit(
                 message,
                 is_contact(),

@@ -12,23 +12,39 @@ use crate::directory::Topic;
 use crate::ports::{Port, kind, record_key};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::streams::Reason;
-use crate::wire::grant::{Grant, Link, PROVIDE, Terms};
-use crate::wire::{Hash, Reader, put_counted};
+use crate::wire::grant::{Grant, Link, PROVIDE, PUBLISH, Scope, Terms};
+use crate::wire::{Hash, Reader, hash, put_counted};
 
 const DAY: u64 = 86_400;
 const MAX_LIFE: u64 = 30 * DAY;
 const MAX_DEPTH: u8 = 3;
 const MAX_ISSUED: usize = 1_024;
+/// The most revoked links of this node's own grants. All other issuers share as many again.
 const MAX_REVOKED: usize = 4_096;
 /// The most links below one first link that are revoked one by one.
 const MAX_REVOKED_BELOW: usize = 16;
-/// Revoking this id revokes every grant that expires no later.
+/// Release 0.3 revoked under this id the grants of every issuer that expire no later.
 const EVERY_LINK: Hash = [0; 32];
+
+/// Revoking this id revokes every grant of the issuer that expires no later.
+fn every_link_of(issuer: &PublicKey) -> Hash {
+    hash(&[b"ToM1-every-link", issuer.as_bytes()])
+}
 
 #[derive(Clone, Copy, Debug)]
 struct Revoked {
     first: Hash,
     expiry: u32,
+    /// The issuer, if that is another node. Records of release 0.3 do not say.
+    owner: Option<PublicKey>,
+}
+
+impl Revoked {
+    fn to_record(self, id: &Hash) -> Vec<u8> {
+        let mut record = [&id[..], &self.first, &self.expiry.to_le_bytes()].concat();
+        record.extend(self.owner.iter().flat_map(PublicKey::as_bytes));
+        record
+    }
 }
 
 #[derive(Debug, Default)]
@@ -42,14 +58,14 @@ impl Grants {
     /// Why a grant does not hold any more.
     pub(crate) fn lapse(&self, grant: &Grant, now: UnixTime) -> Option<Reason> {
         let expiry = grant.last().terms.expiry;
-        let is_revoked = grant
-            .links()
-            .iter()
-            .any(|link| self.revoked.contains_key(&link.id))
-            || self
-                .revoked
-                .get(&EVERY_LINK)
-                .is_some_and(|every| expiry <= every.expiry);
+        let is_named = |link: &Link| self.revoked.contains_key(&link.id);
+        let is_covered = |id: &Hash| {
+            let every = self.revoked.get(id);
+            every.is_some_and(|every| expiry <= every.expiry)
+        };
+        let is_revoked = grant.links().iter().any(is_named)
+            || is_covered(&every_link_of(&grant.issuer()))
+            || is_covered(&EVERY_LINK);
         (now.as_secs() >= expiry.into())
             .then_some(Reason::Expired)
             .or(is_revoked.then_some(Reason::Revoked))
@@ -63,25 +79,41 @@ impl Grants {
             .retain(|_, (grant, _)| now.as_secs() < grant.last().terms.expiry.into());
     }
 
+    fn count_revoked(&self, which: impl Fn(&Revoked) -> bool) -> usize {
+        let revoked = self.revoked.values();
+        revoked.filter(|revoked| which(revoked)).count()
+    }
+
+    /// An owner gets no more than the owners have left free, so that none fills the table for the others.
+    fn has_room_for(&self, owner: Option<PublicKey>) -> bool {
+        let share = match owner {
+            None => MAX_REVOKED,
+            Some(_) => {
+                let of_owners = self.count_revoked(|revoked| revoked.owner.is_some());
+                MAX_REVOKED.saturating_sub(of_owners)
+            }
+        };
+        self.count_revoked(|revoked| revoked.owner == owner) < share
+    }
+
     /// Returns what it has revoked in the end. Spec SRV-10.
-    fn revoke(&mut self, grant: &Grant) -> (Hash, Revoked) {
-        let (first, mut link) = (&grant.links()[0], grant.last());
-        let below = self
-            .revoked
-            .values()
-            .filter(|revoked| revoked.first == first.id)
-            .count();
+    fn revoke(&mut self, grant: &Grant, own: &PublicKey) -> (Hash, Revoked) {
+        let owner = Some(grant.issuer()).filter(|issuer| issuer != own);
+        let (first, mut link) = (grant.given(), grant.last());
+        let below = self.count_revoked(|revoked| revoked.first == first.id);
         if !self.revoked.contains_key(&link.id) && below >= MAX_REVOKED_BELOW {
             link = first;
         }
-        let has_room = self.revoked.len() < MAX_REVOKED || self.revoked.contains_key(&link.id);
-        let (id, expiry) = (
-            if has_room { link.id } else { EVERY_LINK },
-            link.terms.expiry,
-        );
+        let id = if self.revoked.contains_key(&link.id) || self.has_room_for(owner) {
+            link.id
+        } else {
+            every_link_of(&grant.issuer())
+        };
+        let expiry = link.terms.expiry;
         let revoked = self.revoked.entry(id).or_insert(Revoked {
             first: first.id,
             expiry,
+            owner,
         });
         revoked.expiry = revoked.expiry.max(expiry);
         (id, *revoked)
@@ -95,6 +127,7 @@ impl Grants {
                 Revoked {
                     first: r.array()?,
                     expiry: r.u32()?,
+                    owner: r.key(),
                 },
             );
         } else {
@@ -106,15 +139,60 @@ impl Grants {
 }
 
 impl Services {
+    /// Whether a grant ends when an honest issuer's would.
+    fn ends_in_time(&self, grant: &Grant, now: UnixTime) -> bool {
+        let latest = now.as_secs() + MAX_LIFE + self.skew.as_secs();
+        u64::from(grant.links()[0].terms.expiry) <= latest
+    }
+
     /// The issuer is looked at first, so that a stranger's bytes cost no signature. Spec SRV-9.
-    pub(crate) fn takes_revocation(&self, from: &PublicKey, bytes: &[u8]) -> bool {
+    pub(crate) fn takes_revocation(&self, from: &PublicKey, bytes: &[u8], now: UnixTime) -> bool {
         let mut issuers = self
             .all
             .values()
             .filter_map(|service| service.topic.owner)
             .chain([self.own]);
         issuers.any(|issuer| Grant::claimed_issuer(bytes) == Some(issuer.as_bytes()))
-            && Grant::parse(bytes).is_some_and(|grant| grant.last().signer == *from)
+            && Grant::parse(bytes)
+                .is_some_and(|grant| grant.last().signer == *from && self.ends_in_time(&grant, now))
+    }
+
+    /// The grant, if it is one for this caller and service that still holds. Spec SRV-7, SRV-16.
+    pub(crate) fn check_grant(
+        &self,
+        bytes: &[u8],
+        topic: Topic,
+        caller: &PublicKey,
+        now: UnixTime,
+    ) -> Result<Grant, Reason> {
+        let is_trusted = topic
+            .owner
+            .iter()
+            .chain([&self.own])
+            .any(|issuer| Grant::claimed_issuer(bytes) == Some(issuer.as_bytes()));
+        let grant = is_trusted
+            .then(|| Grant::parse(bytes))
+            .flatten()
+            .filter(|grant| {
+                let terms = grant.last().terms;
+                terms.service == topic.service
+                    && terms.holder == *caller
+                    && grant.scope() != Some(Scope::Topic)
+                    && self.ends_in_time(grant, now)
+            });
+        let grant = grant.ok_or(Reason::NotAllowed)?;
+        self.grants.lapse(&grant, now).map_or(Ok(grant), Err)
+    }
+}
+
+fn scope_of(request: &request::Grant) -> Result<Option<Scope>, RequestError> {
+    match (request.only_service, request.only_topic) {
+        (false, false) => Ok(None),
+        (true, false) if request.parent.is_none() => Ok(Some(Scope::Service)),
+        (false, true) if request.parent.is_none() => Ok(Some(Scope::Topic)),
+        _ => Err(RequestError::input(
+            "only its issuer can limit a grant, either to the service or to the topic",
+        )),
     }
 }
 
@@ -131,35 +209,6 @@ fn describe(grant: &Grant, service: &str) -> reply::Granted {
 }
 
 impl<K: Keys> Engine<K> {
-    /// Spec SRV-7.
-    pub(super) fn check_grant(
-        &self,
-        bytes: &[u8],
-        topic: Topic,
-        caller: &PublicKey,
-    ) -> Result<Grant, Reason> {
-        let is_trusted = topic
-            .owner
-            .iter()
-            .chain([&self.address()])
-            .any(|issuer| Grant::claimed_issuer(bytes) == Some(issuer.as_bytes()));
-        let latest = self.time().as_secs() + MAX_LIFE + self.node.settings().skew.as_secs();
-        let grant = is_trusted
-            .then(|| Grant::parse(bytes))
-            .flatten()
-            .filter(|grant| {
-                let terms = grant.last().terms;
-                terms.service == topic.service
-                    && terms.holder == *caller
-                    && u64::from(grant.links()[0].terms.expiry) <= latest
-            });
-        let grant = grant.ok_or(Reason::NotAllowed)?;
-        self.services
-            .grants
-            .lapse(&grant, self.time())
-            .map_or(Ok(grant), Err)
-    }
-
     /// What lets this node list itself under a name that it owns.
     pub(crate) fn grant_to_provide(&self, topic: Topic) -> Option<Grant> {
         let expiry = u32::try_from(self.time().as_secs() + DAY).ok()?;
@@ -191,19 +240,26 @@ impl<K: Keys> Engine<K> {
         }
         // What is not asked for is as wide as the parent allows.
         let widest = parent.as_ref().map(|parent| parent.last().terms);
+        let scope = scope_of(request)?;
+        let widest_rights = match scope {
+            Some(Scope::Topic) => PUBLISH,
+            Some(Scope::Service) | None => widest.map_or(u32::MAX, |terms| terms.rights),
+        };
         let expiry = u32::try_from(now.as_secs() + life).unwrap_or(u32::MAX);
         let terms = Terms {
             holder: request.holder.0,
             service: parse_topic(&request.service)?.service,
-            rights: request
-                .rights
-                .unwrap_or(widest.map_or(u32::MAX, |terms| terms.rights) & !PROVIDE),
+            rights: request.rights.unwrap_or(widest_rights & !PROVIDE),
             expiry: widest
                 .filter(|_| request.life_s.is_none())
                 .map_or(expiry, |terms| terms.expiry.min(expiry)),
             depth: request.depth,
         };
-        let grant = Grant::sign(self.node.keys(), parent.as_ref(), terms).ok_or_else(|| {
+        let grant = match scope {
+            Some(scope) => Grant::sign_for(self.node.keys(), scope, terms),
+            None => Grant::sign(self.node.keys(), parent.as_ref(), terms),
+        };
+        let grant = grant.ok_or_else(|| {
             RequestError::input("a grant can be passed on only by its holder, if its depth allows that, for the same service, and with no more rights, time or depth")
         })?;
         if self.services.grants.lapse(&grant, now).is_some() {
@@ -262,11 +318,12 @@ impl<K: Keys> Engine<K> {
 
     pub(crate) fn on_revocation(&mut self, bytes: &[u8]) -> Option<()> {
         self.services.grants.purge(self.time());
-        let (id, Revoked { first, expiry }) = self.services.grants.revoke(&Grant::parse(bytes)?);
-        let until = UnixTime::from_secs(expiry.into()).plus(Span::from_secs(DAY));
+        let (grant, own) = (Grant::parse(bytes)?, self.address());
+        let (id, revoked) = self.services.grants.revoke(&grant, &own);
+        let until = UnixTime::from_secs(revoked.expiry.into()).plus(Span::from_secs(DAY));
         self.store(
             record_key(kind::REVOKED, &id),
-            [&id[..], &first, &expiry.to_le_bytes()].concat(),
+            revoked.to_record(&id),
             Some(until),
         );
         Some(())
@@ -291,35 +348,67 @@ mod tests {
         Grant::sign(&SoftKeys::from_seed([signer; 32]), parent, terms).unwrap()
     }
 
+    /// Revokes links of this owner, or of node 1, while they find room. Returns their number.
+    fn fill(grants: &mut Grants, owner: Option<u8>) -> usize {
+        let revoked = Revoked {
+            first: [1; 32],
+            expiry: 1,
+            owner: owner.map(key),
+        };
+        let before = grants.revoked.len();
+        while grants.has_room_for(revoked.owner) {
+            let id = hash(&[&grants.revoked.len().to_le_bytes()]);
+            grants.revoked.insert(id, revoked);
+        }
+        grants.revoked.len() - before
+    }
+
     #[test]
     fn a_revocation_without_room_revokes_more() {
         let (mut grants, now) = (Grants::default(), UnixTime::from_secs(0));
-        let [first, other, later] = [1_000, 999, 1_001].map(|expiry| signed(1, None, expiry));
+        let [first, other, earlier, later] =
+            [1_000, 999, 998, 1_001].map(|expiry| signed(1, None, expiry));
         for expiry in 1..=MAX_REVOKED_BELOW as u32 + 1 {
             assert_eq!(grants.lapse(&first, now), None);
-            grants.revoke(&signed(2, Some(&first), expiry));
+            grants.revoke(&signed(2, Some(&first), expiry), &key(1));
         }
         assert_eq!(
             [&first, &other].map(|grant| grants.lapse(grant, now)),
             [Some(Reason::Revoked), None]
         );
-        let filler = |number: usize| {
-            (
-                crate::wire::hash(&[&number.to_le_bytes()]),
-                Revoked {
-                    first: [1; 32],
-                    expiry: 1,
-                },
-            )
-        };
-        for (id, revoked) in (grants.revoked.len()..MAX_REVOKED).map(filler) {
-            grants.revoked.insert(id, revoked);
-        }
-        grants.revoke(&other);
+        fill(&mut grants, None);
+        grants.revoke(&other, &key(1));
         assert_eq!(
-            [&other, &later].map(|grant| grants.lapse(grant, now)),
-            [Some(Reason::Revoked), None]
+            [&other, &earlier, &later].map(|grant| grants.lapse(grant, now)),
+            [Some(Reason::Revoked), Some(Reason::Revoked), None]
         );
         assert_eq!(grants.revoked.len(), MAX_REVOKED + 1);
+    }
+
+    #[test]
+    fn an_owner_that_fills_its_share_of_revocations_voids_only_its_own_grants() {
+        let (mut grants, now) = (Grants::default(), UnixTime::from_secs(0));
+        assert_eq!(fill(&mut grants, Some(3)), MAX_REVOKED / 2);
+        let mut restored = Grants::default();
+        for issuer in [1, 3, 4] {
+            let (id, revoked) = grants.revoke(&signed(issuer, None, 1_000), &key(1));
+            restored.restore(kind::REVOKED, &revoked.to_record(&id));
+        }
+        for grants in [&grants, &restored] {
+            assert_eq!(
+                [1, 3, 4].map(|issuer| grants.lapse(&signed(issuer, None, 999), now)),
+                [None, Some(Reason::Revoked), None]
+            );
+        }
+    }
+
+    #[test]
+    fn a_revocation_that_would_be_kept_for_more_than_a_month_is_not_taken() {
+        let (services, now) = (Services::new(key(1), Span::ZERO), UnixTime::from_secs(0));
+        let is_taken = |expiry: u64| {
+            let grant = signed(1, None, expiry as u32);
+            services.takes_revocation(&key(1), grant.as_bytes(), now)
+        };
+        assert_eq!([MAX_LIFE, MAX_LIFE + 1].map(is_taken), [true, false]);
     }
 }

@@ -10,7 +10,7 @@ use alloc::{format, vec::Vec};
 
 use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey};
-use tom_core::time::Instant;
+use tom_core::time::{Instant, Span};
 
 use crate::Engine;
 use crate::api::{Address, Hex, Reply, RequestError, RequestId, reply, request};
@@ -72,6 +72,8 @@ struct Guest {
 #[derive(Debug)]
 pub(crate) struct Services {
     own: PublicKey,
+    /// How far an issuer's clock may be ahead.
+    skew: Span,
     all: SortedMap<ServiceId, Service>,
     guests: SortedMap<StreamId, Guest>,
     attempts: Vec<Attempt>,
@@ -79,9 +81,10 @@ pub(crate) struct Services {
 }
 
 impl Services {
-    pub(crate) fn new(own: PublicKey) -> Self {
+    pub(crate) fn new(own: PublicKey, skew: Span) -> Self {
         Self {
             own,
+            skew,
             all: SortedMap::new(),
             guests: SortedMap::new(),
             attempts: Vec::new(),
@@ -222,7 +225,7 @@ impl<K: Keys> Engine<K> {
         if *from == self.address() || access.listed.contains(from) {
             return Ok(Pass::default());
         }
-        match self.check_grant(grant, *topic, from) {
+        match self.services.check_grant(grant, *topic, from, self.time()) {
             Ok(grant) => Ok(Pass {
                 is_stranger: false,
                 grant: Some(grant),

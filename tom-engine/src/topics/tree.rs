@@ -11,7 +11,7 @@ use super::Subscription;
 use crate::Engine;
 use crate::api::{Hex, RequestError, reply, request};
 use crate::sorted::{SortedMap, SortedSet};
-use crate::wire::grant::Grant;
+use crate::wire::grant::{Grant, Scope};
 use crate::wire::group::{MAX_BODY, MAX_ITEMS};
 use crate::wire::prefix;
 use crate::wire::roster::ShortId;
@@ -172,6 +172,7 @@ impl<K: Keys> Engine<K> {
                 terms.service,
                 terms.rights & 1,
             ) == (owner, publication.publisher, topic.name.service, 1)
+                && grant.scope() != Some(Scope::Service)
                 && self.services.grants.lapse(&grant, self.time()).is_none()
         })
     }

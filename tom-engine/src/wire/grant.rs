@@ -15,6 +15,16 @@ const MAX_LINKS: usize = 4;
 
 /// The right to be listed as a provider.
 pub const PROVIDE: u32 = 1 << 31;
+/// The right to publish in the issuer's topic. A service may give it a meaning of its own.
+pub const PUBLISH: u32 = 1;
+
+/// A service and a topic of one name have one id. A grant is for both, unless its first link has one of these depths.
+/// Spec SRV-16.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Scope {
+    Service = 254,
+    Topic = 255,
+}
 
 /// What a link says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,6 +120,21 @@ impl Grant {
         Self::parse(&[start, &terms, &signature.0].concat())
     }
 
+    /// Begins a grant that has a scope. Spec SRV-16.
+    pub(crate) fn sign_for(keys: &impl Keys, scope: Scope, terms: Terms) -> Option<Self> {
+        let scoped = Terms {
+            depth: scope as u8,
+            ..terms
+        };
+        // The length of a grant then limits it as its depth would.
+        if usize::from(terms.depth) >= MAX_LINKS - 1 {
+            return Self::sign(keys, None, scoped);
+        }
+        let holder = *keys.public();
+        let own = Self::sign(keys, None, Terms { holder, ..scoped })?;
+        Self::sign(keys, Some(&own), terms)
+    }
+
     /// The issuer that bytes claim. It checks no signature.
     pub(crate) fn claimed_issuer(bytes: &[u8]) -> Option<&[u8; ISSUER_LEN]> {
         bytes.first_chunk()
@@ -128,6 +153,21 @@ impl Grant {
     #[must_use]
     pub fn issuer(&self) -> PublicKey {
         self.links[0].signer
+    }
+
+    /// What alone it is for.
+    pub(crate) fn scope(&self) -> Option<Scope> {
+        let depth = self.links[0].terms.depth;
+        [Scope::Service, Scope::Topic]
+            .into_iter()
+            .find(|scope| *scope as u8 == depth)
+    }
+
+    /// The link by which the issuer gave it away. One before that only holds the scope, and other grants may begin
+    /// with it too.
+    pub(crate) fn given(&self) -> &Link {
+        let is_given = |link: &&Link| link.terms.holder != self.issuer();
+        self.links.iter().find(is_given).unwrap_or(self.last())
     }
 
     #[must_use]
