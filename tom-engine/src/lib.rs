@@ -38,7 +38,8 @@
 //! | `api/` | requests, replies and events, and how each request is carried out |
 //! | `order/` | one sender's messages reach the application in the order of writing |
 //! | `spool/` | messages that wait in the driver's store while the core is full |
-//! | `ports/` | several applications on one node, who may write to them, and live messages |
+//! | `guard/` | who may do what, and who is a contact |
+//! | `ports/` | several applications on one node, and live messages |
 //! | `streams/`, `services/`, `directory/`, `files/` | what two ends do above messages |
 //! | `groups/`, `topics/` | the same among many |
 //! | `wire/` | their layouts |
@@ -69,6 +70,7 @@ mod directory;
 mod engine;
 mod files;
 mod groups;
+mod guard;
 mod invite;
 mod join;
 mod links;

@@ -212,7 +212,11 @@ impl<K: Keys> Engine<K> {
                 .map(|grant| Some(Reply::Granted(grant))),
             Request::Grants(_) => Ok(Some(Reply::Grants(self.list_grants()))),
             Request::Revoke(request) => self.revoke(&request).map(done),
-            Request::SendFile(request) => self.send_file(&request).map(transfer),
+            Request::SendFile(request) => {
+                let offer = self.send_file(&request)?;
+                self.make_contact(request.to.0);
+                Ok(transfer(offer))
+            }
             Request::GetFile(request) => self.get_file(&request).map(transfer),
             Request::CancelTransfer(request) => {
                 self.cancel_transfer(&request.transfer).map(transfer)

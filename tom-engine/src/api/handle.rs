@@ -181,7 +181,11 @@ impl<K: Keys> Engine<K> {
             .map(Port::named)
             .transpose()?
             .unwrap_or_default();
-        let sent = self.send_on(self.now, port, request.quiet, message);
+        let sent = if request.automatic {
+            self.send_automatically(self.now, port, request.quiet, message)
+        } else {
+            self.send_on(self.now, port, request.quiet, message)
+        };
         let stalled = || self.stalled_queue(self.now, &request.to.0);
         let id = sent
             .map_err(|refusal| {
@@ -217,8 +221,11 @@ impl<K: Keys> Engine<K> {
     /// The node has as many friends as it can.
     pub fn join(&mut self, peer: Peer) -> Result<(), RequestError> {
         self.wake();
-        let room = self.seeker.invited_by(&peer, self.now);
-        room.then_some(()).ok_or(RequestError::TooManyPeers)
+        if !self.seeker.invited_by(&peer, self.now) {
+            return Err(RequestError::TooManyPeers);
+        }
+        self.make_contact(peer.address);
+        Ok(())
     }
 
     fn dial_on_request(

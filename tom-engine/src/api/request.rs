@@ -19,6 +19,7 @@ requests! {
         [/** Asks relays to name themselves. `path` shows them once the message is proven. */ trace: bool],
         [/** The name of the recipient's port. It has to be open, and a node of release 0.2 has none. */ port: Option<String>],
         [/** Neither end tells the other its addresses. A node of release 0.2 drops such a message. */ quiet: bool],
+        [/** The user has not asked for it, as with a bot's answer, so it makes its recipient no contact. */ automatic: bool],
     }
     /// Sends a read receipt.
     "read" Read -> reply::Done {

@@ -30,11 +30,12 @@ use crate::address::{candidate_list, may_be_dialled};
 use crate::api::Requests;
 use crate::directory::Directory;
 use crate::files::Transfers;
+use crate::guard::{ContactList, guard_of};
 use crate::invite::OwnPlaces;
 use crate::join::Seeker;
 use crate::links::{Dialer, Links, NoiseLinks, Rest, TcpSchedule};
 use crate::order::{Arrivals, Numbering};
-use crate::ports::{Gate, Live, Ports};
+use crate::ports::{Live, Ports};
 use crate::services::Services;
 use crate::spool::MaybeSpool;
 use crate::streams::Streams;
@@ -95,6 +96,7 @@ pub struct Engine<K: Keys> {
     pub(crate) spool: MaybeSpool,
     pub(crate) has_ports: bool,
     pub(crate) ports: Ports,
+    pub(crate) contacts: ContactList,
     pub(crate) live: Live,
     /// Messages for the engine's own ports. They stay in the core's inbox meanwhile, which bounds them.
     pub(crate) notices: VecDeque<Message>,
@@ -159,6 +161,7 @@ impl<K: Keys> Engine<K> {
             spool: MaybeSpool::new(config.spool.filter(|_| settings.durable)),
             has_ports: config.ports,
             ports: Ports::new(inbox, outbox, blocks),
+            contacts: ContactList::new(&config.join),
             live: Live::new(outbox, blocks),
             notices: VecDeque::new(),
             signals: None,
@@ -331,17 +334,8 @@ impl<K: Keys> Engine<K> {
 
     /// Feeds an input that may be lost.
     pub(crate) fn feed(&mut self, input: Input<'_>) -> Verdict {
-        let gate = Gate {
-            ports: &self.ports,
-            seeker: &self.seeker,
-            services: &self.services,
-            transfers: &self.transfers,
-            groups: &self.groups,
-            topics: &self.topics,
-            takes_signals: self.signals.is_some(),
-            time: self.time(),
-        };
-        let admission = self.has_ports.then_some::<&dyn Admission>(&gate);
+        let guard = guard_of!(self);
+        let admission = self.has_ports.then_some::<&dyn Admission>(&guard);
         let Some(recorder) = &mut self.recorder else {
             return self.node.handle_input_with(self.now, input, admission);
         };

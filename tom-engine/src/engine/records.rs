@@ -29,10 +29,10 @@ pub struct StoreKey(pub [u8; 17]);
 impl StoreKey {
     pub(super) const CONTACTS: Self = Self([0xfe; 17]);
 
-    /// Whether this is the key of a record about ports, grants, files or groups.
+    /// Whether this is the key of a record about contacts, ports, grants, files or groups.
     #[must_use]
     pub const fn is_above(self) -> bool {
-        matches!(self.0[0], kind::BLOCKED..=kind::OWED)
+        matches!(self.0[0], kind::CONTACT..=kind::OWED)
     }
 
     fn confirmed(id: [u8; 16]) -> Self {
@@ -161,7 +161,11 @@ impl<K: Keys> Engine<K> {
             self.restore_above(key, bytes).ok_or(BAD)?;
         } else if key == StoreKey::CONTACTS {
             let text = str::from_utf8(bytes).map_err(|_| BAD)?;
-            self.seeker.restore(Contacts::parse(text), self.now);
+            let memory = Contacts::parse(text);
+            if let Some(earlier) = &mut self.contacts.earlier {
+                earlier.note_friends(&memory);
+            }
+            self.seeker.restore(memory, self.now);
         } else {
             let key = RecordKey::from_bytes(key.0).ok_or(BAD)?;
             accepted(self.feed_or_drain(|| {
@@ -173,6 +177,9 @@ impl<K: Keys> Engine<K> {
             }))?;
             if key.kind == RecordKind::Outbox {
                 self.records.earlier_age.insert(MessageId(id), age);
+            }
+            if let (RecordKind::Session, Some(earlier)) = (key.kind, &mut self.contacts.earlier) {
+                earlier.note_session(bytes);
             }
         }
         self.records.restoring = Some(kind);
@@ -302,6 +309,7 @@ impl<K: Keys> Engine<K> {
                 let _not_deferred_again = self.answer(answer);
             }
         }
+        self.complete_contact_list();
     }
 
     pub(super) fn persist(&mut self, record: &Record<'_>) {

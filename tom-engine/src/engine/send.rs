@@ -50,6 +50,19 @@ impl<K: Keys> Engine<K> {
         quiet: bool,
         message: Outgoing<'_>,
     ) -> Result<MessageId, Refusal> {
+        let id = self.send_automatically(now, port, quiet, message)?;
+        self.make_contact(message.to);
+        Ok(id)
+    }
+
+    /// The same for a message that the user has not asked for, such as a bot's answer. It makes no contact.
+    pub(crate) fn send_automatically(
+        &mut self,
+        now: Instant,
+        port: Port,
+        quiet: bool,
+        message: Outgoing<'_>,
+    ) -> Result<MessageId, Refusal> {
         self.advance(now);
         self.check_room()?;
         let id = self.accept_message(
@@ -105,6 +118,7 @@ impl<K: Keys> Engine<K> {
                 .unwrap_or(Err(Refusal::Backpressure)),
         }?;
         self.numbering.note_accepted(port.party(to.handle()), id);
+        self.begin_contact_list();
         Ok(id)
     }
 

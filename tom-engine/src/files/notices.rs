@@ -120,7 +120,7 @@ impl<K: Keys> Engine<K> {
                     Side::Receiving(Sink::default()),
                     self.time(),
                 );
-                offer.is_from_contact = self.seeker.is_friend(&from);
+                offer.is_from_contact = self.contacts.has(&from);
                 let id = self.transfers.rng.array();
                 // Before the notice is confirmed.
                 self.store_transfer(id, &mut offer);

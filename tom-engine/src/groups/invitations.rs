@@ -73,6 +73,7 @@ impl<K: Keys> Engine<K> {
         )?;
         self.store_invited(&group.id, &key, invited);
         group.invited.insert(key, invited);
+        self.make_contact(key);
         Ok(())
     }
 
@@ -161,6 +162,10 @@ impl<K: Keys> Engine<K> {
             state: State::Invited,
         });
         Some(())
+    }
+
+    pub(crate) fn forget_invitations_from(&mut self, inviter: &PublicKey) {
+        self.drop_invitations(|invitation| invitation.inviter == *inviter);
     }
 
     /// Takes out those chosen. Those that have expired go too.

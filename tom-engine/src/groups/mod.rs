@@ -28,7 +28,9 @@ use crate::ports::{Port, live_payload};
 use crate::sorted::SortedMap;
 use crate::wire::group::Frame;
 use crate::wire::prefix;
-use crate::wire::roster::{COMPUTER, Charter, Member, ON_RADIO, PHONE, Roster, SERVER, ShortId};
+use crate::wire::roster::{
+    COMPUTER, Change, Charter, Entry, Member, ON_RADIO, PHONE, Roster, SERVER, ShortId,
+};
 use crate::{Engine, Output};
 use held::Posts;
 use invitations::Invitation;
@@ -201,6 +203,17 @@ impl Groups {
         } else {
             is_known()
         }
+    }
+
+    /// Whether a group or an invitation names this key, also as a former member.
+    pub(crate) fn has_heard_of(&self, peer: &PublicKey) -> bool {
+        let adds = |entry: &Entry| matches!(entry.change, Change::Add { key, .. } if key == *peer);
+        let is_in_group = self.all.values().any(|group| {
+            let roster = &group.roster;
+            [roster.charter.owner, group.part.inviter].contains(peer)
+                || roster.entries.iter().any(adds)
+        });
+        is_in_group || self.invitations.iter().any(|old| old.inviter == *peer)
     }
 
     pub(crate) fn cancel(&mut self, request: RequestId) {

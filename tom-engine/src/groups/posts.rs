@@ -9,6 +9,7 @@ use tom_core::wire::port::PortHeader;
 use super::held::{Bits, Held, Plan};
 use super::{Group, State, record};
 use crate::api::{Event, Hex, RequestError};
+use crate::guard::Door;
 use crate::ports::kind;
 use crate::wire::group::{
     CANDIDATE, DIRECT, ENTRIES, Frame, HUB, MAX_BODY, POST_LABEL, Post, SHADOW,
@@ -267,7 +268,7 @@ impl<K: Keys> Engine<K> {
             };
             (group.state == State::Member
                 && is_carried
-                && !self.ports.is_blocked(&author)
+                && self.guard().lets_in(&author, Door::Post)
                 && is_genuine())
             .then_some(())?;
             self.hold(group, held)?;

@@ -95,7 +95,7 @@ impl<K: Keys> Engine<K> {
         let converses = self.note_contact(peer);
         if !self.seeker.is_friend(&peer)
             && (converses
-                || self.ports.admits_only_contacts()
+                || self.contacts.is_exclusive()
                 || self.links.has(&peer)
                 || !ring_is_large(&self.node.network_status()))
             && self.seeker.written_to(peer, self.now)

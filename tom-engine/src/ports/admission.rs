@@ -1,28 +1,13 @@
-//! Who may write to which port now. Spec: ports, "Admission".
+//! Answers the core: which door a message is for, and whether its port has room. Spec: ports, "Admission".
 
 use tom_core::Node;
 use tom_core::api::ports::{Admission, Admit, Arriving, Unread};
 use tom_core::identity::Keys;
 use tom_core::storage::Heap;
-use tom_core::time::UnixTime;
 use tom_core::wire::port::PortHeader;
 
 use super::{HAS_STREAMS, Port, Ports};
-use crate::files::Transfers;
-use crate::join::Seeker;
-use crate::services::Services;
-
-/// What the core asks while it handles an input.
-pub(crate) struct Gate<'a> {
-    pub(crate) ports: &'a Ports,
-    pub(crate) seeker: &'a Seeker,
-    pub(crate) services: &'a Services,
-    pub(crate) transfers: &'a Transfers,
-    pub(crate) groups: &'a crate::groups::Groups,
-    pub(crate) topics: &'a crate::topics::Topics,
-    pub(crate) takes_signals: bool,
-    pub(crate) time: UnixTime,
-}
+use crate::guard::{Door, Guard};
 
 impl Ports {
     /// Whether that is less than so many quarters of a port's share.
@@ -44,60 +29,54 @@ impl Ports {
     }
 }
 
-impl Admission for Gate<'_> {
+impl Admission for Guard<'_> {
     /// Spec PRT-6.
     fn admit(&self, message: &Arriving<'_>) -> Admit {
-        let (ports, from, port) = (self.ports, message.from, Port(message.header.port));
-        let is_live = message.header.has(PortHeader::LIVE);
-        if ports.blocked.contains(from) || is_live != port.is_live() {
+        let (from, port) = (message.from, Port(message.header.port));
+        if message.header.has(PortHeader::LIVE) != port.is_live() {
             return Admit::Closed;
         }
-        let is_contact = || {
-            message.is_friend
-                || self.seeker.is_friend(from)
-                || ports
-                    .only_contacts
-                    .as_ref()
-                    .is_some_and(|named| named.contains(from))
-        };
-        let is_welcome = || !ports.admits_only_contacts() || is_contact();
-        let is_open = match port {
-            _ if port == Port::default() => {
-                return if is_welcome() {
-                    Admit::Yes
-                } else {
-                    Admit::Closed
-                };
-            }
-            _ if port.is_the_engines() && !HAS_STREAMS => false,
-            Port::STREAMS | Port::DIRECTORY => return Admit::Yes,
-            Port::GROUPS | Port::GROUPS_LIVE => {
-                self.groups.admits(message.bytes, is_welcome() && !is_live)
-            }
-            Port::CHANNELS => self.takes_signals && is_welcome(),
-            Port::TOPICS => self.topics.admits(message.bytes),
-            Port::REVOCATIONS => self
-                .services
-                .takes_revocation(from, message.bytes, self.time),
-            Port::FILES => match self.transfers.admit(
-                message,
-                is_contact(),
-                is_welcome() || self.groups.expects_offer_of(from),
-            ) {
-                Admit::Yes => true,
-                refusal @ (Admit::Full | Admit::Closed) => return refusal,
-            },
-            _ => match ports.open.get(&port) {
-                Some((_, access)) if access.listed.contains(from) => {
-                    return ports.room(message, true);
-                }
-                open => open.is_some_and(|(_, access)| access.public) && is_welcome(),
-            },
-        };
-        if is_open {
-            ports.room(message, is_contact())
-        } else {
-            Admit::Closed
+        if port.is_the_engines() {
+            return self.admit_frame(message, port);
         }
+        match self.ask(from, Door::Message(port)) {
+            Ok(_) if port == Port::default() => Admit::Yes,
+            Ok(pass) => self.ports.room(message, !pass.is_stranger),
+            Err(_) => Admit::Closed,
+        }
+    }
+}
+
+impl Guard<'_> {
+    /// A frame for one of the engine's own ports. The guard is asked again for an OPEN, a post and a publication.
+    fn admit_frame(&self, message: &Arriving<'_>, port: Port) -> Admit {
+        let (from, bytes) = (message.from, message.bytes);
+        if !HAS_STREAMS || !self.lets_in(from, Door::Handshake) {
+            return Admit::Closed;
+        }
+        let is_contact = self.contacts.has(from);
+        let is_open = match port {
+            Port::STREAMS | Port::DIRECTORY => return Admit::Yes,
+            Port::GROUPS => self
+                .groups
+                .admits(bytes, self.lets_in(from, Door::Invitation)),
+            Port::GROUPS_LIVE => self.groups.admits(bytes, false),
+            Port::CHANNELS => self.takes_signals && self.lets_in(from, Door::Channel),
+            Port::TOPICS => self.topics.admits(bytes),
+            Port::REVOCATIONS => self.services.takes_revocation(from, bytes, self.time),
+            Port::FILES => {
+                let may_offer = self.lets_in(from, Door::Offer);
+                match self.transfers.admit(message, is_contact, may_offer) {
+                    Admit::Yes => true,
+                    refusal @ (Admit::Full | Admit::Closed) => return refusal,
+                }
+            }
+            _ => false,
+        };
+        if !is_open {
+            return Admit::Closed;
+        }
+        // Whoever the engine writes to, as a fellow member, gets a contact's room for frames, though no right.
+        self.ports.room(message, is_contact || message.is_friend)
     }
 }

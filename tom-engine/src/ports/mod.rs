@@ -15,7 +15,6 @@ use crate::api::{RequestError, reply, request};
 use crate::sorted::SortedMap;
 use crate::wire::{Reader, hash, name, prefix, put_counted};
 use crate::{Engine, Output, StoreKey};
-pub(crate) use admission::Gate;
 pub(crate) use live::{Live, live_payload};
 
 /// A router's build has only ports for messages. The linker drops the rest.
@@ -28,6 +27,7 @@ const MAX_BLOCKED: usize = 16_384;
 
 /// The kinds of the records of what lies above messages. They are restored last.
 pub(crate) mod kind {
+    pub(crate) const CONTACT: u8 = 0x8f;
     pub(crate) const BLOCKED: u8 = 0x90;
     pub(crate) const PORT: u8 = 0x91;
     pub(crate) const REVOKED: u8 = 0x92;
@@ -138,8 +138,6 @@ impl Access {
 pub(crate) struct Ports {
     open: SortedMap<Port, (String, Access)>,
     blocked: BTreeSet<PublicKey>,
-    /// With a set, only they and this node's friends are contacts, and only contacts are admitted.
-    only_contacts: Option<BTreeSet<PublicKey>>,
     /// The entries and blocks of the inbox that one port may have. Spec PRT-7.
     inbox_share: (u32, u32),
     /// Those of the outbox, for one port of one recipient. Spec PRT-8.
@@ -159,8 +157,9 @@ impl Ports {
         self.blocked.contains(peer)
     }
 
-    pub(crate) fn admits_only_contacts(&self) -> bool {
-        self.only_contacts.is_some()
+    /// Who may write to a port, if it is open.
+    pub(crate) fn access(&self, port: Port) -> Option<&Access> {
+        self.open.get(&port).map(|(_, access)| access)
     }
 
     pub(crate) fn restore(&mut self, kind: u8, record: &[u8]) -> Option<()> {
@@ -187,12 +186,6 @@ pub(crate) fn record_key(kind: u8, subject: &[u8]) -> StoreKey {
 }
 
 impl<K: Keys> Engine<K> {
-    /// From now on, takes messages and offers of files only from contacts: those whom this node has written to or
-    /// joined, those whom a port lists, and `named`. With `None` it takes them from everybody again.
-    pub fn admit_only_contacts(&mut self, named: Option<Vec<PublicKey>>) {
-        self.ports.only_contacts = named.map(BTreeSet::from_iter);
-    }
-
     /// The name of an open port.
     #[must_use]
     pub fn port_name(&self, port: Port) -> Option<&str> {
@@ -259,6 +252,7 @@ impl<K: Keys> Engine<K> {
         if HAS_STREAMS {
             self.streams.drop_peer(&peer);
             self.forget_offers_from(&peer);
+            self.forget_invitations_from(&peer);
             self.live.is_due = true;
         }
         Ok(())

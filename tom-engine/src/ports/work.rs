@@ -85,6 +85,7 @@ impl<K: Keys> Engine<K> {
         let kind = key.0[0];
         self.live.is_due = true;
         match kind {
+            kind::CONTACT => self.contacts.restore(record),
             kind::BLOCKED | kind::PORT => self.ports.restore(kind, record),
             _ if !HAS_STREAMS => None,
             kind::TRANSFER => self.transfers.restore(record),

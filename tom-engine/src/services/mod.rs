@@ -15,6 +15,7 @@ use tom_core::time::{Instant, Span};
 use crate::Engine;
 use crate::api::{Address, Hex, Reply, RequestError, RequestId, reply, request};
 use crate::directory::Topic;
+use crate::guard::{Door, Pass};
 use crate::ports::{Access, checked_name};
 use crate::sorted::SortedMap;
 use crate::streams::{MAX_CHUNK, Reason, StreamId};
@@ -49,13 +50,6 @@ struct Service {
     access: Access,
     about: reply::Served,
     accepting: VecDeque<RequestId>,
-}
-
-/// What lets a caller in.
-#[derive(Debug, Default)]
-pub(crate) struct Pass {
-    pub(crate) is_stranger: bool,
-    grant: Option<Grant>,
 }
 
 /// A stream that a caller has opened.
@@ -110,6 +104,12 @@ impl Services {
             .values()
             .map(|service| service.about.clone())
             .collect()
+    }
+
+    /// A service's owner, and who may use it without a grant.
+    pub(crate) fn access(&self, id: ServiceId) -> Option<(Topic, &Access)> {
+        let service = self.all.get(&id)?;
+        Some((service.topic, &service.access))
     }
 
     fn named(&mut self, name: &str) -> Result<&mut Service, RequestError> {
@@ -206,40 +206,6 @@ impl<K: Keys> Engine<K> {
         self.cancel_attempt(Owner::Request(request));
     }
 
-    /// Spec SRV-1.
-    pub(crate) fn admit_caller(
-        &mut self,
-        from: &PublicKey,
-        service: ServiceId,
-        grant: &[u8],
-    ) -> Result<Pass, Reason> {
-        if service == name::service(crate::files::SERVICE) {
-            return self
-                .transfers
-                .is_offered_to(from)
-                .then(Pass::default)
-                .ok_or(Reason::NotAllowed);
-        }
-        let Service { topic, access, .. } =
-            self.services.all.get(&service).ok_or(Reason::NotAllowed)?;
-        if *from == self.address() || access.listed.contains(from) {
-            return Ok(Pass::default());
-        }
-        match self.services.check_grant(grant, *topic, from, self.time()) {
-            Ok(grant) => Ok(Pass {
-                is_stranger: false,
-                grant: Some(grant),
-            }),
-            Err(reason) => access
-                .public
-                .then_some(Pass {
-                    is_stranger: true,
-                    grant: None,
-                })
-                .ok_or(reason),
-        }
-    }
-
     pub(crate) fn welcome(
         &mut self,
         stream: StreamId,
@@ -272,7 +238,9 @@ impl<K: Keys> Engine<K> {
         let lapsed = guest
             .grant
             .as_ref()
-            .and_then(|grant| self.services.grants.lapse(grant, self.time()));
+            .and_then(|grant| self.guard().lapse(grant));
+        let from = self.streams.get(id)?.peer;
+        let is_welcome = self.guard().lets_in(&from, Door::Handshake);
         let stream = self.streams.get(id)?;
         if guest.is_handed_over {
             lapsed
@@ -284,11 +252,9 @@ impl<K: Keys> Engine<K> {
             .request
             .as_mut()
             .is_none_or(|request| stream.incoming.read(usize::MAX, request));
-        let (from, service) = (stream.peer, self.services.all.get_mut(&guest.service));
+        let service = self.services.all.get_mut(&guest.service);
         // A caller may write all that it has, and let go. Spec STR-14.
-        let is_readable = guest.request.is_none()
-            && stream.incoming.is_complete()
-            && !self.ports.is_blocked(&from);
+        let is_readable = guest.request.is_none() && stream.incoming.is_complete() && is_welcome;
         let refusal = lapsed
             .or(stream
                 .failure

@@ -8,6 +8,7 @@ use super::halves::INITIAL_CREDIT;
 use super::tokens::Opening;
 use super::{Failure, Opener, Reason, Stream, StreamId};
 use crate::Engine;
+use crate::guard::Door;
 use crate::wire::stream::Frame;
 
 impl Stream {
@@ -125,7 +126,8 @@ impl<K: Keys> Engine<K> {
         else {
             return None;
         };
-        let admitted = self.admit_caller(&from, service, grant).and_then(|pass| {
+        let door = Door::Service { id: service, grant };
+        let admitted = self.guard().ask(&from, door).and_then(|pass| {
             let opener = if pass.is_stranger {
                 Opener::Stranger
             } else {

@@ -8,6 +8,7 @@ use tom_core::time::{Instant, Span};
 
 use super::{Peer, Subscription, Topics};
 use crate::Engine;
+use crate::guard::Door;
 use crate::sorted::{SortedMap, sort_by_cached_key};
 use crate::wire::topic::{self, Frame, MAX_REFERRALS};
 
@@ -156,9 +157,10 @@ impl<K: Keys> Engine<K> {
     /// Spec TOP-5.
     pub(super) fn keep_mesh(&mut self, topic: &mut Subscription) {
         let now = self.now;
-        topic
-            .peers
-            .retain(|key, peer| now < peer.heard.plus(DROP_AFTER) && !self.ports.is_blocked(key));
+        let guard = self.guard();
+        topic.peers.retain(|key, peer| {
+            now < peer.heard.plus(DROP_AFTER) && guard.lets_in(key, Door::Handshake)
+        });
         for (key, heard, is_probed) in topic
             .peers
             .iter()

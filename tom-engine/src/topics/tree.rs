@@ -10,8 +10,8 @@ use tom_core::time::{Instant, Span};
 use super::Subscription;
 use crate::Engine;
 use crate::api::{Hex, RequestError, reply, request};
+use crate::guard::Door;
 use crate::sorted::{SortedMap, SortedSet};
-use crate::wire::grant::{Grant, Scope};
 use crate::wire::group::{MAX_BODY, MAX_ITEMS};
 use crate::wire::prefix;
 use crate::wire::roster::ShortId;
@@ -139,7 +139,7 @@ impl<K: Keys> Engine<K> {
             )));
         } else if !self.may_publish(topic, &publication) {
             return Err(RequestError::input(
-                "a topic with an owner needs that one's valid grant with right 0, and any other takes none",
+                "a topic with an owner needs that one's valid grant to publish, and any other takes none",
             ));
         } else if topic
             .peers
@@ -155,26 +155,12 @@ impl<K: Keys> Engine<K> {
             .ok_or(Refusal::Backpressure.into())
     }
 
-    /// Spec TOP-6.
     fn may_publish(&self, topic: &Subscription, publication: &Publication<'_>) -> bool {
-        let Some(owner) = topic
-            .name
-            .owner
-            .filter(|owner| *owner != publication.publisher)
-        else {
-            return publication.grant.is_empty();
+        let door = Door::Publication {
+            topic: topic.name,
+            grant: publication.grant,
         };
-        Grant::parse(publication.grant).is_some_and(|grant| {
-            let terms = grant.last().terms;
-            (
-                grant.issuer(),
-                terms.holder,
-                terms.service,
-                terms.rights & 1,
-            ) == (owner, publication.publisher, topic.name.service, 1)
-                && grant.scope() != Some(Scope::Service)
-                && self.services.grants.lapse(&grant, self.time()).is_none()
-        })
+        self.guard().lets_in(&publication.publisher, door)
     }
 
     /// `None`: there is no room. Spec TOP-7.
@@ -248,7 +234,7 @@ impl<K: Keys> Engine<K> {
                 }
                 let is_fresh = (time + 1..=time + LIFE_S + self.node.settings().skew.as_secs())
                     .contains(&publication.expiry.into());
-                (is_fresh && !self.ports.is_blocked(&publication.publisher)).then_some(())?;
+                is_fresh.then_some(())?;
                 publication
                     .publisher
                     .verify(&[LABEL, &hash].concat(), &Signature(publication.signature))

@@ -12,6 +12,7 @@ use tom_core::wire::port::PortHeader;
 use super::{Order, Tab};
 use crate::TransportKind;
 use crate::address::{AddressKind, may_be_dialled};
+use crate::guard::Door;
 use crate::ports::{Port, live_payload};
 use crate::sorted::SortedMap;
 use crate::wire::web::signal::{Candidate, Description, Nonce, Signal};
@@ -95,7 +96,7 @@ impl<K: Keys + Clone> Tab<K> {
         let is_due = |asked: &Asked| self.engine.now.since(asked.at) >= asked.pause;
         self.channels.asked.get(peer).is_none_or(is_due)
             && *peer != self.engine.address()
-            && !self.engine.ports.is_blocked(peer)
+            && self.engine.guard().lets_in(peer, Door::Handshake)
             && self.count(|it| it.peer == *peer) == 0
             && self.has_room_for(peer)
     }

@@ -3,6 +3,7 @@
 use tom_core::identity::{Keys, SoftKeys};
 
 use super::*;
+use crate::guard::Door;
 use crate::streams::Reason;
 use crate::wire::grant::{Grant, Terms};
 use crate::wire::{hash, name};
@@ -80,10 +81,9 @@ fn no_widened_foreign_or_overlong_grant_passes() {
             .to_vec()
     };
     let mut admit = |grant: Vec<u8>| {
-        net.host(3)
-            .engine
-            .admit_caller(&key(4), name::service("echo"), &grant)
-            .err()
+        let (id, grant) = (name::service("echo"), &grant[..]);
+        let guard = net.host(3).engine.guard();
+        guard.ask(&key(4), Door::Service { id, grant }).err()
     };
     assert_eq!([link(narrow), issued(3, narrow)].map(&mut admit), [None; 2]);
     let wrong = [

@@ -7,6 +7,7 @@ mod grants;
 mod group_cost;
 mod group_files;
 mod groups;
+mod guard;
 mod ports;
 mod rosters;
 mod streams;

@@ -116,7 +116,8 @@ fn a_member_or_an_admin_leaves_but_only_by_force_while_a_post_is_unproven() {
         (vec![10, 13], vec![10, 13])
     );
     (0..50).for_each(|_| party.net.run(3_600));
-    assert!(!party.net.host(12).disk.keys().any(|key| key.is_above()));
+    let is_of_group = |key: &StoreKey| key.is_above() && key.0[0] != crate::ports::kind::CONTACT;
+    assert!(!party.net.host(12).disk.keys().any(is_of_group));
 }
 
 #[test]

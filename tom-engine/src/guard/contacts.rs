@@ -1,0 +1,134 @@
+//! Who is a contact: only the user's own act makes one. Spec PRT-13.
+
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+
+use tom_core::identity::{Keys, PublicKey};
+
+use super::earlier::Earlier;
+use crate::ports::{kind, record_key};
+use crate::sorted::SortedMap;
+use crate::wire::Reader;
+use crate::{Engine, JoinConfig};
+
+/// Beyond so many, the one that the user has turned to least recently is forgotten.
+const MAX_CONTACTS: usize = 4_096;
+
+#[derive(Debug)]
+pub(crate) struct ContactList {
+    /// Those whom the user has written to or joined, each with the number of the last such act.
+    made: SortedMap<PublicKey, u64>,
+    acts: u64,
+    /// Those whom the user has named, if the node takes only contacts.
+    named: Option<BTreeSet<PublicKey>>,
+    /// Those whom the settings join, until all records are restored.
+    joined: Vec<PublicKey>,
+    /// `None` once the node has started, or the store has shown that it has a list.
+    pub(crate) earlier: Option<Earlier>,
+}
+
+impl ContactList {
+    pub(crate) fn new(config: &JoinConfig) -> Self {
+        let mut earlier = Earlier::default();
+        if let Some(memory) = &config.contacts {
+            earlier.note_friends(memory);
+        }
+        Self {
+            made: SortedMap::new(),
+            acts: 0,
+            named: None,
+            joined: config.friends.iter().copied().collect(),
+            earlier: Some(earlier),
+        }
+    }
+
+    pub(crate) fn has(&self, peer: &PublicKey) -> bool {
+        let is_named = |named: &BTreeSet<PublicKey>| named.contains(peer);
+        self.made.contains_key(peer) || self.named.as_ref().is_some_and(is_named)
+    }
+
+    /// Whether the node takes only contacts.
+    pub(crate) const fn is_exclusive(&self) -> bool {
+        self.named.is_some()
+    }
+
+    /// Returns the one that has made room.
+    fn insert(&mut self, peer: PublicKey) -> Option<PublicKey> {
+        self.acts += 1;
+        self.made.insert(peer, self.acts);
+        if self.made.len() <= MAX_CONTACTS {
+            return None;
+        }
+        let (&oldest, _) = self.made.iter().min_by_key(|(_, act)| **act)?;
+        self.made.remove(&oldest);
+        Some(oldest)
+    }
+
+    pub(crate) fn restore(&mut self, record: &[u8]) -> Option<()> {
+        self.earlier = None;
+        self.insert(Reader(record).key()?);
+        Some(())
+    }
+}
+
+impl<K: Keys> Engine<K> {
+    /// From now on, takes messages and offers of files only from contacts: those whom this node has written to or
+    /// joined, those whom a port lists, and `named`. With `None` it takes them from everybody again.
+    pub fn admit_only_contacts(&mut self, named: Option<Vec<PublicKey>>) {
+        self.contacts.named = named.map(BTreeSet::from_iter);
+    }
+
+    /// Call this only for what the user has asked for, with the address that the user has given.
+    pub(crate) fn make_contact(&mut self, peer: PublicKey) {
+        if !self.has_ports {
+            return;
+        }
+        if !self.contacts.made.contains_key(&peer) {
+            let key = record_key(kind::CONTACT, peer.as_bytes());
+            self.store(key, peer.as_bytes().to_vec(), None);
+        }
+        if let Some(forgotten) = self.contacts.insert(peer) {
+            self.unstore(record_key(kind::CONTACT, forgotten.as_bytes()));
+        }
+    }
+
+    /// Without a list, the next start would take whomever this node has sent anything for a contact. So before a
+    /// message that makes none, an empty list gets the node itself.
+    pub(crate) fn begin_contact_list(&mut self) {
+        if self.contacts.made.is_empty() {
+            self.make_contact(self.address());
+        }
+    }
+
+    /// Adds what had to wait until all records were restored.
+    pub(crate) fn complete_contact_list(&mut self) {
+        if let Some(earlier) = self.contacts.earlier.take() {
+            for peer in earlier.contacts(&self.groups, &self.transfers) {
+                self.make_contact(peer);
+            }
+        }
+        while let Some(peer) = self.contacts.joined.pop() {
+            self.make_contact(peer);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tom_core::identity::SoftKeys;
+
+    use super::*;
+    use crate::wire::hash;
+
+    #[test]
+    fn a_full_list_forgets_the_contact_that_was_written_to_least_recently() {
+        let key = |number: usize| *SoftKeys::from_seed(hash(&[&number.to_le_bytes()])).public();
+        let mut list = ContactList::new(&JoinConfig::default());
+        for number in (0..MAX_CONTACTS).chain([0]) {
+            assert_eq!(list.insert(key(number)), None);
+        }
+        assert_eq!(list.insert(key(MAX_CONTACTS)), Some(key(1)));
+        assert_eq!([0, 1].map(|number| list.has(&key(number))), [true, false]);
+        assert_eq!(list.made.len(), MAX_CONTACTS);
+    }
+}
