@@ -259,6 +259,8 @@ class GrantRequest(_GrantRequest, total=False):
     """Signs a right to use a service. It is of no use to anybody but its holder."""
     depth: int  # How often it may be passed on, up to 3.
     life_s: int | None  # Default: a day. At most 30.
+    only_service: bool  # It does not let its holder publish in the topic of that name.
+    only_topic: bool  # It lets its holder publish in the topic of that name, and opens no service.
     parent: Hex | None  # A grant that this node holds, to pass on.
     rights: int | None  # Bits that the service gives a meaning. Default: all but 31, which allows listing.
 
@@ -824,6 +826,7 @@ _SubmitRequest = TypedDict("_SubmitRequest", {
 
 class SubmitRequest(_SubmitRequest, total=False):
     """Puts a message into the outbox, or fails if that is full. Events report its progress."""
+    automatic: bool  # The user has not asked for it, as with a bot's answer, so it makes its recipient no contact.
     life_s: int | None  # The lifetime in seconds, from 1 to 86,100, which is the default.
     port: str | None  # The name of the recipient's port. It has to be open, and a node of release 0.2 has none.
     quiet: bool  # Neither end tells the other its addresses. A node of release 0.2 drops such a message.
