@@ -12,11 +12,15 @@ fn get(at: &str, path: &str) -> (String, String) {
 
 /// One request, whole: head and body.
 fn ask(at: &str, method: &str, path: &str) -> (String, String) {
+    ask_host(at, at, method, path)
+}
+
+fn ask_host(at: &str, host: &str, method: &str, path: &str) -> (String, String) {
     let mut stream = TcpStream::connect(at).unwrap();
     stream
         .set_read_timeout(Some(Duration::from_secs(10)))
         .unwrap();
-    write!(stream, "{method} {path} HTTP/1.1\r\nHost: {at}\r\n\r\n").unwrap();
+    write!(stream, "{method} {path} HTTP/1.1\r\nHost: {host}\r\n\r\n").unwrap();
     let mut answer = String::new();
     stream.read_to_string(&mut answer).unwrap();
     let (head, body) = answer.split_once("\r\n\r\n").unwrap();
@@ -75,4 +79,34 @@ fn metrics_for_everybody_are_refused() {
     let (code, _, err) = dir.run(&["node", "--metrics", "0.0.0.0:9464"]);
     assert_eq!(code, 2);
     assert!(err.contains("on this machine alone"), "{err}");
+}
+
+#[test]
+fn a_page_that_has_rebound_its_name_gets_no_metrics() {
+    let dir = Dir::new("metrics-host");
+    let args = ["--listen", "127.0.0.1:0", "--metrics", "127.0.0.1:0"];
+    let node = Node::start(&dir, &args);
+    let at = node.ready["metrics"].as_str().unwrap();
+    let is_served = |host| {
+        ask_host(at, host, "GET", "/metrics")
+            .1
+            .contains("tom_links")
+    };
+    for host in [
+        "localhost",
+        "LocalHost:9000",
+        "127.0.0.1",
+        "[::1]",
+        "[::1]:9464",
+    ] {
+        assert!(is_served(host), "{host}");
+    }
+    for host in [
+        "page.example:9464",
+        "localhost.example",
+        "127.0.0.1.example",
+        "",
+    ] {
+        assert!(!is_served(host), "{host}");
+    }
 }

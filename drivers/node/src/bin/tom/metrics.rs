@@ -4,7 +4,7 @@
 //! directly takes less code than using a library, which would not include a server either.
 
 use std::fmt::{Display, Write};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use anyhow::Context;
@@ -56,6 +56,25 @@ pub(crate) async fn serve(addr: SocketAddr, client: Client) -> anyhow::Result<So
     Ok(local)
 }
 
+/// Whether a request names no other host. A web page whose name was rebound to loopback names its own.
+fn is_for_this_machine(request: &str) -> bool {
+    let headers = request.lines().skip(1).take_while(|line| !line.is_empty());
+    headers
+        .filter_map(|line| line.split_once(':'))
+        .filter(|(name, _)| name.trim().eq_ignore_ascii_case("host"))
+        .all(|(_, host)| is_loopback(host.trim()))
+}
+
+/// Any port will do, since a tunnel may change it.
+fn is_loopback(host: &str) -> bool {
+    let host = match host.rsplit_once(':') {
+        Some((host, port)) if port.parse::<u16>().is_ok() => host,
+        Some(_) | None => host,
+    };
+    let ip = host.trim_matches(['[', ']']).parse::<IpAddr>();
+    host.eq_ignore_ascii_case("localhost") || ip.is_ok_and(|ip| ip.is_loopback())
+}
+
 async fn answer(mut stream: TcpStream, client: &Client) -> anyhow::Result<()> {
     let mut request = Vec::new();
     let mut part = [0; 1024];
@@ -70,7 +89,12 @@ async fn answer(mut stream: TcpStream, client: &Client) -> anyhow::Result<()> {
     let line = String::from_utf8_lossy(&request);
     let mut words = line.split([' ', '?', '\r']);
     let (method, path) = (words.next(), words.next());
-    let (code, body) = if matches!(method, Some("GET" | "HEAD")) && path == Some("/metrics") {
+    let (code, body) = if !is_for_this_machine(&line) {
+        (
+            "403 Forbidden",
+            "ask for the metrics at 127.0.0.1, [::1] or localhost\n".into(),
+        )
+    } else if matches!(method, Some("GET" | "HEAD")) && path == Some("/metrics") {
         ("200 OK", text(&status))
     } else {
         ("404 Not Found", "the metrics are at /metrics\n".into())
