@@ -159,3 +159,24 @@ fn http_takes_the_secret_and_its_own_host_and_origin() {
     assert_eq!(status(&path, "other.example", ""), "403");
     assert_eq!(status(&path, at, "Origin: http://other.example\r\n"), "403");
 }
+
+#[test]
+fn only_tools_that_tell_other_nodes_nothing_are_marked_as_read_only() {
+    let ann = Person::new("ann", &[]);
+    let tools = ann.start(&["mcp"]).initialized().tools();
+    let mut marked: Vec<&str> = tools
+        .iter()
+        .filter(|tool| tool["annotations"]["readOnlyHint"] == true)
+        .map(|tool| tool["name"].as_str().unwrap())
+        .collect();
+    marked.sort_unstable();
+    let local = [
+        "groups",
+        "members",
+        "peers",
+        "proofs",
+        "read_posts",
+        "status",
+    ];
+    assert_eq!(marked, local);
+}

@@ -40,16 +40,21 @@ struct Provider {
 
 impl Tool for FindService {
     const NAME: &str = "find_service";
-    const DESCRIPTION: &str = "Asks the network's directory who offers a service.";
-    const EFFECT: Effect = Effect::Reads;
+    const DESCRIPTION: &str =
+        "Asks the network's directory who offers a service. Other nodes see the question.";
+    const EFFECT: Effect = Effect::Adds;
     type Output = Providers;
 
     async fn run(self, server: &Server) -> anyhow::Result<Providers> {
         let service = target::service(&server.common, &self.service).await?;
-        let find = json!({ "do": "find", "service": service, "tags": self.tags });
-        Ok(Providers {
-            providers: ask(&server.common, find).await?,
-        })
+        // The tags are a model's text, so they stay on this machine.
+        let find = json!({ "do": "find", "service": service });
+        let mut providers: Vec<Provider> = ask(&server.common, find).await?;
+        providers.retain(|provider| {
+            let mut wanted = self.tags.iter();
+            wanted.all(|tag| provider.untrusted_tags.contains(tag))
+        });
+        Ok(Providers { providers })
     }
 }
 

@@ -21,6 +21,7 @@ const MAX_WAIT_S: u32 = 50;
 /// What a tool does besides answering.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
+    /// It sends nothing of its arguments to another node. A client may run it without asking.
     Reads,
     Adds,
     /// It may remove or change something.

@@ -81,8 +81,8 @@ struct Publication {
 impl Tool for ReadTopic {
     const NAME: &str = "read_topic";
     const DESCRIPTION: &str = "Subscribes to a topic until something is published, and shows that. What is \
-        published between two calls may be missed.";
-    const EFFECT: Effect = Effect::Reads;
+        published between two calls may be missed. Other nodes see the subscription.";
+    const EFFECT: Effect = Effect::Adds;
     type Output = Heard;
 
     async fn run(self, server: &Server) -> anyhow::Result<Heard> {
