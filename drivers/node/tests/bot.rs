@@ -128,3 +128,32 @@ fn two_bots_stop_answering_each_other() {
         status(&ann.dir)["counters"]["delivered"] == 61
     });
 }
+
+#[test]
+fn a_command_gets_none_of_the_secrets_and_does_not_publish_without_the_topics() {
+    let (ann, ben) = pair();
+    let mut command = tom();
+    command.envs([("TOM_PASSPHRASE", "sesame"), ("TOM_TOPIC_SECRET", "sesame")]);
+    let script = r#"env | grep -c sesame; "$0" --data "$1" pub news hi --wait 0 2>&1"#;
+    let program = [
+        "sh",
+        "-c",
+        script,
+        env!("CARGO_BIN_EXE_tom"),
+        ben.dir.text(),
+    ];
+    let args = [&["bot", "--allow", "ann", "--"][..], &program].concat();
+    let _bot = Running::spawn(command, &ben.dir, &args);
+    let answer = answer(&ann, &ben, "go");
+    let (count, error) = answer.as_str().unwrap().split_once('\n').unwrap();
+    assert!(count == "0" && error.contains("--secret-file"), "{answer}");
+}
+
+#[test]
+fn with_only_sessions_a_first_message_runs_nothing() {
+    let (ann, ben) = pair();
+    let _bot = bot(&ben, &["--anybody", "--only-sessions", "--", "cat"]);
+    let first = answer(&ann, &ben, "first");
+    assert!(first.as_str().unwrap().contains("not run"), "{first}");
+    assert_eq!(answer(&ann, &ben, "second"), "second");
+}

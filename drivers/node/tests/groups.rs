@@ -111,23 +111,24 @@ fn a_post_is_not_delivered_before_its_proof_and_survives_its_author_being_killed
 }
 
 #[test]
-fn a_name_that_two_groups_have_is_refused_and_a_post_for_nobody_is_not_delivered() {
+fn an_invitation_takes_no_name_from_a_group_and_a_post_for_nobody_is_not_delivered() {
     let (ann, ben) = invited();
     let own = lines(&ben, &["group", "create", "club"])[0]["group"].take();
     let own = own.as_str().unwrap();
-    ben.fails(&["group", "post", "club", "hi"], 2, "several groups");
     ben.fails(&["group", "read", "other"], 2, "no name or id");
     ben.fails(
         &["group", "post", own, &"x".repeat(16_385)],
         2,
         "16384 bytes",
     );
-    let (code, out, _) = ben.dir.run(&["group", "post", own, "hi"]);
+    let (code, out, _) = ben.dir.run(&["group", "post", "club", "hi"]);
     assert!(code == 3 && out.contains("is for nobody"), "{out}");
 
-    let anns = lines(&ann, &["group", "list"])[0]["group"].take();
-    ben.ok(&["group", "decline", anns.as_str().unwrap()]);
+    ben.fails(&["group", "accept", "club"], 2, "several groups");
+    ben.ok(&["group", "decline", "club"]);
     assert_eq!(texts(&ben), ["hi"]);
+    ben.ok(&["group", "create", "club"]);
+    ben.fails(&["group", "post", "club", "hi"], 2, "several groups");
     wait_for("the answer", || {
         lines(&ann, &["group", "members", "club"]).len() == 1
     });
@@ -238,9 +239,22 @@ fn an_owned_topic_takes_publications_only_with_its_owners_grant() {
     let (ann, ben) = pair();
     let reader = ann.start(&["sub", &format!("news@{}", ann.node.address())]);
     ben.fails(&["pub", "news@ann", "without", "--wait", "0"], 2, "grant");
-    let grant = ann.ok(&["grant", "ben", "news", "--right", "0"]);
-    ben.ok(&["pub", "news@ann", "with", "--grant", &grant, "--wait", "60"]);
-    assert_eq!(reader.next().unwrap()["text"], "with");
+    let for_service = ann.ok(&["grant", "ben", "news"]);
+    let publish = [
+        "pub",
+        "news@ann",
+        "no",
+        "--wait",
+        "0",
+        "--grant",
+        &for_service,
+    ];
+    ben.fails(&publish, 2, "grant");
+    for purpose in ["--right=0", "--topic"] {
+        let grant = ann.ok(&["grant", "ben", "news", purpose]);
+        ben.ok(&["pub", "news@ann", &grant, "--grant", &grant, "--wait", "60"]);
+        assert_eq!(reader.next().unwrap()["text"], grant);
+    }
 }
 
 #[test]

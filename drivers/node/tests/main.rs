@@ -37,6 +37,8 @@ mod people;
 mod punch;
 mod readers;
 mod restart;
+#[cfg(unix)]
+mod rights;
 mod ring;
 mod roles;
 #[cfg(unix)]

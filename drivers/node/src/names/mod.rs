@@ -7,8 +7,10 @@
 //! | file | subject |
 //! |---|---|
 //! | `mod.rs` | your petnames, and their file |
+//! | `answered.rs` | the names in invites that you have only written to |
 //! | `claimed.rs` | how a claimed name is shown, and what it looks like |
 
+mod answered;
 mod claimed;
 mod unicode;
 
@@ -31,6 +33,8 @@ const MAX_LEN: usize = 32;
 pub struct Names {
     path: PathBuf,
     people: BTreeMap<String, Address>,
+    /// The latest first.
+    answered: Vec<(String, Address)>,
 }
 
 /// Why names cannot be used.
@@ -89,7 +93,12 @@ impl Names {
                 }
             }
         }
-        Ok(Self { path, people })
+        let answered = text.lines().filter_map(answered::parse).collect();
+        Ok(Self {
+            path,
+            people,
+            answered,
+        })
     }
 
     /// The address with this name.
@@ -116,7 +125,10 @@ impl Names {
     /// The name is invalid, or the file cannot be written. Nothing has changed.
     pub fn set(&mut self, name: &str, address: Address) -> Result<Option<Address>, NameError> {
         let name = petname(name)?;
-        self.change(|people| people.insert(name, address))
+        self.change(|names| {
+            names.answered.retain(|(_, other)| *other != address);
+            names.people.insert(name, address)
+        })
     }
 
     /// Removes a name and returns its address.
@@ -125,24 +137,28 @@ impl Names {
     /// The file cannot be written; then nothing has changed.
     pub fn remove(&mut self, name: &str) -> Result<Option<Address>, NameError> {
         let name = nfc(name);
-        self.change(|people| people.remove(&name))
+        self.change(|names| {
+            let mut claims = names.answered.extract_if(.., |(claim, _)| *claim == name);
+            let latest = claims.next().map(|(_, address)| address);
+            claims.for_each(drop);
+            names.people.remove(&name).or(latest)
+        })
     }
 
-    fn change<T>(
-        &mut self,
-        change: impl FnOnce(&mut BTreeMap<String, Address>) -> T,
-    ) -> Result<T, NameError> {
-        let mut people = self.people.clone();
-        let before = change(&mut people);
-        let text: String = people
+    fn change<T>(&mut self, change: impl FnOnce(&mut Self) -> T) -> Result<T, NameError> {
+        let mut changed = self.clone();
+        let before = change(&mut changed);
+        let people = changed
             .iter()
-            .map(|(name, address)| format!("{name} {address}\n"))
+            .map(|(name, address)| format!("{name} {address}\n"));
+        let text: String = people
+            .chain(changed.answered.iter().map(answered::line))
             .collect();
         replace(&self.path, &text).map_err(|source| NameError::File {
             path: self.path.clone(),
             source,
         })?;
-        self.people = people;
+        *self = changed;
         Ok(before)
     }
 

@@ -134,3 +134,27 @@ fn a_claimed_name_is_known_again_however_its_dot_is_typed() {
     assert!(is_claimed(&shown.to_uppercase(), "Nick B.", &who));
     assert!(!is_claimed("Nick B.", "Nick B.", &who), "without its mark");
 }
+
+#[test]
+fn the_name_in_an_answered_invite_is_kept_but_is_no_petname() {
+    let mut book = Book::new("answered", &["Ben"]);
+    book.0.set_answered("Ann", somebody(2)).unwrap();
+    book.0.set_answered("Ann", somebody(3)).unwrap();
+    let mut names = Names::open(&book.0.path).unwrap();
+    assert_eq!((names.get("Ann"), names.of(&somebody(2))), (None, None));
+    assert_eq!(names.answered().count(), 2);
+    names.set("Ann", somebody(2)).unwrap();
+    assert_eq!(names.answered().count(), 0);
+}
+
+#[test]
+fn answered_invites_have_a_limit_and_displace_no_petname() {
+    let mut book = Book::new("many-answered", &["Ben"]);
+    let oldest = ("Oldest".to_owned(), somebody(2));
+    book.0.answered = vec![("Ann".to_owned(), somebody(3)); answered::MAX_ANSWERED - 1];
+    book.0.answered.push(oldest.clone());
+    book.0.set_answered("Cat", somebody(4)).unwrap();
+    assert_eq!(book.0.answered.len(), answered::MAX_ANSWERED);
+    assert!(!book.0.answered.contains(&oldest));
+    assert_eq!(book.0.get("Ben"), Some(somebody(1)));
+}

@@ -74,15 +74,18 @@ fn only_a_grant_opens_a_port_and_revoking_it_resets_the_connection() {
     socket.read_exact(&mut [0]).unwrap();
 
     let listed = ann.ok(&["grants"]);
-    assert!(listed.contains("  echo  ben  all rights for "), "{listed}");
+    let line = format!("  echo  ben {}  all rights for ", ben.node.address());
+    assert!(listed.contains(&line), "{listed}");
     ann.ok(&["revoke", &listed[..16]]);
     assert_eq!(
         socket.read(&mut [0]).unwrap_err().kind(),
         ErrorKind::ConnectionReset
     );
     ben.fails(&["connect", "ann/echo", "--grant", &grant], 1, "revoked");
-    let to_list = ann.ok(&["grant", "ben", "echo", "--right", "31"]);
-    ben.fails(&["connect", "ann/echo", "--grant", &to_list], 1, "");
+    for purpose in ["--right=31", "--right=0", "--topic"] {
+        let grant = ann.ok(&["grant", "ben", "echo", purpose]);
+        ben.fails(&["connect", "ann/echo", "--grant", &grant], 1, "");
+    }
 }
 
 #[test]
@@ -96,6 +99,7 @@ fn wrong_input_is_named() {
         ("grant nobody web --for 31d", "30d"),
         ("revoke 0000000000000000", "no id"),
         ("mcp --http 0.0.0.0:0", "127.0.0.1"),
+        ("mcp serve x --allow nobody: -- true", "after the colon"),
         ("mcp serve x --right 31=a -- true", "0 to 30"),
         (
             "mcp serve x --anybody --right 0=a -- true",

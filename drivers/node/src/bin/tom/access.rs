@@ -49,7 +49,7 @@ async fn request(common: &Common, what: What) -> anyhow::Result<(Request, Option
                 request::Block::new(who.address.into()).into(),
                 Some(format!(
                     "{} is blocked; `tom unblock` lifts that",
-                    who.shown
+                    who.in_full()
                 )),
             )
         }
@@ -57,7 +57,7 @@ async fn request(common: &Common, what: What) -> anyhow::Result<(Request, Option
             let who = who::find(common, &who).await?;
             (
                 request::Unblock::new(who.address.into()).into(),
-                Some(format!("{} is not blocked", who.shown)),
+                Some(format!("{} is not blocked", who.in_full())),
             )
         }
         What::Port(PortArgs { name: None, .. }) => (request::Ports::new().into(), None),
@@ -77,8 +77,8 @@ async fn request(common: &Common, what: What) -> anyhow::Result<(Request, Option
         }) => {
             let mut open = request::OpenPort::new(name.clone()).public(anybody);
             for who in allow {
-                open.allow
-                    .push(who::find(common, &who).await?.address.into());
+                let who = who::entitled(common, &who, "to write to the port")?;
+                open.allow.push(who.address.into());
             }
             anyhow::ensure!(
                 anybody || !open.allow.is_empty(),
@@ -100,7 +100,7 @@ pub(crate) async fn run(common: &Common, what: What) -> anyhow::Result<u8> {
     let answer = host.talk().await?.call(request).await;
     host.end().await;
     let (answer, people) = (answer?, who::Directory::open(&common.dir()?, Vec::new())?);
-    let name = |address: &Value| people.full_name(address.as_str().unwrap_or_default());
+    let name = |address: &Value| people.name_and_address(address.as_str().unwrap_or_default());
     for item in answer.as_array().into_iter().flatten() {
         match (item["port"].as_str(), common.json) {
             (None, true) => say::line(json!({ "address": item })),

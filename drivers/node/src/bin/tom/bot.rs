@@ -40,6 +40,9 @@ pub(crate) struct BotArgs {
     /// Run the command for everybody
     #[arg(long, conflicts_with = "allow")]
     anybody: bool,
+    /// Run nothing for a message that came outside a session, as a first one does; its sender is asked to repeat it
+    #[arg(long)]
+    only_sessions: bool,
     /// How many seconds the command may take
     #[arg(long, value_name = "SECS", default_value_t = 30)]
     timeout: u64,
@@ -57,7 +60,8 @@ pub(crate) async fn run(common: &Common, args: BotArgs) -> anyhow::Result<u8> {
     );
     let mut senders = Vec::new();
     for who in &args.allow {
-        senders.push(Some(who::find(common, who).await?.address.to_string()));
+        let who = who::entitled(common, who, "to get answers")?;
+        senders.push(Some(who.address.to_string()));
     }
     if senders.is_empty() {
         senders.push(None);
@@ -131,7 +135,13 @@ async fn serve(
 /// Says what became of the message. Fails only if no message could be answered.
 async fn answer(args: &BotArgs, host: &Host, to: &str, message: &Value) -> anyhow::Result<String> {
     let input = say::unhex(text(message, "hex")).map_err(WrongInput)?;
-    let (output, outcome) = if args.command.is_empty() {
+    let (output, outcome) = if args.only_sessions && message["in_session"] != true {
+        let request = "tom bot: not run, since it came outside a session; send it again";
+        (
+            request.into(),
+            "not run: it came outside a session".to_owned(),
+        )
+    } else if args.command.is_empty() {
         (input, "answered".to_owned())
     } else {
         let mut process = Process::start(&args.command, "TOM_FROM", to)?;
@@ -144,7 +154,8 @@ async fn answer(args: &BotArgs, host: &Host, to: &str, message: &Value) -> anyho
         return Ok("no answer: the command printed nothing".into());
     }
     // Unlike `send`, this does not wait for room, so an absent sender holds up nobody.
-    let submit = tom::api::Request::from(request::Submit::new(say::parse(to)?, Hex(output)));
+    let submit = request::Submit::new(say::parse(to)?, Hex(output)).automatic(true);
+    let submit = tom::api::Request::from(submit);
     let mut node = host.talk().await?;
     node.put(&submit).await?;
     let accepted = node.answer_or_error().await?.context(say::NODE_STOPPED)?;

@@ -15,23 +15,42 @@ const PATIENCE: Duration = Duration::from_secs(5);
 /// How often the links are checked until then.
 const POLL: Duration = Duration::from_millis(10);
 
-/// Stores the names in these invites. A failure is printed and stops nothing.
+/// What the user does with an invite.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Use {
+    Joins,
+    /// It may be a stranger's, so its name does not become the user's own.
+    Answers,
+}
+
+/// Stores the names in the invites that the user joins by.
 pub(super) fn store_names(json: bool, dir: &Path, invites: &[Invite]) {
     for invite in invites {
-        if let Err(error) = name(json, dir, invite) {
-            say::error(json, &error);
-        }
+        store_name(json, dir, invite, Use::Joins);
     }
 }
 
-/// Uses the inviter's claimed name as a petname, unless it could be mistaken for somebody else's.
-fn name(json: bool, dir: &Path, invite: &Invite) -> anyhow::Result<()> {
+/// Stores the name in an invite that the user writes to.
+pub(super) fn store_answered(json: bool, dir: &Path, invite: &Invite) {
+    store_name(json, dir, invite, Use::Answers);
+}
+
+/// A failure is printed and stops nothing.
+fn store_name(json: bool, dir: &Path, invite: &Invite, how: Use) {
+    if let Err(error) = name(json, dir, invite, how) {
+        say::error(json, &error);
+    }
+}
+
+/// Keeps the inviter's claimed name, unless it could be mistaken for somebody else's.
+fn name(json: bool, dir: &Path, invite: &Invite, how: Use) -> anyhow::Result<()> {
     let address = invite.peer.address;
     let mut names = who::names(dir)?;
     let Some(theirs) = &invite.name else {
         return Ok(());
     };
-    if names.of(&address).is_some() {
+    let is_answered = names.answered().any(|(_, other)| *other == address);
+    if names.of(&address).is_some() || how == Use::Answers && is_answered {
         return Ok(());
     }
     tom::private_dir(dir)?;
@@ -48,7 +67,25 @@ fn name(json: bool, dir: &Path, invite: &Invite) -> anyhow::Result<()> {
             json!({ "looks_like": other, "address": address.to_string() }),
             &text,
         );
-    } else if names.set(&name, address).is_ok() {
+    } else if how == Use::Answers && names.set_answered(&name, address).is_ok() {
+        let mut claims = names.answered();
+        let text = if claims.any(|(claim, other)| claim == name && *other != address) {
+            format!(
+                "another invite has claimed the name `{name}` too, so it means nobody until you say \
+                 `tom name {name} ADDRESS`; this one is of {address}"
+            )
+        } else {
+            format!(
+                "whoever made this invite calls themselves {shown}: `tom chat {name}`. If you know them, make the \
+                 name yours with `tom name {name} {address}`"
+            )
+        };
+        note(
+            json,
+            json!({ "name": name, "address": address.to_string(), "claimed": true }),
+            &text,
+        );
+    } else if how == Use::Joins && names.set(&name, address).is_ok() {
         let text = format!("whoever made this invite is `{name}` here: `tom chat {name}`");
         note(
             json,

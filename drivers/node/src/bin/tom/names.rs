@@ -62,7 +62,17 @@ pub(crate) fn names(common: &Common) -> anyhow::Result<u8> {
             say::line(format_args!("{name} {address}"));
         }
     }
-    if names.iter().next().is_none() && !common.json {
+    for (name, address) in names.answered() {
+        if common.json {
+            say::line(json!({ "name": name, "address": address.to_string(), "claimed": true }));
+        } else {
+            say::line(format_args!("{name} {address}"));
+            say::aside(format_args!(
+                "tom: only an invite claims this `{name}`, so it gives no right; `tom name` makes it yours"
+            ));
+        }
+    }
+    if names.iter().chain(names.answered()).next().is_none() && !common.json {
         say::aside("tom: no names yet; give one with `tom name NAME ADDRESS`");
     }
     Ok(DONE)

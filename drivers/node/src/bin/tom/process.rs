@@ -1,6 +1,6 @@
 //! A program that runs on behalf of another node.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::io::Write;
 use std::process::Stdio;
 
@@ -11,6 +11,25 @@ use tokio::process::{Child, ChildStderr, Command};
 use crate::say;
 use crate::services::stream::{as_text, unfinished_len};
 
+/// These are no options, since every user of a machine can read command lines.
+pub(crate) const MCP_TOKEN: &str = "TOM_MCP_TOKEN";
+pub(crate) const TOPIC_SECRET: &str = "TOM_TOPIC_SECRET";
+const SECRETS: [&str; 3] = ["TOM_PASSPHRASE", MCP_TOKEN, TOPIC_SECRET];
+/// Stands for a topic's secret that was withheld, so that a child's `tom pub` does not publish to everybody instead.
+pub(crate) const TOPICS_ARE_PRIVATE: &str = "TOM_TOPICS_ARE_PRIVATE";
+
+/// A command whose environment has none of the user's secrets for `tom`.
+pub(crate) fn without_secrets(program: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(program);
+    for secret in SECRETS {
+        command.env_remove(secret);
+    }
+    if std::env::var_os(TOPIC_SECRET).is_some() {
+        command.env(TOPICS_ARE_PRIVATE, "1");
+    }
+    command
+}
+
 /// Unless it has been waited for, dropping this kills it, and on Unix its children too.
 pub(crate) struct Process(pub(crate) Child);
 
@@ -19,7 +38,7 @@ impl Process {
     /// Its stderr goes to ours.
     pub(crate) fn start(words: &[OsString], variable: &str, value: &str) -> anyhow::Result<Self> {
         let (program, arguments) = words.split_first().context("there is no command")?;
-        let mut command = Command::new(program);
+        let mut command = without_secrets(program);
         command.args(arguments).env(variable, value);
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         #[cfg(unix)]

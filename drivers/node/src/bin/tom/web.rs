@@ -112,7 +112,7 @@ fn open(url: &str) {
         "windows" => "explorer",
         _ => "xdg-open",
     };
-    if let Err(error) = tokio::process::Command::new(program).arg(url).spawn() {
+    if let Err(error) = super::process::without_secrets(program).arg(url).spawn() {
         say::aside(format_args!(
             "tom: cannot run {program}: {error}; open the link yourself"
         ));

@@ -1,9 +1,9 @@
 //! Resolves a person on the command line. Every command accepts an address, a petname, a name that `tom peers` shows,
-//! an invite or `ADDRESS@HOST:PORT`.
+//! an invite or `ADDRESS@HOST:PORT`. One that gives a right takes no name that somebody else has chosen.
 
 use std::path::Path;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use tom::api::request;
 use tom::names::{Names, claimed, is_claimed};
 use tom::{Address, Invite, InviteError, ParsePeerError, Peer};
@@ -15,6 +15,8 @@ use super::{Common, Join, WrongInput, invited, say};
 const SHOWN: &str = "shown";
 /// Its maximum number of lines.
 const MAX_SHOWN: usize = 1_000;
+/// The most lines of one address, which may have renamed itself.
+const MAX_SHOWN_EACH: usize = 4;
 
 /// A resolved person.
 #[derive(Clone, Debug)]
@@ -27,6 +29,11 @@ pub(crate) struct Who {
 }
 
 impl Who {
+    /// Their name, and always their address.
+    pub(crate) fn in_full(&self) -> String {
+        with_address(&self.shown, &self.address.to_string())
+    }
+
     /// Has the running node dial them until they answer, and says so if they do not at first.
     pub(crate) async fn introduce(
         &self,
@@ -40,6 +47,14 @@ impl Who {
             }
         }
         Ok(())
+    }
+}
+
+fn with_address(name: &str, address: &str) -> String {
+    if name == address {
+        name.to_owned()
+    } else {
+        format!("{name} {address}")
     }
 }
 
@@ -109,9 +124,10 @@ impl Directory {
             let claims = self
                 .claims
                 .get_or_init(|| shown(&self.dir, self.present.clone()));
-            let (_, name) = claims
-                .iter()
-                .find(|(other, name)| *other == key && !name.is_empty())?;
+            let claims = claims.iter().map(|(other, name)| (&**name, other));
+            let (name, _) = claims
+                .chain(self.names.answered())
+                .find(|(name, other)| **other == key && !name.is_empty())?;
             Some(claimed(name, &key))
         };
         let petname = self.petname(address).map(str::to_owned);
@@ -120,10 +136,15 @@ impl Directory {
 
     /// The same with the address after a claimed name, whose mark anybody can copy.
     pub(crate) fn full_name(&self, address: &str) -> String {
-        match self.name(address) {
-            name if name == address || self.petname(address).is_some() => name,
-            name => format!("{name} {address}"),
+        match self.petname(address) {
+            Some(name) => name.to_owned(),
+            None => self.name_and_address(address),
         }
+    }
+
+    /// For somebody who has a right: that stays with the address if the name is given to another.
+    pub(crate) fn name_and_address(&self, address: &str) -> String {
+        with_address(&self.name(address), address)
     }
 }
 
@@ -133,6 +154,37 @@ pub(crate) type Other = (Address, String);
 /// Resolves a person.
 pub(crate) async fn find(common: &Common, text: &str) -> anyhow::Result<Who> {
     find_among(common, text, Bare::Refused).await
+}
+
+/// Resolves somebody by what the user alone controls: an address, or a name that the user has given or joined by.
+/// Returns `None` for a claimed name, with or without its mark.
+pub(crate) fn certain(dir: &Path, text: &str) -> anyhow::Result<Option<Who>> {
+    let names = names(dir)?;
+    let person = text.rsplit_once('@').map_or(text, |(person, _)| person);
+    let is_certain = Peer::parse(text).is_ok()
+        || Peer::address_in(person).is_ok()
+        || names.get(person.trim()).is_some();
+    Ok(known(dir, &names, text)?.filter(|_| is_certain))
+}
+
+/// Resolves somebody who is to get a right, and prints their address after the words in `right`.
+pub(crate) fn entitled(common: &Common, text: &str, right: &str) -> anyhow::Result<Who> {
+    let dir = common.dir()?;
+    let Some(who) = certain(&dir, text)? else {
+        let advice = match names(&dir)?.near(text).join(" or ") {
+            near if near.is_empty() => {
+                "ask them for their address, and write that or name it with `tom name`".to_owned()
+            }
+            near => format!("did you mean {near}?"),
+        };
+        return Err(wrong(format!(
+            "`{text}` is no name that you have given or joined by, and anybody can claim a name or copy its mark; \
+             {advice}"
+        )));
+    };
+    let fields = json!({ "right": right, "address": who.address.to_string() });
+    say::note(common.json, fields, &format!("{right}: {}", who.in_full()));
+    Ok(who)
 }
 
 /// Resolves the recipient, and stores the names in all invites given.
@@ -145,7 +197,9 @@ pub(crate) async fn recipient(
     let dir = common.dir()?;
     invited::store_names(common.json, &dir, &join.invites);
     let who = find_among(common, text, bare).await?;
-    invited::store_names(common.json, &dir, who.invite.as_slice());
+    if let Some(invite) = &who.invite {
+        invited::store_answered(common.json, &dir, invite);
+    }
     Ok(who)
 }
 
@@ -200,13 +254,16 @@ pub(crate) fn present(peers: &Value) -> Vec<Other> {
     known.collect()
 }
 
-/// The known peers, then those that `tom peers` showed earlier, so that offline people can be addressed too.
+/// The known peers, then those that `tom peers` showed earlier, so that offline people can be addressed too. An earlier
+/// name stays, or it would come to mean another key that has copied it and its mark.
 fn shown(dir: &Path, mut present: Vec<Other>) -> Vec<Other> {
     let text = std::fs::read_to_string(dir.join(SHOWN)).unwrap_or_default();
     let before = text.lines().filter_map(|line| line.split_once(' '));
     for (address, name) in before.filter_map(|(address, name)| Some((address.parse().ok()?, name)))
     {
-        if !present.iter().any(|(other, _)| *other == address) {
+        let mut claims = present.iter().filter(|(other, _)| *other == address);
+        let has_room = claims.clone().count() < MAX_SHOWN_EACH;
+        if has_room && claims.all(|(_, claim)| claim != name) {
             present.push((address, name.to_owned()));
         }
     }
@@ -266,7 +323,15 @@ fn claiming(names: &Names, text: &str, others: &[Other], bare: Bare) -> anyhow::
     let among = |is_meant: &dyn Fn(&Other) -> bool| -> Vec<&Other> {
         others.iter().filter(|other| is_meant(other)).collect()
     };
-    let mut found = among(&|(address, name)| is_claimed(text, name, address));
+    let answered: Vec<Other> = names
+        .answered()
+        .map(|(name, address)| (*address, name.to_owned()))
+        .collect();
+    let is_marked = |(address, name): &Other| is_claimed(text, name, address);
+    let is_answered = |other: &&Other| other.1 == text || is_marked(other);
+    let mut found = among(&is_marked);
+    found.extend(answered.iter().filter(is_answered));
+    found.dedup_by_key(|(address, _)| *address);
     if found.is_empty() {
         let near = names.near(text);
         if !near.is_empty() {

@@ -42,7 +42,8 @@ pub(super) async fn is_meant(common: &Common, given: &str) -> bool {
     // A node of an earlier release has no groups.
     let all = named::all(&mut node).await.unwrap_or_default();
     let is_joined = |group: &&Value| group["state"] == "member";
-    named::meant(&all, given).iter().any(is_joined) && who::find(common, given).await.is_err()
+    let person = common.dir().and_then(|dir| who::certain(&dir, given));
+    named::meant(&all, given).iter().any(is_joined) && !matches!(person, Ok(Some(_)))
 }
 
 pub(super) async fn run(common: &Common, given: &str, wait_s: u64) -> anyhow::Result<u8> {

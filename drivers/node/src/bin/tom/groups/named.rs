@@ -1,13 +1,15 @@
-//! How a group is named: by its id, or by a name that no other group of this node has.
+//! How a group is named: by its id, or by its name. Anybody can send an invitation with any name, so one never takes a
+//! name away from a group that the user is in.
 
 use anyhow::bail;
 use clap::Args;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tom::api::{Hex, Request, request};
+use tom::names::Names;
 
 use crate::control::{Conversation, text};
-use crate::{Common, WrongInput, say};
+use crate::{Common, WrongInput, say, who};
 
 #[derive(Debug, Args)]
 pub(crate) struct GroupArg {
@@ -18,6 +20,32 @@ pub(crate) struct GroupArg {
 impl GroupArg {
     pub(super) async fn open(&self, common: &Common) -> anyhow::Result<Group> {
         Group::open(common, &self.group).await
+    }
+
+    pub(super) async fn open_to(&self, purpose: Purpose, common: &Common) -> anyhow::Result<Group> {
+        Group::open_to(purpose, common, &self.group).await
+    }
+}
+
+/// What a command wants with a group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Use,
+    Accept,
+    Decline,
+}
+
+impl Purpose {
+    /// Among the groups of one name, those of the lowest rank are meant.
+    fn rank(self, group: &Value, names: &Names) -> u8 {
+        let inviter = text(group, "inviter").parse().ok();
+        let is_from_friend = inviter.is_some_and(|inviter| names.of(&inviter).is_some());
+        match (self, text(group, "state")) {
+            (Self::Use | Self::Accept, "member" | "joining") => 0,
+            (Self::Use, "left") => 1,
+            (Self::Accept | Self::Decline, "invited") => u8::from(!is_from_friend),
+            _ => 2,
+        }
     }
 }
 
@@ -32,9 +60,22 @@ pub(crate) struct Group {
 
 impl Group {
     pub(crate) async fn open(common: &Common, given: &str) -> anyhow::Result<Self> {
+        Self::open_to(Purpose::Use, common, given).await
+    }
+
+    pub(crate) async fn open_to(
+        purpose: Purpose,
+        common: &Common,
+        given: &str,
+    ) -> anyhow::Result<Self> {
         let mut node = Conversation::running(common).await?;
         let all = all(&mut node).await?;
-        let found = meant(&all, given);
+        let names = who::names(&common.dir()?)?;
+        let mut found = meant(&all, given);
+        let best = found.iter().map(|group| purpose.rank(group, &names)).min();
+        let others: Vec<&Value> = found
+            .extract_if(.., |group| Some(purpose.rank(group, &names)) != best)
+            .collect();
         let Some(first) = found.first() else {
             bail!(WrongInput(format!(
                 "`{given}` is no name or id in `tom group list`"
@@ -46,6 +87,14 @@ impl Group {
                 "several groups are called `{given}`; give the id of one: {}",
                 ids.join(", ")
             )));
+        }
+        let is_passed_over =
+            |other: &&Value| other["state"] == "invited" && other["group"] != first["group"];
+        if purpose != Purpose::Use && others.iter().any(is_passed_over) {
+            let text = format!(
+                "a stranger's invitation is called `{given}` too; to answer that one, give its id"
+            );
+            say::note(common.json, json!({ "group": first["group"] }), &text);
         }
         Ok(Self {
             id: say::parse(text(first, "group"))?,

@@ -5,11 +5,10 @@ use std::time::Duration;
 use clap::Args;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
-use tom::api::{Address, request};
+use tom::api::request;
 
-use super::named::{self, GroupArg};
+use super::named::{self, GroupArg, Purpose};
 use crate::control::{Conversation, text};
-use crate::services::target;
 use crate::{Common, DONE, NOT_PROVEN, say, who};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
@@ -103,9 +102,10 @@ pub(super) async fn members(common: &Common, group: GroupArg) -> anyhow::Result<
 
 pub(super) async fn invite(common: &Common, args: MemberArgs) -> anyhow::Result<u8> {
     let mut group = args.group.open(common).await?;
-    let address: Address = say::parse(&target::reach(common, &args.who).await?)?;
+    let who = who::entitled(common, &args.who, "to join the group")?;
+    who.introduce(common.json, &mut group.node).await?;
     let answer = group
-        .ask(|id| request::InviteMember::new(id, address))
+        .ask(|id| request::InviteMember::new(id, who.address.into()))
         .await?;
     let words = format!(
         "invited; they have a day for `tom group accept {}`",
@@ -115,7 +115,7 @@ pub(super) async fn invite(common: &Common, args: MemberArgs) -> anyhow::Result<
 }
 
 pub(super) async fn accept(common: &Common, args: AcceptArgs) -> anyhow::Result<u8> {
-    let mut group = args.group.open(common).await?;
+    let mut group = args.group.open_to(Purpose::Accept, common).await?;
     let mut now: Value = group.ask(request::AcceptInvitation::new).await?;
     let end = Instant::now() + Duration::from_secs(args.wait.into());
     while now["state"] == "joining" && Instant::now() < end {
@@ -134,7 +134,7 @@ pub(super) async fn accept(common: &Common, args: AcceptArgs) -> anyhow::Result<
 }
 
 pub(super) async fn decline(common: &Common, group: GroupArg) -> anyhow::Result<u8> {
-    let mut group = group.open(common).await?;
+    let mut group = group.open_to(Purpose::Decline, common).await?;
     let answer = group.ask(request::DeclineInvitation::new).await?;
     Ok(tell(common, &answer, "declined"))
 }
@@ -154,7 +154,11 @@ pub(super) async fn remove(common: &Common, args: MemberArgs) -> anyhow::Result<
 
 pub(super) async fn admin(common: &Common, args: AdminArgs) -> anyhow::Result<u8> {
     let mut group = args.member.group.open(common).await?;
-    let who = who::find(common, &args.member.who).await?;
+    let who = if args.remove {
+        who::find(common, &args.member.who).await?
+    } else {
+        who::entitled(common, &args.member.who, "to invite and remove")?
+    };
     let answer = group
         .ask(|id| request::SetAdmin::new(id, who.address.into(), !args.remove).undo(args.undo))
         .await?;

@@ -12,14 +12,13 @@ use tom::api::{Hex, request};
 
 use super::read::{shown, utf8};
 use crate::control::{Conversation, text};
+use crate::process::{TOPIC_SECRET as SECRET, TOPICS_ARE_PRIVATE};
 use crate::services::target;
 use crate::{Common, DONE, NOT_PROVEN, WrongInput, ending, say, who};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 /// Peers that have only heard of a publication ask for it within this time.
 const LINGER: Duration = Duration::from_secs(1);
-/// The secret is no option, since every user of a machine can read command lines.
-const SECRET: &str = "TOM_TOPIC_SECRET";
 
 #[derive(Debug, Args)]
 pub(crate) struct TopicArgs {
@@ -40,7 +39,7 @@ pub(crate) struct PubArgs {
     topic: TopicArgs,
     /// The text; `-` reads it from stdin, byte for byte
     text: String,
-    /// What the owner's `tom grant WHO NAME --right 0` has printed
+    /// What the owner's `tom grant WHO NAME --topic` has printed
     #[arg(long)]
     grant: Option<Hex>,
     /// How many seconds to wait for another subscriber
@@ -56,6 +55,12 @@ impl TopicArgs {
                     .map_err(|why| WrongInput(format!("cannot read {}: {why}", file.display())))?,
             ),
             (None, Ok(secret)) => Some(secret),
+            (None, Err(VarError::NotPresent)) if std::env::var_os(TOPICS_ARE_PRIVATE).is_some() => {
+                bail!(WrongInput(format!(
+                    "{SECRET} is not passed to the programs that `tom` runs; give --secret-file, or unset \
+                     {TOPICS_ARE_PRIVATE} if the topic is public"
+                )))
+            }
             (None, Err(VarError::NotPresent)) => None,
             (None, Err(why)) => bail!(WrongInput(format!("{SECRET}: {why}"))),
         };

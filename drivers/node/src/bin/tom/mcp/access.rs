@@ -52,13 +52,21 @@ fn tools(text: &str) -> Option<Tools> {
         .collect()
 }
 
-/// Splits `WHO[:TOOL,TOOL]`. The colons of an invite and before a port belong to WHO.
-pub(super) fn person(text: &str) -> (&str, Access) {
-    let split = text
-        .rsplit_once(':')
-        .filter(|(_, rest)| rest.parse::<u16>().is_err());
-    let only = split.and_then(|(who, rest)| Some((who, Access::Only(tools(rest)?))));
-    only.unwrap_or((text, Access::Whole))
+/// Splits `WHO[:TOOL,TOOL]`. `None`: what follows the colon is no list of tools, so it is not clear what is meant.
+pub(super) fn person(text: &str) -> Option<(&str, Access)> {
+    match text.rsplit_once(':') {
+        Some((who, rest)) if !is_port(who, rest) => Some((who, Access::Only(tools(rest)?))),
+        Some(_) | None => Some((text, Access::Whole)),
+    }
+}
+
+/// Whether the colon between these is that of `HOST:PORT` in a peer or an invite, which may go on after the port.
+fn is_port(before: &str, after: &str) -> bool {
+    let field = before.rsplit(['?', '&']).next().unwrap_or(before);
+    let is_in_place = before.contains('@') && !field.starts_with("name=");
+    let is_number = after.parse::<u16>().is_ok();
+    let begins_with_number = after.starts_with(|c: char| c.is_ascii_digit());
+    is_in_place && (is_number || begins_with_number && tools(after).is_none())
 }
 
 /// Parses `N=TOOL,TOOL`.
@@ -116,6 +124,16 @@ fn keep(object: Option<&mut Value>, fields: &[&str]) {
 }
 
 impl Access {
+    pub(super) fn in_words(&self) -> String {
+        match self {
+            Self::Whole => "to use the whole server".into(),
+            Self::Only(tools) => {
+                let tools: Vec<&str> = tools.iter().map(String::as_str).collect();
+                format!("to use only {}", tools.join(", "))
+            }
+        }
+    }
+
     /// What the server gets for a caller's line, or else what the caller gets back.
     pub(super) fn inward(&self, line: &str) -> Result<Value, Option<Value>> {
         let not_json = |_| Some(error(&Value::Null, PARSE_ERROR, "this is not JSON"));
@@ -182,4 +200,34 @@ fn has(tools: &Tools, named: &Value) -> bool {
     named["name"]
         .as_str()
         .is_some_and(|name| tools.contains(name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PEOPLE: [&str; 6] = [
+        "Ben",
+        "tom1ben",
+        "tom1ben@[::1]:4433",
+        "tom://tom1ben@host:4433",
+        "tom://tom1ben@host:4433?name=Ben",
+        "tom://tom1ben@host:4433?at=other:4433&name=Ben",
+    ];
+
+    #[test]
+    fn only_a_person_without_a_list_gets_the_whole_server() {
+        for who in PEOPLE {
+            assert_eq!(person(who), Some((who, Access::Whole)));
+            let only = Access::Only(["a".into(), "2b".into()].into());
+            assert_eq!(person(&format!("{who}:2b,a")), Some((who, only)));
+            for wrong in ["", " ", ",", "a,", ",a", "a,,b", "a b", "*"] {
+                assert_eq!(person(&format!("{who}:{wrong}")), None, "{who}:{wrong}");
+            }
+        }
+        for who in ["tom1ben", "tom://tom1ben@host:4433?name=Ben"] {
+            let only = Access::Only(["1".into()].into());
+            assert_eq!(person(&format!("{who}:1")), Some((who, only)));
+        }
+    }
 }

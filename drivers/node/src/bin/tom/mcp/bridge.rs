@@ -58,10 +58,14 @@ pub(super) struct ServeArgs {
 pub(super) async fn serve(common: &Common, args: &ServeArgs) -> anyhow::Result<u8> {
     let mut people = BTreeMap::new();
     for text in &args.allow {
-        let (who, access) = access::person(text);
-        let address = who::find(common, who).await?.address.to_string();
+        let (who, access) = access::person(text).ok_or_else(|| {
+            WrongInput(format!(
+                "`{text}` has no list of tools after the colon; write WHO:TOOL,TOOL, or WHO alone for the whole server"
+            ))
+        })?;
+        let address = who::entitled(common, who, &access.in_words())?.address;
         ensure!(
-            people.insert(address, access).is_none(),
+            people.insert(address.to_string(), access).is_none(),
             WrongInput(format!(
                 "`{who}` is allowed twice; write WHO:TOOL,TOOL once"
             ))

@@ -9,7 +9,7 @@ use tom::api::{Address, Hex, Request, request};
 use super::server::Server;
 use super::tool::{Effect, Tool, wait};
 use crate::control::text;
-use crate::groups::named::Group;
+use crate::groups::named::{Group, Purpose};
 use crate::groups::post::is_delivered;
 use crate::groups::read::Cursor;
 use crate::services::{ask, target};
@@ -295,9 +295,25 @@ impl Tool for ChangeGroup {
     type Output = AllGroups;
 
     async fn run(self, server: &Server) -> anyhow::Result<AllGroups> {
-        let group = async || anyhow::Ok(Group::open(&server.common, &self.group).await?.id);
+        let purpose = match self.action {
+            Action::Accept => Purpose::Accept,
+            Action::Decline => Purpose::Decline,
+            Action::Create
+            | Action::Invite
+            | Action::Remove
+            | Action::Promote
+            | Action::Demote
+            | Action::Leave => Purpose::Use,
+        };
+        let group = async || {
+            let group = Group::open_to(purpose, &server.common, &self.group).await?;
+            anyhow::Ok(group.id)
+        };
         let who = async || {
             let who = self.who.as_deref().context("this action needs `who`")?;
+            if matches!(self.action, Action::Invite | Action::Promote) {
+                who::entitled(&server.common, who, "to get a part in the group")?;
+            }
             anyhow::Ok(say::parse::<Address>(
                 &target::reach(&server.common, who).await?,
             )?)

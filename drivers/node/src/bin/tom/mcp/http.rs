@@ -15,11 +15,9 @@ use subtle::ConstantTimeEq;
 use tokio::net::TcpListener;
 
 use super::server::Server;
+use crate::process::MCP_TOKEN as TOKEN;
 use crate::services::tunnel;
 use crate::{WrongInput, say, web};
-
-/// Not an option, since other users can read a command line.
-const TOKEN: &str = "TOM_MCP_TOKEN";
 
 pub(super) fn loopback(text: &str) -> Result<SocketAddr, &'static str> {
     let at = Some(tunnel::local(text)?).filter(|at| at.ip().is_loopback());

@@ -13,9 +13,9 @@ const ID_BYTES: usize = 8;
 #[derive(Debug, Args)]
 #[command(after_help = "A grant works only for its holder, so it need not be kept secret.")]
 pub(crate) struct GrantArgs {
-    /// Its holder: an address, or a name from `tom names` or `tom peers`
+    /// Its holder: an address, or a name that you have given
     who: String,
-    /// The service
+    /// The service, or the topic
     service: String,
     /// How long it lasts, such as 90s, 30m, 12h or 7d; at most 30d [default: 1d]
     #[arg(long = "for", value_name = "DURATION", value_parser = seconds)]
@@ -24,6 +24,9 @@ pub(crate) struct GrantArgs {
     /// [default: 0 to 30]
     #[arg(long = "right", value_name = "N", value_parser = clap::value_parser!(u8).range(0..32))]
     rights: Vec<u8>,
+    /// Let them publish in your topic of that name, and use no service
+    #[arg(long, conflicts_with_all = ["rights", "from"])]
+    topic: bool,
     /// How many times it may be passed on
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..4))]
     depth: u8,
@@ -57,13 +60,16 @@ fn seconds(text: &str) -> Result<u32, &'static str> {
 }
 
 pub(super) async fn grant(common: &Common, args: GrantArgs) -> anyhow::Result<u8> {
-    let holder = who::find(common, &args.who).await?;
+    let holder = who::entitled(common, &args.who, "to hold the grant")?;
+    // Right 0 may be meant for the topic, and a grant that is passed on is for what its issuer has said.
+    let only_service = !args.topic && !args.rights.contains(&0) && args.from.is_none();
     let rights = args.rights.iter().map(|right| 1u32 << right);
     let request = json!({
         "do": "grant", "holder": holder.address.to_string(),
         "service": target::service(common, &args.service).await?,
         "rights": rights.reduce(|all, right| all | right),
         "life_s": args.life_s, "depth": args.depth, "parent": args.from,
+        "only_service": only_service, "only_topic": args.topic,
     });
     let grant: Value = ask(common, request).await?;
     if common.json {
@@ -103,7 +109,7 @@ pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
             continue;
         }
         let (id, service) = (text(&grant, "id"), text(&grant, "service"));
-        let holder = people.full_name(text(&grant, "holder"));
+        let holder = people.name_and_address(text(&grant, "holder"));
         say::line(format_args!("{id}  {service}  {holder}  {}", terms(&grant)));
     }
     Ok(DONE)

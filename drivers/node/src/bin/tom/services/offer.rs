@@ -6,7 +6,7 @@ use serde_json::json;
 use tom::api::Hex;
 
 use super::stream::Stream;
-use super::{own_address, target, without_nulls};
+use super::{own_address, without_nulls};
 use crate::control::{Conversation, text};
 use crate::{Common, DONE, ending, say, who};
 
@@ -49,7 +49,13 @@ impl OfferArgs {
         name: &str,
         allow: &[String],
     ) -> anyhow::Result<Offer<'a>> {
-        let service = target::service(common, name).await?;
+        let service = match name.split_once('@') {
+            Some((name, owner)) => {
+                let owner = who::entitled(common, owner, "to give grants for it")?;
+                format!("{name}@{}", owner.address)
+            }
+            None => name.to_owned(),
+        };
         let mut node = Conversation::running(common).await?;
         let serve = json!({
             "do": "serve", "service": service, "allow": allow, "public": self.anybody,

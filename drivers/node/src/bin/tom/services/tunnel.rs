@@ -13,6 +13,7 @@ use tokio::net::{TcpListener, TcpStream};
 use super::offer::OfferArgs;
 use super::stream::Stream;
 use super::target::{Target, TargetArgs};
+use super::{ALL_RIGHTS, RIGHT_TO_PUBLISH};
 use crate::{Common, DONE, WrongInput, say, who};
 
 /// Each takes two connections to the node, which allows 128 over TCP.
@@ -65,14 +66,16 @@ pub(crate) fn local(text: &str) -> Result<SocketAddr, &'static str> {
 pub(super) async fn expose(common: &Common, args: ExposeArgs) -> anyhow::Result<u8> {
     let mut allow = Vec::new();
     for text in &args.allow {
-        allow.push(who::find(common, text).await?.address.to_string());
+        let who = who::entitled(common, text, "to connect")?;
+        allow.push(who.address.to_string());
     }
     let (host, port) = &args.server;
     let offer = args.offer.open(common, &args.name, &allow).await?;
     let serving = offer.run(MAX_CONNECTIONS, async |caller, stream| {
+        // A port gives no right a meaning, so these were given for something else.
         ensure!(
-            caller.rights & super::ALL_RIGHTS != 0,
-            "the grant is only for listing a provider"
+            args.offer.anybody || caller.rights & ALL_RIGHTS & !RIGHT_TO_PUBLISH != 0,
+            "the grant is only for publishing in a topic, or for listing a provider"
         );
         let socket = TcpStream::connect((&**host, *port)).await;
         let mut socket = socket.with_context(|| format!("cannot reach {host}:{port}"))?;
