@@ -19,6 +19,7 @@ requests! {
         [/** Asks relays to name themselves. `path` shows them once the message is proven. */ trace: bool],
         [/** The name of the recipient's port. It has to be open, and a node of release 0.2 has none. */ port: Option<String>],
         [/** Neither end tells the other its addresses. A node of release 0.2 drops such a message. */ quiet: bool],
+        [/** The user has not asked for it, as with a bot's answer, so it makes its recipient no contact. */ automatic: bool],
     }
     /// Sends a read receipt.
     "read" Read -> reply::Done {
@@ -201,6 +202,8 @@ requests! {
         [/** Default: a day. At most 30. */ life_s: Option<u64>],
         [/** How often it may be passed on, up to 3. */ depth: u8],
         [/** A grant that this node holds, to pass on. */ parent: Option<Hex>],
+        [/** It does not let its holder publish in the topic of that name. */ only_service: bool],
+        [/** It lets its holder publish in the topic of that name, and opens no service. */ only_topic: bool],
     }
     /// Lists the valid grants that this node has signed.
     [skip] "grants" Grants -> Vec<reply::Granted> {}

@@ -8,6 +8,7 @@ mod grants;
 mod group_cost;
 mod group_files;
 mod groups;
+mod guard;
 mod merging;
 mod ports;
 mod rosters;
