@@ -35,11 +35,21 @@ pub(crate) fn engine_with(
     config: Config,
     now: Instant,
 ) -> TestEngine {
+    let mut engine = unclocked_engine(number, settings, capacities, config, now);
+    engine.clock(now, 1_800_000_000_000 + now.as_millis());
+    engine
+}
+
+pub(crate) fn unclocked_engine(
+    number: u8,
+    settings: Settings,
+    capacities: Capacities,
+    config: Config,
+    now: Instant,
+) -> TestEngine {
     let keys: &SoftKeys = Box::leak(Box::new(SoftKeys::from_seed([number; 32])));
     let mut seeds = Drbg::new(&Seed::new([number; 32]), &now.as_millis().to_string());
     let heap = Heap::on_demand(capacities);
     let node = Node::with_settings(heap, keys, settings, Seed::new(seeds.array()), now).unwrap();
-    let mut engine = Engine::new(node, keys, config, &Seed::new(seeds.array()), now);
-    engine.clock(now, 1_800_000_000_000 + now.as_millis());
-    engine
+    Engine::new(node, keys, config, &Seed::new(seeds.array()), now)
 }

@@ -99,18 +99,23 @@ impl Identity {
         file.take(MAX_LEN)
             .read_to_string(&mut text)
             .map_err(|error| unreadable(path, &error))?;
-        let mut words = text.split_whitespace();
-        let seed = match (words.next(), words.next().and_then(seed_of), words.next()) {
-            (Some(MAGIC), Some(seed), None) => Zeroizing::new(seed),
-            _ => {
-                return Err(Error::Identity {
-                    path: path.into(),
-                    what: format!("it is not of the form `{MAGIC} <64 hex digits>`"),
-                    remedy: "restore it from a backup, or name another file".into(),
-                });
-            }
+        let malformed = || Error::Identity {
+            path: path.into(),
+            what: format!("it is not of the form `{MAGIC} <64 hex digits>`"),
+            remedy: "restore it from a backup, or name another file".into(),
         };
-        Ok(Some(Self::from_seed(*seed)))
+        Self::parse(&text).ok_or_else(malformed).map(Some)
+    }
+
+    /// Reads the text of an identity's file.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let mut words = text.split_whitespace();
+        match (words.next(), words.next().and_then(seed_of), words.next()) {
+            (Some(MAGIC), Some(seed), None) => Some(Self::from_seed(*Zeroizing::new(seed))),
+            _ => None,
+        }
     }
 
     /// Returns `None` if the file already exists.

@@ -45,6 +45,8 @@ pub struct Builder {
     identity: Option<Identity>,
     identity_file: Option<PathBuf>,
     store: Option<PathBuf>,
+    /// The store takes only decisions.
+    only_decisions: bool,
     sources: Sources,
     listen: Option<SocketAddr>,
     peers: Vec<Peer>,
@@ -100,6 +102,7 @@ impl Default for Builder {
             identity: None,
             identity_file: None,
             store: None,
+            only_decisions: false,
             sources: Sources::default(),
             listen: None,
             peers: Vec::new(),
@@ -159,11 +162,24 @@ impl Builder {
     /// missing. It is refused if other users can read it, or if it is not this identity's store. Avoid restoring an
     /// old copy: keys would be used twice, and messages stored since are lost. Default: no store.
     ///
+    /// It also holds the user's decisions: blocks, grants, revocations, open ports and groups. A file beside it, whose
+    /// name ends in `.decisions`, has a second copy of those. A damaged store is repaired, and the log says what is lost.
+    ///
     /// In the open network it also holds envelopes in custody, this node's anchor, the anchors that it observes, and
     /// rounded totals for up to 64 neighbours. None of these records says who wrote to whom.
     #[must_use]
     pub fn store(mut self, path: impl Into<PathBuf>) -> Self {
         self.store = Some(path.into());
+        self.only_decisions = false;
+        self
+    }
+
+    /// Like [`store`](Builder::store), but only for the user's decisions. Messages stay in memory. Without either, a
+    /// restart lifts every block and every revocation.
+    #[must_use]
+    pub fn store_only_decisions(mut self, path: impl Into<PathBuf>) -> Self {
+        self.store = Some(path.into());
+        self.only_decisions = true;
         self
     }
 

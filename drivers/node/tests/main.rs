@@ -15,6 +15,7 @@ mod chat;
 mod clocks;
 mod commands;
 mod crash;
+mod decisions;
 mod decode;
 mod demo;
 mod driver_check;

@@ -133,6 +133,8 @@ replies! {
         rights: u32,
         /// In Unix seconds.
         expires: u32,
+        /// It is refused until `confirm_grants`, because its revocation may have been lost.
+        shut: bool,
     }
     /// A file or a folder on its way.
     Transfer {
@@ -212,6 +214,7 @@ impl<K: Keys> Engine<K> {
                 .map(|grant| Some(Reply::Granted(grant))),
             Request::Grants(_) => Ok(Some(Reply::Grants(self.list_grants()))),
             Request::Revoke(request) => self.revoke(&request).map(done),
+            Request::ConfirmGrants(request) => self.confirm_grants(&request).map(done),
             Request::SendFile(request) => self.send_file(&request).map(transfer),
             Request::GetFile(request) => self.get_file(&request).map(transfer),
             Request::CancelTransfer(request) => {

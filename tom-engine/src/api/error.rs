@@ -73,6 +73,11 @@ pub enum RequestError {
     /// A post's file has not arrived. The text says why.
     #[error("cannot fetch the file: {0}")]
     NotFetched(String),
+    /// The request was carried out, but the driver could not store it.
+    #[error(
+        "it is done, but may not outlast a restart, because the store takes nothing; is its disk full?"
+    )]
+    NotStored,
 }
 
 impl RequestError {

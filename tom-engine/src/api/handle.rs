@@ -10,9 +10,10 @@ use tom_core::time::{Instant, Span};
 use tom_core::wire::Handle;
 
 use super::anchors::Anchors;
+use super::durable::Waiting;
 use super::{Reply, Request, RequestError, RequestId, reply, request};
 use crate::links::Purpose;
-use crate::{Engine, Invite, Output, Peer, Port};
+use crate::{Engine, Invite, Peer, Port};
 
 /// How long a `dial` with `retry` waits for a link.
 const RETRY_PATIENCE: Span = Span::from_secs(5);
@@ -27,6 +28,7 @@ type Handled = Result<Option<Reply>, RequestError>;
 pub(crate) struct Requests {
     last_id: u64,
     pub(super) anchors: Anchors,
+    pub(super) waiting: Waiting,
     retry_dials: Vec<(RequestId, Peer, Instant)>,
 }
 
@@ -42,7 +44,7 @@ const fn done(ok: bool) -> Reply {
 }
 
 impl<K: Keys> Engine<K> {
-    /// Starts a request. Exactly one [`Output::Reply`] with the id follows, unless it is [cancelled](Self::cancel).
+    /// Starts a request. Exactly one [`Output::Reply`](crate::Output::Reply) with the id follows, unless it is [cancelled](Self::cancel).
     ///
     /// # Errors
     /// [`Refusal::Backpressure`]: poll and call again.
@@ -66,6 +68,7 @@ impl<K: Keys> Engine<K> {
     /// a reply may still come.
     pub fn cancel(&mut self, id: RequestId) {
         self.requests.anchors.cancel(id);
+        self.requests.waiting.cancel(id);
         if crate::ports::HAS_STREAMS {
             self.cancel_above(id);
         }
@@ -96,8 +99,11 @@ impl<K: Keys> Engine<K> {
     ) -> Result<RequestId, Refusal> {
         self.start(now);
         self.check_room()?;
-        self.requests.last_id += 1;
-        let id = RequestId(self.requests.last_id);
+        let id = RequestId(self.requests.last_id + 1);
+        if let Ok(request) = &request {
+            self.note_request(id, request)?;
+        }
+        self.requests.last_id = id.0;
         if let Some(result) = request
             .and_then(|request| self.handle(id, request))
             .transpose()
@@ -191,7 +197,7 @@ impl<K: Keys> Engine<K> {
                     .unwrap_or(refusal.into())
             })?
             .into();
-        // So that the message's record comes before the reply.
+        // So that the message's first event comes before the reply.
         self.drain_core();
         Ok(Reply::Submitted(reply::Submitted { id }))
     }
@@ -251,10 +257,6 @@ impl<K: Keys> Engine<K> {
             }
         }
         self.continue_anchors();
-    }
-
-    pub(crate) fn reply(&mut self, id: RequestId, result: Result<Reply, RequestError>) {
-        self.outputs.push_back(Output::Reply { id, result });
     }
 
     pub(crate) fn reply_done(&mut self, id: RequestId, result: Result<(), RequestError>) {

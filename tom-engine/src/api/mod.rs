@@ -9,6 +9,7 @@
 mod above;
 mod anchors;
 mod declare;
+pub(crate) mod durable;
 mod error;
 mod event;
 mod groups;

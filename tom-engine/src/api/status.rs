@@ -82,6 +82,8 @@ replies! {
         candidates: Vec<String>,
         /// The neighbour that reported a second node with this identity.
         twin: Option<Address>,
+        /// Earlier grants are shut, because a revocation may have been lost, and `confirm_grants` has not been used.
+        doubts_grants: bool,
         /// How far its clock is ahead of the neighbours', or 0 if they agree.
         clock_ahead_s: i64,
         /// The work that the open network has lately given it.
@@ -292,6 +294,7 @@ impl<K: Keys> Engine<K> {
             links,
             candidates: self.candidates().iter().map(ToString::to_string).collect(),
             twin: self.twin.map(Address),
+            doubts_grants: crate::ports::HAS_STREAMS && self.doubts_grants(),
             clock_ahead_s: self.node.clock_ahead(),
             role: self.node.role().into(),
             score: self.node.score().into(),

@@ -24,6 +24,9 @@ pub struct Config {
     /// Whether the node remembers the ids of confirmed messages beyond the core's table. A durable one stores them
     /// as records of its own.
     pub stores_confirmations: bool,
+    /// Whether the driver stores [decisions](crate::StoreKey::is_decision) even if the node is not durable. A grant in
+    /// this node's name that it has no record of then stays shut, since its revocation is gone too.
+    pub stores_decisions: bool,
     /// Whether a durable node proves a confirmed message only once its record is stored.
     pub proof_waits_for_store: bool,
     /// Whether outgoing messages say which one they follow, so that their recipient can keep their order. That costs
@@ -48,6 +51,7 @@ impl Default for Config {
             resolver: false,
             loopback_when_local: true,
             stores_confirmations: true,
+            stores_decisions: false,
             proof_waits_for_store: false,
             numbers_messages: true,
             spool: None,

@@ -25,7 +25,8 @@ impl<K: Keys> Engine<K> {
                 || self.take_redelivered()
                 || self.take_core_output()
                 || self.move_spooled()
-                || self.work_above())
+                || self.work_above()
+                || self.write_barrier())
             {
                 return None;
             }

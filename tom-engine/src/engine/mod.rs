@@ -4,6 +4,8 @@ mod backlog;
 mod config;
 mod confirmed;
 mod drain;
+mod jumps;
+mod kind;
 mod output;
 mod records;
 mod send;
@@ -41,6 +43,8 @@ use crate::streams::Streams;
 use crate::wire::web::signal::Signal;
 pub use backlog::Backlog;
 pub use config::{Config, TransportConfig};
+use jumps::Jumps;
+pub(crate) use kind::Kind;
 pub use output::{Message, Output, Transmit};
 use records::Records;
 pub use records::StoreKey;
@@ -90,6 +94,7 @@ pub struct Engine<K: Keys> {
     pub(crate) own_places: OwnPlaces,
     pub(crate) requests: Requests,
     pub(crate) records: Records,
+    pub(crate) stores_decisions: bool,
     pub(crate) numbering: Numbering,
     pub(crate) arrivals: Arrivals,
     pub(crate) spool: MaybeSpool,
@@ -115,6 +120,7 @@ pub struct Engine<K: Keys> {
     pub(crate) paused: bool,
     pub(crate) twin: Option<PublicKey>,
     wall: WallClock,
+    jumps: Jumps,
     /// When the engine's own timers are next looked at. The core and the Noise links have theirs.
     upkeep_at: Option<Instant>,
     recorder: Option<Box<dyn Recorder>>,
@@ -154,6 +160,7 @@ impl<K: Keys> Engine<K> {
             ),
             requests: Requests::default(),
             records: Records::new(settings.durable, &config),
+            stores_decisions: config.stores_decisions,
             numbering: Numbering::new(Drbg::new(seed, "ids")),
             arrivals: Arrivals::new(!settings.durable),
             spool: MaybeSpool::new(config.spool.filter(|_| settings.durable)),
@@ -163,7 +170,7 @@ impl<K: Keys> Engine<K> {
             notices: VecDeque::new(),
             signals: None,
             streams: Streams::new(Drbg::new(seed, "streams"), now),
-            services: Services::new(own, settings.skew),
+            services: Services::new(own, settings.skew).remembering_grants(config.stores_decisions),
             directory: Directory::new(Drbg::new(seed, "directory")),
             transfers: Transfers::new(own, Drbg::new(seed, "files"), config.files),
             groups: crate::groups::Groups::new(Drbg::new(seed, "groups"), room_for_posts),
@@ -177,6 +184,7 @@ impl<K: Keys> Engine<K> {
             paused: false,
             twin: None,
             wall: WallClock::default(),
+            jumps: Jumps::default(),
             upkeep_at: Some(now),
             recorder: None,
             tamperer: None,

@@ -31,7 +31,8 @@ pub enum Output {
         /// The neighbour that forwarded it.
         neighbour: PublicKey,
     },
-    /// The one answer to a request.
+    /// The one answer to a request. If the request has changed records, it comes once those are
+    /// [stored](crate::Engine::stored).
     #[non_exhaustive]
     Reply {
         /// The request.

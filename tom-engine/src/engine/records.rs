@@ -12,7 +12,6 @@ use tom_core::wire::{Handle, MessageId, Reference};
 use super::confirmed::Confirmed;
 use super::{Config, Engine, Output, accepted};
 use crate::Contacts;
-use crate::ports::kind;
 
 /// The first byte of the key of a confirmed message. Kinds of the core's records begin at 1.
 const CONFIRMED: u8 = 0;
@@ -28,12 +27,6 @@ pub struct StoreKey(pub [u8; 17]);
 
 impl StoreKey {
     pub(super) const CONTACTS: Self = Self([0xfe; 17]);
-
-    /// Whether this is the key of a record about ports, grants, files or groups.
-    #[must_use]
-    pub const fn is_above(self) -> bool {
-        matches!(self.0[0], kind::BLOCKED..=kind::OWED)
-    }
 
     fn confirmed(id: [u8; 16]) -> Self {
         let mut key = [CONFIRMED; 17];
@@ -92,7 +85,7 @@ pub(crate) struct Records {
 impl Records {
     pub(super) fn new(durable: bool, config: &Config) -> Self {
         Self {
-            restoring: durable.then_some(0),
+            restoring: (durable || config.stores_decisions).then_some(0),
             deferred: VecDeque::new(),
             confirmed: (config.stores_confirmations || config.spool.is_some())
                 .then(Confirmed::default),
@@ -129,11 +122,12 @@ impl Records {
 }
 
 impl<K: Keys> Engine<K> {
-    /// Whether a record with this key can still be restored: the node is durable, and has had no input but the
+    /// Whether a record with this key can still be restored: the node stores such records, and has had no input but the
     /// clock and records of the same or lower kinds.
     #[must_use]
-    pub fn may_restore(&self, StoreKey([kind, ..]): StoreKey) -> bool {
-        self.records.restoring.is_some_and(|lowest| kind >= lowest)
+    pub fn may_restore(&self, key: StoreKey) -> bool {
+        let is_in_turn = |lowest| key.0[0] >= lowest;
+        self.is_stored(key) && self.records.restoring.is_some_and(is_in_turn)
     }
 
     /// Reads a record back. `age` is the time since it was first stored, or zero if that is not known.
@@ -191,6 +185,7 @@ impl<K: Keys> Engine<K> {
         ok: bool,
     ) -> Result<(), Refusal> {
         self.advance(now);
+        self.note_stored(key, version, ok);
         let Some(key) = RecordKey::from_bytes(key.0) else {
             if crate::ports::HAS_STREAMS {
                 self.group_record_stored(key, ok);
@@ -319,6 +314,7 @@ impl<K: Keys> Engine<K> {
     pub(super) fn forget(&mut self, key: RecordKey) {
         if key.kind == RecordKind::Outbox {
             self.records.earlier_age.remove(&MessageId(key.id));
+            self.note_settled_record(key.into());
         }
         if let (RecordKind::Inbox, Some(unstored)) = (key.kind, &mut self.records.unstored) {
             unstored.remove(&key.id);

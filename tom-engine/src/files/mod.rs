@@ -17,7 +17,7 @@ use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span, UnixTime};
 
 use crate::api::{Event, Hex, RequestError, TransferState as State, reply};
-use crate::ports::{kind, record_key};
+use crate::engine::Kind;
 use crate::services::Owner;
 use crate::sorted::{SortedMap, sort_by, sort_by_key};
 use crate::streams::{Reason, StreamId};
@@ -283,7 +283,8 @@ impl<K: Keys> Engine<K> {
 
     pub(crate) fn continue_transfers(&mut self) {
         self.take_pulls();
-        let (time, mut all) = (self.time(), core::mem::take(&mut self.transfers.all));
+        let time = self.steady_time(KEPT_FOR);
+        let mut all = core::mem::take(&mut self.transfers.all);
         self.transfers.wake_at = None;
         // Offers that the user never took go first, so that others cannot push out the user's own transfers.
         let rank = |transfer: &Transfer| (!transfer.path.is_empty(), transfer.moved);
@@ -305,7 +306,7 @@ impl<K: Keys> Engine<K> {
                 self.continue_transfer(*id, transfer);
             } else {
                 self.stop_transfer(*id, transfer);
-                self.unstore(record_key(kind::TRANSFER, id));
+                self.unstore(Kind::Transfer.key(id));
             }
             stays
         });
@@ -383,10 +384,6 @@ impl<K: Keys> Engine<K> {
 
     fn store_transfer(&mut self, id: TransferId, transfer: &mut Transfer) {
         transfer.moved = self.time();
-        self.store(
-            record_key(kind::TRANSFER, &id),
-            record::write(id, transfer),
-            Some(transfer.moved.plus(KEPT_FOR)),
-        );
+        self.store(Kind::Transfer.key(&id), record::write(id, transfer));
     }
 }

@@ -9,7 +9,7 @@ use tom_core::identity::{Keys, PublicKey};
 use super::{Contents, Side, Sink, Source, State, Transfer, Transfers};
 use crate::Engine;
 use crate::api::{Hex, RequestError, reply, request};
-use crate::ports::{kind, record_key};
+use crate::engine::Kind;
 use crate::wire::manifest::is_component;
 use crate::wire::notice::Notice;
 
@@ -161,7 +161,7 @@ impl<K: Keys> Engine<K> {
             .all
             .take_if(|_, transfer| transfer.peer == *peer && transfer.is_unasked());
         for (id, _) in offers {
-            self.unstore(record_key(kind::TRANSFER, &id));
+            self.unstore(Kind::Transfer.key(&id));
         }
     }
 

@@ -4,7 +4,7 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use tom_core::identity::{Keys, PublicKey};
-use tom_core::time::UnixTime;
+use tom_core::time::{Span, UnixTime};
 
 use super::held::oldest_of_heaviest;
 use super::{DAY, Group, State};
@@ -14,6 +14,8 @@ use crate::wire::group::Frame;
 use crate::wire::prefix;
 use crate::wire::roster::{Change, Charter, ShortId};
 
+/// An invitation travels for up to a day, lasts one, and its acceptance may be under way for another.
+pub(super) const INVITED_FOR: Span = Span::from_secs(3 * 24 * 3_600);
 const MAX_INVITATIONS: usize = 32;
 const MAX_OF_INVITER: usize = 4;
 
@@ -54,14 +56,13 @@ impl<K: Keys> Engine<K> {
             group.invited.len() + usize::from(!group.invited.contains_key(&key)),
             None,
         )?;
-        // An acceptance may be under way for a day.
         let invited = (
             group
                 .roster
                 .removed_stay(&key)
                 .checked_add(1)
                 .ok_or(RequestError::RosterFull)?,
-            self.time().plus(DAY.times(3)),
+            self.time().plus(INVITED_FOR),
         );
         self.tell(
             &group.id,
@@ -168,7 +169,7 @@ impl<K: Keys> Engine<K> {
         &mut self,
         is_chosen: impl Fn(&Invitation) -> bool,
     ) -> Vec<Invitation> {
-        let time = self.time();
+        let time = self.steady_time(DAY);
         let mut dropped: Vec<_> = self
             .groups
             .invitations

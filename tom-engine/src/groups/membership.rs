@@ -6,6 +6,7 @@ use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span, UnixTime};
 
 use super::carry::Peer;
+use super::invitations::INVITED_FOR;
 use super::{DAY, Group, HOUR, State};
 use crate::Engine;
 use crate::api::{Event, Hex, RequestError};
@@ -221,8 +222,9 @@ impl<K: Keys> Engine<K> {
 
     /// Returns false once the group is to be forgotten.
     pub(super) fn do_duties(&mut self, group: &mut Group) -> bool {
-        let (now, time, own) = (self.now, self.time(), self.address());
+        let (now, own) = (self.now, self.address());
         if group.is_due(now, Some(group.duties.at)) {
+            let time = self.steady_time(INVITED_FOR);
             for (key, _) in group.invited.take_if(|_, (_, until)| *until <= time) {
                 self.unstore_invited(&group.id, &key);
             }
@@ -242,6 +244,7 @@ impl<K: Keys> Engine<K> {
             } else {
                 DAY.times(2)
             };
+            let time = self.steady_time(kept_for);
             if group.state != State::Member && time >= group.part.since.plus(kept_for) {
                 return false;
             }
@@ -276,7 +279,7 @@ impl<K: Keys> Engine<K> {
                 });
             if !log.is_sealed
                 && closed.map_or(!group.is_member(&log.signer), |closed| {
-                    self.time() >= closed.plus(SEAL_AFTER)
+                    self.steady_time(SEAL_AFTER) >= closed.plus(SEAL_AFTER)
                 })
             {
                 let _tried_again = self.end_log(group, at, log.is_closed, false);

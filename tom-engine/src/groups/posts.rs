@@ -7,9 +7,9 @@ use tom_core::time::Span;
 use tom_core::wire::port::PortHeader;
 
 use super::held::{Bits, Held, Plan};
-use super::{Group, State, record};
+use super::{DAY, Group, State, record};
 use crate::api::{Event, Hex, RequestError};
-use crate::ports::kind;
+use crate::engine::Kind;
 use crate::wire::group::{
     CANDIDATE, DIRECT, ENTRIES, Frame, HUB, MAX_BODY, POST_LABEL, Post, SHADOW,
 };
@@ -195,7 +195,7 @@ impl<K: Keys> Engine<K> {
 
     /// Answers the store for any record of a group. A post that cannot be stored has not arrived. Spec GRP-18.
     pub(crate) fn group_record_stored(&mut self, key: StoreKey, ok: bool) -> Option<()> {
-        let (group, id) = record::ids(key).filter(|_| key.0[0] == kind::POST)?;
+        let (group, id) = record::ids(key).filter(|_| Kind::of(key) == Some(Kind::Post))?;
         self.with_group(&group, |engine, group| match group.posts.all.get(&id)? {
             held if !ok && !held.is_own() => group.posts.remove(&id),
             _ => engine.on_post_stored(group, &id),
@@ -322,7 +322,7 @@ impl<K: Keys> Engine<K> {
 
     /// Spec GRP-18.
     pub(super) fn purge_posts(&mut self, group: &mut Group) {
-        let time = self.time().as_secs();
+        let time = self.steady_time(DAY).as_secs();
         if group
             .posts
             .first_expiry
@@ -343,7 +343,7 @@ impl<K: Keys> Engine<K> {
             group.wake(
                 self.now.plus(Span::from_millis(
                     (1_000 * u64::from(first))
-                        .saturating_sub(self.unix_ms())
+                        .saturating_sub(1_000 * time + self.unix_ms() % 1_000)
                         .max(1),
                 )),
             );

@@ -9,7 +9,7 @@ use tom_core::time::UnixTime;
 use super::held::{Bits, Held};
 use super::{Group, Invitation, Part};
 use crate::api::RequestError;
-use crate::ports::kind;
+use crate::engine::Kind;
 use crate::sorted::sort_by_key;
 use crate::wire::Reader;
 use crate::wire::group::Post;
@@ -18,8 +18,8 @@ use crate::{Engine, StoreKey};
 
 const LAYOUT: u8 = 1;
 
-fn key(kind: u8, group: &ShortId, name: &[u8; 8]) -> StoreKey {
-    let mut key = [kind; 17];
+fn key(kind: Kind, group: &ShortId, name: &[u8; 8]) -> StoreKey {
+    let mut key = [kind as u8; 17];
     key[1..].copy_from_slice([*group, *name].as_flattened());
     StoreKey(key)
 }
@@ -31,7 +31,7 @@ pub(super) fn ids(StoreKey(key): StoreKey) -> Option<(ShortId, ShortId)> {
 
 /// Entries sort by their places, so each is restored after what it depends on.
 fn entry_key(group: &Group, place: usize) -> StoreKey {
-    key(kind::ENTRY, &group.id, &(place as u64).to_be_bytes())
+    key(Kind::Entry, &group.id, &(place as u64).to_be_bytes())
 }
 
 fn time(r: &mut Reader<'_>) -> Option<UnixTime> {
@@ -39,8 +39,8 @@ fn time(r: &mut Reader<'_>) -> Option<UnixTime> {
 }
 
 impl<K: Keys> Engine<K> {
-    fn store_fields(&mut self, key: StoreKey, fields: &[&[u8]], expires: Option<UnixTime>) {
-        self.store(key, [&[LAYOUT][..], &fields.concat()].concat(), expires);
+    fn store_fields(&mut self, key: StoreKey, fields: &[&[u8]]) {
+        self.store(key, [&[LAYOUT][..], &fields.concat()].concat());
     }
 
     pub(super) fn store_group(&mut self, group: &Group) {
@@ -57,7 +57,7 @@ impl<K: Keys> Engine<K> {
             since.as_secs().to_le_bytes(),
         );
         self.store_fields(
-            key(kind::GROUP, &group.id, &[0; 8]),
+            key(Kind::Group, &group.id, &[0; 8]),
             &[
                 &consent,
                 inviter.as_bytes(),
@@ -66,14 +66,13 @@ impl<K: Keys> Engine<K> {
                 &since,
                 &group.roster.charter.to_bytes(),
             ],
-            None,
         );
     }
 
     /// The newest.
     pub(super) fn store_entry(&mut self, group: &Group) {
         if let Some((place, entry)) = group.roster.entries.iter().enumerate().next_back() {
-            self.store_fields(entry_key(group, place), &[&entry.bytes], None);
+            self.store_fields(entry_key(group, place), &[&entry.bytes]);
         }
     }
 
@@ -84,18 +83,17 @@ impl<K: Keys> Engine<K> {
         (stay, until): (u32, UnixTime),
     ) {
         self.store_fields(
-            key(kind::INVITED, group, &invited.handle().0),
+            key(Kind::Invited, group, &invited.handle().0),
             &[
                 invited.as_bytes(),
                 &stay.to_le_bytes(),
                 &until.as_secs().to_le_bytes(),
             ],
-            Some(until),
         );
     }
 
     pub(super) fn unstore_invited(&mut self, group: &ShortId, invited: &PublicKey) {
-        self.unstore(key(kind::INVITED, group, &invited.handle().0));
+        self.unstore(key(Kind::Invited, group, &invited.handle().0));
     }
 
     pub(super) fn store_invitation(&mut self, invitation: &Invitation) {
@@ -112,15 +110,14 @@ impl<K: Keys> Engine<K> {
             &charter.to_bytes(),
         ];
         self.store_fields(
-            key(kind::INVITATION, &invitation.group(), &inviter.handle().0),
+            key(Kind::Invitation, &invitation.group(), &inviter.handle().0),
             &fields,
-            Some(*until),
         );
     }
 
     pub(super) fn unstore_invitation(&mut self, invitation: &Invitation) {
         self.unstore(key(
-            kind::INVITATION,
+            Kind::Invitation,
             &invitation.group(),
             &invitation.inviter.handle().0,
         ));
@@ -133,24 +130,16 @@ impl<K: Keys> Engine<K> {
             held.signature.as_slice().as_flattened(),
             &held.bytes,
         ];
-        self.store_fields(
-            key(kind::POST, group, &held.id()),
-            &fields,
-            Some(UnixTime::from_secs(held.expiry.into())),
-        );
+        self.store_fields(key(Kind::Post, group, &held.id()), &fields);
     }
 
     /// Without this record, an author lacks every receipt and anybody else none.
     pub(super) fn store_owed(&mut self, group: &ShortId, held: &Held) {
-        self.store_fields(
-            key(kind::OWED, group, &held.id()),
-            &[&held.owed.0],
-            Some(UnixTime::from_secs(held.expiry.into())),
-        );
+        self.store_fields(key(Kind::Owed, group, &held.id()), &[&held.owed.0]);
     }
 
     pub(super) fn unstore_post(&mut self, group: &ShortId, id: &ShortId) {
-        [kind::POST, kind::OWED]
+        [Kind::Post, Kind::Owed]
             .into_iter()
             .for_each(|kind| self.unstore(key(kind, group, id)));
     }
@@ -168,7 +157,7 @@ impl<K: Keys> Engine<K> {
         (0..group.roster.entries.len())
             .rev()
             .for_each(|place| self.unstore(entry_key(&group, place)));
-        self.unstore(key(kind::GROUP, &group.id, &[0; 8]));
+        self.unstore(key(Kind::Group, &group.id, &[0; 8]));
         for (request, _) in group.readers {
             self.reply(
                 request,
@@ -177,13 +166,17 @@ impl<K: Keys> Engine<K> {
         }
     }
 
-    pub(crate) fn restore_group(&mut self, key: StoreKey, record: &[u8]) -> Option<()> {
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "`restore_above` has the others"
+    )]
+    pub(crate) fn restore_group(&mut self, kind: Kind, key: StoreKey, record: &[u8]) -> Option<()> {
         let (own, (id, name), mut r) = (
             self.address(),
             ids(key)?,
             Reader(record.strip_prefix(&[LAYOUT])?),
         );
-        if key.0[0] == kind::GROUP {
+        if kind == Kind::Group {
             let part = Part {
                 consent: r.u32()?,
                 inviter: r.key()?,
@@ -194,7 +187,7 @@ impl<K: Keys> Engine<K> {
             let group = Group::new(Charter::parse(r.rest())?, part);
             self.groups.all.insert(id, Box::new(group));
             return Some(());
-        } else if key.0[0] == kind::INVITATION {
+        } else if kind == Kind::Invitation {
             let (inviter, stay, until) = (r.key()?, r.u32()?, time(&mut r)?);
             self.groups.invitations.push(Invitation {
                 inviter,
@@ -206,10 +199,10 @@ impl<K: Keys> Engine<K> {
             return Some(());
         }
         let group = self.groups.all.get_mut(&id)?;
-        match key.0[0] {
-            kind::ENTRY => _ = group.roster.insert(&r.array()?)?,
-            kind::INVITED => _ = group.invited.insert(r.key()?, (r.u32()?, time(&mut r)?)),
-            kind::POST => {
+        match kind {
+            Kind::Entry => _ = group.roster.insert(&r.array()?)?,
+            Kind::Invited => _ = group.invited.insert(r.key()?, (r.u32()?, time(&mut r)?)),
+            Kind::Post => {
                 let (place, signature) =
                     (r.u64()?, if r.flag()? { Some(r.array()?) } else { None });
                 let post = Post::parse(r.rest())?;

@@ -11,10 +11,11 @@ use alloc::{format, vec::Vec};
 use tom_core::identity::{Handle, Keys, PublicKey};
 use tom_core::wire::port as wire_port;
 
+use crate::Engine;
 use crate::api::{RequestError, reply, request};
+use crate::engine::Kind;
 use crate::sorted::SortedMap;
-use crate::wire::{Reader, hash, name, prefix, put_counted};
-use crate::{Engine, Output, StoreKey};
+use crate::wire::{Reader, name, put_counted};
 pub(crate) use admission::Gate;
 pub(crate) use live::{Live, live_payload};
 
@@ -25,21 +26,6 @@ const MAX_PORTS: usize = 256;
 /// The most keys in the list of a port or a service.
 const MAX_LISTED: usize = 1_024;
 const MAX_BLOCKED: usize = 16_384;
-
-/// The kinds of the records of what lies above messages. They are restored last.
-pub(crate) mod kind {
-    pub(crate) const BLOCKED: u8 = 0x90;
-    pub(crate) const PORT: u8 = 0x91;
-    pub(crate) const REVOKED: u8 = 0x92;
-    pub(crate) const ISSUED: u8 = 0x93;
-    pub(crate) const TRANSFER: u8 = 0x94;
-    pub(crate) const GROUP: u8 = 0x95;
-    pub(crate) const ENTRY: u8 = 0x96;
-    pub(crate) const INVITED: u8 = 0x97;
-    pub(crate) const INVITATION: u8 = 0x98;
-    pub(crate) const POST: u8 = 0x99;
-    pub(crate) const OWED: u8 = 0x9a;
-}
 
 /// The part of a node that one application reads. The default is the port that every node has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -163,9 +149,9 @@ impl Ports {
         self.only_contacts.is_some()
     }
 
-    pub(crate) fn restore(&mut self, kind: u8, record: &[u8]) -> Option<()> {
+    pub(crate) fn restore(&mut self, kind: Kind, record: &[u8]) -> Option<()> {
         let mut r = Reader(record);
-        if kind == kind::BLOCKED {
+        if kind == Kind::Blocked {
             self.blocked.insert(r.key()?);
             return Some(());
         }
@@ -177,13 +163,6 @@ impl Ports {
         );
         Some(())
     }
-}
-
-/// The key of the record of this kind that is about `subject`.
-pub(crate) fn record_key(kind: u8, subject: &[u8]) -> StoreKey {
-    let mut key: [u8; 17] = prefix(&hash(&[subject]));
-    key[0] = kind;
-    StoreKey(key)
 }
 
 impl<K: Keys> Engine<K> {
@@ -221,7 +200,7 @@ impl<K: Keys> Engine<K> {
         let mut record = alloc::vec![access.public.into()];
         put_counted(&mut record, name.as_bytes());
         record.extend(access.listed.iter().flat_map(PublicKey::as_bytes));
-        self.store(record_key(kind::PORT, name.as_bytes()), record, None);
+        self.store(Kind::Port.key(name.as_bytes()), record);
         let opened = describe(port, name, &access);
         self.ports.open.insert(port, (name.clone(), access));
         Ok(opened)
@@ -233,7 +212,7 @@ impl<K: Keys> Engine<K> {
             return Err(RequestError::input(format!("no port `{name}` is open")));
         }
         self.ports.open.remove(&port);
-        self.unstore(record_key(kind::PORT, name.as_bytes()));
+        self.unstore(Kind::Port.key(name.as_bytes()));
         Ok(())
     }
 
@@ -251,11 +230,7 @@ impl<K: Keys> Engine<K> {
             )));
         }
         self.ports.blocked.insert(peer);
-        self.store(
-            record_key(kind::BLOCKED, peer.as_bytes()),
-            peer.as_bytes().to_vec(),
-            None,
-        );
+        self.store(Kind::Blocked.key(peer.as_bytes()), peer.as_bytes().to_vec());
         if HAS_STREAMS {
             self.streams.drop_peer(&peer);
             self.forget_offers_from(&peer);
@@ -266,35 +241,12 @@ impl<K: Keys> Engine<K> {
 
     pub(crate) fn unblock(&mut self, peer: PublicKey) {
         if self.ports.blocked.remove(&peer) {
-            self.unstore(record_key(kind::BLOCKED, peer.as_bytes()));
+            self.unstore(Kind::Blocked.key(peer.as_bytes()));
         }
     }
 
     pub(crate) fn list_blocked(&self) -> Vec<crate::api::Address> {
         self.ports.blocked.iter().copied().map(Into::into).collect()
-    }
-
-    /// Writes one of the engine's own records, if the node is durable.
-    pub(crate) fn store(
-        &mut self,
-        key: StoreKey,
-        bytes: Vec<u8>,
-        expires: Option<tom_core::time::UnixTime>,
-    ) {
-        if self.node.settings().durable {
-            self.outputs.push_back(Output::Store {
-                key,
-                version: 1,
-                expires,
-                bytes: bytes.into(),
-            });
-        }
-    }
-
-    pub(crate) fn unstore(&mut self, key: StoreKey) {
-        if self.node.settings().durable {
-            self.outputs.push_back(Output::Forget(key));
-        }
     }
 }
 

@@ -6,8 +6,10 @@ use tom_core::time::Instant;
 use tom_core::wire::port::PortHeader;
 
 use super::live::Arrived;
-use super::{HAS_STREAMS, Port, kind};
+use super::{HAS_STREAMS, Port};
 use crate::Engine;
+use crate::engine::Kind;
+use crate::services::Doubt;
 use crate::wire::web::signal::Signal;
 
 impl<K: Keys> Engine<K> {
@@ -82,14 +84,30 @@ impl<K: Keys> Engine<K> {
     }
 
     pub(crate) fn restore_above(&mut self, key: crate::StoreKey, record: &[u8]) -> Option<()> {
-        let kind = key.0[0];
+        let kind = Kind::of(key)?;
         self.live.is_due = true;
         match kind {
-            kind::BLOCKED | kind::PORT => self.ports.restore(kind, record),
+            Kind::Blocked | Kind::Port => self.ports.restore(kind, record),
+            Kind::Barrier => {
+                self.unstore(key);
+                Some(())
+            }
             _ if !HAS_STREAMS => None,
-            kind::TRANSFER => self.transfers.restore(record),
-            kind::GROUP.. => self.restore_group(key, record),
-            _ => self.services.grants.restore(kind, record),
+            Kind::Jumps => self.restore_jumps(record),
+            Kind::Transfer => self.transfers.restore(record),
+            Kind::Revoked | Kind::Issued => self.services.grants.restore(kind, record),
+            Kind::Doubt => {
+                self.services.doubt = Doubt::from_record(record);
+                Some(())
+            }
+            Kind::Group | Kind::Entry | Kind::Invitation => self.restore_group(kind, key, record),
+            // They have no expiry, so one whose group is gone would stay for ever.
+            Kind::Invited | Kind::Post | Kind::Owed => {
+                self.restore_group(kind, key, record).or_else(|| {
+                    self.unstore(key);
+                    None
+                })
+            }
         }
     }
 }

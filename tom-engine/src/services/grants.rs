@@ -9,14 +9,15 @@ use super::{Services, parse_grant, parse_topic};
 use crate::Engine;
 use crate::api::{Hex, RequestError, reply, request};
 use crate::directory::Topic;
-use crate::ports::{Port, kind, record_key};
+use crate::engine::Kind;
+use crate::ports::Port;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::streams::Reason;
 use crate::wire::grant::{Grant, Link, PROVIDE, PUBLISH, Scope, Terms};
 use crate::wire::{Hash, Reader, hash, put_counted};
 
 const DAY: u64 = 86_400;
-const MAX_LIFE: u64 = 30 * DAY;
+pub(super) const MAX_LIFE: u64 = 30 * DAY;
 const MAX_DEPTH: u8 = 3;
 const MAX_ISSUED: usize = 1_024;
 /// The most revoked links of this node's own grants. All other issuers share as many again.
@@ -71,12 +72,18 @@ impl Grants {
             .or(is_revoked.then_some(Reason::Revoked))
     }
 
-    fn purge(&mut self, now: UnixTime) {
-        // A day longer, in case this node's clock is set back.
-        self.revoked
-            .retain(|_, revoked| now.as_secs() < u64::from(revoked.expiry) + DAY);
-        self.issued
-            .retain(|_, (grant, _)| now.as_secs() < grant.last().terms.expiry.into());
+    pub(super) fn has_issued(&self, id: &Hash) -> bool {
+        self.issued.contains_key(id)
+    }
+
+    pub(super) fn issued(&self) -> impl Iterator<Item = &Grant> {
+        self.issued.values().map(|(grant, _)| grant)
+    }
+
+    /// Whether expired revocations could take the room of one of this grant.
+    fn is_crowded(&self, grant: &Grant) -> bool {
+        let below = self.count_revoked(|revoked| revoked.first == grant.given().id);
+        below >= MAX_REVOKED_BELOW || self.revoked.len() >= MAX_REVOKED / 2
     }
 
     fn count_revoked(&self, which: impl Fn(&Revoked) -> bool) -> usize {
@@ -119,9 +126,9 @@ impl Grants {
         (id, *revoked)
     }
 
-    pub(crate) fn restore(&mut self, kind: u8, record: &[u8]) -> Option<()> {
+    pub(crate) fn restore(&mut self, kind: Kind, record: &[u8]) -> Option<()> {
         let mut r = Reader(record);
-        if kind == kind::REVOKED {
+        if kind == Kind::Revoked {
             self.revoked.insert(
                 r.array()?,
                 Revoked {
@@ -181,7 +188,9 @@ impl Services {
                     && self.ends_in_time(grant, now)
             });
         let grant = grant.ok_or(Reason::NotAllowed)?;
-        self.grants.lapse(&grant, now).map_or(Ok(grant), Err)
+        let doubt = self.is_in_doubt(&grant).then_some(Reason::Revoked);
+        let refusal = self.grants.lapse(&grant, now).or(doubt);
+        refusal.map_or(Ok(grant), Err)
     }
 }
 
@@ -196,7 +205,7 @@ fn scope_of(request: &request::Grant) -> Result<Option<Scope>, RequestError> {
     }
 }
 
-fn describe(grant: &Grant, service: &str) -> reply::Granted {
+fn describe(grant: &Grant, service: &str, shut: bool) -> reply::Granted {
     let Link { id, terms, .. } = grant.last();
     reply::Granted {
         grant: Hex(grant.as_bytes().into()),
@@ -205,6 +214,7 @@ fn describe(grant: &Grant, service: &str) -> reply::Granted {
         service: service.into(),
         rights: terms.rights,
         expires: terms.expiry,
+        shut,
     }
 }
 
@@ -228,7 +238,7 @@ impl<K: Keys> Engine<K> {
     ) -> Result<reply::Granted, RequestError> {
         let (now, life) = (self.time(), request.life_s.unwrap_or(DAY));
         let parent = request.parent.as_ref().map(parse_grant).transpose()?;
-        self.services.grants.purge(now);
+        self.make_room_to_issue();
         if !(1..=MAX_LIFE).contains(&life) || request.depth > MAX_DEPTH {
             return Err(RequestError::input(format!(
                 "a grant lives 1 s to 30 days, and has a depth of at most {MAX_DEPTH}"
@@ -267,15 +277,12 @@ impl<K: Keys> Engine<K> {
                 "such a grant has expired or was just revoked; try again in a second",
             ));
         }
+        self.confirm_new_grant(&grant)?;
         let mut record = Vec::new();
         put_counted(&mut record, request.service.as_bytes());
         record.extend(grant.as_bytes());
-        self.store(
-            record_key(kind::ISSUED, &grant.last().id),
-            record,
-            Some(UnixTime::from_secs(terms.expiry.into())),
-        );
-        let granted = describe(&grant, &request.service);
+        self.store(Kind::Issued.key(&grant.last().id), record);
+        let granted = describe(&grant, &request.service, false);
         self.services
             .grants
             .issued
@@ -283,14 +290,37 @@ impl<K: Keys> Engine<K> {
         Ok(granted)
     }
 
-    pub(crate) fn list_grants(&mut self) -> Vec<reply::Granted> {
-        self.services.grants.purge(self.time());
-        self.services
-            .grants
-            .issued
-            .values()
-            .map(|(grant, service)| describe(grant, service))
+    pub(crate) fn list_grants(&self) -> Vec<reply::Granted> {
+        let (services, now) = (&self.services, self.time().as_secs());
+        let issued = services.grants.issued.values();
+        issued
+            .filter(|(grant, _)| now < grant.last().terms.expiry.into())
+            .map(|(grant, service)| describe(grant, service, services.is_shut(grant)))
             .collect()
+    }
+
+    /// Expired grants stay while there is room, since a clock can be wrong from the start. Spec DRV-38.
+    fn make_room_to_issue(&mut self) {
+        let now = self.steady_time(Span::from_secs(MAX_LIFE)).as_secs();
+        let issued = &mut self.services.grants.issued;
+        if issued.len() >= MAX_ISSUED {
+            for (id, _) in issued.take_if(|_, (grant, _)| now >= grant.last().terms.expiry.into()) {
+                self.unstore(Kind::Issued.key(&id));
+            }
+        }
+    }
+
+    /// So do their revocations, and then for a day longer, in case the clock is set back.
+    fn make_room_to_revoke(&mut self, grant: &Grant) {
+        let now = self.steady_time(Span::from_secs(MAX_LIFE + DAY)).as_secs();
+        let grants = &mut self.services.grants;
+        if grants.is_crowded(grant) {
+            let has_ended =
+                |_: &Hash, revoked: &mut Revoked| now >= u64::from(revoked.expiry) + DAY;
+            for (id, _) in grants.revoked.take_if(has_ended) {
+                self.unstore(Kind::Revoked.key(&id));
+            }
+        }
     }
 
     /// The issuer is told too: it is the provider, unless it owns the name.
@@ -312,20 +342,15 @@ impl<K: Keys> Engine<K> {
             self.send_notice(*provider, Port::REVOCATIONS, grant.as_bytes())?;
         }
         self.services.grants.issued.remove(&grant.last().id);
-        self.unstore(record_key(kind::ISSUED, &grant.last().id));
+        self.unstore(Kind::Issued.key(&grant.last().id));
         Ok(())
     }
 
     pub(crate) fn on_revocation(&mut self, bytes: &[u8]) -> Option<()> {
-        self.services.grants.purge(self.time());
         let (grant, own) = (Grant::parse(bytes)?, self.address());
+        self.make_room_to_revoke(&grant);
         let (id, revoked) = self.services.grants.revoke(&grant, &own);
-        let until = UnixTime::from_secs(revoked.expiry.into()).plus(Span::from_secs(DAY));
-        self.store(
-            record_key(kind::REVOKED, &id),
-            revoked.to_record(&id),
-            Some(until),
-        );
+        self.store(Kind::Revoked.key(&id), revoked.to_record(&id));
         Some(())
     }
 }
@@ -392,7 +417,7 @@ mod tests {
         let mut restored = Grants::default();
         for issuer in [1, 3, 4] {
             let (id, revoked) = grants.revoke(&signed(issuer, None, 1_000), &key(1));
-            restored.restore(kind::REVOKED, &revoked.to_record(&id));
+            restored.restore(Kind::Revoked, &revoked.to_record(&id));
         }
         for grants in [&grants, &restored] {
             assert_eq!(

@@ -1,6 +1,7 @@
 //! What a node offers to callers, and the streams that they open. Spec: services.
 
 mod attempts;
+mod doubt;
 mod grants;
 mod requests;
 
@@ -21,6 +22,7 @@ use crate::streams::{MAX_CHUNK, Reason, StreamId};
 use crate::wire::grant::{Grant, PROVIDE};
 use crate::wire::name::{self, ServiceId};
 pub(crate) use attempts::{Attempt, Owner};
+pub(crate) use doubt::Doubt;
 use grants::Grants;
 
 const MAX_SERVICES: usize = 64;
@@ -78,6 +80,9 @@ pub(crate) struct Services {
     guests: SortedMap<StreamId, Guest>,
     attempts: Vec<Attempt>,
     pub(crate) grants: Grants,
+    pub(crate) doubt: Doubt,
+    /// It would have a record of each grant that it has issued, unless its records are lost.
+    remembers_grants: bool,
 }
 
 impl Services {
@@ -89,6 +94,15 @@ impl Services {
             guests: SortedMap::new(),
             attempts: Vec::new(),
             grants: Grants::default(),
+            doubt: Doubt::default(),
+            remembers_grants: false,
+        }
+    }
+
+    pub(crate) fn remembering_grants(self, remembers_grants: bool) -> Self {
+        Self {
+            remembers_grants,
+            ..self
         }
     }
 

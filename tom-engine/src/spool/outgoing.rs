@@ -6,7 +6,7 @@ use tom_core::api::{MessageState, Outgoing};
 use tom_core::error::{Full, Misuse, Refusal, TableName};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::report::UnsettledMessage;
-use tom_core::time::{Instant, Span};
+use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::port::PortHeader;
 use tom_core::wire::{MessageId, Reference};
 
@@ -102,13 +102,14 @@ impl<K: Keys> Engine<K> {
     }
 
     fn push_outgoing(&mut self, id: [u8; 16], head: Head, age: Span) -> Option<()> {
-        let (since, left) = (
-            self.now,
-            head.expiry.as_secs().saturating_sub(self.time().as_secs()),
-        );
-        let expiry = since.plus(Span::from_secs(
-            left.min(self.node.settings().max_lifetime().as_secs()),
-        ));
+        let (since, longest) = (self.now, self.node.settings().max_lifetime());
+        let left_at = |time: UnixTime| head.expiry.as_secs().saturating_sub(time.as_secs());
+        // More than the longest lifetime is left only of a message that was written after the clock jumped.
+        let left = match left_at(self.time()) {
+            0 => Some(left_at(self.steady_time(longest))).filter(|left| *left <= longest.as_secs()),
+            left => Some(left.min(longest.as_secs())),
+        };
+        let expiry = since.plus(Span::from_secs(left.unwrap_or(0)));
         let age = u32::try_from(age.as_secs()).unwrap_or(u32::MAX);
         let spool = self.spool.get_mut()?;
         let queue = spool.outgoing.push(

@@ -174,6 +174,7 @@ impl<K: Keys> Engine<K> {
             ) == (owner, publication.publisher, topic.name.service, 1)
                 && grant.scope() != Some(Scope::Service)
                 && self.services.grants.lapse(&grant, self.time()).is_none()
+                && !self.services.is_shut(&grant)
         })
     }
 

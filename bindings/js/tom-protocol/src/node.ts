@@ -176,11 +176,7 @@ export class Node {
   #drain(): void {
     this.#isDraining = true;
     try {
-      let hasStored = false;
-      for (let next = this.#engine.poll(); next; next = this.#engine.poll()) {
-        hasStored ||= next[0].is === "store" || next[0].is === "forget";
-        this.#carryOut(next[0], next[1], hasStored);
-      }
+      for (let next = this.#engine.poll(); next; next = this.#engine.poll()) this.#carryOut(next[0], next[1]);
     } finally {
       this.#isDraining = false;
     }
@@ -201,7 +197,7 @@ export class Node {
     this.#writer?.sweep();
   }
 
-  #carryOut(output: Output, body: Bytes, hasStored: boolean): void {
+  #carryOut(output: Output, body: Bytes): void {
     const { onMessage, onEvent, onBroadcast } = this.#options;
     if (output.is === "message") {
       const { is: _, ...heading } = output;
@@ -211,7 +207,6 @@ export class Node {
     else if (output.is === "reply") {
       const [caller, answer] = [this.#callers.get(output.number), JSON.parse(toText(body))];
       if (!output.ok) caller?.reject(new RequestError(answer.error, answer.input));
-      else if (hasStored) this.#writer?.afterwards(() => caller?.resolve(answer as never));
       else caller?.resolve(answer as never);
     } else if (output.is === "store") {
       this.#writer?.add({ key: output.key, version: output.version, expires: output.expires, bytes: body });

@@ -31,7 +31,6 @@ const RETRY_MS = 1_000;
 export class Writer {
   readonly #expiries = new Map<string, number>();
   #changes: Change[] = [];
-  #waiting: (() => void)[] = [];
   #writing: Promise<void> | undefined;
   #isClosed = false;
 
@@ -64,15 +63,10 @@ export class Writer {
     this.#writing ??= Promise.resolve().then(() => this.#write());
   }
 
-  /** Calls back when the latest change is durable. Call it right after {@link add}. */
-  afterwards(callback: () => void): void {
-    this.#waiting.push(callback);
-  }
-
   async #write(): Promise<void> {
     let fails = false;
     while (this.#changes.length > 0) {
-      const [changes, waiting] = [this.#changes.splice(0), this.#waiting.splice(0)];
+      const changes = this.#changes.splice(0);
       const failed = await this.store.write(changes).then(
         () => false,
         () => true,
@@ -81,10 +75,8 @@ export class Writer {
       fails = failed;
       if (!failed) {
         for (const it of changes) if (typeof it !== "string") this.feed({ stored: [it.key, it.version, true] });
-        for (const callback of waiting) callback();
       } else if (!this.#isClosed) {
         this.#changes = changes.concat(this.#changes);
-        this.#waiting = waiting.concat(this.#waiting);
         await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
       }
     }

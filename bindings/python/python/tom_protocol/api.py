@@ -172,6 +172,17 @@ class ClosePortRequest(TypedDict):
 
 ClosePortAnswer: TypeAlias = Done
 
+_ConfirmGrantsRequest = TypedDict("_ConfirmGrantsRequest", {
+    "do": Literal["confirm_grants"],
+})
+
+class ConfirmGrantsRequest(_ConfirmGrantsRequest, total=False):
+    """Opens grants that are shut because a revocation may have been lost. Without fields: those that `grants` lists."""
+    grants: list[Hex]  # These, and all that stem from the same grant of their issuer.
+    issuers: list[Address]  # Every grant that these have issued, even one whose revocation was lost.
+
+ConfirmGrantsAnswer: TypeAlias = Done
+
 _ConnectRequest = TypedDict("_ConnectRequest", {
     "do": Literal["connect"],
     "service": str,  # `NAME` or `NAME@ADDRESS`
@@ -259,6 +270,8 @@ class GrantRequest(_GrantRequest, total=False):
     """Signs a right to use a service. It is of no use to anybody but its holder."""
     depth: int  # How often it may be passed on, up to 3.
     life_s: int | None  # Default: a day. At most 30.
+    only_service: bool  # It does not let its holder publish in the topic of that name.
+    only_topic: bool  # It lets its holder publish in the topic of that name, and opens no service.
     parent: Hex | None  # A grant that this node holds, to pass on.
     rights: int | None  # Bits that the service gives a meaning. Default: all but 31, which allows listing.
 
@@ -270,6 +283,7 @@ class Granted(TypedDict):
     id: Hex  # The start of its last link's id.
     rights: int  # Its bits.
     service: str  # The service's name.
+    shut: bool  # It is refused until `confirm_grants`, because its revocation may have been lost.
 
 GrantAnswer: TypeAlias = Granted
 
@@ -763,6 +777,7 @@ class Status(TypedDict):
     candidates: list[str]  # Where it tells others to dial it.
     clock_ahead_s: int  # How far its clock is ahead of the neighbours', or 0 if they agree.
     counters: Counters  # What it has counted.
+    doubts_grants: bool  # Earlier grants are shut, because a revocation may have been lost, and `confirm_grants` has not been used.
     drops: list[DropCount]  # Why it has dropped bytes.
     handle: str  # Its handle.
     links: list[LinkStatus]  # Its live links, without a radio's.
@@ -1051,6 +1066,7 @@ Request: TypeAlias = (
     | CallRequest
     | CancelTransferRequest
     | ClosePortRequest
+    | ConfirmGrantsRequest
     | ConnectRequest
     | CreateGroupRequest
     | DeclineInvitationRequest

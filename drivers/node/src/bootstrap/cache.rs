@@ -27,10 +27,10 @@ impl Cache {
     pub fn open(path: impl Into<PathBuf>) -> Self {
         let path = path.into();
         let short = std::fs::metadata(&path).is_ok_and(|about| about.len() <= MAX_LEN);
-        let text = short.then(|| std::fs::read_to_string(&path).ok()).flatten();
+        let bytes = short.then(|| std::fs::read(&path).ok()).flatten();
         Self {
             path,
-            contacts: Contacts::parse(&text.unwrap_or_default()),
+            contacts: Contacts::parse(&String::from_utf8_lossy(&bytes.unwrap_or_default())),
             unsaved: None,
         }
     }
@@ -105,6 +105,19 @@ mod tests {
         let again = Cache::open(&file.0);
         assert_eq!(again.peers(), cache.peers());
         assert_eq!(again.peers().len(), 1, "without an address nobody is found");
+    }
+
+    #[test]
+    fn a_byte_that_is_no_text_costs_only_its_line() {
+        let file = File::new("damaged");
+        let mut cache = Cache::open(&file.0);
+        cache.remember(&[(somebody(1), at(1)), (somebody(2), at(2))]);
+        cache.save().unwrap();
+        let mut bytes = std::fs::read(&file.0).unwrap();
+        let in_last_line = bytes.len() - 30;
+        bytes[in_last_line] ^= 0x80;
+        std::fs::write(&file.0, bytes).unwrap();
+        assert_eq!(Cache::open(&file.0).peers(), &cache.peers()[..1]);
     }
 
     #[test]

@@ -77,6 +77,7 @@ impl Builder {
         config.noise.take_if(|_| !self.has_noise());
         config.transport = self.has_quic().then_some(transport);
         (config.join, config.resolver, config.files) = (join, true, true);
+        config.stores_decisions = self.store.is_some();
         config.spool = (self.settings.durable && !crate::flavour::ROUTER).then_some(self.spool);
         config
     }

@@ -1,6 +1,5 @@
 //! Starts a node: store, sockets, engine and tasks.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use tokio::sync::mpsc;
@@ -40,7 +39,7 @@ impl Builder {
         let (identity, file) = self.take_identity()?;
         let (address, inbox) = (identity.address(), Arc::new(Inbox::default()));
         // Open the store first. A process that still holds it also holds the port that friends know.
-        let (store, records) = open_store(self.store.take(), address, &inbox).await?;
+        let (store, records) = self.open_store(address, &inbox).await?;
         if let Some(file) = file {
             lock = identity::lock(&file).await?;
         }
@@ -102,6 +101,30 @@ impl Builder {
         Ok(client)
     }
 
+    /// Opens the store on a blocking thread.
+    async fn open_store(
+        &self,
+        owner: PublicKey,
+        inbox: &Arc<Inbox>,
+    ) -> Result<(Option<Store>, Vec<(RecordKey, Kept)>), Error> {
+        let Some(path) = self.store.clone() else {
+            return Ok((None, Vec::new()));
+        };
+        let inbox = inbox.clone();
+        let wake = move || inbox.wake.notify_one();
+        let only_decisions = self.only_decisions;
+        let open = move || {
+            if only_decisions {
+                Store::open_for_decisions(&path, owner, wake).map(|store| (store, Vec::new()))
+            } else {
+                Store::open(&path, owner, wake)
+            }
+        };
+        let opened = tokio::task::spawn_blocking(open).await;
+        let (store, records) = opened.map_err(|_| Error::Stopped)??;
+        Ok((Some(store), records))
+    }
+
     fn build_engine(
         &self,
         identity: Identity,
@@ -150,7 +173,7 @@ impl Builder {
             ));
         }
         self.sources.phone = self.phone;
-        self.settings.durable = self.store.is_some();
+        self.settings.durable = self.store.is_some() && !self.only_decisions;
         // A node with explicit addresses advertises no others.
         self.settings.tell_seen &= self.advertise == Advertise::Found;
         self.apply_connectivity()
@@ -263,20 +286,4 @@ fn record(
     let ring = tom_tape::Ring::create_with(path, size, first)
         .map_err(|why| Error::Settings(format!("the tape {}: {why}", path.display())))?;
     Ok(crate::tape::Taping::new(ring, now))
-}
-
-/// Opens the store on a blocking thread.
-async fn open_store(
-    path: Option<PathBuf>,
-    owner: PublicKey,
-    inbox: &Arc<Inbox>,
-) -> Result<(Option<Store>, Vec<(RecordKey, Kept)>), Error> {
-    let Some(path) = path else {
-        return Ok((None, Vec::new()));
-    };
-    let inbox = inbox.clone();
-    let open = move || Store::open(&path, owner, move || inbox.wake.notify_one());
-    let opened = tokio::task::spawn_blocking(open).await;
-    let (store, records) = opened.map_err(|_| Error::Stopped)??;
-    Ok((Some(store), records))
 }

@@ -123,26 +123,8 @@ impl Pump {
         match command {
             Command::Call(request, caller) => {
                 self.cancel_abandoned_requests();
-                // These are answered only once they would survive a crash. Spec DRV-30.
-                let is_stored = matches!(
-                    request,
-                    Request::Submit(_)
-                        | Request::Block(_)
-                        | Request::Revoke(_)
-                        | Request::OpenPort(_)
-                        | Request::ClosePort(_)
-                        | Request::CreateGroup(_)
-                        | Request::InviteMember(_)
-                        | Request::AcceptInvitation(_)
-                        | Request::DeclineInvitation(_)
-                        | Request::RemoveMember(_)
-                        | Request::SetAdmin(_)
-                        | Request::LeaveGroup(_)
-                        | Request::Post(_)
-                        | Request::PostFile(_)
-                );
                 match self.engine.request(self.now, request) {
-                    Ok(id) => _ = self.callers.insert(id, (caller, is_stored)),
+                    Ok(id) => _ = self.callers.insert(id, caller),
                     Err(refusal) => _ = caller.send(Err(refusal.into())),
                 }
             }
@@ -152,10 +134,7 @@ impl Pump {
     }
 
     pub(super) fn cancel_abandoned_requests(&mut self) {
-        for (id, _) in self
-            .callers
-            .extract_if(.., |_, (caller, _)| caller.is_closed())
-        {
+        for (id, _) in self.callers.extract_if(.., |_, caller| caller.is_closed()) {
             self.engine.cancel(id);
         }
     }
@@ -203,7 +182,7 @@ impl Pump {
             waiting: self.inbox.waiting() + unread,
             queues,
             store,
-            copied: self.store.as_ref().is_some_and(Store::was_copied),
+            copied: self.store.as_ref().is_some_and(Store::may_have_a_twin),
             twin,
             clock_ahead: core.clock_ahead(),
             vitals: core.network_status(),

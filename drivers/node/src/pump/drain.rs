@@ -117,12 +117,7 @@ impl Pump {
 
     fn answer(&mut self, id: RequestId, result: Result<Reply, RequestError>) {
         let unread = match self.callers.remove(&id) {
-            Some((caller, true)) => {
-                return self
-                    .on_durable
-                    .push(Box::new(move || _ = caller.send(result)));
-            }
-            Some((caller, false)) => caller.send(result).err(),
+            Some(caller) => caller.send(result).err(),
             None => Some(result),
         };
         // Nobody else would close it.

@@ -90,8 +90,8 @@ pub(crate) struct Pump {
     clock_ahead: i64,
     backlog: Backlog<SendRequest>,
     watched: BTreeMap<MessageId, watch::Sender<Progress>>,
-    /// Those who wait for a reply, and whether it waits for the store. The engine bounds its open requests.
-    callers: BTreeMap<RequestId, (Caller, bool)>,
+    /// Those who wait for a reply. The engine bounds its open requests.
+    callers: BTreeMap<RequestId, Caller>,
     /// Of a node that admits only contacts: the file of names, and when it was last changed.
     pub(crate) names: Option<(std::path::PathBuf, Option<std::time::SystemTime>)>,
 }

@@ -13,8 +13,14 @@ impl Pump {
     /// Feeds the wall clock and the stored records, before any other input. Records use the clock that they were
     /// written under, so their messages survive if it has been set since. Spec DRV-16, DRV-31.
     pub(crate) fn restore(&mut self, all: &[(RecordKey, Kept)]) {
+        let is_durable = self.stores_messages();
         if let Some(store) = &mut self.store {
-            let (now, then) = (self.now, store.time());
+            let now = self.now;
+            let then = if is_durable {
+                store.time()
+            } else {
+                tom_host::clock::unix()
+            };
             self.engine.clock(now, then.as_secs().saturating_mul(1_000));
             for key in store.take_confirmed() {
                 let _never_refused = self.engine.restore(now, key, 1, &[], Span::ZERO);
@@ -34,13 +40,21 @@ impl Pump {
                 tracing::warn!("{refused} records of the store were not read back");
             }
         }
+        if !crate::flavour::ROUTER && self.engine.doubts_grants() {
+            tracing::warn!(
+                "earlier grants are shut, because a revocation may have been lost: look at `tom grants`, revoke what \
+                 you had revoked, and run `tom grants --confirm`"
+            );
+        }
         self.drain();
         self.engine.clock(self.now, tom_host::clock::unix_ms());
     }
 
     /// Sets the store's clock to the engine's time. Spec DRV-31.
     pub(super) fn sync_store_time(&mut self) {
-        if let Some(store) = &mut self.store {
+        // The messages that a node leaves alone keep the clock that they were written by.
+        let is_durable = self.stores_messages();
+        if let Some(store) = self.store.as_mut().filter(|_| is_durable) {
             store.set_time(self.engine.time());
         }
     }
@@ -62,8 +76,8 @@ impl Pump {
         for answer in answers {
             if let Answer::Persisted { key, version, ok } = answer {
                 let _restoring_has_ended = self.engine.stored(self.now, key.into(), version, ok);
-            } else if let Answer::PersistedAbove { key, ok } = answer {
-                let _never_refused = self.engine.stored(self.now, key, 1, ok);
+            } else if let Answer::PersistedAbove { key, version, ok } = answer {
+                let _never_refused = self.engine.stored(self.now, key, version, ok);
             } else {
                 self.store_fails = answer == Answer::Fails;
                 self.notify(if self.store_fails {
@@ -85,15 +99,15 @@ impl Pump {
 
     /// Commits this round's records, and runs the callbacks once they are durable, or at once without a store.
     pub(super) fn run_on_durable(&mut self) {
-        if self.on_durable.is_empty() {
-            return self.store.iter().for_each(Store::flush);
+        if !self.on_durable.is_empty() {
+            let callbacks = std::mem::take(&mut self.on_durable);
+            let run = move || callbacks.into_iter().for_each(|callback| callback());
+            match self.store.as_ref().filter(|_| self.stores_messages()) {
+                Some(store) => return store.then(run),
+                None => run(),
+            }
         }
-        let callbacks = std::mem::take(&mut self.on_durable);
-        let run = move || callbacks.into_iter().for_each(|callback| callback());
-        match &self.store {
-            Some(store) => store.then(run),
-            None => run(),
-        }
+        self.store.iter().for_each(Store::flush);
     }
 
     /// Warns once when the room for waiting messages is three quarters used, and again after it was half free.
@@ -120,11 +134,18 @@ impl Pump {
         }
     }
 
-    pub(super) fn store_state(&self) -> StoreHealth {
-        match (&self.store, self.store_fails) {
-            (None, _) => StoreHealth::Off,
-            (Some(_), false) => StoreHealth::Works,
-            (Some(_), true) => StoreHealth::Fails,
+    /// A node that does not may still have a store for its decisions.
+    const fn stores_messages(&self) -> bool {
+        self.store.is_some() && self.engine.is_durable()
+    }
+
+    pub(super) const fn store_state(&self) -> StoreHealth {
+        if self.store_fails {
+            StoreHealth::Fails
+        } else if self.stores_messages() {
+            StoreHealth::Works
+        } else {
+            StoreHealth::Off
         }
     }
 }

@@ -22,7 +22,7 @@ use super::keys::Keys;
 use super::log::Log;
 use super::log::head::{self, Head, VERSION};
 use super::record::{Change, Kept, Key};
-use super::refusal::{damage, open_to_others, refused, unreadable};
+use super::refusal::{begin_anew, damage, open_to_others, refused, unreadable};
 use crate::error::Error;
 
 /// How long to wait for another process to release the file.
@@ -46,9 +46,7 @@ pub(super) struct File {
 impl File {
     /// Opens or creates the store of `owner`.
     pub(super) fn open_or_make(path: &Path, owner: &PublicKey) -> Result<Self, Error> {
-        // Replace a symlink's target, not the symlink.
-        let target = fs::canonicalize(path).ok().filter(|_| path.is_symlink());
-        let path = target.as_deref().unwrap_or(path);
+        let path = &resolve(path);
         let is_there = || match fs::symlink_metadata(path) {
             Err(error) => error.kind() != io::ErrorKind::NotFound,
             Ok(_) => true,
@@ -83,8 +81,10 @@ impl File {
     fn try_open(path: &Path, owner: &PublicKey) -> Result<Self, Error> {
         let no_key = || {
             let what = format!("its key is not in {}", beside(path, ".key").display());
-            let remedy = "put that file back as it was beside the store, \
-                or move the store away to begin anew: messages that waited in it are lost";
+            let remedy = format!(
+                "put that file back as it was beside the store, or {}",
+                begin_anew(path)
+            );
             refused(path, what, remedy)
         };
         // Create nothing beside a file that is not a store.
@@ -182,11 +182,6 @@ impl File {
             .map_or_else(tom_host::clock::unix, Reading::now)
     }
 
-    /// Its path, with symlinks resolved.
-    pub(super) fn path(&self) -> &Path {
-        &self.path
-    }
-
     /// All records by key. Of those that may be too many to fit in memory, only the head.
     pub(super) fn read(&mut self) -> Result<BTreeMap<Key, Kept>, Error> {
         let shorten = |(key, mut kept): (Key, Kept)| {
@@ -218,29 +213,27 @@ impl File {
     }
 }
 
+/// What is replaced is a symlink's target, not the symlink.
+pub(super) fn resolve(path: &Path) -> PathBuf {
+    let target = fs::canonicalize(path).ok().filter(|_| path.is_symlink());
+    target.unwrap_or_else(|| path.into())
+}
+
 /// Replaces the store with a new file that holds these records under a new key.
-fn replace(
+pub(super) fn replace(
     path: &Path,
     owner: &PublicKey,
     keys: &mut Keys,
     all: &mut dyn Iterator<Item = io::Result<(Key, Kept)>>,
 ) -> io::Result<Log> {
-    let aside = beside(path, ".new");
-    // Left behind by a process that was killed. Nobody else makes one: the keys are locked.
-    let _ = fs::remove_file(&aside);
     let cipher = keys.add()?;
     // The key file may be new, and has to be there before a store that needs it.
     disk::sync_dir(path)?;
-    let made = Log::make(&aside, owner, cipher, all)
-        .and_then(|made| fs::rename(&aside, path).map(|()| made));
-    if made.is_err() {
-        let _ = fs::remove_file(&aside);
-    }
-    made
+    Log::replace(path, owner, cipher, all)
 }
 
 /// Waits briefly for another process to release the lock.
-fn patiently<T>(mut attempt: impl FnMut() -> Result<T, Error>) -> Result<T, Error> {
+pub(super) fn patiently<T>(mut attempt: impl FnMut() -> Result<T, Error>) -> Result<T, Error> {
     let mut waited = Duration::ZERO;
     loop {
         match attempt() {

@@ -26,11 +26,24 @@ pub(super) struct Keys {
     bytes: Zeroizing<[u8; LEN]>,
     /// Which of the two keys is in use.
     used: usize,
+    /// The file began as a key file does, or was empty.
+    pub(super) is_labelled: bool,
 }
 
 impl Keys {
     /// Opens the key file of a store, or makes an empty one.
     pub(super) fn open(store: &Path) -> Result<Self, Error> {
+        let keys = Self::open_unchecked(store)?;
+        if !keys.is_labelled {
+            let what = "it does not hold the keys of a store";
+            let remedy = "put the right one back, or name another store";
+            return Err(refused(&beside(store, ".key"), what, remedy));
+        }
+        Ok(keys)
+    }
+
+    /// The same, whatever the file holds.
+    pub(super) fn open_unchecked(store: &Path) -> Result<Self, Error> {
         let path = beside(store, ".key");
         let failed = |error: io::Error| refusal::failed(&path, &error);
         let mut options = fs::OpenOptions::new();
@@ -59,27 +72,51 @@ impl Keys {
             len += read;
         }
         // A power cut while it was made may leave zeros.
-        if bytes.iter().any(|byte| *byte != 0) && !bytes.starts_with(MAGIC) {
-            let what = "it does not hold the keys of a store";
-            let remedy = "put the right one back, or name another store";
-            return Err(refused(&path, what, remedy));
-        }
+        let is_labelled = bytes.starts_with(MAGIC) || bytes.iter().all(|byte| *byte == 0);
         bytes[..MAGIC.len()].copy_from_slice(MAGIC);
-        let used = 0;
-        Ok(Self { lock, bytes, used })
+        Ok(Self {
+            lock,
+            bytes,
+            used: 0,
+            is_labelled,
+        })
     }
 
-    fn key(&mut self, at: usize) -> &mut [u8] {
-        &mut self.bytes[MAGIC.len() + at * KEY..][..KEY]
+    /// Reads the key with this id without taking the lock.
+    pub(super) fn peek(store: &Path, id: &[u8]) -> io::Result<Option<Cipher>> {
+        let bytes = Zeroizing::new(fs::read(beside(store, ".key"))?);
+        let (keys, _) = bytes.get(MAGIC.len()..).unwrap_or_default().as_chunks();
+        Ok(keys.iter().map(Cipher::new).find(|cipher| cipher.id == id))
+    }
+
+    fn key(&mut self, at: usize) -> &mut [u8; KEY] {
+        &mut self.bytes[MAGIC.len()..].as_chunks_mut().0[at]
+    }
+
+    pub(super) fn ciphers(&mut self) -> [Cipher; 2] {
+        [0, 1].map(|at| Cipher::new(self.key(at)))
     }
 
     /// The key with this id, which is in use from now on.
     pub(super) fn find(&mut self, id: &[u8]) -> Option<Cipher> {
-        for at in [0, 1] {
-            let cipher = Cipher::new((&*self.key(at)).try_into().ok()?);
-            if cipher.id == id {
-                self.used = at;
-                return Some(cipher);
+        let mut ciphers = self.ciphers().into_iter().enumerate();
+        let (at, cipher) = ciphers.find(|(_, cipher)| cipher.id == id)?;
+        self.used = at;
+        Some(cipher)
+    }
+
+    /// Like [`find`](Self::find), also if one byte of the key is wrong. The next write corrects the file.
+    pub(super) fn mend(&mut self, id: &[u8]) -> Option<Cipher> {
+        if let Some(cipher) = self.find(id) {
+            return Some(cipher);
+        }
+        for change in 1..=u8::MAX {
+            for at in MAGIC.len()..LEN {
+                self.bytes[at] ^= change;
+                if let Some(cipher) = self.find(id) {
+                    return Some(cipher);
+                }
+                self.bytes[at] ^= change;
             }
         }
         None

@@ -1,4 +1,4 @@
-//! The store: the engine's durable records, in one file.
+//! The store: the engine's durable records, in one file. The user's decisions are in a second file too.
 //!
 //! The engine says what to write and what to remove. A thread commits the changes in batches, so neither the engine
 //! nor the socket waits for the disk. Keys and values are opaque and each record carries its expiry, so a new kind of
@@ -10,6 +10,9 @@
 //! | `writer.rs` | the thread, and what gathers for it |
 //! | `clock.rs` | the time that records go by |
 //! | `offline.rs` | what waits in it while no node runs |
+//! | `files.rs` | both files as one |
+//! | `decisions/` | the second file, and which copy counts |
+//! | `repair.rs`, `damage.rs` | what is saved of a damaged store, and what its user is told |
 //! | `file.rs` | the file: how it is opened, and renewed so that what was removed is gone |
 //! | `log/` | the log in it |
 //! | `record.rs`, `cipher.rs` | a record's bytes, and how they are encrypted |
@@ -20,14 +23,18 @@
 
 mod cipher;
 mod clock;
+mod damage;
+mod decisions;
 mod disk;
 mod earlier;
 mod file;
+mod files;
 mod keys;
 mod log;
 mod offline;
 mod record;
 mod refusal;
+mod repair;
 mod writer;
 
 use std::path::Path;
@@ -40,7 +47,8 @@ use tom_core::time::{Instant, UnixTime};
 use tom_engine::{Engine, StoreKey};
 
 use crate::error::Error;
-use file::File;
+pub use decisions::{export_decisions, import_decisions};
+use files::{Files, Location, PUT_BACK};
 pub(crate) use offline::outbox;
 pub use record::Kept;
 use record::Key;
@@ -57,6 +65,8 @@ pub struct Store {
     confirmed: Vec<StoreKey>,
     spooled: Vec<(Key, Kept)>,
     copied: bool,
+    /// It has lost records, or was a copy when something that uses no sessions opened it.
+    put_back: bool,
     clock: clock::Reading,
     /// The clock's record was written in this run.
     timed: bool,
@@ -70,8 +80,53 @@ impl Store {
         owner: PublicKey,
         wake: impl Fn() + Send + Sync + 'static,
     ) -> Result<(Self, Vec<(RecordKey, Kept)>), Error> {
-        let mut file = File::open_or_make(path, &owner)?;
-        let copied = file.copied;
+        let location = Location {
+            path: path.into(),
+            owner,
+            has_file: true,
+        };
+        let (store, records) = Self::open_at(location, wake)?;
+        store.forget(StoreKey(PUT_BACK));
+        Ok((store, records))
+    }
+
+    /// Opens it for a node that stores only decisions. Other records stay as they are, and if there is no store, only
+    /// the file with the decisions is made.
+    pub(crate) fn open_for_decisions(
+        path: &Path,
+        owner: PublicKey,
+        wake: impl Fn() + Send + Sync + 'static,
+    ) -> Result<Self, Error> {
+        let location = Location {
+            path: path.into(),
+            owner,
+            has_file: path.exists(),
+        };
+        let (mut store, _) = Self::open_at(location, wake)?;
+        store.confirmed.clear();
+        store.spooled.retain(|(key, _)| decisions::is_decision(key));
+        store.keep_put_back();
+        Ok(store)
+    }
+
+    /// Leaves the news of [`was_copied`](Self::was_copied) for the next node that uses the sessions.
+    fn keep_put_back(&mut self) {
+        if self.was_copied() {
+            self.write(PUT_BACK, 1, None, []);
+            self.flush();
+        }
+    }
+
+    fn open_at(
+        location: Location,
+        wake: impl Fn() + Send + Sync + 'static,
+    ) -> Result<(Self, Vec<(RecordKey, Kept)>), Error> {
+        let mut files = Files::open(&location)?;
+        let path = &location.path;
+        for damage in &files.damage {
+            tracing::warn!("the store {} {damage}", path.display());
+        }
+        let copied = files.is_a_copy();
         if copied {
             tracing::warn!(
                 "the store {} was copied or put back from a backup: see to it that the other copy does not run, \
@@ -79,13 +134,17 @@ impl Store {
                 path.display()
             );
         }
-        let all = file.read()?;
-        let next = all.values().map(|kept| kept.place + 1).max().unwrap_or(0);
+        let all = files.read()?;
+        let put_back = all.contains_key(&PUT_BACK);
+        let last = all.values().map(|kept| kept.place).max();
+        let next = last.map_or(0, |last| last.saturating_add(1));
         let clock = clock::reading(&all);
         let now = clock.now();
         let ended = |kept: &Kept| kept.end.is_some_and(|end| end < now);
         let mut all: Vec<(Key, Kept)> = all.into_iter().filter(|(_, kept)| !ended(kept)).collect();
-        all.sort_by_key(|([kind, ..], kept)| (*kind, kept.place));
+        // Decisions stay in the order of their keys, since they may come from another file.
+        let place = |key: &Key, kept: &Kept| (!decisions::is_decision(key)).then_some(kept.place);
+        all.sort_by_key(|(key, kept)| (key[0], place(key, kept)));
         let engine_keys = all.iter().map(|(key, _)| StoreKey(*key));
         let confirmed = engine_keys.take_while(|key| key.0[0] == 0).collect();
         let spooled = all
@@ -96,8 +155,8 @@ impl Store {
         let known = |(key, kept)| Some((RecordKey::from_bytes(key)?, kept));
         let left = all.into_iter().filter_map(known).collect();
         let queue = Arc::new(Queue::new(wake));
-        let (writes, path) = (queue.clone(), file.path().to_owned());
-        let run = move || writes.write_all(file, &path, &owner);
+        let writes = queue.clone();
+        let run = move || writes.write_all(files, &location);
         let writer = std::thread::Builder::new()
             .name("tom-store".into())
             .spawn(run)
@@ -109,16 +168,24 @@ impl Store {
             confirmed,
             spooled,
             copied,
+            put_back,
             clock,
             timed: false,
         };
+        // The first commit brings both files up to date.
+        store.then(|| {});
         Ok((store, left))
     }
 
-    /// Whether its file had been copied, or restored from a backup, when it was opened. Another node may run on the
-    /// other copy.
+    /// Whether its records may be older than they once were: when it was opened, its file had been copied, restored
+    /// from a backup, or damaged.
     #[must_use]
     pub const fn was_copied(&self) -> bool {
+        self.copied || self.put_back
+    }
+
+    /// Whether it was a copy, so that another node may run on the other one.
+    pub(crate) const fn may_have_a_twin(&self) -> bool {
         self.copied
     }
 
@@ -182,7 +249,7 @@ impl Store {
             since: self.time(),
             bytes: bytes.into(),
         };
-        self.next += 1;
+        self.next = self.next.saturating_add(1);
         self.queue.change(key, Some(kept));
     }
 

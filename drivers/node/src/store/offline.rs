@@ -10,6 +10,7 @@ use tom_engine::{Config, Engine, SpoolLimits};
 use tom_host::{Identity, clock, random};
 
 use super::Store;
+use super::files::Location;
 use crate::error::Error;
 use crate::status::Waiting;
 
@@ -19,7 +20,13 @@ pub(crate) fn outbox(
     identity: Identity,
     capacities: Capacities,
 ) -> Result<Vec<Waiting>, Error> {
-    let (mut store, kept) = Store::open(path, identity.address(), || {})?;
+    let location = Location {
+        path: path.into(),
+        owner: identity.address(),
+        has_file: true,
+    };
+    let (mut store, kept) = Store::open_at(location, || {})?;
+    store.keep_put_back();
     let (now, unix) = (clock::now(), store.time());
     let settings = Settings::default().durable(true);
     let seed = || random().map(Seed::new);

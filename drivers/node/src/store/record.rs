@@ -29,6 +29,17 @@ const FIELDS: usize = 4 + 3 * 8;
 const HEAD: usize = size_of::<Key>() + 4;
 
 impl Kept {
+    /// A record that never expires, and whose age and position mean nothing.
+    pub(super) const fn lasting(bytes: Vec<u8>) -> Self {
+        Self {
+            version: 1,
+            end: None,
+            place: 0,
+            since: UnixTime::from_secs(0),
+            bytes,
+        }
+    }
+
     /// When it expires, in seconds since 1970.
     pub(super) fn end_secs(&self) -> u64 {
         self.end.map_or(u64::MAX, UnixTime::as_secs)

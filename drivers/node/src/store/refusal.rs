@@ -49,6 +49,15 @@ pub(super) fn unreadable(path: &Path, error: &io::Error) -> Error {
     if !is_damage(error) {
         return failed(path, error);
     }
-    let remedy = "move it away to begin anew: messages that waited in it are lost";
-    refused(path, format!("it is damaged ({error})"), remedy)
+    refused(path, format!("it is damaged ({error})"), begin_anew(path))
+}
+
+/// The last resort, and what it costs.
+pub(super) fn begin_anew(store: &Path) -> String {
+    let lost = if tom_host::beside(store, ".decisions").exists() {
+        "messages that waited in it are lost"
+    } else {
+        "messages that waited in it are lost, and so are any blocks, grants, ports and groups"
+    };
+    format!("move the store away to begin anew: {lost}")
 }

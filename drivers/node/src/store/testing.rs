@@ -15,7 +15,19 @@ pub(super) struct Place(PathBuf);
 
 impl Place {
     pub(super) fn new(name: &str) -> Self {
-        let dir = std::env::temp_dir().join(format!("tom-store-{}-{name}", std::process::id()));
+        Self::under(&std::env::temp_dir(), name)
+    }
+
+    /// For a test that syncs thousands of times.
+    pub(super) fn in_memory(name: &str) -> Self {
+        match Path::new("/dev/shm") {
+            memory if memory.is_dir() => Self::under(memory, name),
+            _ => Self::new(name),
+        }
+    }
+
+    fn under(parent: &Path, name: &str) -> Self {
+        let dir = parent.join(format!("tom-store-{}-{name}", std::process::id()));
         let _ = fs::remove_dir_all(&dir);
         fs::create_dir_all(&dir).unwrap();
         Self(dir.join("store"))

@@ -2,17 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::Path;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tom_core::api::RecordKey;
-use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 use tom_engine::StoreKey;
 use tom_host::clock;
 
-use super::file::File;
+use super::files::{Files, Location};
 use super::record::{Change, Key};
 
 /// The number of queued changes at which the node pauses its input.
@@ -45,10 +43,12 @@ pub enum Answer {
         /// It is durable.
         ok: bool,
     },
-    /// The same for a record of what lies above messages, such as a post.
+    /// The same for one of the engine's own records, such as a post.
     PersistedAbove {
         /// Which record.
         key: StoreKey,
+        /// Which version.
+        version: u32,
         /// It is durable.
         ok: bool,
     },
@@ -110,15 +110,21 @@ impl Batch {
         *self = older;
     }
 
-    fn answers(&self, ok: bool) -> impl Iterator<Item = Answer> {
-        let answer = move |&(key, version): &(Key, u32)| match RecordKey::from_bytes(key) {
+    /// Takes the answers for a commit. A failed one is tried again, and a reply waits for that. Other failures are
+    /// reported, and the engine offers again whatever is still to be kept. Spec DRV-15, DRV-34.
+    fn take_answers(&mut self, ok: bool) -> impl Iterator<Item = Answer> {
+        let is_answered = move |(key, _): &mut (Key, u32)| {
+            ok || !(StoreKey(*key) == StoreKey::BARRIER || StoreKey(*key).is_decision())
+        };
+        let answer = move |(key, version): (Key, u32)| match RecordKey::from_bytes(key) {
             Some(key) => Answer::Persisted { key, version, ok },
             None => Answer::PersistedAbove {
                 key: StoreKey(key),
+                version,
                 ok,
             },
         };
-        self.puts.iter().map(answer)
+        self.puts.extract_if(.., is_answered).map(answer)
     }
 }
 
@@ -180,16 +186,17 @@ impl Queue {
     }
 
     /// Writes batches until shutdown, then flushes the rest.
-    pub(super) fn write_all(&self, file: File, path: &Path, owner: &PublicKey) {
+    pub(super) fn write_all(&self, file: Files, location: &Location) {
+        let path = &location.path;
         let mut file = Some(file);
         let mut failed = false;
         let mut renew_at = clock::now().plus(FIRST);
         let mut may_compact = true;
         while let Some(mut batch) = self.next(file.as_ref().map(|file| rest(file, renew_at))) {
             let was_clean = file.as_ref().is_some_and(is_clean);
-            let written = write(file.take(), path, owner, &mut batch);
+            let written = write(file.take(), location, &mut batch);
             let mut inner = self.lock();
-            inner.answers.extend(batch.answers(written.is_ok()));
+            inner.answers.extend(batch.take_answers(written.is_ok()));
             match written {
                 Ok(mut open) => {
                     inner.loaded.append(&mut batch.loads);
@@ -202,8 +209,8 @@ impl Queue {
                     if was_clean {
                         renew_at = renew_at.max(clock::now().plus(FIRST));
                     }
-                    if clock::now() >= renew_at || may_compact && open.log.is_bloated() {
-                        let renewed = renew(&mut open);
+                    if clock::now() >= renew_at || may_compact && open.is_bloated() {
+                        let renewed = renew(&mut open, location);
                         may_compact = renewed.is_some();
                         renew_at = renewed.unwrap_or_else(|| clock::now().plus(TRY_RENEWING_AGAIN));
                     }
@@ -214,8 +221,6 @@ impl Queue {
                         tracing::error!("the store {} takes nothing: {why}", path.display());
                         inner.answers.push(Answer::Fails);
                     }
-                    // They are answered; the engine offers again whatever is still to be kept (DRV-15).
-                    batch.puts.clear();
                     inner.batch.put_under(batch);
                     if inner.ending {
                         return;
@@ -226,7 +231,7 @@ impl Queue {
             }
         }
         if let Some(mut file) = file {
-            renew(&mut file);
+            renew(&mut file, location);
             file.close();
         }
     }
@@ -265,25 +270,25 @@ impl Queue {
 }
 
 /// The file holds no removed data.
-fn is_clean(file: &File) -> bool {
-    file.log.until_stale(file.time()) > 0
+fn is_clean(file: &Files) -> bool {
+    file.until_stale() > 0
 }
 
 /// How long until the file is to be renewed.
-fn rest(file: &File, renew_at: Instant) -> Duration {
+fn rest(file: &Files, renew_at: Instant) -> Duration {
     let soonest = renew_at.since(clock::now());
-    let stale = Span::from_secs(file.log.until_stale(file.time()).min(DAY));
+    let stale = Span::from_secs(file.until_stale().min(DAY));
     Duration::from_millis(soonest.max(stale).as_millis())
 }
 
 /// Renews the file if it holds removed data. Returns the earliest time for the next renewal, unless this one failed.
-fn renew(file: &mut File) -> Option<Instant> {
+fn renew(file: &mut Files, location: &Location) -> Option<Instant> {
     let begin = clock::now();
     if is_clean(file) {
         return Some(begin);
     }
-    if let Err(error) = file.renew(file.time()) {
-        let path = file.path().display();
+    if let Err(error) = file.renew() {
+        let path = location.path.display();
         tracing::warn!("what was removed from the store {path} can still be read in it: {error}");
         return None;
     }
@@ -294,22 +299,16 @@ fn renew(file: &mut File) -> Option<Instant> {
     )
 }
 
-/// Writes a batch, reopening the file if necessary. A missing file is not recreated, since that would hide the loss
-/// of durable data.
-fn write(
-    file: Option<File>,
-    path: &Path,
-    owner: &PublicKey,
-    batch: &mut Batch,
-) -> Result<File, String> {
-    let open = || File::open(path, owner).inspect(|file| batch.forget_unknown(file));
+/// Writes a batch, reopening the files if necessary.
+fn write(file: Option<Files>, location: &Location, batch: &mut Batch) -> Result<Files, String> {
+    let open = || Files::reopen(location).inspect(|file| batch.forget_unknown(file));
     let mut file = file
         .map_or_else(open, Ok)
         .map_err(|error| error.to_string())?;
-    file.write(&batch.changes)
+    file.write(&mut batch.changes)
         .map_err(|error| error.to_string())?;
     for (key, bytes) in &mut batch.loads {
-        let record = file.log.get(key).map_err(|error| error.to_string())?;
+        let record = file.get(key).map_err(|error| error.to_string())?;
         *bytes = record.map(|kept| kept.bytes);
     }
     Ok(file)
@@ -318,9 +317,9 @@ fn write(
 impl Batch {
     /// Skip removals of records that the file does not have. If the disk stays full, the queue is then bounded by the
     /// engine's tables and the file.
-    fn forget_unknown(&mut self, file: &File) {
+    fn forget_unknown(&mut self, file: &Files) {
         self.changes
-            .retain(|key, change| change.is_some() || file.log.has(key));
+            .retain(|key, change| change.is_some() || file.has(key));
     }
 }
 

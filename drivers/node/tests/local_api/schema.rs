@@ -90,6 +90,7 @@ fn ask_about_ports_and_grants(api: &mut Api) {
     );
     for request in [
         json!({ "do": "grants" }),
+        json!({ "do": "confirm_grants" }),
         json!({ "do": "revoke", "grant": grant["grant"] }),
         json!({ "do": "open_port", "port": "org.example", "allow": [SOMEBODY] }),
         json!({ "do": "ports" }),

@@ -225,16 +225,30 @@ impl Hosts<'_> {
 
     /// Completes the oldest write, unless it has ended with its engine.
     pub(super) fn finish_write(&mut self, key: Key, node: u32) {
-        let now = self.instant();
         let host = &mut self.hosts[node as usize];
         let Some((_, name, record)) = host.writes.pop_front_if(|(at, ..)| *at <= self.now) else {
             return;
         };
+        self.hash.event(node, key, Hashed::Write as u32, &name.0);
+        self.complete_write(node, name, record);
+    }
+
+    /// Completes the oldest write before it is due. Returns false if there is none.
+    pub(super) fn hurry_write(&mut self, node: u32) -> bool {
+        let Some((_, name, record)) = self.hosts[node as usize].writes.pop_front() else {
+            return false;
+        };
+        self.complete_write(node, name, record);
+        true
+    }
+
+    fn complete_write(&mut self, node: u32, name: StoreKey, record: Option<Record>) {
+        let now = self.instant();
+        let host = &mut self.hosts[node as usize];
         if let (Some(engine), Some((version, _))) = (&mut host.engine, &record) {
             let _only_refused_while_restoring = engine.stored(now, name, *version, true);
         }
         host.write(name, record);
-        self.hash.event(node, key, Hashed::Write as u32, &name.0);
         self.drain(node);
     }
 

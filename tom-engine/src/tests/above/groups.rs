@@ -194,7 +194,7 @@ fn a_post_in_anothers_name_or_with_a_longer_life_is_ignored() {
         .disk
         .iter()
         .rfind(|(key, (.., record))| {
-            key.0[0] == crate::ports::kind::POST && record.ends_with(b"real")
+            key.0[0] == crate::engine::Kind::Post as u8 && record.ends_with(b"real")
         })
         .unwrap()
         .1

@@ -1,6 +1,7 @@
 //! Ports, streams, services and files, between two ends and over a relay that has no ports.
 
 mod calls;
+mod decisions;
 mod disk;
 mod files;
 mod grants;

@@ -179,7 +179,7 @@ fn both_branches_of_a_restored_admins_log_count_also_after_it_is_sealed() {
             .host(20)
             .disk
             .keys()
-            .filter(|key| key.0[0] == crate::ports::kind::ENTRY)
+            .filter(|key| key.0[0] == crate::engine::Kind::Entry as u8)
             .count()
     };
     let before = entries(&mut party);

@@ -44,7 +44,8 @@ pub(crate) struct Join {
     /// The addresses at which to try TCP and WebSocket when UDP gets no answer [default: public]
     #[arg(long, value_enum, value_name = "WHERE", env = "TOM_TCP_FALLBACK")]
     tcp_fallback: Option<tcp::Fallback>,
-    /// Store no messages on disk: unsent and unread ones are lost when the process ends
+    /// Store no messages on disk: unsent and unread ones are lost when the process ends. Blocks, grants, ports and
+    /// groups are kept
     #[arg(long, env = "TOM_NO_STORE")]
     pub(crate) no_store: bool,
     /// Take messages and files only from people whom you have named, written to or joined
@@ -120,9 +121,11 @@ impl Join {
         builder = builder
             .connectivity(self.restrictions.connectivity())
             .contacts_only(self.contacts_only);
-        if !self.no_store {
-            builder = builder.store(store(dir));
-        }
+        builder = if self.no_store {
+            builder.store_only_decisions(store(dir))
+        } else {
+            builder.store(store(dir))
+        };
         if let Some(listen) = self.listen {
             builder = builder.listen(listen);
         }

@@ -205,7 +205,7 @@ enum What {
     /// Serve a page on this machine in which a browser tab is a node, and print its link
     #[cfg(feature = "cli")]
     Web(Box<web::WebArgs>),
-    /// Write your identity, contacts and settings to a file, under a passphrase
+    /// Write your identity, contacts, settings and decisions to a file, under a passphrase
     #[command(hide = ROUTER)]
     Backup(backup::BackupArgs),
     /// Read them back, usually on another machine

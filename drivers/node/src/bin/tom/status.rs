@@ -174,6 +174,12 @@ fn warnings(status: &Value) -> Vec<String> {
                 .into(),
         );
     }
+    if status["doubts_grants"] == true {
+        lines.push(
+            "grants     a revocation may be lost, so earlier ones are shut: check them, then run `tom grants --confirm`"
+                .into(),
+        );
+    }
     lines.extend(nearly_full(&status["queues"]["outgoing"], "outbox", "for"));
     lines.extend(nearly_full(&status["queues"]["incoming"], "inbox", "from"));
     lines.extend(clock(status));

@@ -1,6 +1,7 @@
 //! A radio beside the IP links. The node is a gateway between the two. Spec: radio, "Gateways".
 
 mod ledger;
+mod minutes;
 mod modem;
 
 use std::path::{Path, PathBuf};

@@ -127,7 +127,7 @@ fn a_store_behind_a_link_stays_there() {
     std::os::unix::fs::symlink(place.path(), &link).unwrap();
     let mut file = File::open_or_make(&link, &owner()).unwrap();
     file.renew(NOW).unwrap();
-    assert_eq!(file.path(), place.path().canonicalize().unwrap());
+    assert_eq!(file.path, place.path().canonicalize().unwrap());
     assert!(link.is_symlink());
 }
 

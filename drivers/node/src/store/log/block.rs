@@ -7,13 +7,15 @@
 //! ```
 
 use std::fs;
-use std::io::{self, BufReader, Read, Seek, SeekFrom};
+use std::io::{self, Read, Seek, SeekFrom};
 
 use super::super::cipher::{Cipher, OVERHEAD};
 
 const HEAD: usize = 12;
 /// A block ends once it has this many bytes. Reading one record takes its whole block.
 pub(super) const FULL: usize = 8 << 10;
+/// The offsets that one read covers in a search for a block.
+const SEARCHED: u64 = 16 << 10;
 
 pub(super) struct Block {
     pub(super) at: u64,
@@ -86,25 +88,47 @@ impl Block {
         }))
     }
 
+    /// The first valid block that begins at `from` or later.
+    pub(super) fn first_from(
+        mut file: &fs::File,
+        cipher: &Cipher,
+        from: u64,
+        file_len: u64,
+    ) -> io::Result<Option<Self>> {
+        if let Some(block) = Self::read(file, cipher, from, file_len)? {
+            return Ok(Some(block));
+        }
+        let mut start = from + 1;
+        while start < file_len {
+            let mut bytes = Vec::new();
+            file.seek(SeekFrom::Start(start))?;
+            file.take(SEARCHED + 7).read_to_end(&mut bytes)?;
+            for (at, number) in (start..).zip(bytes.array_windows()) {
+                // Ciphertext and zeros hardly ever pass for the beginning of a commit.
+                if (1..=at).contains(&u64::from_le_bytes(*number))
+                    && let Some(block) = Self::read(file, cipher, at, file_len)?
+                {
+                    return Ok(Some(block));
+                }
+            }
+            start += SEARCHED;
+        }
+        Ok(None)
+    }
+
     /// Whether another commit begins after `broken`. That one was durable then, so it is damaged, not torn.
     pub(super) fn any_commit_after(
-        mut file: &fs::File,
+        file: &fs::File,
         cipher: &Cipher,
         broken: u64,
         file_len: u64,
     ) -> io::Result<bool> {
-        file.seek(SeekFrom::Start(broken))?;
-        let (mut last_eight, mut starts) = (0, Vec::new());
-        for (end, byte) in (broken + 1..).zip(BufReader::new(file).bytes()) {
-            last_eight = last_eight >> 8 | u64::from(byte?) << 56;
-            if last_eight > broken && last_eight == end - 8 {
-                starts.push(last_eight);
-            }
-        }
-        for at in starts {
-            if Self::read(file, cipher, at, file_len)?.is_some() {
+        let mut from = broken;
+        while let Some(block) = Self::first_from(file, cipher, from, file_len)? {
+            if block.commit > broken {
                 return Ok(true);
             }
+            from = block.end();
         }
         Ok(false)
     }

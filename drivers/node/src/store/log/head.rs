@@ -4,6 +4,7 @@ use std::fs;
 use std::io::{self, Read, Seek};
 
 use tom_core::crypto::{Suite, Tom1};
+use tom_core::identity::PublicKey;
 
 use super::super::disk;
 use super::super::record::take;
@@ -14,7 +15,7 @@ pub(in crate::store) const MAGIC: &[u8; 9] = b"tom-store";
 /// The format that this program writes.
 pub(in crate::store) const VERSION: u64 = 3;
 const CHECKSUM: usize = 32;
-pub(super) const LEN: usize = MAGIC.len() + 8 + 32 + 32 + 16 + 8 + CHECKSUM;
+pub(in crate::store) const LEN: usize = MAGIC.len() + 8 + 32 + 32 + 16 + 8 + CHECKSUM;
 
 /// What a store says about itself, in the clear.
 #[derive(Clone, Copy, Default)]
@@ -29,13 +30,44 @@ pub(in crate::store) struct Head {
     pub(in crate::store) whole: u64,
 }
 
+/// What the first bytes of a file show.
+pub(in crate::store) enum Condition {
+    Whole(Head),
+    /// They are part of such a head.
+    Damaged,
+    /// They are a whole head of another identity, or of a later format.
+    Foreign,
+    /// They do not resemble a head.
+    Unknown,
+}
+
+fn first_bytes(mut file: &fs::File) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    file.rewind()?;
+    file.take(LEN as u64).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
 impl Head {
     /// Of a later format, only the version is read.
-    pub(in crate::store) fn read(mut file: &fs::File) -> io::Result<Self> {
-        let mut bytes = Vec::new();
-        file.rewind()?;
-        file.take(LEN as u64).read_to_end(&mut bytes)?;
-        Self::parse(&bytes).ok_or_else(|| damaged("its first bytes"))
+    pub(in crate::store) fn read(file: &fs::File) -> io::Result<Self> {
+        Self::parse(&first_bytes(file)?).ok_or_else(|| damaged("its first bytes"))
+    }
+
+    pub(in crate::store) fn examine(file: &fs::File, owner: &PublicKey) -> io::Result<Condition> {
+        let bytes = first_bytes(file)?;
+        // A damaged magic or version shows in that the checksum fits the right ones.
+        let rest = bytes.get(MAGIC.len() + 8..).unwrap_or_default();
+        let corrected = Self::parse(&[&MAGIC[..], &VERSION.to_le_bytes(), rest].concat());
+        let has_magic = bytes.starts_with(MAGIC) || MAGIC.starts_with(&bytes);
+        Ok(match (Self::parse(&bytes), corrected) {
+            (_, Some(head)) if head.owner != *owner.as_bytes() => Condition::Foreign,
+            (Some(head), Some(_)) if head.version == VERSION => Condition::Whole(head),
+            (_, Some(_)) => Condition::Damaged,
+            (Some(_), None) => Condition::Foreign,
+            (None, None) if has_magic => Condition::Damaged,
+            (None, None) => Condition::Unknown,
+        })
     }
 
     fn parse(bytes: &[u8]) -> Option<Self> {

@@ -5,6 +5,7 @@
 
 mod block;
 pub(super) mod head;
+mod salvage;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -13,7 +14,8 @@ use std::path::Path;
 
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
-use tom_host::new_private;
+use tom_engine::StoreKey;
+use tom_host::{beside, new_private};
 
 use super::cipher::Cipher;
 use super::disk;
@@ -21,6 +23,7 @@ use super::record::{Change, Kept, Key, read_change, write_change};
 use super::refusal::damage;
 use block::Block;
 use head::{Head, VERSION};
+pub(super) use salvage::Salvage;
 
 /// How many removed bytes may gather beyond the size of the records themselves.
 const SLACK: u64 = if crate::flavour::ROUTER {
@@ -40,6 +43,13 @@ type IndexKey = (u8, u64, u64);
 const fn index_key([kind, id @ ..]: &Key) -> IndexKey {
     let id = u128::from_le_bytes(*id);
     (*kind, id as u64, (id >> 64) as u64)
+}
+
+fn store_key((kind, low, high): &IndexKey) -> StoreKey {
+    let mut key = [*kind; 17];
+    key[1..9].copy_from_slice(&low.to_le_bytes());
+    key[9..].copy_from_slice(&high.to_le_bytes());
+    StoreKey(key)
 }
 
 /// Where a record's latest version lies.
@@ -94,6 +104,21 @@ fn damaged(what: &str) -> io::Error {
     damage(&format!("{what} cannot be read"))
 }
 
+/// A key, with its record's position and expiry unless it is removed.
+type Entry = (Key, Option<(Position, u64)>);
+
+fn entries(block: &Block) -> io::Result<Vec<Entry>> {
+    let mut entries = Vec::new();
+    let mut rest = block.changes.as_slice();
+    while !rest.is_empty() {
+        let offset = block.changes.len() - rest.len();
+        let (key, change) = read_change(&mut rest).ok_or_else(|| damaged("a record"))?;
+        let new = change.map(|kept| (Position::new(block, offset, &kept), kept.end_secs()));
+        entries.push((key, new));
+    }
+    Ok(entries)
+}
+
 impl Log {
     fn empty(file: fs::File, head: Head, cipher: Cipher) -> Self {
         Self {
@@ -111,8 +136,25 @@ impl Log {
         }
     }
 
-    /// Makes a new file with these records.
-    pub(super) fn make(
+    /// Puts a new file with these records in the place of `path`. The caller syncs the directory.
+    pub(super) fn replace(
+        path: &Path,
+        owner: &PublicKey,
+        cipher: Cipher,
+        all: &mut dyn Iterator<Item = io::Result<(Key, Kept)>>,
+    ) -> io::Result<Self> {
+        let aside = beside(path, ".new");
+        // Left behind by a process that was killed. Nobody else makes one: the keys are locked.
+        let _ = fs::remove_file(&aside);
+        let made = Self::make(&aside, owner, cipher, all)
+            .and_then(|made| fs::rename(&aside, path).map(|()| made));
+        if made.is_err() {
+            let _ = fs::remove_file(&aside);
+        }
+        made
+    }
+
+    fn make(
         path: &Path,
         owner: &PublicKey,
         cipher: Cipher,
@@ -144,15 +186,7 @@ impl Log {
         while let Some(block) = Block::read(&log.file, &log.cipher, at, file_len)?
             .filter(|block| block.commit == log.len)
         {
-            let mut rest = block.changes.as_slice();
-            while !rest.is_empty() {
-                let offset = block.changes.len() - rest.len();
-                let (key, change) = read_change(&mut rest).ok_or_else(|| damaged("a record"))?;
-                pending.push((
-                    key,
-                    change.map(|kept| (Position::new(&block, offset, &kept), kept.end_secs())),
-                ));
-            }
+            pending.extend(entries(&block)?);
             at = block.end();
             if block.is_last {
                 log.len = at;
@@ -323,7 +357,19 @@ impl Log {
 
     /// All records, in the order in which they lie in the file.
     pub(super) fn records(&mut self) -> impl Iterator<Item = io::Result<(Key, Kept)>> {
-        let mut positions: Vec<Position> = self.index.values().copied().collect();
+        self.records_of(|_| true)
+    }
+
+    /// The same for those with some keys.
+    pub(super) fn records_of(
+        &mut self,
+        is_wanted: fn(StoreKey) -> bool,
+    ) -> impl Iterator<Item = io::Result<(Key, Kept)>> {
+        let wanted = self
+            .index
+            .iter()
+            .filter(|(key, _)| is_wanted(store_key(key)));
+        let mut positions: Vec<Position> = wanted.map(|(_, at)| *at).collect();
         positions.sort_unstable();
         positions.into_iter().map(|at| self.read(at))
     }
@@ -343,6 +389,10 @@ impl Log {
         head.write(&self.file)?;
         self.head = head;
         Ok(())
+    }
+
+    pub(super) const fn holds_removed(&self) -> bool {
+        self.holds_removed
     }
 
     /// Seconds until the file holds readable data that was removed, was replaced or has expired.

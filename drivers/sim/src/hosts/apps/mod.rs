@@ -106,9 +106,10 @@ impl Hosts<'_> {
         Ok(())
     }
 
-    /// For a request that is answered at once.
+    /// For a request that is answered at once. If its reply waits for the disk, that takes no time.
     fn query(&mut self, node: u32, request: impl Into<Request>) -> Result<Reply, String> {
         self.ask(node, request, Asked::Now)?;
+        while self.apps.answer.is_none() && self.hurry_write(node) {}
         self.apps
             .answer
             .take()

@@ -42,6 +42,14 @@ pub(crate) struct RevokeArgs {
     providers: Vec<String>,
 }
 
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    /// Open grants that are shut because a revocation may have been lost: all in the list, or those named. An address
+    /// stands for every grant that it has issued, even one that was revoked
+    #[arg(long, value_name = "ID|GRANT|ADDRESS", num_args = 0..)]
+    confirm: Option<Vec<String>>,
+}
+
 fn seconds(text: &str) -> Result<u32, &'static str> {
     let units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)];
     let in_unit = |(unit, seconds)| {
@@ -95,7 +103,34 @@ fn terms(grant: &Value) -> String {
     }
 }
 
-pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
+/// The whole grant, if this is its id.
+async fn whole_grant(common: &Common, id_or_grant: &Hex) -> anyhow::Result<String> {
+    let given = id_or_grant.to_string();
+    if id_or_grant.0.len() != ID_BYTES {
+        return Ok(given);
+    }
+    let made: Vec<Value> = ask(common, json!({ "do": "grants" })).await?;
+    let found = made.iter().find(|made| made["id"] == given);
+    let found = found.ok_or_else(|| WrongInput(format!("`{given}` is no id in `tom grants`")))?;
+    Ok(text(found, "grant").to_owned())
+}
+
+async fn confirm(common: &Common, named: &[String]) -> anyhow::Result<()> {
+    let (mut grants, mut issuers) = (Vec::new(), Vec::new());
+    for word in named {
+        match word.parse::<Hex>() {
+            Ok(grant) => grants.push(whole_grant(common, &grant).await?),
+            Err(_) => issuers.push(word),
+        }
+    }
+    let request = json!({ "do": "confirm_grants", "grants": grants, "issuers": issuers });
+    ask::<Value>(common, request).await.map(drop)
+}
+
+pub(super) async fn list(common: &Common, args: ListArgs) -> anyhow::Result<u8> {
+    if let Some(named) = &args.confirm {
+        confirm(common, named).await?;
+    }
     let people = who::Directory::open(&common.dir()?, Vec::new())?;
     for grant in ask::<Vec<Value>>(common, json!({ "do": "grants" })).await? {
         if common.json {
@@ -104,20 +139,21 @@ pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
         }
         let (id, service) = (text(&grant, "id"), text(&grant, "service"));
         let holder = people.full_name(text(&grant, "holder"));
-        say::line(format_args!("{id}  {service}  {holder}  {}", terms(&grant)));
+        let state = if grant["shut"] == true {
+            ", shut until `tom grants --confirm`"
+        } else {
+            ""
+        };
+        say::line(format_args!(
+            "{id}  {service}  {holder}  {}{state}",
+            terms(&grant)
+        ));
     }
     Ok(DONE)
 }
 
 pub(super) async fn revoke(common: &Common, args: RevokeArgs) -> anyhow::Result<u8> {
-    let mut grant = args.grant.to_string();
-    if args.grant.0.len() == ID_BYTES {
-        let made: Vec<Value> = ask(common, json!({ "do": "grants" })).await?;
-        let found = made.iter().find(|made| made["id"] == grant);
-        let found =
-            found.ok_or_else(|| WrongInput(format!("`{grant}` is no id in `tom grants`")))?;
-        grant = text(found, "grant").to_owned();
-    }
+    let grant = whole_grant(common, &args.grant).await?;
     let mut providers = Vec::new();
     for provider in &args.providers {
         providers.push(target::reach(common, provider).await?);

@@ -39,7 +39,7 @@ pub(crate) enum Command {
     /// Let somebody use a service for a time, and print the grant to give them
     Grant(grants::GrantArgs),
     /// List the grants that you have made
-    Grants,
+    Grants(grants::ListArgs),
     /// End a grant, those made from it, and their streams
     Revoke(grants::RevokeArgs),
 }
@@ -51,7 +51,7 @@ pub(crate) async fn run(common: &Common, command: Command) -> anyhow::Result<u8>
         Command::Call(args) => call::call(common, args).await,
         Command::Find(args) => call::find(common, args).await,
         Command::Grant(args) => grants::grant(common, args).await,
-        Command::Grants => grants::list(common).await,
+        Command::Grants(args) => grants::list(common, args).await,
         Command::Revoke(args) => grants::revoke(common, args).await,
     }
 }

@@ -1,28 +1,27 @@
 //! `tom backup`, `tom restore`
 //!
-//! A backup is the line `tom-backup-1`, a salt of 16 bytes, a nonce of 24, and a JSON object from file names to their
-//! bytes in hexadecimal, under XChaCha20-Poly1305. The key is Argon2id of the passphrase in NFC, with 64 MiB, three
-//! passes and four lanes (RFC 9106, section 4). It leaves out the store: an old copy of that would use keys twice.
+//! The key of a backup is Argon2id of the passphrase in NFC, with 64 MiB, three passes and four lanes (RFC 9106,
+//! section 4). Of the store it has only the decisions: an old copy of the rest would use keys twice.
 
-use std::collections::BTreeMap;
+mod sealed;
+
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail, ensure};
 use argon2::{Algorithm, Argon2, Params, Version};
-use chacha20poly1305::{AeadInOut, KeyInit, XChaCha20Poly1305};
 use clap::Args;
 use serde_json::json;
 use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
-use super::{Common, DONE, WrongInput, config, say};
+use super::{Common, DONE, WrongInput, config, say, store};
+use sealed::{Files, Key, Salt, Sealed};
 
-const MAGIC: &[u8] = b"tom-backup-1\n";
-const SALT: usize = 16;
-const NONCE: usize = 24;
-const TAG: usize = 16;
-const MAX_LEN: u64 = 16 << 20;
+/// There is room for as many full rosters as a node can have.
+const MAX_LEN: u64 = 512 << 20;
+/// The name of the store's decisions. A backup of release 0.3 has none.
+const DECISIONS: &str = "decisions";
 const IDENTITY: &str = "identity";
 /// The identity comes last, so that a restore that was cut short can be repeated.
 const FILES: [&str; 8] = [
@@ -36,11 +35,10 @@ const FILES: [&str; 8] = [
     IDENTITY,
 ];
 
-type Files = BTreeMap<String, String>;
-
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Messages that wait are not part of a backup. Only one node may run with an identity, so end \
+    after_help = "A backup also holds blocks, grants, revocations, open ports and groups. Messages that wait are not \
+                        part of it. Only one node may run with an identity, so end \
                         the old one before you start the new one."
 )]
 pub(crate) struct BackupArgs {
@@ -96,43 +94,33 @@ impl BackupArgs {
     }
 }
 
-fn cipher(passphrase: &str, salt: &[u8]) -> anyhow::Result<XChaCha20Poly1305> {
+fn derive_key(passphrase: &str, salt: &Salt) -> anyhow::Result<Zeroizing<Key>> {
     let mut key = Zeroizing::new([0; 32]);
     Params::new(64 << 10, 3, 4, None)
         .map(|params| Argon2::new(Algorithm::Argon2id, Version::V0x13, params))
         .and_then(|argon| argon.hash_password_into(passphrase.as_bytes(), salt, &mut *key))
         .map_err(|error| anyhow!("cannot derive the key: {error}"))?;
-    Ok(XChaCha20Poly1305::new((&*key).into()))
+    Ok(key)
 }
 
 fn seal(files: &Files, passphrase: &str) -> anyhow::Result<Vec<u8>> {
-    let (salt, nonce) = (tom_host::random::<SALT>()?, tom_host::random::<NONCE>()?);
-    let mut body = serde_json::to_vec(files)?;
-    let tag = cipher(passphrase, &salt)?.encrypt_inout_detached(
-        &nonce.into(),
-        MAGIC,
-        (&mut body[..]).into(),
-    );
-    let tag = tag.map_err(|_| anyhow!("the files are too long"))?;
-    Ok([MAGIC, &salt, &nonce, &body, &tag].concat())
+    let (salt, nonce) = (tom_host::random()?, tom_host::random()?);
+    let key = derive_key(passphrase, &salt)?;
+    let backup = sealed::seal(files, &key, &salt, &nonce);
+    backup
+        .filter(|backup| backup.len() as u64 <= MAX_LEN)
+        .context("the files are too long")
 }
 
 fn unseal(
     backup: &[u8],
-    passphrase: impl FnOnce() -> anyhow::Result<Zeroizing<String>>,
+    key: impl FnOnce(&Salt) -> anyhow::Result<Zeroizing<Key>>,
 ) -> anyhow::Result<Files> {
-    let parts = || {
-        let (salt, rest) = backup.strip_prefix(MAGIC)?.split_first_chunk::<SALT>()?;
-        let (nonce, rest) = rest.split_first_chunk::<NONCE>()?;
-        Some((salt, nonce, rest.split_last_chunk::<TAG>()?))
-    };
-    let (salt, nonce, (body, tag)) =
-        parts().ok_or(WrongInput("this is no file that `tom backup` wrote".into()))?;
-    let mut body = Zeroizing::new(body.to_vec());
-    cipher(&passphrase()?, salt)?
-        .decrypt_inout_detached(nonce.into(), MAGIC, (&mut body[..]).into(), tag.into())
-        .map_err(|_| WrongInput("the passphrase is wrong, or the backup is damaged".into()))?;
-    Ok(serde_json::from_slice(&body)?)
+    let foreign = "this is no file that `tom backup` wrote, or it is damaged";
+    let sealed = Sealed::parse(backup).ok_or(WrongInput(foreign.into()))?;
+    let key = key(sealed.salt)?;
+    let wrong = "the passphrase is wrong, or the backup is damaged";
+    Ok(sealed.open(&key).ok_or(WrongInput(wrong.into()))?)
 }
 
 pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
@@ -145,6 +133,8 @@ pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
         args.file.display()
     ));
     ensure!(!args.file.exists(), exists);
+    // The files are read afterwards, so that they have what was decided meanwhile.
+    let passphrase = args.passphrase(true)?;
     // A running node replaces each of them at once, so every one is whole.
     for name in FILES {
         match std::fs::read(dir.join(name)) {
@@ -153,7 +143,9 @@ pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
             Err(error) => return Err(failed("read", &dir.join(name))(error)),
         }
     }
-    write_new(&args.file, &seal(&files, &args.passphrase(true)?)?)?;
+    let decisions = tom::store::export_decisions(&store(&dir), &identity.address())?;
+    files.insert(DECISIONS.into(), say::hex(&decisions));
+    write_new(&args.file, &seal(&files, &passphrase)?)?;
     if common.json {
         say::line(
             json!({ "address": identity.address().to_string(), "file": args.file.to_string_lossy() }),
@@ -177,6 +169,14 @@ fn write_new(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
         .map_err(failed("write", path))
 }
 
+fn address_in(files: &Files) -> anyhow::Result<tom::Address> {
+    let hex = files.get(IDENTITY).context("the backup has no identity")?;
+    let bytes = Zeroizing::new(say::unhex(hex).map_err(WrongInput)?);
+    let identity = str::from_utf8(&bytes).ok().and_then(tom::Identity::parse);
+    let identity = identity.context("the backup's identity cannot be read")?;
+    Ok(identity.address())
+}
+
 pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
     let (dir, mut backup) = (common.dir()?, Vec::new());
     std::fs::File::open(&args.file)
@@ -188,8 +188,12 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
             dir.display()
         );
     }
-    let files = unseal(&backup, || args.passphrase(false))?;
+    let files = unseal(&backup, |salt| derive_key(&args.passphrase(false)?, salt))?;
     tom::private_dir(&dir).map_err(failed("make", &dir))?;
+    let address = address_in(&files)?;
+    let decisions = files.get(DECISIONS).map_or("", String::as_str);
+    let decisions = say::unhex(decisions).map_err(WrongInput)?;
+    tom::store::import_decisions(&store(&dir), &address, &decisions)?;
     for (name, hex) in FILES
         .into_iter()
         .filter_map(|name| Some((name, files.get(name)?)))
@@ -202,8 +206,16 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
             )?;
         }
     }
-    let identity = tom::Identity::load(&dir.join(IDENTITY))?;
-    let address = identity.context("the backup has no identity")?.address();
+    let missing = if files.contains_key(DECISIONS) {
+        "what you blocked, revoked or closed after this backup is not in it"
+    } else {
+        "this backup is of release 0.3, and has no blocks, revocations, ports or groups"
+    };
+    let text = format!(
+        "{missing}. So earlier grants stay shut: once the node runs, look at `tom grants`, revoke what you had \
+         revoked, and run `tom grants --confirm`"
+    );
+    say::note(common.json, json!({ "doubts_grants": true }), &text);
     if common.json {
         say::line(json!({ "address": address.to_string() }));
     } else {
@@ -212,4 +224,26 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
         ));
     }
     Ok(DONE)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_backup_with_any_bad_byte_or_cut_is_refused_as_damaged() {
+        // Argon2 would take minutes. Like it, this depends on the whole salt.
+        let key = |salt: &Salt| Ok(Zeroizing::new(std::array::from_fn(|at| salt[at % 16])));
+        let files = Files::from([IDENTITY, DECISIONS].map(|name| (name.into(), "00ff".into())));
+        let good = sealed::seal(&files, &[1; 32], &[1; 16], &[2; 24]).unwrap();
+        assert_eq!(unseal(&good, key).unwrap(), files);
+        for at in 0..good.len() {
+            let mut flipped = good.clone();
+            flipped[at] ^= 1 << (at % 8);
+            for bad in [&flipped[..], &good[..at]] {
+                let refusal = unseal(bad, key).unwrap_err().to_string();
+                assert!(refusal.ends_with("is damaged"), "{at}: {refusal}");
+            }
+        }
+    }
 }

@@ -1,0 +1,142 @@
+//! The file with the second copy of the decisions: a log like the store's.
+//!
+//! It holds no secret key and no message. Its cipher comes from the owner's address, and so only detects damage. In
+//! return it needs no key file and no lock, and a backup can read it while the node runs.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use tom_core::identity::PublicKey;
+use tom_host::beside;
+
+use super::super::cipher::Cipher;
+use super::super::disk;
+use super::super::log::head::{Condition, Head};
+use super::super::log::{Log, Salvage};
+use super::super::record::{Change, Kept, Key};
+use super::super::refusal::{self, is_damage, refused};
+use super::Decisions;
+use crate::error::Error;
+
+pub(in crate::store) struct SecondCopy {
+    path: PathBuf,
+    owner: PublicKey,
+    /// `None` while the file is missing or damaged, or has not been opened.
+    log: Option<Log>,
+}
+
+impl SecondCopy {
+    pub(in crate::store) fn beside(store: &Path, owner: &PublicKey) -> Self {
+        Self {
+            path: beside(store, ".decisions"),
+            owner: *owner,
+            log: None,
+        }
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        &self.path
+    }
+
+    fn cipher(&self) -> Cipher {
+        Cipher::new(self.owner.as_bytes())
+    }
+
+    /// Opens the file for writing, unless it is missing or damaged.
+    pub(in crate::store) fn open(&mut self) -> Result<Decisions, Error> {
+        match self.open_whole() {
+            Ok(Some(decisions)) => Ok(decisions),
+            Ok(None) => self.peek(),
+            Err(error) if is_damage(&error) => self.peek(),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Decisions::default()),
+            Err(error) => Err(refusal::failed(&self.path, &error)),
+        }
+    }
+
+    fn open_whole(&mut self) -> io::Result<Option<Decisions>> {
+        let file = disk::open(&self.path)?;
+        let Condition::Whole(head) = Head::examine(&file, &self.owner)? else {
+            return Ok(None);
+        };
+        let mut log = Log::open(file, head, self.cipher())?;
+        let decisions = Decisions::read(&mut log)?;
+        self.log = Some(log);
+        Ok(Some(decisions))
+    }
+
+    /// Reads what can be read, and changes nothing.
+    pub(super) fn peek(&self) -> Result<Decisions, Error> {
+        let failed = |error: io::Error| refusal::failed(&self.path, &error);
+        let file = match fs::File::open(&self.path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                return Ok(Decisions::default());
+            }
+            file => file.map_err(failed)?,
+        };
+        let head = match Head::examine(&file, &self.owner).map_err(failed)? {
+            Condition::Whole(head) => Some(head),
+            Condition::Damaged | Condition::Unknown => None,
+            Condition::Foreign => {
+                let what =
+                    "it belongs to another identity, or a newer version of this program wrote it";
+                return Err(refused(
+                    &self.path,
+                    what,
+                    "use that one, or move the file away",
+                ));
+            }
+        };
+        let salvage = Salvage::read(file, head.unwrap_or_default(), self.cipher());
+        let mut salvage = salvage.map_err(failed)?;
+        let mut decisions = Decisions::read(&mut salvage.log).map_err(failed)?;
+        decisions.is_damaged = head.is_none() || salvage.lost_bytes > 0;
+        Ok(decisions)
+    }
+
+    /// If not, the next [`write`](Self::write) replaces the file, and so has to bring all decisions.
+    pub(in crate::store) const fn is_open(&self) -> bool {
+        self.log.is_some()
+    }
+
+    pub(in crate::store) const fn log(&self) -> Option<&Log> {
+        self.log.as_ref()
+    }
+
+    /// Commits the changes atomically. After an error the file has to be opened again.
+    pub(in crate::store) fn write(&mut self, changes: BTreeMap<Key, Change>) -> io::Result<()> {
+        if let Some(log) = &mut self.log {
+            return log.commit(&changes);
+        }
+        let mut all = changes
+            .into_iter()
+            .filter_map(|(key, change)| Some(Ok((key, change?))));
+        self.replace(&mut all)
+    }
+
+    /// Writes the records anew, without what was removed.
+    pub(in crate::store) fn renew(&mut self) -> io::Result<()> {
+        let Some(log) = self.log.as_mut().filter(|log| log.holds_removed()) else {
+            return Ok(());
+        };
+        let all: Vec<_> = log.records().collect();
+        self.replace(&mut all.into_iter())
+    }
+
+    fn replace(
+        &mut self,
+        all: &mut dyn Iterator<Item = io::Result<(Key, Kept)>>,
+    ) -> io::Result<()> {
+        self.log = Some(Log::replace(&self.path, &self.owner, self.cipher(), all)?);
+        disk::sync_dir(&self.path)
+    }
+
+    /// From now on, damage to the commits so far does not pass for a power cut.
+    pub(in crate::store) fn mark_whole(&mut self) -> io::Result<()> {
+        match &mut self.log {
+            Some(log) => log.update_head(log.head.file),
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,265 @@
+//! The store's file and the second copy of its decisions, as one. A commit goes to the first and then to the second,
+//! and is answered after both.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::PathBuf;
+
+use tom_core::identity::PublicKey;
+use tom_core::time::UnixTime;
+use tom_host::private_dir;
+
+use super::damage::Damage;
+use super::decisions::{
+    Decisions, GENERATION, Records, SecondCopy, generation_record, is_decision,
+};
+use super::file::{File, patiently, resolve};
+use super::keys::Keys;
+use super::log::Log;
+use super::record::{Change, Kept, Key};
+use super::refusal::{failed, unreadable};
+use super::repair::{INCOMPLETE, repair};
+use crate::error::Error;
+
+/// The key of a record that says that sessions may be older than they were, until a node that uses them has been told.
+pub(super) const PUT_BACK: Key = [0xfd; 17];
+
+/// Which store to open.
+#[derive(Clone, Debug)]
+pub(super) struct Location {
+    pub(super) path: PathBuf,
+    pub(super) owner: PublicKey,
+    /// Without the store's own file there is only the second copy, which is enough for decisions.
+    pub(super) has_file: bool,
+}
+
+enum First {
+    File(Box<File>),
+    /// Only the store's lock.
+    Missing {
+        _lock: Keys,
+    },
+}
+
+pub(super) struct Files {
+    first: First,
+    second: SecondCopy,
+    generation: u64,
+    /// What either file lacks. It goes with the next commit, so that a node also starts on a full disk.
+    lacking: BTreeMap<Key, Change>,
+    /// What was found when they were opened.
+    pub(super) damage: Vec<Damage>,
+}
+
+impl Files {
+    /// Opens them at a node's start: makes what is missing, and repairs what is damaged.
+    pub(super) fn open(location: &Location) -> Result<Self, Error> {
+        let Location { path, owner, .. } = location;
+        if !location.has_file {
+            let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
+            let made = dir.map_or(Ok(()), private_dir);
+            made.map_err(|error| failed(path, &error))?;
+            return Self::reopen(location);
+        }
+        let (file, damage) = match File::open_or_make(path, owner) {
+            Err(refusal @ Error::Store { .. }) => {
+                let repaired = repair(&resolve(path), owner);
+                let repaired = repaired.map_err(|error| unreadable(path, &error))?;
+                let damage = repaired.ok_or(refusal)?;
+                (File::open_or_make(path, owner)?, Some(damage))
+            }
+            file => (file?, None),
+        };
+        Self::join(location, First::File(Box::new(file)), damage)
+    }
+
+    /// Opens them after a failed write. A missing store is not made anew, since that would hide the loss of durable
+    /// data.
+    pub(super) fn reopen(location: &Location) -> Result<Self, Error> {
+        let Location { path, owner, .. } = location;
+        let first = if location.has_file {
+            First::File(Box::new(File::open(&resolve(path), owner)?))
+        } else {
+            let _lock = patiently(|| Keys::open(path))?;
+            First::Missing { _lock }
+        };
+        Self::join(location, first, None)
+    }
+
+    fn join(
+        location: &Location,
+        mut first: First,
+        repaired: Option<Damage>,
+    ) -> Result<Self, Error> {
+        let Location { path, owner, .. } = location;
+        let in_store = match &mut first {
+            First::File(file) => Decisions::read(&mut file.log),
+            First::Missing { .. } => Ok(Decisions::default()),
+        };
+        let in_store = in_store.map_err(|error| unreadable(path, &error))?;
+        let mut second = SecondCopy::beside(path, owner);
+        let in_second = second.open()?;
+        let chosen = Decisions::choose(&in_store, &in_second);
+
+        let mut damage = Vec::from_iter(repaired);
+        let is_outdated =
+            in_store.generation.is_some() && in_store.generation < in_second.generation;
+        let was_told = repaired.is_some_and(Damage::loses_records);
+        if (is_outdated || in_store.is_damaged) && !was_told {
+            damage.push(Damage::Outdated);
+        }
+        if chosen.is_damaged {
+            damage.push(Damage::Decisions);
+        } else if in_second.is_damaged {
+            damage.push(Damage::SecondCopy);
+        }
+
+        let mut lacking = BTreeMap::new();
+        note_lacking(&in_second, &chosen, &mut lacking);
+        if location.has_file {
+            note_lacking(&in_store, &chosen, &mut lacking);
+        }
+        if is_outdated || in_store.is_damaged {
+            lacking.insert(INCOMPLETE, None);
+            lacking.insert(PUT_BACK, Some(Kept::lasting(Vec::new())));
+        }
+        if !second.is_open() {
+            let all = chosen.records.into_iter();
+            lacking.extend(all.map(|(key, kept)| (key, Some(kept))));
+        }
+        Ok(Self {
+            first,
+            second,
+            generation: chosen.generation.unwrap_or(0),
+            lacking,
+            damage,
+        })
+    }
+
+    fn file(&self) -> Option<&File> {
+        match &self.first {
+            First::File(file) => Some(file),
+            First::Missing { .. } => None,
+        }
+    }
+
+    fn file_mut(&mut self) -> Option<&mut File> {
+        match &mut self.first {
+            First::File(file) => Some(file),
+            First::Missing { .. } => None,
+        }
+    }
+
+    fn logs(&self) -> impl Iterator<Item = &Log> {
+        let first = self.file().map(|file| &file.log);
+        first.into_iter().chain(self.second.log())
+    }
+
+    /// Whether the store's file was a copy when it was opened.
+    pub(super) fn is_a_copy(&self) -> bool {
+        self.file().is_some_and(|file| file.copied)
+    }
+
+    /// All records, as [`File::read`] gives them. Call it before the first write.
+    pub(super) fn read(&mut self) -> Result<Records, Error> {
+        let mut all = match &mut self.first {
+            First::File(file) => file.read()?,
+            First::Missing { .. } => self.second.open()?.records,
+        };
+        for (key, change) in &self.lacking {
+            match change {
+                Some(kept) => all.insert(*key, kept.clone()),
+                None => all.remove(key),
+            };
+        }
+        Ok(all)
+    }
+
+    /// Commits the changes, after adding what the files lack. After an error they have to be opened again.
+    pub(super) fn write(&mut self, changes: &mut BTreeMap<Key, Change>) -> io::Result<()> {
+        for (key, change) in std::mem::take(&mut self.lacking) {
+            changes.entry(key).or_insert(change);
+        }
+        let is_for_both = |key: &Key| is_decision(key) || *key == GENERATION;
+        if changes.keys().any(is_for_both) {
+            self.generation = self.generation.saturating_add(1);
+            changes.insert(GENERATION, Some(generation_record(self.generation)));
+        }
+        if let Some(file) = self.file_mut() {
+            file.write(changes)?;
+        }
+        if !changes.contains_key(&GENERATION) {
+            return Ok(());
+        }
+        let decisions = changes.iter().filter(|(key, _)| is_for_both(key));
+        let decisions = decisions.map(|(key, change)| (*key, change.clone()));
+        self.second.write(decisions.collect())?;
+        if self.file().is_none() {
+            // No other file would show that this commit is missing.
+            self.second.mark_whole()?;
+        }
+        Ok(())
+    }
+
+    /// A record of the store's own file.
+    pub(super) fn get(&mut self, key: &Key) -> io::Result<Option<Kept>> {
+        self.file_mut().map_or(Ok(None), |file| file.log.get(key))
+    }
+
+    pub(super) fn has(&self, key: &Key) -> bool {
+        self.logs().any(|log| log.has(key)) || self.lacking.contains_key(key)
+    }
+
+    fn time(&self) -> UnixTime {
+        self.file().map_or_else(tom_host::clock::unix, File::time)
+    }
+
+    /// Seconds until a file holds data that was removed, was replaced or has expired.
+    pub(super) fn until_stale(&self) -> u64 {
+        let now = self.time();
+        let each = self.logs().map(|log| log.until_stale(now));
+        each.min().unwrap_or(u64::MAX)
+    }
+
+    pub(super) fn is_bloated(&self) -> bool {
+        self.logs().any(Log::is_bloated)
+    }
+
+    /// Erases that data.
+    pub(super) fn renew(&mut self) -> io::Result<()> {
+        let now = self.time();
+        if let Some(file) = self.file_mut() {
+            file.renew(now)?;
+        }
+        self.second.renew()
+    }
+
+    pub(super) fn close(mut self) {
+        let _as_after_a_kill = self.second.mark_whole();
+        if let First::File(file) = self.first {
+            file.close();
+        }
+    }
+}
+
+/// Adds the changes that make `has` equal to `wanted`.
+fn note_lacking(has: &Decisions, wanted: &Decisions, changes: &mut BTreeMap<Key, Change>) {
+    for key in has.records.keys() {
+        if !wanted.records.contains_key(key) {
+            changes.insert(*key, None);
+        }
+    }
+    for (key, kept) in &wanted.records {
+        let is_same = |old: &Kept| old.bytes == kept.bytes && old.end == kept.end;
+        if !has.records.get(key).is_some_and(is_same) {
+            changes.insert(*key, Some(kept.clone()));
+        }
+    }
+    if has.generation.is_none() || has.generation != wanted.generation || has.is_damaged {
+        // The commit gives it its value.
+        changes.insert(GENERATION, None);
+    }
+}
+
+#[cfg(test)]
+mod tests;

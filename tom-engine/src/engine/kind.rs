@@ -1,0 +1,141 @@
+//! The kinds of the engine's own records, and which of them are the user's decisions. Spec: driver, "Decisions".
+
+use tom_core::identity::Keys;
+
+use super::{Engine, Output, StoreKey};
+use crate::wire::{hash, prefix};
+
+/// Declares the kinds with their first bytes, so that none can be missing from `Kind::of`.
+macro_rules! kinds {
+    ($($(#[$doc:meta])* $name:ident = $code:literal,)*) => {
+        /// The first byte of a key. Records are restored in this order.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub(crate) enum Kind {
+            $($(#[$doc])* $name = $code,)*
+        }
+
+        impl Kind {
+            pub(crate) const fn of(key: StoreKey) -> Option<Self> {
+                match key.0[0] {
+                    $($code => Some(Self::$name),)*
+                    _ => None,
+                }
+            }
+        }
+    };
+}
+
+kinds! {
+    /// The recent jumps of the clock. Messages in the spool, which come next, depend on them.
+    Jumps = 0x7f,
+    Blocked = 0x90,
+    Port = 0x91,
+    Revoked = 0x92,
+    Issued = 0x93,
+    Transfer = 0x94,
+    Group = 0x95,
+    Entry = 0x96,
+    /// Somebody whom this node has invited.
+    Invited = 0x97,
+    /// An invitation that the user has not answered.
+    Invitation = 0x98,
+    Post = 0x99,
+    Owed = 0x9a,
+    Barrier = 0x9e,
+    Doubt = 0x9f,
+}
+
+impl Kind {
+    /// Spec DRV-35.
+    const fn is_decision(self) -> bool {
+        match self {
+            Self::Blocked
+            | Self::Port
+            | Self::Revoked
+            | Self::Issued
+            | Self::Group
+            | Self::Entry
+            | Self::Invited
+            | Self::Doubt => true,
+            Self::Jumps
+            | Self::Transfer
+            | Self::Invitation
+            | Self::Post
+            | Self::Owed
+            | Self::Barrier => false,
+        }
+    }
+
+    /// The key of a kind that has a single record.
+    pub(crate) const fn only_key(self) -> StoreKey {
+        StoreKey([self as u8; 17])
+    }
+
+    /// The key of the record that is about `subject`.
+    pub(crate) fn key(self, subject: &[u8]) -> StoreKey {
+        let mut key: [u8; 17] = prefix(&hash(&[subject]));
+        key[0] = self as u8;
+        StoreKey(key)
+    }
+}
+
+impl StoreKey {
+    /// If a revocation may have been lost, restore this key with no bytes in place of any stored record, and store it
+    /// so. Earlier grants then stay shut until the user confirms them. Spec DRV-36.
+    pub const DOUBT: Self = Kind::Doubt.only_key();
+
+    /// The key of the empty record whose answer lets replies leave. Spec DRV-34.
+    #[doc(hidden)]
+    pub const BARRIER: Self = Kind::Barrier.only_key();
+
+    /// Whether this is the key of a record about ports, grants, files or groups, or of one that these depend on.
+    #[must_use]
+    pub const fn is_above(self) -> bool {
+        Kind::of(self).is_some()
+    }
+
+    /// Whether the record holds something that the user has decided: a block, a revocation, a grant, an open port, or a
+    /// group with its roster. Such records belong in a backup. They hold no secret key and no message.
+    #[must_use]
+    pub const fn is_decision(self) -> bool {
+        matches!(Kind::of(self), Some(kind) if kind.is_decision())
+    }
+
+    /// Whether an outdated version of the record would let somebody write to a port. Spec DRV-37.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn opens_a_port(self) -> bool {
+        matches!(Kind::of(self), Some(Kind::Port))
+    }
+}
+
+impl<K: Keys> Engine<K> {
+    /// Whether it stores messages and sessions.
+    #[must_use]
+    pub const fn is_durable(&self) -> bool {
+        self.node.settings().durable
+    }
+
+    /// Whether the driver stores a record with this key.
+    pub(super) const fn is_stored(&self, key: StoreKey) -> bool {
+        self.is_durable() || self.stores_decisions && key.is_decision()
+    }
+
+    /// Writes one of these records. It has no expiry, since the driver's clock may jump: the engine removes it.
+    pub(crate) fn store(&mut self, key: StoreKey, bytes: alloc::vec::Vec<u8>) {
+        if self.is_stored(key) {
+            self.outputs.push_back(Output::Store {
+                key,
+                version: 1,
+                expires: None,
+                bytes: bytes.into(),
+            });
+        }
+    }
+
+    pub(crate) fn unstore(&mut self, key: StoreKey) {
+        if self.is_stored(key) {
+            self.outputs.push_back(Output::Forget(key));
+        }
+    }
+}
