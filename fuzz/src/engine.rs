@@ -27,7 +27,7 @@ pub fn run(bytes: &[u8]) -> u64 {
         if let [kind @ 0x80..=0xFF, record @ ..] = line {
             let mut key = StoreKey([number; 17]);
             key.0[0] = match *kind {
-                0x80 | 0x81 | 0x90..=0x9A | 0xF1.. => *kind,
+                0x80 | 0x81 | 0x90..=0x9F | 0xF1.. => *kind,
                 // The core's kinds.
                 _ => kind & 0x0F,
             };
@@ -47,6 +47,9 @@ pub fn run(bytes: &[u8]) -> u64 {
                 Some(Output::Load(key)) => {
                     let record = records.iter().find(|(stored, _)| *stored == key);
                     engine.loaded(now, key, record.map(|(_, bytes)| *bytes));
+                }
+                Some(Output::Store { key, version, .. }) => {
+                    engine.stored(now, key, version, true).unwrap();
                 }
                 Some(Output::Message(message)) => engine.confirm(now, message.id).unwrap(),
                 Some(Output::Reply { result, .. }) => understood += u64::from(result.is_ok()),

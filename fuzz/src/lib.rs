@@ -8,6 +8,8 @@
 //!   --engine-args=-use_value_profile=1 -T 300s`. What it finds of interest is minimised into the corpus.
 //! * `cargo run --features tools --bin seed` writes the generated part of the corpora again, the same each time.
 
+pub mod airtime;
+pub mod backup;
 pub mod decode;
 pub mod directory_frame;
 pub mod engine;
@@ -26,6 +28,7 @@ pub mod roster;
 pub mod round_trip;
 pub mod scenario;
 pub mod session_windows;
+pub mod store_log;
 pub mod stream_frame;
 pub mod topic_frame;
 pub mod web;
@@ -175,6 +178,24 @@ pub const TARGETS: &[Target] = &[
         run: topic_frame::run,
         goal: "frames read",
         seeds: topic_frame::seeds,
+    },
+    Target {
+        name: "store_log",
+        run: store_log::run,
+        goal: "damaged stores opened",
+        seeds: store_log::seeds,
+    },
+    Target {
+        name: "backup",
+        run: backup::run,
+        goal: "sets of decisions restored",
+        seeds: backup::seeds,
+    },
+    Target {
+        name: "airtime",
+        run: airtime::run,
+        goal: "minutes read",
+        seeds: airtime::seeds,
     },
 ];
 

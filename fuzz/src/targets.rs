@@ -35,5 +35,8 @@ targets!(
     group_frame,
     roster,
     topic_frame,
-    web
+    web,
+    store_log,
+    backup,
+    airtime
 );
