@@ -43,6 +43,8 @@ fn they_outlast_a_kill_with_or_without_a_store() {
         drop(node);
         assert_eq!(dir.path().join("store").exists(), first.is_empty());
         for next in with_and_without.into_iter().rev() {
+            // It would remember the flag.
+            let _missing = fs::remove_file(dir.path().join("config.toml"));
             let _node = start(&dir, next);
             assert_decided(&dir, false);
         }

@@ -26,7 +26,7 @@ pub(super) struct Keys {
     bytes: Zeroizing<[u8; LEN]>,
     /// Which of the two keys is in use.
     used: usize,
-    /// The file began as a key file does, or was empty.
+    /// The file began as a key file does, as far as it went.
     pub(super) is_labelled: bool,
 }
 
@@ -72,7 +72,8 @@ impl Keys {
             len += read;
         }
         // A power cut while it was made may leave zeros.
-        let is_labelled = bytes.starts_with(MAGIC) || bytes.iter().all(|byte| *byte == 0);
+        let label = &bytes[..len.min(MAGIC.len())];
+        let is_labelled = MAGIC.starts_with(label) || bytes.iter().all(|byte| *byte == 0);
         bytes[..MAGIC.len()].copy_from_slice(MAGIC);
         Ok(Self {
             lock,
