@@ -22,9 +22,13 @@ pub(super) struct Cipher {
 impl Cipher {
     pub(super) fn new(key: &[u8; 32]) -> Self {
         Self {
-            id: Tom1::hmac(key, &[b"id"]),
+            id: Self::id_of(key),
             key: Key::new(Tom1::hmac(key, &[b"records"])),
         }
+    }
+
+    pub(super) fn id_of(key: &[u8; 32]) -> [u8; 32] {
+        Tom1::hmac(key, &[b"id"])
     }
 
     /// The key and counter with which the core's cipher, which is faster than a portable one, takes a long nonce.

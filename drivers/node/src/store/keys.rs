@@ -30,6 +30,20 @@ pub(super) struct Keys {
     pub(super) is_labelled: bool,
 }
 
+/// Returns false, and leaves the key as it is, if no change to one byte gives it this id.
+fn correct_one_byte(key: &mut [u8; KEY], id: &[u8]) -> bool {
+    for change in 1..=u8::MAX {
+        for at in 0..KEY {
+            key[at] ^= change;
+            if Cipher::id_of(key) == id {
+                return true;
+            }
+            key[at] ^= change;
+        }
+    }
+    false
+}
+
 impl Keys {
     /// Opens the key file of a store, or makes an empty one.
     pub(super) fn open(store: &Path) -> Result<Self, Error> {
@@ -111,13 +125,10 @@ impl Keys {
         if let Some(cipher) = self.find(id) {
             return Some(cipher);
         }
-        for change in 1..=u8::MAX {
-            for at in MAGIC.len()..LEN {
-                self.bytes[at] ^= change;
-                if let Some(cipher) = self.find(id) {
-                    return Some(cipher);
-                }
-                self.bytes[at] ^= change;
+        for at in [0, 1] {
+            let key = self.key(at);
+            if *key != [0; KEY] && correct_one_byte(key, id) {
+                return self.find(id);
             }
         }
         None
