@@ -119,7 +119,9 @@ impl<K: Keys> Engine<K> {
             let closed_at = group.closed_at(log);
             let ends = match closed_at {
                 None => group.has_lost_its_admin(log),
-                Some(at) => self.time() >= at.plus(SEAL_AFTER) && self.may_seal(group),
+                Some(at) => {
+                    self.steady_time(SEAL_AFTER) >= at.plus(SEAL_AFTER) && self.may_seal(group)
+                }
             };
             if ends {
                 let _tried_again = self.end_log(group, log, closed_at.is_some(), false);

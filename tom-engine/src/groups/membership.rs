@@ -6,6 +6,7 @@ use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
 
 use super::carry::Peer;
+use super::invitations::INVITED_FOR;
 use super::{DAY, Group, HOUR, State};
 use crate::Engine;
 use crate::api::{Event, Hex, RequestError};
@@ -167,9 +168,10 @@ impl<K: Keys> Engine<K> {
 
     /// Returns false once the group is to be forgotten.
     pub(super) fn do_duties(&mut self, group: &mut Group) -> bool {
-        let (now, time, own) = (self.now, self.time(), self.address());
+        let (now, own) = (self.now, self.address());
         if group.is_due(now, Some(group.duties.at)) {
             group.duties.at = now.plus(HOUR);
+            let time = self.steady_time(INVITED_FOR);
             for (key, _) in group.invited.take_if(|_, (_, until)| *until <= time) {
                 self.unstore_invited(&group.id, &key);
             }
@@ -189,6 +191,7 @@ impl<K: Keys> Engine<K> {
             } else {
                 DAY.times(2)
             };
+            let time = self.steady_time(kept_for);
             if group.state != State::Member && time >= group.part.since.plus(kept_for) {
                 return false;
             }

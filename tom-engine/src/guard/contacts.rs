@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use tom_core::identity::{Keys, PublicKey};
 
 use super::earlier::Earlier;
-use crate::ports::{kind, record_key};
+use crate::engine::Kind;
 use crate::sorted::SortedMap;
 use crate::wire::Reader;
 use crate::{Engine, JoinConfig};
@@ -84,11 +84,11 @@ impl<K: Keys> Engine<K> {
             return;
         }
         if !self.contacts.made.contains_key(&peer) {
-            let key = record_key(kind::CONTACT, peer.as_bytes());
-            self.store(key, peer.as_bytes().to_vec(), None);
+            let key = Kind::Contact.key(peer.as_bytes());
+            self.store(key, peer.as_bytes().to_vec());
         }
         if let Some(forgotten) = self.contacts.insert(peer) {
-            self.unstore(record_key(kind::CONTACT, forgotten.as_bytes()));
+            self.unstore(Kind::Contact.key(forgotten.as_bytes()));
         }
     }
 

@@ -195,6 +195,9 @@ impl Guard<'_> {
         if !is_for_this {
             return Err(Reason::NotAllowed);
         }
+        if self.services.is_shut(&grant) {
+            return Err(Reason::Revoked);
+        }
         self.by_grant(grant)
     }
 

@@ -2,7 +2,7 @@
 
 use tom_core::Node;
 use tom_core::api::ports::{Admission, Admit, Arriving, Unread};
-use tom_core::identity::Keys;
+use tom_core::identity::{Keys, PublicKey};
 use tom_core::storage::Heap;
 use tom_core::wire::port::PortHeader;
 
@@ -44,6 +44,10 @@ impl Admission for Guard<'_> {
             Ok(pass) => self.ports.room(message, !pass.is_stranger),
             Err(_) => Admit::Closed,
         }
+    }
+
+    fn is_blocked(&self, sender: &PublicKey) -> bool {
+        !self.lets_in(sender, Door::Handshake)
     }
 }
 

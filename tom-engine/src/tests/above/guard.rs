@@ -2,7 +2,7 @@
 
 use super::groups::Party;
 use super::*;
-use crate::ports::kind;
+use crate::engine::Kind;
 use crate::{Invite, Port};
 
 /// The node whose doors are tried.
@@ -343,7 +343,7 @@ fn a_store_without_a_list_keeps_the_contacts_that_it_can_tell_from_fellow_member
     memory.met(vec![peer(13)], |_| true);
     let memory = memory.take_changed().unwrap().into_bytes();
     let disk = &mut net.host(HOME).disk;
-    disk.retain(|key, _| key.0[0] != kind::CONTACT);
+    disk.retain(|key, _| Kind::of(*key) != Some(Kind::Contact));
     disk.insert(StoreKey([0xfe; 17]), (0, 1, memory));
     for _restart in 0..2 {
         assert_eq!(contacts_among(net, 10..15), [12, 13]);

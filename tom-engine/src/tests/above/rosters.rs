@@ -5,6 +5,7 @@ use tom_core::identity::SoftKeys;
 use super::groups::{Party, number_of};
 use super::*;
 use crate::api::{GroupState as State, MemberRole as Role};
+use crate::engine::Kind;
 use crate::wire::group::Frame;
 use crate::wire::roster::{Change, Charter, Roster};
 
@@ -116,7 +117,7 @@ fn a_member_or_an_admin_leaves_but_only_by_force_while_a_post_is_unproven() {
         (vec![10, 13], vec![10, 13])
     );
     (0..50).for_each(|_| party.net.run(3_600));
-    let is_of_group = |key: &StoreKey| key.is_above() && key.0[0] != crate::ports::kind::CONTACT;
+    let is_of_group = |key: &StoreKey| key.is_above() && Kind::of(*key) != Some(Kind::Contact);
     assert!(!party.net.host(12).disk.keys().any(is_of_group));
 }
 
@@ -180,7 +181,7 @@ fn both_branches_of_a_restored_admins_log_count_also_after_it_is_sealed() {
             .host(20)
             .disk
             .keys()
-            .filter(|key| key.0[0] == crate::ports::kind::ENTRY)
+            .filter(|key| key.0[0] == crate::engine::Kind::Entry as u8)
             .count()
     };
     let before = entries(&mut party);
