@@ -152,8 +152,9 @@ async def run(asked: argparse.Namespace) -> int:
     speaker = Speaker(asked.json)
     me = Identity(secrets.token_bytes(32) if asked.seed_file is None else seed_of(asked.seed_file))
     part = None if asked.closed else Open(WANTED, MOST, custody=ROOM, prekeys=True)
-    config = Config(FULL, durable=asked.store is not None, open=part)
     store = None if asked.store is None else Store(asked.store, me.pk)
+    copied = store is not None and store.is_copy()
+    config = Config(FULL, durable=store is not None, open=part, copied=copied)
     udp = Udp(me, config, secrets.token_bytes(32), asked.listen, speaker, store)
     try:
         address, place = address_of(me.pk), f"[{udp.place[0]}]" if ":" in udp.place[0] else udp.place[0]

@@ -9,7 +9,7 @@ from typing import Any, Protocol, TypeVar
 
 from tom.candidates import Candidate, from_text
 from tom.drops import Drop, Reason, Refused
-from tom.entropy import Stream
+from tom.entropy import Fresh, Stream
 from tom.identity import Identity
 from tom.link import MAX_FRAME
 from tom.memory import Config
@@ -73,7 +73,7 @@ class Storage(Protocol):
 
 
 class Driver:
-    """`put` sends a packet to a place, and says whether the medium took it."""
+    """`put` sends a packet to a place, and says whether the medium took it. Without `fresh` a run is repeatable (ENT-5)."""
 
     def __init__(
         self,
@@ -84,6 +84,7 @@ class Driver:
         application: Application,
         put: Callable[[Place, bytes], bool],
         storage: Storage | None = None,
+        fresh: Fresh | None = None,
     ) -> None:
         if config.durable and storage is None:
             raise Refused("a durable node has something to be durable on")
@@ -92,11 +93,13 @@ class Driver:
         unix_ms = at.unix_ms if gone is None else gone.went_on(at)
         self.node = Node(me, config, at.now, unix_ms // 1_000)
         self.node.reseed(Stream(seed, "open").draw(32))
-        self.end = LongEnd(End(me, seed, config.room("links"), probes=PROBES), PACKET)
+        if self.node.company is not None:
+            self.node.company.reseed_from(fresh)
+        self.end = LongEnd(End(me, seed, config.room("links"), probes=PROBES, fresh=fresh), PACKET)
         self.end.clock(at.now, at.unix_ms)
         self.drops: Counter[Reason] = Counter()
         self._ahead, self._told_at, self._start = at.ahead, at.now, at.start
-        self._entropy = Drawn(seed)
+        self._entropy = Drawn(seed, fresh)
         self._application = application
         self._put = put
         self._kept = Keeper()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import secrets
 import socket
 
 from tom.candidates import from_text
@@ -16,6 +17,10 @@ AT_ONCE = 64  # packets read before timers have their turn
 LONGEST_PACKET = 65_535
 LONGEST_SLEEP = 10_000  # milliseconds: the loop's clock stands still while the machine is suspended, the node's does not (DRV-11)
 MAPPED = "::ffff:"  # an IPv4 address on a socket for both
+
+
+def _fresh_seed() -> bytes:
+    return secrets.token_bytes(32)
 
 
 class Udp:
@@ -37,7 +42,7 @@ class Udp:
         self._socket.setblocking(False)
         self._socket.bind(listen)
         self.place: Place = self._socket.getsockname()[:2]
-        self.driver = Driver(me, config, seed, moment(), application, self._put, storage)
+        self.driver = Driver(me, config, seed, moment(), application, self._put, storage, _fresh_seed)
         self._loop = asyncio.get_running_loop()
         self._timer: asyncio.TimerHandle | None = None
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from tom import codec, content, custody, envelope, gossip, handshake, stream, transport
+from tom import binding, codec, content, custody, envelope, gossip, handshake, stream, transport
 from tom.beat import check_beat, sign_beat
 from tom.drops import Drop, Reason, Refused
 from tom.entropy import Stream
@@ -220,6 +220,7 @@ def _data(request: Request) -> Fields:
         _pk(request, "to"),
         _bytes(request, "sid", 4),
         _bytes(request, "content"),
+        bound=request.get("bound") is True,
         **_header(request),
     )
     return _sealed(sealed.env, sealed.ack_secret)
@@ -234,10 +235,26 @@ def _open_data(request: Request) -> Fields:
     epoch = n // transport.EPOCH
     if epoch > (top or 0) // transport.EPOCH + transport.AHEAD:
         raise Drop(Reason.TOO_FAR_AHEAD)
-    plain = transport.open_data(env, body, _chained(key, epoch), n, _pk(request, "to"))
-    secret = transport.ack_secret_of(_bytes(request, "ackRoot", 32), request["dir"], n)
+    bound = request.get("bound") is True
+    plain = transport.open_data(env, body, _chained(key, epoch), n, _pk(request, "to"), bound)
+    secret = transport.secret_of(_bytes(request, "ackRoot", 32), request["dir"], n, body, bound)
     transport.check_commit(env, body, secret)
     return {"n": n, "content": plain.hex(), "ackSecret": secret.hex()}
+
+
+# Hardening
+
+
+def _binding_ids(request: Request) -> Fields:
+    opened = handshake.open_seal(_identity(request), _kind(request, "bytes", SealBody))
+    opened.payload()  # the checks are those of `open`
+    ends = {"initiator": binding.INITIATOR, "responder": binding.RESPONDER}
+    return {name: [sid.hex() for sid in binding.binding_ids(opened.state.ck, end)] for name, end in ends.items()}
+
+
+def _hedge(request: Request) -> Fields:
+    secret = binding.hedge(_bytes(request, "random", 32), _bytes(request, "prologue"), _bytes(request, "payload"))
+    return {"ephemeral": secret.hex()}
 
 
 _WHAT: dict[str, Callable[[Request], Fields]] = {
@@ -277,6 +294,8 @@ _WHAT: dict[str, Callable[[Request], Fields]] = {
     "answered": _answered,
     "data": _data,
     "openData": _open_data,
+    "bindingIds": _binding_ids,
+    "hedge": _hedge,
     **above.WHAT,
     **groups.WHAT,
 }

@@ -36,7 +36,8 @@ def _config(request: Request) -> Config:
     unknown = sorted(set(limits) - set(CAPACITIES))
     if unknown:
         raise Unsupported(f"no capacity for {', '.join(unknown)}")
-    given: dict[str, Any] = {}
+    # The cases of all other chapters describe a node that is not hardened.
+    given: dict[str, Any] = {"hardened": asked.get("hardened") is True, "copied": asked.get("copied") is True}
     for theirs, mine in (("skew", "skew"), ("durable", "durable"), ("maxFrame", "max_frame"), ("maxEnvelope", "most")):
         if asked.get(theirs) is not None:
             given[mine] = asked[theirs]

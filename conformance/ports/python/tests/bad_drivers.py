@@ -77,7 +77,8 @@ class BeginsWithoutRecords(Driver):
 
 class ForgetsRecords(Driver):
     def __init__(self, *given: Any) -> None:
-        with patch.object(given[-1], "read", return_value=[]):
+        storage = given[6]
+        with patch.object(storage, "read", return_value=[]):
             super().__init__(*given)
 
 

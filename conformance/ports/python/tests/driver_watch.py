@@ -13,6 +13,7 @@ from driver_audit import Audit, Case
 from net.clock import Moment
 from net.driver import Application, Driver, Place, Storage
 from tom.candidates import Candidate
+from tom.entropy import Fresh
 from tom.identity import Identity
 from tom.memory import Config, Entropy
 from tom.neighbour import Link
@@ -65,12 +66,13 @@ class Watch(Case):
         application: Application,
         put: Callable[[Place, bytes], bool],
         storage: Storage | None = None,
+        fresh: Fresh | None = None,
     ) -> Driver:
         def put_if_taken(place: Place, packet: bytes) -> bool:
             return self.takes() and put(place, packet)
 
         disk = None if storage is None else WatchedStorage(self, me.pk, storage)
-        return self._kind(me, config, seed, at, WatchedApplication(self, me.pk, application), put_if_taken, disk)
+        return self._kind(me, config, seed, at, WatchedApplication(self, me.pk, application), put_if_taken, disk, fresh)
 
 
 class Watched(Node):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from . import handshake
+from . import binding, handshake
 from .content import ASKS_ACK, PAD, RespPayload, SealPayload
 from .drops import Drop, Reason
 from .envelope import FULL, NACK_NO_ROUTE, NO_KEY, Envelope, NackBody, RespBody, SealBody
@@ -19,6 +19,10 @@ if TYPE_CHECKING:
 
 MINUTE = 60_000
 RENEWALS = 10_000  # at most one in so long (SES-32)
+
+
+def _is_empty_pad(payload: SealPayload) -> bool:
+    return payload.content in (bytes([PAD]), bytes([PAD | ASKS_ACK]))
 
 
 class Answers:
@@ -37,25 +41,41 @@ class Answers:
             return
         last = self._answered.get(opened.sender)
         if last is not None and node.now - last < MINUTE and not self._worn_out(opened.sender):
-            if not self._lost_its_resp(opened.sender, payload):
+            is_owed = node.config.hardened and _is_empty_pad(payload)  # HRD-11
+            if not is_owed and not self._lost_its_resp(opened.sender, payload):
                 return
         if not node.sessions.room():
             return
-        sid = node.outbox.sealer.draw_sid()
+        try:
+            sid = self._own_sid(opened)
+        except binding.NoFreeSid:
+            return
         env, keys = handshake.answer(opened, node.entropy.ephemeral(), RespPayload(sid, node.config.traits))
         session = node.sessions.add(opened.sender, False, (sid, payload.sid), keys, payload.traits, node.now)
         if session is None:
             return
         session.resp, session.seal_ref = env.raw, opened.env.ref
+        session.bound = self._binds(opened.state.ck, binding.INITIATOR, payload.sid)
+        node.renewals.end(opened.sender)
         self._answered[opened.sender] = node.now
         node.records.save_session(session)
         node.send_answer(k, env.raw)
         node.outbox.session_stands(session)
 
+    def _own_sid(self, opened: Opened) -> bytes:
+        node = self._node
+        if node.config.hardened:
+            return binding.first_free_sid(opened.state.ck, binding.RESPONDER, node.sessions.taken_sid)
+        return node.outbox.sealer.draw_sid()
+
+    def _binds(self, ck: bytes, peer_direction: int, peer_sid: bytes) -> bool:
+        """HRD-2."""
+        return self._node.config.hardened and peer_sid in binding.binding_ids(ck, peer_direction)
+
     def _lost_its_resp(self, peer: bytes, payload: SealPayload) -> bool:
         """NAT-35."""
         session = self._node.sessions.current(peer)
-        is_empty_pad = payload.content in (bytes([PAD]), bytes([PAD | ASKS_ACK]))
+        is_empty_pad = _is_empty_pad(payload)
         return self._node.punches is not None and is_empty_pad and session is not None and session.resp is not None
 
     def _worn_out(self, peer: bytes) -> bool:
@@ -108,6 +128,8 @@ class Answers:
         session = node.sessions.add(pending.peer, True, sids, keys, payload.traits, node.now)
         if session is not None:
             session.seal_ref = body.ref
+            session.bound = self._binds(pending.state.ck, binding.RESPONDER, payload.sid)
+            node.renewals.end(pending.peer)
             node.records.save_session(session)
             node.emit(SessionIs(pending.peer))
             node.outbox.session_stands(session)
@@ -127,7 +149,10 @@ class Answers:
         if m.now is not sealed or sealed.under_way_on != k.number:
             raise Drop(Reason.BAD_NACK)
         if body.code == NO_KEY:
-            self._no_key(m, sealed)
+            if node.config.hardened:
+                node.renewals.on_no_key(m, sealed)
+            else:
+                self._no_key(m, sealed)
             return True
         # NO_ROUTE, FULL, TOO_BIG: a hint (RTE-36). It changes no state and puts nothing off.
         if k.pk != m.to:

@@ -24,7 +24,7 @@ from .dials import Dials
 from .drops import Drop, Reason
 from .encounters import wire as encounters
 from .encounters.roaming import Roaming
-from .entropy import Stream
+from .entropy import Fresh, Stream
 from .hearsay import Hearsay
 from .memory import Bucket, Open
 from .neighbour import ROAMS, Link
@@ -352,6 +352,10 @@ class Company:
     def reseed(self, seed: bytes) -> None:
         self._stream.reseed(seed)
         self._timers.reseed(seed)
+
+    def reseed_from(self, fresh: Fresh | None) -> None:
+        """Before each draw but those for timers, which are neither keys nor ids (ENT-5)."""
+        self._stream.fresh = fresh
 
     def draw(self, size: int) -> bytes:
         return self._stream.draw(size)

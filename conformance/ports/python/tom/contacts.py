@@ -36,6 +36,7 @@ class Contacts:
             del self._used[gone]
             self._sent_to.discard(gone)
             self._node.prekeys.forget(gone)
+            self._node.renewals.forget(gone)
             for session in self._node.sessions.of(gone):
                 self._node.sessions.drop(session)
         is_new = pk not in self._used

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from cryptography.hazmat.primitives.ciphers import Cipher
 from cryptography.hazmat.primitives.ciphers.algorithms import ChaCha20
 
@@ -9,9 +11,13 @@ from .conventions import HMAC
 
 LONGEST_DRAW = 65_536
 
+Fresh = Callable[[], bytes]  # gives a new seed from the platform's generator
+
 
 class Stream:
-    def __init__(self, seed: bytes, label: str) -> None:
+    def __init__(self, seed: bytes, label: str, fresh: Fresh | None = None) -> None:
+        """With `fresh`, each draw reseeds first, so that two copies of a running node draw differently (ENT-5)."""
+        self.fresh = fresh
         self._key = HMAC(seed, b"tom-drbg" + label.encode("ascii"))
 
     def reseed(self, seed: bytes) -> None:
@@ -21,6 +27,8 @@ class Stream:
     def draw(self, n: int) -> bytes:
         if n == 0:
             return b""  # a draw of no bytes is none
+        if self.fresh is not None:
+            self.reseed(self.fresh())
         out = b""
         while n > LONGEST_DRAW:
             out += self._draw(LONGEST_DRAW)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from . import envelope, link
 from .conventions import LIFE
 from .drops import Drop, Reason
-from .envelope import FULL, AckBody, DataBody, Envelope, NackBody, RespBody, SealBody
+from .envelope import FULL, NO_KEY, AckBody, DataBody, Envelope, NackBody, RespBody, SealBody
 from .neighbour import FIRST, Link
 from .twins import TWIN
 
@@ -129,11 +129,17 @@ class Frames:
             if not node.answers.on_resp(env, body):
                 node.relay.pass_resp(k, env, body)
         elif isinstance(body, NackBody):
-            if not node.answers.on_nack(k, env, body):
+            if not node.answers.on_nack(k, env, body) and not self._ends_custody(k, body):
                 node.relay.pass_nack(k, env, body)
         else:
             self._copy(k, env, body, frame)
         return True
+
+    def _ends_custody(self, k: Link, body: NackBody) -> bool:
+        company = self._node.company
+        if body.code != NO_KEY or company is None or company.absent is None:
+            return False
+        return company.absent.keeping.on_no_key(k, body.ref)
 
     def _copy(self, k: Link, env: Envelope, body: SealBody | DataBody, frame: link.EnvelopeFrame) -> None:
         """A SEAL or DATA for this node or another; one dropped for lack of room is answered (RTE-41)."""

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Callable
+from dataclasses import dataclass, replace
 
-from . import envelope
+from . import binding, envelope
 from .beat import Prekey
 from .content import RespPayload, SealPayload, parse_resp_payload, parse_seal_payload
 from .conventions import HMAC, le, same_secret
@@ -32,6 +33,7 @@ class Sealed:
     ack_secret: bytes
     state: SymmetricState
     ephemeral: bytes
+    sid: bytes | None = None  # the one that it offers
 
 
 @dataclass(frozen=True)
@@ -72,22 +74,31 @@ def seal(
     hop: int = envelope.MAX_HOP,
     attempt: int = 0,
     prekey: Prekey | None = None,
+    hedged: bool = False,
+    choose_sid: Callable[[bytes], bytes] | None = None,
 ) -> Sealed:
-    """A message for `to`, under an ephemeral that is used for nothing else (SES-2), and to its prekey if there is one."""
+    """A message for `to`, under an ephemeral that is used for nothing else (SES-2), and to its prekey if there is one.
+    If `hedged`, `ephemeral` is the r of HRD-5. `choose_sid` gets `ck` and names the sid in place of the payload's (HRD-1)."""
     flags = flags_of(class_, trace, prove)
     kid, x_to = (0, x_pk_of(to)) if prekey is None else (prekey.kid, prekey.spk)
-    state = SymmetricState(_prologue(vt_of(envelope.SEAL), flags, expiry, kid, to), x_to)
+    prologue = _prologue(vt_of(envelope.SEAL), flags, expiry, kid, to)
+    if hedged:
+        blank = payload if payload.sid is None else replace(payload, sid=binding.ZERO_SID)
+        ephemeral = binding.hedge(ephemeral, prologue, blank.encode())
+    state = SymmetricState(prologue, x_to)
     e_pk = x_public(ephemeral)
     state.mix_hash(e_pk)
     state.mix_key(agree(ephemeral, x_to))  # es
     noise = e_pk + state.encrypt(me.x_pk)
     state.mix_key(me.agree(x_to))  # ss
+    if choose_sid is not None:
+        payload = replace(payload, sid=choose_sid(state.ck))
     noise += state.encrypt(payload.encode())
     secret = _ack_secret(state)
     dst = handle_of(to)
     body = SealBody(kid, commit_of(expiry, dst, secret) if prove else None, noise)
     env = envelope.made(Envelope(body, expiry, dst, class_, trace, attempt, hop))
-    return Sealed(env, secret, state, ephemeral)
+    return Sealed(env, secret, state, ephemeral, payload.sid)
 
 
 def open_seal(me: Identity, env: Envelope, prekey: bytes | None = None) -> Opened:

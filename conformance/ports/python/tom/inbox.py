@@ -147,13 +147,15 @@ class Inbox:
         if len(self.waiting) >= node.config.room("inbox"):
             raise Drop(Reason.INBOX_FULL)  # before the tag, so the counter is not spent
         try:
-            plain = transport.open_data(env, body, session.window.key(n), n, node.me.pk)
+            plain = transport.open_data(env, body, session.window.key(n), n, node.me.pk, session.bound)
         except Drop:
-            if session.heard and not self._foreign(env, body, session, n):
+            if session.bound or (session.heard and not self._foreign(env, body, session, n)):
+                if node.config.hardened:
+                    self._no_key(k, env)  # HRD-4
                 raise
             self._no_key(k, env)
             raise Drop(Reason.UNKNOWN_SESSION) from None
-        secret = self._secret(session, n)
+        secret = self._secret(session, n, body)
         transport.check_commit(env, body, secret)
         session.window.accept(n, node.now)
         if not session.heard:
@@ -172,11 +174,11 @@ class Inbox:
         """Its sender means another session of that name: the commitment is not this one's (SES-31)."""
         if body.commit is None:
             return False
-        return not same_secret(body.commit, commit_of(env.expiry, env.dst, self._secret(session, n)))
+        return not same_secret(body.commit, commit_of(env.expiry, env.dst, self._secret(session, n, body)))
 
     @staticmethod
-    def _secret(session: Session, n: int) -> bytes:
-        return transport.ack_secret_of(session.ack_root, 1 - session.send_dir, n)
+    def _secret(session: Session, n: int, body: DataBody) -> bytes:
+        return transport.secret_of(session.ack_root, 1 - session.send_dir, n, body, session.bound)
 
     def _replayed(self, k: Link, env: Envelope, body: DataBody, session: Session, n: int) -> None:
         """Of an envelope that is known by its `ref` TAKEN again, and the ACK where its message is safe (DLV-18). Of another
@@ -190,7 +192,7 @@ class Inbox:
         if acknowledged is None:
             self._no_key(k, env)
         elif acknowledged:
-            self.node.acknowledge([k.number], env.ref, self._secret(session, n), env.expiry)
+            self.node.acknowledge([k.number], env.ref, self._secret(session, n, body), env.expiry)
 
     def _acknowledged(self, key: Key) -> bool | None:
         """Whether the envelope of that sender and `ref` was acknowledged, or is to be by now. None: it is not known."""

@@ -50,6 +50,7 @@ class Proven:
     place: bytes
     secret: bytes
     expiry: int
+    payer: bytes = b""  # who gave the envelope; those that were read back share one name
 
 
 class Keeping:
@@ -206,9 +207,25 @@ class Keeping:
         if it.tries or self._rounds.is_nearest(env.dst):
             self._rounds.tell(env, secret, it.holders, is_sender=False)
         if len(self.proven) >= self._node.config.room("proofs"):
-            self._forget_proof(next(iter(self.proven)))
-        self.proven[ref] = Proven(it.place, secret, env.expiry)
+            self._evict_proof()
+        payer = it.giver if it.payer is None else it.payer.name
+        self.proven[ref] = Proven(it.place, secret, env.expiry, payer)
         self._node.records.save_kept(ref, self.proven[ref])
+        return True
+
+    def _evict_proof(self) -> None:
+        """The oldest of the payer that has most, so that nobody flushes the proofs of others (CUS-18)."""
+        shares = Counter(it.payer for it in self.proven.values())
+        self._forget_proof(max(self.proven, key=lambda ref: shares[self.proven[ref].payer]))
+
+    def on_no_key(self, k: Link, ref: bytes) -> bool:
+        """Whether it ended the keeping of an envelope whose prekey is gone (PRE-6)."""
+        it = self.kept.get(ref)
+        if it is None or k.handle != it.env.dst:
+            return False
+        if k.speed:
+            return False  # on the air, anybody can speak for the recipient
+        self._wipe(ref)
         return True
 
     def _wipe(self, ref: bytes, forget: bool = True) -> None:
@@ -231,9 +248,8 @@ class Keeping:
         node = self._node
         times = [it.due for it in self.kept.values()]
         times += self._looks.values()
-        if node.unix is None:
-            times += [it.at + LIFE_MS for it in self.kept.values()]
-        elif self.kept:
+        times += [it.at + LIFE_MS for it in self.kept.values()]
+        if node.unix is not None and self.kept:
             times.append(node.moment(min(it.env.expiry for it in self.kept.values())))
         return min((t for t in times if t is not None), default=None)
 
@@ -246,10 +262,10 @@ class Keeping:
             self._look(place)
 
     def _purge(self) -> None:
-        """To the second; without wall time after a day (CUS-11)."""
+        """To the second, and after a day whatever the wall clock does (CUS-11)."""
         unix, now = self._node.unix, self._node.now
         for ref, it in list(self.kept.items()):
-            if now - it.at >= LIFE_MS if unix is None else unix >= it.env.expiry:
+            if now - it.at >= LIFE_MS or (unix is not None and unix >= it.env.expiry):
                 self._wipe(ref)
         if unix is not None:
             for ref in [ref for ref, it in self.proven.items() if unix > it.expiry + LIFE]:

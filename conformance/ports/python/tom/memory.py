@@ -65,6 +65,8 @@ class Config:
     limits: Mapping[str, int] = field(default_factory=dict)
     open: Open | None = None
     traversal: Traversal | None = None
+    hardened: bool = True  # it follows the chapter "Hardening"
+    copied: bool = False  # its driver knows that the records it reads back are a copy (HRD-6)
 
     def room(self, table: str) -> int:
         return self.limits.get(table, CAPACITIES[table])

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import Enum
 
-from .content import Content
+from .content import PAD, Content
 from .envelope import Envelope
 from .sessions import Session
 
@@ -96,6 +96,7 @@ class Message:
     begun: bool = False  # a copy left since this node began: its waits begin anew with a restart (DLV-9)
     renewed: bool = False  # sealed again since its last copy left
     alone: bool = True  # one attempt was out at most: a round trip may be measured
+    wants_session: bool = False  # since NO_KEY: it is sealed in a session as soon as one can carry it (HRD-8, HRD-9)
     read: bool = False  # READ came before the ACK
     keeps: bool = False  # others are to keep it, if it is not proven soon (CUS-3)
     keep_at: int | None = None  # when they are asked next
@@ -108,6 +109,10 @@ class Message:
     def now(self) -> Sealed | None:
         """The envelope under way."""
         return self.sealed[-1] if self.sealed and self.waits is not Waits.SESSION else None
+
+    @property
+    def is_empty_pad(self) -> bool:
+        return self.content.type == PAD and not self.content.body
 
     def move(self, event: str) -> bool:
         after = TRANSITIONS[event].get(self.state)

@@ -26,6 +26,7 @@ from .outputs import Close, Output, Transmit
 from .prekeys import Prekeys
 from .records import Records
 from .relay import Relay
+from .renewals import Renewals
 from .routing import Routes
 from .sessions import Sessions
 from .traversal.punches import Punches
@@ -49,6 +50,7 @@ class Node:
         self.outbox = Outbox(self)
         self.inbox = Inbox(self)
         self.answers = Answers(self)
+        self.renewals = Renewals(self)
         self.routes = Routes(self)
         self.asks = Asks(self)
         self.relay = Relay(self)
@@ -108,6 +110,7 @@ class Node:
         self.sessions.purge(self.now)
         self.routes.purge()
         self.relay.purge()
+        self.renewals.run()
         self._run_due()
         self.relay.run()
         self.prekeys.run()
@@ -127,7 +130,7 @@ class Node:
 
     def deadline(self) -> int | None:
         """When to feed Tick."""
-        times = [self.outbox.schedule.deadline(), self.asks.deadline(), self.relay.deadline()]
+        times = [self.outbox.schedule.deadline(), self.asks.deadline(), self.relay.deadline(), self.renewals.deadline()]
         times += [self.records.deadline(), self.outbox.deadline(), self.prekeys.deadline(), self.twins.deadline()]
         times += [part.deadline() for part in (self.company, self.punches) if part is not None]
         end = self.outbox.next_end()

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from . import content
+from . import content, link
 from .content import Content
 from .conventions import LIFE_MS, same_secret
 from .drops import Drop, Reason, Refused
 from .envelope import CONTROL, MAX_ENVELOPE, NORMAL, SMALL_ENVELOPE
 from .identity import handle_of
 from .message import DELIVERED, READ, Message, Sealed, Settled, Waits
-from .neighbour import Link
+from .neighbour import Link, queue_of
 from .outputs import StateIs
+from .routing import Query
 from .schedule import LAST_ATTEMPT, PAD_EVERY, Schedule
 from .sealing import Sealer, check_length
 from .sessions import Session
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
     from .node import Node
 
 GIVEN_UP_AFTER = 60_000  # SES-11
+BARE_PAD_LIFE = 60  # HRD-13
 AROUND_PAYLOAD = 139  # DLV-45
 UNPROVEN = 5_000  # then others are to keep it (CUS-3)
 LATE = 24 * 3_600  # a proof may come so long past expiry (DLV-4)
@@ -77,6 +79,18 @@ class Outbox:
             self._node.records.save_message(m)  # nothing waits for it: without it a proof is lost at most
         return True
 
+    def discard_deposits(self, m: Message) -> bool:
+        """Whether it had envelopes for custody; their secrets prove nothing from now on (HRD-6)."""
+        # Those from before a step of the time are among its other envelopes, and only they were made without hops.
+        deposits = [sealed for sealed in m.sealed if sealed.env.hop == 0]
+        if m.deposit is not None:
+            deposits.append(m.deposit)
+        for sealed in deposits:
+            self._refs.pop(sealed.ref, None)
+        m.sealed = [sealed for sealed in m.sealed if sealed.env.hop != 0]
+        m.deposit = None
+        return bool(deposits)
+
     def control(self, to: bytes, type_: int, body: bytes, expiry: int, session_only: bool = False) -> Message:
         """READ, CANDIDATES and PAD: they ask for an ACK, so that they are retried; no application sees a state."""
         class_ = NORMAL if type_ == content.READ else CONTROL
@@ -107,27 +121,46 @@ class Outbox:
         self.schedule.dispatch(m)
 
     def ask_for_session(self, m: Message) -> None:
-        """One PAD per peer and minute, or a retry of the SEAL that offers a session already (DLV-24)."""
+        m.due = self.request_session(m)
+
+    def request_session(self, m: Message) -> int:
+        """One PAD per peer and minute, or a retry of the SEAL that offers a session already (DLV-24). Returns when to look
+        again."""
         node, now = self._node, self._node.now
-        m.due = now + PAD_EVERY
+        again = now + PAD_EVERY
         if node.unix is None or node.unix >= m.expiry:
-            return  # nothing is sealed that has no life left (ENV-22)
+            return again  # nothing is sealed that has no life left (ENV-22)
         session = node.sessions.usable(m.to, now)
         if session is not None and not self.sealer.opens(session, m):
-            return  # another would open no more
+            return again  # another would open no more
         last = self._padded.get(m.to)
         if last is not None and now - last < PAD_EVERY:
-            m.due = last + PAD_EVERY
-            return
-        offers = [p.ref for p in node.sessions.pending.values() if p.peer == m.to]
-        under_way = [self._refs[ref][0] for ref in offers if ref in self._refs and self._refs[ref][0].now]
+            return last + PAD_EVERY
+        offers = [self._refs[p.ref] for p in node.sessions.pending.values() if p.peer == m.to and p.ref in self._refs]
+        under_way = [owner for owner, sealed in offers if owner.now is sealed]
         if under_way:
             self.schedule.hasten(under_way[0])
-        elif self.may_offer(m.to) and len(self.messages) < node.config.room("outbox"):
+        elif not self.may_offer(m.to):
+            return again
+        elif len(self.messages) < node.config.room("outbox"):
             self.control(m.to, content.PAD, b"", m.expiry)
+        elif node.config.hardened:
+            self._send_bare_pad(m, node.unix + BARE_PAD_LIFE)
         else:
-            return
+            return again
         self._padded[m.to] = now
+        return again
+
+    def allow_request(self, peer: bytes) -> None:
+        """The next request for a session does not wait for the minute to end (HRD-10)."""
+        self._padded.pop(peer, None)
+
+    def _send_bare_pad(self, m: Message, expiry: int) -> None:
+        """Else an outbox full of messages that wait for a session would never get one (HRD-13)."""
+        raw = self.sealer.bare_pad(m.to, expiry).env.raw
+        chosen = self._node.routes.choose(Query(m.handle, len(raw), 0, m.to), may_ask=False)
+        if isinstance(chosen, Link):
+            self._node.put(chosen, queue_of(CONTROL), link.EnvelopeFrame(raw))
 
     def replace_lost_resp(self, peer: bytes) -> None:
         """Requests a session if there is none and no SEAL in flight offers one (NAT-34)."""
@@ -165,13 +198,17 @@ class Outbox:
     def prekey_known(self, pk: bytes) -> None:
         """Seals again each SEAL for this recipient that has not left yet (PRE-5)."""
         for m in list(self.messages.values()):
+            if self.sealer.asks_for_renewal(m):
+                continue
             if m.to == pk and m.now is not None and m.now.session is None and not m.now.copies:
                 self.seal_again(m)
 
     def session_stands(self, session: Session) -> None:
         """What waited for a session is sealed in it, in the order it came."""
         for m in list(self.messages.values()):
-            if m.to == session.peer and m.waits is Waits.SESSION:
+            if m.to != session.peer:
+                continue
+            if m.waits is Waits.SESSION or (m.wants_session and self.sealer.carrier(m) is not None):
                 self.seal_again(m)
 
     # Proof

@@ -32,6 +32,7 @@ class Theirs:
     """The newest that a contact told (PRE-4)."""
 
     prekey: Prekey
+    told_at: int = 0  # the time of its owner's newest peer record
     gone: bool = False  # its owner says that it has it no more (PRE-6)
     missed: bool = False  # the application knows that something went to the identity key instead (PRE-7)
 
@@ -84,11 +85,25 @@ class Prekeys:
     def hear(self, beat: Beat) -> None:
         """From a good beat."""
         said = beat.prekey
+        if self._node.config.hardened:
+            self._follow(beat)
         if not self._uses or said is None or said.kid == 0 or said.created > beat.time or beat.pk not in self._node.contacts:
             return
         known = self._theirs.get(beat.pk)
         if known is None or known.prekey.created < said.created:
-            self._theirs[beat.pk] = Theirs(said)
+            self._theirs[beat.pk] = Theirs(said, beat.time)
+            self._node.outbox.prekey_known(beat.pk)
+
+    def _follow(self, beat: Beat) -> None:
+        """Only its owner's signature takes a known prekey away, or brings it back (HRD-12)."""
+        known = self._theirs.get(beat.pk)
+        if known is None or beat.time <= known.told_at:
+            return
+        known.told_at = beat.time
+        if beat.prekey is None:
+            known.gone = True
+        elif known.gone and beat.prekey == known.prekey:
+            known.gone = False
             self._node.outbox.prekey_known(beat.pk)
 
     def met(self, pk: bytes) -> None:

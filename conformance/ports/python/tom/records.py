@@ -235,8 +235,22 @@ class Records:
             self._version += 1
             self._records[where] = Record(self._version, durable=self._version)
             self.disk[where] = value
+        if self._node.config.hardened:
+            if self._node.config.copied:
+                self._distrust()
+            self._node.renewals.resume()
         for m in list(self._node.outbox.messages.values()):
             self._node.outbox.resume(m)
+
+    def _distrust(self) -> None:
+        """The original may have spent these counters and published these secrets (HRD-6). The records are written again,
+        because the next start may not know that they were a copy."""
+        for session in self._node.sessions.by_sid.values():
+            session.dead = True
+            self.save_session(session)
+        for m in self._node.outbox.messages.values():
+            if self._node.outbox.discard_deposits(m):
+                self.save_message(m)
 
     def _restore(self, kind: int, key: bytes, value: Any) -> None:
         node = self._node

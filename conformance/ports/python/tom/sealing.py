@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
-from . import content, envelope, handshake, transport
+from . import binding, content, envelope, handshake, transport
 from .content import Content, SealPayload
 from .drops import Refused
+from .identity import handle_of
 from .message import Message, Sealed, Waits
 from .sessions import BLOCK, Pending, Session
 
@@ -25,16 +27,33 @@ class Sealer:
         With `renew` it is a one-shot that offers a sid, whatever sessions there are (SES-32)."""
         node = self._node
         plain = self._plain(m)
-        session = None if renew else node.sessions.usable(m.to, node.now)
-        if session is not None and session.open_window() and self.opens(session, m):
+        session = None if renew else self.carrier(m)
+        if session is not None:
             return self._put(m, self._data(m, session, plain))
-        if m.session_only:
+        if m.session_only or self._would_downgrade(m):
             return self._hold(m)
         if m.visible and not node.config.relayed:
             return self._hold(m)  # NAT-29
         if SEAL_OVER + len(plain) > envelope.SMALL_ENVELOPE:
             return self._hold(m)
         return self._put(m, self._one_shot(m, plain))
+
+    def carrier(self, m: Message) -> Session | None:
+        """The session that can carry the message now."""
+        session = self._node.sessions.usable(m.to, self._node.now)
+        if session is not None and session.open_window() and self.opens(session, m):
+            return session
+        return None
+
+    def _would_downgrade(self, m: Message) -> bool:
+        """Whether a relay may have brought about that no session carries it, by a NACK or by keeping proofs (HRD-9)."""
+        node = self._node
+        if not node.config.hardened or m.is_empty_pad:
+            return False
+        if node.renewals.under_way(m.to):
+            return True
+        session = node.sessions.usable(m.to, node.now)
+        return session is not None and bool(session.unsettled) and not session.open_window()
 
     @staticmethod
     def _plain(m: Message) -> bytes:
@@ -51,10 +70,11 @@ class Sealer:
         m.id = m.id or sealed.env.msg_id
         m.waits = Waits.NOTHING
         m.attempt = 0
+        m.wants_session = False
         return True
 
-    @staticmethod
-    def _hold(m: Message) -> bool:
+    def _hold(self, m: Message) -> bool:
+        m.wants_session |= self._node.renewals.under_way(m.to)
         m.waits = Waits.SESSION
         return False
 
@@ -62,7 +82,16 @@ class Sealer:
         self._reserve(m, session)
         n, key = session.take_n()
         sealed = transport.seal_data(
-            key, session.ack_root, session.send_dir, n, m.to, session.sid_out, plain, expiry=m.expiry, class_=m.class_
+            key,
+            session.ack_root,
+            session.send_dir,
+            n,
+            m.to,
+            session.sid_out,
+            plain,
+            expiry=m.expiry,
+            class_=m.class_,
+            bound=session.bound,
         )
         return Sealed(sealed.env, sealed.env.ref, sealed.ack_secret, session, n)
 
@@ -87,22 +116,57 @@ class Sealer:
             return None
         payload = SealPayload(node.me.sign_bit, None, node.config.traits, plain)
         ephemeral, prekey = node.entropy.ephemeral(), node.prekeys.to_seal_to(m.to, m.expiry)
+        hedged = node.config.hardened
         sealed = handshake.seal(
-            node.me, m.to, ephemeral, payload, expiry=m.expiry, class_=m.class_, hop=0, prekey=prekey
+            node.me, m.to, ephemeral, payload, expiry=m.expiry, class_=m.class_, hop=0, prekey=prekey, hedged=hedged
         )
         return Sealed(sealed.env, sealed.env.ref, sealed.ack_secret)
 
+    def bare_pad(self, to: bytes, expiry: int) -> Sealed:
+        """A request for a session that asks for no ACK, and so needs no place in the outbox (HRD-13)."""
+        pad = Content(content.PAD, False, None, b"")
+        m = Message(to, handle_of(to), pad, envelope.CONTROL, expiry, False)
+        return self._one_shot(m, content.encode(pad))
+
     def _one_shot(self, m: Message, plain: bytes) -> Sealed:
         node = self._node
-        sid = self.draw_sid() if node.outbox.may_offer(m.to) else None  # SES-11
-        payload = SealPayload(node.me.sign_bit, sid, node.config.traits, plain)
-        ephemeral, prekey = node.entropy.ephemeral(), node.prekeys.to_seal_to(m.to, m.expiry)
-        sealed = handshake.seal(node.me, m.to, ephemeral, payload, expiry=m.expiry, class_=m.class_, prekey=prekey)
-        if sid is not None:
+        offers = node.outbox.may_offer(m.to)  # SES-11
+        try:
+            sealed = self._handshake(m, plain, offers)
+        except binding.NoFreeSid:
+            sealed = self._handshake(m, plain, offers=False)
+        if sealed.sid is not None:
             node.sessions.offer(
-                Pending(m.to, sealed.env.ref, m.expiry, sid, ephemeral, sealed.state, node.now)
+                Pending(m.to, sealed.env.ref, m.expiry, sealed.sid, sealed.ephemeral, sealed.state, node.now)
             )
         return Sealed(sealed.env, sealed.env.ref, sealed.ack_secret)
+
+    def _handshake(self, m: Message, plain: bytes, offers: bool) -> handshake.Sealed:
+        node = self._node
+        sid, choose_sid = None, None
+        if offers and node.config.hardened:
+            sid = binding.ZERO_SID  # until the handshake has come far enough to give one
+            choose_sid = partial(binding.first_free_sid, direction=binding.INITIATOR, is_taken=node.sessions.taken_sid)
+        elif offers:
+            sid = self.draw_sid()
+        payload = SealPayload(node.me.sign_bit, sid, node.config.traits, plain)
+        ephemeral = node.entropy.ephemeral()
+        prekey = None if self.asks_for_renewal(m) else node.prekeys.to_seal_to(m.to, m.expiry)
+        return handshake.seal(
+            node.me,
+            m.to,
+            ephemeral,
+            payload,
+            expiry=m.expiry,
+            class_=m.class_,
+            prekey=prekey,
+            hedged=node.config.hardened,
+            choose_sid=choose_sid,
+        )
+
+    def asks_for_renewal(self, m: Message) -> bool:
+        """Such a PAD goes to the identity key: the prekey may really be gone, and there is nothing to read (HRD-10)."""
+        return m.is_empty_pad and self._node.renewals.under_way(m.to)
 
     def draw_sid(self) -> bytes:
         """Differs from every sid live or pending here (SES-12)."""

@@ -56,6 +56,8 @@ class Session:
     heard: bool = False  # something of it authenticated
     resp: bytes | None = None
     seal_ref: bytes = b""
+    bound: bool = False  # its proofs depend on the ciphertext (HRD-2)
+    refused: bool = False  # NO_KEY started a renewal at a hardened node (HRD-8)
 
     @property
     def send_dir(self) -> int:

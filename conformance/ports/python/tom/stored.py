@@ -33,6 +33,8 @@ def session_out(s: Session, made_unix: int, known: list[tuple[bytes, bool]]) -> 
         "made": made_unix,
         "order": s.order,
         "dead": s.dead,
+        "bound": s.bound,
+        "refused": s.refused,
         "heard": s.heard,
         "seal_ref": s.seal_ref.hex() if s.heard else "",  # answered no more (SES-14); before that the RESP is not kept
         "top": w.top,
@@ -70,6 +72,8 @@ def session_in(f: Fields, made: int, now: int, parked: int) -> Session:
         proven=proven,
         proven_saved=proven,
         dead=f["dead"],
+        bound=f.get("bound", False),
+        refused=f.get("refused", False),
         heard=f["heard"],
         seal_ref=bytes.fromhex(f["seal_ref"]),
     )
@@ -89,6 +93,7 @@ def message_out(m: Message) -> Fields:
         "session_only": m.session_only,
         "id": m.id.hex(),
         "held": m.waits is Waits.SESSION,
+        "wants_session": m.wants_session,
         "state": m.state,
         "sends": m.sends,
         "deposit": None if m.deposit is None else [m.deposit.env.raw.hex(), m.deposit.secret.hex()],
@@ -109,6 +114,7 @@ def message_in(f: Fields, sessions: dict[bytes, Session]) -> Message:
         id=bytes.fromhex(f["id"]),
         state=f["state"],
         sends=f["sends"],
+        wants_session=f.get("wants_session", False),
         waits=Waits.SESSION if f["held"] else Waits.LINK,
     )
     for raw, secret, sid, n in f["sealed"]:

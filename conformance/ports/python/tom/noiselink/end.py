@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 
-from ..entropy import Stream
+from ..entropy import Fresh, Stream
 from ..identity import Identity, x_public
 from .agreement import check_mac1, read_init
 from .events import Address, Event, Packet
@@ -27,14 +27,15 @@ class End:
         room: int = 256,
         accepts: Callable[[bytes], bool] = lambda pk: True,
         probes: int | None = None,
+        fresh: Fresh | None = None,
     ) -> None:
         self.me = me
         self.probes = probes
         self.drops: Counter[Why] = Counter()
         self._room = room
         self._accepts = accepts
-        self._stream = Stream(seed, "link")
-        self._gate = Gate(Stream(seed, "link-gate"))
+        self._stream = Stream(seed, "link", fresh)
+        self._gate = Gate(Stream(seed, "link-gate", fresh))
         self._ahead: int | None = None  # of wall time, before the monotonic clock
         self._peers: dict[bytes, Peer] = {}
         self._names: dict[bytes, Peer] = {}  # what a packet may name, as `Peer.names` has it
