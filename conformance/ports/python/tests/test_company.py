@@ -31,11 +31,17 @@ class Played:
     """The node, and what it dialled and said since it was asked last."""
 
     def __init__(
-        self, wanted: int = 5, service: int = 3, room: int | None = None, durable: bool = False, prekeys: bool = False
+        self,
+        wanted: int = 5,
+        service: int = 3,
+        room: int | None = None,
+        durable: bool = False,
+        prekeys: bool = False,
+        hardened: bool = False,
     ) -> None:
         self.net = Net()
         part = {"wanted": wanted, "most": 16, "class": service, "prekeys": prekeys} | ({} if room is None else {"custody": room})
-        self.host: Host = self.net.host("one", "full", open=part, durable=durable)
+        self.host: Host = self.net.host("one", "full", open=part, durable=durable, hardened=hardened)
         self.me = Identity(bytes.fromhex(self.host.seed))
         self.name_address(1)
         self.dials: list[tuple[int, bytes]] = []
