@@ -7,13 +7,14 @@
  *   UNKNOWING         Alice's folder is put back, and she takes it for a restart
  *   SNAPSHOT          her running machine is put back, with its memory
  *   RECALLS           she recalls messages, which publishes the secrets of their envelopes in custody (CUS-13)
+ *   EARLY_RECALL      such a secret leaves before the removal of its record is durable
  *
  * Faults:
  *   UNRESERVED        she sends a counter before its reservation is durable (against SES-20)
  *   COPY_SENDS        a copy sends in its stored session
  *   COPY_FORGETS      it does so from its second start on
  *   COPY_KEEPS_SECRETS  a copy still accepts the secrets of its stored envelopes in custody
- *   EARLY_RECALL      a recall publishes the secret while her records still have it
+ *   TRUSTS_ID         Bob takes a known id for a duplicate, whatever the content (against HRD-7)
  *   ANY_REPLAY        Bob acknowledges a spent counter without knowing the ref (against DLV-18)
  */
 #include "common.h"
@@ -105,13 +106,14 @@ inline start_as_copy() {
   memory.session = (COPY_SENDS -> memory.session : NO_SESSION)
 }
 
-/* A message whose id Bob knows is acknowledged, but not handed over (DLV-39). */
+/* A message whose id and checksum Bob knows is acknowledged, but not handed over (DLV-39, HRD-7). */
 inline decrypt(e) {
   add(opened, e);
   add(read, envelope[e].message);
   is_found = false;
   for (other : 0 .. MESSAGES - 1) {
-    is_found = is_found || (has(got, other) && id[other] == id[envelope[e].message])
+    is_found = is_found || (has(got, other) && id[other] == id[envelope[e].message] &&
+      (TRUSTS_ID || other == envelope[e].message))
   }
   got = (is_found -> got : got | only(envelope[e].message));
   add(published, e)

@@ -56,6 +56,22 @@ fn forged_nacks_move_no_content_out_of_its_session() {
     assert_eq!(kids_of_text(&village), [0_u8; 0]);
 }
 
+/// HRD-9.
+#[test]
+fn a_restart_during_a_renewal_moves_no_content_out_of_its_session() {
+    let mut village = pair(durable(), durable());
+    swallow(&mut village);
+    let id = village.send(ANN, BEN, &TEXT);
+    refuse_everything(&mut village);
+    restart(&mut village, ANN, true);
+    refuse_everything(&mut village);
+
+    village.meddler = None;
+    village.run(SECOND.times(300));
+    assert!(village.is_delivered(ANN, id));
+    assert_eq!(kids_of_text(&village), [0_u8; 0]);
+}
+
 /// HRD-8.
 #[test]
 fn a_forged_nack_does_not_delay_the_message() {

@@ -215,7 +215,7 @@ requests! {
     }
     /// Opens grants that are shut because a revocation may have been lost. Without fields: those that `grants` lists.
     [skip] "confirm_grants" ConfirmGrants -> reply::Done {
-        [/** These, and all that stem from the same grant of their issuer. */ grants: Vec<Hex>],
+        [/** These, but nothing that was passed on from them. */ grants: Vec<Hex>],
         [/** Every grant that these have issued, even one whose revocation was lost. */ issuers: Vec<Address>],
     }
     /// Offers a file or a folder. The node serves it, across restarts, until it has arrived or has rested for a day.

@@ -10,7 +10,7 @@ use super::{Services, parse_grant};
 use crate::api::{RequestError, request};
 use crate::sorted::SortedMap;
 use crate::wire::grant::Grant;
-use crate::wire::{Hash, Reader};
+use crate::wire::{Hash, Reader, hash};
 use crate::{Engine, StoreKey};
 
 /// Twice the grants that a node can have issued.
@@ -26,7 +26,7 @@ pub(crate) struct Doubt {
     horizon: u32,
     /// The user has confirmed something, and so knows.
     is_answered: bool,
-    /// The ids of the links by which grants were given, with their expiries, and the keys of issuers.
+    /// With their expiries: the keys of issuers, and what [`given_link`] and [`last_link`] return.
     confirmed: SortedMap<Hash, u32>,
 }
 
@@ -81,18 +81,25 @@ impl Doubt {
     }
 }
 
+/// Stands for the grant with all that is passed on from it.
 fn given_link(grant: &Grant) -> (Hash, u32) {
     let given = grant.given();
     (given.id, given.terms.expiry)
+}
+
+/// Stands for this grant alone. Its holder may have revoked what it had passed on, and the user cannot know.
+fn last_link(grant: &Grant) -> (Hash, u32) {
+    let last = grant.last();
+    (hash(&[b"alone", &last.id]), last.terms.expiry)
 }
 
 impl Services {
     /// Spec SRV-18, SRV-19.
     pub(super) fn is_in_doubt(&self, grant: &Grant) -> bool {
         let (id, expiry) = given_link(grant);
+        let names = [id, last_link(grant).0, *grant.issuer().as_bytes()];
         let confirmed = &self.doubt.confirmed;
-        let is_confirmed =
-            confirmed.contains_key(&id) || confirmed.contains_key(grant.issuer().as_bytes());
+        let is_confirmed = names.iter().any(|name| confirmed.contains_key(name));
         let is_forgotten =
             self.remembers_grants && grant.issuer() == self.own && !self.grants.has_issued(&id);
         !is_confirmed && (expiry <= self.doubt.horizon || is_forgotten)
@@ -137,7 +144,7 @@ impl<K: Keys> Engine<K> {
         }
         let mut ids = Vec::new();
         for grant in &request.grants {
-            ids.push(given_link(&parse_grant(grant)?));
+            ids.push(last_link(&parse_grant(grant)?));
         }
         for issuer in &request.issuers {
             ids.push((*issuer.0.as_bytes(), FOR_EVER));
@@ -147,7 +154,7 @@ impl<K: Keys> Engine<K> {
             ids.extend(
                 listed
                     .filter(|grant| self.services.is_shut(grant))
-                    .map(given_link),
+                    .map(last_link),
             );
         }
         let now = self.steady_time(Span::from_secs(MAX_LIFE));

@@ -44,7 +44,7 @@ impl End {
 
 fn seal(alice: &End, bob: &End) -> (Initiator, Responder) {
     let mut message = secret([0; noise::OVERHEAD1 + CONTENT_LEN]);
-    let ephemeral = secret([3; 32]);
+    let ephemeral = crypto::hedged_ephemeral::<Tom1>(&secret([3; 32]), PROLOGUE, &message);
     let ss = alice.keys.agree(&bob.x).expect("a strong key");
     let written = noise::write1::<Tom1>(&mut message, PROLOGUE, &ephemeral, &alice.x, &ss, &bob.x);
     let initiator = written.expect("a SEAL").initiator;
@@ -105,10 +105,16 @@ fn main() {
         &crypto::ack_secret_seal::<Tom1>(responder.ck()),
     );
 
+    black_box(crypto::binding_sids::<Tom1>(initiator.ck(), 0));
+
     let (at_alice, at_bob) = answer(&alice, &initiator, &responder);
     let n = 65;
     send(&at_alice, &at_bob, n);
-    let secret_of = |end: &Split| crypto::ack_secret_data::<Tom1>(end.ack_root.as_bytes(), 0, n);
+    let unbound = |end: &Split| crypto::ack_secret_data::<Tom1>(end.ack_root.as_bytes(), 0, n);
+    prove(&unbound(&at_alice), &unbound(&at_bob));
+    let sealed = [6; CONTENT_LEN];
+    let secret_of =
+        |end: &Split| crypto::ack_secret_bound::<Tom1>(end.ack_root.as_bytes(), 0, n, &sealed);
     prove(&secret_of(&at_alice), &secret_of(&at_bob));
 
     if let Some(fault) = std::env::args().nth(1) {

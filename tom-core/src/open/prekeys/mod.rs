@@ -178,7 +178,10 @@ impl Tables<'_> {
             && known.signed < signed
         {
             known.signed = signed;
-            known.lost = record.prekey.is_none();
+            known.lost = match record.prekey {
+                Some(prekey) => known.lost && prekey != known.prekey,
+                None => true,
+            };
         }
         record
             .prekey

@@ -105,6 +105,24 @@ fn after_a_restore_earlier_grants_are_shut_until_they_are_confirmed() {
 }
 
 #[test]
+fn a_confirmation_opens_nothing_that_was_passed_on() {
+    let mut net = star([1, 3, 4]);
+    let grant = |holder| request::Grant::new(address(holder), "echo".into());
+    let given = reply_of!(Granted, net.call(3, grant(1).depth(1))).grant;
+    let passed_on = grant(4).parent(Some(given.clone()));
+    let passed_on = reply_of!(Granted, net.call(1, passed_on)).grant;
+    let backup = net.back_up(3);
+    net.start_from(3, backup);
+    net.serve(&[], false);
+
+    net.ok(3, request::ConfirmGrants::new());
+    assert!(net.is_admitted(1, &given) && !net.is_admitted(4, &passed_on));
+    let by_name = request::ConfirmGrants::new().grants(vec![passed_on.clone()]);
+    net.ok(3, by_name);
+    assert!(net.is_admitted(4, &passed_on));
+}
+
+#[test]
 fn the_grants_of_a_services_owner_are_shut_too_unless_they_must_be_newer() {
     let mut net = star([1, 3, 4]);
     let of_owner = |net: &mut Net, days: u64| {

@@ -225,7 +225,7 @@ impl House {
         match door {
             Door::Handshake => {
                 let guard = net.host(HOME).engine.guard();
-                guard.lets_in(&key(from), crate::guard::Door::Handshake)
+                !tom_core::api::ports::Admission::is_blocked(&guard, &key(from))
             }
             Door::Message => is_delivered(net, from, Port::default()),
             Door::PublicPort => is_delivered(net, from, Port::named("public").unwrap()),
