@@ -49,7 +49,7 @@ fn any_history(rng: &mut Drbg) -> Roster {
             0 => (0, Change::Open(key)),
             1 if log > 0 => (0, Change::Close { last, time: 0 }),
             2 if log > 0 => (0, Change::Seal(last)),
-            ..7 => (log, Change::Add { key, stay, class }),
+            1..7 => (log, Change::Add { key, stay, class }),
             _ => (log, Change::Remove { key, stay }),
         };
         let signer = roster.logs[signed_in].signer;
