@@ -5,6 +5,7 @@
 * every rule cited, here or in the code, exists; every page and heading the code names; every link and anchor
 * drops.md lists exactly the reasons of tom-core/src/error.rs, names and numbers
 * driver.md lists exactly the calls of Node, and the inputs, commands, outputs, events, wake reasons and record kinds with their numbers
+* security.md: each line of "What holds" names a model or a test that exists
 * traceability.md: one line per requirement, rules in the chapter named, every path exists
 Exit status 1 when anything is wrong. With --uncited it also lists the rules that neither code nor
 tests cite. `example.py --check` checks the worked example.
@@ -180,12 +181,28 @@ def traceability(found):
         say("traceability.md", f"{name} is no requirement")
 
 
+def what_holds() -> None:
+    section = (SPEC / "src/security.md").read_text().split("## What holds")[1].split("\n## ")[0]
+    models = {path.stem for path in (SPEC / "models").glob("*/*")}
+    folders = ["tom-core/tests", "tom-engine/src", "drivers/node/src"]
+    code = "".join(path.read_text() for folder in folders for path in (ROOT / folder).rglob("*.rs"))
+    for row in re.findall(r"^\| .*", section, re.MULTILINE)[1:]:
+        cells = row.strip("| ").split("|")
+        names = re.findall(r"`([a-z0-9_]+)`", cells[-1])
+        if not names:
+            say("security.md", f"nothing checks that {cells[0]}")
+        for name in names:
+            if name not in models and f"fn {name}(" not in code:
+                say("security.md", f"{name} is neither a model nor a test")
+
+
 found = rules()
 references(found)
 cited = citations(found)
 drops()
 driver()
 traceability(found)
+what_holds()
 uncited = [name for name in found if name not in cited]
 if "--uncited" in sys.argv[1:]:
     print("\n".join(uncited))

@@ -34,7 +34,7 @@ pub use schema::schema;
 pub use values::{Address, Hex, Id, ReceivedId, Role, State};
 
 /// The version of the vocabulary. A release that adds a request, a field or a value raises it.
-pub const VERSION: u32 = 2;
+pub const VERSION: u32 = 3;
 
 /// Pairs a request with its [`Output::Reply`](crate::Output::Reply). An engine counts them from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -65,12 +65,12 @@ impl Files {
 }
 
 impl Groups {
-    /// Whether this node has asked a member for a file.
-    pub(crate) fn expects_offer_of(&self, member: &PublicKey) -> bool {
-        self.files
-            .fetches
-            .iter()
-            .any(|fetch| fetch.members[..fetch.asked].contains(member))
+    /// Whether this node has asked a member for the file that its notice offers.
+    pub(crate) fn expects_offer(&self, member: &PublicKey, notice: &[u8]) -> bool {
+        self.files.fetches.iter().any(|fetch| {
+            fetch.members[..fetch.asked].contains(member)
+                && Contents::offered_in(notice).as_ref() == Some(&fetch.contents)
+        })
     }
 }
 

@@ -31,7 +31,7 @@ pub(crate) enum Door<'a> {
     /// A message for an application.
     Message(Port),
     /// The offer of a file.
-    Offer,
+    Offer { notice: &'a [u8] },
     /// An invitation to a group.
     Invitation,
     /// A post by this author. Its group checks that this is a member.
@@ -116,8 +116,8 @@ impl Guard<'_> {
         match door {
             Door::Handshake | Door::Post => Ok(Pass::STRANGER),
             Door::Message(port) => self.at_port(who, port),
-            Door::Offer if self.groups.expects_offer_of(who) => Ok(Pass::STRANGER),
-            Door::Offer | Door::Invitation | Door::Channel => self.at_open_door(who),
+            Door::Offer { notice } if self.groups.expects_offer(who, notice) => Ok(Pass::STRANGER),
+            Door::Offer { .. } | Door::Invitation | Door::Channel => self.at_open_door(who),
             // So that the linker drops these from a router's build.
             Door::Service { .. } | Door::Publication { .. } if !crate::ports::HAS_STREAMS => {
                 Err(Reason::NotAllowed)

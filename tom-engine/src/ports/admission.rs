@@ -69,7 +69,7 @@ impl Guard<'_> {
             Port::TOPICS => self.topics.admits(bytes),
             Port::REVOCATIONS => self.services.takes_revocation(from, bytes, self.time),
             Port::FILES => {
-                let may_offer = self.lets_in(from, Door::Offer);
+                let may_offer = self.lets_in(from, Door::Offer { notice: bytes });
                 match self.transfers.admit(message, is_contact, may_offer) {
                     Admit::Yes => true,
                     refusal @ (Admit::Full | Admit::Closed) => return refusal,

@@ -165,7 +165,7 @@ fn a_line_over_256_kib_closes_the_connection_before_it_ends() {
     let longest = request.to_owned() + &" ".repeat((256 << 10) - request.len());
     for mut api in [Api::unix(&dir), Api::tcp(&dir)] {
         api.write(format!("{longest}\n"));
-        assert_eq!(api.next().unwrap()["api"], 2);
+        assert_eq!(api.next().unwrap()["api"], 3);
         api.write(format!("{longest} "));
         assert_eq!(api.next(), None);
     }

@@ -57,9 +57,8 @@ enum Door {
     OwnedTopic,
 }
 
-/// Messages come last too, since no other door may have made a contact.
+/// Messages come again, since no other door may have made a contact. Handshakes come last, since they restart a node.
 const DOORS: [Door; 13] = [
-    Door::Handshake,
     Door::Message,
     Door::PublicPort,
     Door::ListedPort,
@@ -72,6 +71,7 @@ const DOORS: [Door; 13] = [
     Door::OpenTopic,
     Door::OwnedTopic,
     Door::Message,
+    Door::Handshake,
 ];
 
 /// The table of PRT-12.
@@ -142,6 +142,17 @@ fn is_delivered(net: &mut Net, from: u8, port: Port) -> bool {
     let id = sender.send_on(now, port, false, message).unwrap();
     net.run(15);
     net.is_proven(from, id)
+}
+
+/// `from` forgets its sessions first.
+fn gets_a_session(net: &mut Net, from: u8) -> bool {
+    net.host(from).disk.retain(|key, _| key.is_above());
+    net.start_end(from);
+    net.run(60);
+    net.send(from, HOME, b"hello");
+    net.run(15);
+    let peer = address(HOME);
+    net.host(from).events.contains(&Event::Session { peer })
 }
 
 fn offer_of(net: &mut Net, from: u8) -> Option<Hex> {
@@ -223,10 +234,7 @@ impl House {
     fn passes(&mut self, door: Door, from: u8) -> bool {
         let (net, grant) = (&mut self.party.net, self.grants.get(&from).cloned());
         match door {
-            Door::Handshake => {
-                let guard = net.host(HOME).engine.guard();
-                !tom_core::api::ports::Admission::is_blocked(&guard, &key(from))
-            }
+            Door::Handshake => gets_a_session(net, from),
             Door::Message => is_delivered(net, from, Port::default()),
             Door::PublicPort => is_delivered(net, from, Port::named("public").unwrap()),
             Door::ListedPort => is_delivered(net, from, Port::named("listed").unwrap()),
