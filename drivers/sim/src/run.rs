@@ -288,7 +288,8 @@ fn play(setup: &Setup, queue: QueueKind, events: &[Event]) -> Outcome {
         }
     };
     conclude(&mut outcome, &setup.scenario, &mut world, &stop);
-    let restores = |event: &Event| matches!(event.action, Action::Restore { .. });
+    let restores =
+        |event: &Event| matches!(event.action, Action::Restore { .. } | Action::Clone { .. });
     if events.iter().any(restores) {
         let window = crate::check::window_of(&setup.scenario, None);
         if let Some(rate) = world.checks().taken_rate(window) {

@@ -310,4 +310,12 @@ pub enum Action {
         /// What it does from now on.
         into: Option<Behaviour>,
     },
+    /// Durable nodes are copied. Neither copy knows of the other, and they take turns on the node's links.
+    #[non_exhaustive]
+    Clone {
+        /// The share of all nodes that is affected. The seed chooses them.
+        fraction: Chance,
+        /// The length of a turn. The last one begins before faults end.
+        every: Span,
+    },
 }

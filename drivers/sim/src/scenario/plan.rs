@@ -114,7 +114,10 @@ impl Action {
 
     /// Whether it belongs to runs of whole engines. The others belong to runs of cores.
     pub(super) const fn needs_engines(self) -> bool {
-        !matches!(self, Self::Restore { .. } | Self::Turn { .. })
+        !matches!(
+            self,
+            Self::Restore { .. } | Self::Clone { .. } | Self::Turn { .. }
+        )
     }
 }
 

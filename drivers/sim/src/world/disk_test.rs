@@ -48,6 +48,22 @@ fn a_disk_becomes_what_it_was_at_any_moment_within_reach() {
     assert_eq!(disk.replaced.len(), 1);
 }
 
+#[test]
+fn going_back_to_just_before_the_last_restore_makes_two_clones_take_turns() {
+    let mut disk = Disk {
+        reach: Span::from_secs(11),
+        ..Disk::default()
+    };
+    let mut seen = Vec::new();
+    for turn in 1..=4 {
+        let begun = at(10 * u64::from(turn));
+        disk.put(begun.plus(Span::from_secs(1)), key(turn), Some((1, vec![])));
+        disk.back_to(Time(begun.0 - 1), begun.plus(Span::from_secs(10)));
+        seen.push(Vec::from_iter(disk.records.keys().map(|key| key.id[0])));
+    }
+    assert_eq!(seen, [vec![], vec![1], vec![2], vec![1, 3]]);
+}
+
 const TEXT: &str = r#"
 [scenario]
 name = "restored"

@@ -1,4 +1,4 @@
-//! Plays a plan's events: restores from older backups, and nodes that turn into adversaries.
+//! Plays a plan's events: restores from older backups, clones, and nodes that turn into adversaries.
 
 use std::str::FromStr;
 
@@ -95,27 +95,46 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         // They draw like further entries of `[[fault]]`.
         for (index, event) in (self.scenario.fault.len()..).zip(events) {
             let mut at = Time(event.at.0);
-            if let Action::Turn { node, into } = event.action {
-                self.changes.all.push((at, node, Change::Turn(into)));
-            }
-            let Action::Restore {
-                age,
-                fraction,
-                every,
-            } = event.action
-            else {
-                continue;
-            };
             let mut stream = Stream::new(self.seed, &format!("fault {index}"));
-            let count = libm::round(fraction.as_unit() * f64::from(self.nodes())) as usize;
-            while at < calm {
-                for node in choose(&durable, count, &mut stream) {
-                    self.plan_restore(at, node, age);
+            let nodes = f64::from(self.nodes());
+            let mut choose_share = |share: Chance| {
+                let count = libm::round(share.as_unit() * nodes) as usize;
+                choose(&durable, count, &mut stream)
+            };
+            match event.action {
+                Action::Turn { node, into } => {
+                    self.changes.all.push((at, node, Change::Turn(into)));
                 }
-                at = every.map_or(Time::NEVER, |every| at.plus(every));
+                Action::Restore {
+                    age,
+                    fraction,
+                    every,
+                } => {
+                    while at < calm {
+                        for node in choose_share(fraction) {
+                            self.plan_restore(at, node, age);
+                        }
+                        at = every.map_or(Time::NEVER, |every| at.plus(every));
+                    }
+                }
+                Action::Clone { fraction, every } => {
+                    for node in choose_share(fraction) {
+                        self.plan_turns(at, calm, node, every);
+                    }
+                }
+                _ => {}
             }
         }
         self.changes.all.sort_by_key(|(at, ..)| *at);
+    }
+
+    /// The disk of the copy that waits is the one from just before the last change of turns.
+    fn plan_turns(&mut self, copied: Time, until: Time, node: u32, turn: Span) {
+        let mut at = copied.plus(turn);
+        while at < until {
+            self.plan_restore(at, node, Span(turn.0.saturating_add(1)));
+            at = at.plus(turn);
+        }
     }
 
     pub(super) fn plan_restore(&mut self, at: Time, node: u32, age: Span) {

@@ -72,6 +72,14 @@ fn event(plan: &Plan, path: &str, event: &Event) -> Check {
 fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
     let key = |key: &str| format!("{path}.{key}");
     let exists = |name, node| events::node(scenario, &key(name), node);
+    let long_enough = |every: Span| {
+        ensure(
+            every >= Span::from_secs(1),
+            key("every"),
+            "this interval is too short",
+            "write 1s or more",
+        )
+    };
     let pair = |(first, a), (second, b)| {
         exists(first, a)?;
         exists(second, b)?;
@@ -90,12 +98,8 @@ fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
         | Action::RollBack { node }
         | Action::Turn { node, .. }
         | Action::Restart { node, .. } => exists("node", node),
-        Action::Restore { every, .. } => ensure(
-            every.is_none_or(|every| every >= Span::from_secs(1)),
-            key("every"),
-            "this interval is too short",
-            "write 1s or more",
-        ),
+        Action::Restore { every, .. } => every.map_or(Ok(()), long_enough),
+        Action::Clone { every, .. } => long_enough(every),
         Action::Join { node, inviter } => pair(("node", node), ("inviter", inviter)),
         Action::ExpectLink { node, peer } | Action::Cut { node, peer } => {
             pair(("node", node), ("peer", peer))
