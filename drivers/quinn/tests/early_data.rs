@@ -137,7 +137,7 @@ async fn a_ticket_does_not_vouch_for_another_identity() {
 }
 
 #[tokio::test]
-async fn early_datagrams_beyond_the_limit_wait_for_the_handshake() {
+async fn no_more_than_sixteen_datagrams_arrive_before_the_handshake_ends() {
     let (mut a, mut b, proxy) = acquainted([true, true]).await;
     proxy.path().hold = true;
     let link = send_early(&mut a, &proxy).await;
@@ -147,5 +147,7 @@ async fn early_datagrams_beyond_the_limit_wait_for_the_handshake() {
     }
     proxy.path().hold = false;
     assert!(matches!(b.next().await, Event::Up { .. }));
-    assert_eq!(b.received().await, b"more");
+    let link = a.up().await.link;
+    queued(a.transport.send(link, b"later"));
+    while b.received().await != b"later" {}
 }

@@ -27,6 +27,10 @@ fn pair(ann: Settings, ben: Settings) -> Village {
 }
 
 #[track_caller]
+fn durable() -> Settings {
+    Settings::default().durable(true)
+}
+
 fn deliver(village: &mut Village, payload: &[u8]) {
     let id = village.send(ANN, BEN, payload);
     village.run(SECOND);

@@ -10,10 +10,6 @@ use tom_core::wire::{AckWriter, Kind, MessageId, Proof, Secret};
 use super::*;
 use crate::common::wire::{kind, reference};
 
-fn durable() -> Settings {
-    Settings::default().durable(true)
-}
-
 /// Every secret that Ben has published.
 fn secrets(village: &Village) -> Vec<Secret> {
     let mut secrets = Vec::new();

@@ -178,7 +178,7 @@ _ConfirmGrantsRequest = TypedDict("_ConfirmGrantsRequest", {
 
 class ConfirmGrantsRequest(_ConfirmGrantsRequest, total=False):
     """Opens grants that are shut because a revocation may have been lost. Without fields: those that `grants` lists."""
-    grants: list[Hex]  # These, and all that stem from the same grant of their issuer.
+    grants: list[Hex]  # These, but nothing that was passed on from them.
     issuers: list[Address]  # Every grant that these have issued, even one whose revocation was lost.
 
 ConfirmGrantsAnswer: TypeAlias = Done

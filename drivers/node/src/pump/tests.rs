@@ -42,10 +42,10 @@ fn bind(keys: &Identity) -> (Transport, Events) {
 }
 
 fn engine(story: &Story) -> Node<Heap, Identity> {
-    let (heap, config) = (
-        Heap::with_capacities(Capacities::desktop()),
-        Settings::default(),
-    );
+    let heap = Heap::with_capacities(Capacities::desktop());
+    let mut config = Settings::default();
+    // As in the transcripts. With other session ids, every DATA on the tape would be refused.
+    config.hardened = false;
     let keys = Identity::from_seed(story.identity);
     // The seed affects only retry times. The bytes that leave the node are on the tape.
     let mut node =

@@ -17,7 +17,7 @@ use crate::transport::{Shared, Transport};
 
 pub(crate) use tickets::Tickets;
 
-/// Datagrams reported before the handshake ends. Further ones wait for its end.
+/// Datagrams reported before the handshake ends. Further ones are dropped, and their sender repeats them (QLK-10).
 const DATAGRAMS: usize = 16;
 
 /// A link whose handshake still runs. Nothing proves yet that the peer is there.
@@ -151,7 +151,7 @@ pub(crate) async fn accept(
         if is_complete(&connection) {
             break Some(bytes);
         }
-        // Read on, or quinn would buffer megabytes for a handshake that never ends. Spec QLK-10.
+        // Read on, or quinn would buffer megabytes for a handshake that never ends. Spec QLK-11.
         if count == DATAGRAMS {
             continue;
         }

@@ -93,7 +93,9 @@ impl<'a> Stage<'a> {
         let mut limits = settings.limits;
         let identity = Identity::from_seed(story.identity);
         let (client, mut driver) = Driver::bind(identity.clone(), settings).unwrap();
-        let config = *driver.engine.core().settings();
+        let mut config = *driver.engine.core().settings();
+        // As in the transcripts. With other session ids, every DATA on the tape would be refused.
+        config.hardened = false;
         limits.scratch = limits.scratch.min(config.max_envelope);
         // Of the seed only the moments of retries are drawn: what leaves the node stands on the tape.
         let engine = || {

@@ -232,7 +232,8 @@ fn crowd(tables: &mut Tables<'_>) -> Vec<ContactRef> {
 
 fn names(tables: &Tables<'_>) -> Vec<u8> {
     let sids = tables.sids().into_iter();
-    sids.map(|sid| sid.0[0])
+    sids.filter(|sid| sid.0 == [sid.0[0]; 4])
+        .map(|sid| sid.0[0])
         .filter(|n| (101..105).contains(n))
         .collect()
 }

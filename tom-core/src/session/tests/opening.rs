@@ -227,7 +227,7 @@ fn a_changed_message_of_a_bound_session_changes_nothing() {
         let mut bytes = sent.bytes.clone();
         bytes[at] ^= 0x10;
         let expected = match at {
-            15..19 => DropReason::UnknownSession,
+            15..=18 => DropReason::UnknownSession,
             20 => DropReason::TooFarAhead,
             21..29 => DropReason::BadCommit,
             _ => DropReason::BadTag,

@@ -329,7 +329,7 @@ fn a_failed_write_fails_a_decision_and_holds_up_a_message() {
     let replies = node.answer(|_| false);
     assert!(matches!(replies[..], [Err(RequestError::NotStored)]));
     node.ask(request::Submit::new(address(3), Hex(vec![1])));
-    assert!(node.answer(|key| key == StoreKey::BARRIER).is_empty());
+    assert!(node.answer(StoreKey::is_above).is_empty());
     let mut replies = Vec::new();
     for secs in 1..=60 {
         node.engine.tick(Instant::ZERO.plus(Span::from_secs(secs)));
