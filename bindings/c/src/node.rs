@@ -132,9 +132,10 @@ impl tom_node {
 }
 
 impl State {
-    /// Only a member has records beside the core's.
+    /// Beside the core's records, a node that is no member has only those that its requests write.
     pub(crate) fn store_key(&self, key: [u8; TOM_KEY_SIZE]) -> Result<StoreKey> {
-        let is_known = self.is_member || RecordKey::from_bytes(key).is_some();
+        let is_known =
+            self.is_member || RecordKey::from_bytes(key).is_some() || StoreKey(key).is_above();
         is_known.then_some(StoreKey(key)).ok_or(TOM_ERR_BAD_RECORD)
     }
 }

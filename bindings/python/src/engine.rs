@@ -183,10 +183,11 @@ impl Engine {
 }
 
 impl Engine {
-    /// Only a member has records beside the core's.
+    /// Beside the core's records, a node that is no member has only those that its requests write.
     fn store_key(&self, bytes: &[u8]) -> PyResult<StoreKey> {
         let key = array("a key", bytes)?;
-        let is_known = self.is_member || RecordKey::from_bytes(key).is_some();
+        let is_known =
+            self.is_member || RecordKey::from_bytes(key).is_some() || StoreKey(key).is_above();
         is_known
             .then_some(StoreKey(key))
             .ok_or_else(|| invalid(Error::BadRecord))

@@ -102,6 +102,7 @@ impl Options {
         config.join.contacts = self.remember.then(Contacts::default);
         config.loopback_when_local = self.remember;
         config.stores_confirmations = self.remember;
+        config.stores_contacts = self.remember;
         config.proof_waits_for_store = true;
         config
     }

@@ -27,6 +27,8 @@ pub struct Config {
     /// Whether the driver stores [decisions](crate::StoreKey::is_decision) even if the node is not durable. A grant in
     /// this node's name that it has no record of then stays shut, since its revocation is gone too.
     pub stores_decisions: bool,
+    /// Whether the list of contacts is among the stored decisions. If not, each start rebuilds it from the sessions.
+    pub stores_contacts: bool,
     /// Whether a durable node proves a confirmed message only once its record is stored.
     pub proof_waits_for_store: bool,
     /// Whether outgoing messages say which one they follow, so that their recipient can keep their order. That costs
@@ -52,6 +54,7 @@ impl Default for Config {
             loopback_when_local: true,
             stores_confirmations: true,
             stores_decisions: false,
+            stores_contacts: true,
             proof_waits_for_store: false,
             numbers_messages: true,
             spool: None,

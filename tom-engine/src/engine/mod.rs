@@ -168,7 +168,7 @@ impl<K: Keys> Engine<K> {
             spool: MaybeSpool::new(config.spool.filter(|_| settings.durable)),
             has_ports: config.ports,
             ports: Ports::new(inbox, outbox, blocks),
-            contacts: ContactList::new(&config.join),
+            contacts: ContactList::new(&config),
             live: Live::new(outbox, blocks),
             notices: VecDeque::new(),
             signals: None,

@@ -9,7 +9,7 @@ use super::earlier::Earlier;
 use crate::engine::Kind;
 use crate::sorted::SortedMap;
 use crate::wire::Reader;
-use crate::{Engine, JoinConfig};
+use crate::{Config, Engine};
 
 /// Beyond so many, the one that the user has turned to least recently is forgotten.
 const MAX_CONTACTS: usize = 4_096;
@@ -19,6 +19,7 @@ pub(crate) struct ContactList {
     /// Those whom the user has written to or joined, each with the number of the last such act.
     made: SortedMap<PublicKey, u64>,
     acts: u64,
+    is_stored: bool,
     /// Those whom the user has named, if the node takes only contacts.
     named: Option<BTreeSet<PublicKey>>,
     /// Those whom the settings join, until all records are restored.
@@ -28,16 +29,17 @@ pub(crate) struct ContactList {
 }
 
 impl ContactList {
-    pub(crate) fn new(config: &JoinConfig) -> Self {
+    pub(crate) fn new(config: &Config) -> Self {
         let mut earlier = Earlier::default();
-        if let Some(memory) = &config.contacts {
+        if let Some(memory) = &config.join.contacts {
             earlier.note_friends(memory);
         }
         Self {
             made: SortedMap::new(),
             acts: 0,
+            is_stored: config.stores_contacts,
             named: None,
-            joined: config.friends.iter().copied().collect(),
+            joined: config.join.friends.iter().copied().collect(),
             earlier: Some(earlier),
         }
     }
@@ -83,11 +85,14 @@ impl<K: Keys> Engine<K> {
         if !self.has_ports {
             return;
         }
-        if !self.contacts.made.contains_key(&peer) {
+        let is_stored = self.contacts.is_stored;
+        if is_stored && !self.contacts.made.contains_key(&peer) {
             let key = Kind::Contact.key(peer.as_bytes());
             self.store(key, peer.as_bytes().to_vec());
         }
-        if let Some(forgotten) = self.contacts.insert(peer) {
+        if let Some(forgotten) = self.contacts.insert(peer)
+            && is_stored
+        {
             self.unstore(Kind::Contact.key(forgotten.as_bytes()));
         }
     }
@@ -123,7 +128,7 @@ mod tests {
     #[test]
     fn a_full_list_forgets_the_contact_that_was_written_to_least_recently() {
         let key = |number: usize| *SoftKeys::from_seed(hash(&[&number.to_le_bytes()])).public();
-        let mut list = ContactList::new(&JoinConfig::default());
+        let mut list = ContactList::new(&Config::default());
         for number in (0..MAX_CONTACTS).chain([0]) {
             assert_eq!(list.insert(key(number)), None);
         }

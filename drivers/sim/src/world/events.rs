@@ -101,28 +101,24 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 let count = libm::round(share.as_unit() * nodes) as usize;
                 choose(&durable, count, &mut stream)
             };
-            match event.action {
-                Action::Turn { node, into } => {
-                    self.changes.all.push((at, node, Change::Turn(into)));
+            if let Action::Turn { node, into } = event.action {
+                self.changes.all.push((at, node, Change::Turn(into)));
+            } else if let Action::Clone { fraction, every } = event.action {
+                for node in choose_share(fraction) {
+                    self.plan_turns(at, calm, node, every);
                 }
-                Action::Restore {
-                    age,
-                    fraction,
-                    every,
-                } => {
-                    while at < calm {
-                        for node in choose_share(fraction) {
-                            self.plan_restore(at, node, age);
-                        }
-                        at = every.map_or(Time::NEVER, |every| at.plus(every));
-                    }
-                }
-                Action::Clone { fraction, every } => {
+            } else if let Action::Restore {
+                age,
+                fraction,
+                every,
+            } = event.action
+            {
+                while at < calm {
                     for node in choose_share(fraction) {
-                        self.plan_turns(at, calm, node, every);
+                        self.plan_restore(at, node, age);
                     }
+                    at = every.map_or(Time::NEVER, |every| at.plus(every));
                 }
-                _ => {}
             }
         }
         self.changes.all.sort_by_key(|(at, ..)| *at);
