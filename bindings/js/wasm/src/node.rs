@@ -70,12 +70,8 @@ impl Node {
         let keys = &*Box::leak(Box::new(SoftKeys::from_seed(secret)));
         let mut seeds = Drbg::new(&Seed::new(seed).with_source(crate::read_entropy), "wasm");
         let heap = Heap::on_demand(Capacities::desktop());
-        let core =
-            tom_core::Node::with_settings(heap, keys, settings, seeds.seed(), now);
-        let (core, seed) = (
-            core.map_err(|_| "the settings do not fit")?,
-            seeds.seed(),
-        );
+        let core = tom_core::Node::with_settings(heap, keys, settings, seeds.seed(), now);
+        let (core, seed) = (core.map_err(|_| "the settings do not fit")?, seeds.seed());
         let kind = if options.is_tab {
             Kind::Tab(Tab::new(core, keys, config, options.direct, &seed, now))
         } else {

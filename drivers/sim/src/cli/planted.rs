@@ -48,7 +48,8 @@ const SMALL: usize = 20;
 struct Found {
     /// Its number, from 0.
     run: u64,
-    setup: Setup,
+    /// `None` for a scenario with events, which cannot be shrunk.
+    setup: Option<Setup>,
     outcome: Outcome,
 }
 
@@ -88,8 +89,14 @@ fn find(args: &Args, loaded: &[Loaded], bug: Bug, mut from: u64) -> anyhow::Resu
         let Some(run) = first_failure(args, loaded, from) else {
             return Ok(None);
         };
-        let (setup, outcome) = at(loaded, run)?;
-        if !fails_without(bug, &setup) {
+        let outcome = at(loaded, run)?;
+        set(None);
+        let healthy = at(loaded, run)?;
+        set(Some(bug));
+        if !failed(&healthy) {
+            let (scenario, seed) = scenario_and_seed(loaded, run)?;
+            let setup = scenario.fits_setup().then(|| scenario.setup(seed));
+            let setup = setup.transpose()?;
             return Ok(Some(Found {
                 run,
                 setup,
@@ -117,14 +124,16 @@ fn smallest(
         let Some(found) = next.take() else {
             break;
         };
+        let Some(setup) = &found.setup else {
+            break;
+        };
         let another = |setup: &Setup| fails_without(bug, setup);
         let options = Options {
             budget: Duration::from_secs(args.budget),
             another: Some(&another),
             ..Options::default()
         };
-        let shrunk =
-            shrink(&found.setup, &options).map_err(|error| anyhow::anyhow!("{error:?}"))?;
+        let shrunk = shrink(setup, &options).map_err(|error| anyhow::anyhow!("{error:?}"))?;
         let (small, run) = (shrunk.externals.len() <= SMALL, found.run);
         let size = |shrunk: &Shrunk| (shrunk.externals.len(), shrunk.nodes);
         if best
@@ -155,7 +164,7 @@ fn first_failure(args: &Args, loaded: &[Loaded], from: u64) -> Option<u64> {
                     if run >= total || run > first.load(Ordering::Relaxed) {
                         break;
                     }
-                    if matches!(at(loaded, run), Ok((_, outcome)) if failed(&outcome)) {
+                    if matches!(at(loaded, run), Ok(outcome) if failed(&outcome)) {
                         first.fetch_min(run, Ordering::Relaxed);
                     }
                 }
@@ -165,16 +174,20 @@ fn first_failure(args: &Args, loaded: &[Loaded], from: u64) -> Option<u64> {
     Some(first.into_inner()).filter(|run| *run != u64::MAX)
 }
 
-/// The run of this number: seed by seed, scenario by scenario.
-fn at(loaded: &[Loaded], run: u64) -> anyhow::Result<(Setup, Outcome)> {
+/// Runs are numbered seed by seed, scenario by scenario.
+fn scenario_and_seed(loaded: &[Loaded], run: u64) -> anyhow::Result<(&Loaded, u64)> {
     let scenarios = loaded.len() as u64;
     let place = usize::try_from(run % scenarios).unwrap_or(0);
-    let Some(loaded) = loaded.get(place) else {
+    let Some(scenario) = loaded.get(place) else {
         anyhow::bail!("there is no scenario");
     };
-    let setup = loaded.setup(run / scenarios + 1)?;
-    let outcome = play(&setup, QueueKind::Wheel);
-    Ok((setup, outcome))
+    Ok((scenario, run / scenarios + 1))
+}
+
+/// Plays the run of this number.
+fn at(loaded: &[Loaded], run: u64) -> anyhow::Result<Outcome> {
+    let (scenario, seed) = scenario_and_seed(loaded, run)?;
+    Ok(scenario.run(seed, QueueKind::Wheel)?)
 }
 
 /// Whether a run fails without the bug too. Nothing else may be played meanwhile.
@@ -206,7 +219,9 @@ fn row(bug: Bug, found: &Found, small: Option<&(Shrunk, Found)>) -> String {
             };
             format!(
                 "| {} → {}{which} | {} → {} |",
-                of.setup.schedule.externals.len(),
+                of.setup
+                    .as_ref()
+                    .map_or(0, |setup| setup.schedule.externals.len()),
                 shrunk.externals.len(),
                 of.outcome.nodes,
                 shrunk.nodes
