@@ -1,6 +1,6 @@
 //! One-shots to somebody who is away stay closed once its prekey is forgotten. Spec: prekeys.
 
-use crate::common::{Village, Wire, small};
+use crate::common::{Disk, Village, Wire, small};
 use tom_core::api::{Event, RecordKind};
 use tom_core::config::{NetworkSettings, Settings};
 use tom_core::crypto::noise::Read1;
@@ -196,4 +196,29 @@ fn what_waited_for_a_stranger_arrives_when_it_is_back() {
     back(&mut village, BEN, true);
     village.run(Span::from_secs(60));
     assert!(ids.iter().all(|id| village.is_delivered(stranger, *id)));
+}
+
+/// PRE-13.
+#[test]
+fn a_burst_that_is_sealed_again_to_a_new_prekey_still_gets_a_session() {
+    let mut village = Village::new(5);
+    village.keep_sent = true;
+    let network = Some(NetworkSettings::default());
+    for _ in 0..=BEN {
+        village.add(Settings::default().open(network).durable(true));
+    }
+    village.run(Span::from_secs(10));
+    village.houses[ANN].disk = Disk::Slow;
+    for _ in 0..8 {
+        village.send(ANN, BEN, b"one of many");
+    }
+    village.link(ANN, BEN, Wire::default());
+    village.run(Span::from_secs(10));
+    village.houses[ANN].disk = Disk::Works;
+    village.flush(ANN);
+    village.run(Span::from_secs(5));
+
+    assert!(recorded(&village).iter().all(|(kid, _)| *kid != 0));
+    let mut events = village.houses[ANN].events.iter();
+    assert!(events.any(|(_, event)| matches!(event, Event::Session { .. })));
 }

@@ -196,11 +196,12 @@ class Outbox:
             self.ask_for_session(m)
 
     def prekey_known(self, pk: bytes) -> None:
-        """Seals again each SEAL for this recipient that has not left yet (PRE-5)."""
+        """Seals again each SEAL for this recipient that has not left yet (PRE-13)."""
         for m in list(self.messages.values()):
             if self.sealer.asks_for_renewal(m):
                 continue
             if m.to == pk and m.now is not None and m.now.session is None and not m.now.copies:
+                self._node.sessions.pending.pop(m.now.ref, None)
                 self.seal_again(m)
 
     def session_stands(self, session: Session) -> None:

@@ -79,7 +79,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// Seals a contact's unsent messages again, to its new prekey. Spec PRE-5.
+    /// Seals a contact's unsent messages again, to its new prekey. Spec PRE-13.
     fn seal_to_prekey(&mut self, dst: Handle) {
         // A message that is sealed again moves to the end. Stop before reaching it again.
         let last = self.delivery.outbox.newest();
@@ -87,12 +87,19 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         while let Some(idx) = next {
             next = self.delivery.outbox.after(idx).filter(|_| next != last);
             let message = self.delivery.outbox.get(idx);
-            let waits = message.is_some_and(|message| {
+            let waiting = message.filter(|message| {
                 message.contact.handle == dst
                     && message.sends == 0
                     && matches!(message.recover, Recover::Seal(_))
             });
-            if waits && !self.reseal(idx) {
+            let Some(waiting) = waiting else {
+                continue;
+            };
+            // No RESP will come, and at the limit of pending handshakes the new SEAL would offer none.
+            if let Some(offer) = self.session.pending.find(&waiting.reference.0) {
+                self.session.drop_pending(offer);
+            }
+            if !self.reseal(idx) {
                 return;
             }
         }
