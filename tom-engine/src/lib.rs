@@ -32,23 +32,7 @@
 //! }
 //! ```
 //!
-//! | folder | subject |
-//! |---|---|
-//! | `engine/` | the loop around the core: inputs, outputs, time and records |
-//! | `api/` | requests, replies and events, and how each request is carried out |
-//! | `order/` | one sender's messages reach the application in the order of writing |
-//! | `spool/` | messages that wait in the driver's store while the core is full |
-//! | `guard/` | who may do what, and who is a contact |
-//! | `ports/` | several applications on one node, and live messages |
-//! | `streams/`, `services/`, `directory/`, `files/` | what two ends do above messages |
-//! | `groups/`, `topics/` | the same among many |
-//! | `wire/` | their layouts |
-//! | `links/` | the table of links, dials, the fallback to TCP, and links that the driver feeds: QUIC, streams, a radio |
-//! | `web/` | the links of a node in a web page |
-//! | `noise/` | the Noise link over packets and streams |
-//! | `join/`, `invite/` | finding the first link, and friends |
-//! | `address/` | which addresses may be dialled |
-//! | `sorted/` | maps, sets and sorts that make little machine code |
+//! The chapter "Architecture" of the book shows how the engine's parts fit together.
 #![cfg_attr(not(test), no_std)]
 
 extern crate alloc;
@@ -66,6 +50,9 @@ macro_rules! planted {
 
 pub mod address;
 pub mod api;
+mod base;
+mod contacts;
+mod context;
 mod directory;
 mod engine;
 mod files;
@@ -74,15 +61,19 @@ mod guard;
 mod invite;
 mod join;
 mod links;
+mod messenger;
 pub mod noise;
 mod order;
+mod output;
 #[cfg(tom_planted)]
 #[doc(hidden)]
 pub mod planted;
 mod ports;
+mod rooms;
 mod services;
 mod sorted;
 mod spool;
+mod store_key;
 mod streams;
 #[cfg(test)]
 mod testing;
@@ -94,13 +85,17 @@ pub mod web;
 #[doc(hidden)]
 pub mod wire;
 
-pub use engine::{
-    Backlog, Config, Engine, Message, Output, Recorder, StoreKey, Tamperer, Transmit,
-    TransportConfig,
-};
-pub use files::{FileAnswer, FileError, FileJob, FileKind, FileStep, Found};
+pub use api::port::Port;
+pub use base::Recorder;
+pub use engine::{Acceptance, Config, Engine, TransportConfig};
 pub use invite::{Invite, InviteError, ParsePeerError, Peer, PeerError};
 pub use join::{Contacts, JoinConfig};
-pub use links::{Link, LinkEvent, TcpFallback, TransportKind};
-pub use ports::Port;
+pub use links::{Link, LinkEvent, Tamperer, TcpFallback, TransportKind};
+pub use output::{
+    FileAnswer, FileError, FileJob, FileKind, FileStep, Found, Message, Output, Transmit,
+};
 pub use spool::SpoolLimits;
+pub use store_key::StoreKey;
+
+/// A router's build has only ports for messages. The linker drops the other rooms.
+const HAS_STREAMS: bool = !cfg!(tom_router);

@@ -8,6 +8,7 @@ use tom_core::storage::{Capacities, Heap};
 use tom_core::time::Instant;
 use tom_core::{Node, Settings};
 
+use crate::context::Context;
 use crate::{Config, Engine, Peer};
 
 pub(crate) type TestEngine = Engine<&'static SoftKeys>;
@@ -52,4 +53,9 @@ pub(crate) fn unclocked_engine(
     let heap = Heap::on_demand(capacities);
     let node = Node::with_settings(heap, keys, settings, Seed::new(seeds.array()), now).unwrap();
     Engine::new(node, keys, config, &Seed::new(seeds.array()), now)
+}
+
+/// For a test that makes a node send what its rooms would not.
+pub(crate) fn context(engine: &mut TestEngine) -> &mut dyn Context {
+    &mut engine.messenger
 }

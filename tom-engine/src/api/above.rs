@@ -1,16 +1,12 @@
-//! The replies about ports, services and files, and which part carries out their requests.
+//! The replies about ports, services and files.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use serde::Serialize;
-use tom_core::identity::Keys;
 
 use super::reply::replies;
-use super::{Address, Hex, Reply, Request, RequestError, RequestId};
-use crate::Engine;
-use crate::ports::HAS_STREAMS;
-use crate::services::parse_topic;
+use super::{Address, Hex};
 
 /// What has become of a call. These three will always be all.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -158,74 +154,5 @@ replies! {
         error: Option<String>,
         /// Where it is, or will be, on this machine.
         path: Option<String>,
-    }
-}
-
-impl<K: Keys> Engine<K> {
-    /// `None`: the reply comes later.
-    #[expect(clippy::wildcard_enum_match_arm, reason = "`handle` has the others")]
-    pub(super) fn handle_above(
-        &mut self,
-        id: RequestId,
-        request: Request,
-    ) -> Result<Option<Reply>, RequestError> {
-        self.live.is_due = true;
-        let (done, later) = (|()| Some(Reply::OK), |()| None);
-        let transfer = |transfer| Some(Reply::Transfer(alloc::boxed::Box::new(transfer)));
-        match request {
-            _ if !self.has_ports => Err(RequestError::input("this node has no ports")),
-            Request::OpenPort(request) => self
-                .open_port(&request)
-                .map(|port| Some(Reply::OpenedPort(port))),
-            Request::ClosePort(request) => self.close_port(&request.port).map(done),
-            Request::Ports(_) => Ok(Some(Reply::Ports(self.list_ports()))),
-            Request::Block(request) => self.block(request.address.0).map(done),
-            Request::Unblock(request) => {
-                self.unblock(request.address.0);
-                Ok(done(()))
-            }
-            Request::Blocked(_) => Ok(Some(Reply::Blocked(self.list_blocked()))),
-            _ if !HAS_STREAMS => Err(RequestError::input("a router's build has no streams")),
-            Request::Serve(request) => self.serve(request).map(done),
-            Request::Unserve(request) => self.unserve(&request.service).map(done),
-            Request::Services(_) => Ok(Some(Reply::Services(self.services.list()))),
-            Request::Accept(request) => self.services.accept(id, &request.service).map(later),
-            Request::ReplyTo(request) => {
-                self.reply_to_call(request.stream, &request.hex.0).map(done)
-            }
-            Request::Connect(request) => self.connect_to_service(id, &request).map(later),
-            Request::Call(request) => self.call_service(id, request).map(later),
-            Request::StreamRead(request) => {
-                self.streams.request_read(id, request.stream).map(later)
-            }
-            Request::StreamWrite(request) => self
-                .streams
-                .request_write(id, request.stream, &request.hex.0, request.end)
-                .map(later),
-            Request::StreamWait(request) => {
-                self.streams.request_done(id, request.stream).map(later)
-            }
-            Request::StreamClose(request) => self.close_stream(request.stream).map(done),
-            Request::Find(request) => self
-                .look_for(parse_topic(&request.service)?, &request.tags, Some(id))
-                .map(|_| None),
-            Request::Grant(request) => self
-                .grant(&request)
-                .map(|grant| Some(Reply::Granted(grant))),
-            Request::Grants(_) => Ok(Some(Reply::Grants(self.list_grants()))),
-            Request::Revoke(request) => self.revoke(&request).map(done),
-            Request::ConfirmGrants(request) => self.confirm_grants(&request).map(done),
-            Request::SendFile(request) => {
-                let offer = self.send_file(id, &request)?;
-                self.make_contact(request.to.0);
-                Ok(offer.and_then(transfer))
-            }
-            Request::GetFile(request) => self.get_file(&request).map(transfer),
-            Request::CancelTransfer(request) => {
-                self.cancel_transfer(&request.transfer).map(transfer)
-            }
-            Request::Transfers(_) => Ok(Some(Reply::Transfers(self.transfers.list()))),
-            _ => self.handle_for_groups(id, request),
-        }
     }
 }

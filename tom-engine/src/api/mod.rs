@@ -7,13 +7,14 @@
 //! Later releases add requests, fields, events and values such as states. Ignore what you do not know.
 
 mod above;
-mod anchors;
+mod date;
 mod declare;
 pub(crate) mod durable;
 mod error;
 mod event;
+mod grant;
 mod groups;
-mod handle;
+pub(crate) mod port;
 pub mod reply;
 pub mod request;
 #[cfg(feature = "schema")]
@@ -22,11 +23,11 @@ mod status;
 mod values;
 
 pub use above::{Outcome, TransferState};
-pub(crate) use anchors::date;
+pub(crate) use date::date;
 pub use error::RequestError;
 pub use event::Event;
 pub use groups::{GroupState, MemberRole};
-pub(crate) use handle::Requests;
+pub(crate) use port::{OwnPort, checked_name};
 pub use reply::Reply;
 pub use request::Request;
 #[cfg(feature = "schema")]

@@ -122,7 +122,11 @@ pub enum Reply {
 }
 
 impl Reply {
-    pub(crate) const OK: Self = Self::Done(Done { ok: true });
+    pub(crate) const OK: Self = Self::done(true);
+
+    pub(crate) const fn done(ok: bool) -> Self {
+        Self::Done(Done { ok })
+    }
 }
 
 replies! {

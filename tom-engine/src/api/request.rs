@@ -20,6 +20,7 @@ requests! {
         [/** The name of the recipient's port. It has to be open, and a node of release 0.2 has none. */ port: Option<String>],
         [/** Neither end tells the other its addresses. A node of release 0.2 drops such a message. */ quiet: bool],
         [/** The user has not asked for it, as with a bot's answer, so it makes its recipient no contact. */ automatic: bool],
+        [/** For how many milliseconds to wait for room in the outbox. Messages that wait for one port of one recipient are accepted in order. */ wait_ms: u32],
     }
     /// Sends a read receipt.
     "read" Read -> reply::Done {

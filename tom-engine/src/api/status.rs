@@ -1,17 +1,14 @@
 //! The reply to `status`.
 
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::{format, vec::Vec};
 
-use tom_core::error::DropReason;
-use tom_core::identity::Keys;
 use tom_core::report;
 use tom_core::stats::Stats;
 use tom_core::time::Span;
 
 use super::reply::replies;
 use super::{Address, Role};
-use crate::Engine;
 
 /// The bytes in a unit of an account.
 const ACCOUNT_UNIT: u64 = 64;
@@ -255,55 +252,6 @@ impl From<report::NetworkStatus> for Network {
             look_ups: network.look_ups,
             kept: network.kept,
             kept_bytes: network.kept_bytes,
-        }
-    }
-}
-
-impl<K: Keys> Engine<K> {
-    pub(crate) fn name(&self) -> Option<String> {
-        Some(self.node.settings().open?.name?.as_str().into())
-    }
-
-    /// The reply to the request `status`.
-    pub fn status(&mut self) -> Status {
-        let links = self.links().map(|(_, link)| LinkStatus {
-            peer: link.peer.into(),
-            remote: link.remote.to_string(),
-            transport: link.transport.name(),
-            dialed: link.dialed,
-            age_s: self.now.since(link.since).as_secs(),
-        });
-        let drops = DropReason::ALL.iter().map(|reason| DropCount {
-            number: reason.code(),
-            reason: reason.name(),
-            count: self.node.stats().drops(*reason),
-        });
-        let tables = self.node.table_usage().map(|usage| Table {
-            table: usage.table.name(),
-            len: usage.len,
-            high_water: usage.high_water,
-            capacity: usage.capacity,
-        });
-        let (links, tables) = (links.collect(), tables.collect());
-        let drops = drops.filter(|drops| drops.count > 0).collect();
-        Status {
-            address: self.address().into(),
-            handle: self.address().handle().to_string(),
-            name: self.name(),
-            uptime_s: self.now.since(self.started).as_secs(),
-            links,
-            candidates: self.candidates().iter().map(ToString::to_string).collect(),
-            twin: self.twin.map(Address),
-            doubts_grants: crate::ports::HAS_STREAMS && self.doubts_grants(),
-            clock_ahead_s: self.node.clock_ahead(),
-            role: self.node.role().into(),
-            score: self.node.score().into(),
-            vital_signs: self.node.vital_signs().into(),
-            network: self.node.network_status().into(),
-            counters: self.node.stats().into(),
-            drops,
-            tables,
-            queues: self.queues(),
         }
     }
 }

@@ -208,7 +208,7 @@ impl FromStr for Id {
 }
 
 impl ReceivedId {
-    pub(super) fn sent_by(self, sender: Handle) -> DeliveryId {
+    pub(crate) fn sent_by(self, sender: Handle) -> DeliveryId {
         let [first, second] = self.0;
         let reference = Reference(if first == sender.0 { second } else { first });
         DeliveryId { sender, reference }

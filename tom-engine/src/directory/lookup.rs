@@ -1,23 +1,29 @@
 //! One OFFER or LIST, from the search for its keepers to their answers. Spec SRV-12.
+//!
+//! A name has two points on the ring. The core finds the members near each, and the nearest of those are its keepers.
+//! Where the ring is too small or missing, this node's neighbours stand in.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use tom_core::api::Command;
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::Handle;
 
-use super::{Directory, Topic};
-use crate::Engine;
-use crate::api::{Reply, RequestId, reply};
+use super::Name;
+use crate::api::{RequestId, reply};
+use crate::context::Context;
 use crate::wire::directory::Entry;
 use crate::wire::name;
 
+/// What has not answered within a step is asked again, or others are asked.
 const STEP: Span = Span::from_millis(300);
 /// After the first entry, other keepers get so long to add theirs.
 const GRACE: Span = Span::from_millis(100);
 const PATIENCE: Span = Span::from_secs(4);
+/// If the ring has named nobody after so many steps, the neighbours are asked.
+const STEPS_FOR_RING: u32 = 2;
 /// So many keepers should answer at each point.
 const KEEPERS: usize = 2;
 const MAX_MEMBERS: usize = 8;
@@ -26,19 +32,42 @@ const FEW: usize = 4;
 /// The most entries that count from one keeper. Each may cost four signatures.
 const MAX_ENTRIES: usize = 32;
 
+/// Why the keepers are asked.
+#[derive(Debug)]
+pub(super) enum Purpose {
+    /// To keep this node's entry.
+    Offer,
+    /// For the providers with these tags. Without a request, another room waits for them.
+    List {
+        tags: String,
+        request: Option<RequestId>,
+    },
+}
+
+#[derive(Debug)]
+struct Point {
+    /// Nearest first.
+    members: Vec<PublicKey>,
+    /// When to ask more of them.
+    ask_at: Instant,
+}
+
+#[derive(Debug)]
+struct Asked {
+    keeper: PublicKey,
+    has_answered: bool,
+}
+
 #[derive(Debug)]
 pub(super) struct Lookup {
-    nonce: u64,
-    pub(super) topic: Topic,
+    pub(super) nonce: u64,
+    pub(super) name: Name,
+    pub(super) purpose: Purpose,
+    /// What each keeper is sent.
     payload: Vec<u8>,
-    /// `None` for an OFFER.
-    pub(super) tags: Option<String>,
-    pub(super) request: Option<RequestId>,
-    /// Those at each point, nearest first, and when to ask more of them.
-    members: [(Vec<PublicKey>, Instant); 2],
-    /// Each with whether it has answered.
-    asked: Vec<(PublicKey, bool)>,
-    found: Vec<reply::Provider>,
+    points: [Point; 2],
+    asked: Vec<Asked>,
+    pub(super) found: Vec<reply::Provider>,
     started: Instant,
     steps: u32,
     until: Instant,
@@ -48,17 +77,20 @@ impl Lookup {
     pub(super) fn new(
         now: Instant,
         nonce: u64,
-        topic: Topic,
+        name: Name,
+        purpose: Purpose,
         payload: Vec<u8>,
-        tags: Option<String>,
     ) -> Self {
+        let point = || Point {
+            members: Vec::new(),
+            ask_at: now,
+        };
         Self {
             nonce,
-            topic,
+            name,
+            purpose,
             payload,
-            tags,
-            request: None,
-            members: [(); 2].map(|()| (Vec::new(), now)),
+            points: [point(), point()],
             asked: Vec::new(),
             found: Vec::new(),
             started: now,
@@ -68,166 +100,141 @@ impl Lookup {
     }
 
     pub(super) fn deadline(&self) -> Instant {
-        self.until
-            .min(self.started.plus(STEP.times(self.steps.into())))
+        let next_step = self.started.plus(STEP.times(self.steps.into()));
+        next_step.min(self.until)
     }
 
+    /// Marks the core's search for one of its points. The lowest bit says which.
     const fn tag(&self, point: usize) -> u32 {
         (self.nonce as u32) << 1 | point as u32
     }
 
-    fn has_asked(&self, key: &PublicKey) -> bool {
-        self.asked.iter().any(|(asked, _)| asked == key)
-    }
-
-    fn is_answered_at(&self, members: &[PublicKey]) -> bool {
-        let answers = members
-            .iter()
-            .filter(|member| self.asked.contains(&(**member, true)));
-        !members.is_empty() && answers.count() >= KEEPERS.min(members.len())
-    }
-}
-
-impl Directory {
-    pub(crate) fn note_member(&mut self, tag: u32, member: [u8; 32]) -> Option<()> {
+    /// Takes a member that the core has found. Returns false if the search is that of another lookup.
+    pub(super) fn note_member(&mut self, tag: u32, member: PublicKey) -> bool {
         let point = (tag & 1) as usize;
-        let (members, _) = &mut self
-            .lookups
-            .iter_mut()
-            .find(|lookup| lookup.tag(point) == tag)?
-            .members[point];
-        let member = PublicKey::from_bytes(member).ok()?;
-        (members.len() < MAX_MEMBERS && !members.contains(&member)).then(|| members.push(member))
+        if self.tag(point) != tag {
+            return false;
+        }
+        let members = &mut self.points[point].members;
+        if members.len() < MAX_MEMBERS && !members.contains(&member) {
+            members.push(member);
+        }
+        true
     }
-}
 
-impl<K: Keys> Engine<K> {
-    pub(super) fn on_entries(
-        &mut self,
-        from: PublicKey,
-        nonce: u64,
-        entries: &[Entry<'_>],
-    ) -> Option<()> {
-        let at = self
-            .directory
-            .lookups
-            .iter()
-            .position(|lookup| lookup.nonce == nonce)?;
-        let lookup = &mut self.directory.lookups[at];
-        *lookup
-            .asked
-            .iter_mut()
-            .find(|asked| **asked == (from, false))? = (from, true);
-        let (topic, tags, own) = (lookup.topic, lookup.tags.clone()?, self.address());
-        for entry in entries
-            .iter()
-            .take(MAX_ENTRIES)
-            .filter(|entry| entry.has_tags(&tags))
-        {
-            let is_known = self.directory.lookups[at]
-                .found
-                .iter()
-                .any(|known| known.address.0 == entry.provider);
-            if !is_known && self.topic_of(topic.service, entry) == Some(topic) {
-                let lookup = &mut self.directory.lookups[at];
-                lookup.found.push(reply::Provider {
+    /// Takes a keeper's answer. Only the first of one that was asked counts.
+    pub(super) fn on_entries(&mut self, cx: &dyn Context, from: PublicKey, entries: &[Entry<'_>]) {
+        let is_awaited = |asked: &&mut Asked| asked.keeper == from && !asked.has_answered;
+        let Some(asked) = self.asked.iter_mut().find(is_awaited) else {
+            return;
+        };
+        asked.has_answered = true;
+        let Purpose::List { tags, .. } = &self.purpose else {
+            return;
+        };
+        for entry in entries.iter().take(MAX_ENTRIES) {
+            if !entry.has_tags(tags) {
+                continue;
+            }
+            let is_this = |known: &reply::Provider| known.address.0 == entry.provider;
+            // A keeper may lie, so each grant is checked again.
+            if !self.found.iter().any(is_this)
+                && Name::of_entry(self.name.service, entry, cx.time()) == Some(self.name)
+            {
+                self.found.push(reply::Provider {
                     address: entry.provider.into(),
                     tags: entry.tags.split_terminator(',').map(Into::into).collect(),
                 });
             }
-            // It may know an entry already because it keeps that one itself.
-            let lookup = &mut self.directory.lookups[at];
-            if from != own && !lookup.found.is_empty() {
-                lookup.until = lookup.until.min(self.now.plus(GRACE));
-            }
-        }
-        Some(())
-    }
-
-    pub(crate) fn continue_lookups(&mut self) {
-        self.refresh_listings();
-        // They stay in place, because draining the core may bring their members.
-        for at in (0..self.directory.lookups.len()).rev() {
-            if self.continue_lookup(at) {
-                continue;
-            }
-            let Lookup {
-                nonce,
-                request,
-                found,
-                ..
-            } = self.directory.lookups.remove(at);
-            match request {
-                Some(request) => self.reply(request, Ok(Reply::Providers(found))),
-                None => {
-                    let keys: Vec<_> = found.iter().map(|provider| provider.address.0).collect();
-                    self.providers_found(nonce, keys.iter().copied());
-                    self.topics.subscribers_found(self.now, nonce, keys);
-                }
+            // What this node keeps itself is there at once, and says nothing of how long the others take.
+            if from != cx.address() && !self.found.is_empty() {
+                self.until = self.until.min(cx.now().plus(GRACE));
             }
         }
     }
 
-    /// Returns false once it has ended.
-    fn continue_lookup(&mut self, at: usize) -> bool {
-        let (now, has_ring) = (self.now, self.node.settings().open.is_some());
-        let neighbours: Vec<_> = self.links().map(|(_, link)| link.peer).take(FEW).collect();
-        // NEAR does not name the node that asks.
-        let (mut next, mut searches) = (alloc::vec![self.address()], Vec::new());
-        let lookup = &mut self.directory.lookups[at];
-        if lookup.until <= now {
+    /// Asks whom it is time to ask. Returns false once the lookup has ended.
+    pub(super) fn run(&mut self, cx: &mut dyn Context) -> bool {
+        let now = cx.now();
+        if self.until <= now {
             return false;
         }
-        let is_step = lookup.deadline() <= now;
-        lookup.steps += u32::from(is_step);
-        for (point, target) in name::points(lookup.topic.service, lookup.topic.owner.as_ref())
-            .into_iter()
-            .enumerate()
-        {
-            let (members, ask_at) = &lookup.members[point];
-            if members.is_empty() && is_step && lookup.steps % 2 == 1 && has_ring {
-                searches.push(Command::Near(Handle(target), lookup.tag(point)));
-            } else if !members.is_empty() && *ask_at <= now && !lookup.is_answered_at(members) {
-                next.extend(
-                    members
-                        .iter()
-                        .filter(|member| !lookup.has_asked(member))
-                        .take(KEEPERS),
-                );
-                lookup.members[point].1 = now.plus(STEP);
+        let is_new_step = self.deadline() <= now;
+        if is_new_step {
+            self.steps += 1;
+        }
+        let has_ring = cx.settings().open.is_some();
+        for keeper in self.next_keepers(cx, has_ring) {
+            if !self.has_asked(&keeper) {
+                self.asked.push(Asked {
+                    keeper,
+                    has_answered: false,
+                });
+                cx.send_loose(keeper, &self.payload);
             }
         }
-        let known = lookup
-            .members
-            .iter()
-            .map(|(members, _)| members.len())
-            .max()
-            .unwrap_or(0);
-        let is_ringless = known == 0 && (!has_ring || lookup.steps > 2);
-        if is_ringless || (1..FEW).contains(&known) {
-            next.extend(neighbours);
+        // A search takes longer than a question, so it is repeated in every second step.
+        if has_ring && is_new_step && self.steps % 2 == 1 {
+            self.search_ring(cx);
         }
-        next.retain(|keeper| {
-            !lookup.has_asked(keeper) && {
-                lookup.asked.push((*keeper, false));
-                true
+        !self.is_complete(has_ring)
+    }
+
+    /// The list may name some that have been asked.
+    fn next_keepers(&mut self, cx: &dyn Context, has_ring: bool) -> Vec<PublicKey> {
+        let now = cx.now();
+        // The ring does not name the node that asks, although it may be a keeper.
+        let mut keepers = alloc::vec![cx.address()];
+        for at in 0..self.points.len() {
+            let point = &self.points[at];
+            if point.members.is_empty() || now < point.ask_at || self.is_answered_at(point) {
+                continue;
             }
-        });
-        let all_have_answered = lookup.asked.iter().all(|(_, has_answered)| *has_answered);
-        let is_complete = lookup
-            .members
-            .iter()
-            .all(|(members, _)| lookup.is_answered_at(members))
-            && (known >= FEW || all_have_answered);
-        let (goes_on, payload) = (
-            !is_complete && (has_ring || !all_have_answered),
-            lookup.payload.clone(),
-        );
-        next.into_iter()
-            .for_each(|keeper| self.send_loose(keeper, &payload));
-        searches
-            .into_iter()
-            .for_each(|search| _ = self.command(search));
-        goes_on
+            let unasked = point.members.iter().filter(|key| !self.has_asked(key));
+            keepers.extend(unasked.take(KEEPERS));
+            self.points[at].ask_at = now.plus(STEP);
+        }
+        let needs_neighbours = match self.most_members() {
+            0 => !has_ring || self.steps > STEPS_FOR_RING,
+            members => members < FEW,
+        };
+        if needs_neighbours {
+            keepers.extend(cx.neighbours(FEW));
+        }
+        keepers
+    }
+
+    fn search_ring(&self, cx: &mut dyn Context) {
+        let targets = name::points(self.name.service, self.name.owner.as_ref());
+        for (at, target) in targets.into_iter().enumerate() {
+            if self.points[at].members.is_empty() {
+                let _repeated_if_refused = cx.command(Command::Near(Handle(target), self.tag(at)));
+            }
+        }
+    }
+
+    fn is_complete(&self, has_ring: bool) -> bool {
+        let all_have_answered = self.asked.iter().all(|asked| asked.has_answered);
+        if all_have_answered && !has_ring {
+            return true;
+        }
+        let keepers_have_answered = self.points.iter().all(|point| self.is_answered_at(point));
+        // In a small network the neighbours were asked too, and may know more.
+        keepers_have_answered && (all_have_answered || self.most_members() >= FEW)
+    }
+
+    fn most_members(&self) -> usize {
+        let [first, second] = &self.points;
+        first.members.len().max(second.members.len())
+    }
+
+    fn has_asked(&self, key: &PublicKey) -> bool {
+        self.asked.iter().any(|asked| asked.keeper == *key)
+    }
+
+    fn is_answered_at(&self, point: &Point) -> bool {
+        let counts = |asked: &&Asked| asked.has_answered && point.members.contains(&asked.keeper);
+        let answers = self.asked.iter().filter(counts).count();
+        !point.members.is_empty() && answers >= KEEPERS.min(point.members.len())
     }
 }

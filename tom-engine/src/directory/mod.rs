@@ -1,47 +1,58 @@
 //! Listing a service under its name, and finding its providers. Spec: services, "Directory".
+//!
+//! This room holds three things: this node's own listings, which it offers again and again; its lookups that are under
+//! way; and the entries that it keeps for others. No keeper is trusted: whoever reads an entry under a name with an
+//! owner checks that owner's grant.
 
 mod keeper;
 mod lookup;
+mod name;
 
 use alloc::string::String;
 use alloc::{format, vec::Vec};
 
 use tom_core::entropy::Drbg;
 use tom_core::error::Refusal;
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::port::PortHeader;
 
-use crate::Engine;
-use crate::api::{Hex, RequestError, RequestId};
-use crate::ports::{Port, live_payload};
-use crate::services::parse_grant;
+use crate::Port;
+use crate::api::{Hex, Reply, RequestError, RequestId, request};
+use crate::context::{Context, live_payload};
 use crate::wire::directory::{Entry, Frame, MAX_MINUTES, are_tags};
-use crate::wire::grant::{Grant, PROVIDE};
-use crate::wire::name::ServiceId;
+use crate::wire::grant::{Grant, PROVIDE, Terms};
 use keeper::Keeper;
-use lookup::Lookup;
+use lookup::{Lookup, Purpose};
+pub(crate) use name::Name;
 
 /// The most lookups that the application may have under way.
 const MAX_LOOKUPS: usize = 256;
+/// A new listing is offered again soon, since the node may just have joined. The pause then doubles, up to a third of
+/// the time for which an entry is kept.
 const FIRST_REFRESH: Span = Span::from_secs(5);
 const LAST_REFRESH: Span = Span::from_secs(600);
-
-/// A name in the directory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Topic {
-    pub(crate) service: ServiceId,
-    pub(crate) owner: Option<PublicKey>,
-}
+/// An owner signs itself a new grant for each offer.
+const OWN_GRANT_LIFE: Span = Span::from_secs(86_400);
+/// An answer begins at a random one of its entries, of which there are far fewer than this.
+const TURNS: u64 = 1 << 16;
 
 /// One of this node's services that is listed.
 #[derive(Debug)]
 struct Listing {
-    topic: Topic,
+    name: Name,
     tags: String,
     grant: Option<Grant>,
     refresh_at: Instant,
     interval: Span,
+}
+
+/// The result of a lookup that another room has started.
+#[derive(Debug)]
+pub(crate) struct Finding {
+    /// What [`Directory::look_for`] has returned.
+    pub(crate) lookup: u64,
+    pub(crate) providers: Vec<PublicKey>,
 }
 
 #[derive(Debug)]
@@ -62,18 +73,229 @@ impl Directory {
         }
     }
 
-    pub(crate) fn deadline(&self) -> Option<Instant> {
-        let refreshes = self.listings.iter().map(|listing| listing.refresh_at);
-        self.lookups
-            .iter()
-            .map(Lookup::deadline)
-            .chain(refreshes)
-            .min()
+    /// What it keeps for others needs no timer.
+    pub(crate) const fn is_idle(&self) -> bool {
+        self.listings.is_empty() && self.lookups.is_empty()
     }
 
-    pub(crate) fn cancel(&mut self, request: RequestId) {
-        self.lookups
-            .retain(|lookup| lookup.request != Some(request));
+    pub(crate) fn deadline(&self) -> Option<Instant> {
+        let refreshes = self.listings.iter().map(|listing| listing.refresh_at);
+        let steps = self.lookups.iter().map(Lookup::deadline);
+        steps.chain(refreshes).min()
+    }
+
+    /// Lists this node under a name from now on.
+    pub(crate) fn list(
+        &mut self,
+        cx: &dyn Context,
+        name: Name,
+        tags: &[String],
+        grant: Option<&Hex>,
+    ) -> Result<(), RequestError> {
+        let tags = join_tags(tags)?;
+        let grant = grant.map(Hex::to_grant).transpose()?;
+        let entry = Entry {
+            provider: cx.address(),
+            tags: &tags,
+            grant: grant.as_ref().map_or(&[], Grant::as_bytes),
+        };
+        let signs_its_own = grant.is_none() && name.owner == Some(cx.address());
+        if !signs_its_own && Name::of_entry(name.service, &entry, cx.time()) != Some(name) {
+            return Err(RequestError::Input(format!(
+                "only a name with an owner takes a grant, and listing it needs the owner's valid grant with the right {PROVIDE}"
+            )));
+        }
+        self.listings.push(Listing {
+            name,
+            tags,
+            grant,
+            refresh_at: cx.now(),
+            interval: FIRST_REFRESH,
+        });
+        Ok(())
+    }
+
+    /// Ends a listing, if there is one.
+    pub(crate) fn withdraw(&mut self, cx: &dyn Context, name: Name) {
+        let Some(at) = self
+            .listings
+            .iter()
+            .position(|listing| listing.name == name)
+        else {
+            return;
+        };
+        let listing = self.listings.remove(at);
+        // Without room the keepers are not told, and the entry expires.
+        if self.lookups.len() < MAX_LOOKUPS {
+            self.offer(cx, &listing, 0);
+        }
+    }
+
+    /// Asks the keepers to keep an entry for so many minutes.
+    fn offer(&mut self, cx: &dyn Context, listing: &Listing, minutes: u8) {
+        let name = listing.name;
+        let nonce = self.rng.next_u64();
+        let grant = match &listing.grant {
+            Some(grant) => Some(grant.clone()),
+            None if name.owner.is_some() => grant_to_provide(cx, name),
+            None => None,
+        };
+        let payload = payload(&Frame::Offer {
+            nonce,
+            service: name.service,
+            minutes,
+            tags: &listing.tags,
+            grant: grant.as_ref().map_or(&[], Grant::as_bytes),
+        });
+        // An earlier offer must not undo this one.
+        let is_earlier = |old: &Lookup| old.name == name && matches!(old.purpose, Purpose::Offer);
+        self.lookups.retain(|old| !is_earlier(old));
+        let lookup = Lookup::new(cx.now(), nonce, name, Purpose::Offer, payload);
+        self.lookups.push(lookup);
+    }
+
+    /// Looks for providers, which are the reply to the request.
+    pub(crate) fn find(
+        &mut self,
+        cx: &dyn Context,
+        id: RequestId,
+        request: &request::Find,
+    ) -> Result<(), RequestError> {
+        let name = Name::parse(&request.service)?;
+        self.begin_lookup(cx, name, &request.tags, Some(id))?;
+        Ok(())
+    }
+
+    /// Looks for providers on behalf of another room. Returns the number by which it knows the [`Finding`].
+    pub(crate) fn look_for(
+        &mut self,
+        cx: &dyn Context,
+        name: Name,
+        tags: &[String],
+    ) -> Result<u64, RequestError> {
+        self.begin_lookup(cx, name, tags, None)
+    }
+
+    fn begin_lookup(
+        &mut self,
+        cx: &dyn Context,
+        name: Name,
+        tags: &[String],
+        request: Option<RequestId>,
+    ) -> Result<u64, RequestError> {
+        let tags = join_tags(tags)?;
+        let nonce = self.rng.next_u64();
+        if self.lookups.len() >= MAX_LOOKUPS {
+            return Err(Refusal::Backpressure.into());
+        }
+        let payload = payload(&Frame::List {
+            nonce,
+            service: name.service,
+            tags: &tags,
+            owner: name.owner,
+        });
+        let purpose = Purpose::List { tags, request };
+        let lookup = Lookup::new(cx.now(), nonce, name, purpose, payload);
+        self.lookups.push(lookup);
+        Ok(nonce)
+    }
+
+    pub(crate) fn cancel(&mut self, id: RequestId) {
+        self.lookups.retain(|lookup| match lookup.purpose {
+            Purpose::List { request, .. } => request != Some(id),
+            Purpose::Offer => true,
+        });
+    }
+
+    /// Spec SRV-13.
+    pub(crate) fn on_frame(&mut self, cx: &mut dyn Context, from: PublicKey, frame: Frame<'_>) {
+        let now = cx.now();
+        match frame {
+            Frame::Offer {
+                nonce,
+                service,
+                minutes,
+                tags,
+                grant,
+            } => {
+                let entry = Entry {
+                    provider: from,
+                    tags,
+                    grant,
+                };
+                if let Some(name) = Name::of_entry(service, &entry, cx.time()) {
+                    let until = now.plus(Span::from_secs(60 * u64::from(minutes)));
+                    self.keeper.keep(now, name, entry, until);
+                }
+                let entries = Vec::new();
+                cx.send_loose(from, &payload(&Frame::Entries { nonce, entries }));
+            }
+            Frame::List {
+                nonce,
+                service,
+                tags,
+                owner,
+            } => {
+                let turn = self.rng.below(TURNS) as usize;
+                let entries = self.keeper.list(now, Name { service, owner }, tags, turn);
+                cx.send_loose(from, &payload(&Frame::Entries { nonce, entries }));
+            }
+            Frame::Entries { nonce, entries } => {
+                if let Some(lookup) = self.lookups.iter_mut().find(|lookup| lookup.nonce == nonce) {
+                    lookup.on_entries(cx, from, &entries);
+                }
+            }
+        }
+    }
+
+    /// Takes a member of the ring that the core has found for the search with this tag.
+    pub(crate) fn note_member(&mut self, tag: u32, member: [u8; 32]) {
+        let Ok(member) = PublicKey::from_bytes(member) else {
+            return;
+        };
+        for lookup in &mut self.lookups {
+            if lookup.note_member(tag, member) {
+                return;
+            }
+        }
+    }
+
+    /// Refreshes the listings and lets the lookups go on. Returns the results that other rooms wait for.
+    pub(crate) fn run(&mut self, cx: &mut dyn Context) -> Vec<Finding> {
+        self.refresh_listings(cx);
+        let mut findings = Vec::new();
+        // From the end, since one that has ended is removed.
+        for at in (0..self.lookups.len()).rev() {
+            if self.lookups[at].run(cx) {
+                continue;
+            }
+            let ended = self.lookups.remove(at);
+            match ended.purpose {
+                Purpose::Offer => {}
+                Purpose::List {
+                    request: Some(request),
+                    ..
+                } => cx.reply(request, Ok(Reply::Providers(ended.found))),
+                Purpose::List { request: None, .. } => findings.push(Finding {
+                    lookup: ended.nonce,
+                    providers: ended.found.iter().map(|found| found.address.0).collect(),
+                }),
+            }
+        }
+        findings
+    }
+
+    fn refresh_listings(&mut self, cx: &dyn Context) {
+        let now = cx.now();
+        let mut listings = core::mem::take(&mut self.listings);
+        for listing in &mut listings {
+            if listing.refresh_at <= now {
+                listing.refresh_at = now.plus(listing.interval);
+                listing.interval = listing.interval.times(2).min(LAST_REFRESH);
+                self.offer(cx, listing, MAX_MINUTES);
+            }
+        }
+        self.listings = listings;
     }
 }
 
@@ -93,174 +315,51 @@ fn join_tags(tags: &[String]) -> Result<String, RequestError> {
     Ok(text)
 }
 
-impl<K: Keys> Engine<K> {
-    /// The name under which an entry may stand. Spec SRV-14.
-    fn topic_of(&self, service: ServiceId, entry: &Entry<'_>) -> Option<Topic> {
-        if entry.grant.is_empty() {
-            return Some(Topic {
-                service,
-                owner: None,
-            });
+/// What lets this node list itself under a name that it owns. There is none if the clock is beyond any expiry.
+fn grant_to_provide(cx: &dyn Context, name: Name) -> Option<Grant> {
+    let expiry = cx.time().plus(OWN_GRANT_LIFE).as_secs();
+    let terms = Terms {
+        holder: cx.address(),
+        service: name.service,
+        rights: PROVIDE,
+        expiry: u32::try_from(expiry).ok()?,
+        depth: 0,
+    };
+    Grant::sign(&cx.keys(), None, terms)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::context::bench::Bench;
+    use crate::testing::{key, rng};
+
+    /// Runs a directory that is its own only keeper, until it has nothing more to say to itself.
+    fn settle(directory: &mut Directory, bench: &mut Bench) -> Vec<Finding> {
+        let mut findings = directory.run(bench);
+        while let Some(arrived) = bench.news().arrived.pop_front() {
+            let frame = Frame::parse(&arrived.payload[PortHeader::LEN..]).unwrap();
+            directory.on_frame(bench, arrived.from, frame);
+            findings.extend(directory.run(bench));
         }
-        let grant = Grant::parse(entry.grant)?;
-        let terms = grant.last().terms;
-        let holds = terms.service == service
-            && terms.holder == entry.provider
-            && terms.rights & PROVIDE != 0
-            && self.time().as_secs() < terms.expiry.into();
-        holds.then(|| Topic {
-            service,
-            owner: Some(grant.issuer()),
-        })
+        findings
     }
 
-    pub(crate) fn offer_in_directory(
-        &mut self,
-        topic: Topic,
-        tags: &[String],
-        grant: Option<&Hex>,
-    ) -> Result<(), RequestError> {
-        let (tags, grant) = (join_tags(tags)?, grant.map(parse_grant).transpose()?);
-        let entry = Entry {
-            provider: self.address(),
-            tags: &tags,
-            grant: grant.as_ref().map_or(&[], Grant::as_bytes),
+    #[test]
+    fn an_owner_is_found_under_its_name_until_it_withdraws() {
+        let bench = &mut Bench::new(1);
+        let mut directory = Directory::new(rng());
+        let name = Name::parse(&format!("printer@{}", key(1))).unwrap();
+        let providers = |directory: &mut Directory, bench: &mut Bench| {
+            settle(directory, bench);
+            directory.look_for(bench, name, &[]).unwrap();
+            settle(directory, bench).remove(0).providers
         };
-        if (grant.is_some() || topic.owner != Some(self.address()))
-            && self.topic_of(topic.service, &entry) != Some(topic)
-        {
-            return Err(RequestError::input(format!(
-                "only a name with an owner takes a grant, and listing it needs the owner's valid grant with the right {PROVIDE}"
-            )));
-        }
-        self.directory.listings.push(Listing {
-            topic,
-            tags,
-            grant,
-            refresh_at: self.now,
-            interval: FIRST_REFRESH,
-        });
-        Ok(())
-    }
 
-    pub(crate) fn withdraw_from_directory(&mut self, topic: Topic) {
-        let listings = &mut self.directory.listings;
-        if let Some(listing) = listings
-            .iter()
-            .position(|listing| listing.topic == topic)
-            .map(|at| listings.remove(at))
-            && self.directory.lookups.len() < MAX_LOOKUPS
-        {
-            self.send_offer(&listing, 0);
-        }
-    }
-
-    fn send_offer(&mut self, listing: &Listing, minutes: u8) {
-        let (topic, nonce) = (listing.topic, self.directory.rng.next_u64());
-        let grant = listing
-            .grant
-            .clone()
-            .or_else(|| topic.owner.and_then(|_| self.grant_to_provide(topic)));
-        let frame = Frame::Offer {
-            nonce,
-            service: topic.service,
-            minutes,
-            tags: &listing.tags,
-            grant: grant.as_ref().map_or(&[], Grant::as_bytes),
-        };
-        self.directory
-            .lookups
-            .retain(|lookup| lookup.topic != topic || lookup.tags.is_some());
-        self.directory
-            .lookups
-            .push(Lookup::new(self.now, nonce, topic, payload(&frame), None));
-    }
-
-    /// Starts a lookup, and returns its number. Without a request, its result goes to an attempt.
-    pub(crate) fn look_for(
-        &mut self,
-        topic: Topic,
-        tags: &[String],
-        request: Option<RequestId>,
-    ) -> Result<u64, RequestError> {
-        let (tags, nonce) = (join_tags(tags)?, self.directory.rng.next_u64());
-        if self.directory.lookups.len() >= MAX_LOOKUPS {
-            return Err(Refusal::Backpressure.into());
-        }
-        let payload = payload(&Frame::List {
-            nonce,
-            service: topic.service,
-            tags: &tags,
-            owner: topic.owner,
-        });
-        let mut lookup = Lookup::new(self.now, nonce, topic, payload, Some(tags));
-        lookup.request = request;
-        self.directory.lookups.push(lookup);
-        Ok(nonce)
-    }
-
-    fn refresh_listings(&mut self) {
-        let (now, mut listings) = (self.now, core::mem::take(&mut self.directory.listings));
-        for listing in listings
-            .iter_mut()
-            .filter(|listing| listing.refresh_at <= now)
-        {
-            listing.refresh_at = now.plus(listing.interval);
-            listing.interval = listing.interval.times(2).min(LAST_REFRESH);
-            self.send_offer(listing, MAX_MINUTES);
-        }
-        self.directory.listings = listings;
-    }
-
-    /// Spec SRV-13.
-    pub(crate) fn on_directory_frame(&mut self, from: PublicKey, bytes: &[u8]) {
-        let now = self.now;
-        let answer = match Frame::parse(bytes) {
-            Some(Frame::Offer {
-                nonce,
-                service,
-                minutes,
-                tags,
-                grant,
-            }) => {
-                let entry = Entry {
-                    provider: from,
-                    tags,
-                    grant,
-                };
-                if let Some(topic) = self.topic_of(service, &entry) {
-                    self.directory.keeper.keep(
-                        now,
-                        topic,
-                        entry,
-                        now.plus(Span::from_secs(60 * u64::from(minutes))),
-                    );
-                }
-                payload(&Frame::Entries {
-                    nonce,
-                    entries: Vec::new(),
-                })
-            }
-            Some(Frame::List {
-                nonce,
-                service,
-                tags,
-                owner,
-            }) => {
-                let turn = self.directory.rng.below(1 << 16) as usize;
-                payload(&Frame::Entries {
-                    nonce,
-                    entries: self
-                        .directory
-                        .keeper
-                        .list(now, Topic { service, owner }, tags, turn),
-                })
-            }
-            Some(Frame::Entries { nonce, entries }) => {
-                return self.on_entries(from, nonce, &entries).unwrap_or_default();
-            }
-            None => return,
-        };
-        self.send_loose(from, &answer);
+        directory.list(bench, name, &[], None).unwrap();
+        assert_eq!(providers(&mut directory, bench), [key(1)]);
+        directory.withdraw(bench, name);
+        assert_eq!(providers(&mut directory, bench), []);
+        assert!(directory.is_idle());
     }
 }

@@ -4,107 +4,97 @@ use alloc::string::String;
 use alloc::{format, vec::Vec};
 use core::ops::Range;
 
-use super::{FileKind, FileStep, Found};
+use crate::output::{FileError, FileKind, FileStep, Found};
 use crate::sorted::sort_by;
 use crate::wire::manifest::{Entry, MAX_SIZE, Manifest, is_path};
 use crate::wire::{Hash, hash};
 
 #[derive(Debug)]
 pub(super) struct Listing {
-    pub(super) bytes: Vec<u8>,
+    /// The first bytes of the contents.
+    pub(super) manifest_bytes: Vec<u8>,
     pub(super) manifest: Manifest,
+    /// The [version](Found::version) of each entry.
     versions: Vec<u64>,
 }
 
 impl Listing {
+    /// Lists what was found below the name that is offered. The error is for people.
     pub(super) fn new(name: &str, mut found: Vec<Found>) -> Result<Self, String> {
+        // A manifest's paths ascend. Spec FIL-1.
         sort_by(&mut found, |one, other| one.path.cmp(&other.path));
-        let mut bytes = Vec::new();
-        for Found {
-            path, kind, size, ..
-        } in &found
-        {
-            let path = format!("{name}{path}");
-            if !is_path(&path) {
+        let mut manifest_bytes = Vec::new();
+        let mut versions = Vec::with_capacity(found.len());
+        for file in &found {
+            let entry = Entry {
+                kind: file.kind,
+                size: file.size,
+                path: format!("{name}{}", file.path),
+            };
+            if !is_path(&entry.path) {
                 return Err(format!(
                     "`{}` is too long or has a character that cannot be sent; rename it",
-                    path.escape_debug()
+                    entry.path.escape_debug()
                 ));
             }
-            Entry {
-                kind: *kind,
-                size: *size,
-                path,
-            }
-            .write(&mut bytes);
+            entry.write(&mut manifest_bytes);
+            // The manifest itself shows what is in a folder, so the folder's time does not count.
+            let is_folder = file.kind == FileKind::Folder;
+            versions.push(if is_folder { 0 } else { file.version });
         }
-        let manifest = Manifest::parse(&bytes)
-            .filter(|manifest| manifest.size() <= MAX_SIZE)
-            .ok_or("the folder has too many files or bytes; send it in parts, or as an archive")?;
-        let versions = found
-            .iter()
-            .map(|found| {
-                if found.kind == FileKind::Folder {
-                    0
-                } else {
-                    found.version
-                }
-            })
-            .collect();
-        Ok(Self {
-            bytes,
-            manifest,
-            versions,
-        })
+        match Manifest::parse(&manifest_bytes) {
+            Some(manifest) if manifest.size() <= MAX_SIZE => Ok(Self {
+                manifest_bytes,
+                manifest,
+                versions,
+            }),
+            Some(_) | None => Err(
+                "the folder has too many files or bytes; send it in parts, or as an archive".into(),
+            ),
+        }
     }
 
+    /// It changes with the name, the size or the version of any file.
     pub(super) fn fingerprint(&self) -> Hash {
-        hash(&[
-            &self.bytes,
-            &self
-                .versions
-                .iter()
-                .flat_map(|version| version.to_le_bytes())
-                .collect::<Vec<_>>(),
-        ])
+        let mut versions = Vec::new();
+        for version in &self.versions {
+            versions.extend_from_slice(&version.to_le_bytes());
+        }
+        hash(&[&self.manifest_bytes, &versions])
     }
 
-    pub(super) fn reads(&self, path: &str, range: Range<u64>) -> Vec<FileStep> {
-        let name = self.manifest.entries[0].path.len();
-        let parts = self
-            .manifest
-            .within(range)
-            .filter(|(_, part)| !part.is_empty());
-        let read = |(at, part): (usize, Range<u64>)| {
-            let Entry {
-                kind,
-                size,
-                path: inner,
-            } = &self.manifest.entries[at];
-            let file = Found::new(
-                format!("{path}{}", &inner[name..]),
-                *kind,
-                *size,
-                self.versions[at],
-            );
-            FileStep::Read {
-                file,
+    /// The steps that read the files' part of a range of the contents. `scanned` is the path that the user has sent.
+    pub(super) fn reads(&self, scanned: &str, range: Range<u64>) -> Vec<FileStep> {
+        // Each path in the manifest begins with the name in which `scanned` ends.
+        let name_len = self.manifest.entries[0].path.len();
+        let mut steps = Vec::new();
+        for (index, part) in self.manifest.within(range) {
+            if part.is_empty() {
+                continue;
+            }
+            let entry = &self.manifest.entries[index];
+            let path = format!("{scanned}{}", &entry.path[name_len..]);
+            steps.push(FileStep::Read {
+                file: Found::new(path, entry.kind, entry.size, self.versions[index]),
                 offset: part.start,
                 len: (part.end - part.start) as usize,
-            }
-        };
-        parts.map(read).collect()
+            });
+        }
+        steps
     }
 
-    /// Puts the manifest's part of a range before what the files have given.
-    pub(super) fn complete(&self, range: Range<u64>, read: Vec<u8>) -> Option<Vec<u8>> {
-        let within = |at: u64| at.min(self.bytes.len() as u64) as usize;
-        let head = &self.bytes[within(range.start)..within(range.end)];
-        let bytes = if head.is_empty() {
-            read
-        } else {
-            [head, &read].concat()
+    /// The bytes of a range of the contents: the manifest's part of it, and then what [`reads`](Self::reads) has given.
+    pub(super) fn complete(&self, range: Range<u64>, read: Vec<u8>) -> Result<Vec<u8>, FileError> {
+        let manifest_len = self.manifest_bytes.len() as u64;
+        let start = range.start.min(manifest_len) as usize;
+        let end = range.end.min(manifest_len) as usize;
+        let bytes = match &self.manifest_bytes[start..end] {
+            [] => read,
+            head => [head, &read].concat(),
         };
-        (bytes.len() as u64 == range.end - range.start).then_some(bytes)
+        if bytes.len() as u64 != range.end - range.start {
+            return Err(FileError::Changed);
+        }
+        Ok(bytes)
     }
 }

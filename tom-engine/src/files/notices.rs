@@ -1,21 +1,25 @@
-//! What the two ends, and their users, say about a transfer. Spec: files, "Notices".
+//! What the two ends tell each other about a transfer. Spec: files, "Notices".
 
-use alloc::format;
-use alloc::string::String;
+use alloc::vec::Vec;
 
 use tom_core::api::ports::{Admit, Arriving};
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::PublicKey;
+use tom_core::time::Span;
 
-use super::{Contents, Side, Sink, State, Transfer, Transfers};
-use crate::Engine;
-use crate::api::{Hex, RequestError, reply, request};
-use crate::engine::Kind;
+use super::round::Round;
+use super::sink::Sink;
+use super::{Contents, Side, Transfer, TransferNumber, Transfers};
+use crate::Port;
+use crate::api::TransferState as State;
+use crate::context::Context;
 use crate::wire::notice::Notice;
 
+/// The most unanswered offers. Neither one sender nor all strangers together can take all of the room.
 const MAX_OFFERS: usize = 256;
 const MAX_OFFERS_OF_SENDER: usize = 16;
 const MAX_OFFERS_OF_STRANGERS: usize = 64;
-const MAX_PATH: usize = 4_096;
+/// A notice that has found no room in the outbox is tried again after this long.
+const RETRY_AFTER: Span = Span::from_secs(5);
 
 /// The values of `why` in CANCEL.
 pub(super) const BY_USER: u8 = 0;
@@ -23,200 +27,171 @@ pub(super) const SOURCE_CHANGED: u8 = 1;
 pub(super) const WRONG_PIECE: u8 = 2;
 
 impl Transfer {
-    pub(super) fn tell(&mut self, notice: Notice<'_>) {
+    // A notice leaves when the transfer is next reported. It takes the place of one that has not left yet.
+
+    pub(super) fn queue_offer(&mut self) {
         self.notice.clear();
-        notice.write(&mut self.notice);
+        self.contents.offer(self.number).write(&mut self.notice);
     }
 
-    pub(super) fn tell_cancelled(&mut self, why: u8) {
-        self.tell(Notice::Cancel {
-            transfer: self.number,
-            why,
-        });
+    pub(super) fn queue_done(&mut self) {
+        let transfer = self.number;
+        self.notice.clear();
+        Notice::Done { transfer }.write(&mut self.notice);
+    }
+
+    pub(super) fn queue_cancel(&mut self, why: u8) {
+        let transfer = self.number;
+        self.notice.clear();
+        Notice::Cancel { transfer, why }.write(&mut self.notice);
+    }
+
+    /// Sends the notice that is queued, if there is one.
+    pub(super) fn send_notice(&mut self, round: &mut Round<'_>) {
+        if self.notice.is_empty() {
+            return;
+        }
+        let sent = round.cx.send_notice(self.peer, Port::FILES, &self.notice);
+        if sent.is_ok() {
+            self.notice = Vec::new();
+            // The record holds the notice too, and a restart would send it again.
+            self.store(round.cx);
+        } else {
+            round.wake_at(round.cx.now().plus(RETRY_AFTER));
+        }
+    }
+
+    fn on_done(&mut self) {
+        // Only a recipient can say so. Spec FIL-4.
+        if self.is_outgoing() {
+            self.enter(State::Done);
+        }
+    }
+
+    fn on_cancel(&mut self, why: u8) {
+        if self.state == State::Done {
+            // What has arrived cannot be taken back.
+            return;
+        }
+        match why {
+            SOURCE_CHANGED => self.fail(
+                "the sender's file has changed since it was offered; it has to be sent again".into(),
+            ),
+            WRONG_PIECE => self.fail(
+                "the recipient got a piece that does not match the offer; see whether the file has changed, and send it again".into(),
+            ),
+            // Any other value counts as `BY_USER`.
+            _ => {
+                self.enter(State::Cancelled);
+                self.error = Some("the other side has cancelled it".into());
+            }
+        }
     }
 }
 
 impl Transfers {
-    /// A notice about a transfer that is known passes, whoever may make offers.
-    pub(crate) fn admit(
-        &self,
-        message: &Arriving<'_>,
-        is_contact: bool,
-        is_welcome: bool,
-    ) -> Admit {
-        let from = message.from;
-        if !matches!(Notice::parse(message.bytes), Some(Notice::Offer { .. })) {
-            let is_known = self.all.values().any(|transfer| transfer.peer == *from);
-            return if self.is_enabled && (is_welcome || is_known) {
+    /// Whether the core may take a notice. One about a transfer that is known passes, whoever may make offers.
+    pub(crate) fn admit(&self, message: &Arriving<'_>, is_contact: bool, may_offer: bool) -> Admit {
+        if !self.is_enabled {
+            return Admit::Closed;
+        }
+        let is_offer = matches!(Notice::parse(message.bytes), Some(Notice::Offer { .. }));
+        if !is_offer {
+            let mut transfers = self.all.values();
+            let is_known = transfers.any(|transfer| transfer.peer == *message.from);
+            return if may_offer || is_known {
                 Admit::Yes
             } else {
                 Admit::Closed
             };
         }
-        let offers = || self.all.values().filter(|transfer| transfer.is_unasked());
-        // What is still in the inbox may be offers too.
-        let (unread, own) = (
-            message.of_port.messages as usize,
-            message.of_sender.messages as usize,
-        );
-        let has_room = unread + offers().count() < MAX_OFFERS
-            && own + offers().filter(|offer| offer.peer == *from).count() < MAX_OFFERS_OF_SENDER
-            && (is_contact
-                || unread + offers().filter(|offer| !offer.is_from_contact).count()
-                    < MAX_OFFERS_OF_STRANGERS);
-        match has_room {
-            _ if !is_welcome || !self.is_enabled => Admit::Closed,
-            true => Admit::Yes,
-            false => Admit::Full,
+        if !may_offer {
+            Admit::Closed
+        } else if self.has_room_for_offer(message, is_contact) {
+            Admit::Yes
+        } else {
+            Admit::Full
         }
     }
 
-    pub(super) fn numbered(&mut self, peer: &PublicKey, number: [u8; 8]) -> Option<&mut Transfer> {
-        self.all
-            .values_mut()
-            .find(|transfer| transfer.peer == *peer && transfer.number == number)
-    }
-}
-
-pub(super) fn checked_path(path: &str) -> Result<String, RequestError> {
-    let trimmed = path.trim_end_matches('/');
-    let is_absolute = path.starts_with(['/', '\\']) || path.get(1..2) == Some(":");
-    if !is_absolute || path.len() > MAX_PATH {
-        return Err(RequestError::input(format!(
-            "give a whole path, from the root, of at most {MAX_PATH} bytes"
-        )));
-    }
-    Ok(if trimmed.is_empty() { "/." } else { trimmed }.into())
-}
-
-impl<K: Keys> Engine<K> {
-    pub(crate) fn on_file_notice(&mut self, from: PublicKey, bytes: &[u8]) -> Option<()> {
-        match Notice::parse(bytes)? {
-            Notice::Offer {
-                transfer: number, ..
-            } => {
-                self.transfers
-                    .numbered(&from, number)
-                    .is_none()
-                    .then_some(())?;
-                let contents = Contents::offered_in(bytes)?;
-                let mut offer = Transfer::new(
-                    from,
-                    number,
-                    contents,
-                    State::Offered,
-                    Side::Receiving(Sink::default()),
-                    self.time(),
-                );
-                offer.is_from_contact = self.contacts.has(&from);
-                let id = self.transfers.rng.array();
-                // Before the notice is confirmed.
-                self.store_transfer(id, &mut offer);
-                self.transfers.all.insert(id, offer);
-            }
-            Notice::Done { transfer } => {
-                let transfer = self
-                    .transfers
-                    .numbered(&from, transfer)
-                    .filter(|transfer| transfer.is_outgoing())?;
-                transfer.enter(State::Done, None);
-            }
-            Notice::Cancel { transfer, why } => {
-                let transfer = self
-                    .transfers
-                    .numbered(&from, transfer)
-                    .filter(|transfer| transfer.state != State::Done)?;
-                let (state, why) = match why {
-                    SOURCE_CHANGED => (
-                        State::Failed,
-                        "the sender's file has changed since it was offered; it has to be sent again",
-                    ),
-                    WRONG_PIECE => (
-                        State::Failed,
-                        "the recipient got a piece that does not match the offer; see whether the file has changed, and send it again",
-                    ),
-                    _ => (State::Cancelled, "the other side has cancelled it"),
-                };
-                transfer.enter(state, Some(why.into()));
-            }
-        }
-        Some(())
-    }
-
-    pub(crate) fn forget_offers_from(&mut self, peer: &PublicKey) {
-        let offers = self
-            .transfers
-            .all
-            .take_if(|_, transfer| transfer.peer == *peer && transfer.is_unasked());
-        for (id, _) in offers {
-            self.unstore(Kind::Transfer.key(&id));
-        }
-    }
-
-    pub(crate) fn get_file(
-        &mut self,
-        request: &request::GetFile,
-    ) -> Result<reply::Transfer, RequestError> {
-        let transfer = self.accept_offer(request)?;
-        self.written_to(transfer.peer.0);
-        Ok(transfer)
-    }
-
-    /// It makes no contact: the user has not chosen the member that serves a post's file. Spec FIL-3.
-    pub(crate) fn accept_offer(
-        &mut self,
-        request: &request::GetFile,
-    ) -> Result<reply::Transfer, RequestError> {
-        let (into, room) = (checked_path(&request.into)?, self.transfers.check_room());
-        let (id, transfer) = self.transfers.find(&request.transfer)?;
-        match transfer.state {
-            State::Offered | State::Failed if !transfer.is_outgoing() => room?,
-            State::Moving | State::Done if !transfer.is_outgoing() && transfer.path == into => {
-                return Ok(transfer.describe(id));
-            }
-            State::Hashing
-            | State::Offered
-            | State::Moving
-            | State::Done
-            | State::Failed
-            | State::Cancelled => {
-                return Err(RequestError::input(
-                    "that transfer is no offer that waits for this node",
-                ));
-            }
-        }
-        // What an earlier transfer of the same contents has left in that folder need not come again.
-        let contents = transfer.contents.clone();
-        let earlier = self
-            .transfers
+    fn has_room_for_offer(&self, message: &Arriving<'_>, is_contact: bool) -> bool {
+        // What is still in the inbox may be offers too, and may be from strangers.
+        let mut in_all = message.of_port.messages as usize;
+        let mut of_strangers = in_all;
+        let mut of_sender = message.of_sender.messages as usize;
+        for offer in self
             .all
             .values()
-            .filter_map(|other| match &other.side {
-                Side::Receiving(sink)
-                    if other.path == into
-                        && other.contents == contents
-                        && other.state != State::Done =>
-                {
-                    Some(sink.durable)
-                }
-                Side::Receiving(_) | Side::Sending(_) => None,
-            });
-        let side = Side::Receiving(Sink::resuming_at(earlier.max().unwrap_or(0)));
-        let (_, transfer) = self.transfers.find(&request.transfer)?;
-        (transfer.path, transfer.side) = (into, side);
-        transfer.enter(State::Moving, None);
-        Ok(transfer.describe(id))
+            .filter(|transfer| transfer.is_unanswered())
+        {
+            in_all += 1;
+            if !offer.is_from_contact {
+                of_strangers += 1;
+            }
+            if offer.peer == *message.from {
+                of_sender += 1;
+            }
+        }
+        in_all < MAX_OFFERS
+            && of_sender < MAX_OFFERS_OF_SENDER
+            && (is_contact || of_strangers < MAX_OFFERS_OF_STRANGERS)
     }
 
-    pub(crate) fn cancel_transfer(&mut self, id: &Hex) -> Result<reply::Transfer, RequestError> {
-        let (id, transfer) = self.transfers.find(id)?;
-        if matches!(transfer.state, State::Done | State::Cancelled) {
-            return Err(RequestError::input("that transfer has ended"));
+    /// A notice that is malformed, or about a transfer that is not known, is ignored. Spec FIL-2.
+    pub(crate) fn on_notice(&mut self, cx: &mut dyn Context, from: PublicKey, bytes: &[u8]) {
+        match Notice::parse(bytes) {
+            Some(Notice::Offer {
+                transfer: number, ..
+            }) => {
+                if let Some(contents) = Contents::offered_in(bytes) {
+                    self.on_offer(cx, from, number, contents);
+                }
+            }
+            Some(Notice::Done { transfer: number }) => {
+                if let Some(transfer) = self.by_number(&from, number) {
+                    transfer.on_done();
+                }
+            }
+            Some(Notice::Cancel {
+                transfer: number,
+                why,
+            }) => {
+                if let Some(transfer) = self.by_number(&from, number) {
+                    transfer.on_cancel(why);
+                }
+            }
+            None => {}
         }
-        if transfer.state != State::Hashing {
-            transfer.tell_cancelled(BY_USER);
+    }
+
+    fn on_offer(
+        &mut self,
+        cx: &mut dyn Context,
+        from: PublicKey,
+        number: TransferNumber,
+        contents: Contents,
+    ) {
+        if self.by_number(&from, number).is_some() {
+            // It has come before.
+            return;
         }
-        transfer.enter(State::Cancelled, None);
-        Ok(transfer.describe(id))
+        let id = self.rng.array();
+        let side = Side::Receiving(Sink::default());
+        let mut offer = Transfer::new(id, from, contents, State::Offered, side, cx.time());
+        offer.number = number;
+        offer.is_from_contact = cx.contacts().has(&from);
+        // At once, since the notice is confirmed before this room's next turn.
+        offer.store(cx);
+        self.all.insert(id, offer);
+    }
+
+    /// Drops the unanswered offers of a peer that is blocked.
+    pub(crate) fn forget_offers_from(&mut self, cx: &mut dyn Context, peer: &PublicKey) {
+        let offers = self
+            .all
+            .take_if(|_, transfer| transfer.peer == *peer && transfer.is_unanswered());
+        for (_, offer) in offers {
+            offer.unstore(cx);
+        }
     }
 }

@@ -1,22 +1,78 @@
-//! Reads the answer to a pull, and checks it against the offer's root. Spec: files, "Pulling".
+//! A pull's request, and the reader that checks its answer against the offer's root. Spec: files, "Pulling".
 
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use super::Contents;
+use super::{Contents, TransferNumber};
 use crate::streams::Stream;
-use crate::wire::{Hash, tree};
+use crate::wire::{Hash, Reader, tree};
 
+/// All that a recipient writes to its stream.
+#[derive(Debug)]
+pub(super) struct PullRequest {
+    pub(super) number: TransferNumber,
+    pub(super) pieces: Range<u64>,
+}
+
+impl PullRequest {
+    /// `transfer`, `first` and `count` have 8 bytes each.
+    pub(super) const LEN: usize = 24;
+
+    /// This ends the recipient's direction.
+    pub(super) fn write_to(&self, stream: &mut Stream) {
+        let first = self.pieces.start;
+        let count = self.pieces.end - first;
+        let fields = [self.number, first.to_le_bytes(), count.to_le_bytes()];
+        let is_last = true;
+        stream.outgoing.write(fields.as_flattened(), is_last);
+    }
+
+    /// There is none unless the stream holds exactly one, for at least one piece.
+    pub(super) fn read_from(stream: &mut Stream) -> Option<Self> {
+        let mut bytes = Vec::new();
+        let has_ended = stream.incoming.read(Self::LEN, &mut bytes);
+        let mut reader = Reader(&bytes);
+        let number = reader.array()?;
+        let first = reader.u64()?;
+        let count = reader.u64()?;
+        if !has_ended || count == 0 {
+            return None;
+        }
+        let pieces = first..first.checked_add(count)?;
+        Some(Self { number, pieces })
+    }
+}
+
+/// The part of an answer that does not agree with the offer. Spec FIL-6.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Mismatch {
+    Roots,
+    Leaves,
+    Piece,
+    Manifest,
+}
+
+/// A piece that has matched its leaf.
+#[derive(Debug)]
+pub(super) struct Piece {
+    pub(super) index: u64,
+    pub(super) bytes: Vec<u8>,
+}
+
+/// How far the answer to one request has been read.
 #[derive(Debug, Default)]
 pub(super) struct Pull {
+    /// Those that are still to come.
     pub(super) pieces: Range<u64>,
+    /// Those of all groups. Empty until they have come.
     roots: Vec<Hash>,
-    /// The first piece of a group, and its leaves.
-    leaves: Option<(u64, Vec<Hash>)>,
+    /// The first piece of the group to which `leaves` belong.
+    group: Option<u64>,
+    leaves: Vec<Hash>,
     /// The start of the next roots, leaves or piece.
     partial: Vec<u8>,
-    /// The manifest, while it is not whole.
-    pub(super) head: Vec<u8>,
+    /// The start of the manifest, while that is not whole.
+    pub(super) partial_manifest: Vec<u8>,
 }
 
 impl Pull {
@@ -27,48 +83,64 @@ impl Pull {
         }
     }
 
-    /// Reads until there are so many bytes.
-    fn fill(&mut self, stream: &mut Stream, len: u64) -> Option<Vec<u8>> {
-        stream
-            .incoming
-            .read(len as usize - self.partial.len(), &mut self.partial);
-        (self.partial.len() as u64 == len).then(|| core::mem::take(&mut self.partial))
-    }
-
-    /// The next piece, once it is there. `Err`: something does not match its hash. Spec FIL-6.
+    /// The next piece, once it has come together with the hashes that prove it. Spec FIL-6.
     pub(super) fn next_piece(
         &mut self,
         contents: &Contents,
         stream: &mut Stream,
-    ) -> Option<Result<Vec<u8>, ()>> {
-        let (shape, piece) = (contents.shape(), self.pieces.clone().next()?);
-        let group = shape.group_around(piece);
+    ) -> Result<Option<Piece>, Mismatch> {
+        if self.pieces.is_empty() {
+            return Ok(None);
+        }
+        let shape = contents.shape();
+        let index = self.pieces.start;
+        let group = shape.group_around(index);
+
         if self.roots.is_empty() {
-            self.roots = self.fill(stream, 32 * shape.groups())?.as_chunks().0.into();
-            if tree::root(&self.roots) != contents.root {
-                return Some(Err(()));
+            let Some(roots) = self.read_hashes(stream, shape.groups()) else {
+                return Ok(None);
+            };
+            if tree::root(&roots) != contents.root {
+                return Err(Mismatch::Roots);
             }
+            self.roots = roots;
         }
-        if self
-            .leaves
-            .as_ref()
-            .is_none_or(|(first, _)| *first != group.start)
-        {
-            let leaves: Vec<_> = self
-                .fill(stream, 32 * (group.end - group.start))?
-                .as_chunks()
-                .0
-                .into();
-            if tree::root(&leaves) != self.roots[(piece / shape.group_len()) as usize] {
-                return Some(Err(()));
+
+        if self.group != Some(group.start) {
+            let Some(leaves) = self.read_hashes(stream, group.end - group.start) else {
+                return Ok(None);
+            };
+            if tree::root(&leaves) != self.roots[(index / shape.group_len()) as usize] {
+                return Err(Mismatch::Leaves);
             }
-            self.leaves = Some((group.start, leaves));
+            self.group = Some(group.start);
+            self.leaves = leaves;
         }
-        let range = shape.bytes_of(piece..piece + 1);
-        let bytes = self.fill(stream, range.end - range.start)?;
+
+        let range = shape.bytes_of(index..index + 1);
+        let Some(bytes) = self.read_exactly(stream, (range.end - range.start) as usize) else {
+            return Ok(None);
+        };
+        if tree::leaf(&bytes) != self.leaves[(index - group.start) as usize] {
+            return Err(Mismatch::Piece);
+        }
         self.pieces.start += 1;
-        let is_right =
-            self.leaves.as_ref()?.1[(piece - group.start) as usize] == tree::leaf(&bytes);
-        Some(is_right.then_some(bytes).ok_or(()))
+        Ok(Some(Piece { index, bytes }))
+    }
+
+    fn read_hashes(&mut self, stream: &mut Stream, count: u64) -> Option<Vec<Hash>> {
+        let bytes = self.read_exactly(stream, count as usize * size_of::<Hash>())?;
+        let (hashes, _) = bytes.as_chunks();
+        Some(hashes.to_vec())
+    }
+
+    /// The next `len` bytes, once all of them have come. Until then it keeps those that have.
+    fn read_exactly(&mut self, stream: &mut Stream, len: usize) -> Option<Vec<u8>> {
+        let missing = len - self.partial.len();
+        stream.incoming.read(missing, &mut self.partial);
+        if self.partial.len() < len {
+            return None;
+        }
+        Some(core::mem::take(&mut self.partial))
     }
 }

@@ -1,14 +1,22 @@
-//! The record of a transfer. Its fields are those of `write`, in their order, after the layout's number.
+//! The record of a transfer. Its fields are those that [`Transfer::to_record`] writes, in that order.
 
 use alloc::string::String;
-use alloc::vec::Vec;
+use alloc::{vec, vec::Vec};
 
 use tom_core::time::UnixTime;
 
-use super::{Contents, Side, Sink, Source, State, Transfer, TransferId, Transfers};
+use super::sink::Sink;
+use super::source::Source;
+use super::{Contents, Side, Transfer, Transfers};
+use crate::api::TransferState as State;
+use crate::store_key::BadRecord;
+use crate::wire::manifest::MAX_SIZE;
+use crate::wire::tree::Shape;
 use crate::wire::{Reader, put_counted};
 
+/// The first byte of a record.
 const LAYOUT: u8 = 1;
+/// A record names a state by its place in this list.
 const STATES: [State; 6] = [
     State::Hashing,
     State::Offered,
@@ -17,100 +25,117 @@ const STATES: [State; 6] = [
     State::Failed,
     State::Cancelled,
 ];
+/// An error may come from the driver and have any length, but a field's length has to fit two bytes.
+const MAX_ERROR_LEN: usize = 8_192;
 
-pub(super) fn write(id: TransferId, transfer: &Transfer) -> Vec<u8> {
-    let Contents {
-        root,
-        size,
-        manifest_len,
-        files,
-        name,
-    } = &transfer.contents;
-    let state = STATES
-        .iter()
-        .position(|state| *state == transfer.state)
-        .unwrap_or(0) as u8;
-    let mut out = [
-        &[LAYOUT, state, transfer.is_from_contact.into()][..],
-        &id,
-        transfer.peer.as_bytes(),
-        &transfer.number,
-        &transfer.moved.as_secs().to_le_bytes(),
-        root,
-        &size.to_le_bytes(),
-        &manifest_len.to_le_bytes(),
-        &files.to_le_bytes(),
-    ]
-    .concat();
-    let error = transfer.error.as_deref().unwrap_or_default();
-    for text in [
-        name,
-        &transfer.path,
-        &error[..error.floor_char_boundary(8_192)],
-    ] {
-        put_counted(&mut out, text.as_bytes());
-    }
-    put_counted(&mut out, &transfer.notice);
-    out.push(transfer.is_outgoing().into());
-    match &transfer.side {
-        Side::Sending(source) => {
-            out.extend([&source.fingerprint, source.roots.as_flattened()].concat())
+impl Transfer {
+    pub(super) fn to_record(&self) -> Vec<u8> {
+        let contents = &self.contents;
+        let state = STATES.iter().position(|state| *state == self.state);
+        let error = self.error.as_deref().unwrap_or_default();
+        let error = &error[..error.floor_char_boundary(MAX_ERROR_LEN)];
+
+        let mut record = vec![
+            LAYOUT,
+            state.unwrap_or(0) as u8,
+            self.is_from_contact.into(),
+        ];
+        record.extend_from_slice(&self.id);
+        record.extend_from_slice(self.peer.as_bytes());
+        record.extend_from_slice(&self.number);
+        record.extend_from_slice(&self.moved.as_secs().to_le_bytes());
+        record.extend_from_slice(&contents.root);
+        record.extend_from_slice(&contents.size.to_le_bytes());
+        record.extend_from_slice(&contents.manifest_len.to_le_bytes());
+        record.extend_from_slice(&contents.files.to_le_bytes());
+        put_counted(&mut record, contents.name.as_bytes());
+        put_counted(&mut record, self.path.as_bytes());
+        put_counted(&mut record, error.as_bytes());
+        put_counted(&mut record, &self.notice);
+        record.push(self.is_outgoing().into());
+        match &self.side {
+            Side::Sending(source) => {
+                record.extend_from_slice(&source.fingerprint);
+                record.extend_from_slice(source.roots.as_flattened());
+            }
+            Side::Receiving(sink) => record.extend_from_slice(&sink.durable.to_le_bytes()),
         }
-        Side::Receiving(sink) => out.extend(sink.durable.to_le_bytes()),
+        record
     }
-    out
-}
 
-impl Transfers {
-    pub(crate) fn restore(&mut self, record: &[u8]) -> Option<()> {
-        let mut r = Reader(record.strip_prefix(&[LAYOUT])?);
-        let (state, is_from_contact) = (*STATES.get(usize::from(r.u8()?))?, r.flag()?);
-        let (id, peer, number, moved) = (
-            r.array()?,
-            r.key()?,
-            r.array()?,
-            UnixTime::from_secs(r.u64()?),
-        );
-        let (root, size, manifest_len, files) = (r.array()?, r.u64()?, r.u32()?, r.u32()?);
-        let mut text = || String::from_utf8(r.counted()?.into()).ok();
-        let (name, path, error, notice) = (text()?, text()?, text()?, r.counted()?.into());
-        let contents = Contents {
-            root,
-            size,
-            manifest_len,
-            files,
-            name,
-        };
-        let (shape, has_tree) = (
-            contents.shape(),
-            matches!(state, State::Offered | State::Moving),
-        );
-        let side = if r.flag()? {
-            let (fingerprint, roots) = (r.array()?, r.rest().as_chunks().0.to_vec());
-            (!has_tree || roots.len() as u64 == shape.groups()).then_some(())?;
-            Side::Sending(Source::with_tree(fingerprint, roots))
+    fn from_record(record: &[u8]) -> Option<Self> {
+        let mut reader = Reader(record.strip_prefix(&[LAYOUT])?);
+        let state = *STATES.get(usize::from(reader.u8()?))?;
+        let is_from_contact = reader.flag()?;
+        let id = reader.array()?;
+        let peer = reader.key()?;
+        let number = reader.array()?;
+        let moved = UnixTime::from_secs(reader.u64()?);
+        let contents = read_contents(&mut reader)?;
+        let path = read_text(&mut reader)?;
+        let error = read_text(&mut reader)?;
+        let notice = reader.counted()?.to_vec();
+        let is_outgoing = reader.flag()?;
+        let side = if is_outgoing {
+            Side::Sending(read_source(&mut reader, state, contents.shape())?)
         } else {
-            Side::Receiving(Sink::resuming_at(
-                r.u64().filter(|pieces| *pieces <= shape.pieces())?,
-            ))
+            Side::Receiving(read_sink(&mut reader, contents.shape())?)
         };
-        (u64::from(manifest_len) <= size && size <= crate::wire::manifest::MAX_SIZE)
-            .then_some(())?;
-        let error = (!error.is_empty()).then_some(error);
-        let mut transfer = Transfer {
-            error,
+        Some(Self {
+            number,
+            error: if error.is_empty() { None } else { Some(error) },
             path,
             is_from_contact,
             notice,
             is_changed: false,
-            ..Transfer::new(peer, number, contents, state, side, moved)
-        };
-        // Nothing says what was at the path when the user sent it. Spec FIL-8.
-        if state == State::Hashing && !transfer.source().is_some_and(Source::is_scanned) {
-            let why = "the node stopped before it had looked at the file; send it again";
-            transfer.enter(State::Failed, Some(why.into()));
+            ..Self::new(id, peer, contents, state, side, moved)
+        })
+    }
+}
+
+fn read_text(reader: &mut Reader<'_>) -> Option<String> {
+    String::from_utf8(reader.counted()?.to_vec()).ok()
+}
+
+fn read_contents(reader: &mut Reader<'_>) -> Option<Contents> {
+    let contents = Contents {
+        root: reader.array()?,
+        size: reader.u64()?,
+        manifest_len: reader.u32()?,
+        files: reader.u32()?,
+        name: read_text(reader)?,
+    };
+    let is_possible =
+        u64::from(contents.manifest_len) <= contents.size && contents.size <= MAX_SIZE;
+    is_possible.then_some(contents)
+}
+
+fn read_source(reader: &mut Reader<'_>, state: State, shape: Shape) -> Option<Source> {
+    let fingerprint = reader.array()?;
+    let (roots, _) = reader.rest().as_chunks();
+    let may_be_pulled = matches!(state, State::Offered | State::Moving);
+    if may_be_pulled && roots.len() as u64 != shape.groups() {
+        // The answer to a pull begins with the roots of all groups.
+        return None;
+    }
+    Some(Source::with_tree(fingerprint, roots.to_vec()))
+}
+
+fn read_sink(reader: &mut Reader<'_>, shape: Shape) -> Option<Sink> {
+    let durable = reader.u64()?;
+    (durable <= shape.pieces()).then(|| Sink::resuming_at(durable))
+}
+
+impl Transfers {
+    pub(crate) fn restore(&mut self, record: &[u8]) -> Result<(), BadRecord> {
+        let mut transfer = Transfer::from_record(record).ok_or(BadRecord)?;
+        let is_scanned = transfer.source().is_some_and(Source::is_scanned);
+        if transfer.state == State::Hashing && !is_scanned {
+            // Nothing says what was at the path when the user sent it. Spec FIL-8.
+            transfer
+                .fail("the node stopped before it had looked at the file; send it again".into());
         }
-        self.all.insert(id, transfer);
-        Some(())
+        self.all.insert(transfer.id, transfer);
+        Ok(())
     }
 }

@@ -1,309 +1,210 @@
-//! The sender of a transfer: it hashes the contents, and serves pulls. Spec: files, "Pulling".
+//! The sender of a transfer: it has the contents scanned and read, and serves pulls. Spec: files, "Pulling".
 
 use alloc::string::String;
-use alloc::{format, vec::Vec};
-use core::ops::Range;
+use alloc::{format, vec, vec::Vec};
 
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::Span;
 
-use super::listing::Listing;
 use super::notices::SOURCE_CHANGED;
-use super::{
-    BATCH, Contents, FileAnswer, FileError, FileStep, Side, State, Transfer, TransferId, Transfers,
-};
-use crate::Engine;
-use crate::sorted::SortedMap;
-use crate::streams::{Reason, Stream, StreamId};
-use crate::wire::tree::{self, PIECE, Shape};
-use crate::wire::{Hash, Reader};
+use super::pull::PullRequest;
+use super::round::Round;
+use super::source::Source;
+use super::{Contents, Side, Transfer, Transfers};
+use crate::api::TransferState as State;
+use crate::context::Context;
+use crate::output::{FileAnswer, FileError, FileStep, Found};
+use crate::streams::{Reason, StreamId, Streams};
+use crate::wire::tree;
 
-/// The leaves that one transfer keeps, for 8 GiB. Other groups are hashed again when they are wanted.
-const MAX_LEAVES: usize = 1 << 17;
-const PULL_LEN: usize = 24;
+/// A pull renews a record that is older than this, so that the transfer is kept for as long as it is wanted.
+const RENEW_ON_PULL_AFTER: Span = Span::from_secs(60);
+/// So does a read, since one pull may take longer than a transfer is kept.
+const RENEW_ON_READ_AFTER: Span = Span::from_secs(3_600);
 
-#[derive(Debug, Default)]
-pub(super) struct Source {
-    listing: Option<Listing>,
-    /// Of the listing, so that a restart notices a change. Zero before the first scan.
-    pub(super) fingerprint: Hash,
-    pub(super) roots: Vec<Hash>,
-    /// Of whole groups, by their first piece.
-    leaves: SortedMap<u64, Vec<Hash>>,
-    /// The first piece of the group that is being hashed, and its leaves so far.
-    hashing: (u64, Vec<Hash>),
-    /// The pieces that the job reads, and whether they are to be hashed.
-    reading: (Range<u64>, bool),
-    /// What is left of the pull, and the group whose leaves it has had.
-    pull: (Range<u64>, Option<u64>),
-    /// In pieces: hashed, and later sent.
-    pub(super) progress: u64,
+/// Why a pull is not served. Its caller is told only that it is not allowed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum BadPull {
+    StreamIsGone,
+    Malformed,
+    /// This node has no transfer of that number for that peer, or it has ended. Spec FIL-5.
+    NotOffered,
+    BeyondContents,
 }
 
-impl Source {
-    pub(super) fn with_tree(fingerprint: Hash, roots: Vec<Hash>) -> Self {
-        Self {
-            fingerprint,
-            roots,
-            ..Self::default()
-        }
-    }
-
-    pub(super) fn stopped_at(progress: u64) -> Self {
-        Self {
-            progress,
-            ..Self::default()
-        }
-    }
-
-    pub(super) fn is_scanned(&self) -> bool {
-        self.fingerprint != Hash::default()
-    }
-
-    pub(super) fn is_hashed(&self, shape: Shape) -> bool {
-        self.listing.is_some() && self.roots.len() as u64 == shape.groups()
-    }
-
-    /// `None`: the group is not what it was.
-    fn note_hashed(&mut self, shape: Shape, bytes: &[u8]) -> Option<()> {
-        let group = shape.group_around(self.hashing.0);
-        self.hashing
-            .1
-            .extend(bytes.chunks(PIECE as usize).map(tree::leaf));
-        if self.hashing.1.len() as u64 == group.end - group.start {
-            let leaves = core::mem::take(&mut self.hashing.1);
-            let (root, known) = (
-                tree::root(&leaves),
-                self.roots.get((group.start / shape.group_len()) as usize),
-            );
-            let is_full = (self.leaves.len() + 1) * shape.group_len() as usize > MAX_LEAVES;
-            match known {
-                Some(known) if *known != root => return None,
-                Some(_) if is_full => _ = self.leaves.pop_first(),
-                Some(_) => {}
-                None => self.roots.push(root),
-            }
-            if !is_full || !self.pull.0.is_empty() {
-                self.leaves.insert(group.start, leaves);
+impl Transfers {
+    /// Begins to serve the pulls whose request has come.
+    pub(super) fn take_pulls(&mut self, cx: &dyn Context, streams: &mut Streams) {
+        for id in core::mem::take(&mut self.pulls) {
+            let Some(stream) = streams.get(id) else {
+                continue;
+            };
+            let is_still_coming = stream.failure.is_none()
+                && !stream.incoming.is_complete()
+                && stream.incoming.available() <= PullRequest::LEN;
+            if is_still_coming {
+                self.pulls.push(id);
+            } else if self.begin_pull(cx, streams, id).is_err() {
+                streams.abort(id, Reason::NotAllowed);
             }
         }
-        Some(())
     }
 
-    /// The next pieces to read, and whether they are to be hashed. It writes the leaves that are due. Spec FIL-5.
-    fn next_read(
+    /// Gives a stream to the transfer that its request names, in place of any earlier one.
+    fn begin_pull(
         &mut self,
-        shape: Shape,
-        stream: Option<&mut Stream>,
-    ) -> Option<(Range<u64>, bool)> {
-        let group = if (self.roots.len() as u64) < shape.groups() {
-            shape.group_around(self.roots.len() as u64 * shape.group_len())
-        } else {
-            let (wanted, told) = &mut self.pull;
-            let stream = stream.filter(|stream| {
-                !wanted.is_empty() && stream.outgoing.unsent() as u64 <= BATCH * PIECE
-            })?;
-            let group = shape.group_around(wanted.start);
-            if let Some(leaves) = self.leaves.get(&group.start) {
-                if told.replace(group.start) != Some(group.start) {
-                    stream.outgoing.write(leaves.as_flattened(), false);
-                }
-                return Some((
-                    wanted.start..wanted.end.min(group.end).min(wanted.start + BATCH),
-                    false,
-                ));
-            }
-            group
+        cx: &dyn Context,
+        streams: &mut Streams,
+        id: StreamId,
+    ) -> Result<(), BadPull> {
+        let stream = streams.get(id).ok_or(BadPull::StreamIsGone)?;
+        let request = PullRequest::read_from(stream).ok_or(BadPull::Malformed)?;
+        let transfer = self
+            .by_number(&stream.peer, request.number)
+            .ok_or(BadPull::NotOffered)?;
+        if !matches!(transfer.state, State::Offered | State::Moving) {
+            return Err(BadPull::NotOffered);
+        }
+        let Side::Sending(source) = &mut transfer.side else {
+            return Err(BadPull::NotOffered);
         };
-        if self.hashing.0 != group.start {
-            self.hashing = (group.start, Vec::new());
+        if request.pieces.end > transfer.contents.shape().pieces() {
+            return Err(BadPull::BeyondContents);
         }
-        let first = group.start + self.hashing.1.len() as u64;
-        Some((first..group.end.min(first + BATCH), true))
-    }
-}
 
-impl Contents {
-    /// Takes what the source has turned out to be. `Err(None)`: a post has said otherwise.
-    fn settle(&mut self, found: Self) -> Result<(), Option<String>> {
-        if self.root != Hash::default() && *self != found {
-            return Err(None);
+        source.begin_serving(stream, request.pieces);
+        let needs_renewal = cx.time() > transfer.moved.plus(RENEW_ON_PULL_AFTER);
+        if transfer.state == State::Offered || needs_renewal {
+            transfer.enter(State::Moving);
         }
-        *self = found;
+        if let Some(earlier) = transfer.stream.replace(id) {
+            streams.abort(earlier, Reason::Aborted);
+        }
         Ok(())
     }
 }
 
 impl Transfer {
-    /// `Err(None)`: the source has changed.
-    fn take_read(
-        &mut self,
-        answer: FileAnswer,
-        stream: Option<&mut Stream>,
-    ) -> Result<(), Option<String>> {
-        let (Side::Sending(source), contents) = (&mut self.side, &mut self.contents) else {
-            return Ok(());
-        };
-        let Some(listing) = &source.listing else {
-            let listing = Listing::new(&contents.name, answer.found)?;
-            // What the first scan has found holds for good, also across a restart. Spec FIL-8.
-            if source.is_scanned() && listing.fingerprint() != source.fingerprint {
-                return Err(None);
+    /// An error ends the transfer, and is for people.
+    pub(super) fn run_sender(&mut self, round: &mut Round<'_>) -> Result<(), String> {
+        if let Some(answer) = self.answer.take() {
+            let result = answer.and_then(|answer| self.take_source_answer(round, answer));
+            if let Err(error) = result {
+                return Err(self.give_up_source(error));
             }
-            if self.state == State::Hashing {
-                contents.settle(Contents {
-                    size: listing.manifest.size(),
-                    manifest_len: listing.bytes.len() as u32,
-                    files: listing.manifest.files(),
-                    ..contents.clone()
-                })?;
-                *source = Source::with_tree(listing.fingerprint(), Vec::new());
-            }
-            source.listing = Some(listing);
-            return Ok(());
-        };
-        let (shape, (pieces, is_for_hashing)) = (contents.shape(), source.reading.clone());
-        let bytes = listing
-            .complete(shape.bytes_of(pieces.clone()), answer.bytes)
-            .ok_or(None)?;
-        if is_for_hashing {
-            source.note_hashed(shape, &bytes).ok_or(None)?;
-        } else if let Some(stream) =
-            stream.filter(|_| source.pull.1.is_some() && source.pull.0.start == pieces.start)
-        {
-            (source.pull.0.start, source.progress) = (pieces.end, pieces.end);
-            stream.outgoing.write(&bytes, source.pull.0.is_empty());
         }
-        if self.state == State::Hashing {
-            source.progress = pieces.end % shape.pieces();
-            if source.is_hashed(shape) {
-                contents.settle(Contents {
-                    root: tree::root(&source.roots),
-                    ..contents.clone()
-                })?;
-            }
+        self.release_finished_stream(round.streams);
+        if self.ticket.is_none()
+            && let Some(steps) = self.next_source_steps(round.streams)
+        {
+            self.ticket = Some(round.start_job(steps));
         }
         Ok(())
     }
-}
 
-impl Transfers {
-    pub(crate) fn is_offered_to(&self, peer: &PublicKey) -> bool {
-        self.all.values().any(|transfer| {
-            transfer.peer == *peer && transfer.is_outgoing() && !transfer.has_ended()
-        })
+    fn take_source_answer(
+        &mut self,
+        round: &mut Round<'_>,
+        answer: FileAnswer,
+    ) -> Result<(), FileError> {
+        let was_scanned = self.source().is_some_and(Source::is_scanned);
+        let has_listing = self.source().is_some_and(|source| source.listing.is_some());
+        if has_listing {
+            self.take_read(round.streams, answer.bytes)?;
+        } else {
+            self.take_scan(answer.found)?;
+        }
+        if !was_scanned && self.is_listed() {
+            // With the fingerprint, a restart can tell whether the path still holds what was sent. Spec FIL-8.
+            self.store(round.cx);
+        }
+        if round.cx.time() > self.moved.plus(RENEW_ON_READ_AFTER) {
+            self.is_changed = true;
+        }
+        Ok(())
     }
 
-    pub(crate) fn welcome(&mut self, stream: StreamId) {
-        self.pulls.push(stream);
-    }
-}
-
-impl<K: Keys> Engine<K> {
-    pub(super) fn take_pulls(&mut self) {
-        for id in core::mem::take(&mut self.transfers.pulls) {
-            let Some(stream) = self.streams.get(id) else {
-                continue;
+    fn take_scan(&mut self, found: Vec<Found>) -> Result<(), FileError> {
+        let Side::Sending(source) = &mut self.side else {
+            return Ok(());
+        };
+        let listing = source.check_scan(&self.contents.name, found)?;
+        if self.state == State::Hashing {
+            let scanned = Contents {
+                size: listing.manifest.size(),
+                manifest_len: listing.manifest_bytes.len() as u32,
+                files: listing.manifest.files(),
+                ..self.contents.clone()
             };
-            if stream.failure.is_none()
-                && !stream.incoming.is_complete()
-                && stream.incoming.available() <= PULL_LEN
-            {
-                self.transfers.pulls.push(id);
-            } else if self.begin_pull(id).is_none() {
-                self.streams.abort(id, Reason::NotAllowed, false);
-            }
+            self.contents.settle(scanned)?;
+            // Hashing begins with the first group, also after a restart.
+            *source = Source::with_tree(listing.fingerprint(), Vec::new());
+        }
+        source.listing = Some(listing);
+        Ok(())
+    }
+
+    fn take_read(&mut self, streams: &mut Streams, bytes: Vec<u8>) -> Result<(), FileError> {
+        let stream = self.stream_in(streams);
+        let Side::Sending(source) = &mut self.side else {
+            return Ok(());
+        };
+        let shape = self.contents.shape();
+        source.take_read(shape, bytes, stream)?;
+        if self.state != State::Hashing {
+            return Ok(());
+        }
+        source.note_hashing_progress(shape);
+        if source.is_hashed(shape) {
+            let hashed = Contents {
+                root: tree::root(&source.roots),
+                ..self.contents.clone()
+            };
+            self.contents.settle(hashed)?;
+        }
+        Ok(())
+    }
+
+    /// Tells the recipient, if it has had the offer. Returns what to tell the user.
+    fn give_up_source(&mut self, error: FileError) -> String {
+        if self.state != State::Hashing {
+            self.queue_cancel(SOURCE_CHANGED);
+        }
+        match error {
+            FileError::Changed => format!(
+                "{} is gone or has changed; send it again once nothing writes to it",
+                self.path
+            ),
+            FileError::Other(why) => why,
         }
     }
 
-    /// It takes the place of an earlier one.
-    fn begin_pull(&mut self, id: StreamId) -> Option<()> {
-        let (time, mut request, stream) = (self.time(), Vec::new(), self.streams.get(id)?);
-        stream.incoming.read(PULL_LEN, &mut request).then_some(())?;
-        let mut r = Reader(&request);
-        let (number, first, count) = (r.array()?, r.u64()?, r.u64()?);
-        let transfer = self.transfers.numbered(&stream.peer, number)?;
-        let end = first
-            .checked_add(count)
-            .filter(|end| count > 0 && *end <= transfer.contents.shape().pieces())?;
-        let (Side::Sending(source), State::Offered | State::Moving) =
-            (&mut transfer.side, transfer.state)
-        else {
+    /// Lets go of a stream that has failed, or to which all has been written.
+    fn release_finished_stream(&mut self, streams: &mut Streams) {
+        let Some(id) = self.stream else {
+            return;
+        };
+        let is_finished = streams
+            .get(id)
+            .is_none_or(|stream| stream.failure.is_some() || stream.outgoing.has_ended);
+        if is_finished {
+            self.stream = None;
+            streams.release(id);
+        }
+    }
+
+    /// The next scan or read, if one is needed now.
+    fn next_source_steps(&mut self, streams: &mut Streams) -> Option<Vec<FileStep>> {
+        let stream = self.stream_in(streams);
+        let Side::Sending(source) = &mut self.side else {
             return None;
         };
-        (source.pull, stream.is_bulk) = ((first..end, None), true);
-        stream.outgoing.write(source.roots.as_flattened(), false);
-        if transfer.state == State::Offered || time.as_secs() > transfer.moved.as_secs() + 60 {
-            transfer.enter(State::Moving, None);
-        }
-        let earlier = transfer.stream.replace(id);
-        earlier
-            .into_iter()
-            .for_each(|earlier| self.streams.abort(earlier, Reason::Aborted, false));
-        Some(())
-    }
-
-    pub(super) fn continue_sending(
-        &mut self,
-        id: TransferId,
-        transfer: &mut Transfer,
-    ) -> Result<(), String> {
-        let was_scanned = transfer.source().is_some_and(Source::is_scanned);
-        let answer = transfer.answer.take().map(|answer| match answer {
-            Ok(answer) => {
-                transfer.take_read(answer, transfer.stream.and_then(|id| self.streams.get(id)))
-            }
-            Err(FileError::Changed) => Err(None),
-            Err(FileError::Other(why)) => Err(Some(why)),
-        });
-        if let Some(Err(why)) = answer {
-            if transfer.state != State::Hashing {
-                transfer.tell_cancelled(SOURCE_CHANGED);
-            }
-            return Err(why.unwrap_or_else(|| {
-                format!(
-                    "{} is gone or has changed; send it again once nothing writes to it",
-                    transfer.path
-                )
-            }));
-        }
-        if answer.is_some() && !was_scanned && transfer.repeat.is_none() {
-            self.store_transfer(id, transfer);
-        }
-        // Its record must outlast a long pull.
-        transfer.is_changed |=
-            answer.is_some() && self.time().as_secs() > transfer.moved.as_secs() + 3_600;
-        let is_over = |id: &mut StreamId| {
-            self.streams
-                .get(*id)
-                .is_none_or(|stream| stream.failure.is_some() || stream.outgoing.has_ended)
-        };
-        transfer
-            .stream
-            .take_if(is_over)
-            .into_iter()
-            .for_each(|id| self.streams.release(id));
-        let (Side::Sending(source), None) = (&mut transfer.side, transfer.job) else {
-            return Ok(());
-        };
-        let (shape, stream) = (
-            transfer.contents.shape(),
-            transfer.stream.and_then(|id| self.streams.get(id)),
-        );
-        let steps = if source.listing.is_none() {
-            (transfer.state == State::Hashing || stream.is_some())
-                .then(|| alloc::vec![FileStep::Scan(transfer.path.clone())])
+        if source.listing.is_some() {
+            source.next_reads(&self.path, self.contents.shape(), stream)
+        } else if self.state == State::Hashing || stream.is_some() {
+            Some(vec![FileStep::Scan(self.path.clone())])
         } else {
-            source
-                .next_read(shape, stream)
-                .zip(source.listing.as_ref())
-                .map(|(reading, listing)| {
-                    source.reading = reading;
-                    listing.reads(&transfer.path, shape.bytes_of(source.reading.0.clone()))
-                })
-        };
-        steps
-            .into_iter()
-            .for_each(|steps| self.start_job(transfer, steps));
-        Ok(())
+            // An offer that was restored is not scanned again until it is pulled.
+            None
+        }
     }
 }

@@ -1,59 +1,41 @@
-//! What groups need to know of transfers.
+//! What groups need of transfers. Spec: groups, "Files".
+//!
+//! A posted file has a transfer to this node itself, which only remembers where the file is. Each member that fetches
+//! it gets an ordinary transfer.
 
 use alloc::string::String;
 use alloc::{format, vec::Vec};
 
 use tom_core::identity::PublicKey;
 
-use super::notices::checked_path;
-use super::{Contents, State, Transfer, Transfers};
-use crate::api::{Hex, RequestError, reply};
-use crate::wire::notice::Notice;
+use super::requests::checked_path;
+use super::{Contents, Transfer, TransferNumber, Transfers};
+use crate::api::{Hex, RequestError, TransferState as State, reply};
+use crate::context::Context;
 
+/// The most files that this node's user has posted within a day. They do not count as transfers under way.
 const MAX_POSTED: usize = 256;
+/// The offer in a post is for no transfer.
+const NO_NUMBER: TransferNumber = [0; 8];
 
-impl Contents {
-    /// What a notice offers, or the body of a post.
-    pub(crate) fn offered_in(bytes: &[u8]) -> Option<Self> {
-        let Notice::Offer {
-            root,
-            size,
-            manifest,
-            files,
-            name,
-            ..
-        } = Notice::parse(bytes)?
-        else {
-            return None;
-        };
-        Some(Self {
-            root,
-            size,
-            manifest_len: manifest,
-            files,
-            name: name.into(),
-        })
-    }
-
-    pub(super) fn offer(&self, transfer: [u8; 8]) -> Notice<'_> {
-        Notice::Offer {
-            transfer,
-            root: self.root,
-            size: self.size,
-            manifest: self.manifest_len,
-            files: self.files,
-            name: &self.name,
+impl Transfer {
+    /// Whether its whole contents were at its path when it last moved.
+    fn has_local_copy(&self) -> bool {
+        if self.is_outgoing() {
+            self.state == State::Offered
+        } else {
+            self.state == State::Done
         }
     }
 }
 
 impl Transfers {
     fn named(&self, Hex(id): &Hex) -> Option<&Transfer> {
-        self.all.get(id.first_chunk::<8>()?)
+        self.all.get(id.first_chunk()?)
     }
 
     pub(crate) fn get(&self, id: &Hex) -> Option<reply::Transfer> {
-        Some(self.named(id)?.describe(*id.0.first_chunk()?))
+        self.named(id).map(Transfer::describe)
     }
 
     /// What notices and pulls call a transfer.
@@ -62,34 +44,55 @@ impl Transfers {
         self.named(id).unwrap().number
     }
 
-    /// Whether it only remembers where the file of an own post is.
-    pub(super) fn is_posted(&self, transfer: &Transfer) -> bool {
-        transfer.peer == self.own && transfer.state == State::Offered
-    }
-
     pub(crate) fn check_room_for_post(&self) -> Result<(), RequestError> {
         let is_own = |transfer: &&Transfer| transfer.peer == self.own && !transfer.has_ended();
         if self.all.values().filter(is_own).count() >= MAX_POSTED {
-            return Err(RequestError::input(format!(
+            return Err(RequestError::Input(format!(
                 "{MAX_POSTED} files have been posted within a day; wait, or cancel the transfer of one"
             )));
         }
         Ok(())
     }
 
+    /// Whether a file could be fetched into this folder now. Returns its path as a transfer has it.
     pub(crate) fn check_folder(&self, path: &str) -> Result<String, RequestError> {
-        self.check_room().and_then(|()| checked_path(path))
+        self.check_room()?;
+        checked_path(path)
     }
 
-    /// The body of a post about what has been hashed.
+    /// Begins a transfer that goes to this node itself, and is offered to nobody. Returns its id.
+    pub(crate) fn hash_for_post(
+        &mut self,
+        cx: &dyn Context,
+        path: &str,
+    ) -> Result<Hex, RequestError> {
+        let path = checked_path(path)?;
+        let transfer = self.begin_hashing(cx, cx.address(), path)?;
+        Ok(transfer.hex_id())
+    }
+
+    /// Offers what is at a path only if it still has these contents. Spec GRP-20.
+    pub(crate) fn offer_posted(
+        &mut self,
+        cx: &dyn Context,
+        peer: PublicKey,
+        path: String,
+        contents: Contents,
+    ) -> Result<Hex, RequestError> {
+        let transfer = self.begin_hashing(cx, peer, path)?;
+        transfer.contents = contents;
+        Ok(transfer.hex_id())
+    }
+
+    /// The body of a post about a transfer's contents, once they are hashed.
     pub(crate) fn offer_of(&self, id: &Hex) -> Option<Vec<u8>> {
-        let mut bytes = Vec::new();
-        self.named(id)
-            .filter(|transfer| transfer.state == State::Offered)?
-            .contents
-            .offer([0; 8])
-            .write(&mut bytes);
-        Some(bytes)
+        let transfer = self.named(id)?;
+        if transfer.state != State::Offered {
+            return None;
+        }
+        let mut body = Vec::new();
+        transfer.contents.offer(NO_NUMBER).write(&mut body);
+        Some(body)
     }
 
     pub(crate) fn has_contents(&self, id: &Hex, contents: &Contents) -> bool {
@@ -97,34 +100,25 @@ impl Transfers {
             .is_some_and(|transfer| transfer.contents == *contents)
     }
 
-    /// The unanswered offers that agree with these contents in every field.
+    /// The id and the sender of each unanswered offer that agrees with these contents in every field.
     pub(crate) fn offers_of(&self, contents: &Contents) -> impl Iterator<Item = (Hex, PublicKey)> {
-        let offers = self
-            .all
-            .iter()
-            .filter(move |(_, transfer)| transfer.is_unasked() && transfer.contents == *contents);
-        offers.map(|(id, transfer)| (Hex(id.into()), transfer.peer))
+        self.all
+            .values()
+            .filter(move |transfer| transfer.is_unanswered() && transfer.contents == *contents)
+            .map(|offer| (offer.hex_id(), offer.peer))
     }
 
     /// Where these contents were last seen on this machine.
     pub(crate) fn path_of(&self, contents: &Contents) -> Option<String> {
-        let is_here = |transfer: &Transfer| {
-            transfer.state
-                == if transfer.is_outgoing() {
-                    State::Offered
-                } else {
-                    State::Done
-                }
-        };
-        let (id, transfer) = self
+        let copies = self
             .all
-            .iter()
-            .filter(|(_, transfer)| transfer.contents == *contents && is_here(transfer))
-            .max_by_key(|(_, transfer)| transfer.moved)?;
-        transfer.describe(*id).path
+            .values()
+            .filter(|transfer| transfer.contents == *contents && transfer.has_local_copy());
+        let latest = copies.max_by_key(|transfer| transfer.moved)?;
+        latest.local_path()
     }
 
-    /// Whether another sender would not help.
+    /// Whether this node's disk is at fault, so that another sender would not help.
     pub(crate) fn has_failed_here(&self, id: &Hex) -> bool {
         self.named(id)
             .is_some_and(|transfer| transfer.has_failed_on_disk)

@@ -1,308 +1,265 @@
-//! Brings posts to those who lack them, and receipts to their authors. Spec: groups, "Carrying".
+//! Brings posts to those who lack them: through a hub at first, and by offers later. Spec: groups, "Carrying".
 
 use alloc::vec::Vec;
 
-use tom_core::identity::{Keys, PublicKey};
-use tom_core::time::{Instant, Span};
+use tom_core::identity::PublicKey;
+use tom_core::time::Span;
 
-use super::held::{Bits, Held, Plan};
-use super::posts::TURN;
-use super::{Group, HOUR, State};
-use crate::Engine;
+use super::addressees::Addressees;
+use super::bits::Bits;
+use super::frames::tell_live;
+use super::group::Group;
+use super::held::{Held, Plan};
+use super::peers::{KEEPERS, Peers};
+use super::posts::Posts;
+use super::receipts::RECEIPTS_IN_FRAME;
+use crate::api::GroupState;
+use crate::context::Context;
 use crate::sorted::sort_by;
 use crate::wire::group::{DIRECT, Frame, HUB, READER, SHADOW};
-use crate::wire::roster::{Member, ShortId};
+use crate::wire::roster::ShortId;
 
-/// So many receipts fit a message that every relay carries.
-pub(super) const RECEIPTS_IN_FRAME: usize = 56;
+/// How long a keeper has before the next one steps in. An author waits this long for a hub's receipt, and then tries
+/// another hub. The shadow begins to offer a post after one turn, and the candidate after two. Spec GRP-13, GRP-15.
+pub(super) const KEEPER_TURN: Span = Span::from_secs(5);
+/// The author begins to offer its post once every keeper has had its turn.
+pub(super) const AUTHOR_WAITS: Span = KEEPER_TURN.times(KEEPERS as u64);
+/// After this many hubs without a receipt, the author is the hub itself. Spec GRP-13.
 const MAX_HUBS: u8 = 3;
-const FIRST_OFFER: Span = Span::from_secs(10);
+/// What has found no room among the loose frames is tried again after this long.
 const LOOK_AGAIN: Span = Span::from_millis(100);
+/// An offer names no more posts than one frame has receipts for.
+const MAX_OFFERED: usize = RECEIPTS_IN_FRAME;
 
-/// What a node knows of another member's presence.
-#[derive(Debug, Default)]
-pub(super) struct Peer {
-    /// When it is next offered what it is owed.
-    offer_at: Option<Instant>,
-    /// The offers since it was last heard.
-    unanswered: u32,
-    pub(super) is_silent: bool,
-    /// The last offer could not name all.
-    pub(super) is_owed_more: bool,
-}
-
-impl Peer {
-    pub(super) fn offer_by(&mut self, at: Instant) {
-        self.offer_at = Some(self.offer_at.map_or(at, |known| known.min(at)));
-    }
-
-    pub(super) fn note_heard(&mut self, now: Instant) {
-        self.unanswered = 0;
-        if core::mem::take(&mut self.is_silent) {
-            self.offer_by(now);
-        }
-    }
-
-    /// A member that may have been away is offered what it is owed.
-    pub(super) fn returned(now: Instant) -> Self {
-        Self {
-            offer_at: Some(now),
-            ..Self::default()
-        }
-    }
-}
-
-impl Group {
-    /// The addressees in the order of rank, without those who have been silent or removed.
-    pub(super) fn present<'a>(&'a self, to: &'a super::Addressees) -> impl Iterator<Item = usize> {
-        let is_present = |number: &usize| {
-            self.peers
-                .get(&to.members[*number].key)
-                .is_some_and(|peer| !peer.is_silent)
-        };
-        to.ranking.iter().copied().filter(is_present)
-    }
-
-    /// Spec GRP-14.
-    pub(super) fn become_hub(&mut self, id: &ShortId) -> Option<()> {
-        let held = self.posts.all.get(id)?;
-        let standbys = self
-            .present(&held.to)
-            .filter(|number| held.owed.has(*number))
-            .take(if planted!(no_standbys) { 0 } else { 2 })
-            .collect();
-        let held = self.posts.all.get_mut(id)?;
-        (held.standbys, held.queue, held.plan) = (standbys, held.owed.clone(), Plan::Nothing);
-        self.posts.active.insert((held.place, *id));
-        Some(())
-    }
-
-    /// Spec GRP-11.
-    pub(super) fn on_want(&mut self, from: PublicKey, ids: &[ShortId]) -> Option<()> {
-        for id in ids {
-            let held = self
-                .posts
-                .all
-                .get_mut(id)
-                .filter(|held| held.signature.is_some() || held.is_own());
-            if let Some((number, held)) =
-                held.and_then(|held| Some((held.to.number_of(&from)?, held)))
-            {
-                held.queue.set(number, true);
-                // So that its receipt is passed on.
-                held.owed.set(
-                    number,
-                    held.owed.has(number) || !held.is_own() && number != held.author,
-                );
-                self.posts.active.insert((held.place, *id));
-            }
-        }
-        Some(())
-    }
+/// The addressee of a copy, by its number, and what it is to be.
+#[derive(Clone, Copy, Debug)]
+struct Recipient {
+    number: usize,
+    role: u8,
 }
 
 impl Held {
-    /// Standbys first, so that they have it if the hub ends halfway.
-    fn next_in_queue(&self, is_free: impl Fn(&PublicKey) -> bool) -> Option<(usize, u8)> {
-        let standbys = self
-            .standbys
-            .iter()
-            .copied()
-            .zip(SHADOW..)
-            .filter(|(number, _)| self.queue.has(*number));
+    /// Queues a copy for all who are owed one, and makes the first two of them the standbys. Spec GRP-14.
+    pub(super) fn become_hub(&mut self, peers: &Peers) {
+        let count = if planted!(no_standbys) {
+            0
+        } else {
+            KEEPERS - 1
+        };
+        let readers = peers
+            .present(&self.to)
+            .filter(|number| self.owed.has(*number));
+        self.standbys = readers.take(count).collect();
+        self.queue = self.owed.clone();
+        self.plan = Plan::Nothing;
+    }
+
+    /// Who gets the next copy. The standbys come first, so that they have the post if the hub ends halfway.
+    fn next_recipient(&self, busy: &[PublicKey]) -> Option<Recipient> {
+        let is_free = |number: &usize| !busy.contains(&self.key_of(*number));
+        for (&number, role) in self.standbys.iter().zip(SHADOW..) {
+            if self.queue.has(number) && is_free(&number) {
+                return Some(Recipient { number, role });
+            }
+        }
+        let number = self.queue.iter().find(is_free)?;
         let role = if self.signature.is_some() {
             READER
         } else {
             DIRECT
         };
-        standbys
-            .chain(self.queue.iter().map(|number| (number, role)))
-            .find(|(number, _)| is_free(&self.key(*number)))
+        Some(Recipient { number, role })
+    }
+
+    fn send_copy(&self, cx: &mut dyn Context, group: &ShortId, to: PublicKey, role: u8) {
+        if let Some(post) = self.post() {
+            let signature = self.signature;
+            tell_live(
+                cx,
+                group,
+                to,
+                &Frame::Post {
+                    role,
+                    signature,
+                    post,
+                },
+            );
+        }
+    }
+
+    /// Sends it to those at another view who are no addressees. Only planted bugs call this.
+    pub(super) fn misdirect(&self, cx: &mut dyn Context, group: &ShortId, others: &Addressees) {
+        for member in &others.members {
+            if !self.is_addressed_to(&member.key) {
+                self.send_copy(cx, group, member.key, READER);
+            }
+        }
     }
 }
 
-impl<K: Keys> Engine<K> {
-    fn send_copy(&mut self, group: &ShortId, held: &Held, number: usize, role: u8) -> Option<()> {
-        self.tell_live(
-            group,
-            held.key(number),
-            &Frame::Post {
-                role,
-                signature: held.signature,
-                post: held.post()?,
-            },
-        );
-        Some(())
-    }
-
-    /// Only planted bugs call this.
-    pub(super) fn misdirect(
-        &mut self,
-        group: &Group,
-        id: &ShortId,
-        members: &[Member],
-    ) -> Option<()> {
-        let held = group.posts.all.get(id)?;
-        let frame = Frame::Post {
-            role: READER,
-            signature: held.signature,
-            post: held.post()?,
-        };
-        for member in members
-            .iter()
-            .filter(|member| held.to.get(&member.key).is_none())
-        {
-            self.tell_live(&group.id, member.key, &frame);
+impl Posts {
+    /// The posts that this node may offer a member by now, oldest first.
+    fn owed_to(&self, member: &PublicKey) -> Vec<ShortId> {
+        let mut owed = Vec::new();
+        for held in self.all.values() {
+            if held.plan == Plan::Nothing && held.is_owed_to(member) {
+                owed.push((held.place, held.id()));
+            }
         }
-        Some(())
+        sort_by(&mut owed, Ord::cmp);
+        owed.into_iter().map(|(_, id)| id).collect()
     }
+}
 
-    /// Spec GRP-13.
-    pub(super) fn hand_to_hub(&mut self, group: &mut Group, id: &ShortId, tries: u8) -> Option<()> {
-        let held = group.posts.all.get(id)?;
-        let hub = group
-            .present(&held.to)
-            .next()
-            .filter(|hub| tries < MAX_HUBS && held.owed.has(*hub));
-        let Some(hub) = hub else {
-            return group.become_hub(id);
+impl Group {
+    /// Gives an own post to the first member in rank that is present, after `tries` others. Spec GRP-13.
+    pub(super) fn hand_to_hub(&mut self, cx: &mut dyn Context, id: &ShortId, tries: u8) {
+        let Some(held) = self.posts.all.get_mut(id) else {
+            return;
         };
-        self.send_copy(&group.id, held, hub, HUB);
+        let first = self.peers.present(&held.to).next();
+        let Some(hub) = first.filter(|hub| tries < MAX_HUBS && held.owed.has(*hub)) else {
+            // The author is first itself, or has tried enough, or the first has the post already.
+            held.become_hub(&self.peers);
+            self.posts.active.insert((held.place, *id));
+            return;
+        };
+        held.send_copy(cx, &self.id, held.key_of(hub), HUB);
         if planted!(hub_is_no_addressee) {
-            let (_, former) = group.views.get(1)?;
-            self.misdirect(group, id, &former.members);
+            let Some(former) = self.views.previous() else {
+                return;
+            };
+            held.misdirect(cx, &self.id, former);
         }
-        group.posts.all.get_mut(id)?.plan = Plan::HandOver {
+        held.plan = Plan::HandOver {
             hub,
             tries: tries + 1,
-            until: self.now.plus(TURN),
+            until: cx.now().plus(KEEPER_TURN),
         };
-        Some(())
     }
 
-    pub(super) fn carry(&mut self, group: &mut Group) {
+    /// Goes on with each active post, and then makes the offers that are due.
+    pub(super) fn carry(&mut self, cx: &mut dyn Context) {
+        // The members that have no room for another copy in this run.
         let mut busy = Vec::new();
-        for (place, id) in group.posts.active.clone() {
-            let is_planned = self.follow_plan(group, &id).is_some();
-            if self.send_queue(group, &id, &mut busy).is_none() && !is_planned {
-                group.posts.active.remove(&(place, id));
+        for (place, id) in self.posts.active.clone() {
+            let has_plan = self.follow_plan(cx, &id);
+            let has_queue = self.send_copies(cx, &id, &mut busy);
+            if !has_plan && !has_queue {
+                self.posts.active.remove(&(place, id));
             }
         }
-        let now = self.now;
-        let timers = group
-            .peers
-            .iter()
-            .filter_map(|(key, peer)| Some((*key, peer.offer_at?)));
-        for (member, at) in timers.collect::<Vec<_>>() {
-            if group.is_due(now, Some(at)) {
-                self.offer_posts(group, member);
+        for (member, at) in self.peers.planned_offers() {
+            if self.alarm.check(cx.now(), at) {
+                self.offer_posts(cx, member);
             }
         }
-        self.send_receipts(group);
     }
 
-    /// `None`: it has no plan any more.
-    fn follow_plan(&mut self, group: &mut Group, id: &ShortId) -> Option<()> {
-        let (now, held) = (self.now, group.posts.all.get_mut(id)?);
+    /// Takes the next step of a post's plan if it is due. Returns whether the post has to be looked at again.
+    fn follow_plan(&mut self, cx: &mut dyn Context, id: &ShortId) -> bool {
+        let now = cx.now();
+        let Some(held) = self.posts.all.get_mut(id) else {
+            return false;
+        };
         match held.plan {
-            Plan::Nothing => return None,
-            Plan::HandOver { until: at, .. } | Plan::StandBy(at) if at > now => group.wake(at),
+            Plan::Nothing => false,
+            Plan::HandOver { until, .. } | Plan::StandBy(until) if until > now => {
+                self.alarm.ring_by(until);
+                true
+            }
             Plan::HandOver { hub, tries, .. } => {
-                group
-                    .peers
-                    .get_mut(&held.key(hub))
-                    .into_iter()
-                    .for_each(|peer| peer.is_silent = true);
-                self.hand_to_hub(group, id, tries);
-                group.wake(now.plus(TURN));
+                if let Some(peer) = self.peers.get_mut(&held.key_of(hub)) {
+                    peer.is_silent = true;
+                }
+                self.hand_to_hub(cx, id, tries);
+                self.alarm.ring_by(now.plus(KEEPER_TURN));
+                true
             }
             Plan::StandBy(_) => {
                 held.plan = Plan::Nothing;
                 for number in held.owed.iter() {
-                    // One that is away keeps its interval.
-                    let peer = group
-                        .peers
-                        .get_mut(&held.key(number))
-                        .filter(|peer| peer.unanswered < 2 || peer.offer_at.is_none());
-                    peer.into_iter().for_each(|peer| peer.offer_by(now));
+                    if let Some(peer) = self.peers.get_mut(&held.key_of(number)) {
+                        peer.offer_now_unless_away(now);
+                    }
                 }
-                return None;
+                false
             }
         }
-        Some(())
     }
 
-    /// `None`: the queue is empty. Spec GRP-16.
-    fn send_queue(
+    /// Sends a post to those in its queue, as far as there is room. Returns whether any are left.
+    fn send_copies(
         &mut self,
-        group: &mut Group,
+        cx: &mut dyn Context,
         id: &ShortId,
         busy: &mut Vec<PublicKey>,
-    ) -> Option<()> {
-        let held = group
-            .posts
-            .all
-            .get_mut(id)
-            .filter(|held| !held.queue.is_empty())?;
-        while self.live.has_bulk_room(self.now)
-            && let Some((number, role)) = held.next_in_queue(|key| !busy.contains(key))
+    ) -> bool {
+        let now = cx.now();
+        let Some(held) = self.posts.all.get_mut(id) else {
+            return false;
+        };
+        if held.queue.is_empty() {
+            return false;
+        }
+        while cx.live().has_bulk_room(now)
+            && let Some(recipient) = held.next_recipient(busy)
         {
-            let key = held.key(number);
-            if !self.live.has_loose_room(&key) {
+            let key = held.key_of(recipient.number);
+            if !cx.live().has_loose_room(&key) {
                 busy.push(key);
                 continue;
             }
-            held.queue.set(number, false);
-            held.owed
-                .set(number, held.owed.has(number) && !planted!(trusts_the_ack));
-            if let Some(peer) = group.peers.get_mut(&key) {
-                peer.offer_at.get_or_insert(self.now.plus(FIRST_OFFER));
-                self.send_copy(&group.id, held, number, role);
+            held.queue.remove(recipient.number);
+            if planted!(trusts_the_ack) {
+                held.owed.remove(recipient.number);
+            }
+            // An addressee that has been removed since is no peer, and gets nothing. Spec GRP-16.
+            if let Some(peer) = self.peers.get_mut(&key) {
+                peer.note_copy_sent(now);
+                held.send_copy(cx, &self.id, key, recipient.role);
             }
         }
         if held.queue.is_empty() {
+            // This frees its memory.
             held.queue = Bits::default();
-            return None;
+            return false;
         }
-        group.wake(self.now.plus(LOOK_AGAIN));
-        Some(())
+        self.alarm.ring_by(now.plus(LOOK_AGAIN));
+        true
     }
 
-    /// Spec GRP-15.
-    fn offer_posts(&mut self, group: &mut Group, member: PublicKey) -> Option<()> {
-        let (now, peer) = (self.now, group.peers.get_mut(&member)?);
-        if !self.live.has_bulk_room(now) {
-            group.wake(now.plus(LOOK_AGAIN));
-            return None;
+    /// Names the posts whose receipts this node lacks from a member. It answers with them, or asks. Spec GRP-15.
+    fn offer_posts(&mut self, cx: &mut dyn Context, member: PublicKey) {
+        let now = cx.now();
+        let Some(peer) = self.peers.get_mut(&member) else {
+            return;
+        };
+        if !cx.live().has_bulk_room(now) {
+            self.alarm.ring_by(now.plus(LOOK_AGAIN));
+            return;
         }
-        let owed = group
-            .posts
-            .all
-            .values()
-            .filter(|held| held.plan == Plan::Nothing && held.is_owed_to(&member));
-        let mut owed: Vec<_> = owed.map(|held| (held.place, held.id())).collect();
-        peer.offer_at = None;
-        (!owed.is_empty() && group.state != State::Joining).then_some(())?;
-        // The newest too, so that posts which it refuses hold up no others.
-        sort_by(&mut owed, Ord::cmp);
-        let skipped = RECEIPTS_IN_FRAME / 2..owed.len().saturating_sub(RECEIPTS_IN_FRAME / 2);
-        peer.is_owed_more = !skipped.is_empty() && owed.drain(skipped).count() > 0;
-        let at = now.plus(FIRST_OFFER.times(1 << peer.unanswered.min(9)).min(HOUR));
-        (peer.offer_at, peer.is_silent, peer.unanswered) = (
-            Some(at),
-            peer.is_silent || peer.unanswered > 0,
-            peer.unanswered + 1,
-        );
-        group.wake(at);
-        let ids: Vec<_> = owed.into_iter().map(|(_, id)| id).collect();
-        self.tell_live(
-            &group.id,
+        let mut ids = self.posts.owed_to(&member);
+        if ids.is_empty() || self.state == GroupState::Joining {
+            peer.offer_at = None;
+            return;
+        }
+        peer.is_owed_more = ids.len() > MAX_OFFERED;
+        if peer.is_owed_more {
+            // Half are the oldest and half the newest, so that posts which it refuses hold up no others.
+            let half = MAX_OFFERED / 2;
+            ids.drain(half..ids.len() - half);
+        }
+        let next_offer = peer.note_offer_sent(now);
+        self.alarm.ring_by(next_offer);
+        tell_live(
+            cx,
+            &self.id,
             member,
             &Frame::Have {
                 prove: true,
                 ids: &ids,
             },
         );
-        Some(())
     }
 }

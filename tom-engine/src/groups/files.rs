@@ -1,27 +1,42 @@
 //! A file in a post. Any member that has it offers it on request, as an ordinary transfer. Spec: groups, "Files".
 
-use alloc::string::String;
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use tom_core::error::Refusal;
-use tom_core::identity::{Keys, PublicKey};
-use tom_core::time::{Instant, Span};
+use tom_core::identity::PublicKey;
+use tom_core::time::Instant;
 
-use super::{Group, Groups, State};
-use crate::Engine;
-use crate::api::{Hex, Reply, RequestError, RequestId, TransferState, request};
-use crate::files::Contents;
-use crate::sorted::sort_by_key;
-use crate::wire::group::{FILE, Frame};
+use super::fetch::Fetch;
+use super::group::Group;
+use super::held::Held;
+use super::table::Table;
+use super::writing::no_member;
+use crate::api::{GroupState, Hex, Reply, RequestError, RequestId, TransferState, request};
+use crate::context::Context;
+use crate::files::{Contents, Transfers};
+use crate::wire::group::FILE;
 use crate::wire::roster::ShortId;
 
+/// The most files that the application may be posting, and the most that it may be fetching.
 const MAX_UNDER_WAY: usize = 16;
-/// The most transfers that members have asked for: in all, and each.
-const MAX_SERVED: (usize, usize) = (8, 2);
-const ASK_NEXT: Span = Span::from_secs(3);
-const STALLED: Span = Span::from_secs(30);
-/// After it has asked the last member, it waits so long for one that is still hashing.
-const LAST_WAIT: Span = Span::from_secs(60);
+/// The most transfers that members may have asked for, since each has a file hashed: in all, and for each member.
+const MAX_SERVED: usize = 8;
+const MAX_SERVED_PER_MEMBER: usize = 2;
+
+impl Held {
+    /// The file that this post is about, if any.
+    fn contents(&self) -> Option<Contents> {
+        if self.kind != FILE {
+            return None;
+        }
+        Contents::offered_in(self.post()?.body)
+    }
+}
+
+fn state_of(transfers: &Transfers, id: &Hex) -> Option<TransferState> {
+    transfers.get(id).map(|transfer| transfer.state)
+}
 
 /// A file that is being hashed for a post.
 #[derive(Debug)]
@@ -31,78 +46,88 @@ struct Posting {
     transfer: Hex,
 }
 
-#[derive(Debug)]
-struct Fetch {
-    request: RequestId,
-    group: ShortId,
-    post: ShortId,
-    contents: Contents,
-    into: String,
-    /// The first so many have been asked.
-    members: Vec<PublicKey>,
-    asked: usize,
-    /// The transfer, and how far it had come when the timer was set.
-    transfer: Option<(Hex, u64)>,
-    until: Instant,
+impl Posting {
+    /// Writes the post, once the hashing has ended.
+    fn finish(
+        &self,
+        cx: &mut dyn Context,
+        table: &mut Table,
+        transfers: &Transfers,
+    ) -> Result<Reply, RequestError> {
+        let Some(offer) = transfers.offer_of(&self.transfer) else {
+            let error = transfers
+                .get(&self.transfer)
+                .and_then(|transfer| transfer.error);
+            return Err(RequestError::input(
+                error.unwrap_or_else(|| "it was cancelled".into()),
+            ));
+        };
+        let group = table.open_named(cx, &Hex(self.group.into()))?;
+        let id = group.write_post(cx, FILE, &offer)?;
+        Ok(match group.posts.describe(&id) {
+            Some(post) => Reply::Post(Box::new(post)),
+            None => Reply::OK,
+        })
+    }
 }
+
+/// A transfer that a member has asked for.
+#[derive(Debug)]
+struct Served {
+    member: PublicKey,
+    transfer: Hex,
+}
+
+/// A member's FETCH finds every place taken by a transfer that is being hashed or is moving.
+#[derive(Clone, Copy, Debug)]
+struct AllBusy;
 
 #[derive(Debug, Default)]
 pub(super) struct Files {
     postings: Vec<Posting>,
     fetches: Vec<Fetch>,
-    /// Who has asked for which transfer.
-    served: Vec<(PublicKey, Hex)>,
+    /// The one that was asked for longest ago comes first.
+    served: Vec<Served>,
 }
 
 impl Files {
+    /// What it serves needs no attention: those are ordinary transfers.
+    pub(super) const fn is_idle(&self) -> bool {
+        self.postings.is_empty() && self.fetches.is_empty()
+    }
+
     pub(super) fn deadline(&self) -> Option<Instant> {
         self.fetches.iter().map(|fetch| fetch.until).min()
     }
 
+    /// Ends a fetch. A posting goes on.
     pub(super) fn cancel(&mut self, request: RequestId) {
         self.fetches.retain(|fetch| fetch.request != request);
     }
-}
 
-impl Groups {
-    /// Whether this node has asked a member for the file that its notice offers.
-    pub(crate) fn expects_offer(&self, member: &PublicKey, notice: &[u8]) -> bool {
-        self.files.fetches.iter().any(|fetch| {
-            fetch.members[..fetch.asked].contains(member)
-                && Contents::offered_in(notice).as_ref() == Some(&fetch.contents)
-        })
+    pub(super) fn expects_offer(&self, member: &PublicKey, notice: &[u8]) -> bool {
+        self.fetches
+            .iter()
+            .any(|fetch| fetch.expects_offer(member, notice))
     }
-}
 
-impl Group {
-    fn contents_of(&self, post: &ShortId) -> Option<Contents> {
-        let post = self
-            .posts
-            .all
-            .get(post)?
-            .post()
-            .filter(|post| post.kind == FILE)?;
-        Contents::offered_in(post.body)
-    }
-}
-
-impl<K: Keys> Engine<K> {
-    pub(super) fn post_file(
+    pub(super) fn begin_posting(
         &mut self,
+        cx: &dyn Context,
+        transfers: &mut Transfers,
         group: &Group,
         request: RequestId,
         path: &str,
     ) -> Result<(), RequestError> {
-        if group.state != State::Member {
-            return Err(RequestError::input(
-                "this node is no member of that group, or not yet",
-            ));
-        } else if self.groups.files.postings.len() >= MAX_UNDER_WAY {
+        if group.state != GroupState::Member {
+            return Err(no_member());
+        }
+        if self.postings.len() >= MAX_UNDER_WAY {
             return Err(Refusal::Backpressure.into());
         }
-        self.transfers.check_room_for_post()?;
-        let transfer = self.hash_for_post(path)?;
-        self.groups.files.postings.push(Posting {
+        transfers.check_room_for_post()?;
+        let transfer = transfers.hash_for_post(cx, path)?;
+        self.postings.push(Posting {
             request,
             group: group.id,
             transfer,
@@ -110,204 +135,118 @@ impl<K: Keys> Engine<K> {
         Ok(())
     }
 
-    pub(super) fn fetch_file(
+    pub(super) fn begin_fetch(
         &mut self,
+        now: Instant,
+        transfers: &Transfers,
         group: &Group,
         id: RequestId,
         request: &request::FetchFile,
     ) -> Result<(), RequestError> {
-        let (held, into) = (
-            group.named_post(&request.post)?,
-            self.transfers.check_folder(&request.into)?,
-        );
-        let contents = group
-            .contents_of(&held.id())
-            .ok_or_else(|| RequestError::input("that post has no file"))?;
-        if self.groups.files.fetches.len() >= MAX_UNDER_WAY {
+        let held = group.posts.named(&request.post)?;
+        let folder = transfers.check_folder(&request.into)?;
+        let Some(contents) = held.contents() else {
+            return Err(RequestError::input("that post has no file"));
+        };
+        if self.fetches.len() >= MAX_UNDER_WAY {
             return Err(Refusal::Backpressure.into());
         }
-        let others = held
-            .to
-            .ranking
-            .iter()
-            .copied()
-            .filter(|number| *number != held.author);
-        let numbers = [held.author]
-            .into_iter()
-            .chain(others)
-            .filter(|number| *number != held.own);
-        let members = numbers
-            .map(|number| held.key(number))
-            .filter(|key| group.is_member(key))
-            .collect();
-        self.groups.files.fetches.push(Fetch {
-            request: id,
-            group: group.id,
-            post: held.id(),
-            contents,
-            into,
-            members,
-            asked: 0,
-            transfer: None,
-            until: self.now,
-        });
+        self.fetches
+            .push(Fetch::new(now, id, group, held, contents, folder));
         Ok(())
     }
 
-    /// Spec GRP-20.
+    /// Offers a member the file of a post. Without an offer, it asks somebody else. Spec GRP-20.
     pub(super) fn on_fetch(
         &mut self,
+        cx: &dyn Context,
+        transfers: &mut Transfers,
         group: &Group,
-        from: PublicKey,
+        member: PublicKey,
         post: &ShortId,
-    ) -> Option<()> {
-        group.posts.all.get(post)?.to.number_of(&from)?;
-        let contents = group.contents_of(post)?;
-        let path = self.transfers.path_of(&contents)?;
-        let is_under_way = |id: &Hex| {
-            self.transfers.get(id).is_some_and(|transfer| {
-                matches!(
-                    transfer.state,
-                    TransferState::Hashing | TransferState::Offered | TransferState::Moving
-                )
-            })
+    ) {
+        let held = group
+            .posts
+            .all
+            .get(post)
+            .filter(|held| held.is_addressed_to(&member));
+        let Some(contents) = held.and_then(Held::contents) else {
+            // This node has no such post for that member, or it is about no file.
+            return;
         };
-        let served = &mut self.groups.files.served;
-        served.retain(|(_, id)| is_under_way(id));
-        // The oldest makes room: its asker may have gone, and will ask again if not.
-        let own = served
-            .iter()
-            .position(|(asker, _)| *asker == from)
-            .filter(|_| served.iter().filter(|(asker, _)| *asker == from).count() >= MAX_SERVED.1);
-        let idle = served.iter().position(|(_, id)| {
-            self.transfers
-                .get(id)
-                .is_some_and(|transfer| transfer.state == TransferState::Offered)
+        let Some(path) = transfers.path_of(&contents) else {
+            // This node has not fetched the file.
+            return;
+        };
+        if let Err(AllBusy) = self.make_room_to_serve(transfers, &member) {
+            return;
+        }
+        let is_same = |served: &Served| {
+            served.member == member && transfers.has_contents(&served.transfer, &contents)
+        };
+        if let Some(place) = self.served.iter().position(is_same) {
+            // It has asked again, which shows that it still waits.
+            let served = self.served.remove(place);
+            self.served.push(served);
+        } else if let Ok(transfer) = transfers.offer_posted(cx, member, path, contents) {
+            self.served.push(Served { member, transfer });
+        }
+    }
+
+    /// Cancels a transfer if there are too many. Its member may have gone, and will ask again if not.
+    fn make_room_to_serve(
+        &mut self,
+        transfers: &mut Transfers,
+        member: &PublicKey,
+    ) -> Result<(), AllBusy> {
+        use TransferState::{Hashing, Moving, Offered};
+        self.served.retain(|served| {
+            matches!(
+                state_of(transfers, &served.transfer),
+                Some(Hashing | Offered | Moving)
+            )
         });
-        if own.is_some() || served.len() >= MAX_SERVED.0 {
-            let (_, id) = served.remove(own.or(idle)?);
-            self.cancel_transfer(&id).ok();
-        }
-        let served = &mut self.groups.files.served;
-        let same = served
+
+        let is_for_member = |served: &Served| served.member == *member;
+        let is_unanswered =
+            |served: &Served| state_of(transfers, &served.transfer) == Some(Offered);
+        let for_member = self
+            .served
             .iter()
-            .position(|(asker, id)| *asker == from && self.transfers.has_contents(id, &contents));
-        let id = match same {
-            Some(at) => served.remove(at).1,
-            None => self.offer_posted(from, path, contents).ok()?,
-        };
-        self.groups.files.served.push((from, id));
-        Some(())
-    }
-
-    pub(super) fn continue_group_files(&mut self) {
-        for posting in core::mem::take(&mut self.groups.files.postings) {
-            match self.transfers.get(&posting.transfer) {
-                Some(transfer) if transfer.state == TransferState::Hashing => {
-                    self.groups.files.postings.push(posting)
-                }
-                transfer => {
-                    let failure = || {
-                        RequestError::input(
-                            transfer
-                                .and_then(|transfer| transfer.error)
-                                .unwrap_or("it was cancelled".into()),
-                        )
-                    };
-                    let posted = self
-                        .transfers
-                        .offer_of(&posting.transfer)
-                        .ok_or_else(failure)
-                        .and_then(|offer| {
-                            self.with_named_group(&Hex(posting.group.into()), |engine, group| {
-                                let id = engine.write_post(group, FILE, &offer)?;
-                                Ok(group
-                                    .describe_post(&id)
-                                    .map_or(Reply::OK, |post| Reply::Post(post.into())))
-                            })
-                        });
-                    self.reply(posting.request, posted);
-                }
-            }
-        }
-        for mut fetch in core::mem::take(&mut self.groups.files.fetches) {
-            let result = self.continue_fetch(&mut fetch);
-            if result.is_some() || fetch.transfer.is_some() {
-                for (id, _) in self
-                    .transfers
-                    .offers_of(&fetch.contents)
-                    .filter(|(_, peer)| fetch.members.contains(peer))
-                    .collect::<Vec<_>>()
-                {
-                    self.cancel_transfer(&id).ok();
-                }
-            }
-            match result {
-                Some(result) => self.reply(fetch.request, result),
-                None => self.groups.files.fetches.push(fetch),
-            }
-        }
-    }
-
-    /// Spec GRP-20.
-    fn continue_fetch(&mut self, fetch: &mut Fetch) -> Option<Result<Reply, RequestError>> {
-        let now = self.now;
-        if let Some((id, done)) = fetch.transfer.take()
-            && let Some(transfer) = self.transfers.get(&id)
-        {
-            match transfer.state {
-                TransferState::Done => return Some(Ok(Reply::Transfer(transfer.into()))),
-                TransferState::Failed if self.transfers.has_failed_here(&id) => {
-                    return Some(Err(RequestError::NotFetched(
-                        transfer.error.unwrap_or_default(),
-                    )));
-                }
-                TransferState::Moving if transfer.done != done || now < fetch.until => {
-                    fetch.until = if transfer.done == done {
-                        fetch.until
-                    } else {
-                        now.plus(STALLED)
-                    };
-                    fetch.transfer = Some((id, transfer.done));
-                    return None;
-                }
-                TransferState::Hashing
-                | TransferState::Offered
-                | TransferState::Moving
-                | TransferState::Failed
-                | TransferState::Cancelled => {
-                    self.cancel_transfer(&id).ok();
-                    // The others are asked again, and this one last.
-                    sort_by_key(&mut fetch.members, |member| *member == transfer.peer.0);
-                    (fetch.asked, fetch.until) = (0, now);
-                }
-            }
-        }
-        let offered = self
-            .transfers
-            .offers_of(&fetch.contents)
-            .find(|(_, peer)| fetch.members[..fetch.asked].contains(peer));
-        if let Some((id, _)) = offered {
-            (fetch.transfer, fetch.until, self.live.is_due) =
-                (Some((id.clone(), 0)), now.plus(STALLED), true);
-            return self
-                .accept_offer(&request::GetFile::new(id, fetch.into.clone()))
-                .err()
-                .map(Err);
-        }
-        (fetch.until <= now).then_some(())?;
-        let Some(member) = fetch.members.get(fetch.asked).copied() else {
-            return Some(Err(RequestError::NotFetched(
-                "no member that has it unchanged is online; try again later".into(),
-            )));
-        };
-        fetch.asked += 1;
-        fetch.until = now.plus(if fetch.asked < fetch.members.len() {
-            ASK_NEXT
+            .filter(|served| is_for_member(served))
+            .count();
+        let oldest = if for_member >= MAX_SERVED_PER_MEMBER {
+            self.served.iter().position(is_for_member)
+        } else if self.served.len() >= MAX_SERVED {
+            self.served.iter().position(is_unanswered)
         } else {
-            LAST_WAIT
-        });
-        self.tell_live(&fetch.group, member, &Frame::Fetch(fetch.post));
-        None
+            return Ok(());
+        };
+        let evicted = self.served.remove(oldest.ok_or(AllBusy)?);
+        let _it_has_not_ended = transfers.cancel(&evicted.transfer);
+        Ok(())
+    }
+
+    /// Posts the files that are hashed, and goes on with each fetch.
+    pub(super) fn run(
+        &mut self,
+        cx: &mut dyn Context,
+        table: &mut Table,
+        transfers: &mut Transfers,
+    ) {
+        for posting in core::mem::take(&mut self.postings) {
+            if state_of(transfers, &posting.transfer) == Some(TransferState::Hashing) {
+                self.postings.push(posting);
+            } else {
+                let result = posting.finish(cx, table, transfers);
+                cx.reply(posting.request, result);
+            }
+        }
+        for mut fetch in core::mem::take(&mut self.fetches) {
+            match fetch.run(cx, transfers) {
+                Some(result) => cx.reply(fetch.request, result),
+                None => self.fetches.push(fetch),
+            }
+        }
     }
 }

@@ -1,25 +1,26 @@
-//! Inviting, and answering an invitation. Spec: groups, "Joining and leaving".
+//! The invitations that this node has got, and the user's answer. Spec: groups, "Joining and leaving".
 
-use alloc::boxed::Box;
 use alloc::vec::Vec;
 
-use tom_core::identity::{Keys, PublicKey};
-use tom_core::time::{Span, UnixTime};
+use tom_core::identity::PublicKey;
+use tom_core::time::UnixTime;
 
-use super::held::oldest_of_heaviest;
-use super::{DAY, Group, State};
-use crate::Engine;
-use crate::api::{Event, Hex, RequestError, reply};
+use super::frames::tell;
+use super::group::Group;
+use super::posts::oldest_of_heaviest;
+use super::{DAY, Groups, record, short_id};
+use crate::api::{Event, GroupState, Hex, RequestError, reply, request};
+use crate::context::Context;
+use crate::sorted::sort_by_key;
 use crate::wire::group::Frame;
 use crate::wire::prefix;
-use crate::wire::roster::{Change, Charter, ShortId};
+use crate::wire::roster::{Charter, ShortId};
 
-/// An invitation travels for up to a day, lasts one, and its acceptance may be under way for another.
-pub(super) const INVITED_FOR: Span = Span::from_secs(3 * 24 * 3_600);
+/// Spec: groups, "Limits".
 const MAX_INVITATIONS: usize = 32;
-const MAX_OF_INVITER: usize = 4;
+/// So that one inviter cannot fill the list.
+const MAX_PER_INVITER: usize = 4;
 
-/// One that this node has got.
 #[derive(Clone, Debug)]
 pub(super) struct Invitation {
     pub(super) charter: Charter,
@@ -32,204 +33,180 @@ impl Invitation {
     pub(super) fn group(&self) -> ShortId {
         prefix(&self.charter.hash())
     }
+
+    /// Whether it is of no use to a node that knows a group with its short id.
+    fn is_needless(&self, known: &Group) -> bool {
+        if known.roster.charter != self.charter {
+            // It is for another group, and only one of the two can be kept.
+            return true;
+        }
+        let waits_for_inviter =
+            known.state == GroupState::Joining && known.part.inviter == self.inviter;
+        let is_answered = known.state == GroupState::Member || waits_for_inviter;
+        is_answered && known.part.consent >= self.stay
+    }
+}
+
+/// Oldest first.
+#[derive(Debug, Default)]
+pub(super) struct Invitations(Vec<Invitation>);
+
+impl Invitations {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Invitation> {
+        self.0.iter()
+    }
+
+    pub(super) fn has_one_from(&self, inviter: &PublicKey) -> bool {
+        self.iter().any(|invitation| invitation.inviter == *inviter)
+    }
+
+    pub(super) fn restore(&mut self, invitation: Invitation) {
+        self.0.push(invitation);
+        // Records come in the order of their keys. All invitations last equally long, so the oldest ends first.
+        sort_by_key(&mut self.0, |invitation| invitation.until);
+    }
+
+    /// Adds one, in place of an earlier one from its inviter to the same group.
+    fn add(&mut self, cx: &mut dyn Context, new: Invitation) {
+        let group = new.group();
+        self.take(cx, &|old| {
+            old.group() == group && old.inviter == new.inviter
+        });
+        if let Some(place) = self.place_to_evict(new.inviter) {
+            let evicted = self.0.remove(place);
+            record::unstore_invitation(cx, &evicted);
+        }
+        record::store_invitation(cx, &new);
+        self.0.push(new);
+    }
+
+    /// The one that has to make room for another from this inviter, if any has to.
+    fn place_to_evict(&self, inviter: PublicKey) -> Option<usize> {
+        let mut inviters: Vec<PublicKey> = self.iter().map(|old| old.inviter).collect();
+        inviters.push(inviter);
+        let from_inviter = inviters.iter().filter(|other| **other == inviter).count();
+        if from_inviter > MAX_PER_INVITER {
+            inviters.iter().position(|other| *other == inviter)
+        } else if inviters.len() > MAX_INVITATIONS {
+            Some(oldest_of_heaviest(&inviters))
+        } else {
+            None
+        }
+    }
+
+    pub(super) fn drop_expired(&mut self, cx: &mut dyn Context) {
+        self.take(cx, &|_| false);
+    }
+
+    /// Takes out those that are chosen. Any that have expired are dropped on the way, and not returned.
+    pub(super) fn take(
+        &mut self,
+        cx: &mut dyn Context,
+        is_chosen: &dyn Fn(&Invitation) -> bool,
+    ) -> Vec<Invitation> {
+        let time = cx.steady_time(DAY);
+        let mut chosen = Vec::new();
+        for invitation in self
+            .0
+            .extract_if(.., |old| old.until <= time || is_chosen(old))
+        {
+            record::unstore_invitation(cx, &invitation);
+            if invitation.until > time {
+                chosen.push(invitation);
+            }
+        }
+        chosen
+    }
 }
 
 fn no_invitation() -> RequestError {
     RequestError::input("there is no invitation to that group; one lasts a day")
 }
 
-impl<K: Keys> Engine<K> {
-    /// Spec GRP-5.
-    pub(super) fn invite_member(
-        &mut self,
-        group: &mut Group,
-        key: PublicKey,
-    ) -> Result<(), RequestError> {
-        if group.own_log(&self.address()).is_none() {
-            return Err(RequestError::input(
-                "only the group's owner and its admins can invite",
-            ));
-        } else if group.is_member(&key) {
-            return Err(RequestError::input("that address is a member already"));
-        }
-        group.check_room(
-            group.invited.len() + usize::from(!group.invited.contains_key(&key)),
-            None,
-        )?;
-        let invited = (
-            group
-                .roster
-                .removed_stay(&key)
-                .checked_add(1)
-                .ok_or(RequestError::RosterFull)?,
-            self.time().plus(INVITED_FOR),
-        );
-        self.tell(
-            &group.id,
-            key,
-            &Frame::Invite {
-                stay: invited.0,
-                charter: group.roster.charter.clone(),
-            },
-        )?;
-        self.store_invited(&group.id, &key, invited);
-        group.invited.insert(key, invited);
-        self.make_contact(key);
-        Ok(())
-    }
-
-    /// Every inviter gets an answer, since anybody who knows a charter can invite. Accepting twice changes nothing.
-    pub(super) fn accept_invitation(&mut self, id: &ShortId) -> Result<reply::Group, RequestError> {
-        self.drop_invitations(|_| false);
-        let all: Vec<_> = self
-            .groups
-            .invitations
-            .iter()
-            .filter(|invitation| invitation.group() == *id)
-            .cloned()
-            .collect();
-        let Some(first) = all.iter().min_by_key(|invitation| invitation.stay) else {
-            let own = self.address();
-            let joined = self
-                .with_group(id, |_, group| group.describe(&own))
-                .filter(|group| group.state != State::Left);
-            return joined.ok_or_else(no_invitation);
-        };
-        let group = self.add_group(first.charter.clone(), first.stay, first.inviter)?;
-        for invitation in &all {
-            self.tell(
-                id,
-                invitation.inviter,
-                &Frame::Accept {
-                    stay: invitation.stay,
-                    class: self.class(),
-                },
-            )?;
-        }
-        self.drop_invitations(|invitation| invitation.group() == *id);
-        Ok(group)
-    }
-
-    pub(super) fn decline_invitation(&mut self, id: &ShortId) -> Result<(), RequestError> {
-        let all = Some(self.drop_invitations(|invitation| invitation.group() == *id))
-            .filter(|all| !all.is_empty())
-            .ok_or_else(no_invitation)?;
-        all.iter().try_for_each(|invitation| {
-            self.tell(id, invitation.inviter, &Frame::Decline(invitation.stay))
-        })
-    }
-
+impl Groups {
     pub(super) fn on_invitation(
         &mut self,
+        cx: &mut dyn Context,
         inviter: PublicKey,
         stay: u32,
         charter: Charter,
-    ) -> Option<()> {
+    ) {
         let invitation = Invitation {
             charter,
             inviter,
             stay,
-            until: self.time().plus(DAY),
+            until: cx.time().plus(DAY),
         };
         let id = invitation.group();
-        let is_needless = |group: &Group| {
-            let is_answered = group.state == State::Member
-                || group.state == State::Joining && group.part.inviter == inviter;
-            group.roster.charter != invitation.charter || is_answered && group.part.consent >= stay
-        };
-        let known = self.groups.all.get(&id).map(Box::as_ref);
-        (!known.is_some_and(is_needless)).then_some(())?;
-        self.drop_invitations(|old| old.group() == id && old.inviter == inviter);
-        let mut inviters: Vec<_> = self
-            .groups
-            .invitations
-            .iter()
-            .map(|old| old.inviter)
-            .collect();
-        inviters.push(inviter);
-        let evicted = if inviters.iter().filter(|other| **other == inviter).count() > MAX_OF_INVITER
+        if let Some(known) = self.table.all.get(&id)
+            && invitation.is_needless(known)
         {
-            inviters.iter().position(|other| *other == inviter)
-        } else {
-            (inviters.len() > MAX_INVITATIONS).then(|| oldest_of_heaviest(&inviters))
-        };
-        if let Some(old) = evicted.map(|at| self.groups.invitations.remove(at)) {
-            self.unstore_invitation(&old);
+            return;
         }
-        self.store_invitation(&invitation);
-        self.groups.invitations.push(invitation);
-        self.emit(Event::Group {
+        self.invitations.add(cx, invitation);
+        cx.emit(Event::Group {
             group: Hex(id.into()),
-            state: State::Invited,
+            state: GroupState::Invited,
         });
-        Some(())
     }
 
-    pub(crate) fn forget_invitations_from(&mut self, inviter: &PublicKey) {
-        self.drop_invitations(|invitation| invitation.inviter == *inviter);
-    }
-
-    /// Takes out those chosen. Those that have expired go too.
-    pub(super) fn drop_invitations(
+    /// Every inviter gets an answer, since anybody who knows a charter can invite.
+    pub(crate) fn accept_invitation(
         &mut self,
-        is_chosen: impl Fn(&Invitation) -> bool,
-    ) -> Vec<Invitation> {
-        let time = self.steady_time(DAY);
-        let mut dropped: Vec<_> = self
-            .groups
-            .invitations
-            .extract_if(.., |old| old.until <= time || is_chosen(old))
-            .collect();
-        dropped.iter().for_each(|old| self.unstore_invitation(old));
-        dropped.retain(|old| old.until > time);
-        dropped
-    }
+        cx: &mut dyn Context,
+        request: &request::AcceptInvitation,
+    ) -> Result<reply::Group, RequestError> {
+        let id = short_id(&request.group)?;
+        let is_to_group = |invitation: &Invitation| invitation.group() == id;
+        self.invitations.drop_expired(cx);
+        let to_group = || {
+            self.invitations
+                .iter()
+                .filter(|invitation| is_to_group(invitation))
+        };
 
-    pub(super) fn take_invited(
-        &mut self,
-        group: &mut Group,
-        key: &PublicKey,
-        stay: u32,
-    ) -> Option<()> {
-        group
-            .invited
-            .get(key)
-            .filter(|(invited, _)| *invited == stay)?;
-        group.invited.remove(key);
-        self.unstore_invited(&group.id, key);
-        Some(())
-    }
-
-    /// Spec GRP-5.
-    pub(super) fn on_acceptance(
-        &mut self,
-        group: &mut Group,
-        key: PublicKey,
-        mut stay: u32,
-        class: u8,
-    ) -> Option<()> {
-        self.take_invited(group, &key, stay)?;
-        if planted!(stay_fixed_late) {
-            stay = group.roster.removed_stay(&key) + 1;
+        // Consent to a stay covers all later ones, so the lowest holds whichever inviter is genuine.
+        let Some(lowest) = to_group().min_by_key(|invitation| invitation.stay) else {
+            // Accepting twice changes nothing.
+            return match self.table.open(cx, &id) {
+                Some(group) if group.state != GroupState::Left => Ok(group.describe(&cx.address())),
+                Some(_) | None => Err(no_invitation()),
+            };
+        };
+        let group = self
+            .table
+            .enter(cx, lowest.charter.clone(), lowest.stay, lowest.inviter)?;
+        for invitation in to_group() {
+            let accept = Frame::Accept {
+                stay: invitation.stay,
+                class: cx.device_class(),
+            };
+            tell(cx, &id, invitation.inviter, &accept)?;
         }
-        (stay > group.roster.removed_stay(&key)).then_some(())?;
-        group
-            .check_room((!group.is_member(&key)).into(), Some(class))
-            .ok()?;
-        self.sign(group, Change::Add { key, stay, class }).ok()
+        self.invitations.take(cx, &is_to_group);
+        Ok(group)
     }
 
-    pub(super) fn on_refusal(
+    pub(crate) fn decline_invitation(
         &mut self,
-        group: &mut Group,
-        key: PublicKey,
-        stay: u32,
-    ) -> Option<()> {
-        self.take_invited(group, &key, stay)?;
-        self.emit(Event::Declined {
-            group: Hex(group.id.into()),
-            by: key.into(),
-        });
-        Some(())
+        cx: &mut dyn Context,
+        request: &request::DeclineInvitation,
+    ) -> Result<(), RequestError> {
+        let id = short_id(&request.group)?;
+        let declined = self
+            .invitations
+            .take(cx, &|invitation| invitation.group() == id);
+        if declined.is_empty() {
+            return Err(no_invitation());
+        }
+        for invitation in &declined {
+            tell(
+                cx,
+                &id,
+                invitation.inviter,
+                &Frame::Decline(invitation.stay),
+            )?;
+        }
+        Ok(())
     }
 }

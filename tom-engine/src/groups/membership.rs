@@ -2,262 +2,233 @@
 
 use alloc::vec::Vec;
 
-use tom_core::identity::{Keys, PublicKey};
-use tom_core::time::{Instant, Span};
+use tom_core::identity::PublicKey;
 
-use super::carry::Peer;
-use super::invitations::INVITED_FOR;
-use super::{DAY, Group, HOUR, State};
-use crate::Engine;
-use crate::api::{Event, Hex, RequestError};
-use crate::wire::group::{ENTRIES, Frame};
-use crate::wire::roster::{COMPUTER, Change, ENTRY_LEN, EntryBytes, Log, Member, ON_RADIO, SERVER};
+use super::admins::{Ending, open_logs_of};
+use super::frames::{tell, tell_live};
+use super::group::{Group, Part};
+use super::here::Here;
+use super::record;
+use crate::api::{Event, GroupState, Hex, RequestError};
+use crate::context::Context;
+use crate::wire::group::Frame;
+use crate::wire::roster::{Change, Entry, Log, Member, Roster};
 
-const MAX_ENTRIES: usize = 4_096;
-/// A node that has left asks to be removed for so long.
-const LEAVING_FOR: Span = Span::from_secs(30 * 24 * 3_600);
-/// Announcements are so far apart for each member, so that a crowd that joins costs few.
-const ANNOUNCE_PAUSE: Span = Span::from_millis(20);
+/// In a fuller roster this node adds nobody. It takes more entries from others. Spec: groups, "Limits".
+const MAX_ENTRIES_FOR_ADDITIONS: usize = 4_096;
 
-#[derive(Debug, Default)]
-pub(super) struct Duties {
-    unannounced: Vec<EntryBytes>,
-    announce_at: Instant,
-    /// Who is told of the entries along with the next announcement.
-    concerned: Vec<PublicKey>,
-    /// When the hourly ones are next done.
-    pub(super) at: Instant,
+/// Whether `signer` has added somebody who is gone without a REMOVE: the end of a log has undone the ADD.
+fn has_added_in_vain(roster: &Roster, signer: &PublicKey, gone: &Member) -> bool {
+    let is_its_addition = |entry: &Entry| {
+        let adds_it = matches!(entry.change, Change::Add { key, .. } if key == gone.key);
+        adds_it && roster.logs[entry.log].signer == *signer
+    };
+    roster.removed_stay(&gone.key) < gone.stay && roster.entries.iter().any(is_its_addition)
+}
+
+/// Where a node stands, by its user's consent and by the roster. Spec GRP-6.
+fn state_of(group: &Group, own: &PublicKey) -> GroupState {
+    let part = &group.part;
+    if part.has_left() {
+        return GroupState::Left;
+    }
+    let is_added = group
+        .current
+        .get(own)
+        .is_some_and(|member| member.stay >= part.consent);
+    if is_added {
+        GroupState::Member
+    } else if part.has_joined || group.roster.removed_stay(own) >= part.consent {
+        GroupState::Left
+    } else {
+        GroupState::Joining
+    }
+}
+
+/// Who may remove a node: the owner, the admins, and its inviter if the roster does not show the node yet.
+fn removers_of(group: &Group, own: &PublicKey) -> Vec<PublicKey> {
+    let mut removers = Vec::new();
+    for member in &group.current.members {
+        if member.is_admin || member.key == group.roster.charter.owner {
+            removers.push(member.key);
+        }
+    }
+    if !group.is_member(own) {
+        removers.push(group.part.inviter);
+    }
+    removers.retain(|remover| remover != own);
+    removers
 }
 
 impl Group {
-    /// The log in which a node may sign.
+    /// The log in which this node may sign, if it is the owner or an admin.
     pub(super) fn own_log(&self, own: &PublicKey) -> Option<&Log> {
-        let mut open = self
-            .roster
+        if self.state != GroupState::Member {
+            return None;
+        }
+        self.roster
             .logs
             .iter()
-            .filter(|log| log.signer == *own && !log.is_closed);
-        open.next().filter(|_| self.state == State::Member)
+            .find(|log| log.signer == *own && !log.is_closed)
     }
 
-    /// Whether a node has signed an ADD of this former member, which the end of its log has undone. Spec GRP-7.
-    fn has_added_in_vain(&self, own: &PublicKey, member: &Member) -> bool {
-        let roster = &self.roster;
-        !self.is_member(&member.key)
-            && roster.removed_stay(&member.key) < member.stay
-            && roster.entries.iter().any(|entry| {
-                matches!(entry.change, Change::Add { key, .. } if key == member.key)
-                    && roster.logs[entry.log].signer == *own
-            })
-    }
-
-    pub(super) fn check_room(
-        &self,
-        newcomers: usize,
-        class: Option<u8>,
-    ) -> Result<(), RequestError> {
-        let classes = || {
-            self.current
-                .members
-                .iter()
-                .map(|member| member.class)
-                .chain(class)
+    /// Works out what new entries, or the user's decision, have changed. Spec GRP-6.
+    pub(super) fn refresh(&mut self, cx: &mut dyn Context) {
+        if !self.is_stale {
+            return;
+        }
+        self.is_stale = false;
+        let Some(current) = self.views.at(&self.roster, &self.roster.view()) else {
+            // A roster knows its own heads, so this does not happen.
+            return;
         };
-        let most = match classes().max() {
-            _ if classes().any(|class| class == ON_RADIO) => 16,
-            Some(SERVER) => 1_000,
-            Some(COMPUTER) => 512,
-            _ => 64,
-        };
-        let has_room = self.current.members.len() + newcomers <= most;
-        has_room
-            .then_some(())
-            .ok_or(RequestError::GroupFull { most: most as u32 })
-    }
-}
+        let now = cx.now();
+        let own = cx.address();
+        let former = core::mem::replace(&mut self.current, current);
+        // The group has just been entered or restored, so nothing in it is news.
+        let is_first = former.members.is_empty();
 
-impl<K: Keys> Engine<K> {
-    /// Works out what new entries have changed. Spec GRP-6.
-    pub(super) fn refresh(&mut self, group: &mut Group) -> Option<()> {
-        core::mem::take(&mut group.is_changed).then_some(())?;
-        let (now, own, is_first) = (self.now, self.address(), group.current.members.is_empty());
-        let current = group.at_view(&group.roster.view())?;
-        let former = core::mem::replace(&mut group.current, current.clone());
-        let is_news = former.members != current.members;
+        // The owner may never have heard of such a member, so this node tells it. Spec GRP-7.
         for member in &former.members {
-            if group.has_added_in_vain(&own, member) {
-                self.send_entries(group, member.key);
+            if !self.is_member(&member.key) && has_added_in_vain(&self.roster, &own, member) {
+                self.send_entries(cx, member.key);
             }
         }
-        group
-            .peers
-            .retain(|key, _| current.number_of(key).is_some());
-        for member in &current.members {
-            group.peers.entry(member.key).or_insert_with(|| {
-                if is_first {
-                    Peer::returned(now)
-                } else {
-                    Peer::default()
-                }
+        // After a restart, everybody is offered at once what it is owed.
+        let first_offer = is_first.then_some(now);
+        self.peers.match_members(&self.current, first_offer);
+        // The change may leave a log to be closed, or a LEAVE to be sent.
+        self.duties.hourly_at = now;
+
+        let former_state = self.state;
+        self.state = state_of(self, &own);
+        if is_first {
+            return;
+        }
+        let has_new_state = self.state != former_state;
+        if has_new_state {
+            self.part.has_joined |= self.state == GroupState::Member;
+            self.part.since = cx.time();
+            self.catching_up.begin(now);
+            record::store_group(cx, self);
+        }
+        if has_new_state || former.members != self.current.members {
+            cx.emit(Event::Group {
+                group: Hex(self.id.into()),
+                state: self.state,
             });
         }
-        let part = group.part;
-        let state = match current.get(&own) {
-            _ if part.consent == 0 => State::Left,
-            Some(member) if member.stay >= part.consent => State::Member,
-            _ if part.has_joined || group.roster.removed_stay(&own) >= part.consent => State::Left,
-            _ => State::Joining,
-        };
-        let has_moved = core::mem::replace(&mut group.state, state) != state;
-        if has_moved && !is_first {
-            (group.part.has_joined, group.part.since) =
-                (part.has_joined || state == State::Member, self.time());
-            group.catching_up.begin(now);
-            self.store_group(group);
-        }
-        group.duties.at = now;
-        ((is_news || has_moved) && !is_first).then(|| {
-            self.emit(Event::Group {
-                group: Hex(group.id.into()),
-                state,
-            })
-        })
     }
 
-    /// Adds an entry to this node's log. The roster is stale until it is refreshed.
-    pub(super) fn sign(&mut self, group: &mut Group, change: Change) -> Result<(), RequestError> {
-        let log = group.own_log(&self.address()).ok_or_else(|| {
-            RequestError::input("only the group's owner and its admins can do that")
-        })?;
-        // What takes rights away is never refused for room.
-        if group.roster.entries.len() >= MAX_ENTRIES
-            && matches!(change, Change::Add { .. } | Change::Open(_))
-        {
+    /// Adds an entry to this node's log. The group is stale until it is refreshed.
+    pub(super) fn sign(
+        &mut self,
+        cx: &mut dyn Context,
+        change: Change,
+    ) -> Result<(), RequestError> {
+        let own = cx.address();
+        let Some(log) = self.own_log(&own) else {
+            return Err(RequestError::input(
+                "only the group's owner and its admins can do that",
+            ));
+        };
+        // This limit never holds up what takes rights away.
+        let gives_rights = matches!(change, Change::Add { .. } | Change::Open(_));
+        if gives_rights && self.roster.entries.len() >= MAX_ENTRIES_FOR_ADDITIONS {
             return Err(RequestError::RosterFull);
         }
-        let bytes = change.sign(
-            self.node.keys(),
-            &log.newest
-                .map_or(log.root, |place| group.roster.entries[place].hash),
-        );
-        group
-            .roster
-            .insert(&bytes)
-            .ok_or(RequestError::RosterFull)?;
-        self.store_entry(group);
-        group.duties.unannounced.push(bytes);
+        let parent = log
+            .newest
+            .map_or(log.root, |place| self.roster.entries[place].hash);
+        let entry = change.sign(&cx.keys(), &parent);
+        self.roster.insert(&entry).ok_or(RequestError::RosterFull)?;
+        record::store_newest_entry(cx, self);
+        self.is_stale = true;
+
+        self.duties.unannounced.push(entry);
         if let Change::Add { key, .. } | Change::Remove { key, .. } = change
-            && key != self.address()
+            && key != own
         {
-            group.duties.concerned.push(key);
+            self.duties.concerned.push(key);
         }
-        group.is_changed = true;
         Ok(())
     }
 
-    /// Spec GRP-6.
-    pub(super) fn on_leave(&mut self, group: &mut Group, key: PublicKey, stay: u32) -> Option<()> {
-        match group.current.get(&key).map(|member| member.stay) {
-            Some(current) if current <= stay && key != group.roster.charter.owner => {
-                self.sign(group, Change::Remove { key, stay: current }).ok()
-            }
-            Some(_) => None,
-            None => self.take_invited(group, &key, stay),
+    /// It also withdraws an invitation, and any other admin's with the same stay.
+    pub(super) fn remove_member(
+        &mut self,
+        cx: &mut dyn Context,
+        key: PublicKey,
+    ) -> Result<(), RequestError> {
+        let stay = if let Some(member) = self.current.get(&key) {
+            member.stay
+        } else if let Some(invited) = self.invited.get(&key) {
+            invited.stay
+        } else {
+            return Err(RequestError::input(
+                "that address is neither a member nor invited",
+            ));
+        };
+        let own = cx.address();
+        let owner = self.roster.charter.owner;
+        let its_logs = open_logs_of(&self.roster, &key);
+        let is_admin = !its_logs.is_empty();
+        if key == own || key == owner || (is_admin && own != owner) {
+            return Err(RequestError::input(
+                "nobody removes the owner or themselves, and only the owner an admin",
+            ));
         }
+
+        self.end_logs(cx, &its_logs, Ending::Close)?;
+        self.sign(cx, Change::Remove { key, stay })?;
+        if self.invited.remove(&key).is_some() {
+            record::unstore_invited(cx, &self.id, &key);
+        }
+        Ok(())
     }
 
-    /// Returns false once the group is to be forgotten.
-    pub(super) fn do_duties(&mut self, group: &mut Group) -> bool {
-        let (now, own) = (self.now, self.address());
-        if group.is_due(now, Some(group.duties.at)) {
-            group.duties.at = now.plus(HOUR);
-            let time = self.steady_time(INVITED_FOR);
-            for (key, _) in group.invited.take_if(|_, (_, until)| *until <= time) {
-                self.unstore_invited(&group.id, &key);
-            }
-            if own == group.roster.charter.owner && group.state == State::Member {
-                self.end_stale_logs(group);
-            }
-            let leaving = group
-                .current
-                .get(&own)
-                .copied()
-                .filter(|_| group.part.consent == 0);
-            leaving
-                .into_iter()
-                .for_each(|Member { stay, .. }| self.say_leave(group, stay, true));
-            let kept_for = if leaving.is_some() {
-                LEAVING_FOR
-            } else {
-                DAY.times(2)
-            };
-            let time = self.steady_time(kept_for);
-            if group.state != State::Member && time >= group.part.since.plus(kept_for) {
-                return false;
-            }
-        }
-        self.refresh(group);
-        if !group.duties.unannounced.is_empty() && group.is_due(now, Some(group.duties.announce_at))
-        {
-            self.announce(group);
-        }
-        true
-    }
-
-    /// Spec GRP-6.
-    pub(super) fn say_leave(&mut self, group: &Group, stay: u32, is_live: bool) {
-        let (own, owner) = (self.address(), group.roster.charter.owner);
-        let admins = group
+    /// An admin removes itself. Any other member asks the admins for that. Spec GRP-6.
+    pub(super) fn leave(&mut self, cx: &mut dyn Context) -> Result<(), RequestError> {
+        let own = cx.address();
+        let stay = self
             .current
-            .members
-            .iter()
-            .filter(|member| member.is_admin || member.key == owner)
-            .map(|member| member.key);
-        for admin in admins
-            .chain((!group.is_member(&own)).then_some(group.part.inviter))
-            .filter(|admin| *admin != own)
-        {
-            if is_live {
-                self.tell_live(&group.id, admin, &Frame::Leave(stay));
-                group.here(&own, |here| self.tell_live(&group.id, admin, here));
-            } else {
-                let _said_again = self.tell(&group.id, admin, &Frame::Leave(stay));
+            .get(&own)
+            .map_or(self.part.consent, |member| member.stay);
+        if self.own_log(&own).is_some() {
+            self.sign(cx, Change::Remove { key: own, stay })?;
+        } else if self.state != GroupState::Left {
+            for remover in removers_of(self, &own) {
+                let _repeated_hourly = tell(cx, &self.id, remover, &Frame::Leave(stay));
             }
+        }
+        self.part.consent = Part::NO_CONSENT;
+        self.is_stale = true;
+        record::store_group(cx, self);
+        Ok(())
+    }
+
+    /// Asks again to be removed. The answer to the HERE brings the REMOVE, if this node has missed it. Spec GRP-6.
+    pub(super) fn repeat_leave(&self, cx: &mut dyn Context, stay: u32) {
+        let own = cx.address();
+        let here = Here::of(self, &own);
+        for remover in removers_of(self, &own) {
+            tell_live(cx, &self.id, remover, &Frame::Leave(stay));
+            tell_live(cx, &self.id, remover, &here.frame());
         }
     }
 
-    /// Spec GRP-7.
-    pub(super) fn announce(&mut self, group: &mut Group) {
-        let (entries, own) = (
-            core::mem::take(&mut group.duties.unannounced),
-            self.address(),
-        );
-        group.duties.announce_at = self
-            .now
-            .plus(ANNOUNCE_PAUSE.times(group.current.members.len() as u64));
-        core::mem::take(&mut group.duties.concerned)
-            .into_iter()
-            .for_each(|key| self.send_entries(group, key));
-        if group.state == State::Member {
-            // Whoever needs more asks for it.
-            let body = &entries[..entries.len().min(group.max_body() / ENTRY_LEN)];
-            let _members_ask_hourly = self.write_post(group, ENTRIES, body.as_flattened());
+    /// Spec GRP-6.
+    pub(super) fn on_leave(&mut self, cx: &mut dyn Context, key: PublicKey, left_stay: u32) {
+        let Some(stay) = self.current.get(&key).map(|member| member.stay) else {
+            // It may have left before its ACCEPT has arrived.
+            self.end_invitation(cx, &key, left_stay);
+            return;
+        };
+        let has_joined_again = stay > left_stay;
+        // The owner signs its own REMOVE.
+        if has_joined_again || key == self.roster.charter.owner {
             return;
         }
-        // It has removed itself, and can post no more.
-        for member in group
-            .current
-            .ranking
-            .iter()
-            .take(8)
-            .map(|number| group.current.members[*number].key)
-            .filter(|key| *key != own)
-        {
-            entries
-                .chunks(super::sync::FEW_ENTRIES)
-                .for_each(|entries| {
-                    _ = self.tell(&group.id, member, &Frame::Entries { next: 0, entries })
-                });
-        }
+        let _this_node_may_be_no_admin = self.sign(cx, Change::Remove { key, stay });
     }
 }

@@ -1,214 +1,234 @@
-//! A member's receipts, on their way to the author. Spec: groups, "Carrying".
+//! A member's receipts, on their way through the keepers to the author. Spec: groups, "Carrying".
 
 use alloc::vec::Vec;
 
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
-use super::Group;
-use super::carry::RECEIPTS_IN_FRAME;
-use super::held::Plan;
-use super::posts::TURN;
-use super::wanted::Wanted;
-use crate::Engine;
+use super::carry::AUTHOR_WAITS;
+use super::frames::{Route, tell, tell_live};
+use super::group::Group;
+use super::held::{Held, Plan};
+use super::{DAY, record};
 use crate::api::{Event, Hex};
+use crate::context::Context;
 use crate::sorted::SortedMap;
 use crate::wire::Reader;
 use crate::wire::group::{Frame, Receipt, receipt};
 use crate::wire::roster::ShortId;
 
-/// A keeper collects receipts for so long: while it is the hub of a new post, and later.
-const COLLECT: [Span; 2] = [Span::from_millis(200), Span::from_secs(2)];
+/// This many receipts fit a message that every relay carries.
+pub(super) const RECEIPTS_IN_FRAME: usize = 56;
+/// Receipts are collected, so that one stored message carries many: briefly while a post is new and its author waits,
+/// and for longer by a keeper that is not its hub.
+const COLLECT_BRIEFLY: Span = Span::from_millis(200);
+const COLLECT_LONGER: Span = Span::from_secs(2);
 
-/// Receipts that are still to be sent, by their recipient and whether they go live.
+/// The fields of a [`Receipt`]. It claims that a member has a post, which only the author can check.
+#[derive(Clone, Copy, Debug)]
+struct Claim {
+    post: ShortId,
+    /// The member's number at the post's view.
+    number: u16,
+    proof: [u8; 8],
+}
+
+impl Claim {
+    fn parse(bytes: &Receipt) -> Option<Self> {
+        let mut reader = Reader(bytes);
+        Some(Self {
+            post: reader.array()?,
+            number: u16::from_le_bytes(reader.array()?),
+            proof: reader.array()?,
+        })
+    }
+
+    fn to_bytes(self) -> Receipt {
+        let mut bytes = Receipt::default();
+        let fields: [&[u8]; 3] = [&self.post, &self.number.to_le_bytes(), &self.proof];
+        bytes.copy_from_slice(&fields.concat());
+        bytes
+    }
+}
+
+/// The receipts that are still to be sent: this node's own, and those that it passes on.
 #[derive(Debug, Default)]
 pub(super) struct Receipts {
-    all: SortedMap<(PublicKey, bool), Vec<Receipt>>,
-    /// When those go that are not live.
+    unsent: SortedMap<Route, Vec<Receipt>>,
+    /// When the next report is due. It sends those that are not live, and stores whose are still lacking.
     report_at: Option<Instant>,
-    wanted: Wanted,
 }
 
 impl Receipts {
+    fn push(&mut self, route: Route, receipt: Receipt) {
+        self.unsent.entry(route).or_default().push(receipt);
+    }
+
     fn report_by(&mut self, at: Instant) {
-        self.report_at = Some(self.report_at.map_or(at, |known| known.min(at)));
+        if self.report_at.is_none_or(|planned| at < planned) {
+            self.report_at = Some(at);
+        }
+    }
+
+    /// Queues this node's receipt for another addressee, now or once the post is durable. Spec GRP-18.
+    pub(super) fn prove(&mut self, cx: &dyn Context, held: &mut Held, route: Route) {
+        if held.is_own() || !held.is_addressed_to(&route.peer) {
+            return;
+        }
+        if !held.is_durable && !planted!(proves_before_storing) {
+            // Only the first who asks is remembered. Any other offers the post again.
+            held.receipt_for.get_or_insert(route);
+            return;
+        }
+        let Some(proof) = receipt(&cx.keys(), &held.author_key(), &held.hash, &cx.address()) else {
+            // No secret can be agreed with the author's key.
+            return;
+        };
+        let claim = Claim {
+            post: held.id(),
+            number: held.own as u16,
+            proof,
+        };
+        self.push(route, claim.to_bytes());
+        if !route.is_live {
+            self.report_by(cx.now().plus(COLLECT_BRIEFLY));
+        }
     }
 }
 
-impl<K: Keys> Engine<K> {
-    /// Spec GRP-18.
-    pub(super) fn prove(
-        &mut self,
-        group: &mut Group,
-        id: &ShortId,
-        to: PublicKey,
-        is_live: bool,
-    ) -> Option<()> {
-        let held = group
-            .posts
-            .all
-            .get_mut(id)
-            .filter(|held| !held.is_own() && held.to.number_of(&to).is_some())?;
-        if !held.is_durable && !planted!(proves_before_storing) {
-            held.receipt_for.get_or_insert((to, is_live));
-            return None;
-        }
-        let proof = receipt(
-            self.node.keys(),
-            &held.key(held.author),
-            &held.hash,
-            &self.address(),
-        )?;
-        let bytes = [&id[..], &(held.own as u16).to_le_bytes(), &proof].concat();
-        group
-            .outgoing
-            .all
-            .entry((to, is_live))
-            .or_default()
-            .push(bytes.try_into().ok()?);
-        (!is_live).then(|| group.outgoing.report_by(self.now.plus(COLLECT[0])))
+/// An author checks a receipt. A keeper cannot, so it takes one only from the member itself. Spec GRP-19.
+fn is_credible(cx: &dyn Context, held: &Held, claim: Claim, sender: &PublicKey) -> bool {
+    let member = held.key_of(claim.number.into());
+    if held.is_own() {
+        let expected = receipt(&cx.keys(), &member, &held.hash, &member);
+        expected == Some(claim.proof) || planted!(trusts_the_hub)
+    } else {
+        member == *sender
     }
+}
 
+impl Group {
+    /// Takes receipts, and tells the application in one event for each of its posts whom they prove.
     pub(super) fn on_receipts(
         &mut self,
-        group: &mut Group,
+        cx: &mut dyn Context,
         from: PublicKey,
         receipts: &[Receipt],
-    ) -> Option<()> {
+    ) {
         let mut proven = SortedMap::<ShortId, Vec<_>>::new();
-        for bytes in receipts {
-            if let Some((id, member)) = self.on_receipt(group, from, bytes) {
-                proven.entry(id).or_default().push(member.into());
+        for claim in receipts.iter().filter_map(Claim::parse) {
+            let Some(held) = self.posts.all.get(&claim.post) else {
+                // The post has expired, or has never come.
+                continue;
+            };
+            let number = usize::from(claim.number);
+            // A number that is owed is an addressee's.
+            if !held.owed.has(number) || !is_credible(cx, held, claim, &from) {
+                continue;
             }
+            if held.is_own() && held.is_for_application() {
+                let members = proven.entry(claim.post).or_default();
+                members.push(held.key_of(number).into());
+            }
+            self.take_receipt(cx.now(), &from, claim);
         }
         for (id, members) in proven {
-            self.emit(Event::Proven {
-                group: Hex(group.id.into()),
+            cx.emit(Event::Proven {
+                group: Hex(self.id.into()),
                 id: Hex(id.into()),
                 members,
             });
         }
-        Some(())
     }
 
-    /// Returns what it proves about one of the application's posts. Spec GRP-15, GRP-19.
-    fn on_receipt(
-        &mut self,
-        group: &mut Group,
-        from: PublicKey,
-        bytes: &Receipt,
-    ) -> Option<(ShortId, PublicKey)> {
-        let (now, mut r) = (self.now, Reader(bytes));
-        let (id, number, proof) = (
-            r.array()?,
-            usize::from(u16::from_le_bytes(r.array()?)),
-            r.array()?,
-        );
-        let held = group
-            .posts
-            .all
-            .get_mut(&id)
-            .filter(|held| held.owed.has(number))?;
-        let (member, is_hub) = (held.key(number), !held.standbys.is_empty());
-        if held.is_own() {
-            (receipt(self.node.keys(), &member, &held.hash, &member) == Some(proof)
-                || planted!(trusts_the_hub))
-            .then_some(())?;
+    /// Notes that a member has a post. A keeper passes the receipt on to the author. Spec GRP-15.
+    fn take_receipt(&mut self, now: Instant, sender: &PublicKey, claim: Claim) {
+        let Some(held) = self.posts.all.get_mut(&claim.post) else {
+            return;
+        };
+        let number = usize::from(claim.number);
+        held.owed.remove(number);
+        held.queue.remove(number);
+        self.posts.unsaved.insert(claim.post);
+
+        if !held.is_own() {
+            let to_author = Route {
+                peer: held.author_key(),
+                is_live: false,
+            };
+            self.receipts.push(to_author, claim.to_bytes());
+        }
+        let is_hub = !held.standbys.is_empty();
+        let collect_for = if is_hub {
+            COLLECT_BRIEFLY
         } else {
-            (member == from).then_some(())?;
-            group
-                .outgoing
-                .all
-                .entry((held.key(held.author), false))
-                .or_default()
-                .push(*bytes);
-        }
-        held.owed.set(number, false);
-        held.queue.set(number, false);
+            COLLECT_LONGER
+        };
+        self.receipts.report_by(now.plus(collect_for));
+
         if matches!(held.plan, Plan::HandOver { hub, .. } if hub == number) {
-            held.plan = Plan::StandBy(now.plus(if planted!(author_stops) {
-                super::DAY
+            // The hub has taken over.
+            let wait = if planted!(author_stops) {
+                DAY
             } else {
-                TURN.times(3)
-            }));
+                AUTHOR_WAITS
+            };
+            held.plan = Plan::StandBy(now.plus(wait));
         }
-        group.posts.unsaved.insert(id);
-        group
-            .outgoing
-            .report_by(now.plus(COLLECT[usize::from(!is_hub)]));
-        if let Some(peer) = group.peers.get_mut(&member) {
+
+        let member = held.key_of(number);
+        if let Some(peer) = self.peers.get_mut(&member) {
             peer.is_silent = false;
-            if member == from && core::mem::take(&mut peer.is_owed_more) {
-                peer.offer_by(now.plus(COLLECT[0]));
+            if member == *sender && peer.is_owed_more {
+                // It answers, so it need not wait for the rest.
+                peer.is_owed_more = false;
+                peer.offer_by(now.plus(COLLECT_BRIEFLY));
             }
         }
-        (held.is_own() && held.post()?.kind != crate::wire::group::ENTRIES).then_some((id, member))
     }
 
-    /// Spec GRP-11.
-    pub(super) fn on_have(
-        &mut self,
-        group: &mut Group,
-        from: PublicKey,
-        prove: bool,
-        ids: &[ShortId],
-    ) -> Option<()> {
-        let (now, mut lacking) = (self.now, Vec::new());
-        let is_missing = |id: &ShortId| !group.posts.all.contains_key(id);
-        group.outgoing.wanted.keep_only(now, is_missing);
-        for id in ids {
-            if group.posts.all.contains_key(id) {
-                prove.then(|| self.prove(group, id, from, true));
-            } else if group.outgoing.wanted.should_ask(now, *id, from) {
-                lacking.push(*id);
-            }
-        }
-        if !prove {
-            group
-                .catching_up
-                .note_answer(now, from, !lacking.is_empty());
-        }
-        (!lacking.is_empty()).then(|| self.tell_live(&group.id, from, &Frame::Want(&lacking)))
-    }
-
-    pub(super) fn send_receipts(&mut self, group: &mut Group) {
-        let reports = group.is_due(self.now, group.outgoing.report_at);
-        for ((to, is_live), receipts) in group
-            .outgoing
-            .all
-            .take_if(|(_, is_live), _| *is_live || reports)
-        {
-            for frame in receipts.chunks(RECEIPTS_IN_FRAME).map(Frame::Receipts) {
-                if is_live {
-                    self.tell_live(&group.id, to, &frame);
+    /// Sends the live receipts, and the report if it is due.
+    pub(super) fn send_receipts(&mut self, cx: &mut dyn Context) {
+        let is_report_due = match self.receipts.report_at {
+            Some(at) => self.alarm.check(cx.now(), at),
+            None => false,
+        };
+        let due = self
+            .receipts
+            .unsent
+            .take_if(|route, _| route.is_live || is_report_due);
+        for (route, receipts) in due {
+            for chunk in receipts.chunks(RECEIPTS_IN_FRAME) {
+                let frame = Frame::Receipts(chunk);
+                if route.is_live {
+                    tell_live(cx, &self.id, route.peer, &frame);
                 } else {
-                    let _its_author_asks_again = self.tell(&group.id, to, &frame);
+                    let _its_author_asks_again = tell(cx, &self.id, route.peer, &frame);
                 }
             }
         }
-        if !reports {
+        if !is_report_due {
             return;
         }
-        group.outgoing.report_at = None;
-        for id in core::mem::take(&mut group.posts.unsaved) {
-            let Some(held) = group.posts.all.get(&id) else {
-                continue;
-            };
-            self.store_owed(&group.id, held);
-            for standby in held
-                .standbys
-                .iter()
-                .filter(|standby| !held.owed.has(**standby))
-            {
-                self.tell_live(
-                    &group.id,
-                    held.key(*standby),
-                    &Frame::Owed {
-                        post: id,
-                        bits: &held.owed.0,
-                    },
-                );
+        self.receipts.report_at = None;
+        for id in core::mem::take(&mut self.posts.unsaved) {
+            if let Some(held) = self.posts.all.get(&id) {
+                record::store_owed(cx, &self.id, held);
+                tell_standbys(cx, &self.id, held);
             }
+        }
+    }
+}
+
+/// A hub tells each standby that has the post whose receipts it still lacks. Spec GRP-14.
+fn tell_standbys(cx: &mut dyn Context, group: &ShortId, held: &Held) {
+    let owed = Frame::Owed {
+        post: held.id(),
+        bits: &held.owed.0,
+    };
+    for &standby in &held.standbys {
+        if !held.owed.has(standby) {
+            tell_live(cx, group, held.key_of(standby), &owed);
         }
     }
 }

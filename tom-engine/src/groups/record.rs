@@ -3,225 +3,269 @@
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 
-use super::held::{Bits, Held};
-use super::{Group, Invitation, Part};
-use crate::api::RequestError;
-use crate::engine::Kind;
-use crate::sorted::sort_by_key;
+use super::Groups;
+use super::bits::Bits;
+use super::group::{Group, Part};
+use super::held::Held;
+use super::invitations::Invitation;
+use super::inviting::Invited;
+use crate::StoreKey;
+use crate::context::Context;
+use crate::store_key::{BadRecord, Kind};
 use crate::wire::Reader;
 use crate::wire::group::Post;
 use crate::wire::roster::{Charter, ShortId};
-use crate::{Engine, StoreKey};
 
+/// The first byte of each record, so that a later release can tell its own layout from this one.
 const LAYOUT: u8 = 1;
+/// Where in a key the group's id begins, and where the record's name does.
+const GROUP_AT: usize = 1;
+const NAME_AT: usize = GROUP_AT + size_of::<ShortId>();
+
+/// What a key says after its kind.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RecordId {
+    pub(super) group: ShortId,
+    pub(super) name: [u8; 8],
+}
+
+impl RecordId {
+    pub(super) fn of(StoreKey(key): StoreKey) -> Self {
+        let mut id = Self {
+            group: ShortId::default(),
+            name: [0; 8],
+        };
+        id.group.copy_from_slice(&key[GROUP_AT..NAME_AT]);
+        id.name.copy_from_slice(&key[NAME_AT..]);
+        id
+    }
+}
 
 fn key(kind: Kind, group: &ShortId, name: &[u8; 8]) -> StoreKey {
-    let mut key = [kind as u8; 17];
-    key[1..].copy_from_slice([*group, *name].as_flattened());
+    let mut key = [kind as u8; size_of::<StoreKey>()];
+    key[GROUP_AT..NAME_AT].copy_from_slice(group);
+    key[NAME_AT..].copy_from_slice(name);
     StoreKey(key)
 }
 
-pub(super) fn ids(StoreKey(key): StoreKey) -> Option<(ShortId, ShortId)> {
-    let mut r = Reader(&key[1..]);
-    Some((r.array()?, r.array()?))
+/// A group has only one record of this kind, which needs no name.
+fn group_key(group: &ShortId) -> StoreKey {
+    key(Kind::Group, group, &[0; 8])
 }
 
 /// Entries sort by their places, so each is restored after what it depends on.
-fn entry_key(group: &Group, place: usize) -> StoreKey {
-    key(Kind::Entry, &group.id, &(place as u64).to_be_bytes())
+fn entry_key(group: &ShortId, place: usize) -> StoreKey {
+    key(Kind::Entry, group, &(place as u64).to_be_bytes())
 }
 
-fn time(r: &mut Reader<'_>) -> Option<UnixTime> {
-    r.u64().map(UnixTime::from_secs)
+fn invited_key(group: &ShortId, invited: &PublicKey) -> StoreKey {
+    key(Kind::Invited, group, &invited.handle().0)
 }
 
-impl<K: Keys> Engine<K> {
-    fn store_fields(&mut self, key: StoreKey, fields: &[&[u8]]) {
-        self.store(key, [&[LAYOUT][..], &fields.concat()].concat());
-    }
+fn invitation_key(invitation: &Invitation) -> StoreKey {
+    key(
+        Kind::Invitation,
+        &invitation.group(),
+        &invitation.inviter.handle().0,
+    )
+}
 
-    pub(super) fn store_group(&mut self, group: &Group) {
-        let Part {
-            consent,
-            inviter,
-            has_joined,
-            number,
-            since,
-        } = group.part;
-        let (consent, number, since) = (
-            consent.to_le_bytes(),
-            number.to_le_bytes(),
-            since.as_secs().to_le_bytes(),
+fn store_fields(cx: &mut dyn Context, key: StoreKey, fields: &[&[u8]]) {
+    let record = [&[LAYOUT][..], &fields.concat()].concat();
+    cx.store(key, record);
+}
+
+fn read_time(reader: &mut Reader<'_>) -> Option<UnixTime> {
+    reader.u64().map(UnixTime::from_secs)
+}
+
+/// Stores the charter, and this node's part.
+pub(super) fn store_group(cx: &mut dyn Context, group: &Group) {
+    let part = &group.part;
+    let fields: [&[u8]; 6] = [
+        &part.consent.to_le_bytes(),
+        part.inviter.as_bytes(),
+        &[part.has_joined.into()],
+        &part.last_number.to_le_bytes(),
+        &part.since.as_secs().to_le_bytes(),
+        &group.roster.charter.to_bytes(),
+    ];
+    store_fields(cx, group_key(&group.id), &fields);
+}
+
+fn read_group(reader: &mut Reader<'_>) -> Option<Group> {
+    let part = Part {
+        consent: reader.u32()?,
+        inviter: reader.key()?,
+        has_joined: reader.flag()?,
+        last_number: reader.u32()?,
+        since: read_time(reader)?,
+    };
+    let charter = Charter::parse(reader.rest())?;
+    Some(Group::new(charter, part))
+}
+
+/// Removes all records of a group, each before those that it depends on, since a crash may come in between.
+pub(super) fn unstore_group(cx: &mut dyn Context, group: &Group) {
+    for post in group.posts.all.keys() {
+        unstore_post(cx, &group.id, post);
+    }
+    for invited in group.invited.keys() {
+        unstore_invited(cx, &group.id, invited);
+    }
+    for place in (0..group.roster.entries.len()).rev() {
+        cx.unstore(entry_key(&group.id, place));
+    }
+    cx.unstore(group_key(&group.id));
+}
+
+pub(super) fn store_newest_entry(cx: &mut dyn Context, group: &Group) {
+    let entries = &group.roster.entries;
+    if let Some(newest) = entries.last() {
+        store_fields(
+            cx,
+            entry_key(&group.id, entries.len() - 1),
+            &[&newest.bytes],
         );
-        self.store_fields(
-            key(Kind::Group, &group.id, &[0; 8]),
-            &[
-                &consent,
-                inviter.as_bytes(),
-                &[has_joined.into()],
-                &number,
-                &since,
-                &group.roster.charter.to_bytes(),
-            ],
-        );
     }
+}
 
-    /// The newest.
-    pub(super) fn store_entry(&mut self, group: &Group) {
-        if let Some((place, entry)) = group.roster.entries.iter().enumerate().next_back() {
-            self.store_fields(entry_key(group, place), &[&entry.bytes]);
-        }
+pub(super) fn store_invited(
+    cx: &mut dyn Context,
+    group: &ShortId,
+    key: &PublicKey,
+    invited: Invited,
+) {
+    let fields: [&[u8]; 3] = [
+        key.as_bytes(),
+        &invited.stay.to_le_bytes(),
+        &invited.until.as_secs().to_le_bytes(),
+    ];
+    store_fields(cx, invited_key(group, key), &fields);
+}
+
+fn read_invited(reader: &mut Reader<'_>) -> Option<Invited> {
+    Some(Invited {
+        stay: reader.u32()?,
+        until: read_time(reader)?,
+    })
+}
+
+pub(super) fn unstore_invited(cx: &mut dyn Context, group: &ShortId, key: &PublicKey) {
+    cx.unstore(invited_key(group, key));
+}
+
+pub(super) fn store_invitation(cx: &mut dyn Context, invitation: &Invitation) {
+    let fields: [&[u8]; 4] = [
+        invitation.inviter.as_bytes(),
+        &invitation.stay.to_le_bytes(),
+        &invitation.until.as_secs().to_le_bytes(),
+        &invitation.charter.to_bytes(),
+    ];
+    store_fields(cx, invitation_key(invitation), &fields);
+}
+
+fn read_invitation(reader: &mut Reader<'_>) -> Option<Invitation> {
+    Some(Invitation {
+        inviter: reader.key()?,
+        stay: reader.u32()?,
+        until: read_time(reader)?,
+        charter: Charter::parse(reader.rest())?,
+    })
+}
+
+pub(super) fn unstore_invitation(cx: &mut dyn Context, invitation: &Invitation) {
+    cx.unstore(invitation_key(invitation));
+}
+
+pub(super) fn store_post(cx: &mut dyn Context, group: &ShortId, held: &Held) {
+    let fields: [&[u8]; 4] = [
+        &held.place.to_le_bytes(),
+        &[held.signature.is_some().into()],
+        held.signature.as_slice().as_flattened(),
+        &held.bytes,
+    ];
+    store_fields(cx, key(Kind::Post, group, &held.id()), &fields);
+}
+
+fn read_post(reader: &mut Reader<'_>, group: &mut Group, own: &PublicKey) -> Option<Held> {
+    let place = reader.u64()?;
+    let is_signed = reader.flag()?;
+    let signature = if is_signed {
+        Some(reader.array()?)
+    } else {
+        None
+    };
+    let post = Post::parse(reader.rest())?;
+    let to = group.views.at(&group.roster, post.view)?;
+    let mut held = Held::new(&group.roster.hash, &post, signature, to, own)?;
+    held.place = place;
+    held.is_durable = true;
+    Some(held)
+}
+
+/// Without this record, an author lacks every receipt and anybody else none.
+pub(super) fn store_owed(cx: &mut dyn Context, group: &ShortId, held: &Held) {
+    store_fields(cx, key(Kind::Owed, group, &held.id()), &[&held.owed.0]);
+}
+
+fn restore_owed(group: &mut Group, post: &ShortId, bits: &[u8]) -> Result<(), BadRecord> {
+    let held = group.posts.all.get_mut(post).ok_or(BadRecord)?;
+    let owed = Bits(Vec::from(bits));
+    if owed.iter().any(|number| number >= held.to.members.len()) {
+        return Err(BadRecord);
     }
+    held.owed = owed;
+    Ok(())
+}
 
-    pub(super) fn store_invited(
+pub(super) fn unstore_post(cx: &mut dyn Context, group: &ShortId, id: &ShortId) {
+    cx.unstore(key(Kind::Post, group, id));
+    cx.unstore(key(Kind::Owed, group, id));
+}
+
+impl Groups {
+    /// Reads back a record. They come in the order of their keys, so a group is known before all that belongs to it.
+    pub(crate) fn restore(
         &mut self,
-        group: &ShortId,
-        invited: &PublicKey,
-        (stay, until): (u32, UnixTime),
-    ) {
-        self.store_fields(
-            key(Kind::Invited, group, &invited.handle().0),
-            &[
-                invited.as_bytes(),
-                &stay.to_le_bytes(),
-                &until.as_secs().to_le_bytes(),
-            ],
-        );
-    }
-
-    pub(super) fn unstore_invited(&mut self, group: &ShortId, invited: &PublicKey) {
-        self.unstore(key(Kind::Invited, group, &invited.handle().0));
-    }
-
-    pub(super) fn store_invitation(&mut self, invitation: &Invitation) {
-        let Invitation {
-            charter,
-            inviter,
-            stay,
-            until,
-        } = invitation;
-        let fields = [
-            &inviter.as_bytes()[..],
-            &stay.to_le_bytes(),
-            &until.as_secs().to_le_bytes(),
-            &charter.to_bytes(),
-        ];
-        self.store_fields(
-            key(Kind::Invitation, &invitation.group(), &inviter.handle().0),
-            &fields,
-        );
-    }
-
-    pub(super) fn unstore_invitation(&mut self, invitation: &Invitation) {
-        self.unstore(key(
-            Kind::Invitation,
-            &invitation.group(),
-            &invitation.inviter.handle().0,
-        ));
-    }
-
-    pub(super) fn store_post(&mut self, group: &ShortId, held: &Held) {
-        let fields = [
-            &held.place.to_le_bytes()[..],
-            &[held.signature.is_some().into()],
-            held.signature.as_slice().as_flattened(),
-            &held.bytes,
-        ];
-        self.store_fields(key(Kind::Post, group, &held.id()), &fields);
-    }
-
-    /// Without this record, an author lacks every receipt and anybody else none.
-    pub(super) fn store_owed(&mut self, group: &ShortId, held: &Held) {
-        self.store_fields(key(Kind::Owed, group, &held.id()), &[&held.owed.0]);
-    }
-
-    pub(super) fn unstore_post(&mut self, group: &ShortId, id: &ShortId) {
-        [Kind::Post, Kind::Owed]
-            .into_iter()
-            .for_each(|kind| self.unstore(key(kind, group, id)));
-    }
-
-    pub(super) fn forget_group(&mut self, group: Group) {
-        group
-            .posts
-            .all
-            .keys()
-            .for_each(|id| self.unstore_post(&group.id, id));
-        group
-            .invited
-            .keys()
-            .for_each(|invited| self.unstore_invited(&group.id, invited));
-        (0..group.roster.entries.len())
-            .rev()
-            .for_each(|place| self.unstore(entry_key(&group, place)));
-        self.unstore(key(Kind::Group, &group.id, &[0; 8]));
-        for (request, _) in group.readers {
-            self.reply(
-                request,
-                Err(RequestError::input("this node is in that group no more")),
-            );
-        }
-    }
-
-    #[expect(
-        clippy::wildcard_enum_match_arm,
-        reason = "`restore_above` has the others"
-    )]
-    pub(crate) fn restore_group(&mut self, kind: Kind, key: StoreKey, record: &[u8]) -> Option<()> {
-        let (own, (id, name), mut r) = (
-            self.address(),
-            ids(key)?,
-            Reader(record.strip_prefix(&[LAYOUT])?),
-        );
-        if kind == Kind::Group {
-            let part = Part {
-                consent: r.u32()?,
-                inviter: r.key()?,
-                has_joined: r.flag()?,
-                number: r.u32()?,
-                since: time(&mut r)?,
-            };
-            let group = Group::new(Charter::parse(r.rest())?, part);
-            self.groups.all.insert(id, Box::new(group));
-            return Some(());
-        } else if kind == Kind::Invitation {
-            let (inviter, stay, until) = (r.key()?, r.u32()?, time(&mut r)?);
-            self.groups.invitations.push(Invitation {
-                inviter,
-                stay,
-                until,
-                charter: Charter::parse(r.rest())?,
-            });
-            sort_by_key(&mut self.groups.invitations, |invitation| invitation.until);
-            return Some(());
-        }
-        let group = self.groups.all.get_mut(&id)?;
-        match kind {
-            Kind::Entry => _ = group.roster.insert(&r.array()?)?,
-            Kind::Invited => _ = group.invited.insert(r.key()?, (r.u32()?, time(&mut r)?)),
-            Kind::Post => {
-                let (place, signature) =
-                    (r.u64()?, if r.flag()? { Some(r.array()?) } else { None });
-                let post = Post::parse(r.rest())?;
-                let mut held = Held::new(
-                    &group.roster.hash.clone(),
-                    &post,
-                    signature,
-                    group.at_view(post.view)?,
-                    &own,
-                )?;
-                (held.place, held.is_durable) = (place, true);
+        cx: &dyn Context,
+        kind: Kind,
+        key: StoreKey,
+        record: &[u8],
+    ) -> Result<(), BadRecord> {
+        let id = RecordId::of(key);
+        let fields = record.strip_prefix(&[LAYOUT]).ok_or(BadRecord)?;
+        let reader = &mut Reader(fields);
+        let group = self.table.all.get_mut(&id.group);
+        match (kind, group) {
+            (Kind::Group, _) => {
+                let group = read_group(reader).ok_or(BadRecord)?;
+                self.table.all.insert(id.group, Box::new(group));
+            }
+            (Kind::Invitation, _) => {
+                let invitation = read_invitation(reader).ok_or(BadRecord)?;
+                self.invitations.restore(invitation);
+            }
+            (Kind::Entry, Some(group)) => {
+                let entry = reader.array().ok_or(BadRecord)?;
+                group.roster.insert(&entry).ok_or(BadRecord)?;
+            }
+            (Kind::Invited, Some(group)) => {
+                let key = reader.key().ok_or(BadRecord)?;
+                let invited = read_invited(reader).ok_or(BadRecord)?;
+                group.invited.insert(key, invited);
+            }
+            (Kind::Post, Some(group)) => {
+                let held = read_post(reader, group, &cx.address()).ok_or(BadRecord)?;
                 group.posts.insert(held);
             }
-            _ => {
-                let (held, owed) = (group.posts.all.get_mut(&name)?, Bits(Vec::from(r.rest())));
-                held.owed = Some(owed)
-                    .filter(|owed| owed.iter().all(|number| number < held.to.members.len()))?;
-            }
+            (Kind::Owed, Some(group)) => restore_owed(group, &id.name, reader.rest())?,
+            // Its group is gone, or it is another room's.
+            _ => return Err(BadRecord),
         }
-        Some(())
+        Ok(())
     }
 }

@@ -1,146 +1,247 @@
-//! What the application is told about a group.
+//! What the application is told about a group and its posts, and its requests that wait for a post.
 
 use alloc::vec::Vec;
 
+use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 
+use super::group::Group;
 use super::held::Held;
-use super::{Group, short_id};
-use crate::api::{Hex, MemberRole as Role, RequestError, reply};
+use super::invitations::Invitation;
+use super::peers::KEEPERS;
+use super::posts::Posts;
+use super::short_id;
+use crate::api::{GroupState, Hex, MemberRole, Reply, RequestError, RequestId, reply};
+use crate::context::Context;
 use crate::sorted::sort_by_key;
-use crate::wire::group::{ENTRIES, FILE};
+use crate::wire::group::FILE;
 use crate::wire::notice::Notice;
 use crate::wire::roster::ShortId;
 
-/// One reply has posts up to this many bytes, counting 256 more for each.
-const PAGE: usize = 100_000;
+/// The posts in one reply have fewer bytes than this.
+const PAGE_LEN: usize = 100_000;
+/// What a post counts in a page for its fields beside the body.
+const FIELDS_LEN: usize = 256;
+/// The most requests that may wait for a post in one group.
+const MAX_READERS: usize = 64;
+
+pub(super) fn no_such_post() -> RequestError {
+    RequestError::input("there is no such post; posts are kept for a day")
+}
+
+impl Invitation {
+    pub(super) fn describe(&self) -> reply::Group {
+        reply::Group {
+            group: Hex(self.group().into()),
+            name: self.charter.name.clone(),
+            owner: self.charter.owner.into(),
+            state: GroupState::Invited,
+            inviter: Some(self.inviter.into()),
+            members: 0,
+            keepers: Vec::new(),
+        }
+    }
+}
 
 impl Group {
     pub(super) fn describe(&self, own: &PublicKey) -> reply::Group {
-        let keepers = self
-            .present(&self.current)
-            .take(if self.has_hub(own) { 3 } else { 0 });
+        let mut keepers = Vec::new();
+        if self.current.needs_hub(own) {
+            for number in self.peers.present(&self.current).take(KEEPERS) {
+                keepers.push(self.current.members[number].key.into());
+            }
+        }
+        // The owner counts as its own inviter.
+        let was_invited = self.part.inviter != *own;
         reply::Group {
             group: Hex(self.id.into()),
             name: self.roster.charter.name.clone(),
             owner: self.roster.charter.owner.into(),
             state: self.state,
-            inviter: (self.part.inviter != *own).then(|| self.part.inviter.into()),
+            inviter: was_invited.then(|| self.part.inviter.into()),
             members: self.current.members.len() as u32,
-            keepers: keepers
-                .map(|number| self.current.members[number].key.into())
-                .collect(),
+            keepers,
         }
     }
 
+    /// The members, and then those whom this node has invited.
     pub(super) fn list_members(&self) -> Vec<reply::Member> {
-        let role = |key, is_admin| {
-            if key == self.roster.charter.owner {
-                Role::Owner
-            } else if is_admin {
-                Role::Admin
+        let mut list = Vec::new();
+        for member in &self.current.members {
+            let role = if member.key == self.roster.charter.owner {
+                MemberRole::Owner
+            } else if member.is_admin {
+                MemberRole::Admin
             } else {
-                Role::Member
-            }
-        };
-        let members = self
-            .current
-            .members
-            .iter()
-            .map(|member| (member.key, role(member.key, member.is_admin)));
-        let invited = self
-            .invited
-            .keys()
-            .filter(|key| !self.is_member(key))
-            .map(|key| (*key, Role::Invited));
-        members
-            .chain(invited)
-            .map(|(key, role)| reply::Member {
-                address: key.into(),
-                role,
-            })
-            .collect()
-    }
-
-    pub(super) fn describe_post(&self, id: &ShortId) -> Option<reply::Post> {
-        let (held, mut file) = (self.posts.all.get(id)?, None);
-        let post = held.post().filter(|post| post.kind != ENTRIES)?;
-        if post.kind == FILE {
-            let Notice::Offer {
-                size,
-                manifest,
-                files,
-                name,
-                ..
-            } = Notice::parse(post.body)?
-            else {
-                return None;
+                MemberRole::Member
             };
-            file = Some(reply::PostedFile {
-                name: name.into(),
-                size: size - u64::from(manifest),
-                files,
-            });
+            let address = member.key.into();
+            list.push(reply::Member { address, role });
         }
+        for &key in self.invited.keys() {
+            if !self.is_member(&key) {
+                list.push(reply::Member {
+                    address: key.into(),
+                    role: MemberRole::Invited,
+                });
+            }
+        }
+        list
+    }
+}
+
+/// Reads the body of a post about a file. Returns `None` if it is no offer.
+fn describe_file(body: &[u8]) -> Option<reply::PostedFile> {
+    let Notice::Offer {
+        size,
+        manifest,
+        files,
+        name,
+        ..
+    } = Notice::parse(body)?
+    else {
+        return None;
+    };
+    Some(reply::PostedFile {
+        name: name.into(),
+        size: size - u64::from(manifest),
+        files,
+    })
+}
+
+impl Held {
+    /// Returns `None` for a post that the application does not see: one with entries, or with a malformed offer.
+    fn describe(&self) -> Option<reply::Post> {
+        if !self.is_for_application() {
+            return None;
+        }
+        let post = self.post()?;
+        let file = if post.kind == FILE {
+            Some(describe_file(post.body)?)
+        } else {
+            None
+        };
+        let body = if file.is_some() { &[] } else { post.body };
+        let id = self.id();
         Some(reply::Post {
             id: Hex(id.into()),
-            author: held.key(held.author).into(),
+            author: self.author_key().into(),
             number: post.number,
-            place: held.place,
-            order: Hex([post.clock.to_be_bytes(), *id].concat()),
+            place: self.place,
+            // Members sort posts by their clocks, and then by their ids.
+            order: Hex([post.clock.to_be_bytes(), id].concat()),
             expires: post.expiry,
-            hex: Hex(if file.is_some() { &[] } else { post.body }.into()),
+            hex: Hex(body.into()),
             file,
-            unproven: held.is_own().then(|| held.owed.iter().count() as u32),
+            unproven: self.is_own().then(|| self.owed.iter().count() as u32),
         })
     }
 
-    /// It ends before a post that is not durable yet, so that a reader skips none.
+    /// For each other addressee, whether its receipt has come.
+    pub(super) fn proofs(&self) -> Result<Vec<reply::Proof>, RequestError> {
+        if !self.is_own() {
+            return Err(RequestError::input(
+                "only its author has the proofs of a post",
+            ));
+        }
+        let mut proofs = Vec::new();
+        for (number, member) in self.to.members.iter().enumerate() {
+            if number != self.own {
+                proofs.push(reply::Proof {
+                    address: member.key.into(),
+                    proven: !self.owed.has(number),
+                });
+            }
+        }
+        Ok(proofs)
+    }
+}
+
+impl Posts {
+    /// The post that a request names.
+    pub(super) fn named(&self, id: &Hex) -> Result<&Held, RequestError> {
+        self.all.get(&short_id(id)?).ok_or_else(no_such_post)
+    }
+
+    pub(super) fn describe(&self, id: &ShortId) -> Option<reply::Post> {
+        self.all.get(id)?.describe()
+    }
+
+    /// The posts after this place, as far as they fit one reply.
     pub(super) fn page(&self, after: u64) -> Vec<reply::Post> {
-        let (mut later, mut size): (Vec<_>, _) = (
-            self.posts
-                .all
-                .values()
-                .filter(|held| held.place > after)
-                .collect(),
-            0,
-        );
-        sort_by_key(&mut later, |held| held.place);
-        let posts = later
-            .into_iter()
-            .take_while(|held| held.is_durable)
-            .filter_map(|held| self.describe_post(&held.id()));
-        posts
-            .take_while(|post| {
-                size += post.hex.0.len() + 256;
-                size < PAGE
-            })
-            .collect()
-    }
-
-    pub(super) fn named_post(&self, id: &Hex) -> Result<&Held, RequestError> {
-        self.posts
+        let mut later: Vec<&Held> = self
             .all
-            .get(&short_id(id)?)
-            .ok_or_else(|| RequestError::input("there is no such post; posts are kept for a day"))
+            .values()
+            .filter(|held| held.place > after)
+            .collect();
+        sort_by_key(&mut later, |held| held.place);
+        let mut page = Vec::new();
+        let mut len = 0;
+        for held in later {
+            if !held.is_durable {
+                // A reader goes on after the last place in the page, so it would skip this post for good.
+                break;
+            }
+            let Some(post) = held.describe() else {
+                continue;
+            };
+            len += post.hex.0.len() + FIELDS_LEN;
+            if len >= PAGE_LEN {
+                break;
+            }
+            page.push(post);
+        }
+        page
+    }
+}
+
+#[derive(Debug)]
+struct WaitingReader {
+    request: RequestId,
+    /// The place of the last post that it has had.
+    after: u64,
+}
+
+/// The requests that wait for a post.
+#[derive(Debug, Default)]
+pub(super) struct Readers(Vec<WaitingReader>);
+
+impl Readers {
+    pub(super) fn add(&mut self, request: RequestId, after: u64) -> Result<(), Refusal> {
+        if self.0.len() >= MAX_READERS {
+            return Err(Refusal::Backpressure);
+        }
+        self.0.push(WaitingReader { request, after });
+        Ok(())
     }
 
-    pub(super) fn proofs(&self, id: &Hex) -> Result<Vec<reply::Proof>, RequestError> {
-        let held = Some(self.named_post(id)?)
-            .filter(|held| held.is_own())
-            .ok_or_else(|| RequestError::input("only its author has the proofs of a post"))?;
-        let others = (0..held.to.members.len()).filter(|number| *number != held.own);
-        Ok(others
-            .map(|number| reply::Proof {
-                address: held.key(number).into(),
-                proven: !held.owed.has(number),
-            })
-            .collect())
+    pub(super) fn cancel(&mut self, request: RequestId) {
+        self.0.retain(|reader| reader.request != request);
     }
 
-    pub(super) fn open_logs_of(&self, key: &PublicKey) -> Vec<usize> {
-        (1..self.roster.logs.len())
-            .filter(|at| self.roster.logs[*at].signer == *key && !self.roster.logs[*at].is_closed)
-            .collect()
+    /// Answers each for which there are new posts.
+    pub(super) fn answer(&mut self, cx: &mut dyn Context, posts: &Posts) {
+        for reader in core::mem::take(&mut self.0) {
+            // This spares most runs a walk through all posts.
+            let may_have_news = reader.after < posts.last_place;
+            let page = if may_have_news {
+                posts.page(reader.after)
+            } else {
+                Vec::new()
+            };
+            if page.is_empty() {
+                self.0.push(reader);
+            } else {
+                cx.reply(reader.request, Ok(Reply::Posts(page)));
+            }
+        }
+    }
+
+    /// Tells each that its group has been forgotten.
+    pub(super) fn dismiss(&self, cx: &mut dyn Context) {
+        for reader in &self.0 {
+            let error = RequestError::input("this node is in that group no more");
+            cx.reply(reader.request, Err(error));
+        }
     }
 }

@@ -6,29 +6,40 @@ use tom_core::time::{Instant, Span};
 use crate::sorted::SortedMap;
 use crate::wire::roster::ShortId;
 
-/// Nobody else is asked for so long.
-const TURN: Span = Span::from_secs(3);
+/// Once a member has been asked for a post, nobody is for this long.
+const TURN_LEN: Span = Span::from_secs(3);
 /// Longer than the longest interval between a keeper's offers.
 const REMEMBERED_FOR: Span = Span::from_secs(2 * 3_600);
+/// Members can offer any ids, so the table is bounded. For a post that does not fit, everybody is asked.
 const MAX_WANTED: usize = 2_048;
 
-/// For each post, whose turn it was last, and since when.
+/// A member's chance to send a post.
+#[derive(Debug)]
+struct Turn {
+    member: PublicKey,
+    began: Instant,
+}
+
+/// The last turn for each missing post.
 #[derive(Debug, Default)]
-pub(super) struct Wanted(SortedMap<ShortId, (PublicKey, Instant)>);
+pub(super) struct Wanted(SortedMap<ShortId, Turn>);
 
 impl Wanted {
     pub(super) fn keep_only(&mut self, now: Instant, is_missing: impl Fn(&ShortId) -> bool) {
         self.0
-            .retain(|id, (_, since)| now < since.plus(REMEMBERED_FOR) && is_missing(id));
+            .retain(|id, turn| now < turn.began.plus(REMEMBERED_FOR) && is_missing(id));
     }
 
-    /// Nobody gets two turns in a row. A member could otherwise withhold a post, by offering it again and again.
+    /// Whether to ask a member that offers a post. If so, its turn begins, unless it has had the last one: it could
+    /// otherwise withhold a post, by offering it again and again.
     pub(super) fn should_ask(&mut self, now: Instant, id: ShortId, member: PublicKey) -> bool {
-        match self.0.get(&id) {
-            Some((_, since)) if now < since.plus(TURN) => return false,
-            Some((last, _)) if *last == member => {}
-            None if self.0.len() >= MAX_WANTED => {}
-            _ => drop(self.0.insert(id, (member, now))),
+        let gets_turn = match self.0.get(&id) {
+            Some(last) if now < last.began.plus(TURN_LEN) => return false,
+            Some(last) => last.member != member,
+            None => self.0.len() < MAX_WANTED,
+        };
+        if gets_turn {
+            self.0.insert(id, Turn { member, began: now });
         }
         true
     }

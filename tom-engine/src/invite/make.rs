@@ -8,7 +8,9 @@ use tom_core::identity::Keys;
 
 use crate::address::AddressKind;
 use crate::api::{RequestError, reply, request};
-use crate::{Engine, Invite, Peer};
+use crate::base::Base;
+use crate::links::Network;
+use crate::{Invite, Peer};
 
 /// Each relay makes an invite 85 characters longer.
 const MAX_RELAYS: usize = 2;
@@ -19,7 +21,7 @@ pub(crate) struct OwnPlaces {
     /// Each `HOST:PORT`.
     hosts: Vec<String>,
     /// Each temporary address, and a stable one in its network.
-    temporary: Vec<(IpAddr, Option<IpAddr>)>,
+    pub(crate) temporary: Vec<(IpAddr, Option<IpAddr>)>,
 }
 
 impl OwnPlaces {
@@ -51,24 +53,18 @@ fn is_open(peer: &Peer) -> bool {
     peer.is_named() && !is_tab(peer) || addrs.any(|addr| addr.is_ipv4() && is_public(&addr))
 }
 
-impl<K: Keys> Engine<K> {
-    /// Names this machine's temporary addresses (RFC 8981), each with a stable one in its network if that is known.
-    /// Invites name the stable one, or else warn.
-    pub fn set_temporary_addresses(&mut self, temporary: Vec<(IpAddr, Option<IpAddr>)>) {
-        self.own_places.temporary = temporary;
-    }
-
+impl<K: Keys> Network<K> {
     /// This node with every way to it, as its invite names them. `None`: it tells nobody where it is.
-    pub fn own_peer(&mut self) -> Option<Peer> {
+    pub(crate) fn own_peer(&mut self, base: &mut Base<K>) -> Option<Peer> {
         // Loopback addresses are named only if there is nothing else.
         let only_loopback = self.candidates().iter().all(|addr| addr.ip().is_loopback());
         let candidates = self.candidates().iter();
         let useful = candidates.filter(|addr| only_loopback || !addr.ip().is_loopback());
         let mut places = self.own_places.hosts.clone();
         places.extend(useful.map(|addr| self.own_places.stable(*addr).to_string()));
-        let mut peer = Peer::parse(&format!("{}@{}", self.address(), places.join(","))).ok()?;
+        let mut peer = Peer::parse(&format!("{}@{}", base.address(), places.join(","))).ok()?;
         if !is_open(&peer) {
-            let relays = self.relays(is_tab(&peer));
+            let relays = self.relays(base, is_tab(&peer));
             peer.place
                 .extend(relays.iter().map(|relay| format!(",{relay}")));
         }
@@ -77,8 +73,8 @@ impl<K: Keys> Engine<K> {
 
     /// The public nodes that this one has dialled, neighbours first. They are known to accept strangers. A tab has
     /// no other way in, so it names private ones too.
-    fn relays(&mut self, is_tab: bool) -> Vec<Peer> {
-        let known = self.node.known_peers();
+    fn relays(&mut self, base: &mut Base<K>, is_tab: bool) -> Vec<Peer> {
+        let known = base.node.known_peers();
         let mut relays: Vec<Peer> = Vec::new();
         for neighbours in [true, false] {
             for (_, link) in self.links() {
@@ -102,15 +98,16 @@ impl<K: Keys> Engine<K> {
 
     pub(crate) fn make_invite(
         &mut self,
+        base: &mut Base<K>,
         request: request::Invite,
     ) -> Result<reply::Invite, RequestError> {
         let peer = if request.at.is_empty() {
-            self.own_peer().ok_or(RequestError::NoPlace)?
+            self.own_peer(base).ok_or(RequestError::NoPlace)?
         } else {
-            let text = format!("{}@{}", self.address(), request.at.join(","));
+            let text = format!("{}@{}", base.address(), request.at.join(","));
             Peer::parse(&text).map_err(RequestError::input)?
         };
-        let name = request.name.clone().or_else(|| self.name());
+        let name = request.name.clone().or_else(|| base.name());
         let invite = Invite::new(peer, name.as_deref());
         if request.name.is_some() && invite.name.is_none() {
             return Err(RequestError::input(
@@ -119,7 +116,7 @@ impl<K: Keys> Engine<K> {
         }
         Ok(reply::Invite {
             invite: invite.to_string(),
-            address: self.address().into(),
+            address: base.address().into(),
             places: invite.peer.places().map(Into::into).collect(),
             relays: invite
                 .peer
@@ -132,7 +129,8 @@ impl<K: Keys> Engine<K> {
     }
 
     fn warnings(&self, peer: &Peer) -> Vec<String> {
-        let (addrs, mut warnings) = (peer.literal_addresses(), Vec::new());
+        let addrs = peer.literal_addresses();
+        let mut warnings = Vec::new();
         for addr in &addrs {
             if !is_public(addr) {
                 warnings.push(format!("{addr} works in this network alone"));

@@ -141,7 +141,8 @@ fn unescape(text: &str) -> Option<String> {
     while let Some(byte) = bytes.next() {
         plain.push(if byte == b'%' {
             let mut digit = || char::from(bytes.next()?).to_digit(16);
-            let (high, low) = (digit()?, digit()?);
+            let high = digit()?;
+            let low = digit()?;
             u8::try_from(high << 4 | low).ok()?
         } else {
             byte

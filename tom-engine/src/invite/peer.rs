@@ -216,7 +216,8 @@ impl Peer {
     pub fn relays(&self) -> impl Iterator<Item = Self> {
         self.place.split(',').filter_map(|relay| {
             let (address, place) = relay.split_once('@')?;
-            let (address, place) = (address.parse().ok()?, place.into());
+            let address = address.parse().ok()?;
+            let place = place.into();
             Some(Self { address, place })
         })
     }

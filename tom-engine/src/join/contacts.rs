@@ -101,7 +101,8 @@ impl Contacts {
         peers.extend(others);
         peers.truncate(MAX_PEERS);
         self.changed |= peers != self.peers || friends != self.friends;
-        (self.peers, self.friends) = (peers, friends);
+        self.peers = peers;
+        self.friends = friends;
     }
 
     /// The text to store, if anything has changed since the last call.

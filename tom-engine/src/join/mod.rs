@@ -22,12 +22,13 @@ use core::net::SocketAddr;
 
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::report::NetworkStatus;
-use tom_core::time::Instant;
 
 use crate::address::may_be_dialled;
+use crate::base::Base;
+use crate::links::Network;
 use crate::links::Purpose;
 use crate::sorted::SortedSet;
-use crate::{Engine, Output, Peer};
+use crate::{Output, Peer};
 pub use contacts::Contacts;
 pub(crate) use seek::{Motive, Seeker};
 
@@ -56,65 +57,57 @@ fn ring_is_large(network: &NetworkStatus) -> bool {
     (1..100).contains(&network.size_error)
 }
 
-impl<K: Keys> Engine<K> {
-    /// Sets further first contacts, such as those in a file. They replace those of the last call.
-    pub fn list_seeds(&mut self, now: Instant, seeds: Vec<Peer>) {
-        self.advance(now);
-        self.seeker.list_seeds(seeds, self.now);
-        self.wake();
-    }
-
+impl<K: Keys> Network<K> {
     /// Reports a node that was found in the local network.
-    pub fn found_nearby(&mut self, now: Instant, peer: Peer) {
-        self.start(now);
-        if self.seeker.found_nearby(&peer, self.now) {
-            self.dial(peer, Purpose::Search(Motive::Nearby));
+    pub(crate) fn found_nearby(&mut self, base: &mut Base<K>, peer: Peer) {
+        if self.seeker.found_nearby(&peer, base.now) {
+            self.dial(base, peer, Purpose::Search(Motive::Nearby));
         }
-        self.wake();
+        base.wake();
     }
 
     /// Reports a node that was found in a public directory, such as a DHT. It is visited once, since it may be in
-    /// another network. The caller decides which of its addresses are safe to dial.
-    pub fn found_in_directory(&mut self, now: Instant, peer: &Peer) {
-        self.start(now);
+    /// another network.
+    pub(crate) fn found_in_directory(&mut self, base: &mut Base<K>, peer: &Peer) {
         for peer in core::iter::once(peer.direct()).chain(peer.relays()) {
-            if !peer.place.is_empty() && self.seeker.found_in_directory(&peer, self.now) {
-                self.dial(peer, Purpose::Search(Motive::Listed));
+            if !peer.place.is_empty() && self.seeker.found_in_directory(&peer, base.now) {
+                self.dial(base, peer, Purpose::Search(Motive::Listed));
             }
         }
-        self.wake();
-    }
-
-    /// The friends to which there is no link. A directory may know where they are.
-    pub fn missing_friends(&self) -> impl Iterator<Item = PublicKey> {
-        self.seeker.missing_friends()
+        base.wake();
     }
 
     /// Notes an accepted message. Friends are dialled for ever, so in a large ring a single message makes none.
-    pub(crate) fn written_to(&mut self, peer: PublicKey) {
-        let converses = self.note_contact(peer);
+    pub(crate) fn written_to(
+        &mut self,
+        base: &mut Base<K>,
+        peer: PublicKey,
+        takes_only_contacts: bool,
+    ) {
+        let converses = self.note_traffic(base, peer);
         if !self.seeker.is_friend(&peer)
             && (converses
-                || self.contacts.is_exclusive()
+                || takes_only_contacts
                 || self.links.has(&peer)
-                || !ring_is_large(&self.node.network_status()))
-            && self.seeker.written_to(peer, self.now)
+                || !ring_is_large(&base.node.network_status()))
+            && self.seeker.written_to(peer, base.now)
         {
-            self.wake();
+            base.wake();
         }
     }
 
-    pub(crate) fn seek_links(&mut self) {
-        if self.seeker.wants_neighbours(self.now) {
-            let met = self.peers_to_remember();
-            let changed = self.seeker.remember(met, self.now);
-            self.outputs.extend(changed.map(Output::Contacts));
+    pub(crate) fn seek_links(&mut self, base: &mut Base<K>) {
+        if self.seeker.wants_neighbours(base.now) {
+            let met = self.peers_to_remember(base);
+            if let Some(text) = self.seeker.remember(met, base.now) {
+                base.outputs.push(Output::Contacts(text));
+            }
         }
-        while let Some((peer, motive)) = self.seeker.next_dial(self.now) {
-            self.dial(peer, Purpose::Search(motive));
+        while let Some((peer, motive)) = self.seeker.next_dial(base.now) {
+            self.dial(base, peer, Purpose::Search(motive));
         }
-        if self.seeker.starts_lan_search(self.now) {
-            self.outputs.push_back(Output::SearchLan);
+        if self.seeker.starts_lan_search(base.now) {
+            base.outputs.push(Output::SearchLan);
         }
     }
 
@@ -122,9 +115,9 @@ impl<K: Keys> Engine<K> {
     ///
     /// Each peer's dialled address comes first, then its advertised ones, then its observed one. A node dials from
     /// its listening socket, so the observed address works unless there is a NAT.
-    fn peers_to_remember(&mut self) -> Vec<Peer> {
-        let small_ring = !ring_is_large(&self.node.network_status());
-        let known = self.node.known_peers();
+    fn peers_to_remember(&mut self, base: &mut Base<K>) -> Vec<Peer> {
+        let small_ring = !ring_is_large(&base.node.network_status());
+        let known = base.node.known_peers();
         let linked: SortedSet<PublicKey> = self.links().map(|(_, link)| link.peer).collect();
         // A friend that does not serve is probably behind a NAT. A large ring reaches it, and dials would be wasted.
         let others = known.iter().filter(|peer| {

@@ -328,7 +328,8 @@ impl Seeker {
             None => self.lan_when_alone && self.circle.is_alone(),
         };
         if due {
-            (self.lan_when_alone, self.missing_since) = (false, None);
+            self.lan_when_alone = false;
+            self.missing_since = None;
         }
         due
     }

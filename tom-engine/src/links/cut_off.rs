@@ -49,7 +49,8 @@ impl CutOff {
         self.offline = false;
         self.changed = Some(now);
         for neighbour in self.lost.values_mut() {
-            (neighbour.due, neighbour.wait) = (now, FIRST_WAIT);
+            neighbour.due = now;
+            neighbour.wait = FIRST_WAIT;
         }
     }
 

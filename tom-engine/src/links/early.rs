@@ -16,7 +16,9 @@ use tom_core::time::{Instant, Span};
 use tom_core::wire::{Frame, Frames};
 
 use super::{Link, Links};
-use crate::{Engine, Output, Transmit};
+use crate::base::Base;
+use crate::links::Network;
+use crate::{Output, Transmit};
 
 /// The most early links at a time. Others wait for their handshake.
 const MAX_EARLY_LINKS: usize = 16;
@@ -28,14 +30,15 @@ const LIFETIME: Span = Span::from_secs(2);
 /// An early link that the core knows.
 #[derive(Debug)]
 pub(super) struct EarlyLink {
-    link: Link,
+    pub(super) link: Link,
     /// All datagrams for it, to be sent once it is proven.
     held: Vec<Vec<u8>>,
 }
 
-impl EarlyLink {
-    pub(super) const fn expiry(&self) -> Instant {
-        self.link.since.plus(LIFETIME)
+impl Link {
+    /// When it is withdrawn, if it is still early then.
+    pub(crate) const fn early_expiry(&self) -> Instant {
+        self.since.plus(LIFETIME)
     }
 }
 
@@ -43,11 +46,28 @@ impl Links {
     pub(crate) fn is_early(&self, peer: &PublicKey) -> bool {
         self.early.values().any(|early| early.link.peer == *peer)
     }
+
+    pub(crate) fn find_early(&self, which: &dyn Fn(LinkId, &Link) -> bool) -> Option<LinkId> {
+        let mut links = self.early.iter();
+        let (id, _) = links.find(|(id, early)| which(**id, &early.link))?;
+        Some(*id)
+    }
+
+    pub(crate) fn remove_early(&mut self, id: LinkId) {
+        self.early.remove(&id);
+    }
+
+    /// What the core may see of a datagram, if its link is early and it has any envelope.
+    pub(crate) fn early_envelopes(&self, link: LinkId, datagram: &[u8]) -> Option<Vec<u8>> {
+        let bytes = envelopes(datagram);
+        (self.early.contains_key(&link) && !bytes.is_empty()).then_some(bytes)
+    }
 }
 
 /// The ENVELOPE frames of a datagram. Spec QLK-8.
 fn envelopes(datagram: &[u8]) -> Vec<u8> {
-    let (mut frames, mut kept) = (Frames::new(datagram), Vec::new());
+    let mut frames = Frames::new(datagram);
+    let mut kept = Vec::new();
     loop {
         let from = frames.rest();
         match frames.next() {
@@ -60,71 +80,78 @@ fn envelopes(datagram: &[u8]) -> Vec<u8> {
     }
 }
 
-impl<K: Keys> Engine<K> {
-    /// Gives the core an early link, if that is of use and displaces nothing. Spec QLK-9.
-    pub(super) fn admit_early(&mut self, id: LinkId, mut link: Link) {
+fn has_room_for_link<K: Keys>(base: &Base<K>) -> bool {
+    let mut tables = base.node.table_usage();
+    tables.any(|usage| usage.table == TableName::Links && usage.len < usage.capacity)
+}
+
+impl<K: Keys> Network<K> {
+    /// Whether an early link is of use, and displaces nothing. Spec QLK-9.
+    pub(crate) fn wants_early(&mut self, base: &mut Base<K>, link: &Link) -> bool {
         let peer = link.peer;
-        let known =
+        let is_known =
             self.links.has(&peer) || self.links.is_early(&peer) || self.guest_link(&peer).is_some();
-        let room = self.links.early.len() < MAX_EARLY_LINKS && self.has_room_for_link();
-        if known || !room || link.dialed && !self.waits_for(&peer) {
-            return;
-        }
-        // The loss of the previous link must still be reported.
-        self.drain_core();
-        if self.offer_link(id, &link) {
-            link.since = self.now;
-            self.links.early.insert(
-                id,
-                EarlyLink {
-                    link,
-                    held: Vec::new(),
-                },
-            );
-            self.wake();
-        }
+        let has_room = self.links.early.len() < MAX_EARLY_LINKS && has_room_for_link(base);
+        !is_known && has_room && (!link.dialed || self.waits_for(base, &peer))
     }
 
-    fn has_room_for_link(&self) -> bool {
-        let mut tables = self.node.table_usage();
-        tables.any(|usage| usage.table == TableName::Links && usage.len < usage.capacity)
+    /// Takes an early link that the core has.
+    pub(crate) fn add_early(&mut self, base: &mut Base<K>, id: LinkId, mut link: Link) {
+        link.since = base.now;
+        let held = Vec::new();
+        self.links.early.insert(id, EarlyLink { link, held });
+        base.wake();
+    }
+
+    /// Whether early links take room that a proven one needs.
+    pub(crate) fn is_full_with_early_links(&self, base: &Base<K>) -> bool {
+        !self.links.early.is_empty() && !has_room_for_link(base)
+    }
+
+    /// Sends all that was held for an early link, which is proven now. Returns false if it was not early. Spec QLK-10.
+    pub(crate) fn promote(&mut self, base: &mut Base<K>, link: LinkId) -> bool {
+        let Some(early) = self.links.early.remove(&link) else {
+            return false;
+        };
+        for bytes in early.held {
+            base.outputs.push(Output::Transmit(Transmit {
+                link,
+                bytes,
+                early: false,
+                ticket: None,
+            }));
+        }
+        true
     }
 
     /// Whether a message needs a link to this peer. One that can be retried over a relay must not be drawn to
     /// an address that may be dead.
-    fn waits_for(&mut self, peer: &PublicKey) -> bool {
+    fn waits_for(&mut self, base: &mut Base<K>, peer: &PublicKey) -> bool {
         let alone = self.links.live.is_empty();
         let needs_it = |message: &UnsettledMessage| {
             alone || (message.to == *peer && message.state == MessageState::Pending)
         };
-        self.node.unsettled().iter().any(needs_it) && (alone || self.accepts_dials(peer))
+        base.node.unsettled().iter().any(needs_it) && (alone || self.accepts_dials(base, peer))
     }
 
     /// Whether a peer is reached without hole punching, which the core stops when it gets any link.
-    fn accepts_dials(&mut self, peer: &PublicKey) -> bool {
+    fn accepts_dials(&mut self, base: &mut Base<K>, peer: &PublicKey) -> bool {
         let serves = |known: &PeerInfo| known.key == *peer && known.serves;
-        self.is_kept(peer) || self.node.known_peers().iter().any(serves)
-    }
-
-    pub(super) fn receive_early(&mut self, link: LinkId, datagram: &[u8]) {
-        let bytes = &mut envelopes(datagram);
-        if self.links.early.contains_key(&link) && !bytes.is_empty() {
-            self.feed(Input::Datagram { link, bytes });
-        }
+        self.is_kept(peer) || base.node.known_peers().iter().any(serves)
     }
 
     /// Sends a datagram's envelopes and holds all of it. Returns false if the link is not early.
-    pub(super) fn send_early(&mut self, link: LinkId, datagram: &[u8]) -> bool {
+    pub(super) fn send_early(&mut self, base: &mut Base<K>, link: LinkId, datagram: &[u8]) -> bool {
         let Some(early) = self.links.early.get_mut(&link) else {
             return false;
         };
         early.held.push(datagram.to_vec());
         if early.held.iter().map(Vec::len).sum::<usize>() >= MAX_EARLY_BYTES {
-            self.feed(Input::Link(LinkEvent::Blocked { link }));
+            base.feed(Input::Link(LinkEvent::Blocked { link }));
         }
         let bytes = envelopes(datagram);
         if !bytes.is_empty() {
-            self.outputs.push_back(Output::Transmit(Transmit {
+            base.outputs.push(Output::Transmit(Transmit {
                 link,
                 bytes,
                 early: true,
@@ -132,50 +159,5 @@ impl<K: Keys> Engine<K> {
             }));
         }
         true
-    }
-
-    /// Makes an early link an ordinary one. Returns false if it was not early. Spec QLK-10.
-    pub(super) fn promote(&mut self, link: LinkId, mtu: u32) -> bool {
-        let Some(early) = self.links.early.remove(&link) else {
-            return false;
-        };
-        let again = |bytes| {
-            Output::Transmit(Transmit {
-                link,
-                bytes,
-                early: false,
-                ticket: None,
-            })
-        };
-        self.outputs.extend(early.held.into_iter().map(again));
-        self.link_input(LinkEvent::Changed { link, mtu });
-        self.link_input(LinkEvent::Writable { link });
-        true
-    }
-
-    /// A proven link never competes with an early one, for its peer or for room.
-    pub(super) fn withdraw_rivals(&mut self, proven: LinkId, peer: &PublicKey) {
-        let full = !self.links.early.is_empty() && !self.has_room_for_link();
-        self.withdraw(|id, link| id != proven && (full || link.peer == *peer));
-    }
-
-    /// Withdraws the early links that were not proven in time. They may still come up later.
-    pub(crate) fn expire_early_links(&mut self) {
-        let now = self.now;
-        self.withdraw(|_, link| now.since(link.since) >= LIFETIME);
-    }
-
-    pub(super) fn withdraw(&mut self, which: impl Fn(LinkId, &Link) -> bool) {
-        while let Some((&link, _)) = self
-            .links
-            .early
-            .iter()
-            .find(|(id, early)| which(**id, &early.link))
-        {
-            self.link_input(LinkEvent::Down { link });
-            // While it is still listed, so that the application is not told.
-            self.drain_core();
-            self.links.early.remove(&link);
-        }
     }
 }

@@ -1,4 +1,4 @@
-//! The table of links, and the events of those that the driver feeds.
+//! How a node reaches its peers: the table of links, and the dials that fill it.
 //!
 //! The driver numbers its own links, below 2^31. The engine numbers the Noise links from there on.
 
@@ -6,6 +6,7 @@ mod cut_off;
 mod dial;
 mod early;
 mod fed;
+mod network;
 mod packets;
 mod radio;
 mod rest;
@@ -15,21 +16,21 @@ mod transport;
 use alloc::vec::Vec;
 use core::net::{IpAddr, SocketAddr};
 
-use tom_core::api::{self as core_api, Input, LinkId, Verdict};
+use tom_core::api::{self as core_api, LinkId};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::report::PeerInfo;
 use tom_core::time::{Instant, Span};
 
-use crate::address::candidate_list;
+use crate::base::Base;
 use crate::sorted::SortedMap;
-use crate::{Engine, Output, Transmit};
+use crate::{Output, Transmit};
 use cut_off::CutOff;
-pub(crate) use dial::{Dialer, Purpose};
+pub(crate) use dial::Purpose;
 use early::EarlyLink;
 pub use fed::LinkEvent;
-pub(crate) use packets::NoiseLinks;
-pub(crate) use rest::Rest;
-pub(crate) use tcp::Schedule as TcpSchedule;
+pub(crate) use fed::report_lost;
+pub(crate) use network::Network;
+pub use network::Tamperer;
 pub use tcp::TcpFallback;
 pub use transport::TransportKind;
 
@@ -92,8 +93,8 @@ pub(crate) struct Links {
     radio: SortedMap<LinkId, PublicKey>,
     cut_off: CutOff,
     /// This machine's addresses.
-    interfaces: Vec<IpAddr>,
-    changes: u64,
+    pub(crate) interfaces: Vec<IpAddr>,
+    pub(crate) changes: u64,
 }
 
 impl Links {
@@ -108,7 +109,7 @@ impl Links {
     }
 
     pub(crate) fn deadline(&self) -> Option<Instant> {
-        let early = self.early.values().map(EarlyLink::expiry);
+        let early = self.early.values().map(|early| early.link.early_expiry());
         early.chain(self.cut_off.deadline()).min()
     }
 
@@ -117,131 +118,78 @@ impl Links {
     }
 }
 
-impl<K: Keys> Engine<K> {
+impl<K: Keys> Network<K> {
     /// The live links, without a radio's.
-    pub fn links(&self) -> impl Iterator<Item = (LinkId, &Link)> + Clone {
+    pub(crate) fn links(&self) -> impl Iterator<Item = (LinkId, &Link)> + Clone {
         self.links.live.iter().map(|(id, link)| (*id, link))
     }
 
-    /// One of the [`links`](Self::links).
-    #[must_use]
-    pub fn link(&self, id: LinkId) -> Option<&Link> {
+    pub(crate) fn link(&self, id: LinkId) -> Option<&Link> {
         self.links.live.get(&id)
     }
 
-    /// Grows whenever a link comes, goes or moves.
-    #[must_use]
-    pub const fn link_changes(&self) -> u64 {
-        self.links.changes
-    }
-
-    /// Sets this machine's addresses at the start, without loopback and link-local ones.
-    pub fn set_interfaces(&mut self, addrs: &[IpAddr]) {
+    pub(crate) fn network_changed(&mut self, base: &mut Base<K>, addrs: &[IpAddr]) {
         self.links.interfaces = addrs.to_vec();
-    }
-
-    /// Reports that this machine has other addresses now, has none, or has slept.
-    pub fn network_changed(&mut self, now: Instant, addrs: &[IpAddr]) {
-        self.start(now);
-        self.set_interfaces(addrs);
         if addrs.is_empty() {
             return self.links.cut_off.network_gone();
         }
         if let Some(noise) = &mut self.noise {
-            noise.endpoint.moved(self.now);
+            noise.endpoint.moved(base.now);
         }
-        self.links.cut_off.network_new(self.now);
-        self.seeker.network_changed(self.now);
-        self.tcp.network_changed(self.now);
-        self.wake();
+        self.links.cut_off.network_new(base.now);
+        self.seeker.network_changed(base.now);
+        self.tcp.network_changed(base.now);
+        base.wake();
     }
 
-    fn link_input(&mut self, event: core_api::LinkEvent<'_>) -> Verdict {
-        self.feed_or_drain(|| Input::Link(event))
-    }
-
-    fn link_up(&mut self, id: LinkId, mut link: Link) {
-        if !self.schedule_for_link(id, &link) {
-            return self.close(id);
-        }
-        let peer = link.peer;
-        link.since = self.now;
-        self.withdraw_rivals(id, &peer);
-        self.withdraw_guest(&peer);
-        self.links.cut_off.found(&peer);
-        self.dial_succeeded(&link);
-        if !self.promote(id, link.mtu) && !self.offer_link(id, &link) {
-            self.tcp.down(self.now, id);
-            return self.close(id);
-        }
+    /// Takes a link that the core has.
+    pub(crate) fn add_link(&mut self, base: &mut Base<K>, id: LinkId, link: Link) {
+        self.seeker.linked(link.peer, base.now);
         self.links.live.insert(id, link);
-        self.seeker.linked(peer, self.now);
-        self.links_changed();
+        self.links_changed(base);
     }
 
-    /// Tells the core of a link. Returns whether it had room.
-    fn offer_link(&mut self, id: LinkId, link: &Link) -> bool {
-        // A stream shows no UDP address. Spec NLK-38.
-        let observed = if link.transport.is_udp() {
-            candidate_list(&[link.remote])
-        } else {
-            Vec::new()
-        };
-        let up = core_api::LinkEvent::Up {
-            link: id,
-            peer: link.peer,
-            mtu: link.mtu,
-            max_frame: link.max_frame,
-            dialed: link.dialed,
-            observed: &observed,
-        };
-        matches!(self.link_input(up), Verdict::Accepted(_))
-    }
-
-    /// `cut`: the network or a restart has ended it, rather than either side's decision.
-    fn link_down(&mut self, id: LinkId, cut: bool) {
+    /// Returns false if there is no such live link.
+    pub(crate) fn remove_link(&mut self, base: &mut Base<K>, id: LinkId, is_cut: bool) -> bool {
         let Some(link) = self.links.live.remove(&id) else {
-            return self.withdraw(|early, _| early == id);
+            return false;
         };
-        self.tcp.down(self.now, id);
+        self.tcp.down(base.now, id);
         if !self.links.has(&link.peer) {
-            self.seeker.unlinked(&link.peer, self.now);
-            if cut {
-                self.neighbour_cut_off(&link);
+            self.seeker.unlinked(&link.peer, base.now);
+            if is_cut {
+                self.neighbour_cut_off(base, &link);
             }
         }
-        self.link_input(core_api::LinkEvent::Down { link: id });
-        self.links_changed();
+        self.links_changed(base);
+        true
     }
 
-    /// Spec NAT-4.
-    fn link_moved(&mut self, id: LinkId, remote: SocketAddr) {
-        if let Some(link) = self
-            .links
-            .live
-            .get_mut(&id)
-            .filter(|link| link.remote != remote)
-        {
-            link.remote = remote;
-            let observed = &candidate_list(&[remote]);
-            self.feed_or_drain(|| Input::Moved { link: id, observed });
-            self.seeker.remember_soon(self.now);
-            self.links_changed();
-        }
+    /// Returns whether the address is new.
+    pub(crate) fn move_link(&mut self, base: &mut Base<K>, id: LinkId, remote: SocketAddr) -> bool {
+        let link = self.links.live.get_mut(&id);
+        let Some(link) = link.filter(|link| link.remote != remote) else {
+            return false;
+        };
+        link.remote = remote;
+        self.seeker.remember_soon(base.now);
+        self.links_changed(base);
+        true
     }
 
-    fn links_changed(&mut self) {
+    fn links_changed(&mut self, base: &mut Base<K>) {
         self.links.changes += 1;
-        self.wake();
+        base.wake();
     }
 
-    pub(crate) fn transmit(&mut self, transmit: &core_api::Transmit<'_>) {
-        let (id, bytes) = (transmit.link, transmit.bytes);
-        if self.send_early(id, bytes) {
+    pub(crate) fn transmit(&mut self, base: &mut Base<K>, transmit: &core_api::Transmit<'_>) {
+        let id = transmit.link;
+        let bytes = transmit.bytes;
+        if self.send_early(base, id, bytes) {
             return;
         }
         if let Some(link) = self.links.live.get(&id) {
-            self.rest.sent(&link.peer, bytes, self.now);
+            self.rest.sent(&link.peer, bytes, base.now);
         }
         let tampered = self.tamperer.as_ref().map(|tamperer| {
             let mut copy = bytes.to_vec();
@@ -249,17 +197,24 @@ impl<K: Keys> Engine<K> {
             copy
         });
         self.hand_to_link(
+            base,
             id,
             tampered.as_deref().unwrap_or(bytes),
             Some(transmit.ticket),
         );
     }
 
-    fn hand_to_link(&mut self, link: LinkId, bytes: &[u8], ticket: Option<core_api::Ticket>) {
+    fn hand_to_link(
+        &mut self,
+        base: &mut Base<K>,
+        link: LinkId,
+        bytes: &[u8],
+        ticket: Option<core_api::Ticket>,
+    ) {
         if packets::is_noise(link) {
-            return self.transmit_over_noise(link, bytes, ticket);
+            return self.transmit_over_noise(base, link, bytes, ticket);
         }
-        self.outputs.push_back(Output::Transmit(Transmit {
+        base.outputs.push(Output::Transmit(Transmit {
             link,
             bytes: bytes.to_vec(),
             early: false,
@@ -268,51 +223,51 @@ impl<K: Keys> Engine<K> {
     }
 
     /// The link stays in the table until its end is reported.
-    pub(crate) fn close(&mut self, id: LinkId) {
+    pub(crate) fn close(&mut self, base: &mut Base<K>, id: LinkId) {
         match &mut self.noise {
-            Some(noise) if packets::is_noise(id) => noise.close(self.now, id),
+            Some(noise) if packets::is_noise(id) => noise.close(base.now, id),
             Some(_) | None => {
                 self.links.early.remove(&id);
                 self.links.radio.remove(&id);
-                self.outputs.push_back(Output::Close(id));
+                base.outputs.push(Output::Close(id));
             }
         }
     }
 
     /// Redials a neighbour that may not find this node where it is now.
-    fn neighbour_cut_off(&mut self, link: &Link) {
+    fn neighbour_cut_off(&mut self, base: &mut Base<K>, link: &Link) {
         // A kept peer is redialled anyway, but only at the addresses that were given.
         if self.redials_kept(link) || link.remote.port() == 0 {
             return;
         }
         // In the open network, other nodes can replace a casual neighbour.
-        if self.node.settings().open.is_some() && !self.is_neighbour(&link.peer) {
+        if base.node.settings().open.is_some() && !self.is_neighbour(base, &link.peer) {
             return;
         }
         // A router that restarts changes nothing on this machine. The only sign is that links end.
         let ip = link.remote.ip();
         let routed = !ip.is_loopback() && !self.links.interfaces.contains(&ip);
-        if self.links.cut_off.is_unsettled(self.now) || (routed && self.links.live.is_empty()) {
-            self.links.cut_off.add(link.peer, link.remote, self.now);
+        if self.links.cut_off.is_unsettled(base.now) || (routed && self.links.live.is_empty()) {
+            self.links.cut_off.add(link.peer, link.remote, base.now);
         } else if routed && link.dialed {
-            self.redial(link.peer, link.remote);
+            self.redial(base, link.peer, link.remote);
         }
     }
 
-    pub(crate) fn redial_cut_off(&mut self) {
-        for (peer, addr) in self.links.cut_off.due(self.now) {
-            self.redial(peer, addr);
+    fn redial_cut_off(&mut self, base: &mut Base<K>) {
+        for (peer, addr) in self.links.cut_off.due(base.now) {
+            self.redial(base, peer, addr);
         }
     }
 
     /// Dials a former neighbour once. The core did not ask for this link, so it would never close it.
-    fn redial(&mut self, peer: PublicKey, addr: SocketAddr) {
-        self.dial_at(peer, [addr].into());
-        self.rest.mark_spare(peer, self.now);
+    fn redial(&mut self, base: &mut Base<K>, peer: PublicKey, addr: SocketAddr) {
+        self.dial_at(base, peer, [addr].into());
+        self.rest.mark_spare(peer, base.now);
     }
 
-    fn is_neighbour(&mut self, peer: &PublicKey) -> bool {
+    fn is_neighbour(&mut self, base: &mut Base<K>, peer: &PublicKey) -> bool {
         let is_near = |known: &PeerInfo| known.near && known.key == *peer;
-        self.node.known_peers().iter().any(is_near)
+        base.node.known_peers().iter().any(is_near)
     }
 }

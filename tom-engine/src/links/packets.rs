@@ -1,19 +1,17 @@
 //! The engine's own links: Noise over the packets of the driver's UDP sockets.
 
 use alloc::collections::VecDeque;
-use core::net::SocketAddr;
 
-use tom_core::api::{Check, Input, LinkEvent, LinkId, SocketId, Ticket};
+use tom_core::api::{Input, LinkEvent, LinkId, Ticket};
 use tom_core::entropy::Seed;
-use tom_core::error::Refusal;
 use tom_core::identity::Keys;
 use tom_core::time::Instant;
-use tom_core::wire::punch::is_check;
 
-use super::{Link, TransportKind};
-use crate::Engine;
+use super::{Link, TransportKind, report_lost};
+use crate::base::Base;
+use crate::links::Network;
 use crate::noise::fragments::{Fragments, Received};
-use crate::noise::{self, Batch, Endpoint, Path, Sending};
+use crate::noise::{self, Endpoint, Path, Sending};
 
 /// Set in the ids of Noise links, to tell them from the driver's.
 const NOISE_BIT: u32 = 1 << 31;
@@ -31,7 +29,7 @@ const fn in_engine(link: LinkId) -> LinkId {
 }
 
 pub(crate) struct NoiseLinks<K> {
-    pub(super) endpoint: Endpoint<K>,
+    pub(crate) endpoint: Endpoint<K>,
     fragments: Option<Fragments>,
     /// Links that were closed on purpose. The endpoint does not report them.
     closed: VecDeque<LinkId>,
@@ -123,119 +121,53 @@ impl<K: Keys> NoiseLinks<K> {
     }
 }
 
-impl<K: Keys> Engine<K> {
-    /// Takes a UDP packet that has reached this socket, and decrypts it in place. Its contents never cause an error.
-    ///
-    /// # Errors
-    /// [`Refusal::Backpressure`]: poll, and call again or let the packet be lost.
-    pub fn packet(
+impl<K: Keys> Network<K> {
+    /// Decrypts a packet in place. Returns its link and its contents, unless it was a handshake or is not valid.
+    pub(crate) fn decrypt_packet<'a>(
         &mut self,
         now: Instant,
-        socket: SocketId,
         path: Path,
-        bytes: &mut [u8],
-    ) -> Result<(), Refusal> {
-        self.start(now);
-        self.check_room()?;
-        let remote = path.remote;
-        if is_check(bytes) {
-            self.feed(Input::Check(Check {
-                socket,
-                remote,
-                bytes,
-            }));
-            return Ok(());
-        }
-        let datagram = self
-            .noise
-            .as_mut()
-            .and_then(|noise| noise.endpoint.receive(self.now, path, bytes));
-        // Its link may have come up with it.
-        self.take_noise_events();
-        if let Some(datagram) = datagram {
-            self.receive_over_noise(in_engine(datagram.link), remote, datagram.bytes);
-        }
-        Ok(())
+        bytes: &'a mut [u8],
+    ) -> Option<(LinkId, &'a mut [u8])> {
+        let datagram = self.noise.as_mut()?.endpoint.receive(now, path, bytes)?;
+        Some((in_engine(datagram.link), datagram.bytes))
     }
 
-    fn receive_over_noise(&mut self, link: LinkId, remote: SocketAddr, bytes: &mut [u8]) {
-        self.link_moved(link, remote);
-        let Some(noise) = &mut self.noise else { return };
-        let received = match &mut noise.fragments {
-            Some(fragments) => {
-                fragments.receive(self.now, in_endpoint(link), bytes, &mut noise.endpoint)
-            }
-            None => Received::AsItCame,
+    /// Takes those contents, which may be a fragment of a datagram.
+    pub(crate) fn reassemble(&mut self, now: Instant, link: LinkId, bytes: &mut [u8]) -> Received {
+        let Some(noise) = &mut self.noise else {
+            return Received::Nothing;
         };
-        match received {
-            Received::AsItCame => self.datagram(self.now, link, bytes),
-            Received::Datagram(mut bytes) => self.datagram(self.now, link, &mut bytes),
-            Received::Closed => noise.drop_link(self.now, link),
-            Received::Nothing => {}
+        let Some(fragments) = &mut noise.fragments else {
+            return Received::AsItCame;
+        };
+        let received = fragments.receive(now, in_endpoint(link), bytes, &mut noise.endpoint);
+        if matches!(received, Received::Closed) {
+            noise.drop_link(now, link);
         }
+        received
     }
 
-    /// Call this before each batch of packets, to say whether more are waiting. Established links then come first.
-    pub fn hurry(&mut self, more: bool) {
+    pub(crate) fn tick_noise(&mut self, now: Instant) {
         if let Some(noise) = &mut self.noise {
-            noise.endpoint.hurry(more);
-        }
-    }
-
-    /// The next packets to send. Once the socket has taken them, call [`packets_sent`](Self::packets_sent).
-    #[must_use]
-    pub fn packets(&self) -> Option<&Batch> {
-        self.noise.as_ref()?.endpoint.outgoing()
-    }
-
-    /// The [`packets`](Self::packets) have left. That may unblock a link, so poll again before you sleep.
-    pub fn packets_sent(&mut self) {
-        if let Some(noise) = &mut self.noise {
-            noise.endpoint.sent();
-        }
-    }
-
-    /// Sets the most packets in a batch. Some paths support fewer than the system first reported.
-    pub fn set_segments(&mut self, segments: usize) {
-        if let Some(noise) = &mut self.noise {
-            noise.endpoint.takes(segments);
-        }
-    }
-
-    /// The number of peers that have a Noise link, or are in its handshake.
-    #[must_use]
-    pub fn noise_peers(&self) -> usize {
-        self.noise
-            .as_ref()
-            .map_or(0, |noise| noise.endpoint.peers())
-    }
-
-    pub(crate) fn tick_noise(&mut self) {
-        if let Some(noise) = &mut self.noise {
-            noise.endpoint.tick(self.now);
+            noise.endpoint.tick(now);
             if let Some(fragments) = &mut noise.fragments {
-                fragments.tick(self.now, &mut noise.endpoint);
+                fragments.tick(now, &mut noise.endpoint);
             }
         }
-        self.take_noise_events();
     }
 
-    /// Returns false if there were none.
-    pub(crate) fn take_noise_events(&mut self) -> bool {
-        let mut any = false;
-        while let Some(event) = self.noise.as_mut().and_then(NoiseLinks::event) {
-            any = true;
-            if let crate::LinkEvent::DialFailed(peer, _) = event {
-                self.noise_dial_failed(peer);
-            } else {
-                self.link_event(self.now, event);
-            }
-        }
-        any
+    pub(crate) fn noise_deadline(&self) -> Option<Instant> {
+        self.noise.as_ref()?.deadline()
+    }
+
+    pub(crate) fn next_noise_event(&mut self) -> Option<crate::LinkEvent> {
+        self.noise.as_mut()?.event()
     }
 
     pub(super) fn transmit_over_noise(
         &mut self,
+        base: &mut Base<K>,
         link: LinkId,
         bytes: &[u8],
         ticket: Option<Ticket>,
@@ -243,14 +175,14 @@ impl<K: Keys> Engine<K> {
         let Some(noise) = &mut self.noise else { return };
         let sending = match &mut noise.fragments {
             Some(fragments) => {
-                fragments.send(self.now, in_endpoint(link), bytes, &mut noise.endpoint)
+                fragments.send(base.now, in_endpoint(link), bytes, &mut noise.endpoint)
             }
-            None => noise.endpoint.send(self.now, in_endpoint(link), bytes),
+            None => noise.endpoint.send(base.now, in_endpoint(link), bytes),
         };
         match sending {
             Sending::Taken => {}
-            Sending::Last => _ = self.feed(Input::Link(LinkEvent::Blocked { link })),
-            Sending::Gone => self.send_failed(ticket),
+            Sending::Last => _ = base.feed(Input::Link(LinkEvent::Blocked { link })),
+            Sending::Gone => report_lost(base, ticket),
         }
     }
 }

@@ -8,9 +8,11 @@ use tom_core::time::{Instant, Span};
 use tom_core::wire::{Frame, Frames};
 
 use super::{Links, TransportKind};
+use crate::Output;
 use crate::address::AddressKind;
+use crate::base::Base;
+use crate::links::Network;
 use crate::sorted::SortedMap;
-use crate::{Engine, Output};
 
 /// How many contacts are remembered. The one that has been silent longest is forgotten first.
 const MAX_CONTACTS: usize = 256;
@@ -85,22 +87,22 @@ impl Rest {
     }
 }
 
-impl<K: Keys> Engine<K> {
+impl<K: Keys> Network<K> {
     /// Notes a message to or from a contact. Returns whether there was one before.
-    pub(crate) fn note_contact(&mut self, contact: PublicKey) -> bool {
+    pub(crate) fn note_traffic(&mut self, base: &mut Base<K>, contact: PublicKey) -> bool {
         let conversed = self.rest.converses;
-        let known = self.rest.message(contact, self.now);
+        let known = self.rest.message(contact, base.now);
         if self.rest.interval.is_some() && !(known && conversed) {
-            self.wake();
+            base.wake();
         }
         known
     }
 
-    pub(crate) fn close_spare_links(&mut self) {
-        for peer in self.rest.due(&self.links, self.now) {
+    pub(super) fn close_spare_links(&mut self, base: &mut Base<K>) {
+        for peer in self.rest.due(&self.links, base.now) {
             let needed = self.is_chosen(&peer)
-                || self.node.network_status().neighbours == 0
-                || self.is_neighbour(&peer);
+                || base.node.network_status().neighbours == 0
+                || self.is_neighbour(base, &peer);
             if needed {
                 continue;
             }
@@ -109,13 +111,13 @@ impl<K: Keys> Engine<K> {
                 .links()
                 .filter(|(_, link)| link.dialed && link.peer == peer);
             for id in spare.map(|(id, _)| id).collect::<Vec<_>>() {
-                self.close(id);
+                self.close(base, id);
             }
         }
     }
 
     /// Sets each link's keep-alive interval. That of Noise links is always long. Spec: link-quic, "Liveness".
-    pub(crate) fn pace_links(&mut self) {
+    pub(super) fn pace_links(&mut self, base: &mut Base<K>) {
         let Some(at_rest) = self.rest.interval else {
             return;
         };
@@ -130,8 +132,7 @@ impl<K: Keys> Engine<K> {
                 .live
                 .entry(id)
                 .and_modify(|link| link.keep_alive = interval);
-            self.outputs
-                .push_back(Output::KeepAlive { link: id, interval });
+            base.outputs.push(Output::KeepAlive { link: id, interval });
         }
     }
 

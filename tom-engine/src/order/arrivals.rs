@@ -74,7 +74,8 @@ impl Sender {
 
     /// Spec ORD-6.
     fn is_late(&self, message: &Message) -> bool {
-        let (number, written) = (Number::of(message.id.reference), message.written.as_secs());
+        let number = Number::of(message.id.reference);
+        let written = message.written.as_secs();
         self.tips
             .iter()
             .flatten()
@@ -223,7 +224,8 @@ impl Arrivals {
     /// Takes a message from the core. One that is `restored` may be older than those that were confirmed.
     pub(crate) fn arrive(&mut self, now: Instant, mut message: Message, has_orig: bool) {
         let at = self.find(message.port.party(message.id.sender), now);
-        let (sender, out) = (&mut self.senders[at], &mut self.ready);
+        let sender = &mut self.senders[at];
+        let out = &mut self.ready;
         let number = Number::of(message.id.reference);
         message.late = !message.restored && sender.is_late(&message);
         if message.late {

@@ -7,7 +7,8 @@ mod numbering;
 #[cfg(test)]
 mod tests;
 
-use tom_core::wire::Reference;
+use tom_core::api::DeliveryId;
+use tom_core::wire::{Handle, Reference};
 
 pub(crate) use arrivals::Arrivals;
 pub(crate) use numbering::Numbering;
@@ -42,5 +43,14 @@ impl Number {
 
     pub(crate) const fn is_later_than(self, other: Self) -> bool {
         self.is_after(other, SAME_RUN)
+    }
+}
+
+/// The id that a record's key holds.
+pub(crate) const fn delivery_id(id: [u8; 16]) -> DeliveryId {
+    let [a, b, c, d, e, f, g, h, reference @ ..] = id;
+    DeliveryId {
+        sender: Handle([a, b, c, d, e, f, g, h]),
+        reference: Reference(reference),
     }
 }

@@ -1,17 +1,24 @@
 //! A call or a connection, from its first provider to its outcome. Spec: services, "Calls".
+//!
+//! Providers are *asked* one after another, each a moment after the last, and the first that answers gets the stream.
+//! Asking runs nothing, so it is always safe. A second stream is opened only if the first cannot have run the call, or
+//! the call may be repeated.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
-use crate::Engine;
+use super::Services;
 use crate::api::{Hex, Outcome, Reply, RequestError, RequestId, reply};
-use crate::streams::{Failure, MAX_CHUNK, Open, Reason, StreamId};
+use crate::context::Context;
+use crate::directory::Finding;
+use crate::streams::{Failure, MAX_CHUNK, Open, Reason, StreamId, Streams};
 use crate::wire::name::ServiceId;
 
 pub(super) const MAX_PROVIDERS: usize = 64;
+/// A provider has so long to answer before the next is asked too.
 const NEXT_AFTER: Span = Span::from_millis(500);
 /// One of several providers is used without asking if it was heard within this time.
 const FRESH: Span = Span::from_secs(2);
@@ -22,7 +29,16 @@ const MAX_REOPENINGS: u8 = 4;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Owner {
     Request(RequestId),
+    /// The transfer with this id.
     Transfer([u8; 8]),
+}
+
+/// The outcome of a transfer's attempt.
+#[derive(Debug)]
+pub(crate) struct Connection {
+    pub(crate) transfer: [u8; 8],
+    /// An error has no reason if the provider has not answered.
+    pub(crate) stream: Result<StreamId, Option<Reason>>,
 }
 
 #[derive(Debug)]
@@ -32,31 +48,45 @@ pub(super) struct Call {
     pub(super) is_idempotent: bool,
 }
 
+#[derive(Clone, Copy, Debug)]
+struct Opened {
+    stream: StreamId,
+    provider: PublicKey,
+}
+
+/// What an attempt has come to.
+enum End {
+    Connected(Opened),
+    Replied(PublicKey),
+    Failed,
+}
+
 #[derive(Debug)]
-pub(crate) struct Attempt {
+pub(super) struct Attempt {
     owner: Owner,
     service: ServiceId,
     pub(super) grant: Vec<u8>,
+    /// `None` for a connection.
     pub(super) call: Option<Call>,
     /// The lookup that is to name the providers.
     pub(super) lookup: Option<u64>,
-    untried: VecDeque<PublicKey>,
+    pub(super) untried: VecDeque<PublicKey>,
     asked: Vec<PublicKey>,
     ask_at: Instant,
     deadline: Instant,
-    stream: Option<(StreamId, PublicKey)>,
+    opened: Option<Opened>,
     reopenings: u8,
     /// The last provider that may have run the call.
     doubt: Option<PublicKey>,
+    /// Why the last stream has failed.
     reason: Option<Reason>,
 }
 
 impl Attempt {
-    pub(crate) fn new(
+    pub(super) const fn new(
         now: Instant,
         owner: Owner,
         service: ServiceId,
-        providers: VecDeque<PublicKey>,
         patience: Span,
     ) -> Self {
         Self {
@@ -65,11 +95,11 @@ impl Attempt {
             grant: Vec::new(),
             call: None,
             lookup: None,
-            untried: providers,
+            untried: VecDeque::new(),
             asked: Vec::new(),
             ask_at: now,
             deadline: now.plus(patience),
-            stream: None,
+            opened: None,
             reopenings: 0,
             doubt: None,
             reason: None,
@@ -85,226 +115,280 @@ impl Attempt {
         self.call.as_ref().is_none_or(|call| call.is_idempotent)
     }
 
-    fn note_doubt(&mut self, provider: PublicKey) {
-        self.doubt = self.call.as_ref().map(|_| provider);
-    }
-}
-
-/// What an attempt has come to.
-enum End {
-    Connected(StreamId, PublicKey),
-    Replied(PublicKey),
-    Failed,
-}
-
-impl<K: Keys> Engine<K> {
-    pub(crate) fn add_attempt(&mut self, attempt: Attempt) {
-        self.services.attempts.push(attempt);
-        self.live.is_due = true;
+    const fn note_doubt(&mut self, provider: PublicKey) {
+        if self.call.is_some() {
+            self.doubt = Some(provider);
+        }
     }
 
-    pub(crate) fn cancel_attempt(&mut self, owner: Owner) {
-        for attempt in self
-            .services
-            .attempts
-            .extract_if(.., |attempt| attempt.owner == owner)
+    /// Returns its end, once it has one.
+    fn run(&mut self, cx: &mut dyn Context, streams: &mut Streams) -> Option<End> {
+        if let Some(opened) = self.opened
+            && let Some(end) = self.watch(cx.now(), streams, opened)
         {
-            attempt
-                .stream
-                .into_iter()
-                .for_each(|(id, _)| self.streams.abort(id, Reason::Aborted, false));
-            self.live.is_due = true;
+            return Some(end);
         }
-    }
-
-    pub(crate) fn providers_found(
-        &mut self,
-        lookup: u64,
-        providers: impl Iterator<Item = PublicKey>,
-    ) {
-        if let Some(attempt) = self
-            .services
-            .attempts
-            .iter_mut()
-            .find(|attempt| attempt.lookup == Some(lookup))
-        {
-            (attempt.lookup, attempt.ask_at) = (None, self.now);
-            attempt.untried.extend(providers.take(MAX_PROVIDERS));
-        }
-    }
-
-    pub(crate) fn continue_attempts(&mut self) {
-        let unix_ms = self.unix_ms();
-        self.streams.tokens.note_clock(self.now, unix_ms);
-        for mut attempt in core::mem::take(&mut self.services.attempts) {
-            match self
-                .watch_stream(&mut attempt)
-                .or_else(|| self.try_providers(&mut attempt))
-            {
-                Some(end) => self.end_attempt(attempt, end),
-                None => self.services.attempts.push(attempt),
-            }
-        }
-    }
-
-    /// Spec SRV-3.
-    fn watch_stream(&mut self, attempt: &mut Attempt) -> Option<End> {
-        let (id, provider) = attempt.stream?;
-        let stream = self.streams.get(id)?;
-        match &mut attempt.call {
-            Some(call) => {
-                let is_whole = stream.incoming.read(usize::MAX, &mut call.reply);
-                if call.reply.len() > MAX_CHUNK {
-                    stream.reset(Reason::Violation, false);
-                } else if is_whole {
-                    self.streams.release(id);
-                    return Some(End::Replied(provider));
-                }
-            }
-            None if stream.is_accepted
-                && !stream.failure.is_some_and(|failure| failure.is_unseen) =>
-            {
-                return Some(End::Connected(id, provider));
-            }
-            None => {}
-        }
-        let Failure { reason, is_unseen } = stream.failure?;
-        self.streams.release(id);
-        (attempt.stream, attempt.reason, attempt.ask_at) = (None, Some(reason), self.now);
-        if !is_unseen {
-            attempt.note_doubt(provider);
-        }
-        if matches!(reason, Reason::Stale | Reason::Overtaken)
-            && attempt.reopenings < MAX_REOPENINGS
-        {
-            attempt.reopenings += 1;
-            attempt.untried.push_front(provider);
-        }
-        (!is_unseen && !attempt.may_repeat()).then_some(End::Failed)
-    }
-
-    /// Spec SRV-5.
-    fn try_providers(&mut self, attempt: &mut Attempt) -> Option<End> {
-        let (now, is_due) = (self.now, attempt.ask_at <= self.now);
-        let has_nobody = attempt.stream.is_none()
-            && attempt.lookup.is_none()
-            && attempt.asked.is_empty()
-            && attempt.untried.is_empty();
-        if attempt.deadline <= now || has_nobody {
+        let has_nobody = self.opened.is_none()
+            && self.lookup.is_none()
+            && self.asked.is_empty()
+            && self.untried.is_empty();
+        if has_nobody || self.deadline <= cx.now() {
             return Some(End::Failed);
         }
-        if is_due {
-            attempt.ask_at = now.plus(NEXT_AFTER);
-        }
-        if let Some((id, provider)) = attempt.stream {
-            let silence = self.streams.get(id)?.silence(now);
-            if is_due && silence >= FRESH {
-                // If it has lost the session, this brings a new one.
-                self.ask_provider(provider);
-            }
-            (silence >= NEXT_AFTER && attempt.may_repeat()).then_some(())?;
-        }
-        if is_due {
-            attempt.asked.extend(attempt.untried.pop_front());
-        }
-        let is_alone = attempt.asked.len() + attempt.untried.len() == 1 && attempt.stream.is_none();
-        let is_ready = |provider: &PublicKey| {
-            self.streams
-                .tokens
-                .heard(provider)
-                .is_some_and(|heard| is_alone || now.since(heard) < FRESH)
-        };
-        match attempt.asked.iter().position(is_ready) {
-            Some(at) => self.open_for(attempt, at),
-            None if is_due => attempt
-                .asked
-                .iter()
-                .for_each(|provider| self.ask_provider(*provider)),
-            None => {}
-        }
+        self.try_providers(cx, streams);
         None
     }
 
-    /// Without room it tries again later.
-    fn open_for(&mut self, attempt: &mut Attempt, at: usize) {
-        let (provider, left) = (
-            attempt.asked[at],
-            attempt.deadline.since(self.now).as_millis(),
-        );
-        let open = Open {
-            service: attempt.service,
-            is_call: attempt.call.is_some(),
-            // A stream waits for the application for as long as its caller keeps it.
-            patience: attempt
-                .call
-                .as_ref()
-                .map_or(0, |_| u32::try_from(left).unwrap_or(u32::MAX)),
-            grant: &attempt.grant,
-            waits_for_acceptance: attempt.reason == Some(Reason::Overtaken),
-        };
-        let Some(id) = self.open_stream(provider, open) else {
-            attempt.reason = Some(Reason::Busy);
-            return;
-        };
-        attempt.asked.remove(at);
-        attempt.ask_at = self.now.plus(NEXT_AFTER);
-        if let Some((silent, provider)) = attempt.stream.replace((id, provider)) {
-            self.streams.abort(silent, Reason::Aborted, false);
-            attempt.note_doubt(provider);
+    /// Looks at its stream, and returns the end that this brings. Spec SRV-3.
+    fn watch(&mut self, now: Instant, streams: &mut Streams, opened: Opened) -> Option<End> {
+        let stream = streams.get(opened.stream)?;
+        if let Some(call) = &mut self.call {
+            let is_whole = stream.incoming.read(usize::MAX, &mut call.reply);
+            if call.reply.len() > MAX_CHUNK {
+                stream.reset(Reason::Violation);
+            } else if is_whole {
+                streams.release(opened.stream);
+                return Some(End::Replied(opened.provider));
+            }
+        } else {
+            // A stream that has failed after the application had it may still have bytes to read.
+            let is_refused = stream.failure.is_some_and(|failure| failure.is_unseen);
+            if stream.is_accepted && !is_refused {
+                return Some(End::Connected(opened));
+            }
         }
-        if let Some((call, stream)) = attempt.call.as_mut().zip(self.streams.get(id)) {
+        let failure = stream.failure?;
+        streams.release(opened.stream);
+        self.note_failure(now, opened.provider, failure);
+        let may_go_on = failure.is_unseen || self.may_repeat();
+        if may_go_on { None } else { Some(End::Failed) }
+    }
+
+    fn note_failure(&mut self, now: Instant, provider: PublicKey, failure: Failure) {
+        self.opened = None;
+        self.reason = Some(failure.reason);
+        self.ask_at = now;
+        if !failure.is_unseen {
+            self.note_doubt(provider);
+        }
+        // These two say nothing against the provider: it has restarted, or the frames came in the wrong order.
+        let is_mishap = matches!(failure.reason, Reason::Stale | Reason::Overtaken);
+        if is_mishap && self.reopenings < MAX_REOPENINGS {
+            self.reopenings += 1;
+            self.untried.push_front(provider);
+        }
+    }
+
+    /// Asks the next provider when it is time, and opens a stream to the first that is there. Spec SRV-5.
+    fn try_providers(&mut self, cx: &mut dyn Context, streams: &mut Streams) {
+        let now = cx.now();
+        let is_due = self.ask_at <= now;
+        if is_due {
+            self.ask_at = now.plus(NEXT_AFTER);
+        }
+        if let Some(opened) = self.opened {
+            let stream = streams.get(opened.stream);
+            let silence = stream.map_or(Span::ZERO, |stream| stream.silence(now));
+            if is_due && silence >= FRESH {
+                // If it has lost the session, this brings a new one.
+                streams.ask_provider(cx, opened.provider);
+            }
+            if silence < NEXT_AFTER || !self.may_repeat() {
+                return;
+            }
+        }
+        if is_due {
+            self.asked.extend(self.untried.pop_front());
+        }
+        // With only one provider there is no choice to make, so any token will do.
+        let is_alone = self.asked.len() + self.untried.len() == 1 && self.opened.is_none();
+        let is_there = |provider: &PublicKey| {
+            let heard = streams.tokens.heard(provider);
+            heard.is_some_and(|heard| is_alone || now.since(heard) < FRESH)
+        };
+        if let Some(at) = self.asked.iter().position(is_there) {
+            self.open(cx, streams, at);
+        } else if is_due {
+            for provider in &self.asked {
+                streams.ask_provider(cx, *provider);
+            }
+        }
+    }
+
+    /// Opens a stream to the provider at this place among those asked. Without room it tries again later.
+    fn open(&mut self, cx: &mut dyn Context, streams: &mut Streams, at: usize) {
+        let now = cx.now();
+        let provider = self.asked[at];
+        let patience = match self.call {
+            Some(_) => u32::try_from(self.deadline.since(now).as_millis()).unwrap_or(u32::MAX),
+            // A stream waits for the application for as long as its caller keeps it.
+            None => 0,
+        };
+        let open = Open {
+            service: self.service,
+            is_call: self.call.is_some(),
+            patience,
+            grant: &self.grant,
+            waits_for_acceptance: self.reason == Some(Reason::Overtaken),
+        };
+        let id = match streams.open(cx, provider, open) {
+            Ok(id) => id,
+            Err(reason) => {
+                self.reason = Some(reason);
+                return;
+            }
+        };
+        self.asked.remove(at);
+        self.ask_at = now.plus(NEXT_AFTER);
+        self.give_up_stream(streams);
+        self.opened = Some(Opened {
+            stream: id,
+            provider,
+        });
+        if let Some(call) = &mut self.call
+            && let Some(stream) = streams.get(id)
+        {
             call.reply.clear();
             stream.outgoing.write(&call.request, true);
         }
-        self.note_contact(provider);
+        cx.note_traffic(provider);
     }
 
-    fn end_attempt(&mut self, mut attempt: Attempt, end: End) {
-        let is_waiting = attempt.stream.is_some() || !attempt.asked.is_empty();
-        if let (End::Failed, Some((id, provider))) = (&end, attempt.stream) {
-            self.streams.abort(id, Reason::Aborted, false);
-            attempt.note_doubt(provider);
-            attempt.reason = None;
+    /// Ends its stream, if it has one. The provider may have run the call by now.
+    fn give_up_stream(&mut self, streams: &mut Streams) {
+        if let Some(opened) = self.opened.take() {
+            streams.abort(opened.stream, Reason::Aborted);
+            self.note_doubt(opened.provider);
         }
-        let why = match attempt.reason {
+    }
+
+    /// Lets go of what a failed attempt holds, and returns why it has failed, for people.
+    fn fail(&mut self, streams: &mut Streams) -> &'static str {
+        let was_waiting = self.opened.is_some() || !self.asked.is_empty();
+        if self.opened.is_some() {
+            // The reason is that of an earlier stream.
+            self.reason = None;
+            self.give_up_stream(streams);
+        }
+        match self.reason {
             Some(reason) => reason.text(),
-            None if is_waiting => "no answer has come in time",
+            None if was_waiting => "no answer has come in time",
             None => "no provider was found",
-        };
-        let request = match (attempt.owner, &end) {
-            (Owner::Request(request), _) => request,
-            (Owner::Transfer(transfer), End::Connected(id, _)) => {
-                return self.transfers.connected(transfer, Ok(*id));
+        }
+    }
+
+    fn into_reply(mut self, streams: &mut Streams, end: End) -> Result<Reply, RequestError> {
+        match end {
+            End::Connected(Opened { stream, provider }) => {
+                streams.hand_over(stream);
+                let provider = provider.into();
+                Ok(Reply::Connected(reply::Connected { stream, provider }))
             }
-            (Owner::Transfer(transfer), End::Replied(_) | End::Failed) => {
-                return self.transfers.connected(transfer, Err(attempt.reason));
-            }
-        };
-        let called = |outcome, reply, provider: Option<PublicKey>, reason: Option<&str>| {
-            Ok(Reply::Called(reply::Called {
-                outcome,
-                hex: Hex(reply),
-                provider: provider.map(Into::into),
-                reason: reason.map(Into::into),
-            }))
-        };
-        let result = match (end, attempt.call) {
-            (End::Connected(stream, provider), _) => {
-                self.streams.hand_over(stream);
-                Ok(Reply::Connected(reply::Connected {
-                    stream,
-                    provider: provider.into(),
+            End::Replied(provider) => Ok(Reply::Called(reply::Called {
+                outcome: Outcome::Replied,
+                hex: Hex(self.call.map(|call| call.reply).unwrap_or_default()),
+                provider: Some(provider.into()),
+                reason: None,
+            })),
+            End::Failed => {
+                let why = self.fail(streams).into();
+                if self.call.is_none() {
+                    return Err(RequestError::NotConnected(why));
+                }
+                let outcome = match self.doubt {
+                    Some(_) => Outcome::Unknown,
+                    None => Outcome::Refused,
+                };
+                Ok(Reply::Called(reply::Called {
+                    outcome,
+                    hex: Hex(Vec::new()),
+                    provider: self.doubt.map(Into::into),
+                    reason: Some(why),
                 }))
             }
-            (End::Replied(provider), Some(call)) => {
-                called(Outcome::Replied, call.reply, Some(provider), None)
+        }
+    }
+
+    fn into_connection(
+        mut self,
+        streams: &mut Streams,
+        transfer: [u8; 8],
+        end: &End,
+    ) -> Connection {
+        let stream = match end {
+            End::Connected(opened) => Ok(opened.stream),
+            End::Replied(_) | End::Failed => {
+                self.fail(streams);
+                Err(self.reason)
             }
-            (End::Failed, Some(_)) if attempt.doubt.is_some() => {
-                called(Outcome::Unknown, Vec::new(), attempt.doubt, Some(why))
-            }
-            (End::Failed, Some(_)) => called(Outcome::Refused, Vec::new(), None, Some(why)),
-            (End::Failed | End::Replied(_), None) => Err(RequestError::NotConnected(why.into())),
         };
-        self.reply(request, result);
+        Connection { transfer, stream }
+    }
+}
+
+impl Services {
+    pub(super) fn add_attempt(&mut self, cx: &mut dyn Context, attempt: Attempt) {
+        self.attempts.push(attempt);
+        cx.wake();
+    }
+
+    /// Connects a transfer to its peer. A [`Connection`] follows, unless the attempt is cancelled.
+    pub(crate) fn connect_transfer(
+        &mut self,
+        cx: &mut dyn Context,
+        transfer: [u8; 8],
+        service: ServiceId,
+        peer: PublicKey,
+        patience: Span,
+    ) {
+        let mut attempt = Attempt::new(cx.now(), Owner::Transfer(transfer), service, patience);
+        attempt.untried.push_back(peer);
+        self.add_attempt(cx, attempt);
+    }
+
+    pub(crate) fn cancel_attempt(
+        &mut self,
+        cx: &mut dyn Context,
+        streams: &mut Streams,
+        owner: Owner,
+    ) {
+        for mut attempt in self
+            .attempts
+            .extract_if(.., |attempt| attempt.owner == owner)
+        {
+            attempt.give_up_stream(streams);
+            cx.wake();
+        }
+    }
+
+    /// Gives the providers to the attempt that waits for them, if there is one.
+    pub(crate) fn take_providers(&mut self, now: Instant, finding: &Finding) {
+        let waits = |attempt: &&mut Attempt| attempt.lookup == Some(finding.lookup);
+        if let Some(attempt) = self.attempts.iter_mut().find(waits) {
+            attempt.lookup = None;
+            attempt.ask_at = now;
+            let providers = finding.providers.iter().take(MAX_PROVIDERS);
+            attempt.untried.extend(providers);
+        }
+    }
+
+    /// Lets every attempt go on. Returns the outcomes that transfers wait for.
+    pub(crate) fn run_attempts(
+        &mut self,
+        cx: &mut dyn Context,
+        streams: &mut Streams,
+    ) -> Vec<Connection> {
+        let mut connections = Vec::new();
+        for mut attempt in core::mem::take(&mut self.attempts) {
+            let Some(end) = attempt.run(cx, streams) else {
+                self.attempts.push(attempt);
+                continue;
+            };
+            match attempt.owner {
+                Owner::Request(request) => cx.reply(request, attempt.into_reply(streams, end)),
+                Owner::Transfer(id) => connections.push(attempt.into_connection(streams, id, &end)),
+            }
+        }
+        connections
     }
 }

@@ -2,16 +2,16 @@
 
 use alloc::{format, vec::Vec};
 
-use tom_core::identity::Keys;
 use tom_core::time::{Span, UnixTime};
 
+use super::Services;
 use super::grants::MAX_LIFE;
-use super::{Services, parse_grant};
+use crate::StoreKey;
 use crate::api::{RequestError, request};
+use crate::context::{Context, Reach};
 use crate::sorted::SortedMap;
 use crate::wire::grant::Grant;
 use crate::wire::{Hash, Reader, hash};
-use crate::{Engine, StoreKey};
 
 /// Twice the grants that a node can have issued.
 const MAX_CONFIRMED: usize = 2_048;
@@ -20,7 +20,7 @@ const CLOCK_SETTLED: Span = Span::from_secs(3_600);
 const FOR_EVER: u32 = u32::MAX;
 
 #[derive(Debug, Default)]
-pub(crate) struct Doubt {
+pub(super) struct Doubt {
     /// A grant that was given until no later than this may be older than the loss. It is 0 if nothing was lost, and
     /// `FOR_EVER` until the clock has settled.
     horizon: u32,
@@ -42,20 +42,20 @@ impl Doubt {
     }
 
     fn parse(record: &[u8]) -> Option<Self> {
-        let mut r = Reader(record);
+        let mut reader = Reader(record);
         let mut doubt = Self {
-            is_answered: r.flag()?,
-            horizon: r.u32()?,
+            is_answered: reader.flag()?,
+            horizon: reader.u32()?,
             confirmed: SortedMap::new(),
         };
-        while !r.is_empty() && doubt.confirmed.len() < MAX_CONFIRMED {
-            doubt.confirmed.insert(r.array()?, r.u32()?);
+        while !reader.is_empty() && doubt.confirmed.len() < MAX_CONFIRMED {
+            doubt.confirmed.insert(reader.array()?, reader.u32()?);
         }
         Some(doubt)
     }
 
     /// An empty record, or any other that cannot be read, puts every grant in doubt.
-    pub(crate) fn from_record(record: &[u8]) -> Self {
+    fn from_record(record: &[u8]) -> Self {
         Self::parse(record).unwrap_or_else(|| Self {
             horizon: FOR_EVER,
             ..Self::default()
@@ -109,32 +109,37 @@ impl Services {
     pub(crate) fn is_shut(&self, grant: &Grant) -> bool {
         grant.issuer() == self.own && self.is_in_doubt(grant)
     }
-}
 
-impl<K: Keys> Engine<K> {
-    /// Whether grants are shut because a revocation may have been lost, and the user has not
-    /// [confirmed](request::ConfirmGrants) any yet.
-    #[must_use]
-    pub fn doubts_grants(&self) -> bool {
-        let doubt = &self.services.doubt;
-        !doubt.is_answered && self.time().as_secs() < doubt.horizon.into()
+    /// Whether grants are shut, and the user has not confirmed any yet.
+    pub(crate) fn doubts_grants(&self, now: UnixTime) -> bool {
+        !self.doubt.is_answered && now.as_secs() < self.doubt.horizon.into()
+    }
+
+    pub(crate) fn restore_doubt(&mut self, record: &[u8]) {
+        self.doubt = Doubt::from_record(record);
     }
 
     /// What the user grants after a loss is not in doubt.
-    pub(super) fn confirm_new_grant(&mut self, grant: &Grant) -> Result<(), RequestError> {
+    pub(super) fn confirm_new_grant(
+        &mut self,
+        cx: &mut dyn Context,
+        grant: &Grant,
+    ) -> Result<(), RequestError> {
         let (id, expiry) = given_link(grant);
         let is_passed_on = id != grant.last().id;
-        if is_passed_on || expiry > self.services.doubt.horizon {
+        if is_passed_on || expiry > self.doubt.horizon {
             return Ok(());
         }
-        let now = self.steady_time(Span::from_secs(MAX_LIFE));
-        self.services.doubt.confirm([(id, expiry)].into(), now)?;
-        self.store_doubt();
+        let now = cx.steady_time(Span::from_secs(MAX_LIFE));
+        self.doubt.confirm([(id, expiry)].into(), now)?;
+        cx.store(StoreKey::DOUBT, self.doubt.to_record());
         Ok(())
     }
 
+    /// Opens the grants that the request names, or else all shut ones that this node has a record of.
     pub(crate) fn confirm_grants(
         &mut self,
+        cx: &mut dyn Context,
         request: &request::ConfirmGrants,
     ) -> Result<(), RequestError> {
         if request.grants.len() + request.issuers.len() > MAX_CONFIRMED {
@@ -144,57 +149,30 @@ impl<K: Keys> Engine<K> {
         }
         let mut ids = Vec::new();
         for grant in &request.grants {
-            ids.push(last_link(&parse_grant(grant)?));
+            ids.push(last_link(&grant.to_grant()?));
         }
         for issuer in &request.issuers {
             ids.push((*issuer.0.as_bytes(), FOR_EVER));
         }
         if ids.is_empty() {
-            let listed = self.services.grants.issued();
-            ids.extend(
-                listed
-                    .filter(|grant| self.services.is_shut(grant))
-                    .map(last_link),
-            );
+            let shut = self.grants.issued().filter(|grant| self.is_shut(grant));
+            ids.extend(shut.map(last_link));
         }
-        let now = self.steady_time(Span::from_secs(MAX_LIFE));
-        self.services.doubt.confirm(ids, now)?;
-        self.services.doubt.is_answered = true;
-        self.store_doubt();
+        let now = cx.steady_time(Span::from_secs(MAX_LIFE));
+        self.doubt.confirm(ids, now)?;
+        self.doubt.is_answered = true;
+        cx.store(StoreKey::DOUBT, self.doubt.to_record());
         Ok(())
     }
 
     /// Ends the doubt for grants that expire too late to be older than the loss.
-    pub(crate) fn limit_doubt(&mut self) {
+    pub(crate) fn limit_doubt(&mut self, cx: &mut dyn Context) {
         // Neighbours correct a clock that is wrong.
-        let is_settled =
-            self.now.since(self.started) >= CLOCK_SETTLED && self.links().next().is_some();
-        if self.services.doubt.horizon == FOR_EVER && is_settled {
-            let horizon = self.time().as_secs() + MAX_LIFE + self.node.settings().skew.as_secs();
-            self.services.doubt.horizon = u32::try_from(horizon).unwrap_or(FOR_EVER - 1);
-            self.store_doubt();
+        let is_settled = cx.uptime() >= CLOCK_SETTLED && cx.reach() == Reach::Internet;
+        if self.doubt.horizon == FOR_EVER && is_settled {
+            let horizon = self.latest_expiry(cx.time());
+            self.doubt.horizon = u32::try_from(horizon).unwrap_or(FOR_EVER - 1);
+            cx.store(StoreKey::DOUBT, self.doubt.to_record());
         }
-    }
-
-    fn store_doubt(&mut self) {
-        self.store(StoreKey::DOUBT, self.services.doubt.to_record());
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::wire::hash;
-
-    #[test]
-    fn confirmations_have_a_limit_until_they_expire() {
-        let mut doubt = Doubt::from_record(&[]);
-        let id = |number: usize| (hash(&[&number.to_le_bytes()]), 100);
-        let (before, after) = (UnixTime::from_secs(99), UnixTime::from_secs(100));
-        let all = (0..MAX_CONFIRMED).map(id).collect();
-        doubt.confirm(all, before).unwrap();
-        let mut doubt = Doubt::from_record(&doubt.to_record());
-        assert!(doubt.confirm([id(MAX_CONFIRMED)].into(), before).is_err());
-        assert!(doubt.confirm([id(MAX_CONFIRMED)].into(), after).is_ok());
     }
 }

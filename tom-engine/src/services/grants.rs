@@ -1,25 +1,25 @@
-//! Giving, checking and revoking grants. Spec: services, "Grants", "Revoking".
+//! Whether a grant holds, and the table of those that were issued or revoked. Spec: services, "Grants", "Revoking".
 
-use alloc::{format, vec::Vec};
+use alloc::string::String;
+use alloc::vec::Vec;
 
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::PublicKey;
 use tom_core::time::{Span, UnixTime};
 
-use super::{Services, parse_grant, parse_topic};
-use crate::Engine;
-use crate::api::{Hex, RequestError, reply, request};
-use crate::directory::Topic;
-use crate::engine::Kind;
-use crate::ports::Port;
-use crate::sorted::{SortedMap, SortedSet};
+use super::Services;
+use crate::context::Context;
+use crate::directory::Name;
+use crate::ports::Ports;
+use crate::sorted::SortedMap;
+use crate::store_key::{BadRecord, Kind};
 use crate::streams::Reason;
-use crate::wire::grant::{Grant, Link, PROVIDE, PUBLISH, Scope, Terms};
+use crate::wire::grant::{Grant, Link, Scope};
 use crate::wire::{Hash, Reader, hash, put_counted};
 
-const DAY: u64 = 86_400;
+pub(super) const DAY: u64 = 86_400;
+/// In seconds. It bounds how long a revocation has to be kept.
 pub(super) const MAX_LIFE: u64 = 30 * DAY;
-const MAX_DEPTH: u8 = 3;
-const MAX_ISSUED: usize = 1_024;
+pub(super) const MAX_ISSUED: usize = 1_024;
 /// The most revoked links of this node's own grants. All other issuers share as many again.
 const MAX_REVOKED: usize = 4_096;
 /// The most links below one first link that are revoked one by one.
@@ -34,6 +34,7 @@ fn every_link_of(issuer: &PublicKey) -> Hash {
 
 #[derive(Clone, Copy, Debug)]
 struct Revoked {
+    /// The id of the link that the issuer has signed.
     first: Hash,
     expiry: u32,
     /// The issuer, if that is another node. Records of release 0.3 do not say.
@@ -46,30 +47,76 @@ impl Revoked {
         record.extend(self.owner.iter().flat_map(PublicKey::as_bytes));
         record
     }
+
+    fn from_record(record: &[u8]) -> Option<(Hash, Self)> {
+        let mut reader = Reader(record);
+        let id = reader.array()?;
+        let revoked = Self {
+            first: reader.array()?,
+            expiry: reader.u32()?,
+            owner: reader.key(),
+        };
+        Some((id, revoked))
+    }
+}
+
+/// A grant that this node has signed.
+#[derive(Debug)]
+pub(super) struct Issued {
+    pub(super) grant: Grant,
+    /// The grant itself has only a hash of this name.
+    pub(super) service: String,
+}
+
+impl Issued {
+    pub(super) fn has_expired(&self, now: UnixTime) -> bool {
+        now.as_secs() >= self.grant.last().terms.expiry.into()
+    }
+
+    fn to_record(&self) -> Vec<u8> {
+        let mut record = Vec::new();
+        put_counted(&mut record, self.service.as_bytes());
+        record.extend(self.grant.as_bytes());
+        record
+    }
+
+    fn from_record(record: &[u8]) -> Option<Self> {
+        let mut reader = Reader(record);
+        let service = str::from_utf8(reader.counted()?).ok()?.into();
+        let grant = Grant::parse(reader.rest())?;
+        Some(Self { grant, service })
+    }
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct Grants {
     revoked: SortedMap<Hash, Revoked>,
-    /// By the id of the last link, each with the name of its service.
-    issued: SortedMap<Hash, (Grant, alloc::string::String)>,
+    /// By the id of the last link.
+    pub(super) issued: SortedMap<Hash, Issued>,
 }
 
 impl Grants {
     /// Why a grant does not hold any more.
     pub(crate) fn lapse(&self, grant: &Grant, now: UnixTime) -> Option<Reason> {
+        if now.as_secs() >= grant.last().terms.expiry.into() {
+            Some(Reason::Expired)
+        } else if self.is_revoked(grant) {
+            Some(Reason::Revoked)
+        } else {
+            None
+        }
+    }
+
+    fn is_revoked(&self, grant: &Grant) -> bool {
         let expiry = grant.last().terms.expiry;
         let is_named = |link: &Link| self.revoked.contains_key(&link.id);
-        let is_covered = |id: &Hash| {
+        let is_covered_by = |id: &Hash| {
             let every = self.revoked.get(id);
             every.is_some_and(|every| expiry <= every.expiry)
         };
-        let is_revoked = grant.links().iter().any(is_named)
-            || is_covered(&every_link_of(&grant.issuer()))
-            || is_covered(&EVERY_LINK);
-        (now.as_secs() >= expiry.into())
-            .then_some(Reason::Expired)
-            .or(is_revoked.then_some(Reason::Revoked))
+        grant.links().iter().any(is_named)
+            || is_covered_by(&every_link_of(&grant.issuer()))
+            || is_covered_by(&EVERY_LINK)
     }
 
     pub(super) fn has_issued(&self, id: &Hash) -> bool {
@@ -77,18 +124,52 @@ impl Grants {
     }
 
     pub(super) fn issued(&self) -> impl Iterator<Item = &Grant> {
-        self.issued.values().map(|(grant, _)| grant)
+        self.issued.values().map(|issued| &issued.grant)
     }
 
-    /// Whether expired revocations could take the room of one of this grant.
-    fn is_crowded(&self, grant: &Grant) -> bool {
-        let below = self.count_revoked(|revoked| revoked.first == grant.given().id);
-        below >= MAX_REVOKED_BELOW || self.revoked.len() >= MAX_REVOKED / 2
+    pub(super) fn add_issued(&mut self, cx: &mut dyn Context, issued: Issued) {
+        let id = issued.grant.last().id;
+        cx.store(Kind::Issued.key(&id), issued.to_record());
+        self.issued.insert(id, issued);
+    }
+
+    pub(super) fn remove_issued(&mut self, cx: &mut dyn Context, id: &Hash) {
+        self.issued.remove(id);
+        cx.unstore(Kind::Issued.key(id));
+    }
+
+    /// Expired grants stay while there is room, since a clock can be wrong from the start. Spec DRV-38.
+    pub(super) fn make_room_to_issue(&mut self, cx: &mut dyn Context) {
+        if self.issued.len() < MAX_ISSUED {
+            return;
+        }
+        let now = cx.steady_time(Span::from_secs(MAX_LIFE));
+        for (id, _) in self.issued.take_if(|_, issued| issued.has_expired(now)) {
+            cx.unstore(Kind::Issued.key(&id));
+        }
+    }
+
+    /// So do their revocations, and then for a day longer, in case the clock is set back.
+    fn make_room_to_revoke(&mut self, cx: &mut dyn Context, grant: &Grant) {
+        let is_crowded = self.count_revoked_below(grant.given()) >= MAX_REVOKED_BELOW
+            || self.revoked.len() >= MAX_REVOKED / 2;
+        if !is_crowded {
+            return;
+        }
+        let now = cx.steady_time(Span::from_secs(MAX_LIFE + DAY)).as_secs();
+        let has_ended = |_: &Hash, revoked: &mut Revoked| now >= u64::from(revoked.expiry) + DAY;
+        for (id, _) in self.revoked.take_if(has_ended) {
+            cx.unstore(Kind::Revoked.key(&id));
+        }
     }
 
     fn count_revoked(&self, which: impl Fn(&Revoked) -> bool) -> usize {
         let revoked = self.revoked.values();
         revoked.filter(|revoked| which(revoked)).count()
+    }
+
+    fn count_revoked_below(&self, first: &Link) -> usize {
+        self.count_revoked(|revoked| revoked.first == first.id)
     }
 
     /// An owner gets no more than the owners have left free, so that none fills the table for the others.
@@ -103,14 +184,21 @@ impl Grants {
         self.count_revoked(|revoked| revoked.owner == owner) < share
     }
 
-    /// Returns what it has revoked in the end. Spec SRV-10.
+    /// Revokes a grant's last link, and stores that.
+    pub(super) fn add_revoked(&mut self, cx: &mut dyn Context, grant: &Grant) {
+        self.make_room_to_revoke(cx, grant);
+        let (id, revoked) = self.revoke(grant, &cx.address());
+        cx.store(Kind::Revoked.key(&id), revoked.to_record(&id));
+    }
+
+    /// A revocation never fails for lack of room. It revokes more instead: the link that the issuer has signed, or all
+    /// grants of that issuer. Returns what it has revoked in the end. Spec SRV-10.
     fn revoke(&mut self, grant: &Grant, own: &PublicKey) -> (Hash, Revoked) {
         let owner = Some(grant.issuer()).filter(|issuer| issuer != own);
-        let (first, mut link) = (grant.given(), grant.last());
-        let below = self.count_revoked(|revoked| revoked.first == first.id);
-        if !self.revoked.contains_key(&link.id) && below >= MAX_REVOKED_BELOW {
-            link = first;
-        }
+        let first = grant.given();
+        let may_name_last = self.revoked.contains_key(&grant.last().id)
+            || self.count_revoked_below(first) < MAX_REVOKED_BELOW;
+        let link = if may_name_last { grant.last() } else { first };
         let id = if self.revoked.contains_key(&link.id) || self.has_room_for(owner) {
             link.id
         } else {
@@ -126,232 +214,94 @@ impl Grants {
         (id, *revoked)
     }
 
-    pub(crate) fn restore(&mut self, kind: Kind, record: &[u8]) -> Option<()> {
-        let mut r = Reader(record);
-        if kind == Kind::Revoked {
-            self.revoked.insert(
-                r.array()?,
-                Revoked {
-                    first: r.array()?,
-                    expiry: r.u32()?,
-                    owner: r.key(),
-                },
-            );
-        } else {
-            let (name, grant) = (str::from_utf8(r.counted()?).ok()?, Grant::parse(r.rest())?);
-            self.issued.insert(grant.last().id, (grant, name.into()));
-        }
-        Some(())
-    }
-}
-
-impl Services {
-    /// Whether a grant ends when an honest issuer's would.
-    fn ends_in_time(&self, grant: &Grant, now: UnixTime) -> bool {
-        let latest = now.as_secs() + MAX_LIFE + self.skew.as_secs();
-        u64::from(grant.links()[0].terms.expiry) <= latest
-    }
-
-    /// The issuer is looked at first, so that a stranger's bytes cost no signature. Spec SRV-9.
-    pub(crate) fn takes_revocation(&self, from: &PublicKey, bytes: &[u8], now: UnixTime) -> bool {
-        let mut issuers = self
-            .all
-            .values()
-            .filter_map(|service| service.topic.owner)
-            .chain([self.own]);
-        issuers.any(|issuer| Grant::claimed_issuer(bytes) == Some(issuer.as_bytes()))
-            && Grant::parse(bytes)
-                .is_some_and(|grant| grant.last().signer == *from && self.ends_in_time(&grant, now))
-    }
-
-    /// The grant, if it is one for this caller and service that still holds. Spec SRV-7, SRV-16.
-    pub(crate) fn check_grant(
-        &self,
-        bytes: &[u8],
-        topic: Topic,
-        caller: &PublicKey,
-        now: UnixTime,
-    ) -> Result<Grant, Reason> {
-        let is_trusted = topic
-            .owner
-            .iter()
-            .chain([&self.own])
-            .any(|issuer| Grant::claimed_issuer(bytes) == Some(issuer.as_bytes()));
-        let grant = is_trusted
-            .then(|| Grant::parse(bytes))
-            .flatten()
-            .filter(|grant| {
-                let terms = grant.last().terms;
-                terms.service == topic.service
-                    && terms.holder == *caller
-                    && grant.scope() != Some(Scope::Topic)
-                    && self.ends_in_time(grant, now)
-            });
-        let grant = grant.ok_or(Reason::NotAllowed)?;
-        let doubt = self.is_in_doubt(&grant).then_some(Reason::Revoked);
-        let refusal = self.grants.lapse(&grant, now).or(doubt);
-        refusal.map_or(Ok(grant), Err)
-    }
-}
-
-fn scope_of(request: &request::Grant) -> Result<Option<Scope>, RequestError> {
-    match (request.only_service, request.only_topic) {
-        (false, false) => Ok(None),
-        (true, false) if request.parent.is_none() => Ok(Some(Scope::Service)),
-        (false, true) if request.parent.is_none() => Ok(Some(Scope::Topic)),
-        _ => Err(RequestError::input(
-            "only its issuer can limit a grant, either to the service or to the topic",
-        )),
-    }
-}
-
-fn describe(grant: &Grant, service: &str, shut: bool) -> reply::Granted {
-    let Link { id, terms, .. } = grant.last();
-    reply::Granted {
-        grant: Hex(grant.as_bytes().into()),
-        id: Hex(id[..8].into()),
-        holder: terms.holder.into(),
-        service: service.into(),
-        rights: terms.rights,
-        expires: terms.expiry,
-        shut,
-    }
-}
-
-impl<K: Keys> Engine<K> {
-    /// What lets this node list itself under a name that it owns.
-    pub(crate) fn grant_to_provide(&self, topic: Topic) -> Option<Grant> {
-        let expiry = u32::try_from(self.time().as_secs() + DAY).ok()?;
-        let terms = Terms {
-            holder: self.address(),
-            service: topic.service,
-            rights: PROVIDE,
-            expiry,
-            depth: 0,
-        };
-        Grant::sign(self.node.keys(), None, terms)
-    }
-
-    pub(crate) fn grant(
-        &mut self,
-        request: &request::Grant,
-    ) -> Result<reply::Granted, RequestError> {
-        let (now, life) = (self.time(), request.life_s.unwrap_or(DAY));
-        let parent = request.parent.as_ref().map(parse_grant).transpose()?;
-        self.make_room_to_issue();
-        if !(1..=MAX_LIFE).contains(&life) || request.depth > MAX_DEPTH {
-            return Err(RequestError::input(format!(
-                "a grant lives 1 s to 30 days, and has a depth of at most {MAX_DEPTH}"
-            )));
-        } else if self.services.grants.issued.len() >= MAX_ISSUED {
-            return Err(RequestError::input(format!(
-                "{MAX_ISSUED} grants of this node are valid; revoke some"
-            )));
-        }
-        // What is not asked for is as wide as the parent allows.
-        let widest = parent.as_ref().map(|parent| parent.last().terms);
-        let scope = scope_of(request)?;
-        let widest_rights = match scope {
-            Some(Scope::Topic) => PUBLISH,
-            Some(Scope::Service) | None => widest.map_or(u32::MAX, |terms| terms.rights),
-        };
-        let expiry = u32::try_from(now.as_secs() + life).unwrap_or(u32::MAX);
-        let terms = Terms {
-            holder: request.holder.0,
-            service: parse_topic(&request.service)?.service,
-            rights: request.rights.unwrap_or(widest_rights & !PROVIDE),
-            expiry: widest
-                .filter(|_| request.life_s.is_none())
-                .map_or(expiry, |terms| terms.expiry.min(expiry)),
-            depth: request.depth,
-        };
-        let grant = match scope {
-            Some(scope) => Grant::sign_for(self.node.keys(), scope, terms),
-            None => Grant::sign(self.node.keys(), parent.as_ref(), terms),
-        };
-        let grant = grant.ok_or_else(|| {
-            RequestError::input("a grant can be passed on only by its holder, if its depth allows that, for the same service, and with no more rights, time or depth")
-        })?;
-        if self.services.grants.lapse(&grant, now).is_some() {
-            return Err(RequestError::input(
-                "such a grant has expired or was just revoked; try again in a second",
-            ));
-        }
-        self.confirm_new_grant(&grant)?;
-        let mut record = Vec::new();
-        put_counted(&mut record, request.service.as_bytes());
-        record.extend(grant.as_bytes());
-        self.store(Kind::Issued.key(&grant.last().id), record);
-        let granted = describe(&grant, &request.service, false);
-        self.services
-            .grants
-            .issued
-            .insert(grant.last().id, (grant, request.service.clone()));
-        Ok(granted)
-    }
-
-    pub(crate) fn list_grants(&self) -> Vec<reply::Granted> {
-        let (services, now) = (&self.services, self.time().as_secs());
-        let issued = services.grants.issued.values();
-        issued
-            .filter(|(grant, _)| now < grant.last().terms.expiry.into())
-            .map(|(grant, service)| describe(grant, service, services.is_shut(grant)))
-            .collect()
-    }
-
-    /// Expired grants stay while there is room, since a clock can be wrong from the start. Spec DRV-38.
-    fn make_room_to_issue(&mut self) {
-        let now = self.steady_time(Span::from_secs(MAX_LIFE)).as_secs();
-        let issued = &mut self.services.grants.issued;
-        if issued.len() >= MAX_ISSUED {
-            for (id, _) in issued.take_if(|_, (grant, _)| now >= grant.last().terms.expiry.into()) {
-                self.unstore(Kind::Issued.key(&id));
-            }
-        }
-    }
-
-    /// So do their revocations, and then for a day longer, in case the clock is set back.
-    fn make_room_to_revoke(&mut self, grant: &Grant) {
-        let now = self.steady_time(Span::from_secs(MAX_LIFE + DAY)).as_secs();
-        let grants = &mut self.services.grants;
-        if grants.is_crowded(grant) {
-            let has_ended =
-                |_: &Hash, revoked: &mut Revoked| now >= u64::from(revoked.expiry) + DAY;
-            for (id, _) in grants.revoked.take_if(has_ended) {
-                self.unstore(Kind::Revoked.key(&id));
-            }
-        }
-    }
-
-    /// The issuer is told too: it is the provider, unless it owns the name.
-    pub(crate) fn revoke(&mut self, request: &request::Revoke) -> Result<(), RequestError> {
-        let (grant, own) = (parse_grant(&request.grant)?, self.address());
-        if grant.last().signer != own {
-            return Err(RequestError::input(
-                "only the node that has signed a grant can revoke it",
-            ));
-        }
-        self.on_revocation(grant.as_bytes());
-        let providers = request
-            .providers
-            .iter()
-            .map(|address| address.0)
-            .chain([grant.issuer()]);
-        let others: SortedSet<_> = providers.filter(|provider| *provider != own).collect();
-        for provider in others.iter() {
-            self.send_notice(*provider, Port::REVOCATIONS, grant.as_bytes())?;
-        }
-        self.services.grants.issued.remove(&grant.last().id);
-        self.unstore(Kind::Issued.key(&grant.last().id));
+    pub(crate) fn restore_revoked(&mut self, record: &[u8]) -> Result<(), BadRecord> {
+        let (id, revoked) = Revoked::from_record(record).ok_or(BadRecord)?;
+        self.revoked.insert(id, revoked);
         Ok(())
     }
 
-    pub(crate) fn on_revocation(&mut self, bytes: &[u8]) -> Option<()> {
-        let (grant, own) = (Grant::parse(bytes)?, self.address());
-        self.make_room_to_revoke(&grant);
-        let (id, revoked) = self.services.grants.revoke(&grant, &own);
-        self.store(Kind::Revoked.key(&id), revoked.to_record(&id));
-        Some(())
+    pub(crate) fn restore_issued(&mut self, record: &[u8]) -> Result<(), BadRecord> {
+        let issued = Issued::from_record(record).ok_or(BadRecord)?;
+        self.issued.insert(issued.grant.last().id, issued);
+        Ok(())
+    }
+}
+
+/// Whether bytes that may be a grant name this issuer. It costs no signature, so a stranger's bytes are tested for it first.
+fn names_issuer(bytes: &[u8], issuer: &PublicKey) -> bool {
+    Grant::claimed_issuer(bytes) == Some(issuer.as_bytes())
+}
+
+impl Services {
+    /// The latest expiry that an honest issuer can have written by now, in Unix seconds.
+    pub(super) const fn latest_expiry(&self, now: UnixTime) -> u64 {
+        now.as_secs() + MAX_LIFE + self.skew.as_secs()
+    }
+
+    fn ends_in_time(&self, grant: &Grant, now: UnixTime) -> bool {
+        u64::from(grant.links()[0].terms.expiry) <= self.latest_expiry(now)
+    }
+
+    /// Whether this is the revocation of a grant that could open one of this node's services, by its signer. Spec SRV-9.
+    pub(crate) fn takes_revocation(&self, from: &PublicKey, bytes: &[u8], now: UnixTime) -> bool {
+        let owners = self.all.values().filter_map(|service| service.name.owner);
+        let mut issuers = owners.chain([self.own]);
+        if !issuers.any(|issuer| names_issuer(bytes, &issuer)) {
+            return false;
+        }
+        let Some(grant) = Grant::parse(bytes) else {
+            return false;
+        };
+        grant.last().signer == *from && self.ends_in_time(&grant, now)
+    }
+
+    /// The grant, if it is one for this caller and service that is neither revoked nor in doubt. Spec SRV-7, SRV-16.
+    pub(crate) fn check_grant(
+        &self,
+        bytes: &[u8],
+        name: Name,
+        caller: &PublicKey,
+        now: UnixTime,
+    ) -> Result<Grant, Reason> {
+        let is_of_owner = name.owner.is_some_and(|owner| names_issuer(bytes, &owner));
+        if !is_of_owner && !names_issuer(bytes, &self.own) {
+            return Err(Reason::NotAllowed);
+        }
+        let grant = Grant::parse(bytes).ok_or(Reason::NotAllowed)?;
+        let terms = grant.last().terms;
+        let is_for_this = terms.service == name.service
+            && terms.holder == *caller
+            && grant.scope() != Some(Scope::Topic);
+        if !is_for_this || !self.ends_in_time(&grant, now) {
+            return Err(Reason::NotAllowed);
+        }
+        if let Some(reason) = self.grants.lapse(&grant, now) {
+            return Err(reason);
+        }
+        if self.is_in_doubt(&grant) {
+            return Err(Reason::Revoked);
+        }
+        Ok(grant)
+    }
+
+    /// A grant that was valid ends when it expires, is revoked, or one of its signers is blocked. Spec SRV-8, SRV-17.
+    pub(crate) fn check_still_holds(
+        &self,
+        grant: &Grant,
+        ports: &Ports,
+        now: UnixTime,
+    ) -> Result<(), Reason> {
+        if grant
+            .links()
+            .iter()
+            .any(|link| ports.is_blocked(&link.signer))
+        {
+            return Err(Reason::NotAllowed);
+        }
+        match self.grants.lapse(grant, now) {
+            Some(reason) => Err(reason),
+            None => Ok(()),
+        }
     }
 }
 
@@ -361,6 +311,7 @@ mod tests {
 
     use super::*;
     use crate::testing::key;
+    use crate::wire::grant::Terms;
 
     fn signed(signer: u8, parent: Option<&Grant>, expiry: u32) -> Grant {
         let terms = Terms {
@@ -417,7 +368,7 @@ mod tests {
         let mut restored = Grants::default();
         for issuer in [1, 3, 4] {
             let (id, revoked) = grants.revoke(&signed(issuer, None, 1_000), &key(1));
-            restored.restore(Kind::Revoked, &revoked.to_record(&id));
+            restored.restore_revoked(&revoked.to_record(&id)).unwrap();
         }
         for grants in [&grants, &restored] {
             assert_eq!(
@@ -429,7 +380,10 @@ mod tests {
 
     #[test]
     fn a_revocation_that_would_be_kept_for_more_than_a_month_is_not_taken() {
-        let (services, now) = (Services::new(key(1), Span::ZERO), UnixTime::from_secs(0));
+        let (services, now) = (
+            Services::new(key(1), Span::ZERO, false),
+            UnixTime::from_secs(0),
+        );
         let is_taken = |expiry: u64| {
             let grant = signed(1, None, expiry as u32);
             services.takes_revocation(&key(1), grant.as_bytes(), now)

@@ -1,68 +1,54 @@
-//! What a node offers to callers, and the streams that they open. Spec: services.
+//! What a node offers to callers, and what it asks of providers. Spec: services.
+//!
+//! This room holds this node's services, the streams that callers have opened to them ([`guests`]), this node's own
+//! calls and connections ([`attempts`]), and the grants that it has issued or revoked.
+//!
+//! What must stay true:
+//! - A call runs at most once, unless its caller has said that it may be repeated. It is called *refused* only if no
+//!   provider can have run it.
+//! - A revocation holds for as long as its grant could. Where one may have been lost, the grant stays shut ([`doubt`]).
 
 mod attempts;
 mod doubt;
 mod grants;
+mod guests;
+mod issuing;
 mod requests;
 
 use alloc::collections::VecDeque;
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::{format, vec::Vec};
 
 use tom_core::error::Refusal;
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
-use crate::Engine;
-use crate::api::{Address, Hex, Reply, RequestError, RequestId, reply, request};
-use crate::directory::Topic;
-use crate::guard::{Door, Pass};
-use crate::ports::{Access, checked_name};
+use crate::api::{RequestError, RequestId, reply, request};
+use crate::context::Context;
+use crate::directory::{Directory, Name};
+use crate::ports::Access;
 use crate::sorted::SortedMap;
-use crate::streams::{MAX_CHUNK, Reason, StreamId};
-use crate::wire::grant::{Grant, PROVIDE};
-use crate::wire::name::{self, ServiceId};
-pub(crate) use attempts::{Attempt, Owner};
-pub(crate) use doubt::Doubt;
+use crate::streams::{StreamId, Streams};
+use crate::wire::name::ServiceId;
+use attempts::Attempt;
+pub(crate) use attempts::{Connection, Owner};
+use doubt::Doubt;
 use grants::Grants;
+use guests::Guest;
 
 const MAX_SERVICES: usize = 64;
 /// The most requests that wait for a stream of one service.
 const MAX_ACCEPTING: usize = 256;
+/// The most bytes in a tool's description and its schema together.
 const MAX_DESCRIPTION: usize = 16 << 10;
-
-/// Reads `NAME` or `NAME@OWNER`.
-pub(crate) fn parse_topic(text: &str) -> Result<Topic, RequestError> {
-    let (name, owner) = text
-        .split_once('@')
-        .map_or((text, None), |(name, owner)| (name, Some(owner)));
-    let owner = owner
-        .map(str::parse)
-        .transpose()
-        .map_err(RequestError::Input)?;
-    Ok(Topic {
-        service: name::service(checked_name(name)?),
-        owner: owner.map(|Address(key)| key),
-    })
-}
 
 #[derive(Debug)]
 struct Service {
-    topic: Topic,
+    name: Name,
     access: Access,
     about: reply::Served,
+    /// The requests `accept` that wait, oldest first.
     accepting: VecDeque<RequestId>,
-}
-
-/// A stream that a caller has opened.
-#[derive(Debug)]
-struct Guest {
-    service: ServiceId,
-    grant: Option<Grant>,
-    /// Of a call: what has arrived.
-    request: Option<Vec<u8>>,
-    until: Option<Instant>,
-    is_handed_over: bool,
 }
 
 #[derive(Debug)]
@@ -74,13 +60,13 @@ pub(crate) struct Services {
     guests: SortedMap<StreamId, Guest>,
     attempts: Vec<Attempt>,
     pub(crate) grants: Grants,
-    pub(crate) doubt: Doubt,
+    doubt: Doubt,
     /// It would have a record of each grant that it has issued, unless its records are lost.
     remembers_grants: bool,
 }
 
 impl Services {
-    pub(crate) fn new(own: PublicKey, skew: Span) -> Self {
+    pub(crate) fn new(own: PublicKey, skew: Span, remembers_grants: bool) -> Self {
         Self {
             own,
             skew,
@@ -89,86 +75,39 @@ impl Services {
             attempts: Vec::new(),
             grants: Grants::default(),
             doubt: Doubt::default(),
-            remembers_grants: false,
+            remembers_grants,
         }
     }
 
-    pub(crate) fn remembering_grants(self, remembers_grants: bool) -> Self {
-        Self {
-            remembers_grants,
-            ..self
-        }
+    pub(crate) const fn is_idle(&self) -> bool {
+        self.attempts.is_empty() && self.guests.is_empty()
     }
 
     pub(crate) fn deadline(&self) -> Option<Instant> {
-        let guests = self
-            .guests
-            .values()
-            .filter(|guest| !guest.is_handed_over)
-            .filter_map(|guest| guest.until);
-        self.attempts
-            .iter()
-            .map(Attempt::deadline)
-            .chain(guests)
-            .min()
+        let guests = self.guests.values().filter_map(Guest::deadline);
+        let attempts = self.attempts.iter().map(Attempt::deadline);
+        attempts.chain(guests).min()
     }
 
-    pub(crate) fn list(&self) -> Vec<reply::Served> {
-        self.all
-            .values()
-            .map(|service| service.about.clone())
-            .collect()
-    }
-
-    /// A service's owner, and who may use it without a grant.
-    pub(crate) fn access(&self, id: ServiceId) -> Option<(Topic, &Access)> {
-        let service = self.all.get(&id)?;
-        Some((service.topic, &service.access))
-    }
-
-    fn named(&mut self, name: &str) -> Result<&mut Service, RequestError> {
-        let id = parse_topic(name)?.service;
-        self.all
-            .get_mut(&id)
-            .ok_or_else(|| RequestError::input(format!("`{name}` is not served here")))
-    }
-
-    pub(crate) fn accept(&mut self, request: RequestId, name: &str) -> Result<(), RequestError> {
-        let accepting = &mut self.named(name)?.accepting;
-        (accepting.len() < MAX_ACCEPTING)
-            .then(|| accepting.push_back(request))
-            .ok_or(Refusal::Backpressure.into())
-    }
-}
-
-impl<K: Keys> Engine<K> {
-    pub(crate) fn serve(&mut self, request: request::Serve) -> Result<(), RequestError> {
-        let (topic, access) = (
-            parse_topic(&request.service)?,
-            Access::new(&request.allow, request.public)?,
-        );
-        let texts = request.description.iter().chain(&request.input_schema);
-        if self.services.all.contains_key(&topic.service) {
+    pub(crate) fn serve(
+        &mut self,
+        cx: &dyn Context,
+        directory: &mut Directory,
+        request: request::Serve,
+    ) -> Result<(), RequestError> {
+        let name = Name::parse(&request.service)?;
+        let access = Access::new(&request.allow, request.public)?;
+        if self.all.contains_key(&name.service) {
             return Err(RequestError::PortTaken(request.service));
-        } else if self.services.all.len() >= MAX_SERVICES {
-            return Err(RequestError::input(format!(
+        }
+        if self.all.len() >= MAX_SERVICES {
+            return Err(RequestError::Input(format!(
                 "{MAX_SERVICES} services run here; end one"
             )));
-        } else if texts.map(String::len).sum::<usize>() > MAX_DESCRIPTION {
-            return Err(RequestError::input(format!(
-                "a description and its schema have at most {MAX_DESCRIPTION} bytes"
-            )));
-        } else if request
-            .input_schema
-            .as_ref()
-            .is_some_and(|text| serde_json::from_str::<serde_json::Map<_, _>>(text).is_err())
-        {
-            return Err(RequestError::input(
-                "`input_schema` is not the text of a JSON object",
-            ));
         }
+        check_description(&request)?;
         if request.list {
-            self.offer_in_directory(topic, &request.tags, request.grant.as_ref())?;
+            directory.list(cx, name, &request.tags, request.grant.as_ref())?;
         }
         let about = reply::Served {
             service: request.service,
@@ -179,136 +118,120 @@ impl<K: Keys> Engine<K> {
             description: request.description,
             input_schema: request.input_schema,
         };
-        self.services.all.insert(
-            topic.service,
-            Service {
-                topic,
-                access,
-                about,
-                accepting: VecDeque::new(),
-            },
-        );
+        let service = Service {
+            name,
+            access,
+            about,
+            accepting: VecDeque::new(),
+        };
+        self.all.insert(name.service, service);
         Ok(())
     }
 
     /// Streams that the application has accepted go on.
-    pub(crate) fn unserve(&mut self, name: &str) -> Result<(), RequestError> {
-        let service = self.services.named(name)?;
-        let (topic, accepting) = (service.topic, core::mem::take(&mut service.accepting));
-        self.services.all.remove(&topic.service);
-        self.withdraw_from_directory(topic);
-        for request in accepting {
-            self.reply(
-                request,
-                Err(RequestError::input(format!(
-                    "`{name}` is not served any more"
-                ))),
-            );
+    pub(crate) fn unserve(
+        &mut self,
+        cx: &mut dyn Context,
+        directory: &mut Directory,
+        text: &str,
+    ) -> Result<(), RequestError> {
+        let id = Name::parse(text)?.service;
+        let service = self.all.remove(&id).ok_or_else(|| not_served(text))?;
+        directory.withdraw(cx, service.name);
+        for request in service.accepting {
+            let ended = RequestError::Input(format!("`{text}` is not served any more"));
+            cx.reply(request, Err(ended));
         }
         Ok(())
     }
 
-    pub(crate) fn cancel_above(&mut self, request: RequestId) {
-        self.streams.cancel(request);
-        self.directory.cancel(request);
-        self.groups.cancel(request);
-        self.topics.cancel(request);
-        self.services
-            .all
-            .values_mut()
-            .for_each(|service| service.accepting.retain(|id| *id != request));
-        self.cancel_attempt(Owner::Request(request));
+    pub(crate) fn list(&self) -> Vec<reply::Served> {
+        let services = self.all.values();
+        services.map(|service| service.about.clone()).collect()
     }
 
-    pub(crate) fn welcome(
+    /// A service's name, and who may use it without a grant.
+    pub(crate) fn access(&self, id: ServiceId) -> Option<(Name, &Access)> {
+        let service = self.all.get(&id)?;
+        Some((service.name, &service.access))
+    }
+
+    /// The reply comes with the service's next stream or call.
+    pub(crate) fn accept(&mut self, request: RequestId, text: &str) -> Result<(), RequestError> {
+        let id = Name::parse(text)?.service;
+        let service = self.all.get_mut(&id).ok_or_else(|| not_served(text))?;
+        if service.accepting.len() >= MAX_ACCEPTING {
+            return Err(Refusal::Backpressure.into());
+        }
+        service.accepting.push_back(request);
+        Ok(())
+    }
+
+    pub(crate) fn cancel(
         &mut self,
-        stream: StreamId,
-        service: ServiceId,
-        pass: Pass,
-        is_call: bool,
-        until: Option<Instant>,
+        cx: &mut dyn Context,
+        streams: &mut Streams,
+        request: RequestId,
     ) {
-        if service == name::service(crate::files::SERVICE) {
-            return self.transfers.welcome(stream);
+        for service in self.all.values_mut() {
+            service.accepting.retain(|id| *id != request);
         }
-        let guest = Guest {
-            service,
-            grant: pass.grant,
-            request: is_call.then(Vec::new),
-            until,
-            is_handed_over: false,
-        };
-        self.services.guests.insert(stream, guest);
-    }
-
-    pub(crate) fn continue_guests(&mut self) {
-        let mut guests = core::mem::take(&mut self.services.guests);
-        guests.retain(|id, guest| self.continue_guest(*id, guest).is_some());
-        self.services.guests = guests;
-    }
-
-    /// `None`: it has gone. Spec SRV-2, SRV-8, STR-9.
-    fn continue_guest(&mut self, id: StreamId, guest: &mut Guest) -> Option<()> {
-        let lapsed = guest
-            .grant
-            .as_ref()
-            .and_then(|grant| self.guard().lapse(grant));
-        let from = self.streams.get(id)?.peer;
-        let is_welcome = self.guard().lets_in(&from, Door::Handshake);
-        let stream = self.streams.get(id)?;
-        if guest.is_handed_over {
-            lapsed
-                .into_iter()
-                .for_each(|reason| stream.reset(reason, false));
-            return Some(());
-        }
-        let is_whole = guest
-            .request
-            .as_mut()
-            .is_none_or(|request| stream.incoming.read(usize::MAX, request));
-        let service = self.services.all.get_mut(&guest.service);
-        // A caller may write all that it has, and let go. Spec STR-14.
-        let is_readable = guest.request.is_none() && stream.incoming.is_complete() && is_welcome;
-        let refusal = lapsed
-            .or(stream
-                .failure
-                .filter(|_| !is_readable)
-                .map(|failure| failure.reason))
-            .or(service.is_none().then_some(Reason::NotAllowed))
-            .or(guest
-                .request
-                .as_ref()
-                .is_some_and(|request| request.len() > MAX_CHUNK)
-                .then_some(Reason::Violation))
-            .or(guest
-                .until
-                .is_some_and(|until| until <= self.now)
-                .then_some(Reason::Busy));
-        if let Some(reason) = refusal {
-            self.streams.abort(id, reason, true);
-            return None;
-        }
-        if let Some(request) = service?.accepting.pop_front_if(|_| is_whole) {
-            guest.is_handed_over = true;
-            self.streams.hand_over(id);
-            let accepted = reply::Accepted {
-                stream: id,
-                from: from.into(),
-                rights: guest
-                    .grant
-                    .as_ref()
-                    .map_or(u32::MAX, |grant| grant.last().terms.rights)
-                    & !PROVIDE,
-                request: guest.request.take().map(Hex),
-                deadline_ms: guest.until.map(|until| until.since(self.now).as_millis()),
-            };
-            self.reply(request, Ok(Reply::Accepted(accepted)));
-        }
-        Some(())
+        self.cancel_attempt(cx, streams, Owner::Request(request));
     }
 }
 
-pub(crate) fn parse_grant(Hex(bytes): &Hex) -> Result<Grant, RequestError> {
-    Grant::parse(bytes)
-        .ok_or_else(|| RequestError::Input("this is no grant; copy all of it".to_string()))
+fn not_served(name: &str) -> RequestError {
+    RequestError::Input(format!("`{name}` is not served here"))
+}
+
+fn check_description(request: &request::Serve) -> Result<(), RequestError> {
+    let texts = request.description.iter().chain(&request.input_schema);
+    if texts.map(String::len).sum::<usize>() > MAX_DESCRIPTION {
+        return Err(RequestError::Input(format!(
+            "a description and its schema have at most {MAX_DESCRIPTION} bytes"
+        )));
+    }
+    if let Some(schema) = &request.input_schema
+        && serde_json::from_str::<serde_json::Map<_, _>>(schema).is_err()
+    {
+        return Err(RequestError::input(
+            "`input_schema` is not the text of a JSON object",
+        ));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use tom_core::time::Instant;
+
+    use super::*;
+    use crate::api::{Hex, Outcome, Reply};
+    use crate::context::bench::Bench;
+    use crate::testing::{key, rng};
+
+    #[test]
+    fn a_call_whose_provider_never_answers_is_refused_at_its_deadline() {
+        let bench = &mut Bench::new(1);
+        let mut streams = Streams::new(rng(), Instant::ZERO);
+        let mut services = Services::new(key(1), Span::ZERO, false);
+        let call = request::Call::new("echo".into(), Hex(vec![1]))
+            .to(vec![key(2).into()])
+            .deadline_ms(Some(3_000));
+        services
+            .call(bench, &mut Directory::new(rng()), RequestId(1), call)
+            .unwrap();
+
+        while let Some(deadline) = services.deadline() {
+            bench.now = deadline;
+            services.run_attempts(bench, &mut streams);
+        }
+        assert_eq!(bench.now, Instant::from_millis(3_000));
+        let asked: Vec<_> = bench.take_sent().iter().map(|sent| sent.to).collect();
+        assert_eq!(asked, [key(2); 2], "it asks every two seconds");
+        let replies = bench.take_replies();
+        assert!(
+            matches!(&replies[..], [Ok(Reply::Called(called))] if called.outcome == Outcome::Refused)
+        );
+    }
 }

@@ -4,13 +4,13 @@ use alloc::string::String;
 use alloc::{format, vec::Vec};
 
 use tom_core::error::Refusal;
-use tom_core::identity::Keys;
 use tom_core::time::Span;
 
+use super::Services;
 use super::attempts::{Attempt, Call, MAX_PROVIDERS, Owner};
-use super::{parse_grant, parse_topic};
-use crate::Engine;
 use crate::api::{Address, Hex, RequestError, RequestId, request};
+use crate::context::Context;
+use crate::directory::{Directory, Name};
 use crate::streams::MAX_CHUNK;
 
 const MAX_ATTEMPTS: usize = 1_024;
@@ -25,101 +25,85 @@ struct Target<'a> {
     deadline_ms: Option<u32>,
 }
 
-impl<K: Keys> Engine<K> {
-    pub(crate) fn connect_to_service(
+impl Services {
+    /// The reply comes once a provider has admitted the stream, or none has in time.
+    pub(crate) fn connect(
         &mut self,
+        cx: &mut dyn Context,
+        directory: &mut Directory,
         id: RequestId,
         request: &request::Connect,
     ) -> Result<(), RequestError> {
-        let request::Connect {
-            service,
-            to,
-            tags,
-            grant,
-            deadline_ms,
-        } = request;
-        self.begin_attempt(
-            id,
-            &Target {
-                service,
-                to,
-                tags,
-                grant: grant.as_ref(),
-                deadline_ms: *deadline_ms,
-            },
-            None,
-        )
+        let target = Target {
+            service: &request.service,
+            to: &request.to,
+            tags: &request.tags,
+            grant: request.grant.as_ref(),
+            deadline_ms: request.deadline_ms,
+        };
+        let attempt = self.new_attempt(cx, directory, id, &target)?;
+        self.add_attempt(cx, attempt);
+        Ok(())
     }
 
-    pub(crate) fn call_service(
+    /// The reply comes with the call's outcome.
+    pub(crate) fn call(
         &mut self,
+        cx: &mut dyn Context,
+        directory: &mut Directory,
         id: RequestId,
         request: request::Call,
     ) -> Result<(), RequestError> {
-        let request::Call {
-            service,
-            hex: Hex(request),
-            to,
-            tags,
-            grant,
-            deadline_ms,
-            idempotent,
-        } = request;
-        if request.len() > MAX_CHUNK {
-            return Err(RequestError::input(format!(
+        if request.hex.0.len() > MAX_CHUNK {
+            return Err(RequestError::Input(format!(
                 "a call has at most {MAX_CHUNK} bytes; connect a stream instead"
             )));
         }
-        let call = Call {
-            request,
-            reply: Vec::new(),
-            is_idempotent: idempotent,
+        let target = Target {
+            service: &request.service,
+            to: &request.to,
+            tags: &request.tags,
+            grant: request.grant.as_ref(),
+            deadline_ms: request.deadline_ms,
         };
-        self.begin_attempt(
-            id,
-            &Target {
-                service: &service,
-                to: &to,
-                tags: &tags,
-                grant: grant.as_ref(),
-                deadline_ms,
-            },
-            Some(call),
-        )
+        let mut attempt = self.new_attempt(cx, directory, id, &target)?;
+        attempt.call = Some(Call {
+            request: request.hex.0,
+            reply: Vec::new(),
+            is_idempotent: request.idempotent,
+        });
+        self.add_attempt(cx, attempt);
+        Ok(())
     }
 
-    fn begin_attempt(
-        &mut self,
+    /// If the target names no provider, this also asks the directory for some.
+    fn new_attempt(
+        &self,
+        cx: &dyn Context,
+        directory: &mut Directory,
         id: RequestId,
         target: &Target<'_>,
-        call: Option<Call>,
-    ) -> Result<(), RequestError> {
-        let topic = parse_topic(target.service)?;
-        let grant = target.grant.map(parse_grant).transpose()?;
+    ) -> Result<Attempt, RequestError> {
+        let name = Name::parse(target.service)?;
+        let grant = target.grant.map(Hex::to_grant).transpose()?;
         if target.to.len() > MAX_PROVIDERS {
-            return Err(RequestError::input(format!(
+            return Err(RequestError::Input(format!(
                 "name at most {MAX_PROVIDERS} providers"
             )));
-        } else if self.services.attempts.len() >= MAX_ATTEMPTS {
+        }
+        if self.attempts.len() >= MAX_ATTEMPTS {
             return Err(Refusal::Backpressure.into());
         }
         let patience = Span::from_millis(target.deadline_ms.unwrap_or(DEFAULT_DEADLINE_MS).into());
-        let providers = target.to.iter().map(|address| address.0).collect();
-        let mut attempt = Attempt::new(
-            self.now,
-            Owner::Request(id),
-            topic.service,
-            providers,
-            patience,
-        );
-        (attempt.grant, attempt.call) = (
-            grant.map_or(Vec::new(), |grant| grant.as_bytes().into()),
-            call,
-        );
-        if target.to.is_empty() {
-            attempt.lookup = Some(self.look_for(topic, target.tags, None)?);
+        let mut attempt = Attempt::new(cx.now(), Owner::Request(id), name.service, patience);
+        if let Some(grant) = grant {
+            attempt.grant = grant.as_bytes().into();
         }
-        self.add_attempt(attempt);
-        Ok(())
+        if target.to.is_empty() {
+            attempt.lookup = Some(directory.look_for(cx, name, target.tags)?);
+        } else {
+            attempt.untried = target.to.iter().map(|address| address.0).collect();
+        }
+        Ok(attempt)
     }
 }

@@ -3,18 +3,20 @@
 use alloc::vec::Vec;
 
 use tom_core::api::DeliveryId;
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::TraceEntry;
 
 use super::queues::{Entry, Queue};
 use super::record::{Head, IN_SESSION, LATE, read_key};
-use crate::engine::delivery_id;
-use crate::order::Number;
-use crate::{Engine, Message, Output, Port};
+use super::{Clock, Spool};
+use crate::order::{Number, delivery_id};
+use crate::output::Outputs;
+use crate::store_key::BadRecord;
+use crate::{Message, Output, Port};
 
 /// The id by which its order is kept.
-fn on_port(port: Port, id: DeliveryId) -> DeliveryId {
+pub(crate) fn on_port(port: Port, id: DeliveryId) -> DeliveryId {
     DeliveryId {
         sender: port.party(id.sender),
         ..id
@@ -34,179 +36,172 @@ const fn entry(id: [u8; 16], len: u32, since: Instant) -> Entry {
     }
 }
 
-impl<K: Keys> Engine<K> {
-    /// Gives the message back, unless it is to wait in the store.
-    pub(crate) fn spool_incoming(&mut self, message: Message) -> Option<Message> {
-        let Some(side) = self.spool.get().map(|spool| &spool.incoming) else {
-            return Some(message);
-        };
-        let (party, len, id) = (
-            message.from,
-            message.payload.len() as u32,
-            message.id.to_bytes(),
-        );
-        let newest = side
-            .find(&party, message.port)
-            .and_then(|at| side.queues[at].entries.back());
-        let newest = newest.map(|entry| Number::of(delivery_id(entry.id).reference));
-        let has_room = side.admits(&party, message.port, len, self.seeker.is_friend(&party));
-        let waits = match newest {
-            // Most of what the core has restored had been handed over before the queue began.
-            Some(newest) => {
-                !message.restored || Number::of(message.id.reference).is_later_than(newest)
-            }
-            None => {
-                has_room
-                    && (self.node.is_crowding_inbox(&party)
-                        || self.ports.is_crowded(&mut self.node, message.port))
-            }
-        };
-        if !waits {
-            return Some(message);
-        }
-        let flags =
-            if message.in_session { IN_SESSION } else { 0 } | if message.late { LATE } else { 0 };
+/// What a record that was read back has come to.
+pub(crate) enum Loaded {
+    NotAskedFor,
+    /// It is missing or damaged.
+    Lost,
+    /// Its time of writing is still to be set.
+    Message(Message),
+}
+
+/// A message that the application has confirmed, and that is about to be removed.
+pub(crate) struct Confirmed {
+    place: (usize, usize),
+    /// The message that no longer needs its place in the core's inbox.
+    pub(crate) released: Option<DeliveryId>,
+}
+
+impl Spool {
+    pub(crate) fn has_room_for(&self, message: &Message, is_friend: bool) -> bool {
+        let len = message.payload.len() as u32;
+        self.incoming
+            .admits(&message.from, message.port, len, is_friend)
+    }
+
+    /// Whether a message has to go behind those of its sender that wait. `None` if none waits.
+    pub(crate) fn must_queue(&self, message: &Message) -> Option<bool> {
+        let at = self.incoming.find(&message.from, message.port)?;
+        let newest = self.incoming.queues[at].entries.back()?;
+        let newest = Number::of(delivery_id(newest.id).reference);
+        // Most of what the core has restored had been handed over before the queue began.
+        Some(!message.restored || Number::of(message.id.reference).is_later_than(newest))
+    }
+
+    /// Returns whether the core may let go of the message. Without room here it keeps its place in the core's inbox,
+    /// which then slows its sender.
+    pub(crate) fn store_incoming(
+        &mut self,
+        now: Instant,
+        outputs: &mut Outputs,
+        message: &Message,
+        has_room: bool,
+    ) -> bool {
+        let id = message.id.to_bytes();
+        let len = message.payload.len() as u32;
+        let in_session = if message.in_session { IN_SESSION } else { 0 };
+        let late = if message.late { LATE } else { 0 };
         let head = Head {
-            party,
+            party: message.from,
             port: message.port,
             expiry: message.ends,
             len,
             class: message.class,
-            flags,
+            flags: in_session | late,
         };
         let mut extra = message.neighbour.as_bytes().to_vec();
         for relay in &message.relays {
             extra.extend(relay.handle.into_iter().chain(relay.ms.to_le_bytes()));
         }
-        let (key, bytes) = (side.key(id), head.write(&extra, &message.payload));
-        self.outputs.push_back(Output::Store {
-            key,
+        outputs.push(Output::Store {
+            key: self.incoming.key(id),
             version: 1,
             expires: None,
-            bytes,
+            bytes: head.write(&extra, &message.payload),
         });
-        let spool = self.spool.get_mut()?;
-        let queue = spool
+        let queue = self
             .incoming
-            .push(party, message.port, entry(id, len, self.now));
-        spool.may_move |= queue.ahead + 1 == queue.entries.len();
-        // Without room it keeps its place in the core's inbox, which then slows its sender.
-        if has_room && queue.in_core == 0 {
-            self.release_from_core(message.id);
-        } else {
+            .push(message.from, message.port, entry(id, len, now));
+        self.may_move |= queue.ahead + 1 == queue.entries.len();
+        let is_released = has_room && queue.in_core == 0;
+        if !is_released {
             queue.in_core += 1;
         }
-        None
+        is_released
     }
 
-    pub(super) fn restore_incoming(&mut self, id: [u8; 16], head: &[u8]) -> Option<()> {
-        let (head, spool) = (Head::read(head, None)?, self.spool.get_mut()?);
-        spool
-            .incoming
-            .push(head.party, head.port, entry(id, head.len, self.now));
-        spool.may_move = true;
-        // The core may have it too.
-        if self.records.note_spooled(id) {
-            self.arrivals
-                .restore(self.now, on_port(head.port, delivery_id(id)));
-        }
-        Some(())
+    /// Returns the message's port.
+    pub(crate) fn restore_incoming(
+        &mut self,
+        now: Instant,
+        id: [u8; 16],
+        head: &[u8],
+    ) -> Result<Port, BadRecord> {
+        let head = Head::read(head, None).ok_or(BadRecord)?;
+        self.incoming
+            .push(head.party, head.port, entry(id, head.len, now));
+        self.may_move = true;
+        Ok(head.port)
     }
 
-    pub(super) fn move_incoming(&mut self) -> Option<()> {
-        let side = &mut self.spool.get_mut()?.incoming;
-        // What the core has restored must not be overtaken.
-        for queue in side.queues.iter().filter(|queue| queue.ahead == 0) {
-            self.arrivals.release_before(
-                self.now,
-                on_port(queue.port, delivery_id(queue.entries.back()?.id)),
-            );
-        }
-        while self.take_arrived() {}
-        self.spool
-            .get_mut()?
-            .incoming
-            .read_ahead(self.now, &mut self.outputs);
-        Some(())
+    /// The last message of each queue of which nothing has been read back, by the id that keeps its order.
+    pub(crate) fn newest_of_unread_queues(&self) -> impl Iterator<Item = DeliveryId> {
+        let unread = self.incoming.queues.iter().filter(|queue| queue.ahead == 0);
+        unread.filter_map(|queue| Some(on_port(queue.port, delivery_id(queue.entries.back()?.id))))
     }
 
-    pub(super) fn loaded_incoming(&mut self, id: [u8; 16], bytes: Option<&[u8]>) -> Option<()> {
-        let side = &mut self.spool.get_mut()?.incoming;
-        let (at, position) = side.find_ahead(&id)?;
-        side.queues[at].entries[position].handed_over = true;
-        let from = side.queues[at].party;
-        let Some(message) = bytes.and_then(|bytes| self.read_message(delivery_id(id), from, bytes))
-        else {
-            // Its record is lost, and must not hold up the others.
-            return self.confirm_spooled(delivery_id(id));
+    pub(crate) fn loaded_incoming(
+        &mut self,
+        clock: Clock,
+        id: [u8; 16],
+        bytes: Option<&[u8]>,
+    ) -> Loaded {
+        let Some((at, position)) = self.incoming.find_ahead(&id) else {
+            return Loaded::NotAskedFor;
         };
-        self.arrivals
-            .note_read_back(self.now, on_port(message.port, message.id));
-        self.hand_over(message);
-        Some(())
+        let queue = &mut self.incoming.queues[at];
+        queue.entries[position].handed_over = true;
+        match bytes.and_then(|bytes| read_message(clock, delivery_id(id), queue.party, bytes)) {
+            Some(message) => Loaded::Message(message),
+            None => Loaded::Lost,
+        }
     }
 
-    fn read_message(&self, id: DeliveryId, from: PublicKey, record: &[u8]) -> Option<Message> {
-        let (head, extra, payload) = Head::split(record, from)?;
-        let (neighbour, trace) = extra.split_first_chunk()?;
-        let relay = |&[a, b, c, d, low, high]: &[u8; 6]| TraceEntry {
-            handle: [a, b, c, d],
-            ms: u16::from_le_bytes([low, high]),
-        };
-        let relays: Vec<_> = trace.as_chunks().0.iter().map(relay).collect();
-        let left = head.expiry.as_secs().saturating_sub(self.time().as_secs());
-        Some(Message {
-            id,
-            from: head.party,
-            port: head.port,
-            payload: payload.to_vec(),
-            in_session: head.flags & IN_SESSION != 0,
-            class: head.class,
-            neighbour: read_key(neighbour, Some(from))?,
-            relays,
-            written: self.written(head.expiry),
-            ends: head.expiry,
-            expiry: self.now.plus(Span::from_secs(left)),
-            late: head.flags & LATE != 0,
-            restored: false,
-        })
-    }
-
-    /// `None`: no such message has been read back from the store.
-    pub(crate) fn confirm_spooled(&mut self, id: DeliveryId) -> Option<()> {
-        let spool = self.spool.get_mut()?;
-        let side = &mut spool.incoming;
-        let (at, position) = side.find_ahead(&id.to_bytes())?;
-        let queue = &mut side.queues[at];
+    /// `None` if no such message has been read back.
+    pub(crate) fn confirm(&mut self, id: DeliveryId) -> Option<Confirmed> {
+        let (at, position) = self.incoming.find_ahead(&id.to_bytes())?;
+        let queue = &mut self.incoming.queues[at];
         // The first that has a place in the core gets the room that becomes free.
         let first_in_core = queue.entries.len() - queue.in_core;
-        let released = queue
-            .entries
-            .get(first_in_core.max(position))
-            .map(|entry| delivery_id(entry.id));
+        let released = queue.entries.get(first_in_core.max(position));
+        let released = released.map(|entry| delivery_id(entry.id));
         if position < first_in_core {
             queue.in_core = queue.in_core.saturating_sub(1);
         }
-        spool.may_move = true;
-        released
-            .into_iter()
-            .for_each(|id| self.release_from_core(id));
-        self.spool
-            .get_mut()?
-            .incoming
-            .remove((at, position), &mut self.outputs)
-            .map(drop)
+        self.may_move = true;
+        Some(Confirmed {
+            place: (at, position),
+            released,
+        })
     }
 
-    /// How many received messages wait in the store and have not been handed over yet.
-    #[must_use]
-    pub fn unread_in_store(&self) -> usize {
-        let queues = self.spool.get().into_iter();
-        let queues = queues.flat_map(|spool| &spool.incoming.queues);
+    pub(crate) fn remove_confirmed(&mut self, confirmed: &Confirmed, outputs: &mut Outputs) {
+        self.incoming.remove(confirmed.place, outputs);
+    }
+
+    /// How many have not been handed over yet.
+    pub(crate) fn unread(&self) -> usize {
         let unread = |queue: &Queue| {
             let asked_for = queue.entries.iter().take(queue.ahead);
             queue.entries.len() - asked_for.filter(|entry| entry.handed_over).count()
         };
-        queues.map(unread).sum()
+        self.incoming.queues.iter().map(unread).sum()
     }
+}
+
+/// `None` if the record is damaged.
+fn read_message(clock: Clock, id: DeliveryId, from: PublicKey, record: &[u8]) -> Option<Message> {
+    let (head, extra, payload) = Head::split(record, from)?;
+    let (neighbour, trace) = extra.split_first_chunk()?;
+    let relay = |&[a, b, c, d, low, high]: &[u8; 6]| TraceEntry {
+        handle: [a, b, c, d],
+        ms: u16::from_le_bytes([low, high]),
+    };
+    let relays: Vec<_> = trace.as_chunks().0.iter().map(relay).collect();
+    let left = head.expiry.as_secs().saturating_sub(clock.time.as_secs());
+    Some(Message {
+        id,
+        from: head.party,
+        port: head.port,
+        payload: payload.to_vec(),
+        in_session: head.flags & IN_SESSION != 0,
+        class: head.class,
+        neighbour: read_key(neighbour, Some(from))?,
+        relays,
+        written: head.expiry,
+        ends: head.expiry,
+        expiry: clock.now.plus(Span::from_secs(left)),
+        late: head.flags & LATE != 0,
+        restored: false,
+    })
 }

@@ -7,12 +7,15 @@ mod outgoing;
 mod queues;
 mod record;
 
-use tom_core::error::{Misuse, Refusal};
-use tom_core::identity::Keys;
-use tom_core::time::{Instant, Span};
+use tom_core::identity::PublicKey;
+use tom_core::time::{Instant, Span, UnixTime};
 
+use crate::StoreKey;
+use crate::api::RequestError;
 use crate::api::reply::{Queue, Queues};
-use crate::{Engine, StoreKey};
+use crate::output::Outputs;
+pub(crate) use incoming::{Loaded, on_port};
+pub(crate) use outgoing::expired;
 use queues::Side;
 
 /// How many messages may wait in the driver's store, in each direction.
@@ -35,7 +38,7 @@ impl Default for SpoolLimits {
 }
 
 impl StoreKey {
-    /// [`Engine::restore`] needs only so many bytes of a record that [is spooled](Self::is_spooled).
+    /// [`Engine::restore`](crate::Engine::restore) needs only so many bytes of a record that [is spooled](Self::is_spooled).
     pub const SPOOLED_HEAD: usize = record::MAX_HEAD_LEN;
 
     /// Whether this is the key of a message that waits in the store, and that is read with
@@ -44,6 +47,33 @@ impl StoreKey {
     pub const fn is_spooled(self) -> bool {
         !cfg!(tom_router) && matches!(self.0[0], record::OUTGOING | record::INCOMING)
     }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Direction {
+    Outgoing,
+    Incoming,
+}
+
+impl Direction {
+    pub(crate) const fn of(key: StoreKey) -> Option<Self> {
+        match key.0[0] {
+            record::OUTGOING => Some(Self::Outgoing),
+            record::INCOMING => Some(Self::Incoming),
+            _ => None,
+        }
+    }
+}
+
+/// The times from which the spool works out when a message expires.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Clock {
+    pub(crate) now: Instant,
+    pub(crate) time: UnixTime,
+    /// Wall time without its recent jumps ahead.
+    pub(crate) steady_time: UnixTime,
+    /// The longest lifetime of a message.
+    pub(crate) longest: Span,
 }
 
 #[derive(Debug)]
@@ -70,12 +100,12 @@ impl MaybeSpool {
     }
 
     #[inline]
-    fn get(&self) -> Option<&Spool> {
+    pub(crate) fn get(&self) -> Option<&Spool> {
         self.0.as_ref().filter(|_| !cfg!(tom_router))
     }
 
     #[inline]
-    fn get_mut(&mut self) -> Option<&mut Spool> {
+    pub(crate) fn get_mut(&mut self) -> Option<&mut Spool> {
         self.0.as_mut().filter(|_| !cfg!(tom_router))
     }
 
@@ -88,69 +118,38 @@ impl MaybeSpool {
             spool.may_move = true;
         }
     }
+
+    /// Names what is full, unless this recipient's messages are leaving, so that room will come.
+    pub(crate) fn stalled_queue(&self, now: Instant, to: &PublicKey) -> Option<RequestError> {
+        self.get()?.stalled_queue(now, to)
+    }
 }
 
-impl<K: Keys> Engine<K> {
-    /// Answers an [`Output::Load`](crate::Output::Load). `None`: the store has no such record.
-    pub fn loaded(&mut self, now: Instant, key: StoreKey, bytes: Option<&[u8]>) {
-        self.advance(now);
-        match key.0 {
-            [record::OUTGOING, id @ ..] => self.loaded_outgoing(id, bytes),
-            [record::INCOMING, id @ ..] => self.loaded_incoming(id, bytes),
-            _ => None,
-        };
+impl Spool {
+    pub(crate) const fn take_may_move(&mut self) -> bool {
+        core::mem::replace(&mut self.may_move, false)
     }
 
-    /// What waits in the store because the core has no room for it. `None` without [`Config::spool`](crate::Config::spool).
-    #[must_use]
-    pub fn queues(&self) -> Option<Queues> {
-        let spool = self.spool.get()?;
-        let report = |side: &Side| {
-            let heaviest = side
-                .queues
-                .iter()
-                .max_by_key(|queue| side.percent(queue.usage()));
-            Queue {
-                messages: side.usage.messages,
-                bytes: side.usage.bytes,
-                max_messages: side.limits.messages,
-                max_bytes: side.limits.bytes,
-                full_percent: side.percent(side.usage),
-                heaviest: heaviest.map(|queue| queue.party.into()),
-            }
-        };
-        Some(Queues {
-            outgoing: report(&spool.outgoing),
-            incoming: report(&spool.incoming),
-        })
+    /// Asks the driver for the first records of each queue.
+    pub(crate) fn read_ahead(&mut self, direction: Direction, now: Instant, outputs: &mut Outputs) {
+        match direction {
+            Direction::Outgoing => self.outgoing.read_ahead(now, outputs),
+            Direction::Incoming => self.incoming.read_ahead(now, outputs),
+        }
     }
 
-    pub(crate) fn restore_spooled(
-        &mut self,
-        key: StoreKey,
-        head: &[u8],
-        age: Span,
-    ) -> Result<(), Refusal> {
-        let restored = match key.0 {
-            [record::OUTGOING, id @ ..] => self.restore_outgoing(id, head, age),
-            [_, id @ ..] => self.restore_incoming(id, head),
+    pub(crate) fn describe(&self) -> Queues {
+        let describe = |side: &Side| Queue {
+            messages: side.usage.messages,
+            bytes: side.usage.bytes,
+            max_messages: side.limits.messages,
+            max_bytes: side.limits.bytes,
+            full_percent: side.percent(side.usage),
+            heaviest: side.heaviest().map(|queue| queue.party.into()),
         };
-        restored.ok_or(Refusal::Misuse(Misuse::BadRecord))
-    }
-
-    /// Lets the first messages of each queue move on. Returns false if there was nothing to do.
-    pub(crate) fn move_spooled(&mut self) -> bool {
-        let restoring = self.records.is_restoring();
-        let Some(spool) = self
-            .spool
-            .get_mut()
-            .filter(|spool| spool.may_move && !restoring)
-        else {
-            return false;
-        };
-        spool.may_move = false;
-        self.move_outgoing();
-        self.move_incoming();
-        true
+        Queues {
+            outgoing: describe(&self.outgoing),
+            incoming: describe(&self.incoming),
+        }
     }
 }

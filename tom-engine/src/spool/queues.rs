@@ -8,6 +8,7 @@ use tom_core::time::Instant;
 use zeroize::Zeroizing;
 
 use super::SpoolLimits;
+use crate::output::Outputs;
 use crate::{Output, Port, StoreKey};
 
 const MAX_PARTIES: usize = 1_024;
@@ -138,7 +139,9 @@ impl Side {
 
     pub(super) fn push(&mut self, party: PublicKey, port: Port, entry: Entry) -> &mut Queue {
         let at = self.find(&party, port).unwrap_or_else(|| {
-            let (moved, paused_until, entries) = (entry.since, Instant::ZERO, VecDeque::new());
+            let moved = entry.since;
+            let paused_until = Instant::ZERO;
+            let entries = VecDeque::new();
             self.queues.push(Queue {
                 party,
                 port,
@@ -159,11 +162,17 @@ impl Side {
         queue
     }
 
+    /// The queue that takes the most of the limits.
+    pub(super) fn heaviest(&self) -> Option<&Queue> {
+        let queues = self.queues.iter();
+        queues.max_by_key(|queue| self.percent(queue.usage()))
+    }
+
     /// Removes a message and its record. The queue goes too if it is empty then.
     pub(super) fn remove(
         &mut self,
         (at, position): (usize, usize),
-        outputs: &mut VecDeque<Output>,
+        outputs: &mut Outputs,
     ) -> Option<Entry> {
         let queue = self.queues.get_mut(at)?;
         let entry = queue.entries.remove(position)?;
@@ -179,12 +188,12 @@ impl Side {
         if queue.entries.is_empty() {
             self.queues.remove(at);
         }
-        outputs.push_back(Output::Forget(self.key(entry.id)));
+        outputs.push(Output::Forget(self.key(entry.id)));
         Some(entry)
     }
 
     /// Asks for the first records of each queue.
-    pub(super) fn read_ahead(&mut self, now: Instant, outputs: &mut VecDeque<Output>) {
+    pub(super) fn read_ahead(&mut self, now: Instant, outputs: &mut Outputs) {
         for at in 0..self.queues.len() {
             let mut bytes = self.queues[at].ahead_bytes();
             while let queue = &mut self.queues[at]
@@ -198,7 +207,7 @@ impl Side {
                 queue.ahead += 1;
                 bytes += len;
                 self.ahead_bytes += u64::from(len);
-                outputs.push_back(Output::Load(self.key(id)));
+                outputs.push(Output::Load(self.key(id)));
             }
         }
     }
@@ -208,10 +217,8 @@ impl Side {
         let queue = &mut self.queues[at];
         self.ahead_bytes -= u64::from(queue.ahead_bytes());
         let ahead = core::mem::take(&mut queue.ahead);
-        queue
-            .entries
-            .iter_mut()
-            .take(ahead)
-            .for_each(|entry| entry.record = None);
+        for entry in queue.entries.iter_mut().take(ahead) {
+            entry.record = None;
+        }
     }
 }

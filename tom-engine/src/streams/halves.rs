@@ -7,7 +7,24 @@ use crate::sorted::SortedMap;
 
 /// What each end may send before any CREDIT.
 pub(super) const INITIAL_CREDIT: u64 = 16_384;
+/// Each gap costs an entry, so a peer must not make many with few bytes.
 const MAX_GAPS: usize = 1_024;
+
+/// The rule that a segment breaks. Spec STR-12.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Violation {
+    BeyondCredit,
+    ContradictsEnd,
+    TooManyGaps,
+}
+
+/// Where the next segment lies in the stream.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Segment {
+    pub(super) offset: u64,
+    pub(super) len: usize,
+    pub(super) is_last: bool,
+}
 
 /// Moves so many bytes from the front of a queue to the end of a vector.
 fn move_front(from: &mut VecDeque<u8>, len: usize, to: &mut Vec<u8>) {
@@ -49,45 +66,73 @@ impl Default for Incoming {
 }
 
 impl Incoming {
-    /// `None`: the segment breaks a rule. Spec STR-12.
-    pub(super) fn insert(&mut self, offset: u64, bytes: &[u8], is_last: bool) -> Option<()> {
-        let mut end = offset + bytes.len() as u64;
-        let highest = self.read + self.buffer.len() as u64;
-        let fits_the_end = self.end.map_or(!is_last || end >= highest, |known| {
-            end == known || !is_last && end < known
-        });
-        (end <= self.limit && fits_the_end).then_some(())?;
-        self.end = self.end.or(is_last.then_some(end));
-        let mut start = offset.max(self.ready);
-        if start >= end {
-            return Some(());
+    /// Takes a segment. Segments may come in any order, overlap and repeat.
+    pub(super) fn insert(
+        &mut self,
+        offset: u64,
+        bytes: &[u8],
+        is_last: bool,
+    ) -> Result<(), Violation> {
+        let end = offset + bytes.len() as u64;
+        if end > self.limit {
+            return Err(Violation::BeyondCredit);
         }
-        let (at, new) = (
-            (start - self.read) as usize,
-            &bytes[(start - offset) as usize..],
-        );
-        self.buffer.resize(self.buffer.len().max(at), 0);
-        let (within, beyond) = new.split_at(new.len().min(self.buffer.len() - at));
-        self.buffer
-            .range_mut(at..)
-            .zip(within)
-            .for_each(|(to, from)| *to = *from);
+        if !self.agrees_with_end(end, is_last) {
+            return Err(Violation::ContradictsEnd);
+        }
+        if is_last {
+            self.end = Some(end);
+        }
+        let start = offset.max(self.ready);
+        if start >= end {
+            return Ok(());
+        }
+        self.copy_in(start, &bytes[(start - offset) as usize..]);
+        self.note_arrived(start, end);
+        if self.ahead.len() > MAX_GAPS {
+            return Err(Violation::TooManyGaps);
+        }
+        Ok(())
+    }
+
+    /// The stream has one end, and no byte lies beyond it.
+    fn agrees_with_end(&self, end: u64, is_last: bool) -> bool {
+        let highest = self.read + self.buffer.len() as u64;
+        match (self.end, is_last) {
+            (Some(known), true) => end == known,
+            (Some(known), false) => end <= known,
+            (None, true) => end >= highest,
+            (None, false) => true,
+        }
+    }
+
+    fn copy_in(&mut self, offset: u64, bytes: &[u8]) {
+        let at = (offset - self.read) as usize;
+        if self.buffer.len() < at {
+            self.buffer.resize(at, 0);
+        }
+        let overlap = bytes.len().min(self.buffer.len() - at);
+        let (within, beyond) = bytes.split_at(overlap);
+        for (old, new) in self.buffer.range_mut(at..).zip(within) {
+            *old = *new;
+        }
         self.buffer.extend(beyond);
-        while let Some((&from, &to)) = self
-            .ahead
-            .range(..=end)
-            .next_back()
-            .filter(|(_, to)| **to >= start)
+    }
+
+    /// Joins a range with all that it touches, so that no two entries of `ahead` touch.
+    fn note_arrived(&mut self, mut start: u64, mut end: u64) {
+        while let Some((&from, &to)) = self.ahead.range(..=end).next_back()
+            && to >= start
         {
             self.ahead.remove(&from);
-            (start, end) = (start.min(from), end.max(to));
+            start = start.min(from);
+            end = end.max(to);
         }
         if start == self.ready {
             self.ready = end;
         } else {
             self.ahead.insert(start, end);
         }
-        (self.ahead.len() <= MAX_GAPS).then_some(())
     }
 
     pub(crate) const fn available(&self) -> usize {
@@ -158,18 +203,23 @@ impl Outgoing {
         self.end_is_sent
     }
 
-    /// The offset and the length of the next segment, and whether it is the last. Spec STR-11.
-    pub(super) fn next_segment(&self, max: usize) -> Option<(u64, usize, bool)> {
-        let len = (self.limit - self.offset).min(self.unsent.len().min(max) as u64) as usize;
+    /// The next segment of at most `max` bytes, if there are bytes and credit, or the end is still to be told. Spec STR-11.
+    pub(super) fn next_segment(&self, max: usize) -> Option<Segment> {
+        let credit = self.limit - self.offset;
+        let len = credit.min(self.unsent.len().min(max) as u64) as usize;
         let is_last = self.has_ended && !self.end_is_sent && len == self.unsent.len();
-        (len > 0 || is_last).then_some((self.offset, len, is_last))
+        (len > 0 || is_last).then_some(Segment {
+            offset: self.offset,
+            len,
+            is_last,
+        })
     }
 
-    /// Appends the bytes of that segment.
-    pub(super) fn take(&mut self, len: usize, is_last: bool, into: &mut Vec<u8>) {
-        move_front(&mut self.unsent, len, into);
-        self.offset += len as u64;
-        self.end_is_sent = is_last;
+    /// Appends the bytes of that segment, which then count as sent.
+    pub(super) fn take(&mut self, segment: Segment, into: &mut Vec<u8>) {
+        move_front(&mut self.unsent, segment.len, into);
+        self.offset += segment.len as u64;
+        self.end_is_sent = segment.is_last;
     }
 
     pub(super) fn shrink(&mut self) {
@@ -190,7 +240,7 @@ mod tests {
             let (mut incoming, mut read) = (Incoming::default(), Vec::new());
             for (start, len, wanted) in cuts.into_iter().chain([(0, 3_000, 3_000)]) {
                 let end = all.len().min(start + len);
-                prop_assert!(incoming.insert(start as u64, &all[start..end], end == all.len()).is_some());
+                prop_assert!(incoming.insert(start as u64, &all[start..end], end == all.len()).is_ok());
                 let has_ended = incoming.read(wanted, &mut read);
                 prop_assert!(all.starts_with(&read) && has_ended == (read.len() == all.len()));
             }
@@ -203,7 +253,7 @@ mod tests {
         assert!(
             Incoming::default()
                 .insert(INITIAL_CREDIT, &[0], false)
-                .is_none()
+                .is_err()
         );
         for (first, second) in [
             ((5, true), (6, false)),
@@ -211,12 +261,12 @@ mod tests {
             ((5, false), (4, true)),
         ] {
             let mut incoming = Incoming::default();
-            assert!(incoming.insert(first.0, &[0], first.1).is_some());
-            assert!(incoming.insert(second.0, &[0], second.1).is_none());
+            assert!(incoming.insert(first.0, &[0], first.1).is_ok());
+            assert!(incoming.insert(second.0, &[0], second.1).is_err());
         }
         let mut incoming = Incoming::default();
         assert_eq!(
-            (0..).position(|gap| incoming.insert(2 * gap + 1, &[0], false).is_none()),
+            (0..).position(|gap| incoming.insert(2 * gap + 1, &[0], false).is_err()),
             Some(MAX_GAPS)
         );
     }

@@ -1,176 +1,53 @@
 //! Bytes in order, in both directions, over live messages. Spec: streams.
+//!
+//! This room holds every stream that the node has opened or admitted. It knows nothing of what a stream is for: its
+//! owner, which is a service, a transfer or the application, reads and writes it by its id and releases it at the end.
+//!
+//! What must stay true:
+//! - An OPEN is admitted at most once, however often it arrives. The [tokens] see to that.
+//! - A failure is *unseen* only if the provider's application has not had the stream, and never will. A caller relies
+//!   on that to say that a call has not run.
+//! - Unread bytes never exceed the credit that this node has given, and all credit together is bounded.
 
 mod halves;
+mod reason;
 mod receive;
 mod requests;
 mod send;
+mod stream;
+#[cfg(test)]
+mod tests;
 mod tokens;
 
 use alloc::boxed::Box;
-use alloc::collections::VecDeque;
-use alloc::vec::Vec;
 
 use tom_core::entropy::Drbg;
 use tom_core::identity::PublicKey;
-use tom_core::time::{Instant, Span};
+use tom_core::time::Instant;
 
-use halves::{Incoming, Outgoing};
+use crate::context::{Context, Settled};
+use crate::sorted::SortedMap;
+pub(crate) use reason::{Failure, Reason};
+pub(crate) use receive::Caller;
 pub(crate) use requests::MAX_CHUNK;
 pub(crate) use send::Open;
+use stream::Opener;
+pub(crate) use stream::Stream;
 use tokens::Tokens;
 
-use crate::sorted::SortedMap;
-
 const MAX_STREAMS: usize = 256;
-/// Of those, the most that callers and strangers may have opened: all of them, and each.
-const MAX_OF_CALLERS: (usize, usize) = (192, 64);
-const MAX_OF_STRANGERS: (usize, usize) = (128, 16);
+/// Callers leave a quarter of the table to this node's own streams, and strangers leave another to known callers.
+const SHARE_OF_CALLERS: Share = Share { all: 192, each: 64 };
+const SHARE_OF_STRANGERS: Share = Share { all: 128, each: 16 };
+
+/// The most streams that one kind of peer may have opened.
+struct Share {
+    all: usize,
+    each: usize,
+}
 
 /// This node's number for a stream. None is used twice.
 pub(crate) type StreamId = u64;
-
-/// Why a stream has ended early. The numbers are those of RESET.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Reason {
-    Aborted,
-    Gone,
-    Stale,
-    Overtaken,
-    NotAllowed,
-    Busy,
-    Expired,
-    Revoked,
-    Violation,
-    /// The peer has been silent. This is never sent.
-    Silent,
-}
-
-impl Reason {
-    fn from_code(code: u8) -> Self {
-        use Reason::{
-            Aborted, Busy, Expired, Gone, NotAllowed, Overtaken, Revoked, Stale, Violation,
-        };
-        let all = [
-            Aborted, Gone, Stale, Overtaken, NotAllowed, Busy, Expired, Revoked, Violation,
-        ];
-        all.get(usize::from(code)).copied().unwrap_or(Aborted)
-    }
-
-    pub(crate) const fn text(self) -> &'static str {
-        match self {
-            Self::Aborted => "the other end has given up",
-            Self::Gone | Self::Stale | Self::Overtaken => {
-                "the other node does not know the stream; it may have restarted"
-            }
-            Self::NotAllowed => "there is no such service, or it is not open to this address",
-            Self::Busy => "there are too many streams",
-            Self::Expired => "the grant has expired",
-            Self::Revoked => "the grant was revoked",
-            Self::Violation => "one end has broken the protocol",
-            Self::Silent => "the other node does not answer",
-        }
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Failure {
-    pub(crate) reason: Reason,
-    /// The provider's application has not had the stream, and never will.
-    pub(crate) is_unseen: bool,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Opener {
-    ThisNode,
-    /// One that is listed, or has a grant.
-    Known,
-    Stranger,
-}
-
-#[derive(Debug)]
-pub(crate) struct Stream {
-    pub(crate) peer: PublicKey,
-    /// Its number in frames.
-    number: u64,
-    opener: Opener,
-    is_call: bool,
-    pub(crate) is_bulk: bool,
-    pub(crate) incoming: Incoming,
-    pub(crate) outgoing: Outgoing,
-    /// The peer has the stream.
-    pub(crate) is_accepted: bool,
-    /// No bytes leave until then.
-    waits_for_acceptance: bool,
-    pub(crate) failure: Option<Failure>,
-    /// The peer has to be told of the failure.
-    owes_reset: bool,
-    owes_credit: bool,
-    done_is_sent: bool,
-    /// Its owner has let go. It stays until its frames are proven.
-    is_released: bool,
-    /// Payloads that go before any new one.
-    queued: VecDeque<Vec<u8>>,
-    in_flight: u32,
-    /// Some of those are too long for relays.
-    has_long_frames: bool,
-    short_until: Instant,
-    opened: Instant,
-    /// When a frame or a proof last came.
-    heard: Instant,
-    /// When a proof last came, or the first of the frames in flight left.
-    moved: Instant,
-}
-
-impl Stream {
-    fn new(now: Instant, peer: PublicKey, number: u64, opener: Opener, is_call: bool) -> Self {
-        let is_accepted = opener != Opener::ThisNode;
-        Self {
-            peer,
-            number,
-            opener,
-            is_call,
-            is_bulk: false,
-            incoming: Incoming::default(),
-            outgoing: Outgoing::default(),
-            is_accepted,
-            waits_for_acceptance: false,
-            failure: None,
-            owes_reset: false,
-            owes_credit: is_accepted,
-            done_is_sent: false,
-            is_released: false,
-            queued: VecDeque::new(),
-            in_flight: 0,
-            has_long_frames: false,
-            short_until: now,
-            opened: now,
-            heard: now,
-            moved: now,
-        }
-    }
-
-    /// Ends it at this end, and tells the peer. Spec STR-9.
-    pub(crate) const fn reset(&mut self, reason: Reason, is_unseen: bool) {
-        if self.failure.is_none() {
-            (self.failure, self.owes_reset) = (Some(Failure { reason, is_unseen }), true);
-        }
-    }
-
-    /// For how long it has waited for a proof.
-    pub(crate) fn silence(&self, now: Instant) -> Span {
-        if self.in_flight == 0 && self.queued.is_empty() {
-            Span::ZERO
-        } else {
-            now.since(self.moved)
-        }
-    }
-
-    /// Why nothing more can be read, once all that has arrived has been. Spec STR-14.
-    pub(crate) fn read_failure(&self) -> Option<Failure> {
-        self.failure
-            .filter(|_| self.incoming.available() == 0 && !self.incoming.is_complete())
-    }
-}
 
 #[derive(Debug)]
 pub(crate) struct Streams {
@@ -199,33 +76,43 @@ impl Streams {
         }
     }
 
-    pub(crate) fn get(&mut self, id: StreamId) -> Option<&mut Stream> {
-        self.all.get_mut(&id).map(Box::as_mut)
+    pub(crate) const fn is_idle(&self) -> bool {
+        self.all.is_empty() && self.sweep_at.is_none()
     }
 
     pub(crate) const fn deadline(&self) -> Option<Instant> {
         self.sweep_at
     }
 
+    pub(crate) fn get(&mut self, id: StreamId) -> Option<&mut Stream> {
+        self.all.get_mut(&id).map(Box::as_mut)
+    }
+
     fn has_room(&self, peer: &PublicKey, opener: Opener) -> bool {
-        let is_below = |(all, each), which: fn(Opener) -> bool| {
-            let streams = || self.all.values().filter(|stream| which(stream.opener));
-            streams().count() < all
-                && streams().filter(|stream| stream.peer == *peer).count() < each
-        };
+        let callers_have_room =
+            || self.is_below(&SHARE_OF_CALLERS, peer, |by| by != Opener::ThisNode);
+        let strangers_have_room =
+            || self.is_below(&SHARE_OF_STRANGERS, peer, |by| by == Opener::Stranger);
         self.all.len() < MAX_STREAMS
-            && (opener == Opener::ThisNode
-                || is_below(MAX_OF_CALLERS, |opener| opener != Opener::ThisNode))
-            && (opener != Opener::Stranger
-                || is_below(MAX_OF_STRANGERS, |opener| opener == Opener::Stranger))
+            && match opener {
+                Opener::ThisNode => true,
+                Opener::Known => callers_have_room(),
+                Opener::Stranger => callers_have_room() && strangers_have_room(),
+            }
+    }
+
+    fn is_below(&self, share: &Share, peer: &PublicKey, counts: fn(Opener) -> bool) -> bool {
+        let counted = self.all.values().filter(|stream| counts(stream.opener));
+        let of_peer = counted.clone().filter(|stream| stream.peer == *peer);
+        counted.count() < share.all && of_peer.count() < share.each
     }
 
     fn insert(&mut self, stream: Stream) -> StreamId {
         self.last_id += 1;
-        self.by_number
-            .insert((stream.peer, stream.number), self.last_id);
-        self.all.insert(self.last_id, Box::new(stream));
-        self.last_id
+        let id = self.last_id;
+        self.by_number.insert((stream.peer, stream.number), id);
+        self.all.insert(id, Box::new(stream));
+        id
     }
 
     /// Lets go of a stream. What was written still leaves if its end was written too. Otherwise the stream is reset.
@@ -233,32 +120,53 @@ impl Streams {
         if let Some(stream) = self.get(id) {
             stream.is_released = true;
             if !stream.outgoing.has_ended {
-                stream.reset(Reason::Aborted, false);
+                stream.reset(Reason::Aborted);
             }
         }
     }
 
-    pub(crate) fn abort(&mut self, id: StreamId, reason: Reason, is_unseen: bool) {
+    /// Resets a stream, and lets go of it.
+    pub(crate) fn abort(&mut self, id: StreamId, reason: Reason) {
+        self.release_with(id, Failure::seen(reason));
+    }
+
+    /// The same for a stream that the application has not had. Its caller learns that nothing has run.
+    pub(crate) fn abort_unseen(&mut self, id: StreamId, reason: Reason) {
+        self.release_with(id, Failure::unseen(reason));
+    }
+
+    fn release_with(&mut self, id: StreamId, failure: Failure) {
         if let Some(stream) = self.get(id) {
-            stream.reset(reason, is_unseen);
+            stream.fail(failure);
             stream.is_released = true;
         }
     }
 
-    /// Spec SRV-8.
+    /// Resets the streams of a peer that is blocked. Spec SRV-8.
     pub(crate) fn drop_peer(&mut self, peer: &PublicKey) {
-        let streams = self.all.values_mut().filter(|stream| stream.peer == *peer);
-        streams.for_each(|stream| stream.reset(Reason::Aborted, false));
+        for stream in self.all.values_mut() {
+            if stream.peer == *peer {
+                stream.reset(Reason::Aborted);
+            }
+        }
     }
 
-    /// A frame was proven, or has come back.
-    pub(crate) fn note_settled(&mut self, now: Instant, id: StreamId, unproven: Option<Vec<u8>>) {
-        if let Some(stream) = self.get(id) {
-            stream.in_flight -= 1;
-            stream.has_long_frames &= stream.in_flight > 0;
-            match unproven {
-                Some(payload) => stream.queued.push_back(payload),
-                None => (stream.heard, stream.moved) = (now, now),
+    /// Resets the streams that still have an owner. Returns whether any stream is left.
+    pub(crate) fn reset_all(&mut self) -> bool {
+        for stream in self.all.values_mut() {
+            if !stream.is_released {
+                stream.reset(Reason::Aborted);
+            }
+        }
+        !self.all.is_empty()
+    }
+
+    /// Takes the frames that were proven, or have come back.
+    pub(crate) fn take_settled(&mut self, cx: &mut dyn Context) {
+        let now = cx.now();
+        while let Some(Settled { stream, unproven }) = cx.news().settled.pop_front() {
+            if let Some(stream) = self.get(stream) {
+                stream.note_settled(now, unproven);
             }
         }
     }

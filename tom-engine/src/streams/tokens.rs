@@ -1,38 +1,73 @@
 //! What keeps an OPEN from running twice. Spec: streams, "Tokens".
+//!
+//! A caller asks with a nonce, and the provider gives it a random token. The caller's streams then have the numbers
+//! token, token + 1, and so on, and the provider remembers which it has seen. A provider that has forgotten the token,
+//! as after a restart, takes no number under it.
 
 use tom_core::entropy::Drbg;
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
-use tom_core::wire::port::PortHeader;
 
-use crate::Engine;
 use crate::sorted::SortedMap;
-use crate::wire::stream::Frame;
 
+/// Of each table.
 const CAPACITY: usize = 1_024;
+/// So many numbers belong to one token.
+const NUMBERS: u64 = 1 << 32;
+/// So many of the latest are remembered one by one. All earlier ones count as seen.
 const WINDOW: u64 = 1_024;
 const ASK_AGAIN: Span = Span::from_secs(2);
 /// A greater step of the wall clock, in milliseconds, is no rounding or drift.
 const MAX_CLOCK_STEP_MS: u64 = 3_000;
+
+/// How many streams come before this one under a token, if it belongs to that token.
+fn index_under(token: u64, stream: u64) -> Option<u64> {
+    let index = stream.wrapping_sub(token);
+    (index < NUMBERS).then_some(index)
+}
+
+/// The word and the bit for an index in [`Given::seen`].
+const fn place_of(index: u64) -> (usize, u64) {
+    ((index % WINDOW / 64) as usize, 1 << (index % 64))
+}
 
 /// A caller, as its provider knows it.
 #[derive(Debug)]
 struct Given {
     nonce: u64,
     token: u64,
-    /// One more than the highest number seen.
+    /// One more than the highest index seen.
     top: u64,
-    /// A bit for each of the numbers below that, modulo the window.
+    /// A bit for each of the indices below that, modulo the window.
     seen: [u64; WINDOW as usize / 64],
     used: Instant,
+}
+
+impl Given {
+    fn see(&mut self, index: u64) -> Opening {
+        // The window moves up to this index. The bits that it takes over are those of earlier ones.
+        for unseen in (self.top..=index).take(WINDOW as usize) {
+            let (word, bit) = place_of(unseen);
+            self.seen[word] &= !bit;
+        }
+        self.top = self.top.max(index + 1);
+        let (word, bit) = place_of(index);
+        if self.top - index > WINDOW || self.seen[word] & bit != 0 {
+            return Opening::Seen;
+        }
+        self.seen[word] |= bit;
+        Opening::New
+    }
 }
 
 /// A provider, as its caller knows it.
 #[derive(Debug)]
 struct Held {
     nonce: u64,
-    /// The token, and how many streams were opened under the nonce.
-    token: Option<(u64, u32)>,
+    token: Option<u64>,
+    /// How many streams were opened under the nonce. A delayed TOKEN can bring an earlier token back, so this does not
+    /// start again with a new one. Spec STR-5.
+    opened: u32,
     asked: Instant,
     heard: Instant,
 }
@@ -49,6 +84,7 @@ pub(super) enum Opening {
 pub(crate) struct Tokens {
     given: SortedMap<PublicKey, Given>,
     held: SortedMap<PublicKey, Held>,
+    /// When a token that was given was last forgotten. A start forgets them all.
     forgot: Instant,
     /// Wall time less monotonic time, in milliseconds.
     clock_offset: u64,
@@ -66,55 +102,46 @@ impl Tokens {
         }
     }
 
-    /// Those who have never opened a stream are forgotten first. Spec STR-4.
+    /// The token for a caller. The same nonce gets the same token. Spec STR-4.
     pub(crate) fn give(&mut self, now: Instant, caller: PublicKey, nonce: u64) -> u64 {
         let evicted = match self.given.get(&caller) {
             Some(given) if given.nonce == nonce => return given.token,
             Some(_) => Some(caller),
             None if self.given.len() < CAPACITY => None,
-            None => self
-                .given
-                .iter()
-                .min_by_key(|(_, given)| (given.top > 0, given.used))
-                .map(|(key, _)| *key),
+            None => self.least_needed_caller(),
         };
-        if evicted.and_then(|key| self.given.remove(&key)).is_some() {
+        if let Some(evicted) = evicted {
+            self.given.remove(&evicted);
             self.forgot = now;
         }
         let token = u64::from_le_bytes(self.rng.array());
-        self.given.insert(
-            caller,
-            Given {
-                nonce,
-                token,
-                top: 0,
-                seen: Default::default(),
-                used: now,
-            },
-        );
+        let given = Given {
+            nonce,
+            token,
+            top: 0,
+            seen: Default::default(),
+            used: now,
+        };
+        self.given.insert(caller, given);
         token
+    }
+
+    /// Those who have never opened a stream go first, so that a flood of ASKs displaces no real caller.
+    fn least_needed_caller(&self) -> Option<PublicKey> {
+        let callers = self.given.iter();
+        let (caller, _) = callers.min_by_key(|(_, given)| (given.top > 0, given.used))?;
+        Some(*caller)
     }
 
     /// Counts a stream's number as seen. Spec STR-6.
     pub(super) fn see(&mut self, now: Instant, caller: &PublicKey, stream: u64) -> Opening {
-        let given = self
-            .given
-            .get_mut(caller)
-            .map(|given| (stream.wrapping_sub(given.token), given));
-        let Some((number, given)) = given.filter(|(number, _)| *number < 1 << 32) else {
-            return Opening::Stale(now.since(self.forgot));
-        };
-        let place = |number: u64| ((number % WINDOW / 64) as usize, 1_u64 << (number % 64));
-        for (word, bit) in (given.top..=number).take(WINDOW as usize).map(place) {
-            given.seen[word] &= !bit;
+        if let Some(given) = self.given.get_mut(caller)
+            && let Some(index) = index_under(given.token, stream)
+        {
+            given.used = now;
+            return given.see(index);
         }
-        (given.top, given.used) = (given.top.max(number + 1), now);
-        let (word, bit) = place(number);
-        if given.top - number > WINDOW || given.seen[word] & bit != 0 {
-            return Opening::Seen;
-        }
-        given.seen[word] |= bit;
-        Opening::New
+        Opening::Stale(now.since(self.forgot))
     }
 
     /// A step of the clock is the only sign that the machine was put back to a snapshot. The next numbers under its
@@ -127,48 +154,49 @@ impl Tokens {
         self.clock_offset = offset;
     }
 
-    fn has_asked(&self, provider: &PublicKey) -> bool {
+    pub(super) fn has_asked(&self, provider: &PublicKey) -> bool {
         self.held.contains_key(provider)
     }
 
     /// The nonce of an ASK, if one is due. Spec STR-3.
     pub(super) fn ask(&mut self, now: Instant, provider: PublicKey) -> Option<u64> {
         if let Some(held) = self.held.get_mut(&provider) {
-            return (now.since(held.asked) >= ASK_AGAIN).then(|| {
-                held.asked = now;
-                held.nonce
-            });
+            if now.since(held.asked) < ASK_AGAIN {
+                return None;
+            }
+            held.asked = now;
+            return Some(held.nonce);
         }
-        if self.held.len() >= CAPACITY {
-            let oldest = self
-                .held
-                .iter()
-                .min_by_key(|(_, held)| held.asked.max(held.heard));
-            self.held.remove(&oldest.map(|(key, _)| *key)?);
+        if self.held.len() >= CAPACITY
+            && let Some(oldest) = self.least_needed_provider()
+        {
+            self.held.remove(&oldest);
         }
         // A snapshot repeats what the generator gives, and the same nonce would bring the same token.
         let nonce = u64::from_le_bytes(self.rng.array()) ^ self.clock_offset;
-        self.held.insert(
-            provider,
-            Held {
-                nonce,
-                token: None,
-                asked: now,
-                heard: now,
-            },
-        );
+        let held = Held {
+            nonce,
+            token: None,
+            opened: 0,
+            asked: now,
+            heard: now,
+        };
+        self.held.insert(provider, held);
         Some(nonce)
     }
 
+    fn least_needed_provider(&self) -> Option<PublicKey> {
+        let providers = self.held.iter();
+        let (provider, _) = providers.min_by_key(|(_, held)| held.asked.max(held.heard))?;
+        Some(*provider)
+    }
+
+    /// Takes a token, if it answers this node's nonce.
     pub(super) fn take(&mut self, provider: &PublicKey, nonce: u64, token: u64) {
-        if let Some(held) = self
-            .held
-            .get_mut(provider)
-            .filter(|held| held.nonce == nonce)
+        if let Some(held) = self.held.get_mut(provider)
+            && held.nonce == nonce
         {
-            // A delayed TOKEN can bring an earlier token back, so the count never starts again. Spec STR-5.
-            let opened = held.token.map_or(0, |(_, opened)| opened);
-            held.token = Some((token, opened));
+            held.token = Some(token);
         }
     }
 
@@ -180,19 +208,19 @@ impl Tokens {
 
     /// When a provider whose token this node holds was last heard.
     pub(crate) fn heard(&self, provider: &PublicKey) -> Option<Instant> {
-        self.held
-            .get(provider)
-            .filter(|held| held.token.is_some())
-            .map(|held| held.heard)
+        let held = self.held.get(provider)?;
+        held.token.is_some().then_some(held.heard)
     }
 
-    /// Spec STR-5.
+    /// The number for a new stream, if the provider has given a token. Spec STR-5.
     pub(super) fn next_stream(&mut self, provider: &PublicKey) -> Option<u64> {
-        let (token, opened) = self.held.get_mut(provider)?.token.as_mut()?;
-        let stream = token.wrapping_add((*opened).into());
-        match opened.checked_add(1) {
-            Some(next) => *opened = next,
-            None => _ = self.held.remove(provider),
+        let held = self.held.get_mut(provider)?;
+        let stream = held.token?.wrapping_add(held.opened.into());
+        if held.opened == u32::MAX {
+            // Its numbers are used up, so the next stream asks with a new nonce.
+            self.held.remove(provider);
+        } else {
+            held.opened += 1;
         }
         Some(stream)
     }
@@ -200,30 +228,15 @@ impl Tokens {
     /// Forgets the token that a stale stream was opened under, unless it has been replaced. Spec STR-7.
     pub(super) fn forget(&mut self, provider: &PublicKey, stream: u64) {
         let token = self.held.get(provider).and_then(|held| held.token);
-        if token.is_some_and(|(token, _)| stream.wrapping_sub(token) < 1 << 32) {
+        if token.is_some_and(|token| index_under(token, stream).is_some()) {
             self.held.remove(provider);
-        }
-    }
-}
-
-impl<K: Keys> Engine<K> {
-    /// Asks a provider for a token, or whether it is there, unless it has just been asked.
-    pub(crate) fn ask_provider(&mut self, provider: PublicKey) {
-        // A repetition may go as a 0-RTT message, in case the handshake has failed.
-        let session = if self.streams.tokens.has_asked(&provider) {
-            0
-        } else {
-            PortHeader::SESSION
-        };
-        if let Some(nonce) = self.streams.tokens.ask(self.now, provider) {
-            self.send_frame(provider, session | PortHeader::QUIET, Frame::Ask { nonce });
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use tom_core::identity::SoftKeys;
+    use tom_core::identity::{Keys, SoftKeys};
 
     use super::*;
     use crate::testing::{key, rng};

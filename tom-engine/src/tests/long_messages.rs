@@ -87,7 +87,10 @@ fn a_link_that_is_closed_ends_at_once_on_both_sides() {
     let mut net = line([true; 3]);
     let relay = &mut net.host(2).engine;
     let (link, _) = relay.links().find(|(_, link)| link.peer == key(1)).unwrap();
-    relay.close(link);
+    relay
+        .messenger
+        .network
+        .close(&mut relay.messenger.base, link);
     net.run_until(1, |net| !net.is_linked(1, 2) && !net.is_linked(2, 1));
     net.run_until(40, |net| net.is_linked(1, 2));
 }

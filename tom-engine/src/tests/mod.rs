@@ -206,7 +206,12 @@ impl Net {
     }
 
     fn is_linked(&self, from: u8, to: u8) -> bool {
-        self.hosts[&from].engine.links.has(&key(to))
+        self.hosts[&from]
+            .engine
+            .messenger
+            .network
+            .links
+            .has(&key(to))
     }
 
     fn run(&mut self, secs: u64) {

@@ -135,7 +135,9 @@ fn the_order_outlasts_restarts_of_both_ends() {
     }
     start(&mut net, 3, true);
     (net.loss_percent, net.host(3).unread) = (10, Some(VecDeque::new()));
-    net.run_until(120, |net| net.hosts[&3].engine.node.stats().received == 30);
+    net.run_until(120, |net| {
+        net.hosts[&3].engine.messenger.base.node.stats().received == 30
+    });
     start(&mut net, 3, true);
     let now = net.now;
     net.host(3).read_all(now);

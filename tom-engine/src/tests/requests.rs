@@ -179,3 +179,63 @@ fn a_driver_that_never_polls_is_refused_before_the_engine_grows() {
         Some(1_024)
     );
 }
+
+/// Node 2's outbox is full for node 9, which does not exist. Returns the first of those messages.
+fn fill_outbox(net: &mut Net) -> MessageId {
+    let now = net.now;
+    let engine = &mut net.host(2).engine;
+    let first = engine.send(now, Outgoing::new(key(9), b"first")).unwrap();
+    while engine.send(now, Outgoing::new(key(9), b"more")).is_ok() {
+        while engine.poll().is_some() {}
+    }
+    first
+}
+
+fn submit_waiting(net: &mut Net, to: u8, wait_ms: u32) -> api::RequestId {
+    let submit = api::request::Submit::new(key(to).into(), api::Hex(vec![1])).wait_ms(wait_ms);
+    let now = net.now;
+    net.host(2).engine.request(now, submit.into()).unwrap()
+}
+
+#[test]
+fn messages_that_wait_for_room_get_it_in_order_and_hold_up_no_other_recipient() {
+    let net = &mut network();
+    let first = fill_outbox(net);
+    let [cancelled, earlier, later] = [60_000; 3].map(|wait_ms| submit_waiting(net, 9, wait_ms));
+    let other = submit_waiting(net, 3, 60_000);
+    net.host(2).engine.cancel(cancelled);
+    let accepted = |net: &mut Net| {
+        net.run(1);
+        let replies = &net.host(2).replies;
+        [cancelled, earlier, later, other].map(|id| matches!(replies.get(&id), Some(Ok(_))))
+    };
+    assert_eq!(accepted(net), [false, false, false, true]);
+
+    ask(
+        net,
+        2,
+        &json!({ "do": "recall", "id": api::Id::from(first) }),
+    );
+    assert_eq!(accepted(net), [false, true, false, true]);
+}
+
+#[test]
+fn a_message_that_finds_no_room_in_time_is_refused_as_full() {
+    let net = &mut network();
+    fill_outbox(net);
+    let [patient, hasty] = [9_000, 3_000].map(|wait_ms| submit_waiting(net, 9, wait_ms));
+    let refused = |net: &mut Net, secs| {
+        net.run(secs);
+        let replies = &net.host(2).replies;
+        let is_full = |id| {
+            matches!(
+                replies.get(&id),
+                Some(Err(api::RequestError::Refused(Refusal::Full(_))))
+            )
+        };
+        [patient, hasty].map(is_full)
+    };
+    assert_eq!(refused(net, 2), [false, false]);
+    assert_eq!(refused(net, 2), [false, true]);
+    assert_eq!(refused(net, 6), [true, true]);
+}

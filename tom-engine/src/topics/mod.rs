@@ -1,88 +1,61 @@
 //! Publish and subscribe. Only subscribers do the work. Spec: topics.
+//!
+//! This room holds a [`Subscription`] for each topic. A subscription finds a few other subscribers ([`search`]), keeps
+//! them as its peers ([`mesh`]), passes publications along a tree among them ([`tree`]), and keeps each publication
+//! until it expires ([`cache`]).
+//!
+//! What must stay true: only a node that has proven that it knows a topic's key becomes a peer; a publication is
+//! checked before it is kept or passed on; and the publications of all topics together stay within one budget.
 
+mod cache;
 mod mesh;
+mod search;
+mod subscription;
+#[cfg(test)]
+mod tests;
+mod topic;
 mod tree;
 
 use alloc::boxed::Box;
-use alloc::collections::VecDeque;
 use alloc::{format, vec::Vec};
 
 use tom_core::entropy::Drbg;
-use tom_core::error::Refusal;
-use tom_core::identity::{Keys, PublicKey};
-use tom_core::time::{Instant, Span};
+use tom_core::identity::PublicKey;
+use tom_core::time::Instant;
 
-use crate::Engine;
-use crate::api::{Hex, Reply, Request, RequestError, RequestId, reply, request};
-use crate::directory::Topic as Name;
-use crate::ports::{Port, live_payload};
-use crate::services::parse_topic;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::wire::Hash;
+use crate::api::{Hex, RequestError, RequestId, reply, request};
+use crate::context::Context;
+use crate::directory::{Directory, Finding};
+use crate::guard::Guard;
+use crate::ports::Ports;
+use crate::services::Services;
+use crate::sorted::{SortedMap, sort_by_cached_key};
 use crate::wire::roster::{PHONE, ShortId};
-use crate::wire::topic::{self, Frame};
+use crate::wire::topic::Frame;
+use subscription::Subscription;
+use topic::Topic;
 
 const MAX_TOPICS: usize = 64;
-const MAX_READERS: usize = 64;
 
-#[derive(Debug)]
-struct Peer {
-    is_eager: bool,
-    heard: Instant,
-    is_probed: bool,
-    /// The publications to send to it, and those to name.
-    queue: VecDeque<ShortId>,
-    news: Vec<ShortId>,
+/// The rooms that topics use.
+pub(crate) struct Below<'a> {
+    pub(crate) ports: &'a Ports,
+    pub(crate) directory: &'a mut Directory,
+    pub(crate) services: &'a Services,
 }
 
-#[derive(Debug)]
-struct Subscription {
-    id: ShortId,
-    key: Hash,
-    /// The service that an owner's grants name, and that owner.
-    name: Name,
-    /// How many applications have subscribed.
-    users: u32,
-    takes_peers: bool,
-    peers: SortedMap<PublicKey, Peer>,
-    search: mesh::Search,
-    tree: tree::Tree,
-    readers: Vec<(RequestId, u64)>,
-    wake_at: Instant,
-}
-
-impl Subscription {
-    /// Whether a timer has run out. If not, the subscription is woken for it.
-    fn is_due(&mut self, now: Instant, at: Instant) -> bool {
-        if at > now {
-            self.wake_at = self.wake_at.min(at);
-        }
-        at <= now
-    }
-
-    const fn listed_as(&self) -> Name {
-        Name {
-            service: self.id,
-            owner: None,
-        }
-    }
-
-    fn describe(&self) -> reply::Subscription {
-        reply::Subscription {
-            topic: Hex(self.id.into()),
-            peers: self.peers.len() as u32,
-            received: self.tree.received,
-            copies: self.tree.copies,
-        }
+impl Below<'_> {
+    fn guard<'a>(&'a self, cx: &'a dyn Context) -> Guard<'a> {
+        Guard::new(cx, self.ports, self.services)
     }
 }
+
+/// They are boxed, since the table moves its entries when one comes or goes.
+type Subscriptions = SortedMap<ShortId, Box<Subscription>>;
 
 #[derive(Debug)]
 pub(crate) struct Topics {
-    /// Boxed, since a subscription is taken out and put back for each frame.
-    all: SortedMap<ShortId, Box<Subscription>>,
-    /// Those whose queues wait for room.
-    waiting: SortedSet<ShortId>,
+    subscriptions: Subscriptions,
     /// The bytes that all publications may take.
     budget: usize,
     rng: Drbg,
@@ -91,202 +64,213 @@ pub(crate) struct Topics {
 impl Topics {
     pub(crate) const fn new(rng: Drbg, budget: usize) -> Self {
         Self {
-            all: SortedMap::new(),
-            waiting: SortedSet::new(),
+            subscriptions: SortedMap::new(),
             budget,
             rng,
         }
     }
 
+    pub(crate) const fn is_idle(&self) -> bool {
+        self.subscriptions.is_empty()
+    }
+
     pub(crate) fn deadline(&self) -> Option<Instant> {
-        self.all.values().map(|topic| topic.wake_at).min()
+        let subscriptions = self.subscriptions.values();
+        subscriptions
+            .map(|subscription| subscription.alarm.at)
+            .min()
     }
 
-    pub(crate) fn admits(&self, bytes: &[u8]) -> bool {
-        bytes
-            .get(1..)
-            .and_then(<[u8]>::first_chunk)
-            .is_some_and(|id| self.all.contains_key(id))
+    /// What is left of the budget.
+    fn free_bytes(&self) -> usize {
+        let subscriptions = self.subscriptions.values();
+        let used = subscriptions
+            .map(|subscription| subscription.cache.used())
+            .sum();
+        self.budget.saturating_sub(used)
     }
 
-    pub(crate) fn cancel(&mut self, request: RequestId) {
-        self.all
-            .values_mut()
-            .for_each(|topic| topic.readers.retain(|(id, _)| *id != request));
-    }
-}
-
-impl<K: Keys> Engine<K> {
-    /// Lends a subscription out of its table.
-    fn with_topic<T>(
+    /// Begins a subscription, or counts one more user of it.
+    pub(crate) fn subscribe(
         &mut self,
-        id: &[u8],
-        work: impl FnOnce(&mut Self, &mut Subscription) -> T,
-    ) -> Option<T> {
-        let mut topic = self
-            .topics
-            .all
-            .remove(id.first_chunk::<8>().filter(|_| id.len() == 8)?)?;
-        let result = work(self, &mut topic);
-        (topic.wake_at, self.live.is_due) = (self.now, true);
-        if topic.users > 0 {
-            self.topics.all.insert(topic.id, topic);
-        }
-        Some(result)
-    }
-
-    fn tell_subscriber(&mut self, topic: &ShortId, to: PublicKey, frame: &Frame<'_>) {
-        let mut payload = live_payload(Port::TOPICS, 0, 0);
-        frame.write(topic, &mut payload);
-        self.send_loose(to, &payload);
-    }
-
-    #[expect(
-        clippy::wildcard_enum_match_arm,
-        reason = "the others are handled before"
-    )]
-    pub(crate) fn handle_for_topics(
-        &mut self,
-        id: RequestId,
-        request: Request,
-    ) -> Result<Option<Reply>, RequestError> {
-        let result = match request {
-            Request::Subscribe(request) => {
-                return self
-                    .subscribe(&request)
-                    .map(|topic| Some(Reply::Subscription(topic)));
-            }
-            Request::Subscriptions(_) => {
-                return Ok(Some(Reply::Subscriptions(
-                    self.topics
-                        .all
-                        .values()
-                        .map(|topic| topic.describe())
-                        .collect(),
-                )));
-            }
-            Request::Unsubscribe(request) => self.with_topic(&request.topic.0, |engine, topic| {
-                engine.unsubscribe(topic);
-                Ok(Some(Reply::OK))
-            }),
-            Request::Publish(request) => self.with_topic(&request.topic.0, |engine, topic| {
-                engine.publish(topic, &request)?;
-                Ok(Some(Reply::Subscription(topic.describe())))
-            }),
-            Request::Publications(request) => self.with_topic(&request.topic.0, |_, topic| {
-                match topic.tree.page(request.after) {
-                    page if !page.is_empty() || !request.wait => {
-                        Ok(Some(Reply::Publications(page)))
-                    }
-                    _ if topic.readers.len() >= MAX_READERS => Err(Refusal::Backpressure.into()),
-                    _ => {
-                        topic.readers.push((id, request.after));
-                        Ok(None)
-                    }
-                }
-            }),
-            _ => return Err(RequestError::input("this request is not known")),
-        };
-        result.unwrap_or_else(|| {
-            Err(RequestError::input(
-                "this node has not subscribed to that topic",
-            ))
-        })
-    }
-
-    fn subscribe(
-        &mut self,
+        cx: &dyn Context,
+        directory: &mut Directory,
         request: &request::Subscribe,
     ) -> Result<reply::Subscription, RequestError> {
-        let (name, text) = (
-            parse_topic(&request.name)?,
-            request.name.split('@').next().unwrap_or_default(),
-        );
-        let key = topic::key(
-            text,
-            name.owner.as_ref(),
-            request.secret.as_deref().unwrap_or_default().as_bytes(),
-        );
-        let id = topic::id(&key);
-        if let Some(topic) = self.topics.all.get_mut(&id) {
-            topic.users = topic.users.saturating_add(1);
-            return Ok(topic.describe());
-        } else if self.topics.all.len() >= MAX_TOPICS {
+        let topic = Topic::from_request(request)?;
+        if let Some(subscription) = self.subscriptions.get_mut(&topic.id) {
+            subscription.users = subscription.users.saturating_add(1);
+            return Ok(subscription.describe());
+        }
+        if self.subscriptions.len() >= MAX_TOPICS {
             return Err(RequestError::input(format!(
                 "this node has {MAX_TOPICS} topics; unsubscribe from one"
             )));
         }
-        let (search, tree) = (mesh::Search::new(self.now), tree::Tree::default());
-        let topic = Subscription {
-            id,
-            key,
-            name,
-            users: 1,
-            takes_peers: self.class() > PHONE,
-            peers: SortedMap::new(),
-            search,
-            tree,
-            readers: Vec::new(),
-            wake_at: self.now,
-        };
-        if topic.takes_peers {
-            self.offer_in_directory(topic.listed_as(), &[], None)?;
+        // A phone or a node on a radio only has the peers that it has asked itself, so it is not listed. Spec TOP-4.
+        let takes_peers = cx.device_class() > PHONE;
+        if takes_peers {
+            directory.list(cx, topic.listed_as(), &[], None)?;
         }
-        let topic = self.topics.all.entry(id).or_insert(Box::new(topic));
-        Ok(topic.describe())
+        let subscription = Box::new(Subscription::new(cx.now(), topic, takes_peers));
+        let description = subscription.describe();
+        self.subscriptions
+            .insert(subscription.topic.id, subscription);
+        Ok(description)
     }
 
-    fn unsubscribe(&mut self, topic: &mut Subscription) {
-        topic.users -= 1;
-        if topic.users > 0 {
-            return;
+    /// The subscription ends with its last user.
+    pub(crate) fn unsubscribe(
+        &mut self,
+        cx: &mut dyn Context,
+        directory: &mut Directory,
+        request: &request::Unsubscribe,
+    ) -> Result<(), RequestError> {
+        let subscription = wake_requested(&mut self.subscriptions, cx, &request.topic)?;
+        subscription.users -= 1;
+        if subscription.users > 0 {
+            return Ok(());
         }
-        self.withdraw_from_directory(topic.listed_as());
-        topic.peers.keys().for_each(|peer| self.refer(topic, *peer));
-        for (request, _) in core::mem::take(&mut topic.readers) {
-            self.reply(
-                request,
-                Err(RequestError::input("the subscription has ended")),
-            );
+        directory.withdraw(cx, subscription.topic.listed_as());
+        subscription.leave_mesh(cx, &mut self.rng);
+        subscription.dismiss_readers(cx);
+        let id = subscription.topic.id;
+        self.subscriptions.remove(&id);
+        Ok(())
+    }
+
+    pub(crate) fn list(&self) -> Vec<reply::Subscription> {
+        let subscriptions = self.subscriptions.values();
+        subscriptions
+            .map(|subscription| subscription.describe())
+            .collect()
+    }
+
+    pub(crate) fn publish(
+        &mut self,
+        cx: &mut dyn Context,
+        below: &Below<'_>,
+        request: &request::Publish,
+    ) -> Result<reply::Subscription, RequestError> {
+        let free_bytes = self.free_bytes();
+        let subscription = wake_requested(&mut self.subscriptions, cx, &request.topic)?;
+        subscription.publish(cx, below, &mut self.rng, request, free_bytes)?;
+        Ok(subscription.describe())
+    }
+
+    /// Returns `None` if the request waits for a publication. Its reply then comes later.
+    pub(crate) fn publications(
+        &mut self,
+        cx: &mut dyn Context,
+        id: RequestId,
+        request: &request::Publications,
+    ) -> Result<Option<Vec<reply::Publication>>, RequestError> {
+        let subscription = wake_requested(&mut self.subscriptions, cx, &request.topic)?;
+        let page = subscription.cache.page(request.after);
+        if page.is_empty() && request.wait {
+            subscription.add_reader(id, request.after)?;
+            return Ok(None);
         }
+        Ok(Some(page))
+    }
+
+    pub(crate) fn cancel(&mut self, request: RequestId) {
+        for subscription in self.subscriptions.values_mut() {
+            subscription.remove_reader(request);
+        }
+    }
+
+    /// Whether a frame is for a topic that this node has subscribed to.
+    pub(crate) fn admits(&self, frame: &[u8]) -> bool {
+        let [_frame_type, fields @ ..] = frame else {
+            return false;
+        };
+        let id = fields.first_chunk();
+        id.is_some_and(|id| self.subscriptions.contains_key(id))
     }
 
     /// Spec TOP-2.
-    pub(crate) fn on_topic_frame(&mut self, from: PublicKey, bytes: &[u8]) -> Option<()> {
-        let (id, frame) = Frame::parse(bytes)?;
-        self.with_topic(&id, |engine, topic| {
-            if let Frame::Join(proof) | Frame::Welcome(proof) | Frame::Refer(proof, _) = frame {
-                (proof == topic::proof(&topic.key, &from, &engine.address())).then_some(())?;
-                engine.on_mesh_frame(topic, from, frame);
-                return Some(());
+    pub(crate) fn on_frame(
+        &mut self,
+        cx: &mut dyn Context,
+        below: &mut Below<'_>,
+        from: PublicKey,
+        bytes: &[u8],
+    ) {
+        let Some((id, frame)) = Frame::parse(bytes) else {
+            // Malformed, or of a later release. Spec TOP-1.
+            return;
+        };
+        let free_bytes = self.free_bytes();
+        let Some(subscription) = self.subscriptions.get_mut(&id) else {
+            // The subscription has ended since the frame was admitted.
+            return;
+        };
+        subscription.wake(cx);
+        let is_from_subscriber = match &frame {
+            Frame::Join(proof) | Frame::Welcome(proof) | Frame::Refer(proof, _) => {
+                *proof == subscription.topic.proof(&from, &cx.address())
             }
-            let peer = topic.peers.get_mut(&from)?;
-            (peer.heard, peer.is_probed) = (engine.now, false);
-            engine.on_tree_frame(topic, from, frame)
-        })?
-    }
-
-    pub(crate) fn continue_topics(&mut self) {
-        let (now, waiting) = (self.now, core::mem::take(&mut self.topics.waiting));
-        let due = self
-            .topics
-            .all
-            .values()
-            .filter(|topic| topic.wake_at <= now || waiting.contains(&topic.id));
-        for id in due.map(|topic| topic.id).collect::<Vec<_>>() {
-            let Some(mut topic) = self.topics.all.remove(&id) else {
-                continue;
-            };
-            topic.wake_at = now.plus(Span::from_secs(3_600));
-            self.keep_mesh(&mut topic);
-            self.keep_tree(&mut topic);
-            for (request, after) in core::mem::take(&mut topic.readers) {
-                match topic.tree.page(after) {
-                    page if page.is_empty() => topic.readers.push((request, after)),
-                    page => self.reply(request, Ok(Reply::Publications(page))),
-                }
+            Frame::Publish(_) | Frame::Have(_) | Frame::Graft(_) | Frame::Prune => {
+                subscription.hear_peer(cx.now(), &from)
             }
-            self.topics.all.insert(id, topic);
+        };
+        if !is_from_subscriber {
+            return;
+        }
+        match frame {
+            Frame::Join(_) => subscription.on_join(cx, &mut self.rng, from),
+            Frame::Welcome(_) => subscription.on_welcome(cx, &mut self.rng, from),
+            Frame::Refer(_, others) => subscription.on_refer(cx.now(), from, others),
+            Frame::Publish(publication) => {
+                subscription.on_publish(cx, below, from, &publication, free_bytes)
+            }
+            Frame::Have(ids) => subscription.on_have(cx.now(), from, ids),
+            Frame::Graft(ids) => subscription.on_graft(from, ids),
+            Frame::Prune => subscription.on_prune(from),
         }
     }
+
+    /// Takes what the directory has found, if one of the subscriptions has asked for it.
+    pub(crate) fn take_subscribers(&mut self, now: Instant, finding: Finding) {
+        for subscription in self.subscriptions.values_mut() {
+            if subscription.search.awaits_lookup(finding.lookup) {
+                let mut subscribers = finding.providers;
+                shuffle(&mut subscribers, &mut self.rng);
+                subscription.search.end_lookup(now, subscribers);
+                subscription.alarm.at = now;
+                return;
+            }
+        }
+    }
+
+    pub(crate) fn run(&mut self, cx: &mut dyn Context, below: &mut Below<'_>) {
+        let now = cx.now();
+        for subscription in self.subscriptions.values_mut() {
+            if subscription.is_due(now) {
+                subscription.run(cx, below);
+            }
+        }
+    }
+}
+
+/// Finds the subscription that a request names, and lets it run in the next round.
+fn wake_requested<'a>(
+    subscriptions: &'a mut Subscriptions,
+    cx: &mut dyn Context,
+    Hex(id): &Hex,
+) -> Result<&'a mut Subscription, RequestError> {
+    let id = ShortId::try_from(id.as_slice()).ok();
+    let Some(subscription) = id.and_then(|id| subscriptions.get_mut(&id)) else {
+        return Err(RequestError::input(
+            "this node has not subscribed to that topic",
+        ));
+    };
+    subscription.wake(cx);
+    Ok(subscription)
+}
+
+/// Puts subscribers into a random order, so that not everybody asks the same ones.
+fn shuffle(subscribers: &mut [PublicKey], rng: &mut Drbg) {
+    sort_by_cached_key(subscribers, |_| rng.next_u64());
 }

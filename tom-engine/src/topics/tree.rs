@@ -1,344 +1,310 @@
 //! Publications flow over the eager peers, and the lazy ones mend gaps. Spec: topics, "The tree".
+//!
+//! A publication that comes twice shows a cycle, which PRUNE cuts. One that is named but does not come shows a gap,
+//! which GRAFT closes. So the eager peers come to form a tree.
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::{format, vec::Vec};
 
+use tom_core::entropy::Drbg;
 use tom_core::error::Refusal;
-use tom_core::identity::{Keys, PublicKey, Signature};
+use tom_core::identity::{PublicKey, Signature};
 use tom_core::time::{Instant, Span};
 
-use super::Subscription;
-use crate::Engine;
-use crate::api::{Hex, RequestError, reply, request};
+use super::Below;
+use super::cache::NoRoom;
+use super::subscription::Subscription;
+use crate::api::{Hex, RequestError, request};
+use crate::context::Context;
 use crate::guard::Door;
-use crate::sorted::{SortedMap, SortedSet};
+use crate::sorted::SortedMap;
 use crate::wire::group::{MAX_BODY, MAX_ITEMS};
-use crate::wire::prefix;
 use crate::wire::roster::ShortId;
 use crate::wire::topic::{Frame, LABEL, Publication};
+use crate::wire::{Hash, SIGNATURE_LEN, prefix};
 
-const LIFE_S: u64 = 90;
-const OVERHEAD: usize = 512;
+/// A publication expires so many seconds after it was made.
+const LIFE_SECS: u64 = 90;
+/// Ids are gathered for so long, so that one HAVE names several. Spec TOP-7 allows 200 ms.
 const NAME_AFTER: Span = Span::from_millis(100);
+/// A publication that was named gets so long to come, before each GRAFT. Spec TOP-8.
 const GRAFT_AFTER: Span = Span::from_millis(300);
-const RECENT: Span = Span::from_secs(5);
+/// Publications that have found no room to be sent are tried again after this long, if no round comes earlier.
+const RETRY_AFTER: Span = Span::from_millis(100);
 /// The most publications that one peer has named and that are awaited.
 const MAX_AWAITED: usize = 512;
-/// A node publishes no more while a peer's queue is so long.
-const MAX_OWN_QUEUE: usize = 64;
-const PAGE: usize = 100_000;
+/// A node publishes no more while so many wait to be sent to each of its eager peers.
+const MAX_BACKLOG: usize = 64;
 
+/// A publication that has been named, but has not come.
 #[derive(Debug)]
-struct Kept {
-    bytes: Vec<u8>,
-    publisher: PublicKey,
-    /// The peer that it came from, or this node.
-    source: PublicKey,
-    is_own: bool,
-    place: u64,
-    came: Instant,
-    until: Instant,
+struct Awaited {
+    /// The peers that have named it and have not been asked yet. There is at least one.
+    named_by: VecDeque<PublicKey>,
+    /// When to ask the first of them.
+    graft_at: Instant,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Tree {
-    kept: BTreeMap<ShortId, Kept>,
-    /// No tree, however long it gets: places only rise, and a purge removes all its entries in one pass.
-    by_place: SortedMap<u64, ShortId>,
-    /// Who has named it and was not asked yet, and when to ask the next.
-    awaited: BTreeMap<ShortId, (VecDeque<PublicKey>, Instant)>,
+    awaited: BTreeMap<ShortId, Awaited>,
+    /// When the next HAVEs are due.
     name_at: Option<Instant>,
-    purge_at: Instant,
-    used: usize,
-    /// The bytes of each publisher, and those that each peer has brought.
-    used_by: [BTreeMap<PublicKey, usize>; 2],
+    /// Whether the last run has left publications unsent.
+    pub(super) waits_for_room: bool,
+    /// How many publications it has taken from peers.
     pub(super) received: u64,
+    /// How many have come from peers, with the repeated and the refused ones.
     pub(super) copies: u64,
-    last_place: u64,
 }
 
-impl Tree {
-    /// Spec TOP-7.
-    pub(super) fn recent(&self, now: Instant) -> Vec<ShortId> {
-        let ids = self
-            .by_place
-            .values()
-            .filter(|id| self.kept[*id].is_own || now.since(self.kept[*id].came) < RECENT);
-        ids.copied().collect()
-    }
-
-    pub(super) fn page(&self, after: u64) -> Vec<reply::Publication> {
-        let mut size = 0;
-        let later = self
-            .by_place
-            .range(after.saturating_add(1)..)
-            .filter_map(|(place, id)| {
-                Some((*place, Publication::parse(&self.kept.get(id)?.bytes)?))
-            });
-        let page = later.take_while(|(_, publication)| {
-            size += publication.body.len() + 256;
-            size < PAGE
-        });
-        page.map(|(place, publication)| reply::Publication {
-            place,
-            publisher: publication.publisher.into(),
-            hex: Hex(publication.body.into()),
-        })
-        .collect()
-    }
-
-    /// Spec TOP-9.
-    fn has_room(&self, cost: usize, parties: [PublicKey; 2], others: usize) -> bool {
-        let used = |at: usize| self.used_by[at].get(&parties[at]).copied().unwrap_or(0);
-        others
-            .checked_sub(self.used + cost)
-            .is_some_and(|free| used(0) < free && used(1) < 2 * free && self.used < 4 * free)
-    }
-
-    fn purge(&mut self, now: Instant) {
-        let mut expired = Vec::new();
-        for (_, kept) in self.kept.extract_if(.., |_, kept| kept.until <= now) {
-            let cost = kept.bytes.len() + OVERHEAD;
-            self.used -= cost;
-            expired.push(kept.place);
-            for (used_by, party) in self.used_by.iter_mut().zip([kept.publisher, kept.source]) {
-                used_by.entry(party).and_modify(|used| *used -= cost);
-            }
-        }
-        let expired = SortedSet::from_iter(expired);
-        self.by_place.retain(|place, _| !expired.contains(place));
-        self.used_by
-            .iter_mut()
-            .for_each(|used_by| used_by.retain(|_, used| *used > 0));
-        self.purge_at = now.plus(Span::from_secs(1));
-    }
+/// What a publisher signs.
+fn signed_text(hash: &Hash) -> Vec<u8> {
+    [LABEL, hash].concat()
 }
 
-impl<K: Keys> Engine<K> {
+/// Whether a publication has not expired, and lasts no longer than a publisher's clock can explain. Spec TOP-6.
+fn is_fresh(cx: &dyn Context, publication: &Publication<'_>) -> bool {
+    let time = cx.time().as_secs();
+    let latest = time + LIFE_SECS + cx.settings().skew.as_secs();
+    let expiry = u64::from(publication.expiry);
+    time < expiry && expiry <= latest
+}
+
+fn is_signed(publication: &Publication<'_>, hash: &Hash) -> bool {
+    let signature = Signature(publication.signature);
+    publication
+        .publisher
+        .verify(&signed_text(hash), &signature)
+        .is_ok()
+}
+
+impl Subscription {
+    /// Signs a publication of this node, and spreads it.
     pub(super) fn publish(
         &mut self,
-        topic: &mut Subscription,
+        cx: &dyn Context,
+        below: &Below<'_>,
+        rng: &mut Drbg,
         request: &request::Publish,
+        free_bytes: usize,
     ) -> Result<(), RequestError> {
-        let (own, grant) = (
-            self.address(),
-            request.grant.as_ref().map_or(&[][..], |Hex(grant)| grant),
-        );
-        let expiry = u32::try_from(self.time().as_secs() + LIFE_S).map_err(|_| Refusal::NoClock)?;
+        let own = cx.address();
+        let expiry =
+            u32::try_from(cx.time().as_secs() + LIFE_SECS).map_err(|_| Refusal::NoClock)?;
         let mut publication = Publication {
-            signature: [0; 64],
+            signature: [0; SIGNATURE_LEN],
             publisher: own,
-            nonce: self.topics.rng.array(),
+            nonce: rng.array(),
             expiry,
-            grant,
+            grant: request.grant.as_ref().map_or(&[], |Hex(grant)| grant),
             body: &request.hex.0,
         };
         if publication.body.len() > MAX_BODY {
             return Err(RequestError::input(format!(
                 "a publication has at most {MAX_BODY} bytes"
             )));
-        } else if !self.may_publish(topic, &publication) {
+        }
+        if !self.is_allowed(cx, below, &publication) {
             return Err(RequestError::input(
                 "a topic with an owner needs that one's valid grant to publish, and any other takes none",
             ));
-        } else if topic
-            .peers
-            .values()
-            .all(|peer| !peer.is_eager || peer.queue.len() >= MAX_OWN_QUEUE)
-            && topic.peers.values().any(|peer| peer.is_eager)
-        {
+        }
+        if self.is_backlogged() {
             return Err(Refusal::Backpressure.into());
         }
-        let hash = publication.hash(&topic.key);
-        publication.signature = self.node.keys().sign(&[LABEL, &hash].concat()).0;
-        self.spread(topic, prefix(&hash), &publication, own)
-            .ok_or(Refusal::Backpressure.into())
+        let hash = publication.hash(&self.topic.key);
+        publication.signature = cx.keys().sign(&signed_text(&hash)).0;
+        self.spread(cx, prefix(&hash), &publication, own, free_bytes)
+            .map_err(|NoRoom| Refusal::Backpressure.into())
     }
 
-    fn may_publish(&self, topic: &Subscription, publication: &Publication<'_>) -> bool {
+    /// Whether its publisher may publish in this topic. Spec TOP-6.
+    fn is_allowed(
+        &self,
+        cx: &dyn Context,
+        below: &Below<'_>,
+        publication: &Publication<'_>,
+    ) -> bool {
         let door = Door::Publication {
-            topic: topic.name,
+            topic: self.topic.name,
             grant: publication.grant,
         };
-        self.guard().lets_in(&publication.publisher, door)
+        below.guard(cx).lets_in(&publication.publisher, door)
     }
 
-    /// `None`: there is no room. Spec TOP-7.
+    /// Whether even the fastest eager peer is far behind. A single slow one does not hold up the publisher.
+    fn is_backlogged(&self) -> bool {
+        let eager_peers = self.peers.values().filter(|peer| peer.is_eager);
+        let shortest_backlog = eager_peers.map(|peer| peer.to_send.len()).min();
+        shortest_backlog.is_some_and(|backlog| backlog >= MAX_BACKLOG)
+    }
+
+    /// Keeps a new publication, and queues it for the peers that may lack it. Spec TOP-7.
     fn spread(
         &mut self,
-        topic: &mut Subscription,
+        cx: &dyn Context,
         id: ShortId,
         publication: &Publication<'_>,
         source: PublicKey,
-    ) -> Option<()> {
-        let (now, tree, bytes) = (self.now, &mut topic.tree, publication.to_bytes());
-        let (cost, parties) = (bytes.len() + OVERHEAD, [publication.publisher, source]);
-        let others: usize = self.topics.all.values().map(|other| other.tree.used).sum();
-        tree.has_room(cost, parties, self.topics.budget.saturating_sub(others))
-            .then_some(())?;
-        (tree.used, tree.last_place) = (tree.used + cost, tree.last_place + 1);
-        tree.used_by
-            .iter_mut()
-            .zip(parties)
-            .for_each(|(used_by, party)| *used_by.entry(party).or_default() += cost);
-        let until = now.plus(Span::from_secs(
-            u64::from(publication.expiry).saturating_sub(self.time().as_secs()),
-        ));
-        tree.kept.insert(
-            id,
-            Kept {
-                bytes,
-                publisher: publication.publisher,
-                source,
-                is_own: source == self.address(),
-                place: tree.last_place,
-                came: now,
-                until,
-            },
-        );
-        tree.by_place.insert(tree.last_place, id);
-        let named_by = tree
-            .awaited
-            .remove(&id)
-            .map_or(VecDeque::new(), |(peers, _)| peers);
-        for (_, peer) in topic
-            .peers
-            .iter_mut()
-            .filter(|(key, _)| **key != source && !named_by.contains(key))
-        {
+        free_bytes: usize,
+    ) -> Result<(), NoRoom> {
+        self.cache.insert(cx, id, publication, source, free_bytes)?;
+        let named_by = match self.tree.awaited.remove(&id) {
+            Some(awaited) => awaited.named_by,
+            None => VecDeque::new(),
+        };
+        for (key, peer) in self.peers.iter_mut() {
+            let has_it = *key == source || named_by.contains(key);
+            if has_it {
+                continue;
+            }
             if peer.is_eager {
-                peer.queue.push_back(id)
+                peer.to_send.push_back(id);
             } else {
-                peer.news.push(id)
+                peer.to_name.push(id);
             }
         }
-        Some(())
+        Ok(())
     }
 
     /// Spec TOP-6, TOP-8.
-    pub(super) fn on_tree_frame(
+    pub(super) fn on_publish(
         &mut self,
-        topic: &mut Subscription,
+        cx: &mut dyn Context,
+        below: &Below<'_>,
         from: PublicKey,
-        frame: Frame<'_>,
-    ) -> Option<()> {
-        let (now, tree, peer) = (self.now, &mut topic.tree, topic.peers.get_mut(&from)?);
-        match frame {
-            Frame::Publish(publication) => {
-                let (hash, time) = (publication.hash(&topic.key), self.time().as_secs());
-                tree.copies += 1;
-                if tree.kept.contains_key(&prefix(&hash)) {
-                    peer.is_eager = false;
-                    self.tell_subscriber(&topic.id, from, &Frame::Prune);
-                    return None;
-                }
-                let is_fresh = (time + 1..=time + LIFE_S + self.node.settings().skew.as_secs())
-                    .contains(&publication.expiry.into());
-                is_fresh.then_some(())?;
-                publication
-                    .publisher
-                    .verify(&[LABEL, &hash].concat(), &Signature(publication.signature))
-                    .ok()?;
-                self.may_publish(topic, &publication).then_some(())?;
-                self.spread(topic, prefix(&hash), &publication, from)?;
-                topic.tree.received += 1;
-            }
-            Frame::Have(ids) => {
-                let room = MAX_AWAITED.saturating_sub(
-                    tree.awaited
-                        .values()
-                        .filter(|(peers, _)| peers.contains(&from))
-                        .count(),
-                );
-                for id in ids
-                    .iter()
-                    .filter(|id| !tree.kept.contains_key(*id))
-                    .take(room)
-                {
-                    let (peers, _) = tree
-                        .awaited
-                        .entry(*id)
-                        .or_insert((VecDeque::new(), now.plus(GRAFT_AFTER)));
-                    peers.extend((!peers.contains(&from)).then_some(from));
-                }
-            }
-            Frame::Graft(ids) => {
-                let wanted: Vec<_> = ids
-                    .iter()
-                    .filter(|id| tree.kept.contains_key(*id) && !peer.queue.contains(id))
-                    .collect();
-                peer.queue.extend(wanted);
-                peer.is_eager = true;
-            }
-            Frame::Prune => {
-                peer.is_eager = false;
-                peer.news.extend(peer.queue.drain(..));
-            }
-            Frame::Join(_) | Frame::Welcome(_) | Frame::Refer(..) => {}
+        publication: &Publication<'_>,
+        free_bytes: usize,
+    ) {
+        self.tree.copies += 1;
+        let hash = publication.hash(&self.topic.key);
+        let id = prefix(&hash);
+        if self.cache.has(&id) {
+            self.prune(cx, from);
+            return;
         }
-        Some(())
+        let is_valid = is_fresh(cx, publication)
+            && is_signed(publication, &hash)
+            && self.is_allowed(cx, below, publication);
+        if is_valid && self.spread(cx, id, publication, from, free_bytes).is_ok() {
+            self.tree.received += 1;
+        }
     }
 
-    pub(super) fn keep_tree(&mut self, topic: &mut Subscription) {
-        let now = self.now;
-        if !topic.tree.kept.is_empty() && topic.is_due(now, topic.tree.purge_at) {
-            topic.tree.purge(now);
-            topic.is_due(now, topic.tree.purge_at);
+    /// Makes a peer lazy, at both ends. Spec TOP-8.
+    fn prune(&mut self, cx: &mut dyn Context, key: PublicKey) {
+        if let Some(peer) = self.peers.get_mut(&key) {
+            peer.is_eager = false;
         }
-        self.graft(topic);
-        let has_news = topic.peers.values().any(|peer| !peer.news.is_empty());
-        let name_at = has_news.then(|| *topic.tree.name_at.get_or_insert(now.plus(NAME_AFTER)));
-        let names = name_at.is_some_and(|at| topic.is_due(now, at));
-        topic.tree.name_at.take_if(|_| names || !has_news);
-        for (key, peer) in topic.peers.iter_mut() {
-            peer.queue.retain(|id| topic.tree.kept.contains_key(id));
-            while self.live.has_loose_room(key)
-                && self.live.has_bulk_room(now)
-                && let Some(id) = peer.queue.pop_front()
-            {
-                let publication = Publication::parse(&topic.tree.kept[&id].bytes);
-                publication.into_iter().for_each(|publication| {
-                    self.tell_subscriber(&topic.id, *key, &Frame::Publish(publication))
-                });
-            }
-            if names {
-                core::mem::take(&mut peer.news)
-                    .chunks(MAX_ITEMS)
-                    .for_each(|ids| self.tell_subscriber(&topic.id, *key, &Frame::Have(ids)));
-            }
+        self.topic.send(cx, key, &Frame::Prune);
+    }
+
+    /// Spec TOP-8.
+    pub(super) fn on_prune(&mut self, from: PublicKey) {
+        if let Some(peer) = self.peers.get_mut(&from) {
+            peer.is_eager = false;
+            peer.to_name.extend(peer.to_send.drain(..));
         }
-        if topic.peers.values().any(|peer| !peer.queue.is_empty()) {
-            self.topics.waiting.insert(topic.id);
-            topic.is_due(now, now.plus(NAME_AFTER));
+    }
+
+    /// Begins to wait for the named publications that it lacks. Spec TOP-8.
+    pub(super) fn on_have(&mut self, now: Instant, from: PublicKey, ids: &[ShortId]) {
+        let all_awaited = self.tree.awaited.values();
+        let named_before = all_awaited.filter(|awaited| awaited.named_by.contains(&from));
+        let room = MAX_AWAITED.saturating_sub(named_before.count());
+        let lacking = ids.iter().filter(|id| !self.cache.has(id));
+        for id in lacking.take(room) {
+            let awaited = self.tree.awaited.entry(*id).or_insert(Awaited {
+                named_by: VecDeque::new(),
+                graft_at: now.plus(GRAFT_AFTER),
+            });
+            if !awaited.named_by.contains(&from) {
+                awaited.named_by.push_back(from);
+            }
         }
     }
 
     /// Spec TOP-8.
-    fn graft(&mut self, topic: &mut Subscription) {
-        let (now, mut wanted) = (self.now, SortedMap::<_, Vec<_>>::new());
-        topic.tree.awaited.retain(|id, (peers, at)| {
-            if *at <= now
-                && let Some(peer) = peers.pop_front()
-            {
-                wanted.entry(peer).or_default().push(*id);
-                *at = now.plus(GRAFT_AFTER);
-            }
-            !peers.is_empty()
-        });
-        topic
-            .tree
-            .awaited
-            .values()
-            .map(|(_, at)| *at)
-            .min()
-            .map(|at| topic.is_due(now, at));
-        for (key, ids) in wanted {
-            topic
-                .peers
-                .entry(key)
-                .and_modify(|peer| peer.is_eager = true);
-            ids.chunks(MAX_ITEMS)
-                .for_each(|ids| self.tell_subscriber(&topic.id, key, &Frame::Graft(ids)));
+    pub(super) fn on_graft(&mut self, from: PublicKey, ids: &[ShortId]) {
+        if let Some(peer) = self.peers.get_mut(&from) {
+            let is_to_queue = |id: &&ShortId| self.cache.has(id) && !peer.to_send.contains(id);
+            let wanted: Vec<&ShortId> = ids.iter().filter(is_to_queue).collect();
+            peer.to_send.extend(wanted);
+            peer.is_eager = true;
         }
+    }
+
+    pub(super) fn keep_tree(&mut self, cx: &mut dyn Context) {
+        self.graft_overdue(cx);
+        self.send_to_peers(cx);
+    }
+
+    /// Asks for each publication that is overdue, from the next peer that has named it. Spec TOP-8.
+    fn graft_overdue(&mut self, cx: &mut dyn Context) {
+        let now = cx.now();
+        let mut wanted_from = SortedMap::<PublicKey, Vec<ShortId>>::new();
+        self.tree.awaited.retain(|id, awaited| {
+            if awaited.graft_at <= now
+                && let Some(peer) = awaited.named_by.pop_front()
+            {
+                wanted_from.entry(peer).or_default().push(*id);
+                awaited.graft_at = now.plus(GRAFT_AFTER);
+            }
+            !awaited.named_by.is_empty()
+        });
+        for awaited in self.tree.awaited.values() {
+            self.alarm.ring_by(awaited.graft_at);
+        }
+        for (key, wanted) in wanted_from {
+            if let Some(peer) = self.peers.get_mut(&key) {
+                peer.is_eager = true;
+            }
+            for ids in wanted.chunks(MAX_ITEMS) {
+                self.topic.send(cx, key, &Frame::Graft(ids));
+            }
+        }
+    }
+
+    /// Sends each peer as many of its publications as there is room for, and its HAVEs if they are due. Spec TOP-7.
+    fn send_to_peers(&mut self, cx: &mut dyn Context) {
+        let now = cx.now();
+        let is_time_to_name = self.run_naming_timer(now);
+        for (key, peer) in self.peers.iter_mut() {
+            // Some may have expired while they waited.
+            peer.to_send.retain(|id| self.cache.has(id));
+            while cx.live().has_loose_room(key)
+                && cx.live().has_bulk_room(now)
+                && let Some(id) = peer.to_send.pop_front()
+            {
+                if let Some(publication) = self.cache.get(&id) {
+                    self.topic.send(cx, *key, &Frame::Publish(publication));
+                }
+            }
+            if is_time_to_name {
+                let to_name = core::mem::take(&mut peer.to_name);
+                for ids in to_name.chunks(MAX_ITEMS) {
+                    self.topic.send(cx, *key, &Frame::Have(ids));
+                }
+            }
+        }
+        self.tree.waits_for_room = self.peers.values().any(|peer| !peer.to_send.is_empty());
+        if self.tree.waits_for_room {
+            self.alarm.ring_by(now.plus(RETRY_AFTER));
+        }
+    }
+
+    /// The timer runs while there is anything to name. Returns true, and stops, once it has run out.
+    fn run_naming_timer(&mut self, now: Instant) -> bool {
+        if self.peers.values().all(|peer| peer.to_name.is_empty()) {
+            self.tree.name_at = None;
+            return false;
+        }
+        let name_at = *self.tree.name_at.get_or_insert(now.plus(NAME_AFTER));
+        let has_run_out = self.alarm.check(now, name_at);
+        if has_run_out {
+            self.tree.name_at = None;
+        }
+        has_run_out
     }
 }

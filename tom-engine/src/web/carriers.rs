@@ -65,7 +65,7 @@ impl<K: Keys + Clone> Tab<K> {
             kind,
             place,
             stage,
-            since: self.engine.now,
+            since: self.now(),
             is_up: false,
             is_full: false,
             noise: None,
@@ -77,7 +77,8 @@ impl<K: Keys + Clone> Tab<K> {
     /// Takes what the browser reports. A carrier that is not known any more is ignored.
     pub fn report(&mut self, now: Instant, id: LinkId, report: Report<'_>) {
         self.engine.advance(now);
-        let (now, unix_ms) = (self.engine.now, self.engine.unix_ms());
+        let now = self.now();
+        let unix_ms = self.context().unix_ms();
         let Some(carrier) = self.carriers.get_mut(&id) else {
             return;
         };
@@ -86,7 +87,8 @@ impl<K: Keys + Clone> Tab<K> {
             Report::Opened if carrier.is_open() => {}
             Report::Opened => {
                 let offered = matches!(carrier.stage, Some(Stage::Offered(_) | Stage::Accepted));
-                let (peer, seed) = ((!offered).then_some(carrier.peer), self.rng.seed());
+                let peer = (!offered).then_some(carrier.peer);
+                let seed = self.rng.seed();
                 // Its milliseconds wrap within a second, and every connection is new to its responder anyway.
                 let noise = StreamLink::new(self.keys.clone(), peer, &seed, now, unix_ms);
                 let result = noise.map(|noise| carrier.noise = Some(noise));
@@ -118,36 +120,36 @@ impl<K: Keys + Clone> Tab<K> {
     }
 
     /// Sends what the link has made, and reports when it has come up.
-    fn settle(&mut self, id: LinkId, result: Result<(), StreamError>) -> Option<()> {
-        let carrier = self.carriers.get_mut(&id)?;
-        let (peer, proven) = (
-            carrier.peer,
-            carrier.noise.as_ref().and_then(StreamLink::peer),
-        );
+    fn settle(&mut self, id: LinkId, result: Result<(), StreamError>) {
+        let Some(carrier) = self.carriers.get_mut(&id) else {
+            return;
+        };
+        let peer = carrier.peer;
+        let proven = carrier.noise.as_ref().and_then(StreamLink::peer);
         // Spec WEB-9.
         if result.is_err() || proven.is_some_and(|proven| proven != peer) {
-            self.close(id);
-            return None;
+            return self.close(id);
         }
         // What waits in the link has a limit, and what waits in the browser has none.
         while !carrier.is_full
-            && let Some(packet) = carrier.noise.as_mut()?.poll_packet()
+            && let Some(noise) = &mut carrier.noise
+            && let Some(packet) = noise.poll_packet()
         {
             self.orders.push_back((id, Order::Send(packet)));
         }
-        if proven.is_some() && !core::mem::replace(&mut carrier.is_up, true) {
-            let remote = carrier.place.parse().unwrap_or(UNKNOWN);
-            let link = Link::new(peer, remote, true, carrier.kind, MTU);
-            self.dials.end(&peer);
-            for other in self.carriers_where(|it| it.peer == peer) {
-                if other != id {
-                    self.close(other);
-                }
-            }
-            self.engine
-                .link_event(self.engine.now, LinkEvent::Up(id, link));
+        if proven.is_none() || carrier.is_up {
+            return;
         }
-        Some(())
+        carrier.is_up = true;
+        let remote = carrier.place.parse().unwrap_or(UNKNOWN);
+        let link = Link::new(peer, remote, true, carrier.kind, MTU);
+        self.dials.end(&peer);
+        for other in self.carriers_where(|carrier| carrier.peer == peer) {
+            if other != id {
+                self.close(other);
+            }
+        }
+        self.engine.link_event(self.now(), LinkEvent::Up(id, link));
     }
 
     pub(super) fn carriers_where(&self, holds: impl Fn(&Carrier<K>) -> bool) -> Vec<LinkId> {
@@ -156,16 +158,20 @@ impl<K: Keys + Clone> Tab<K> {
     }
 
     pub(super) fn count(&self, holds: impl Fn(&Carrier<K>) -> bool) -> usize {
-        self.carriers.values().filter(|it| holds(it)).count()
+        self.carriers
+            .values()
+            .filter(|carrier| holds(carrier))
+            .count()
     }
 
     pub(super) fn transmit(&mut self, transmit: Transmit) {
+        let now = self.now();
         match self.carriers.get_mut(&transmit.link) {
             Some(Carrier { is_full: true, .. }) => self.engine.blocked(transmit),
             Some(Carrier {
                 noise: Some(noise), ..
             }) => {
-                noise.send(self.engine.now, &transmit.bytes);
+                noise.send(now, &transmit.bytes);
                 self.settle(transmit.link, Ok(()));
             }
             _ => self.engine.lost(&transmit),
@@ -178,15 +184,14 @@ impl<K: Keys + Clone> Tab<K> {
         };
         self.orders.push_back((id, Order::Close));
         if carrier.is_up {
-            self.engine
-                .link_event(self.engine.now, LinkEvent::Closed(id));
+            self.engine.link_event(self.now(), LinkEvent::Closed(id));
         } else if carrier.kind == TransportKind::WebTransport && !carrier.is_open() {
-            self.dials.note_failure(self.engine.now);
+            self.dials.note_failure(self.now());
         }
     }
 
     pub(super) fn tick_carriers(&mut self) {
-        let now = self.engine.now;
+        let now = self.now();
         for id in self.carriers_where(|_| true) {
             let result = match self.carriers.get_mut(&id) {
                 Some(it) if !it.is_up && now.since(it.since) >= HANDSHAKE => {

@@ -9,11 +9,13 @@ use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::port::PortHeader;
 
+use super::carriers::Carrier;
 use super::{Order, Tab};
+use crate::Port;
 use crate::TransportKind;
 use crate::address::{AddressKind, may_be_dialled};
+use crate::context::live_payload;
 use crate::guard::Door;
-use crate::ports::{Port, live_payload};
 use crate::sorted::SortedMap;
 use crate::wire::web::signal::{Candidate, Description, Nonce, Signal};
 
@@ -55,26 +57,27 @@ pub(super) struct Channels {
 impl<K: Keys + Clone> Tab<K> {
     /// Spec WEB-10.
     fn has_room_for(&self, peer: &PublicKey) -> bool {
-        let (begun, is_friend) = (&self.channels.begun, self.engine.seeker.is_friend(peer));
+        let begun = &self.channels.begun;
+        let is_friend = self.engine.messenger.network.seeker.is_friend(peer);
         let most = MAX_CHANNELS / if is_friend { 1 } else { 2 };
-        self.count(|it| it.is_channel() && it.peer != *peer) < most
+        self.count(|carrier| carrier.is_channel() && carrier.peer != *peer) < most
             && begun.len() < 2 * most
             && begun.iter().filter(|(_, other)| other == peer).count() < MAX_BEGUN_PER_PEER
     }
 
     pub(super) fn ask_for_channels(&mut self) {
-        let now = self.engine.now;
+        let now = self.now();
         self.channels
             .begun
             .retain(|(at, _)| now.since(*at) < PERIOD);
-        for carrier in self.carriers.values().filter(|it| it.is_up) {
+        for carrier in self.carriers.values().filter(|carrier| carrier.is_up) {
             // So that a lost channel is asked for again at once.
             self.channels.asked.remove(&carrier.peer);
         }
-        if self.engine.signals.is_none() || self.count(|it| it.is_up) == 0 {
+        if self.engine.rooms.signals.is_none() || self.count(|carrier| carrier.is_up) == 0 {
             return;
         }
-        let known = self.engine.node.known_peers();
+        let known = self.engine.core().known_peers();
         let (tabs, others): (Vec<_>, Vec<_>) = known
             .iter()
             .partition(|peer| peer.addresses.as_slice().is_empty());
@@ -86,23 +89,25 @@ impl<K: Keys + Clone> Tab<K> {
         }
         let mut strangers: Vec<_> = tabs.iter().map(|peer| peer.key).collect();
         strangers.retain(|key| self.may_ask(key));
-        for _ in (self.count(|it| it.is_channel())..WANTED).take(strangers.len()) {
+        for _ in (self.count(|carrier| carrier.is_channel())..WANTED).take(strangers.len()) {
             let at = self.rng.below(strangers.len() as u64) as usize;
             self.ask(strangers.swap_remove(at));
         }
     }
 
     fn may_ask(&self, peer: &PublicKey) -> bool {
-        let is_due = |asked: &Asked| self.engine.now.since(asked.at) >= asked.pause;
+        let is_due = |asked: &Asked| self.now().since(asked.at) >= asked.pause;
         self.channels.asked.get(peer).is_none_or(is_due)
             && *peer != self.engine.address()
-            && self.engine.guard().lets_in(peer, Door::Handshake)
-            && self.count(|it| it.peer == *peer) == 0
+            && self.guard().lets_in(peer, Door::Handshake)
+            && self.count(|carrier| carrier.peer == *peer) == 0
             && self.has_room_for(peer)
     }
 
     fn ask(&mut self, peer: PublicKey) {
-        let (asked, nonce) = (&mut self.channels.asked, self.rng.array());
+        let at = self.now();
+        let nonce = self.rng.array();
+        let asked = &mut self.channels.asked;
         let earlier = asked.remove(&peer);
         let pause = earlier.map_or(FIRST_PAUSE, |asked| asked.pause.times(2).min(PERIOD));
         if asked.len() >= MAX_ASKED
@@ -110,11 +115,10 @@ impl<K: Keys + Clone> Tab<K> {
         {
             asked.remove(&oldest);
         }
-        let (at, outstanding) = (self.engine.now, Some(nonce));
         asked.insert(
             peer,
             Asked {
-                nonce: outstanding,
+                nonce: Some(nonce),
                 at,
                 pause,
             },
@@ -125,59 +129,71 @@ impl<K: Keys + Clone> Tab<K> {
     fn signal(&mut self, to: PublicKey, signal: &Signal) {
         let mut payload = live_payload(Port::CHANNELS, PortHeader::QUIET, 0);
         signal.write(&mut payload);
-        self.engine.send_loose(to, &payload);
+        self.context().send_loose(to, &payload);
     }
 
     /// Spec WEB-7.
-    pub(super) fn on_signal(&mut self, from: PublicKey, signal: Signal) -> Option<()> {
-        let (now, own) = (self.engine.now, self.engine.address());
-        let is_busy = self.count(|it| it.peer == from && !it.is_up) > 0;
+    pub(super) fn on_signal(&mut self, from: PublicKey, signal: Signal) {
+        let now = self.now();
+        let own = self.engine.address();
+        let is_busy = self.count(|carrier| carrier.peer == from && !carrier.is_up) > 0;
         let is_free = !is_busy && self.has_room_for(&from);
         let is_inside = self.is_inside();
         let asked = self.channels.asked.get_mut(&from);
         match signal {
             Signal::Ask(nonce) => {
+                // If both have asked, the ASK of the lower key counts.
                 let wins = asked.is_some_and(|asked| {
                     asked.nonce.is_some() && now.since(asked.at) < PATIENCE && own < from
                 });
-                let is_late =
-                    self.count(|it| it.peer == from && now.since(it.since) < PATIENCE) > 0;
-                (is_free && !wins && !is_late).then_some(())?;
+                let is_young = |carrier: &Carrier<K>| {
+                    carrier.peer == from && now.since(carrier.since) < PATIENCE
+                };
+                if !is_free || wins || self.count(is_young) > 0 {
+                    return;
+                }
                 // The peer has lost its end, so the OFFER must take another way.
-                for id in self.carriers_where(|it| it.peer == from && it.is_channel()) {
+                for id in
+                    self.carriers_where(|carrier| carrier.peer == from && carrier.is_channel())
+                {
                     self.close(id);
                 }
                 self.begin(from, Stage::Offered(nonce), None);
-                Some(())
             }
             Signal::Offer(nonce, offer) => {
-                asked?.nonce.take_if(|expected| *expected == nonce)?;
-                is_free.then(|| {
+                // Only one OFFER counts for each ASK.
+                let expected =
+                    asked.and_then(|asked| asked.nonce.take_if(|expected| *expected == nonce));
+                if expected.is_some() && is_free {
                     self.begin(
                         from,
                         Stage::Answered(nonce),
                         Some(sdp(offer, true, is_inside)),
-                    )
-                })
+                    );
+                }
             }
             Signal::Answer(nonce, answer) => {
-                let mut carriers = self.carriers.iter_mut();
-                let (id, carrier) = carriers
-                    .find(|(_, it)| it.peer == from && it.stage == Some(Stage::Offered(nonce)))?;
-                carrier.stage = Some(Stage::Accepted);
-                self.orders
-                    .push_back((*id, Order::Accept(sdp(answer, false, is_inside))));
-                Some(())
+                let waits = |carrier: &Carrier<K>| {
+                    carrier.peer == from && carrier.stage == Some(Stage::Offered(nonce))
+                };
+                if let Some((id, carrier)) =
+                    self.carriers.iter_mut().find(|(_, carrier)| waits(carrier))
+                {
+                    carrier.stage = Some(Stage::Accepted);
+                    self.orders
+                        .push_back((*id, Order::Accept(sdp(answer, false, is_inside))));
+                }
             }
         }
     }
 
     fn begin(&mut self, peer: PublicKey, stage: Stage, offer: Option<String>) {
         let dialled = self.carriers.values();
-        let dialled = dialled.filter(|it| it.is_up && it.kind == TransportKind::WebTransport);
-        let stun = dialled.map(|it| format!("stun:{}", it.place));
+        let dialled =
+            dialled.filter(|carrier| carrier.is_up && carrier.kind == TransportKind::WebTransport);
+        let stun = dialled.map(|carrier| format!("stun:{}", carrier.place));
         let order = Order::Channel(stun.take(MAX_STUN_SERVERS).collect(), offer);
-        self.channels.begun.push_back((self.engine.now, peer));
+        self.channels.begun.push_back((self.now(), peer));
         self.open(peer, String::new(), Some(stage), order);
     }
 

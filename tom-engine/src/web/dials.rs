@@ -77,35 +77,36 @@ fn is_private(place: &str) -> bool {
 impl<K: Keys + Clone> Tab<K> {
     /// Whether it has a link to an address that is not public.
     pub(super) fn is_inside(&self) -> bool {
-        self.count(|it| it.is_up && is_private(&it.place)) > 0
+        self.count(|carrier| carrier.is_up && is_private(&carrier.place)) > 0
     }
 
     /// The search for friends redials.
     pub(super) fn keep(&mut self, peer: &PublicKey) {
-        if let Some(kept) = self.engine.kept_peer(peer) {
+        if let Some(kept) = self.engine.messenger.network.kept_peer(peer) {
             let _reported_as_unreachable = self.engine.join(kept);
         }
     }
 
     pub(super) fn dial(&mut self, peer: PublicKey, addrs: &[SocketAddr]) {
-        let (mut places, is_requested) = self.engine.places_being_dialled(&peer);
+        let (mut places, is_requested) = self.engine.messenger.network.places_being_dialled(&peer);
         if places.is_empty() {
             places.extend(addrs.iter().map(ToString::to_string));
         }
-        let is_named = is_requested || self.engine.seeker.is_seed(&peer);
+        let is_named = is_requested || self.engine.messenger.network.seeker.is_seed(&peer);
         let is_inside = self.is_inside();
         places.retain(|place| is_real(place) && (is_named || is_inside || !is_private(place)));
-        let is_urgent = is_named || self.count(|it| it.is_up) == 0;
+        let is_urgent = is_named || self.count(|carrier| carrier.is_up) == 0;
         let room = if is_urgent { MAX_DIALS } else { MAX_CASUAL };
         if places.is_empty() || self.dials.all.len() >= room && !self.dials.all.contains_key(&peer)
         {
             return self.fail(peer, "it has no address that a browser may dial");
         }
+        let now = self.now();
         let dial = self.dials.all.entry(peer).or_insert(Dial {
             places: VecDeque::new(),
             named: None,
             is_urgent,
-            next: self.engine.now,
+            next: now,
         });
         dial.is_urgent |= is_urgent;
         for place in places {
@@ -127,15 +128,20 @@ impl<K: Keys + Clone> Tab<K> {
         }
     }
 
-    fn continue_dial(&mut self, peer: PublicKey) -> Option<()> {
-        let now = self.engine.now;
-        let is_trying = self.count(|it| it.peer == peer && !it.is_up && !it.is_channel()) > 0;
-        let running = self.count(|it| it.kind == TransportKind::WebTransport && !it.is_open());
-        let is_urgent = self.dials.all.get(&peer)?.is_urgent;
+    fn continue_dial(&mut self, peer: PublicKey) {
+        let now = self.now();
+        let is_trying = self
+            .count(|carrier| carrier.peer == peer && !carrier.is_up && !carrier.is_channel())
+            > 0;
+        let running =
+            self.count(|carrier| carrier.kind == TransportKind::WebTransport && !carrier.is_open());
+        let is_urgent = self.dials.all.get(&peer).is_some_and(|dial| dial.is_urgent);
         let may_risk = self.dials.may_risk_failure(now, is_urgent);
-        let dial = self.dials.all.get_mut(&peer)?;
+        let Some(dial) = self.dials.all.get_mut(&peer) else {
+            return;
+        };
         if is_trying && now < dial.next {
-            return None;
+            return;
         }
         dial.next = now.plus(INTERVAL);
         dial.places.retain(|_| may_risk);
@@ -146,8 +152,10 @@ impl<K: Keys + Clone> Tab<K> {
             let order = Order::WebTransport(format!("https://{place}/tom"), hashes);
             self.open(peer, place, None, order);
         } else if let Some(place) = dial.named.take() {
-            let order = Order::WebSocket(format!("wss://{}/tom", place.rsplit_once(':')?.0));
-            self.open(peer, place, None, order);
+            if let Some((host, _port)) = place.rsplit_once(':') {
+                let order = Order::WebSocket(format!("wss://{host}/tom"));
+                self.open(peer, place, None, order);
+            }
         } else if !is_trying && dial.places.is_empty() {
             self.dials.end(&peer);
             self.fail(
@@ -156,11 +164,10 @@ impl<K: Keys + Clone> Tab<K> {
                  node accepts no browsers, as with `--strict` and before release 0.3",
             );
         }
-        Some(())
     }
 
     fn fail(&mut self, peer: PublicKey, reason: &str) {
         let failed = LinkEvent::DialFailed(peer, reason.into());
-        self.engine.link_event(self.engine.now, failed);
+        self.engine.link_event(self.now(), failed);
     }
 }

@@ -23,6 +23,8 @@ use tom_core::link::{Gate, GateConfig};
 use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 
+use crate::context::Context;
+use crate::guard::Guard;
 use crate::sorted::SortedMap;
 use crate::{Config, Engine, Output, TransportConfig};
 use carriers::Carrier;
@@ -95,6 +97,21 @@ pub struct Tab<K: Keys> {
     look_at: Instant,
 }
 
+impl<K: Keys> Tab<K> {
+    const fn now(&self) -> Instant {
+        self.engine.messenger.base.now
+    }
+
+    fn context(&mut self) -> &mut dyn Context {
+        &mut self.engine.messenger
+    }
+
+    fn guard(&self) -> Guard<'_> {
+        let rooms = &self.engine.rooms;
+        Guard::new(&self.engine.messenger, &rooms.ports, &rooms.services)
+    }
+}
+
 impl<K: Keys + Clone> Tab<K> {
     /// Like [`Engine::new`]. Without `direct` it has no data channels, so no other tab learns its address.
     pub fn new(
@@ -105,11 +122,12 @@ impl<K: Keys + Clone> Tab<K> {
         seed: &Seed,
         now: Instant,
     ) -> Self {
-        (config.noise, config.resolver) = (None, true);
+        config.noise = None;
+        config.resolver = true;
         config.transport = Some(TransportConfig::default());
         config.join.hosts = [NO_HOST.into()].into();
         let mut engine = Engine::new(node, keys.clone(), config, seed, now);
-        engine.signals = direct.then(VecDeque::new);
+        engine.rooms.signals = direct.then(VecDeque::new);
         Self {
             gate: Gate::new(&keys.public().to_x(), GateConfig::COMPUTER, seed, now),
             engine,
@@ -138,11 +156,11 @@ impl<K: Keys + Clone> Tab<K> {
                 Some(Output::Keep { peer, .. }) => self.keep(&peer),
                 Some(Output::Resolve(peer)) => {
                     let addrs = [peer.literal_addresses(), [UNKNOWN].into()].concat();
-                    self.engine.resolved(self.engine.now, &peer, &addrs);
+                    self.engine.resolved(self.now(), &peer, &addrs);
                 }
                 Some(output) => return Some(Polled::Output(output)),
                 None => {
-                    let (from, signal) = self.engine.signals.as_mut()?.pop_front()?;
+                    let (from, signal) = self.engine.rooms.signals.as_mut()?.pop_front()?;
                     self.on_signal(from, signal);
                 }
             }
@@ -152,8 +170,8 @@ impl<K: Keys + Clone> Tab<K> {
     /// Runs due timers.
     pub fn tick(&mut self, now: Instant) {
         self.engine.tick(now);
-        if self.look_at <= self.engine.now {
-            self.look_at = self.engine.now.plus(INTERVAL);
+        if self.look_at <= self.now() {
+            self.look_at = self.now().plus(INTERVAL);
             self.tick_carriers();
             self.continue_dials();
             self.look_up_named();

@@ -44,7 +44,7 @@ impl<K: Keys + Clone> Tab<K> {
         if self.named.0.is_empty() {
             return;
         }
-        let peers = self.engine.node.known_peers();
+        let peers = self.engine.core().known_peers();
         let keys = peers.iter().map(|peer| peer.key);
         let known: SortedSet<_> = keys
             .chain([self.engine.address()])
@@ -56,7 +56,7 @@ impl<K: Keys + Clone> Tab<K> {
         for _ in 0..LOOKUPS_AT_ONCE {
             if let Some([a, b, c, d]) = self.named.0.pop_front() {
                 let nearest = Handle([a, b, c, d, 0, 0, 0, 0]);
-                let _refused = self.engine.command(Command::LookUp(nearest));
+                let _refused = self.engine.messenger.command(Command::LookUp(nearest));
             }
         }
     }

@@ -32,7 +32,8 @@ impl StunServer {
 
     /// What to send back, if anything.
     pub fn answer(&mut self, now: Instant, source: SocketAddr, packet: &[u8]) -> Option<Vec<u8>> {
-        let (answer, second) = (stun::answer(packet, source)?, now.as_millis() / 1_000);
+        let answer = stun::answer(packet, source)?;
+        let second = now.as_millis() / 1_000;
         if core::mem::replace(&mut self.second, second) != second {
             self.answered.fill(0);
         }

@@ -1,14 +1,27 @@
-//! Spec: services, "Directory".
+//! The frames by which services are listed and found. Spec: services, "Directory".
 
 use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
 
 use super::name::{ServiceId, is_name};
-use super::{Reader, put_counted};
+use super::{KEY_LEN, Reader, put_counted, put_fields, put_short_counted};
 
+/// The longest time for which an entry is kept. Spec SRV-11.
 pub const MAX_MINUTES: u8 = 30;
+/// The most bytes of all tags, with the commas between them.
+const MAX_TAGS_LEN: usize = 64;
+/// An entry has its provider's key, one byte for the length of its tags, and two for that of its grant.
+const ENTRY_FIXED_LEN: usize = KEY_LEN + 1 + 2;
 
+/// The first byte of a frame.
+mod frame_type {
+    pub(super) const OFFER: u8 = 1;
+    pub(super) const LIST: u8 = 2;
+    pub(super) const ENTRIES: u8 = 3;
+}
+
+/// One provider of a service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry<'a> {
     pub provider: PublicKey,
@@ -37,32 +50,45 @@ pub enum Frame<'a> {
     },
 }
 
+/// Whether a text is names joined by commas, or empty.
 #[must_use]
 pub fn are_tags(text: &str) -> bool {
-    text.is_empty() || text.len() <= 64 && text.split(',').all(is_name)
+    if text.is_empty() {
+        return true;
+    }
+    text.len() <= MAX_TAGS_LEN && text.split(',').all(is_name)
 }
 
-fn tags<'a>(r: &mut Reader<'a>) -> Option<&'a str> {
-    let len = r.u8()?;
-    str::from_utf8(r.bytes(len.into())?)
-        .ok()
-        .filter(|text| are_tags(text))
+fn read_tags<'a>(reader: &mut Reader<'a>) -> Option<&'a str> {
+    let text = str::from_utf8(reader.short_counted()?).ok()?;
+    are_tags(text).then_some(text)
 }
 
-fn put_tags(out: &mut Vec<u8>, tags: &str) {
-    out.push(tags.len() as u8);
-    out.extend(tags.as_bytes());
-}
-
-impl Entry<'_> {
-    pub(crate) const fn size(&self) -> usize {
-        35 + self.tags.len() + self.grant.len()
+impl<'a> Entry<'a> {
+    fn read(reader: &mut Reader<'a>) -> Option<Self> {
+        Some(Self {
+            provider: reader.key()?,
+            tags: read_tags(reader)?,
+            grant: reader.counted()?,
+        })
     }
 
+    fn write(&self, out: &mut Vec<u8>) {
+        out.extend(self.provider.as_bytes());
+        put_short_counted(out, self.tags.as_bytes());
+        put_counted(out, self.grant);
+    }
+
+    /// Its bytes in a frame.
+    pub(crate) const fn size(&self) -> usize {
+        ENTRY_FIXED_LEN + self.tags.len() + self.grant.len()
+    }
+
+    /// Whether it has every one of these tags.
     pub(crate) fn has_tags(&self, wanted: &str) -> bool {
-        wanted
-            .split_terminator(',')
-            .all(|wanted| self.tags.split(',').any(|tag| tag == wanted))
+        let has_tag = |wanted: &str| self.tags.split(',').any(|tag| tag == wanted);
+        // Unlike `split`, this finds no tag in an empty text.
+        wanted.split_terminator(',').all(has_tag)
     }
 }
 
@@ -70,35 +96,37 @@ impl<'a> Frame<'a> {
     /// Spec SRV-11.
     #[must_use]
     pub fn parse(bytes: &'a [u8]) -> Option<Self> {
-        let r = &mut Reader(bytes);
-        let frame = match (r.u8()?, r.u64()?) {
-            (1, nonce) => Self::Offer {
+        let reader = &mut Reader(bytes);
+        let frame_type = reader.u8()?;
+        let nonce = reader.u64()?;
+        let frame = match frame_type {
+            frame_type::OFFER => Self::Offer {
                 nonce,
-                service: r.array()?,
-                minutes: r.u8().filter(|minutes| *minutes <= MAX_MINUTES)?,
-                tags: tags(r)?,
-                grant: r.counted()?,
+                service: reader.array()?,
+                minutes: reader.u8().filter(|minutes| *minutes <= MAX_MINUTES)?,
+                tags: read_tags(reader)?,
+                grant: reader.counted()?,
             },
-            (2, nonce) => Self::List {
+            frame_type::LIST => Self::List {
                 nonce,
-                service: r.array()?,
-                tags: tags(r)?,
-                owner: if r.is_empty() { None } else { Some(r.key()?) },
+                service: reader.array()?,
+                tags: read_tags(reader)?,
+                owner: if reader.is_empty() {
+                    None
+                } else {
+                    Some(reader.key()?)
+                },
             },
-            (3, nonce) => {
+            frame_type::ENTRIES => {
                 let mut entries = Vec::new();
-                while !r.is_empty() {
-                    entries.push(Entry {
-                        provider: r.key()?,
-                        tags: tags(r)?,
-                        grant: r.counted()?,
-                    });
+                while !reader.is_empty() {
+                    entries.push(Entry::read(reader)?);
                 }
                 Self::Entries { nonce, entries }
             }
             _ => return None,
         };
-        r.is_empty().then_some(frame)
+        reader.is_empty().then_some(frame)
     }
 
     /// Appends its bytes.
@@ -111,8 +139,9 @@ impl<'a> Frame<'a> {
                 tags,
                 grant,
             } => {
-                out.extend([&[1][..], &nonce.to_le_bytes(), service, &[*minutes]].concat());
-                put_tags(out, tags);
+                out.push(frame_type::OFFER);
+                put_fields(out, &[&nonce.to_le_bytes(), service, &[*minutes]]);
+                put_short_counted(out, tags.as_bytes());
                 put_counted(out, grant);
             }
             Self::List {
@@ -121,16 +150,18 @@ impl<'a> Frame<'a> {
                 tags,
                 owner,
             } => {
-                out.extend([&[2][..], &nonce.to_le_bytes(), service].concat());
-                put_tags(out, tags);
-                out.extend(owner.iter().flat_map(PublicKey::as_bytes));
+                out.push(frame_type::LIST);
+                put_fields(out, &[&nonce.to_le_bytes(), service]);
+                put_short_counted(out, tags.as_bytes());
+                if let Some(owner) = owner {
+                    out.extend(owner.as_bytes());
+                }
             }
             Self::Entries { nonce, entries } => {
-                out.extend([&[3][..], &nonce.to_le_bytes()].concat());
+                out.push(frame_type::ENTRIES);
+                out.extend(nonce.to_le_bytes());
                 for entry in entries {
-                    out.extend(entry.provider.as_bytes());
-                    put_tags(out, entry.tags);
-                    put_counted(out, entry.grant);
+                    entry.write(out);
                 }
             }
         }

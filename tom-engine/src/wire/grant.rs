@@ -1,16 +1,17 @@
-//! Spec: services, "Grants".
+//! Chains of signed links, each of which gives rights to a holder. Spec: services, "Grants".
 
 use alloc::vec::Vec;
 
 use tom_core::identity::{Keys, PublicKey, Signature};
 
 use super::name::ServiceId;
-use super::{Hash, Reader, hash};
+use super::{Hash, KEY_LEN, Reader, SIGNATURE_LEN, hash};
 
 const LABEL: &[u8] = b"ToM1-grant";
-const ISSUER_LEN: usize = 32;
-const TERMS_LEN: usize = 49;
-const LINK_LEN: usize = TERMS_LEN + 64;
+const ISSUER_LEN: usize = KEY_LEN;
+/// `holder`, `service`, `rights`, `expiry` and `depth`.
+const TERMS_LEN: usize = KEY_LEN + 8 + 4 + 4 + 1;
+const LINK_LEN: usize = TERMS_LEN + SIGNATURE_LEN;
 const MAX_LINKS: usize = 4;
 
 /// The right to be listed as a provider.
@@ -37,18 +38,28 @@ pub struct Terms {
 }
 
 impl Terms {
+    fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        Some(Self {
+            holder: reader.key()?,
+            service: reader.array()?,
+            rights: reader.u32()?,
+            expiry: reader.u32()?,
+            depth: reader.u8()?,
+        })
+    }
+
     fn to_bytes(self) -> Vec<u8> {
-        let (rights, expiry) = (self.rights.to_le_bytes(), self.expiry.to_le_bytes());
         [
             &self.holder.as_bytes()[..],
             &self.service,
-            &rights,
-            &expiry,
+            &self.rights.to_le_bytes(),
+            &self.expiry.to_le_bytes(),
             &[self.depth],
         ]
         .concat()
     }
 
+    /// Whether it gives no more than the link before it. Spec SRV-6.
     fn narrows(&self, before: &Self) -> bool {
         self.service == before.service
             && self.rights & !before.rights == 0
@@ -64,6 +75,28 @@ pub struct Link {
     pub terms: Terms,
 }
 
+impl Link {
+    /// Reads and verifies the link that follows `before`, or a grant's first. Spec SRV-6.
+    fn parse(bytes: &[u8; LINK_LEN], issuer: PublicKey, before: Option<&Self>) -> Option<Self> {
+        let mut reader = Reader(bytes);
+        let terms = Terms::read(&mut reader)?;
+        let signature = Signature(reader.array()?);
+        if before.is_some_and(|before| !terms.narrows(&before.terms)) {
+            return None;
+        }
+        let signer = before.map_or(issuer, |before| before.terms.holder);
+        let id = link_id(&issuer, before, &bytes[..TERMS_LEN]);
+        signer.verify(&[LABEL, &id].concat(), &signature).ok()?;
+        Some(Self { id, signer, terms })
+    }
+}
+
+/// Each id covers the one before it, and the first covers the issuer. So a link fits into no other grant.
+fn link_id(issuer: &PublicKey, before: Option<&Link>, terms: &[u8]) -> Hash {
+    let id_before = before.map_or(issuer.as_bytes(), |before| &before.id);
+    hash(&[LABEL, id_before, terms])
+}
+
 /// A well-formed grant. It has at least one link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Grant {
@@ -75,32 +108,16 @@ impl Grant {
     /// Spec SRV-6.
     #[must_use]
     pub fn parse(bytes: &[u8]) -> Option<Self> {
-        let mut r = Reader(bytes);
-        let issuer = r.key()?;
-        let (signed @ [_, ..], []) = r.rest().as_chunks::<LINK_LEN>() else {
+        let mut reader = Reader(bytes);
+        let issuer = reader.key()?;
+        let (whole_links, left_over) = reader.rest().as_chunks::<LINK_LEN>();
+        if !left_over.is_empty() || !(1..=MAX_LINKS).contains(&whole_links.len()) {
             return None;
-        };
-        let mut links = Vec::<Link>::new();
-        for link in Some(signed).filter(|signed| signed.len() <= MAX_LINKS)? {
-            let mut r = Reader(link);
-            let terms = Terms {
-                holder: r.key()?,
-                service: r.array()?,
-                rights: r.u32()?,
-                expiry: r.u32()?,
-                depth: r.u8()?,
-            };
-            let (before, signer) = match links.last() {
-                Some(before) => terms
-                    .narrows(&before.terms)
-                    .then_some((before.id, before.terms.holder))?,
-                None => (*issuer.as_bytes(), issuer),
-            };
-            let id = hash(&[LABEL, &before, &link[..TERMS_LEN]]);
-            signer
-                .verify(&[LABEL, &id].concat(), &Signature(r.array()?))
-                .ok()?;
-            links.push(Link { id, signer, terms });
+        }
+        let mut links = Vec::new();
+        for link_bytes in whole_links {
+            let link = Link::parse(link_bytes, issuer, links.last())?;
+            links.push(link);
         }
         Some(Self {
             bytes: bytes.to_vec(),
@@ -111,12 +128,14 @@ impl Grant {
     /// Adds a link to `parent`, or begins a grant. `None`: the result would be malformed.
     #[must_use]
     pub fn sign(keys: &impl Keys, parent: Option<&Self>, terms: Terms) -> Option<Self> {
-        let issuer = keys.public().as_bytes();
-        let (start, before) = parent.map_or((&issuer[..], *issuer), |parent| {
-            (&parent.bytes, parent.last().id)
-        });
+        let own = keys.public();
+        let start = match parent {
+            Some(parent) => parent.as_bytes(),
+            None => own.as_bytes(),
+        };
         let terms = terms.to_bytes();
-        let signature = keys.sign(&[LABEL, &hash(&[LABEL, &before, &terms])].concat());
+        let id = link_id(own, parent.map(Self::last), &terms);
+        let signature = keys.sign(&[LABEL, &id].concat());
         Self::parse(&[start, &terms, &signature.0].concat())
     }
 
@@ -130,6 +149,7 @@ impl Grant {
         if usize::from(terms.depth) >= MAX_LINKS - 1 {
             return Self::sign(keys, None, scoped);
         }
+        // The first link's depth is taken by the scope, so it goes to the issuer, and the second has the real one.
         let holder = *keys.public();
         let own = Self::sign(keys, None, Terms { holder, ..scoped })?;
         Self::sign(keys, Some(&own), terms)
@@ -155,7 +175,7 @@ impl Grant {
         self.links[0].signer
     }
 
-    /// What alone it is for.
+    /// Whether it is only for a service or only for a topic. `None`: it is for both.
     pub(crate) fn scope(&self) -> Option<Scope> {
         let depth = self.links[0].terms.depth;
         [Scope::Service, Scope::Topic]

@@ -1,4 +1,4 @@
-//! Spec: files, "Contents".
+//! The list of the files and folders in a transfer. Spec: files, "Contents".
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -6,9 +6,11 @@ use core::ops::Range;
 
 use super::{Reader, put_counted};
 
+// The limits of spec FIL-1, in bytes: of a manifest, of all its files, of a path, and of one of its components.
 pub const MAX_LEN: usize = 4 << 20;
 pub const MAX_SIZE: u64 = 1 << 44;
 const MAX_PATH: usize = 1_024;
+const MAX_COMPONENT: usize = 255;
 
 /// What an entry of a transfer is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +32,35 @@ pub struct Entry {
 }
 
 impl Entry {
+    fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        let kind = match reader.u8()? {
+            0 => FileKind::File,
+            1 => FileKind::Executable,
+            2 => FileKind::Folder,
+            _ => return None,
+        };
+        let size = reader.u64()?;
+        if kind == FileKind::Folder && size != 0 {
+            return None;
+        }
+        let path = str::from_utf8(reader.counted()?).ok()?;
+        if !is_path(path) {
+            return None;
+        }
+        let path = path.into();
+        Some(Self { kind, size, path })
+    }
+
+    /// Whether it may come next: the first entry is the top, and each other lies in an earlier folder. Spec FIL-1.
+    fn may_follow(&self, earlier: &[Self]) -> bool {
+        let Some((parent, _name)) = self.path.rsplit_once('/') else {
+            return earlier.is_empty();
+        };
+        let is_ascending = earlier.last().is_some_and(|last| last.path < self.path);
+        let parent_at = earlier.binary_search_by(|entry| entry.path.as_str().cmp(parent));
+        is_ascending && parent_at.is_ok_and(|at| earlier[at].kind == FileKind::Folder)
+    }
+
     /// Appends its bytes.
     pub fn write(&self, out: &mut Vec<u8>) {
         out.push(self.kind as u8);
@@ -45,15 +76,21 @@ pub struct Manifest {
     starts: Vec<u64>,
 }
 
+/// Whether a text may be the name of a file or a folder. Spec FIL-1.
 #[must_use]
 pub fn is_component(text: &str) -> bool {
-    let is_barred = |c| is_hidden(c) || c == '/' || c == '\\';
-    (1..=255).contains(&text.len()) && text != "." && text != ".." && !text.contains(is_barred)
+    let is_barred = |character| is_hidden(character) || matches!(character, '/' | '\\');
+    (1..=MAX_COMPONENT).contains(&text.len())
+        && text != "."
+        && text != ".."
+        && !text.contains(is_barred)
 }
 
 /// Whether a character controls a terminal, or the direction of text.
-pub(super) fn is_hidden(c: char) -> bool {
-    c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+pub(super) fn is_hidden(character: char) -> bool {
+    let embeds_or_overrides = matches!(character, '\u{202a}'..='\u{202e}');
+    let isolates = matches!(character, '\u{2066}'..='\u{2069}');
+    character.is_control() || embeds_or_overrides || isolates
 }
 
 pub(crate) fn is_path(text: &str) -> bool {
@@ -64,39 +101,25 @@ impl Manifest {
     /// Spec FIL-1.
     #[must_use]
     pub fn parse(bytes: &[u8]) -> Option<Self> {
-        let mut r = Some(Reader(bytes)).filter(|_| (1..=MAX_LEN).contains(&bytes.len()))?;
-        let (mut entries, mut starts, mut sum) = (Vec::<Entry>::new(), Vec::new(), 0_u64);
-        while !r.is_empty() {
-            let (kind, size) = match (r.u8()?, r.u64()?) {
-                (0, size) => (FileKind::File, size),
-                (1, size) => (FileKind::Executable, size),
-                (2, 0) => (FileKind::Folder, 0),
-                _ => return None,
-            };
-            let path = str::from_utf8(r.counted()?)
-                .ok()
-                .filter(|path| is_path(path))?;
-            let is_folder = |path| {
-                entries
-                    .binary_search_by(|entry| entry.path.as_str().cmp(path))
-                    .is_ok_and(|at| entries[at].kind == FileKind::Folder)
-            };
-            let fits = match (entries.last(), path.rsplit_once('/')) {
-                (None, None) => true,
-                (Some(last), Some((parent, _))) => last.path.as_str() < path && is_folder(parent),
-                _ => false,
-            };
-            starts.push(bytes.len() as u64 + sum);
-            sum = sum
-                .checked_add(size)
-                .filter(|sum| fits && *sum <= MAX_SIZE)?;
-            entries.push(Entry {
-                kind,
-                size,
-                path: path.into(),
-            });
+        if !(1..=MAX_LEN).contains(&bytes.len()) {
+            return None;
         }
-        starts.push(bytes.len() as u64 + sum);
+        // The contents begin with the manifest itself.
+        let manifest_len = bytes.len() as u64;
+        let mut reader = Reader(bytes);
+        let mut entries = Vec::new();
+        let mut starts = Vec::new();
+        let mut files_size = 0_u64;
+        while !reader.is_empty() {
+            let entry = Entry::read(&mut reader)?;
+            starts.push(manifest_len + files_size);
+            files_size = files_size.checked_add(entry.size)?;
+            if files_size > MAX_SIZE || !entry.may_follow(&entries) {
+                return None;
+            }
+            entries.push(entry);
+        }
+        starts.push(manifest_len + files_size);
         Some(Self { entries, starts })
     }
 
@@ -105,9 +128,10 @@ impl Manifest {
         self.starts[self.entries.len()]
     }
 
+    /// How many of its entries are no folders.
     pub(crate) fn files(&self) -> u32 {
-        self.entries
-            .iter()
+        let entries = self.entries.iter();
+        entries
             .filter(|entry| entry.kind != FileKind::Folder)
             .count() as u32
     }
@@ -115,21 +139,28 @@ impl Manifest {
     /// The entries within a range of the contents: the index of each, and which of its own bytes. One without bytes
     /// belongs to the byte that follows it, or to the last.
     pub(crate) fn within(&self, range: Range<u64>) -> impl Iterator<Item = (usize, Range<u64>)> {
-        let first = self
+        let Range { start, end } = range;
+        // The last entry that begins before the range may reach into it.
+        let begun_before = self
             .starts
-            .partition_point(|start| *start < range.start)
-            .saturating_sub(1);
-        let all = (first..self.entries.len()).map(|at| (at, self.starts[at], self.starts[at + 1]));
-        all.take_while(move |(_, start, _)| *start < range.end || range.end == self.size())
-            .filter(move |(_, start, end)| *start >= range.start || *end > range.start)
-            .map(move |(at, start, end)| {
-                (
-                    at,
-                    range.start.saturating_sub(start)..end.min(range.end) - start,
-                )
+            .partition_point(|entry_start| *entry_start < start);
+        let first = begun_before.saturating_sub(1);
+        let has_last_byte = end == self.size();
+        (first..self.entries.len())
+            .take_while(move |entry| self.start_of(*entry) < end || has_last_byte)
+            .filter(move |entry| self.start_of(*entry) >= start || self.end_of(*entry) > start)
+            .map(move |entry| {
+                let own_start = start.saturating_sub(self.start_of(entry));
+                let own_end = self.end_of(entry).min(end) - self.start_of(entry);
+                (entry, own_start..own_end)
             })
     }
 
+    fn end_of(&self, entry: usize) -> u64 {
+        self.starts[entry + 1]
+    }
+
+    /// Where in the contents an entry begins.
     pub(crate) fn start_of(&self, entry: usize) -> u64 {
         self.starts[entry]
     }

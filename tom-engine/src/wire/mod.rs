@@ -7,6 +7,7 @@ mod entry;
 pub mod grant;
 pub mod group;
 pub mod manifest;
+mod membership;
 pub mod name;
 pub mod notice;
 pub mod roster;
@@ -15,24 +16,32 @@ pub mod topic;
 pub mod tree;
 pub mod web;
 
+use alloc::vec::Vec;
+
 use sha2::{Digest, Sha256};
 use tom_core::identity::PublicKey;
 
 pub type Hash = [u8; 32];
 
+/// The bytes of an Ed25519 signature, and of a public key.
+pub(crate) const SIGNATURE_LEN: usize = 64;
+const KEY_LEN: usize = 32;
+
+/// The spec's H: SHA-256 of the parts, one after the other.
 pub(crate) fn hash(parts: &[&[u8]]) -> Hash {
-    parts
-        .iter()
-        .fold(Sha256::new(), Digest::chain_update)
-        .finalize()
-        .into()
+    let mut hasher = Sha256::new();
+    for part in parts {
+        hasher.update(part);
+    }
+    hasher.finalize().into()
 }
 
+/// The first `N` bytes of a hash.
 pub(crate) fn prefix<const N: usize>(hash: &Hash) -> [u8; N] {
     core::array::from_fn(|at| hash[at])
 }
 
-/// Takes fields from the front.
+/// Takes fields from the front. Integers are little-endian. `None` means that the bytes end early, or are no such field.
 #[derive(Debug)]
 pub(crate) struct Reader<'a>(pub(crate) &'a [u8]);
 
@@ -49,6 +58,10 @@ impl<'a> Reader<'a> {
         self.array().map(u8::from_le_bytes)
     }
 
+    fn u16(&mut self) -> Option<u16> {
+        self.array().map(u16::from_le_bytes)
+    }
+
     pub(crate) fn u32(&mut self) -> Option<u32> {
         self.array().map(u32::from_le_bytes)
     }
@@ -59,7 +72,11 @@ impl<'a> Reader<'a> {
 
     /// A byte of flags of which only bit 0 is known.
     pub(crate) fn flag(&mut self) -> Option<bool> {
-        self.u8().filter(|flags| *flags < 2).map(|flags| flags == 1)
+        match self.u8()? {
+            0 => Some(false),
+            1 => Some(true),
+            _ => None,
+        }
     }
 
     pub(crate) fn key(&mut self) -> Option<PublicKey> {
@@ -68,7 +85,13 @@ impl<'a> Reader<'a> {
 
     /// Bytes after their length, which has two bytes.
     pub(crate) fn counted(&mut self) -> Option<&'a [u8]> {
-        let len = u16::from_le_bytes(self.array()?);
+        let len = self.u16()?;
+        self.bytes(len.into())
+    }
+
+    /// Bytes after their length, which has one byte.
+    fn short_counted(&mut self) -> Option<&'a [u8]> {
+        let len = self.u8()?;
         self.bytes(len.into())
     }
 
@@ -82,7 +105,20 @@ impl<'a> Reader<'a> {
 }
 
 /// The counterpart of [`Reader::counted`].
-pub(crate) fn put_counted(out: &mut alloc::vec::Vec<u8>, bytes: &[u8]) {
+pub(crate) fn put_counted(out: &mut Vec<u8>, bytes: &[u8]) {
     out.extend((bytes.len() as u16).to_le_bytes());
     out.extend(bytes);
+}
+
+/// The counterpart of [`Reader::short_counted`].
+fn put_short_counted(out: &mut Vec<u8>, bytes: &[u8]) {
+    out.push(bytes.len() as u8);
+    out.extend(bytes);
+}
+
+/// Appends fields, one after the other.
+fn put_fields(out: &mut Vec<u8>, fields: &[&[u8]]) {
+    for field in fields {
+        out.extend_from_slice(field);
+    }
 }

@@ -7,18 +7,19 @@ use super::{hash, prefix};
 
 pub type ServiceId = [u8; 8];
 
+const MAX_NAME_LEN: usize = 64;
+
 #[must_use]
 pub fn is_name(text: &str) -> bool {
-    (1..=64).contains(&text.len())
-        && text
-            .bytes()
-            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'.' | b'_' | b'-'))
+    let is_allowed = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'.' | b'_' | b'-');
+    (1..=MAX_NAME_LEN).contains(&text.len()) && text.bytes().all(is_allowed)
 }
 
 /// Spec PRT-1.
 #[must_use]
 pub fn port(name: &str) -> Port {
     match prefix(&hash(&[b"ToM1-port", name.as_bytes()])) {
+        // That is the default port, which no name may stand for.
         [0, 0, 0, 0] => Port([1, 0, 0, 0]),
         number => Port(number),
     }
@@ -32,10 +33,8 @@ pub fn service(name: &str) -> ServiceId {
 /// Where on the ring a service is listed.
 #[must_use]
 pub fn points(service: ServiceId, owner: Option<&PublicKey>) -> [[u8; 8]; 2] {
-    let hash = hash(&[
-        b"ToM1-point",
-        &service,
-        owner.map_or(&[], |owner| owner.as_bytes()),
-    ]);
-    [0, 8].map(|start| core::array::from_fn(|at| hash[start + at]))
+    let owner: &[u8] = owner.map_or(&[], |owner| owner.as_bytes());
+    let hash = hash(&[b"ToM1-point", &service, owner]);
+    let (points, _) = hash.as_chunks();
+    [points[0], points[1]]
 }

@@ -1,9 +1,16 @@
-//! Spec: files, "Notices".
+//! The messages that begin and end a transfer. Spec: files, "Notices".
 
 use alloc::vec::Vec;
 
 use super::manifest::{MAX_LEN, MAX_SIZE, is_component};
-use super::{Hash, Reader};
+use super::{Hash, Reader, put_fields};
+
+/// The first byte of a notice.
+mod notice_type {
+    pub(super) const OFFER: u8 = 1;
+    pub(super) const DONE: u8 = 2;
+    pub(super) const CANCEL: u8 = 3;
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Notice<'a> {
@@ -28,37 +35,44 @@ impl<'a> Notice<'a> {
     /// Spec FIL-2.
     #[must_use]
     pub fn parse(bytes: &'a [u8]) -> Option<Self> {
-        let mut r = Reader(bytes);
-        let notice = match (r.u8()?, r.array()?) {
-            (1, transfer) => {
-                let (root, size, manifest, files) = (r.array()?, r.u64()?, r.u32()?, r.u32()?);
-                let fits = (1..=MAX_LEN as u32).contains(&manifest)
-                    && (manifest.into()..=MAX_SIZE).contains(&size);
-                let name = str::from_utf8(r.rest())
-                    .ok()
-                    .filter(|name| fits && is_component(name))?;
-                Self::Offer {
-                    transfer,
-                    root,
-                    size,
-                    manifest,
-                    files,
-                    name,
-                }
-            }
-            (2, transfer) => Self::Done { transfer },
-            (3, transfer) => Self::Cancel {
+        let mut reader = Reader(bytes);
+        let notice_type = reader.u8()?;
+        let transfer = reader.array()?;
+        let notice = match notice_type {
+            notice_type::OFFER => Self::read_offer(&mut reader, transfer)?,
+            notice_type::DONE => Self::Done { transfer },
+            notice_type::CANCEL => Self::Cancel {
                 transfer,
-                why: r.u8()?,
+                why: reader.u8()?,
             },
             _ => return None,
         };
-        r.is_empty().then_some(notice)
+        reader.is_empty().then_some(notice)
+    }
+
+    fn read_offer(reader: &mut Reader<'a>, transfer: [u8; 8]) -> Option<Self> {
+        let root = reader.array()?;
+        let size = reader.u64()?;
+        let manifest = reader.u32()?;
+        let files = reader.u32()?;
+        let name = str::from_utf8(reader.rest()).ok()?;
+        // The contents begin with the manifest, so they are at least as long.
+        let is_valid = (1..=MAX_LEN as u32).contains(&manifest)
+            && (u64::from(manifest)..=MAX_SIZE).contains(&size)
+            && is_component(name);
+        is_valid.then_some(Self::Offer {
+            transfer,
+            root,
+            size,
+            manifest,
+            files,
+            name,
+        })
     }
 
     /// Appends its bytes.
     pub fn write(&self, out: &mut Vec<u8>) {
-        out.extend(match self {
+        match self {
             Self::Offer {
                 transfer,
                 root,
@@ -66,18 +80,22 @@ impl<'a> Notice<'a> {
                 manifest,
                 files,
                 name,
-            } => [
-                &[1][..],
-                transfer,
-                root,
-                &size.to_le_bytes(),
-                &manifest.to_le_bytes(),
-                &files.to_le_bytes(),
-                name.as_bytes(),
-            ]
-            .concat(),
-            Self::Done { transfer } => [&[2][..], transfer].concat(),
-            Self::Cancel { transfer, why } => [&[3][..], transfer, &[*why]].concat(),
-        });
+            } => put_fields(
+                out,
+                &[
+                    &[notice_type::OFFER],
+                    transfer,
+                    root,
+                    &size.to_le_bytes(),
+                    &manifest.to_le_bytes(),
+                    &files.to_le_bytes(),
+                    name.as_bytes(),
+                ],
+            ),
+            Self::Done { transfer } => put_fields(out, &[&[notice_type::DONE], transfer]),
+            Self::Cancel { transfer, why } => {
+                put_fields(out, &[&[notice_type::CANCEL], transfer, &[*why]])
+            }
+        }
     }
 }

@@ -1,22 +1,41 @@
 //! The signed entries that say who is in a group. Spec: groups, "Charter", "Roster".
+//!
+//! This file takes entries in, and knows what depends on what. `membership.rs` says who is a member by them.
 
-use alloc::collections::BTreeMap;
 use alloc::{vec, vec::Vec};
 
 use tom_core::identity::{PublicKey, Signature};
 
 pub use super::entry::{Change, Charter};
-use super::{Hash, Reader, hash, prefix};
-use crate::sorted::{SortedMap, SortedSet, sort_by_cached_key};
+use super::{Hash, Reader, SIGNATURE_LEN, hash, prefix};
+use crate::sorted::{SortedMap, SortedSet};
 
 pub(super) const LABEL: &[u8] = b"ToM1-entry";
 pub const ENTRY_LEN: usize = 134;
-const SIGNED_LEN: usize = ENTRY_LEN - 64;
+const SIGNED_LEN: usize = ENTRY_LEN - SIGNATURE_LEN;
+/// The most heads in a view.
 pub const MAX_HEADS: usize = 64;
 const MAX_LOGS: usize = 64;
-/// The most entries and heads with which one more is taken: of an admin, and of the owner.
-const ROOM: [(usize, usize); 2] = [(8_192, 32), (12_288, MAX_HEADS)];
+/// The place of the owner's log among the logs.
+pub(super) const OWNERS_LOG: usize = 0;
 
+/// How far the entries of one signer may fill a roster.
+struct Limits {
+    entries: usize,
+    heads: usize,
+}
+
+const ADMINS_LIMITS: Limits = Limits {
+    entries: 8_192,
+    heads: 32,
+};
+/// They are higher, so that the owner can still act when admins have used up theirs.
+const OWNERS_LIMITS: Limits = Limits {
+    entries: 12_288,
+    heads: MAX_HEADS,
+};
+
+/// The classes of devices.
 pub const ON_RADIO: u8 = 0;
 pub const PHONE: u8 = 1;
 pub const COMPUTER: u8 = 2;
@@ -42,7 +61,8 @@ pub struct Entry {
 pub struct Log {
     pub root: Hash,
     pub signer: PublicKey,
-    opened: Option<usize>,
+    /// The place of its OPEN. The owner's log has none.
+    pub(super) opened: Option<usize>,
     /// The entry that came last.
     pub newest: Option<usize>,
     /// Whether any known entry closes or seals it.
@@ -65,8 +85,18 @@ pub struct Roster {
     pub hash: Hash,
     pub entries: Vec<Entry>,
     pub logs: Vec<Log>,
+    /// Where each entry is in `entries`.
     places: SortedMap<ShortId, usize>,
+    /// The entries on which no other depends.
     heads: SortedSet<ShortId>,
+}
+
+/// What an entry can name by its hash: another entry, or the root of a log.
+#[derive(Clone, Copy, Debug)]
+struct Position {
+    log: usize,
+    /// The entry's place, or `None` for the root.
+    place: Option<usize>,
 }
 
 impl Roster {
@@ -84,87 +114,139 @@ impl Roster {
         }
     }
 
-    /// The log of an entry or a root, and the entry's place.
-    fn locate(&self, hash: &Hash) -> Option<(usize, Option<usize>)> {
-        let place = self
-            .places
-            .get(&prefix(hash))
-            .filter(|place| self.entries[**place].hash == *hash);
-        place
-            .map(|place| (self.entries[*place].log, Some(*place)))
-            .or_else(|| Some((self.logs.iter().position(|log| log.root == *hash)?, None)))
+    fn locate(&self, hash: &Hash) -> Option<Position> {
+        if let Some(&place) = self.places.get(&prefix(hash))
+            && self.entries[place].hash == *hash
+        {
+            return Some(Position {
+                log: self.entries[place].log,
+                place: Some(place),
+            });
+        }
+        let log = self.logs.iter().position(|log| log.root == *hash)?;
+        Some(Position { log, place: None })
     }
 
+    /// The places of the entries on which one depends directly: its parent, and the subject of a CLOSE or a SEAL.
     fn dependencies(&self, entry: &Entry) -> impl Iterator<Item = usize> + use<> {
-        let place = |(log, place): (usize, Option<usize>)| place.or(self.logs[log].opened);
-        place((entry.log, entry.before))
-            .into_iter()
-            .chain(entry.ends.and_then(place))
+        // The root of an admin's log stands for its OPEN.
+        let parent = entry.before.or(self.logs[entry.log].opened);
+        let subject = entry
+            .ends
+            .and_then(|(log, last)| last.or(self.logs[log].opened));
+        [parent, subject].into_iter().flatten()
     }
 
     /// Whether an entry would go into a log that is closed or sealed.
     pub(crate) fn is_for_closed_log(&self, bytes: &EntryBytes) -> bool {
-        bytes
-            .first_chunk()
-            .and_then(|parent| self.locate(parent))
-            .is_some_and(|(log, _)| self.logs[log].is_closed)
+        let parent = bytes.first_chunk().and_then(|parent| self.locate(parent));
+        parent.is_some_and(|parent| self.logs[parent.log].is_closed)
     }
 
     /// Returns whether it is new. `None`: it is refused. Spec GRP-1.
     pub fn insert(&mut self, bytes: &EntryBytes) -> Option<bool> {
-        let (mut r, hash) = (Reader(bytes), hash(&[LABEL, &bytes[..SIGNED_LEN]]));
-        if let Some(known) = self.places.get(&prefix(&hash)) {
-            return (self.entries[*known].hash == hash).then_some(false);
+        let hash = hash(&[LABEL, &bytes[..SIGNED_LEN]]);
+        if let Some(&known) = self.places.get(&prefix(&hash)) {
+            // Another entry with the same short id is refused.
+            let is_same = self.entries[known].hash == hash;
+            return is_same.then_some(false);
         }
-        let ((log, before), change) = (self.locate(&r.array()?)?, Change::parse(&mut r)?);
-        let ends = match change {
-            Change::Add { .. } | Change::Remove { .. } => None,
-            _ if log != 0 => return None,
-            Change::Open(_) => (self.logs.len() < MAX_LOGS).then_some(None)?,
-            Change::Close { last, .. } | Change::Seal(last) => {
-                Some(self.locate(&last).filter(|(log, _)| *log != 0)?)
-            }
-        };
-        let entry = Entry {
-            bytes: *bytes,
-            hash,
-            change,
-            log,
-            before,
-            ends,
-        };
-        let (mut heads, (most_entries, most_heads)) =
-            (self.heads.clone(), ROOM[usize::from(log == 0)]);
-        self.dependencies(&entry)
-            .for_each(|place| _ = heads.remove(&prefix(&self.entries[place].hash)));
-        (self.entries.len() < most_entries && heads.len() < most_heads.max(self.heads.len()))
-            .then_some(())?;
-        self.logs[log]
-            .signer
-            .verify(&[LABEL, &hash].concat(), &Signature(r.array()?))
-            .ok()?;
-        heads.insert(prefix(&hash));
-        (self.heads, self.logs[log].newest) = (heads, Some(self.entries.len()));
-        if let Change::Open(admin) = change {
-            self.logs.push(Log::new(
-                super::hash(&[b"ToM1-log", &hash]),
-                admin,
-                Some(self.entries.len()),
-            ));
-        } else if let Some((ended, _)) = ends {
-            self.logs[ended].is_closed = true;
-            self.logs[ended].is_sealed |= matches!(change, Change::Seal(_));
+        let entry = self.read_entry(bytes, hash)?;
+        let heads = self.heads_with(&entry);
+        // The signature is checked last, since that costs the most.
+        if !self.has_room(&entry, heads.len()) || !self.is_signed(&entry) {
+            return None;
         }
-        self.places.insert(prefix(&hash), self.entries.len());
-        self.entries.push(entry);
+        self.heads = heads;
+        self.append(entry);
         Some(true)
     }
 
+    /// `None`: it is malformed, depends on something unknown, or is of a kind that its log may not have.
+    fn read_entry(&self, bytes: &EntryBytes, hash: Hash) -> Option<Entry> {
+        let mut reader = Reader(bytes);
+        let parent = self.locate(&reader.array()?)?;
+        let change = Change::parse(&mut reader)?;
+        let ends = match change {
+            Change::Add { .. } | Change::Remove { .. } => None,
+            // Only the owner begins and ends logs.
+            _ if parent.log != OWNERS_LOG => return None,
+            Change::Open(_) => None,
+            Change::Close { last, .. } | Change::Seal(last) => {
+                let last = self.locate(&last)?;
+                if last.log == OWNERS_LOG {
+                    // That one never ends.
+                    return None;
+                }
+                Some((last.log, last.place))
+            }
+        };
+        Some(Entry {
+            bytes: *bytes,
+            hash,
+            change,
+            log: parent.log,
+            before: parent.place,
+            ends,
+        })
+    }
+
+    /// What the heads will be once a new entry is taken.
+    fn heads_with(&self, entry: &Entry) -> SortedSet<ShortId> {
+        let mut heads = self.heads.clone();
+        for place in self.dependencies(entry) {
+            heads.remove(&prefix(&self.entries[place].hash));
+        }
+        heads.insert(prefix(&entry.hash));
+        heads
+    }
+
+    /// Whether there is room for an entry, after which there would be so many heads.
+    fn has_room(&self, entry: &Entry, heads_after: usize) -> bool {
+        if matches!(entry.change, Change::Open(_)) && self.logs.len() >= MAX_LOGS {
+            return false;
+        }
+        let limits = if entry.log == OWNERS_LOG {
+            OWNERS_LIMITS
+        } else {
+            ADMINS_LIMITS
+        };
+        let adds_head = heads_after > self.heads.len();
+        let has_too_many_heads = adds_head && heads_after > limits.heads;
+        self.entries.len() < limits.entries && !has_too_many_heads
+    }
+
+    fn is_signed(&self, entry: &Entry) -> bool {
+        let signature = Signature(core::array::from_fn(|at| entry.bytes[SIGNED_LEN + at]));
+        let signer = &self.logs[entry.log].signer;
+        signer
+            .verify(&[LABEL, &entry.hash].concat(), &signature)
+            .is_ok()
+    }
+
+    /// Keeps an entry that has passed all checks, and begins or ends the log that it names.
+    fn append(&mut self, entry: Entry) {
+        let place = self.entries.len();
+        self.logs[entry.log].newest = Some(place);
+        if let Change::Open(admin) = entry.change {
+            let root = hash(&[b"ToM1-log", &entry.hash]);
+            self.logs.push(Log::new(root, admin, Some(place)));
+        }
+        if let Some((ended, _)) = entry.ends {
+            self.logs[ended].is_closed = true;
+            self.logs[ended].is_sealed |= matches!(entry.change, Change::Seal(_));
+        }
+        self.places.insert(prefix(&entry.hash), place);
+        self.entries.push(entry);
+    }
+
+    /// Its heads, in ascending order.
     #[must_use]
     pub fn view(&self) -> Vec<ShortId> {
         self.heads.iter().copied().collect()
     }
 
+    /// Whether it has every head of a view, and so all that they depend on.
     #[must_use]
     pub fn knows(&self, view: &[ShortId]) -> bool {
         view.iter().all(|id| self.places.contains_key(id))
@@ -174,13 +256,17 @@ impl Roster {
     #[must_use]
     pub fn closure(&self, ids: &[ShortId]) -> Vec<bool> {
         let mut included = vec![false; self.entries.len()];
-        ids.iter()
-            .filter_map(|id| self.places.get(id))
-            .for_each(|place| included[*place] = true);
+        for id in ids {
+            if let Some(&place) = self.places.get(id) {
+                included[place] = true;
+            }
+        }
+        // One pass from the end is enough, since an entry only depends on earlier ones.
         for (place, entry) in self.entries.iter().enumerate().rev() {
             if included[place] {
-                self.dependencies(entry)
-                    .for_each(|earlier| included[earlier] = true);
+                for earlier in self.dependencies(entry) {
+                    included[earlier] = true;
+                }
             }
         }
         included
@@ -189,120 +275,6 @@ impl Roster {
     /// An entry, and those before it in its log.
     pub(crate) fn branch(&self, last: Option<usize>) -> impl Iterator<Item = usize> {
         core::iter::successors(last, |place| self.entries[*place].before)
-    }
-
-    /// The ADDs and REMOVEs that count at a view, and the logs that are open there. Spec GRP-2.
-    fn evaluate(&self, view: &[ShortId]) -> (Vec<Change>, Vec<PublicKey>) {
-        let included = self.closure(view);
-        let entries = || {
-            self.entries
-                .iter()
-                .enumerate()
-                .filter(|(place, _)| included[*place])
-        };
-        // Each pair counts all ends, and the SEALs among them.
-        let (mut ends, mut within) = (
-            vec![[0_u32; 2]; self.logs.len()],
-            vec![[0_u32; 2]; self.entries.len()],
-        );
-        for (_, entry) in entries() {
-            let count = |[all, seals]: &mut [u32; 2]| {
-                (*all, *seals) = (
-                    *all + 1,
-                    *seals + u32::from(matches!(entry.change, Change::Seal(_))),
-                )
-            };
-            if let Some((log, last)) = entry.ends {
-                count(&mut ends[log]);
-                self.branch(last)
-                    .for_each(|place| count(&mut within[place]));
-            }
-        }
-        let counting = entries().filter(|(place, entry)| match entry.change {
-            Change::Add { .. } => within[*place][0] == ends[entry.log][0],
-            Change::Remove { key, .. } => {
-                within[*place][1] == ends[entry.log][1]
-                    && (entry.log == 0 || key != self.charter.owner)
-            }
-            Change::Open(_) | Change::Close { .. } | Change::Seal(_) => false,
-        });
-        let open =
-            self.logs.iter().zip(&ends).filter(|(log, ends)| {
-                log.opened.is_some_and(|place| included[place]) && ends[0] == 0
-            });
-        (
-            counting.map(|(_, entry)| entry.change).collect(),
-            open.map(|(log, _)| log.signer).collect(),
-        )
-    }
-
-    /// The highest stay of a key that has ended, or 0. A void REMOVE must not keep anybody from being invited.
-    pub(crate) fn removed_stay(&self, of: &PublicKey) -> u32 {
-        let (counting, _) = self.evaluate(&self.view());
-        let stays = counting.into_iter().filter_map(|change| match change {
-            Change::Remove { key, stay } if key == *of => Some(stay),
-            Change::Add { .. }
-            | Change::Remove { .. }
-            | Change::Open(_)
-            | Change::Close { .. }
-            | Change::Seal(_) => None,
-        });
-        stays.max().unwrap_or(0)
-    }
-
-    /// In the order of their numbers. `None`: a head is not known. Spec GRP-3.
-    #[must_use]
-    pub fn members(&self, view: &[ShortId]) -> Option<Vec<Member>> {
-        self.knows(view).then_some(())?;
-        let ((changes, admins), Charter { owner, class, .. }) =
-            (self.evaluate(view), &self.charter);
-        // Each key's highest stay with its class, and its highest removed stay.
-        let mut stays = BTreeMap::from([(*owner, ((1, *class), 0))]);
-        for change in changes.iter().copied() {
-            if let Change::Add { key, stay, class } = change {
-                let (added, _) = stays.entry(key).or_default();
-                *added = (stay, class).max(*added);
-            } else if let Change::Remove { key, stay } = change {
-                let ((_, class), removed) = stays.entry(key).or_default();
-                let same = Change::Add {
-                    key,
-                    stay,
-                    class: *class,
-                };
-                if planted!(removes_one_addition)
-                    && changes.iter().filter(|other| **other == same).count() > 1
-                {
-                    continue;
-                }
-                *removed = stay.max(*removed);
-            }
-        }
-        let members = stays
-            .into_iter()
-            .filter(|(_, ((stay, _), removed))| stay > removed);
-        Some(
-            members
-                .map(|(key, ((stay, class), _))| Member {
-                    key,
-                    stay,
-                    class,
-                    is_admin: key != *owner && admins.contains(&key),
-                })
-                .collect(),
-        )
-    }
-
-    /// The numbers of members, in the order of their rank.
-    #[must_use]
-    pub fn ranking(&self, members: &[Member]) -> Vec<usize> {
-        let mut numbers: Vec<_> = (0..members.len()).collect();
-        sort_by_cached_key(&mut numbers, |at| {
-            (
-                SERVER - members[*at].class,
-                hash(&[b"ToM1-rank", &self.hash, members[*at].key.as_bytes()]),
-            )
-        });
-        numbers
     }
 }
 

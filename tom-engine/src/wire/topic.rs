@@ -1,25 +1,39 @@
-//! Spec: topics, "Names", "Publications", "Frames".
+//! A topic's key and id, its publications, and the frames between its subscribers. Spec: topics, "Names", "Publications", "Frames".
 
 use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
 
-use super::group::{MAX_BODY, items};
+use super::group::{MAX_BODY, read_items};
 use super::roster::ShortId;
-use super::{Hash, Reader, hash, prefix, put_counted};
+use super::{Hash, KEY_LEN, Reader, SIGNATURE_LEN, hash, prefix, put_counted, put_fields};
 
 pub const LABEL: &[u8] = b"ToM1-publication";
+/// The most subscribers that a REFER names.
 pub const MAX_REFERRALS: usize = 4;
 
+/// The first byte of a frame.
+mod frame_type {
+    pub(super) const JOIN: u8 = 1;
+    pub(super) const WELCOME: u8 = 2;
+    pub(super) const REFER: u8 = 3;
+    pub(super) const PUBLISH: u8 = 4;
+    pub(super) const HAVE: u8 = 5;
+    pub(super) const GRAFT: u8 = 6;
+    pub(super) const PRUNE: u8 = 7;
+}
+
+/// Shows one subscriber that another knows the topic's key.
 pub type Proof = [u8; 16];
 
 #[must_use]
 pub fn key(name: &str, owner: Option<&PublicKey>, secret: &[u8]) -> Hash {
+    let owner = owner.map_or(&[0; KEY_LEN], PublicKey::as_bytes);
     hash(&[
         b"ToM1-topic",
         &[name.len() as u8],
         name.as_bytes(),
-        &owner.map_or([0; 32], |owner| *owner.as_bytes()),
+        owner,
         secret,
     ])
 }
@@ -52,14 +66,14 @@ pub struct Publication<'a> {
 impl<'a> Publication<'a> {
     #[must_use]
     pub fn parse(bytes: &'a [u8]) -> Option<Self> {
-        let mut r = Reader(bytes);
+        let mut reader = Reader(bytes);
         let publication = Self {
-            signature: r.array()?,
-            publisher: r.key()?,
-            nonce: r.array()?,
-            expiry: r.u32()?,
-            grant: r.counted()?,
-            body: r.rest(),
+            signature: reader.array()?,
+            publisher: reader.key()?,
+            nonce: reader.array()?,
+            expiry: reader.u32()?,
+            grant: reader.counted()?,
+            body: reader.rest(),
         };
         (publication.body.len() <= MAX_BODY).then_some(publication)
     }
@@ -78,9 +92,10 @@ impl<'a> Publication<'a> {
         out
     }
 
+    /// It covers the topic's key, and all fields but the signature.
     #[must_use]
     pub fn hash(&self, key: &Hash) -> Hash {
-        hash(&[LABEL, key, &self.to_bytes()[64..]])
+        hash(&[LABEL, key, &self.to_bytes()[SIGNATURE_LEN..]])
     }
 }
 
@@ -95,53 +110,55 @@ pub enum Frame<'a> {
     Prune,
 }
 
+/// Reads all the rest, as the keys in a REFER.
+fn read_referrals(reader: &mut Reader<'_>) -> Option<Vec<PublicKey>> {
+    let mut keys = Vec::new();
+    while !reader.is_empty() {
+        if keys.len() == MAX_REFERRALS {
+            return None;
+        }
+        keys.push(reader.key()?);
+    }
+    Some(keys)
+}
+
 impl<'a> Frame<'a> {
     /// Gives the topic's id too. Spec TOP-1.
     #[must_use]
     pub fn parse(bytes: &'a [u8]) -> Option<(ShortId, Self)> {
-        let mut r = Reader(bytes);
-        let (kind, topic) = (r.u8()?, r.array()?);
-        let frame = match kind {
-            1 => Self::Join(r.array()?),
-            2 => Self::Welcome(r.array()?),
-            3 => {
-                let (proof, keys) = (
-                    r.array()?,
-                    items(&mut r).filter(|keys| keys.len() <= MAX_REFERRALS)?,
-                );
-                Self::Refer(
-                    proof,
-                    keys.iter()
-                        .map(|key| PublicKey::from_bytes(*key).ok())
-                        .collect::<Option<_>>()?,
-                )
-            }
-            4 => Self::Publish(Publication::parse(r.rest())?),
-            5 => Self::Have(items(&mut r)?),
-            6 => Self::Graft(items(&mut r)?),
-            7 => Self::Prune,
+        let reader = &mut Reader(bytes);
+        let frame_type = reader.u8()?;
+        let topic = reader.array()?;
+        let frame = match frame_type {
+            frame_type::JOIN => Self::Join(reader.array()?),
+            frame_type::WELCOME => Self::Welcome(reader.array()?),
+            frame_type::REFER => Self::Refer(reader.array()?, read_referrals(reader)?),
+            frame_type::PUBLISH => Self::Publish(Publication::parse(reader.rest())?),
+            frame_type::HAVE => Self::Have(read_items(reader)?),
+            frame_type::GRAFT => Self::Graft(read_items(reader)?),
+            frame_type::PRUNE => Self::Prune,
             _ => return None,
         };
-        r.is_empty().then_some((topic, frame))
+        reader.is_empty().then_some((topic, frame))
     }
 
+    /// Appends its bytes.
     pub fn write(&self, topic: &ShortId, out: &mut Vec<u8>) {
-        let mut put = |kind: u8, fields: &[u8]| out.extend([&[kind][..], topic, fields].concat());
+        let mut put =
+            |frame_type: u8, fields: &[u8]| put_fields(out, &[&[frame_type], topic, fields]);
         match self {
-            Self::Join(proof) => put(1, proof),
-            Self::Welcome(proof) => put(2, proof),
-            Self::Refer(proof, keys) => put(
-                3,
-                &proof
-                    .iter()
-                    .chain(keys.iter().flat_map(PublicKey::as_bytes))
-                    .copied()
-                    .collect::<Vec<_>>(),
-            ),
-            Self::Publish(publication) => put(4, &publication.to_bytes()),
-            Self::Have(ids) => put(5, ids.as_flattened()),
-            Self::Graft(ids) => put(6, ids.as_flattened()),
-            Self::Prune => put(7, &[]),
+            Self::Join(proof) => put(frame_type::JOIN, proof),
+            Self::Welcome(proof) => put(frame_type::WELCOME, proof),
+            Self::Refer(proof, keys) => {
+                put(frame_type::REFER, proof);
+                for key in keys {
+                    out.extend(key.as_bytes());
+                }
+            }
+            Self::Publish(publication) => put(frame_type::PUBLISH, &publication.to_bytes()),
+            Self::Have(ids) => put(frame_type::HAVE, ids.as_flattened()),
+            Self::Graft(ids) => put(frame_type::GRAFT, ids.as_flattened()),
+            Self::Prune => put(frame_type::PRUNE, &[]),
         }
     }
 }

@@ -1,15 +1,21 @@
-//! Spec: files, "Tree".
+//! The tree of hashes over the pieces of a transfer, as in RFC 6962. Spec: files, "Tree".
 
 use core::ops::Range;
 
 use super::{Hash, hash};
 
+/// The bytes in each piece but the last.
 pub const PIECE: u64 = 65_536;
+/// A group has at least so many pieces, and as many more as it takes to have no more than so many groups.
+const MIN_GROUP_LEN: u64 = 1_024;
 const MAX_GROUPS: u64 = 1_024;
+/// The first byte of what is hashed, so that no piece can pass for a node of the tree.
+const LEAF_PREFIX: u8 = 0;
+const NODE_PREFIX: u8 = 1;
 
 #[must_use]
 pub fn leaf(piece: &[u8]) -> Hash {
-    hash(&[&[0], piece])
+    hash(&[&[LEAF_PREFIX], piece])
 }
 
 #[must_use]
@@ -18,8 +24,10 @@ pub fn root(hashes: &[Hash]) -> Hash {
         [] => hash(&[]),
         [only] => *only,
         _ => {
-            let (left, right) = hashes.split_at(hashes.len().next_power_of_two() / 2);
-            hash(&[&[1], &root(left), &root(right)])
+            // The largest power of two that is less than their number.
+            let left_len = hashes.len().next_power_of_two() / 2;
+            let (left, right) = hashes.split_at(left_len);
+            hash(&[&[NODE_PREFIX], &root(left), &root(right)])
         }
     }
 }
@@ -39,10 +47,9 @@ impl Shape {
     /// The pieces in a full group.
     #[must_use]
     pub fn group_len(self) -> u64 {
-        self.pieces()
-            .div_ceil(MAX_GROUPS)
-            .next_power_of_two()
-            .max(1_024)
+        let least_len = self.pieces().div_ceil(MAX_GROUPS);
+        // With a power of two, the root of each group is a node of the whole tree.
+        least_len.next_power_of_two().max(MIN_GROUP_LEN)
     }
 
     #[must_use]
@@ -56,6 +63,7 @@ impl Shape {
         first..self.pieces().min(first + self.group_len())
     }
 
+    /// Where these pieces lie in the contents.
     pub(crate) fn bytes_of(self, pieces: Range<u64>) -> Range<u64> {
         pieces.start * PIECE..self.size.min(pieces.end * PIECE)
     }

@@ -4,12 +4,14 @@ import { Files } from "./files.js";
 import { Group } from "./groups.js";
 import { type Handler, Inbox } from "./inbox.js";
 import { type Link, patiently, pauseUntil } from "./link.js";
-import { Outbox } from "./outbox.js";
 import * as services from "./services.js";
 import { shareNode } from "./tabs/shared.js";
 import { subscribe, type Topic } from "./topics.js";
 
 /** `port` has to be open at the recipient. With `trace`, relays name themselves to it. */
+/** The most that the node can be asked to wait. */
+const MAX_WAIT_MS = 2 ** 32 - 1;
+
 export interface SendOptions extends Pick<api.SubmitRequest, "port" | "trace" | "quiet" | "life_s"> {
   /** How long `send` waits for the proof. Default: 10,000. */
   timeout_ms?: number;
@@ -47,7 +49,6 @@ export class Tom {
     closed: this.#ending.signal,
     restarts: () => this.#restarts,
   };
-  readonly #outbox = new Outbox(this.#link);
   #backend!: Backend;
   #restarts = 0;
 
@@ -114,8 +115,9 @@ export class Tom {
       do: "submit",
       to: to.includes("@") ? await this.join(to) : to,
       hex: toHex(data),
+      wait_ms: Math.min(Math.max(Math.ceil(timeout_ms), 0), MAX_WAIT_MS),
     } as const;
-    return this.#outbox.submit(request, timeout_ms);
+    return (await this.#link.request(request)).id;
   }
 
   /**

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use tokio::sync::{mpsc, oneshot, watch};
 use tom_core::api::{MessageState, Outgoing};
-use tom_core::error::Refusal;
 use tom_core::time::Span;
 use tom_core::wire::MessageId;
+use tom_engine::Acceptance;
 use tom_engine::api::{Reply, Request, RequestError};
 use tom_quinn::LinkId;
 
@@ -21,9 +21,12 @@ use crate::{Error, LinkTransport};
 #[derive(Debug)]
 pub(crate) struct SendRequest {
     pub(crate) message: crate::Outgoing,
-    pub(crate) reply: oneshot::Sender<Result<(MessageId, watch::Receiver<Progress>), RequestError>>,
+    pub(crate) reply: Sender,
 }
 
+/// Somebody who waits for a message to be accepted.
+pub(crate) type Sender =
+    oneshot::Sender<Result<(MessageId, watch::Receiver<Progress>), RequestError>>;
 pub(super) type Caller = oneshot::Sender<Result<Reply, RequestError>>;
 
 pub(crate) enum Command {
@@ -59,54 +62,50 @@ impl Command {
 }
 
 impl Pump {
-    /// Sends to each recipient in order: while one message waits for room, those behind it do too.
-    pub(super) fn send_in_turn(&mut self, new: impl Iterator<Item = SendRequest>) {
-        let mut backlog = self.backlog.take();
-        new.for_each(|request| {
-            backlog.push_on((request.message.to, request.message.port), request)
-        });
-        backlog.offer(|request| self.send(request));
-        self.backlog = backlog;
-    }
-
-    /// Gives the request back if it has to wait.
-    fn send(&mut self, request: SendRequest) -> Option<SendRequest> {
-        if request.reply.is_closed() {
-            return None;
+    pub(super) fn send(&mut self, SendRequest { message, reply }: SendRequest) {
+        if reply.is_closed() {
+            return;
         }
-        let message = &request.message;
         let span =
             |life: Duration| Span::from_millis(u64::try_from(life.as_millis()).unwrap_or(u64::MAX));
-        let message = Outgoing::new(message.to, &message.bytes)
+        let outgoing = Outgoing::new(message.to, &message.bytes)
             .lifetime(message.lifetime.map(span))
             .class(message.class)
             .trace(message.trace);
-        match self
-            .engine
-            .send_on(self.now, request.message.port, false, message)
-        {
-            Ok(id) => {
-                let (progress, watching) = watch::channel(Progress {
-                    state: MessageState::Pending,
-                    holders: 0,
-                });
-                self.watched.insert(id, progress);
-                // A message is accepted only once it would survive a crash. Spec DRV-30.
-                self.on_durable
-                    .push(Box::new(move || _ = request.reply.send(Ok((id, watching)))));
-            }
-            Err(Refusal::Backpressure) => {
-                self.inbox.wake.notify_one();
-                return Some(request);
-            }
-            // Room appears when a message settles. The caller decides how long to wait.
-            Err(Refusal::Full(_)) => match self.engine.stalled_queue(self.now, &message.to) {
-                Some(full) => _ = request.reply.send(Err(full)),
-                None => return Some(request),
-            },
-            Err(refusal) => _ = request.reply.send(Err(refusal.into())),
+        match self.engine.send_or_wait(self.now, message.port, outgoing) {
+            Ok(Acceptance::Now(id)) => self.answer_sender(reply, Ok(id)),
+            Ok(Acceptance::Later(id)) => _ = self.senders.insert(id, reply),
+            Err(error) => self.answer_sender(reply, Err(error)),
         }
-        None
+    }
+
+    pub(super) fn answer_sender(
+        &mut self,
+        sender: Sender,
+        result: Result<MessageId, RequestError>,
+    ) {
+        let id = match result {
+            Ok(id) => id,
+            Err(error) => {
+                let _may_have_gone = sender.send(Err(error));
+                return;
+            }
+        };
+        let (progress, watching) = watch::channel(Progress {
+            state: MessageState::Pending,
+            holders: 0,
+        });
+        self.watched.insert(id, progress);
+        // A message is accepted only once it would survive a crash. Spec DRV-30.
+        self.on_durable
+            .push(Box::new(move || _ = sender.send(Ok((id, watching)))));
+    }
+
+    /// A message whose sender has stopped waiting for room must not leave later.
+    pub(super) fn cancel_abandoned_sends(&mut self) {
+        for (id, _) in self.senders.extract_if(.., |_, sender| sender.is_closed()) {
+            self.engine.cancel(id);
+        }
     }
 
     /// The application confirmed a message: its sender waits for the proof.

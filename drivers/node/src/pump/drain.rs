@@ -48,6 +48,11 @@ impl Pump {
             Output::Reply { id, result, .. } => {
                 self.answer(id, result);
             }
+            Output::Accepted { id, result, .. } => {
+                if let Some(sender) = self.senders.remove(&id) {
+                    self.answer_sender(sender, result);
+                }
+            }
             Output::File(job) if !ROUTER => self.run_file_job(job),
             Output::Store {
                 key,

@@ -34,7 +34,6 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio::time::{Instant as Moment, MissedTickBehavior, Sleep};
 use tom_core::time::Instant;
 use tom_core::wire::MessageId;
-use tom_engine::Backlog;
 use tom_engine::api::{Event, RequestId};
 use tom_host::clock;
 
@@ -88,7 +87,7 @@ pub(crate) struct Pump {
     now: Instant,
     /// The last logged offset ahead of the neighbours' clocks, in seconds.
     clock_ahead: i64,
-    backlog: Backlog<SendRequest>,
+    senders: BTreeMap<RequestId, command::Sender>,
     watched: BTreeMap<MessageId, watch::Sender<Progress>>,
     /// Those who wait for a reply. The engine bounds its open requests.
     callers: BTreeMap<RequestId, Caller>,
@@ -135,7 +134,7 @@ impl Pump {
             on_durable: Vec::new(),
             now,
             clock_ahead: 0,
-            backlog: Backlog::new(|request| !request.reply.is_closed()),
+            senders: BTreeMap::new(),
             watched: BTreeMap::new(),
             callers: BTreeMap::new(),
             names: None,
@@ -183,6 +182,7 @@ impl Pump {
             self.inbox.drain_confirmed(&mut confirmed);
 
             self.set_now();
+            self.cancel_abandoned_sends();
             self.engine.pause(self.is_behind());
             self.feed_media(&mut events);
             // Messages that waited for a new link leave before newer ones.
@@ -194,7 +194,9 @@ impl Pump {
             for command in commands.drain(..) {
                 self.command(command, &mut end);
             }
-            self.send_in_turn(sends.drain(..));
+            for send in sends.drain(..) {
+                self.send(send);
+            }
             self.tick_if_due();
             self.drain();
             self.work_air();
@@ -210,6 +212,7 @@ impl Pump {
         self.air = None;
         self.inbox.close();
         self.callers.clear();
+        self.senders.clear();
         tokio::join!(self.media.shutdown(), self.bootstrap.leave());
         #[cfg(feature = "port-mapping")]
         self.addresses.remove_mappings().await;

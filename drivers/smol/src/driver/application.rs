@@ -2,10 +2,11 @@
 
 use tom_core::api::{DeliveryId, MessageState, Outgoing};
 use tom_core::error::Refusal;
-use tom_engine::Output;
-use tom_engine::api::Event;
+use tom_core::wire::MessageId;
+use tom_engine::api::{Event, RequestError};
+use tom_engine::{Acceptance, Output, Port};
 
-use super::Driver;
+use super::{Driver, Settled};
 use crate::client::{Broadcast, Command, Message, SendRequest, Status};
 
 impl Driver {
@@ -16,10 +17,7 @@ impl Driver {
 
     pub(super) fn command(&mut self, command: Command) {
         match command {
-            Command::Send(request) => {
-                self.backlog.push(request.to, request);
-                self.send_backlog();
-            }
+            Command::Send(request) => self.send(request),
             Command::Status(reply) => {
                 let _nobody_waits = reply.try_send(Status {
                     links: self
@@ -44,27 +42,36 @@ impl Driver {
         }
     }
 
-    pub(super) fn send_backlog(&mut self) {
-        let mut backlog = self.backlog.take();
-        backlog.offer(|request| self.send(request));
-        self.backlog = backlog;
+    fn send(&mut self, SendRequest { to, bytes, settled }: SendRequest) {
+        let message = Outgoing::new(to, &bytes);
+        match self.engine.send_or_wait(self.now, Port::default(), message) {
+            Ok(Acceptance::Now(id)) => self.watch(settled, Ok(id)),
+            Ok(Acceptance::Later(id)) => _ = self.senders.insert(id, settled),
+            Err(error) => self.watch(settled, Err(error)),
+        }
     }
 
-    /// Gives the request back if it has to wait.
-    fn send(&mut self, request: SendRequest) -> Option<SendRequest> {
-        let SendRequest { to, bytes, settled } = &request;
-        let mut sent = self.engine.send(self.now, Outgoing::new(*to, bytes));
-        if sent == Err(Refusal::Backpressure) {
-            self.drain();
-            sent = self.engine.send(self.now, Outgoing::new(*to, bytes));
+    fn watch(&mut self, settled: Settled, accepted: Result<MessageId, RequestError>) {
+        let refusal = match accepted {
+            Ok(id) => {
+                self.watched.insert(id, settled);
+                return;
+            }
+            Err(RequestError::Refused(refusal)) => refusal,
+            // Only a node with a store has other errors.
+            Err(_) => Refusal::Backpressure,
+        };
+        let _nobody_waits = settled.try_send(Err(refusal));
+    }
+
+    /// A message whose sender has stopped waiting for room must not leave later.
+    pub(super) fn cancel_abandoned_sends(&mut self) {
+        for (id, _) in self
+            .senders
+            .extract_if(.., |_, settled| settled.is_closed())
+        {
+            self.engine.cancel(id);
         }
-        match sent {
-            Ok(id) => _ = self.watched.insert(id, request.settled),
-            // Room comes when something settles; whoever sends waits as long as they like.
-            Err(Refusal::Full(_) | Refusal::Backpressure) => return Some(request),
-            Err(refusal) => _ = settled.try_send(Err(refusal)),
-        }
-        None
     }
 
     /// Carries out all outputs but packets. A channel that is closed means that the node is about to end.
@@ -95,6 +102,11 @@ impl Driver {
                 Output::Reply { id, result, .. } => {
                     if let Some(reply) = self.calls.remove(&id) {
                         let _nobody_waits = reply.try_send(result);
+                    }
+                }
+                Output::Accepted { id, result, .. } => {
+                    if let Some(settled) = self.senders.remove(&id) {
+                        self.watch(settled, result);
                     }
                 }
                 Output::Check {

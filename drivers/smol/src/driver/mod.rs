@@ -33,12 +33,12 @@ use tom_core::api::{DeliveryId, MessageState};
 use tom_core::error::Refusal;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
+use tom_engine::Engine;
 use tom_engine::api::{Event, Reply, RequestError, RequestId};
-use tom_engine::{Backlog, Engine};
 use tom_host::{Identity, clock};
 use tom_udp::Extras;
 
-use crate::client::{Broadcast, Command, Message, SendRequest};
+use crate::client::{Broadcast, Command, Message};
 use crate::socket::{Intake, Socket};
 
 /// The maximum number of commands per round.
@@ -64,8 +64,9 @@ pub struct Driver {
     messages: Sender<Message>,
     events: Sender<Event>,
     broadcasts: Sender<Broadcast>,
-    backlog: Backlog<SendRequest>,
-    watched: BTreeMap<MessageId, Sender<Result<MessageState, Refusal>>>,
+    /// Those whose messages wait for room.
+    senders: BTreeMap<RequestId, Settled>,
+    watched: BTreeMap<MessageId, Settled>,
     calls: BTreeMap<RequestId, Sender<Result<Reply, RequestError>>>,
     now: Instant,
     clock_due: Instant,
@@ -73,6 +74,9 @@ pub struct Driver {
     /// When the timer wakes the loop.
     alarm: Option<Instant>,
 }
+
+/// Tells a sender what has become of its message.
+type Settled = Sender<Result<MessageState, Refusal>>;
 
 /// What woke the loop.
 enum Woken {
@@ -108,12 +112,12 @@ impl Driver {
 
     /// Feeds pending inputs and drains outputs. Returns true if there may be more.
     fn round(&mut self) -> bool {
+        self.cancel_abandoned_sends();
         // Once: while this is worked on more comes, and is there without waiting for it.
         let busy = self.read();
         while let Ok(id) = self.taken.try_recv() {
             self.taken(id);
         }
-        self.send_backlog();
         for _ in 0..COMMANDS_PER_ROUND {
             let Ok(command) = self.commands.try_recv() else {
                 break;

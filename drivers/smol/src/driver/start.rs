@@ -9,7 +9,7 @@ use tom_core::api::SocketId;
 use tom_core::config::{CARRIED_BY_ALL, TraversalSettings};
 use tom_core::storage::Heap;
 use tom_core::time::Instant;
-use tom_engine::{Backlog, Config, Engine};
+use tom_engine::{Config, Engine};
 use tom_host::{Identity, clock, source_address};
 use tom_udp::{Extras, can_bind};
 
@@ -65,7 +65,7 @@ impl Driver {
             events,
             broadcasts,
             calls: BTreeMap::new(),
-            backlog: Backlog::new(|request| !request.settled.is_closed()),
+            senders: BTreeMap::new(),
             watched: BTreeMap::new(),
             now,
             clock_due: now,

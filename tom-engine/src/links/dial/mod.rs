@@ -14,11 +14,13 @@ use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
 
 use super::Link;
-use crate::api::{RequestError, RequestId};
+use crate::api::{Reply, RequestError, RequestId};
+use crate::base::Base;
 use crate::join::Motive;
+use crate::links::Network;
 use crate::noise::DialError;
 use crate::sorted::{SortedMap, SortedSet};
-use crate::{Config, Engine, Output, Peer, TransportConfig};
+use crate::{Config, Output, Peer, TransportConfig};
 
 /// How often the host names of kept peers are resolved again.
 const RESOLVE_INTERVAL: Span = Span::from_secs(60);
@@ -102,27 +104,9 @@ impl Dialer {
     }
 }
 
-impl<K: Keys> Engine<K> {
-    /// Stays linked with a peer from now on. The addresses are the caller's choice, and are not filtered. They
-    /// replace earlier ones.
-    ///
-    /// # Errors
-    /// No more peers can be kept, or a node without a transport is given its own key or no address.
-    pub fn keep(
-        &mut self,
-        now: Instant,
-        key: PublicKey,
-        addrs: &[SocketAddr],
-    ) -> Result<(), DialError> {
-        self.advance(now);
-        self.keep_at(Peer::at(key, addrs), addrs.to_vec())?;
-        self.start(now);
-        Ok(())
-    }
-
+impl<K: Keys> Network<K> {
     /// Whether the node was told to stay linked with this peer.
-    #[must_use]
-    pub fn is_kept(&self, peer: &PublicKey) -> bool {
+    pub(crate) fn is_kept(&self, peer: &PublicKey) -> bool {
         self.dialer.kept.contains_key(peer)
     }
 
@@ -131,8 +115,7 @@ impl<K: Keys> Engine<K> {
     }
 
     /// Answers [`Output::Resolve`], with no address if no name resolves.
-    pub fn resolved(&mut self, now: Instant, peer: &Peer, addrs: &[SocketAddr]) {
-        self.start(now);
+    pub(crate) fn resolved(&mut self, base: &mut Base<K>, peer: &Peer, addrs: &[SocketAddr]) {
         let waits = |attempt: &mut Attempt| attempt.resolving && attempt.peer == *peer;
         for attempt in self
             .dialer
@@ -140,16 +123,16 @@ impl<K: Keys> Engine<K> {
             .extract_if(.., waits)
             .collect::<Vec<_>>()
         {
-            self.dial_resolved(attempt.peer, attempt.purpose, addrs.to_vec());
+            self.dial_resolved(base, attempt.peer, attempt.purpose, addrs.to_vec());
         }
-        self.wake();
+        base.wake();
     }
 
-    pub(crate) fn dial(&mut self, peer: Peer, purpose: Purpose) {
+    pub(crate) fn dial(&mut self, base: &mut Base<K>, peer: Peer, purpose: Purpose) {
         if self.dialer.attempts.len() >= CAPACITY {
-            self.attempt_ended(&peer, purpose, false);
+            self.attempt_ended(base, &peer, purpose, false);
         } else if self.dialer.resolver && peer.is_named() {
-            self.outputs.push_back(Output::Resolve(peer.clone()));
+            base.outputs.push(Output::Resolve(peer.clone()));
             self.dialer.attempts.push(Attempt {
                 peer,
                 purpose,
@@ -157,11 +140,17 @@ impl<K: Keys> Engine<K> {
             });
         } else {
             let addrs = peer.literal_addresses();
-            self.dial_resolved(peer, purpose, addrs);
+            self.dial_resolved(base, peer, purpose, addrs);
         }
     }
 
-    fn dial_resolved(&mut self, peer: Peer, purpose: Purpose, addrs: Vec<SocketAddr>) {
+    fn dial_resolved(
+        &mut self,
+        base: &mut Base<K>,
+        peer: Peer,
+        purpose: Purpose,
+        addrs: Vec<SocketAddr>,
+    ) {
         let key = peer.address;
         if let Purpose::Keep(request) = purpose {
             // The application may have named other places meanwhile.
@@ -174,29 +163,36 @@ impl<K: Keys> Engine<K> {
             let result = if outdated {
                 Ok(())
             } else {
-                self.keep_at(peer, addrs)
+                self.keep_at(base, peer, addrs)
             };
             if let Some(id) = request {
-                self.reply_done(id, result.map_err(RequestError::from));
+                let result = result.map(|()| Reply::OK).map_err(RequestError::from);
+                base.outputs.reply(id, result);
             }
         } else if self.links.has(&key) {
-            self.attempt_ended(&peer, purpose, true);
+            self.attempt_ended(base, &peer, purpose, true);
         } else if addrs.is_empty() {
             let asked = matches!(purpose, Purpose::Request(_));
-            self.report_unresolved(&peer, asked);
-            self.attempt_ended(&peer, purpose, false);
+            self.report_unresolved(base, &peer, asked);
+            self.attempt_ended(base, &peer, purpose, false);
         } else {
             self.dialer.attempts.push(Attempt {
                 peer,
                 purpose,
                 resolving: false,
             });
-            self.dial_at(key, addrs);
+            self.dial_at(base, key, addrs);
         }
     }
 
-    fn keep_at(&mut self, peer: Peer, mut addrs: Vec<SocketAddr>) -> Result<(), DialError> {
-        let (key, now) = (peer.address, self.now);
+    pub(crate) fn keep_at(
+        &mut self,
+        base: &mut Base<K>,
+        peer: Peer,
+        mut addrs: Vec<SocketAddr>,
+    ) -> Result<(), DialError> {
+        let key = peer.address;
+        let now = base.now;
         let since = self.dialer.kept.get(&key).map_or(now, |kept| kept.since);
         let known = self.dialer.kept.get(&key).map(|kept| &kept.addrs);
         // At boot, the resolver often comes up a moment after the node.
@@ -216,16 +212,16 @@ impl<K: Keys> Engine<K> {
         if addrs.is_empty() && resolve_at.is_some() {
             // A name that does not resolve now may do so later. Until then the last addresses stay.
             addrs = known.cloned().unwrap_or_default();
-            self.report_unresolved(&peer, true);
+            self.report_unresolved(base, &peer, true);
         } else if known != Some(&addrs) && self.dialer.transport.is_some() {
-            self.outputs.push_back(Output::Keep {
+            base.outputs.push(Output::Keep {
                 peer: key,
                 addrs: addrs.clone(),
             });
-            self.fall_back_to_noise(key, Style::Kept, addrs.clone());
-            self.fall_back_to_tcp(key, &addrs, true);
+            self.fall_back_to_noise(base, key, Style::Kept, addrs.clone());
+            self.fall_back_to_tcp(base, key, &addrs, true);
         } else if known != Some(&addrs) {
-            self.dial_noise(&key, Style::Kept, &addrs)?;
+            self.dial_noise(base, &key, Style::Kept, &addrs)?;
         }
         self.dialer.kept.insert(
             key,
@@ -236,34 +232,35 @@ impl<K: Keys> Engine<K> {
                 since,
             },
         );
-        self.wake();
+        base.wake();
         Ok(())
     }
 
     /// Dials once. The core is told the result, and so is every attempt for this peer.
-    pub(crate) fn dial_at(&mut self, peer: PublicKey, addrs: Vec<SocketAddr>) {
+    pub(crate) fn dial_at(&mut self, base: &mut Base<K>, peer: PublicKey, addrs: Vec<SocketAddr>) {
         if let Some(transport) = self.dialer.transport.filter(|_| !addrs.is_empty()) {
             if self.seeker.is_meeting(&peer)
                 && self.dialer.fallbacks.len() < CAPACITY
-                && self.dial_noise(&peer, Style::Meeting, &addrs).is_ok()
+                && self.dial_noise(base, &peer, Style::Meeting, &addrs).is_ok()
             {
-                let (style, due) = (Style::Meeting, Some(self.now.plus(transport.head_start)));
+                let style = Style::Meeting;
+                let due = Some(base.now.plus(transport.head_start));
                 self.dialer
                     .fallbacks
                     .entry(peer)
                     .or_insert(Fallback { style, addrs, due });
-                return self.wake();
+                return base.wake();
             }
-            self.fall_back_to_noise(peer, Style::Once, addrs.clone());
-            self.dial_transport(peer, addrs);
-        } else if let Err(error) = self.dial_noise(&peer, Style::Once, &addrs) {
-            self.dial_failed(peer, (!addrs.is_empty()).then(|| format!("{error}")));
+            self.fall_back_to_noise(base, peer, Style::Once, addrs.clone());
+            self.dial_transport(base, peer, addrs);
+        } else if let Err(error) = self.dial_noise(base, &peer, Style::Once, &addrs) {
+            self.dial_failed(base, peer, (!addrs.is_empty()).then(|| format!("{error}")));
         }
     }
 
-    fn dial_transport(&mut self, peer: PublicKey, addrs: Vec<SocketAddr>) {
-        self.fall_back_to_tcp(peer, &addrs, false);
-        self.outputs.push_back(Output::Dial {
+    fn dial_transport(&mut self, base: &mut Base<K>, peer: PublicKey, addrs: Vec<SocketAddr>) {
+        self.fall_back_to_tcp(base, peer, &addrs, false);
+        base.outputs.push(Output::Dial {
             peer,
             addrs,
             upgrade: false,
@@ -271,20 +268,35 @@ impl<K: Keys> Engine<K> {
     }
 
     /// Dials over a punched path. A failure is not reported.
-    pub(crate) fn connect(&mut self, peer: PublicKey, socket: SocketId, remote: SocketAddr) {
+    pub(crate) fn connect(
+        &mut self,
+        base: &mut Base<K>,
+        peer: PublicKey,
+        socket: SocketId,
+        remote: SocketAddr,
+    ) {
         if self.dialer.transport.is_some() {
-            self.fall_back_to_noise(peer, Style::Punched, [remote].into());
-        } else if self.dial_noise(&peer, Style::Punched, &[remote]).is_err() {
+            self.fall_back_to_noise(base, peer, Style::Punched, [remote].into());
+        } else if self
+            .dial_noise(base, &peer, Style::Punched, &[remote])
+            .is_err()
+        {
             return;
         }
-        self.outputs.push_back(Output::Connect {
+        base.outputs.push(Output::Connect {
             peer,
             socket,
             remote,
         });
     }
 
-    fn fall_back_to_noise(&mut self, peer: PublicKey, style: Style, mut addrs: Vec<SocketAddr>) {
+    fn fall_back_to_noise(
+        &mut self,
+        base: &mut Base<K>,
+        peer: PublicKey,
+        style: Style,
+        mut addrs: Vec<SocketAddr>,
+    ) {
         let Dialer {
             transport: Some(transport),
             fallbacks,
@@ -308,7 +320,7 @@ impl<K: Keys> Engine<K> {
         {
             return;
         }
-        let mut due = self.now.plus(transport.head_start);
+        let mut due = base.now.plus(transport.head_start);
         // A second dial neither delays the first nor takes its addresses away.
         if let Some(earlier) = fallbacks.remove(&peer) {
             due = earlier.due.unwrap_or(due);
@@ -326,33 +338,34 @@ impl<K: Keys> Engine<K> {
                     due: Some(due),
                 },
             );
-            self.wake();
+            base.wake();
         }
     }
 
     fn dial_noise(
         &mut self,
+        base: &mut Base<K>,
         peer: &PublicKey,
         style: Style,
         addrs: &[SocketAddr],
     ) -> Result<(), DialError> {
         let endpoint = &mut self.noise.as_mut().ok_or(DialError::Nowhere)?.endpoint;
         match (style, addrs) {
-            (Style::Punched, [remote]) => endpoint.connect(self.now, peer, *remote),
+            (Style::Punched, [remote]) => endpoint.connect(base.now, peer, *remote),
             (Style::Kept, _) => {
-                endpoint.keep(self.now, peer, addrs)?;
+                endpoint.keep(base.now, peer, addrs)?;
                 // Only a dial with a time limit reports a failure.
-                let _may_be_linked = endpoint.dial(self.now, peer, addrs);
+                let _may_be_linked = endpoint.dial(base.now, peer, addrs);
                 Ok(())
             }
             (Style::Once | Style::Punched | Style::Meeting, _) => {
-                endpoint.dial(self.now, peer, addrs)
+                endpoint.dial(base.now, peer, addrs)
             }
         }
     }
 
-    pub(crate) fn continue_dials(&mut self) {
-        let now = self.now;
+    pub(super) fn continue_dials(&mut self, base: &mut Base<K>) {
+        let now = base.now;
         let mut due = Vec::new();
         self.dialer.fallbacks.retain(|peer, fallback| {
             let starts = fallback.due.take_if(|at| *at <= now).is_some();
@@ -363,9 +376,9 @@ impl<K: Keys> Engine<K> {
         for (peer, style, addrs) in due {
             match style {
                 _ if self.links.has(&peer) => {}
-                Style::Meeting => self.dial_transport(peer, addrs),
+                Style::Meeting => self.dial_transport(base, peer, addrs),
                 Style::Once | Style::Kept | Style::Punched => {
-                    _ = self.dial_noise(&peer, style, &addrs)
+                    _ = self.dial_noise(base, &peer, style, &addrs)
                 }
             }
         }
@@ -375,7 +388,7 @@ impl<K: Keys> Engine<K> {
                 .map(|_| kept.peer.clone())
         });
         for peer in stale.collect::<Vec<_>>() {
-            self.dial(peer, Purpose::Keep(None));
+            self.dial(base, peer, Purpose::Keep(None));
         }
     }
 

@@ -7,10 +7,12 @@ use tom_core::api::{Input, LinkEvent};
 use tom_core::identity::{Keys, PublicKey};
 
 use super::{Attempt, CAPACITY, Purpose, RESOLVE_INTERVAL, Style};
-use crate::api::{Event, RequestError};
+use crate::api::{Event, Reply, RequestError};
+use crate::base::Base;
 use crate::join::Motive;
+use crate::links::Network;
 use crate::sorted::SortedSet;
-use crate::{Engine, Link, Output, Peer, TransportKind};
+use crate::{Link, Output, Peer, TransportKind};
 
 /// Returns whether the key is new. A full set forgets one, which costs only a needless dial or report.
 fn insert_bounded(set: &mut SortedSet<PublicKey>, key: PublicKey) -> bool {
@@ -20,9 +22,10 @@ fn insert_bounded(set: &mut SortedSet<PublicKey>, key: PublicKey) -> bool {
     set.insert(key)
 }
 
-impl<K: Keys> Engine<K> {
-    pub(in crate::links) fn dial_succeeded(&mut self, link: &Link) {
+impl<K: Keys> Network<K> {
+    pub(crate) fn dial_succeeded(&mut self, base: &mut Base<K>, link: &Link) {
         let peer = link.peer;
+        self.links.cut_off.found(&peer);
         let fallback = self.dialer.fallbacks.remove(&peer);
         self.dialer.reported.remove(&peer);
         if link.transport != TransportKind::Noise {
@@ -36,53 +39,62 @@ impl<K: Keys> Engine<K> {
                 || self.is_kept(&peer))
         {
             // The peer may have started between the transport's last try and that of Noise.
-            self.outputs.push_back(Output::Dial {
+            base.outputs.push(Output::Dial {
                 peer,
                 addrs: [link.remote].into(),
                 upgrade: true,
             });
         }
-        self.end_attempts(&peer, true);
+        self.end_attempts(base, &peer, true);
     }
 
-    pub(in crate::links) fn transport_dial_failed(&mut self, peer: PublicKey, reason: String) {
-        self.withdraw(|_, link| link.dialed && link.peer == peer);
+    pub(crate) fn transport_dial_failed(
+        &mut self,
+        base: &mut Base<K>,
+        peer: PublicKey,
+        reason: String,
+    ) {
         self.dialer.speak_transport.remove(&peer);
         let fallback = self.dialer.fallbacks.remove(&peer);
         if self.links.has(&peer) {
             return;
         }
         match (self.dialer.kept.get(&peer), &mut self.noise) {
-            (Some(kept), _) => self.fall_back_to_noise(peer, Style::Kept, kept.addrs.clone()),
+            (Some(kept), _) => self.fall_back_to_noise(base, peer, Style::Kept, kept.addrs.clone()),
             (None, Some(noise)) if fallback.is_some() => noise.endpoint.abandon(&peer),
             (None, _) => {}
         }
-        self.dial_failed(peer, Some(reason));
+        self.dial_failed(base, peer, Some(reason));
     }
 
-    pub(in crate::links) fn noise_dial_failed(&mut self, peer: PublicKey) {
+    pub(crate) fn noise_dial_failed(&mut self, base: &mut Base<K>, peer: PublicKey) {
         // Beside a transport, that one's failure ends the dial.
         if self.dialer.transport.is_none() {
             let reason = "no answer over Noise; the node is down, the address is stale, UDP is blocked on the way, \
                           or the node accepts only QUIC, as releases before 0.3 do without `--link quic,noise`";
-            self.dial_failed(peer, Some(reason.into()));
+            self.dial_failed(base, peer, Some(reason.into()));
         }
     }
 
     /// This may run while an output of the core is carried out, so it must not drain the core. `reason` is `None` if
     /// there was no address to try.
-    pub(super) fn dial_failed(&mut self, peer: PublicKey, reason: Option<String>) {
-        self.feed(Input::Link(LinkEvent::DialFailed { peer }));
+    pub(super) fn dial_failed(
+        &mut self,
+        base: &mut Base<K>,
+        peer: PublicKey,
+        reason: Option<String>,
+    ) {
+        base.feed(Input::Link(LinkEvent::DialFailed { peer }));
         if let Some(reason) = reason {
             let asked = |attempt: &Attempt| {
                 attempt.peer.address == peer && matches!(attempt.purpose, Purpose::Request(_))
             };
-            self.report_unreachable(peer, reason, self.dialer.attempts.iter().any(asked));
-            self.end_attempts(&peer, false);
+            self.report_unreachable(base, peer, reason, self.dialer.attempts.iter().any(asked));
+            self.end_attempts(base, &peer, false);
         }
     }
 
-    pub(super) fn report_unresolved(&mut self, peer: &Peer, asked: bool) {
+    pub(super) fn report_unresolved(&mut self, base: &mut Base<K>, peer: &Peer, asked: bool) {
         let reason = if self.dialer.resolver {
             format!("no host name in `{}` resolves", peer.place)
         } else {
@@ -91,17 +103,21 @@ impl<K: Keys> Engine<K> {
                 peer.place
             )
         };
-        self.report_unreachable(peer.address, reason, asked);
+        self.report_unreachable(base, peer.address, reason, asked);
     }
 
     /// Tells the application once of a peer that it wants.
-    fn report_unreachable(&mut self, peer: PublicKey, reason: String, asked: bool) {
+    fn report_unreachable(
+        &mut self,
+        base: &mut Base<K>,
+        peer: PublicKey,
+        reason: String,
+        asked: bool,
+    ) {
         let wanted = asked || self.is_kept(&peer) || self.seeker.is_friend(&peer);
         if wanted && !self.links.has(&peer) && insert_bounded(&mut self.dialer.reported, peer) {
-            self.outputs.push_back(Output::Event(Event::Unreachable {
-                peer: peer.into(),
-                reason,
-            }));
+            let peer = peer.into();
+            base.outputs.emit(Event::Unreachable { peer, reason });
         }
     }
 
@@ -116,7 +132,7 @@ impl<K: Keys> Engine<K> {
         )
     }
 
-    fn end_attempts(&mut self, peer: &PublicKey, linked: bool) {
+    fn end_attempts(&mut self, base: &mut Base<K>, peer: &PublicKey, linked: bool) {
         let waits = |attempt: &mut Attempt| !attempt.resolving && attempt.peer.address == *peer;
         for attempt in self
             .dialer
@@ -130,23 +146,29 @@ impl<K: Keys> Engine<K> {
                 Purpose::Search(Motive::Missing | Motive::Visit | Motive::Listed)
             );
             if linked && searched && !self.seeker.is_friend(peer) {
-                self.rest.mark_spare(*peer, self.now);
+                self.rest.mark_spare(*peer, base.now);
             }
-            self.attempt_ended(&attempt.peer, attempt.purpose, linked);
+            self.attempt_ended(base, &attempt.peer, attempt.purpose, linked);
         }
     }
 
-    pub(super) fn attempt_ended(&mut self, peer: &Peer, purpose: Purpose, linked: bool) {
+    pub(super) fn attempt_ended(
+        &mut self,
+        base: &mut Base<K>,
+        peer: &Peer,
+        purpose: Purpose,
+        linked: bool,
+    ) {
         match purpose {
-            Purpose::Search(motive) => self.seeker.dial_ended(peer, motive, linked, self.now),
-            Purpose::Request(id) => self.reply_linked(id, linked),
-            Purpose::Keep(Some(id)) => self.reply_done(id, Err(RequestError::TooManyPeers)),
+            Purpose::Search(motive) => self.seeker.dial_ended(peer, motive, linked, base.now),
+            Purpose::Request(id) => base.outputs.reply(id, Ok(Reply::done(linked))),
+            Purpose::Keep(Some(id)) => base.outputs.reply(id, Err(RequestError::TooManyPeers)),
             Purpose::Keep(None) => {
                 if let Some(kept) = self.dialer.kept.get_mut(&peer.address) {
-                    kept.resolve_at = Some(self.now.plus(RESOLVE_INTERVAL));
+                    kept.resolve_at = Some(base.now.plus(RESOLVE_INTERVAL));
                 }
             }
         }
-        self.wake();
+        base.wake();
     }
 }

@@ -82,45 +82,73 @@ fn an_early_link_displaces_none_and_yields_to_a_proven_one() {
     let engine = &mut engine(2);
     up(engine, 1, 1);
     early(engine, 2, 1);
-    assert!(engine.links.early.is_empty(), "the peer has a link");
+    assert!(
+        engine.messenger.network.links.early.is_empty(),
+        "the peer has a link"
+    );
     early(engine, 3, 2);
     early(engine, 4, 3);
-    assert_eq!(engine.links.early.len(), 1, "the table is full");
+    assert_eq!(
+        engine.messenger.network.links.early.len(),
+        1,
+        "the table is full"
+    );
     up(engine, 5, 4);
-    assert_eq!((engine.links.early.len(), engine.links().count()), (0, 2));
+    assert_eq!(
+        (
+            engine.messenger.network.links.early.len(),
+            engine.links().count()
+        ),
+        (0, 2)
+    );
 }
 
 #[test]
 fn early_links_are_bounded_and_expire_unreported() {
     let engine = &mut engine(32);
     (1..=20).for_each(|peer| early(engine, peer.into(), peer));
-    assert_eq!(engine.links.early.len(), MAX_EARLY_LINKS);
+    assert_eq!(engine.messenger.network.links.early.len(), MAX_EARLY_LINKS);
     engine.tick(NOW.plus(LIFETIME));
-    assert!(engine.links.early.is_empty() && events(engine).is_empty());
+    assert!(engine.messenger.network.links.early.is_empty() && events(engine).is_empty());
 }
 
 #[test]
 fn beside_a_relay_only_a_peer_that_accepts_dials_gets_early_data() {
+    let waits = |engine: &mut TestEngine| {
+        let messenger = &mut engine.messenger;
+        messenger.network.waits_for(&mut messenger.base, &key(1))
+    };
     let engine = &mut engine(4);
-    assert!(!engine.waits_for(&key(1)));
+    assert!(!waits(engine));
     engine.send(NOW, Outgoing::new(key(1), b"hello")).unwrap();
-    assert!(engine.waits_for(&key(1)));
+    assert!(waits(engine));
     up(engine, 2, 2);
-    assert!(!engine.waits_for(&key(1)));
+    assert!(!waits(engine));
     engine
         .request(NOW, Keep::new(peer(1).to_string()).into())
         .unwrap();
-    assert!(engine.waits_for(&key(1)));
+    assert!(waits(engine));
 }
 
 #[test]
 fn a_full_early_link_gets_no_more_datagrams() {
     let engine = &mut engine(2);
     early(engine, 1, 1);
-    engine.send_early(LinkId(1), &[0; MAX_EARLY_BYTES]);
-    engine.drain_core();
+    let messenger = &mut engine.messenger;
+    messenger
+        .network
+        .send_early(&mut messenger.base, LinkId(1), &[0; MAX_EARLY_BYTES]);
+    messenger.drain_core();
     assert_eq!(
-        engine.links.early.get(&LinkId(1)).unwrap().held.len(),
+        engine
+            .messenger
+            .network
+            .links
+            .early
+            .get(&LinkId(1))
+            .unwrap()
+            .held
+            .len(),
         1,
         "the core's HELLO waits"
     );

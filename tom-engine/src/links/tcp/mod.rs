@@ -5,15 +5,16 @@
 
 mod schedule;
 
-use alloc::string::String;
 use core::net::{IpAddr, SocketAddr};
 
 use tom_core::api::LinkId;
 use tom_core::identity::{Keys, PublicKey};
 
 use super::Link;
+use crate::Output;
 use crate::address::{AddressKind, may_be_dialled};
-use crate::{Engine, Output};
+use crate::base::Base;
+use crate::links::Network;
 use schedule::Dial;
 pub(crate) use schedule::Schedule;
 
@@ -48,36 +49,40 @@ impl TcpFallback {
     }
 }
 
-impl<K: Keys> Engine<K> {
+impl<K: Keys> Network<K> {
     /// The transport dials this peer: once, or from now on if it is `kept`.
-    pub(super) fn fall_back_to_tcp(&mut self, peer: PublicKey, addrs: &[SocketAddr], kept: bool) {
-        if peer != self.address() {
-            self.tcp.want(self.now, peer, addrs, kept);
-            self.wake();
+    pub(super) fn fall_back_to_tcp(
+        &mut self,
+        base: &mut Base<K>,
+        peer: PublicKey,
+        addrs: &[SocketAddr],
+        kept: bool,
+    ) {
+        if peer != base.address() {
+            self.tcp.want(base.now, peer, addrs, kept);
+            base.wake();
         }
     }
 
     /// Notes a new link of any kind. Returns false for a stream that is no longer needed.
-    pub(super) fn schedule_for_link(&mut self, id: LinkId, link: &Link) -> bool {
+    pub(crate) fn schedule_for_link(
+        &mut self,
+        base: &mut Base<K>,
+        id: LinkId,
+        link: &Link,
+    ) -> bool {
         let udp = link.transport.is_udp().then_some(link.remote);
-        let needed = udp.is_some() || !link.dialed || self.tcp.connected(self.now, &link.peer, id);
+        let needed = udp.is_some() || !link.dialed || self.tcp.connected(base.now, &link.peer, id);
         if needed {
-            self.tcp.up(self.now, id, link.peer, udp);
+            self.tcp.up(base.now, id, link.peer, udp);
         }
-        self.wake();
+        base.wake();
         needed
     }
 
-    pub(super) fn stream_dial_failed(&mut self, peer: PublicKey, reason: String) {
-        self.wake();
-        if self.tcp.failed(self.now, &peer) {
-            self.transport_dial_failed(peer, reason);
-        }
-    }
-
-    pub(crate) fn continue_tcp_fallback(&mut self) {
-        while let Some(dial) = self.tcp.next(self.now) {
-            self.outputs.push_back(match dial {
+    pub(super) fn continue_tcp_fallback(&mut self, base: &mut Base<K>) {
+        while let Some(dial) = self.tcp.next(base.now) {
+            base.outputs.push(match dial {
                 Dial::Tcp(peer, addrs) => Output::DialStream { peer, addrs },
                 Dial::Udp(peer, addrs) => Output::Dial {
                     peer,

@@ -142,7 +142,7 @@ impl Schedule {
     }
 
     /// A UDP dial has failed. Returns true if that is not final, because TCP is up or may yet be.
-    pub(in crate::links) fn absorbs_failure(&mut self, peer: &PublicKey) -> bool {
+    pub(crate) fn absorbs_failure(&mut self, peer: &PublicKey) -> bool {
         let Some(wanted) = self.wanted.get_mut(peer) else {
             return false;
         };
@@ -175,7 +175,7 @@ impl Schedule {
     }
 
     /// A TCP dial has failed. Returns true if UDP had failed before, so that the failure is final.
-    pub(super) fn failed(&mut self, now: Instant, peer: &PublicKey) -> bool {
+    pub(crate) fn failed(&mut self, now: Instant, peer: &PublicKey) -> bool {
         self.end_dial(peer);
         let wanted = self.wanted.get_mut(peer);
         let Some(wanted) = wanted.filter(|wanted| wanted.state == State::Dialling) else {
@@ -224,7 +224,7 @@ impl Schedule {
         }
     }
 
-    pub(in crate::links) fn down(&mut self, now: Instant, gone: LinkId) {
+    pub(crate) fn down(&mut self, now: Instant, gone: LinkId) {
         let Some((peer, _)) = self.links.remove(&gone) else {
             return;
         };

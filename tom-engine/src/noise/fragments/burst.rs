@@ -16,7 +16,8 @@ impl Burst {
 
     /// A queue on the path drops what it has no room for, so what has arrived tells its size. Less loss is noise.
     pub(super) fn note_round(&mut self, sent: u64, missing: u64) {
-        let (sent, lost) = (sent.count_ones(), (sent & missing).count_ones());
+        let lost = (sent & missing).count_ones();
+        let sent = sent.count_ones();
         if lost > 2 && lost > sent / 4 {
             self.0 = (sent - lost).max(LEAST);
         } else if sent >= self.0 {

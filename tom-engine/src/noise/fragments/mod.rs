@@ -269,7 +269,8 @@ impl Fragments {
 
     /// Returns what is missing, and the datagram if this fragment has completed it. Spec NLK-45.
     fn reassemble(&mut self, link: LinkId, fragment: Fragment<'_>) -> (u64, Option<Vec<u8>>) {
-        let (key, count) = ((link, fragment.id), usize::from(fragment.count));
+        let key = (link, fragment.id);
+        let count = usize::from(fragment.count);
         if self
             .links
             .get(&link)
@@ -296,7 +297,8 @@ impl Fragments {
             *place = fragment.bytes.to_vec();
             inbound.len += fragment.bytes.len();
         }
-        let (missing, too_long) = (inbound.missing(), inbound.len > MAX_FRAME as usize);
+        let missing = inbound.missing();
+        let too_long = inbound.len > MAX_FRAME as usize;
         if missing != 0 && !too_long {
             self.inbound.insert(key, inbound);
             return (missing, None);
@@ -355,7 +357,9 @@ impl Fragments {
         if outbound.bitmap == 0 || outbound.round == MAX_ROUNDS {
             return self.release(key);
         }
-        (outbound.asked_at, outbound.timeouts, outbound.due) = (now, 0, now.plus(state.timeout));
+        outbound.asked_at = now;
+        outbound.timeouts = 0;
+        outbound.due = now.plus(state.timeout);
         // The peer decides how often this runs, so it must not add to a full queue.
         if carrier.has_room() {
             let _repeated_after_a_timeout = outbound.send(now, key, outbound.bitmap, carrier);

@@ -54,7 +54,8 @@ impl<'a> Control<'a> {
                 count,
                 ref bytes @ ..,
             ] if index < count && usize::from(count) <= MAX_FRAGMENTS && !bytes.is_empty() => {
-                let (id, asks) = (u16::from_le_bytes([low, high]), kind == FRAGMENT_ASKING);
+                let id = u16::from_le_bytes([low, high]);
+                let asks = kind == FRAGMENT_ASKING;
                 Some(Self::Fragment(Fragment {
                     id,
                     round,
@@ -107,7 +108,9 @@ impl<'a> Control<'a> {
 
 /// The datagram with each HELLO changed, or `None` if it has none.
 pub(super) fn edit_hellos(datagram: &[u8], mut edit: impl FnMut(&mut Hello)) -> Option<Vec<u8>> {
-    let (mut edited, mut copied, mut at) = (Vec::new(), 0, 0);
+    let mut edited = Vec::new();
+    let mut copied = 0;
+    let mut at = 0;
     while let Some(&[ftype, low, high]) = datagram.get(at..).and_then(<[u8]>::first_chunk) {
         let end = at + FRAME_HEAD_LEN + usize::from(u16::from_le_bytes([low, high]));
         if ftype == FrameType::Hello.code()

@@ -2,8 +2,8 @@
 
 use super::groups::Party;
 use super::*;
-use crate::api::durable::MAX_WAITING;
-use crate::engine::Kind;
+use crate::output::MAX_WAITING;
+use crate::store_key::Kind;
 use crate::testing::unclocked_engine;
 
 const DAY: u64 = 86_400;
@@ -58,7 +58,7 @@ impl Net {
 impl Host {
     /// The new engine is first told the time that the old one used. Spec DRV-31.
     fn restart_under_its_clock(&mut self, number: u8) {
-        let (now, time) = (self.engine.now, self.engine.time());
+        let (now, time) = (self.engine.messenger.base.now, self.engine.time());
         let settings = Settings::default().durable(true);
         let config = Config {
             spool: Some(crate::SpoolLimits::default()),
@@ -218,7 +218,7 @@ fn a_clock_that_jumps_ahead_erases_nothing_even_across_a_restart() {
         let engine = &party.net.host(3).engine;
         let lapses = [kept, revoked].map(|Hex(grant)| {
             let grant = crate::wire::grant::Grant::parse(&grant).unwrap();
-            engine.services.grants.lapse(&grant, engine.time())
+            engine.rooms.services.grants.lapse(&grant, engine.time())
         });
         assert_eq!(lapses, [None, Some(crate::streams::Reason::Revoked)]);
     }

@@ -7,13 +7,13 @@ pub(super) const BIG: usize = 3_000_000;
 
 impl Net {
     pub(super) fn transfers(&mut self, number: u8) -> Vec<reply::Transfer> {
-        self.host(number).engine.transfers.list()
+        self.host(number).engine.rooms.transfers.list()
     }
 
     /// Runs until a node's newest transfer is in this state.
     #[track_caller]
     fn reach(&mut self, number: u8, state: State) -> reply::Transfer {
-        let newest = |net: &Self| net.hosts[&number].engine.transfers.list().pop();
+        let newest = |net: &Self| net.hosts[&number].engine.rooms.transfers.list().pop();
         self.run_while(Span::from_secs(600), |net| {
             newest(net).is_none_or(|transfer| transfer.state != state)
         });
@@ -160,11 +160,15 @@ fn a_changed_source_or_a_wrong_piece_stops_both_ends_and_what_was_right_is_kept(
 fn a_transfer_is_served_only_to_its_recipient() {
     let mut net = offered();
     let id = net.transfers(1).remove(0).id;
-    let number = net.host(1).engine.transfers.number_of(&id);
+    let number = net.host(1).engine.rooms.transfers.number_of(&id);
     net.files.all.insert("/out/other".into(), Some(vec![1]));
     net.ok(1, request::SendFile::new(address(4), "/out/other".into()));
     net.reach(4, State::Offered);
-    net.host(4).engine.ask_provider(key(1));
+    let thief = &mut net.host(4).engine;
+    thief
+        .rooms
+        .streams
+        .ask_provider(&mut thief.messenger, key(1));
     net.run(1);
     let open = crate::streams::Open {
         service: crate::wire::name::service(crate::files::SERVICE),
@@ -174,16 +178,21 @@ fn a_transfer_is_served_only_to_its_recipient() {
         waits_for_acceptance: false,
     };
     let thief = &mut net.host(4).engine;
-    let stream = thief.open_stream(key(1), open).unwrap();
+    let stream = thief
+        .rooms
+        .streams
+        .open(&thief.messenger, key(1), open)
+        .unwrap();
     thief
+        .rooms
         .streams
         .get(stream)
         .unwrap()
         .outgoing
         .write(&[&number[..], &[0; 8], &1_u64.to_le_bytes()].concat(), true);
-    thief.live.is_due = true;
+    thief.messenger.news.is_due = true;
     net.run(5);
-    let stream = net.host(4).engine.streams.get(stream).unwrap();
+    let stream = net.host(4).engine.rooms.streams.get(stream).unwrap();
     assert!(stream.failure.is_some() && stream.incoming.available() == 0);
 }
 

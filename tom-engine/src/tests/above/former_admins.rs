@@ -13,7 +13,7 @@ const ADMIN: u8 = 11;
 
 impl Party {
     pub(super) fn roster(&self, at: u8) -> &Roster {
-        let groups = &self.net.hosts[&at].engine.groups;
+        let groups = &self.net.hosts[&at].engine.rooms.groups;
         groups.roster(self.id.0.first_chunk().unwrap())
     }
 
@@ -22,7 +22,8 @@ impl Party {
         let mut bytes = Vec::new();
         frame.write(self.id.0.first_chunk().unwrap(), &mut bytes);
         let engine = &mut self.net.host(to).engine;
-        engine.on_group_frame(key(from), &bytes, true);
+        let (groups, mut below) = engine.rooms.groups_room();
+        groups.on_frame(&mut engine.messenger, &mut below, key(from), &bytes, true);
     }
 
     /// The admin begins a branch of its log with these changes, and tells one node.

@@ -82,7 +82,12 @@ fn no_widened_foreign_or_overlong_grant_passes() {
     };
     let mut admit = |grant: Vec<u8>| {
         let (id, grant) = (name::service("echo"), &grant[..]);
-        let guard = net.host(3).engine.guard();
+        let engine = &net.host(3).engine;
+        let guard = crate::guard::Guard::new(
+            &engine.messenger,
+            &engine.rooms.ports,
+            &engine.rooms.services,
+        );
         guard.ask(&key(4), Door::Service { id, grant }).err()
     };
     assert_eq!([link(narrow), issued(3, narrow)].map(&mut admit), [None; 2]);
@@ -142,8 +147,7 @@ fn a_revocation_by_any_signer_ends_streams_and_outlasts_a_restart() {
 #[test]
 fn a_holder_cannot_revoke_the_link_above_its_own() {
     let (mut net, first, _) = passed_on();
-    net.host(4)
-        .engine
+    crate::testing::context(&mut net.host(4).engine)
         .send_notice(key(3), crate::Port::REVOCATIONS, &first.0)
         .unwrap();
     net.run(30);

@@ -85,7 +85,7 @@ fn an_offer_is_taken_only_if_it_agrees_with_the_post_in_name_size_and_files() {
         let sent = reply_of!(Transfer, net.call(10, send)).id;
         net.run(1);
         let author = &net.host(10).engine;
-        let mut body = author.transfers.offer_of(&sent).unwrap();
+        let mut body = author.rooms.transfers.offer_of(&sent).unwrap();
         if let Some(at) = altered {
             body[at] ^= 1;
         }

@@ -1,7 +1,5 @@
 //! Spec: groups, "Catching up", "Carrying".
 
-use tom_core::wire::port::PortHeader;
-
 use super::*;
 use crate::Port;
 use crate::wire::group::{Frame, Post};
@@ -106,13 +104,8 @@ impl Party {
     pub(super) fn forge(&mut self, from: u8, to: u8, frame: &Frame<'_>) {
         let mut bytes = Vec::new();
         frame.write(self.id.0.first_chunk().unwrap(), &mut bytes);
-        self.net
-            .host(from)
-            .engine
-            .accept_message(
-                PortHeader::new(Port::GROUPS.0, 0),
-                Outgoing::new(key(to), &bytes),
-            )
+        crate::testing::context(&mut self.net.host(from).engine)
+            .send_notice(key(to), Port::GROUPS, &bytes)
             .unwrap();
         self.net.run(1);
     }
@@ -194,7 +187,7 @@ fn a_post_in_anothers_name_or_with_a_longer_life_is_ignored() {
         .disk
         .iter()
         .rfind(|(key, (.., record))| {
-            key.0[0] == crate::engine::Kind::Post as u8 && record.ends_with(b"real")
+            key.0[0] == crate::store_key::Kind::Post as u8 && record.ends_with(b"real")
         })
         .unwrap()
         .1

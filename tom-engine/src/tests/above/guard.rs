@@ -2,7 +2,7 @@
 
 use super::groups::Party;
 use super::*;
-use crate::engine::Kind;
+use crate::store_key::Kind;
 use crate::{Invite, Port};
 
 /// The node whose doors are tried.

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::Port;
-use crate::ports::live_payload;
+use crate::context::live_payload;
 use crate::wire::stream::Frame;
 use tom_core::identity::{Keys, SoftKeys};
 use tom_core::wire::port::PortHeader;
@@ -117,7 +117,7 @@ fn only_those_named_or_written_to_reach_a_node_that_admits_only_contacts() {
 fn a_backlog_for_a_closed_port_holds_up_no_other_and_arrives_whole() {
     let mut net = star([1, 3]);
     net.open_port("open");
-    let count = 2 * net.host(1).engine.ports.outbox_share.0 as usize;
+    let count = 2 * net.host(1).engine.messenger.shares.outbox_entries() as usize;
     (0..count).for_each(|number| _ = net.send_on(1, "closed", &numbered(number, 8)).unwrap());
     net.run(30);
     assert_eq!(net.host(1).engine.core().unsettled().len(), count / 2);
@@ -193,7 +193,7 @@ fn a_live_message_is_stored_nowhere_and_admitted_only_on_a_port_for_it() {
     net.serve(&[1], false);
     net.send(1, 3, b"hi");
     net.run(5);
-    net.host(1).engine.send_loose(
+    crate::testing::context(&mut net.host(1).engine).send_loose(
         key(3),
         &live_payload(Port::named("chat").unwrap(), PortHeader::SESSION, 0),
     );
@@ -231,7 +231,12 @@ fn ports_blocks_and_services_stop_at_their_limits() {
     net.refuses(3, request::Accept::new("service-0".into()), "busy");
     for number in 0..16_384_u32 {
         let pest = *SoftKeys::from_seed(crate::wire::hash(&[&number.to_le_bytes()])).public();
-        net.host(3).engine.block(pest).unwrap();
+        let engine = &mut net.host(3).engine;
+        engine
+            .rooms
+            .ports
+            .block(&mut engine.messenger.base.outputs, pest)
+            .unwrap();
     }
     net.drain();
     net.refuses(3, request::Block::new(address(1)), "unblock some");
@@ -257,17 +262,16 @@ fn a_frame_for_a_session_waits_for_one_and_is_ignored_without_its_flag() {
         payload
     };
     let now = net.now;
-    let token = net.host(3).engine.streams.tokens.give(now, key(1), 0);
+    let token = net.host(3).engine.rooms.streams.tokens.give(now, key(1), 0);
     let accepting = net.begin(3, request::Accept::new("echo".into()));
-    net.host(1)
-        .engine
+    crate::testing::context(&mut net.host(1).engine)
         .send_loose(key(3), &open(PortHeader::SESSION, token));
     // One way over the relay would do for a 0-RTT message.
     net.run_while(DELAY.times(5), |_| true);
     assert!(!net.has_reply(3, accepting));
     net.finish(3, accepting).unwrap();
     let accepting = net.begin(3, request::Accept::new("echo".into()));
-    net.host(1).engine.send_loose(key(3), &open(0, token + 1));
+    crate::testing::context(&mut net.host(1).engine).send_loose(key(3), &open(0, token + 1));
     net.run(5);
     assert!(!net.has_reply(3, accepting));
 }

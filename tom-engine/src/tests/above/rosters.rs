@@ -5,7 +5,7 @@ use tom_core::identity::SoftKeys;
 use super::groups::{Party, number_of};
 use super::*;
 use crate::api::{GroupState as State, MemberRole as Role};
-use crate::engine::Kind;
+use crate::store_key::Kind;
 use crate::wire::group::Frame;
 use crate::wire::roster::{Change, Charter, Roster};
 
@@ -181,7 +181,7 @@ fn both_branches_of_a_restored_admins_log_count_also_after_it_is_sealed() {
             .host(20)
             .disk
             .keys()
-            .filter(|key| key.0[0] == crate::engine::Kind::Entry as u8)
+            .filter(|key| key.0[0] == crate::store_key::Kind::Entry as u8)
             .count()
     };
     let before = entries(&mut party);

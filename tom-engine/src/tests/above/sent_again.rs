@@ -43,7 +43,13 @@ fn small_offer() -> Net {
 
 impl Net {
     fn state_of(&self, number: u8, id: &Hex) -> State {
-        self.hosts[&number].engine.transfers.get(id).unwrap().state
+        self.hosts[&number]
+            .engine
+            .rooms
+            .transfers
+            .get(id)
+            .unwrap()
+            .state
     }
 
     /// Node 3 has one offer, and gets the folder as it is now.
@@ -142,10 +148,14 @@ fn the_done_of_one_file_proves_no_other_that_a_snapshot_sends_under_the_same_id(
     });
     assert_eq!(lost_id, id);
     let mut done = Vec::new();
-    let transfer = lost.host(1).engine.transfers.number_of(&id);
+    let transfer = lost.host(1).engine.rooms.transfers.number_of(&id);
     Notice::Done { transfer }.write(&mut done);
     for (net, state) in [(&mut lost, State::Done), (&mut restored, State::Offered)] {
-        net.host(1).engine.on_file_notice(key(3), &done);
+        let engine = &mut net.host(1).engine;
+        engine
+            .rooms
+            .transfers
+            .on_notice(&mut engine.messenger, key(3), &done);
         assert_eq!(net.state_of(1, &id), state);
     }
 }

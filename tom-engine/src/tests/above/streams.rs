@@ -145,6 +145,7 @@ fn credit_has_a_limit_for_each_peer_and_a_further_stream_still_moves() {
         credit += net
             .host(3)
             .engine
+            .rooms
             .streams
             .get(far)
             .unwrap()

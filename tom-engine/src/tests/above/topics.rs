@@ -93,9 +93,9 @@ fn an_owned_topic_takes_a_grant_and_a_private_one_its_secret() {
     assert_eq!(net.heard(3, &owned).len(), 2);
 
     let private = net.subscribe(4..=5, &news().secret(Some("word".into())));
-    let mut join = crate::ports::live_payload(crate::Port::TOPICS, 0, 0);
+    let mut join = crate::context::live_payload(crate::Port::TOPICS, 0, 0);
     crate::wire::topic::Frame::Join([0; 16]).write(private.0.first_chunk().unwrap(), &mut join);
-    net.host(6).engine.send_loose(key(4), &join);
+    crate::testing::context(&mut net.host(6).engine).send_loose(key(4), &join);
     net.subscribe([6], &news().secret(Some("guess".into())));
     assert_eq!([4, 6].map(|number| net.subscription(number).peers), [1, 0]);
 }

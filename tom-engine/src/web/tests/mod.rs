@@ -5,9 +5,10 @@ use core::ops::Range;
 use tom_core::wire::port::PortHeader;
 
 use super::*;
+use crate::Port;
 use crate::TransportKind;
 use crate::api::{Reply, request};
-use crate::ports::{Port, live_payload};
+use crate::context::live_payload;
 use crate::testing::{addr, key, peer};
 use crate::wire::web::signal::Signal;
 use browser::{NATIVE, Web};
@@ -29,7 +30,7 @@ impl Web {
     }
 
     fn is_linked(&mut self, from: u8, to: u8) -> bool {
-        self.engine(from).links.has(&key(to))
+        self.engine(from).messenger.network.links.has(&key(to))
     }
 
     fn channels(&mut self, number: u8) -> usize {
@@ -200,9 +201,11 @@ fn after_five_failures_a_tab_dials_twice_a_minute_and_still_comes_back() {
 #[test]
 fn hints_never_lead_into_a_private_network_and_spend_only_three_failures() {
     let mut web = Web::with_tabs(2..3, true);
-    web.engine(2)
-        .dial_at(key(9), vec![([192, 168, 0, 9], 1).into()]);
-    (10..100).for_each(|number| web.engine(2).dial_at(key(number), vec![addr(number)]));
+    let crate::messenger::Messenger { base, network, .. } = &mut web.engine(2).messenger;
+    network.dial_at(base, key(9), vec![([192, 168, 0, 9], 1).into()]);
+    for number in 10..100 {
+        network.dial_at(base, key(number), vec![addr(number)]);
+    }
     web.run(60);
     assert_eq!(web.dialled(2).len(), 1 + 3);
     assert!(web.dialled(2).iter().all(|url| url.contains("//198.51.")));
@@ -242,7 +245,7 @@ fn an_offer_that_nobody_asked_for_makes_no_connection() {
     payload.extend([&[2; 41][..], b"\x04abcd\x16", &[b'p'; 22]].concat());
     assert!(Signal::parse(&payload[PortHeader::LEN..]).is_some());
     web.send(2, 9, b"it asks this one");
-    web.native.send_loose(key(2), &payload);
+    crate::testing::context(&mut web.native).send_loose(key(2), &payload);
     web.run(2);
     let offer = Signal::parse(&payload[PortHeader::LEN..]).unwrap();
     web.tabs.get_mut(&2).unwrap().on_signal(key(9), offer);

@@ -1,4 +1,4 @@
-//! Spec: web.
+//! What a browser needs to reach a node or another tab. Spec: web.
 
 pub mod certificate;
 mod sdp;

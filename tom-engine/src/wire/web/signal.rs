@@ -4,11 +4,28 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::net::{IpAddr, SocketAddr};
 
-use crate::wire::Reader;
+use crate::wire::{Reader, put_fields, put_short_counted};
 
 pub(super) const MAX_CANDIDATES: usize = 8;
+/// The fewest characters in an ICE user name and in a password.
 pub(super) const MIN_UFRAG: usize = 4;
 pub(super) const MIN_PASSWORD: usize = 22;
+/// The most in either, since its length has one byte.
+const MAX_ICE_TEXT: usize = 255;
+
+/// The first byte of a signal.
+mod signal_type {
+    pub(super) const ASK: u8 = 1;
+    pub(super) const OFFER: u8 = 2;
+    pub(super) const ANSWER: u8 = 3;
+}
+
+/// The first byte of a candidate.
+mod candidate_kind {
+    pub(super) const NAME: u8 = 1;
+    pub(super) const IPV4: u8 = 4;
+    pub(super) const IPV6: u8 = 6;
+}
 
 pub type Nonce = [u8; 8];
 
@@ -35,63 +52,62 @@ pub enum Signal {
     Answer(Nonce, Description),
 }
 
-/// No other character may reach an SDP.
-pub(super) fn ice_text(bytes: &[u8], least: usize) -> Option<String> {
+/// Checks an ICE user name or password. It goes into an SDP as it is, so no other character may pass.
+pub(super) fn ice_text(bytes: &[u8], min_len: usize) -> Option<String> {
     let is_allowed = |byte: &u8| byte.is_ascii_alphanumeric() || b"+/".contains(byte);
-    let fits = (least..=255).contains(&bytes.len()) && bytes.iter().all(is_allowed);
-    str::from_utf8(bytes).ok().filter(|_| fits).map(Into::into)
+    if !(min_len..=MAX_ICE_TEXT).contains(&bytes.len()) || !bytes.iter().all(is_allowed) {
+        return None;
+    }
+    str::from_utf8(bytes).ok().map(String::from)
 }
 
 impl Candidate {
-    fn read(r: &mut Reader<'_>) -> Option<Self> {
-        let port = |r: &mut Reader<'_>| r.array().map(u16::from_le_bytes);
-        Some(match r.u8()? {
-            1 => Self::Name(r.array()?, port(r)?),
-            4 => Self::Address((r.array::<4>()?, port(r)?).into()),
-            6 => Self::Address((r.array::<16>()?, port(r)?).into()),
+    fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        let ip = match reader.u8()? {
+            candidate_kind::NAME => return Some(Self::Name(reader.array()?, reader.u16()?)),
+            candidate_kind::IPV4 => IpAddr::from(reader.array::<4>()?),
+            candidate_kind::IPV6 => IpAddr::from(reader.array::<16>()?),
             _ => return None,
-        })
+        };
+        Some(Self::Address(SocketAddr::new(ip, reader.u16()?)))
     }
 
     fn write(self, out: &mut Vec<u8>) {
         let mut put = |kind: u8, address: &[u8], port: u16| {
-            out.extend([&[kind], address, &port.to_le_bytes()].concat());
+            put_fields(out, &[&[kind], address, &port.to_le_bytes()]);
         };
         match self {
-            Self::Name(uuid, port) => put(1, &uuid, port),
+            Self::Name(uuid, port) => put(candidate_kind::NAME, &uuid, port),
             Self::Address(addr) => match addr.ip() {
-                IpAddr::V4(ip) => put(4, &ip.octets(), addr.port()),
-                IpAddr::V6(ip) => put(6, &ip.octets(), addr.port()),
+                IpAddr::V4(ip) => put(candidate_kind::IPV4, &ip.octets(), addr.port()),
+                IpAddr::V6(ip) => put(candidate_kind::IPV6, &ip.octets(), addr.port()),
             },
         }
     }
 }
 
 impl Description {
-    fn read(r: &mut Reader<'_>) -> Option<Self> {
-        let text = |r: &mut Reader<'_>, least| {
-            let len = r.u8()?;
-            ice_text(r.bytes(len.into())?, least)
-        };
+    fn read(reader: &mut Reader<'_>) -> Option<Self> {
         let mut description = Self {
-            fingerprint: r.array()?,
-            ufrag: text(r, MIN_UFRAG)?,
-            password: text(r, MIN_PASSWORD)?,
+            fingerprint: reader.array()?,
+            ufrag: ice_text(reader.short_counted()?, MIN_UFRAG)?,
+            password: ice_text(reader.short_counted()?, MIN_PASSWORD)?,
             candidates: Vec::new(),
         };
-        while !r.is_empty() && description.candidates.len() < MAX_CANDIDATES {
-            description.candidates.push(Candidate::read(r)?);
+        // Any more stay unread, for which the whole signal is refused.
+        while !reader.is_empty() && description.candidates.len() < MAX_CANDIDATES {
+            description.candidates.push(Candidate::read(reader)?);
         }
         Some(description)
     }
 
     fn write(&self, out: &mut Vec<u8>) {
         out.extend(self.fingerprint);
-        for text in [&self.ufrag, &self.password] {
-            out.push(text.len() as u8);
-            out.extend(text.as_bytes());
+        put_short_counted(out, self.ufrag.as_bytes());
+        put_short_counted(out, self.password.as_bytes());
+        for candidate in &self.candidates {
+            candidate.write(out);
         }
-        self.candidates.iter().for_each(|each| each.write(out));
     }
 }
 
@@ -99,25 +115,30 @@ impl Signal {
     /// Spec WEB-7.
     #[must_use]
     pub fn parse(bytes: &[u8]) -> Option<Self> {
-        let r = &mut Reader(bytes);
-        let signal = match (r.u8()?, r.array()?) {
-            (1, nonce) => Self::Ask(nonce),
-            (2, nonce) => Self::Offer(nonce, Description::read(r)?),
-            (3, nonce) => Self::Answer(nonce, Description::read(r)?),
+        let reader = &mut Reader(bytes);
+        let signal_type = reader.u8()?;
+        let nonce = reader.array()?;
+        let signal = match signal_type {
+            signal_type::ASK => Self::Ask(nonce),
+            signal_type::OFFER => Self::Offer(nonce, Description::read(reader)?),
+            signal_type::ANSWER => Self::Answer(nonce, Description::read(reader)?),
             _ => return None,
         };
-        r.is_empty().then_some(signal)
+        reader.is_empty().then_some(signal)
     }
 
     /// Appends its bytes.
     pub fn write(&self, out: &mut Vec<u8>) {
-        let (kind, nonce, description) = match self {
-            Self::Ask(nonce) => (1, nonce, None),
-            Self::Offer(nonce, description) => (2, nonce, Some(description)),
-            Self::Answer(nonce, description) => (3, nonce, Some(description)),
-        };
-        out.push(kind);
-        out.extend(nonce);
-        description.into_iter().for_each(|it| it.write(out));
+        match self {
+            Self::Ask(nonce) => put_fields(out, &[&[signal_type::ASK], nonce]),
+            Self::Offer(nonce, description) => {
+                put_fields(out, &[&[signal_type::OFFER], nonce]);
+                description.write(out);
+            }
+            Self::Answer(nonce, description) => {
+                put_fields(out, &[&[signal_type::ANSWER], nonce]);
+                description.write(out);
+            }
+        }
     }
 }

@@ -37,10 +37,11 @@ fn the_vectors_for_stun_pass() {
 #[test]
 fn the_vectors_for_data_channels_pass() {
     for case in cases("frames") {
-        let (frame, mut written) = (bytes(&case["frame"]).unwrap(), Vec::new());
+        let frame = bytes(&case["frame"]).unwrap();
         let signal = Signal::parse(&frame);
         assert_eq!(case["valid"], signal.is_some(), "{case}");
         let Some(signal) = signal else { continue };
+        let mut written = Vec::new();
         signal.write(&mut written);
         assert_eq!(written, frame);
         if let Signal::Offer(_, description) | Signal::Answer(_, description) = &signal {

@@ -1,0 +1,147 @@
+//! Who is a contact: only the user's own act makes one. Spec PRT-13.
+
+mod earlier;
+
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+
+use tom_core::identity::PublicKey;
+
+use crate::Config;
+use crate::output::Outputs;
+use crate::sorted::SortedMap;
+use crate::store_key::{BadRecord, Kind};
+use crate::wire::Reader;
+use earlier::Earlier;
+
+/// Beyond so many, the one that the user has turned to least recently is forgotten.
+const MAX_CONTACTS: usize = 4_096;
+
+#[derive(Debug)]
+pub(crate) struct ContactList {
+    /// Those whom the user has written to or joined, each with the number of the last such act.
+    made: SortedMap<PublicKey, u64>,
+    acts: u64,
+    /// A node without ports has no guard, and so needs no list.
+    is_kept: bool,
+    is_stored: bool,
+    /// Those whom the user has named, if the node takes only contacts.
+    named: Option<BTreeSet<PublicKey>>,
+    /// Those whom the settings join, until all records are restored.
+    joined: Vec<PublicKey>,
+    /// `None` once the node has started, or the store has shown that it has a list.
+    pub(crate) earlier: Option<Earlier>,
+}
+
+impl ContactList {
+    pub(crate) fn new(config: &Config) -> Self {
+        let mut earlier = Earlier::default();
+        if let Some(memory) = &config.join.contacts {
+            earlier.note_friends(memory);
+        }
+        Self {
+            made: SortedMap::new(),
+            acts: 0,
+            is_kept: config.ports,
+            is_stored: config.stores_contacts,
+            named: None,
+            joined: config.join.friends.iter().copied().collect(),
+            earlier: Some(earlier),
+        }
+    }
+
+    pub(crate) fn has(&self, peer: &PublicKey) -> bool {
+        let is_named = |named: &BTreeSet<PublicKey>| named.contains(peer);
+        self.made.contains_key(peer) || self.named.as_ref().is_some_and(is_named)
+    }
+
+    /// Whether the node takes only contacts.
+    pub(crate) const fn is_exclusive(&self) -> bool {
+        self.named.is_some()
+    }
+
+    /// Returns the one that has made room.
+    fn insert(&mut self, peer: PublicKey) -> Option<PublicKey> {
+        self.acts += 1;
+        self.made.insert(peer, self.acts);
+        if self.made.len() <= MAX_CONTACTS {
+            return None;
+        }
+        let (&oldest, _) = self.made.iter().min_by_key(|(_, act)| **act)?;
+        self.made.remove(&oldest);
+        Some(oldest)
+    }
+
+    /// With `Some`, the node takes only contacts, and these are among them.
+    pub(crate) fn admit_only(&mut self, named: Option<Vec<PublicKey>>) {
+        self.named = named.map(BTreeSet::from_iter);
+    }
+
+    /// Call this only for what the user has asked for, with the address that the user has given.
+    pub(crate) fn make(&mut self, peer: PublicKey, outputs: &mut Outputs) {
+        if !self.is_kept {
+            return;
+        }
+        if self.is_stored && !self.made.contains_key(&peer) {
+            let key = Kind::Contact.key(peer.as_bytes());
+            outputs.store(key, peer.as_bytes().to_vec());
+        }
+        if let Some(forgotten) = self.insert(peer)
+            && self.is_stored
+        {
+            outputs.unstore(Kind::Contact.key(forgotten.as_bytes()));
+        }
+    }
+
+    /// Without a list, the next start would take whomever this node has sent anything for a contact. So before a
+    /// message that makes none, an empty list gets the node itself.
+    pub(crate) fn begin(&mut self, own: PublicKey, outputs: &mut Outputs) {
+        if self.made.is_empty() {
+            self.make(own, outputs);
+        }
+    }
+
+    pub(crate) fn restore(&mut self, record: &[u8]) -> Result<(), BadRecord> {
+        self.earlier = None;
+        let peer = Reader(record).key().ok_or(BadRecord)?;
+        self.insert(peer);
+        Ok(())
+    }
+
+    /// Adds what had to wait until all records were restored. `engine_writes_to` says whether a group or a transfer
+    /// names a peer.
+    pub(crate) fn complete(
+        &mut self,
+        engine_writes_to: &dyn Fn(&PublicKey) -> bool,
+        outputs: &mut Outputs,
+    ) {
+        if let Some(earlier) = self.earlier.take() {
+            for peer in earlier.contacts(engine_writes_to) {
+                self.make(peer, outputs);
+            }
+        }
+        while let Some(peer) = self.joined.pop() {
+            self.make(peer, outputs);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tom_core::identity::{Keys, SoftKeys};
+
+    use super::*;
+    use crate::wire::hash;
+
+    #[test]
+    fn a_full_list_forgets_the_contact_that_was_written_to_least_recently() {
+        let key = |number: usize| *SoftKeys::from_seed(hash(&[&number.to_le_bytes()])).public();
+        let mut list = ContactList::new(&Config::default());
+        for number in (0..MAX_CONTACTS).chain([0]) {
+            assert_eq!(list.insert(key(number)), None);
+        }
+        assert_eq!(list.insert(key(MAX_CONTACTS)), Some(key(1)));
+        assert_eq!([0, 1].map(|number| list.has(&key(number))), [true, false]);
+        assert_eq!(list.made.len(), MAX_CONTACTS);
+    }
+}

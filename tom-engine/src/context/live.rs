@@ -1,0 +1,280 @@
+//! The live messages that the rooms send: how many may be under way, and for how long. Spec: streams, "Limits".
+//!
+//! A stream's frame is tracked until it is proven, and comes back otherwise. Any other frame is *loose*: it may be lost,
+//! and is given up soon. Together they leave a quarter of the core's outbox to stored messages.
+
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::vec::Vec;
+
+use tom_core::api::{Command, Outgoing};
+use tom_core::error::Refusal;
+use tom_core::identity::PublicKey;
+use tom_core::time::{Instant, Span};
+use tom_core::wire::port::PortHeader;
+use tom_core::wire::{Class, MessageId};
+
+use super::{Context, News, Settled};
+use crate::Port;
+use crate::sorted::SortedMap;
+
+/// For so long the core repeats a live message.
+const LIFETIME: Span = Span::from_secs(60);
+/// A loose frame is given up after this long.
+const LOOSE_LIFETIME: Span = Span::from_secs(5);
+/// A frame without a proof for so long is taken for lost, and not for waiting in a queue.
+const IN_QUEUE: Span = Span::from_millis(700);
+const MAX_LOOSE_PER_PEER: usize = 16;
+/// So many frames may be under way to each peer, however many others have.
+const ALWAYS_ALLOWED: u32 = 2;
+/// The core keeps a message in blocks of so many bytes.
+const BLOCK_LEN: usize = 256;
+/// About what the envelope and the link add to a payload.
+const OVERHEAD: usize = 100;
+/// A burst of loose frames grows with the outbox, since a larger machine tends to have a faster uplink.
+const BURST_PER_OUTBOX_ENTRY: usize = 16;
+const MIN_BURST: usize = 16 << 10;
+const MAX_BURST: usize = 256 << 10;
+
+/// Begins the payload of a live message, with room for `capacity` more bytes.
+pub(crate) fn live_payload(port: Port, flags: u8, capacity: usize) -> Vec<u8> {
+    let mut payload = Vec::with_capacity(PortHeader::LEN + capacity);
+    payload.extend(PortHeader::new(port.0, PortHeader::LIVE | flags).to_bytes());
+    payload
+}
+
+/// A stream's frame that has no proof yet.
+#[derive(Debug)]
+struct Flight {
+    peer: PublicKey,
+    stream: u64,
+    payload: Vec<u8>,
+}
+
+#[derive(Debug)]
+struct Loose {
+    id: MessageId,
+    to: PublicKey,
+    len: usize,
+    sent: Instant,
+}
+
+impl Loose {
+    const fn end(&self) -> Instant {
+        self.sent.plus(LOOSE_LIFETIME)
+    }
+}
+
+/// A part of the core's outbox.
+#[derive(Clone, Copy, Debug, Default)]
+struct Usage {
+    frames: u32,
+    blocks: u32,
+}
+
+impl Usage {
+    const fn blocks_of(payload: &[u8]) -> u32 {
+        (payload.len() / BLOCK_LEN + 1) as u32
+    }
+
+    const fn add(&mut self, payload: &[u8]) {
+        self.frames += 1;
+        self.blocks += Self::blocks_of(payload);
+    }
+
+    const fn remove(&mut self, payload: &[u8]) {
+        self.frames = self.frames.saturating_sub(1);
+        self.blocks = self.blocks.saturating_sub(Self::blocks_of(payload));
+    }
+
+    const fn is_below(self, limit: Self) -> bool {
+        self.frames < limit.frames && self.blocks < limit.blocks
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Live {
+    flights: BTreeMap<MessageId, Flight>,
+    /// What the flights take: together, for each peer, and at most.
+    total: Usage,
+    by_peer: SortedMap<PublicKey, Usage>,
+    limit: Usage,
+    /// Oldest first.
+    loose: VecDeque<Loose>,
+    max_loose: usize,
+    max_burst: usize,
+}
+
+impl Live {
+    /// Takes the capacities of the core's outbox and of its blocks.
+    pub(crate) fn new(outbox: u32, blocks: u32) -> Self {
+        let limit = Usage {
+            frames: outbox / 2,
+            blocks: blocks / 4,
+        };
+        Self {
+            limit,
+            max_loose: (outbox as usize / 4).max(1),
+            max_burst: (outbox as usize * BURST_PER_OUTBOX_ENTRY).clamp(MIN_BURST, MAX_BURST),
+            ..Self::default()
+        }
+    }
+
+    /// Whether a peer's streams have less than their share under way. A quarter stays for other peers.
+    pub(crate) fn has_room(&self, peer: &PublicKey) -> bool {
+        let own = self.by_peer.get(peer).copied().unwrap_or_default();
+        let share = Usage {
+            frames: self.limit.frames / 4 * 3,
+            blocks: self.limit.blocks / 4 * 3,
+        };
+        own.frames < ALWAYS_ALLOWED || self.total.is_below(self.limit) && own.is_below(share)
+    }
+
+    fn count_loose(&self, peer: &PublicKey) -> usize {
+        self.loose.iter().filter(|frame| frame.to == *peer).count()
+    }
+
+    /// Whether a peer may get one more loose frame that can wait. Half of its share stays for those that cannot.
+    pub(crate) fn has_loose_room(&self, peer: &PublicKey) -> bool {
+        self.count_loose(peer) < MAX_LOOSE_PER_PEER / 2
+    }
+
+    /// The same for all peers together. They share this node's uplink, where a burst would delay its messages.
+    pub(crate) fn has_bulk_room(&self, now: Instant) -> bool {
+        // A quarter stays for frames that cannot wait.
+        if 4 * self.loose.len() >= 3 * self.max_loose {
+            return false;
+        }
+        let newest_first = self.loose.iter().rev();
+        let queued = newest_first.take_while(|frame| now.since(frame.sent) < IN_QUEUE);
+        queued.map(|frame| frame.len + OVERHEAD).sum::<usize>() < self.max_burst
+    }
+
+    /// Takes out the loose frame that has to make room for one to this peer. The oldest has had its first copy.
+    fn evict_loose(&mut self, peer: &PublicKey) -> Option<Loose> {
+        if self.count_loose(peer) >= MAX_LOOSE_PER_PEER {
+            let oldest = self.loose.iter().position(|frame| frame.to == *peer)?;
+            self.loose.remove(oldest)
+        } else if self.loose.len() >= self.max_loose {
+            self.loose.pop_front()
+        } else {
+            None
+        }
+    }
+
+    fn track(&mut self, id: MessageId, flight: Flight) {
+        self.total.add(&flight.payload);
+        let own = self.by_peer.entry(flight.peer).or_default();
+        own.add(&flight.payload);
+        self.flights.insert(id, flight);
+    }
+
+    /// The core has a proof of a live message, or has given it up.
+    pub(crate) fn note_settled(&mut self, id: MessageId, is_proven: bool, news: &mut News) {
+        news.is_due = true;
+        let Some(flight) = self.flights.remove(&id) else {
+            self.loose.retain(|frame| frame.id != id);
+            news.has_more_room = true;
+            return;
+        };
+        self.total.remove(&flight.payload);
+        let own = self.by_peer.entry(flight.peer).or_default();
+        own.remove(&flight.payload);
+        if own.frames == 0 {
+            self.by_peer.remove(&flight.peer);
+        }
+        news.settled.push_back(Settled {
+            stream: flight.stream,
+            unproven: (!is_proven).then_some(flight.payload),
+        });
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Instant> {
+        self.loose.front().map(Loose::end)
+    }
+}
+
+impl dyn Context + '_ {
+    /// Returns no id for a message to this node itself, which has arrived already.
+    fn send_live(
+        &mut self,
+        to: PublicKey,
+        payload: &[u8],
+        class: Class,
+    ) -> Result<Option<MessageId>, Refusal> {
+        if to == self.address() {
+            self.news().note_arrived(to, None, payload);
+            return Ok(None);
+        }
+        let mut message = Outgoing::new(to, payload)
+            .class(class)
+            .lifetime(Some(LIFETIME));
+        message.on_port = true;
+        let id = self.command(Command::Send(message))?;
+        id.map(Some).ok_or(Refusal::Backpressure)
+    }
+
+    /// Sends a stream's frame, whose fate comes in [`News::settled`]. A refusal gives the payload back.
+    pub(crate) fn send_for_stream(
+        &mut self,
+        peer: PublicKey,
+        stream: u64,
+        payload: Vec<u8>,
+        class: Class,
+    ) -> Result<(), (Refusal, Vec<u8>)> {
+        match self.send_live(peer, &payload, class) {
+            Ok(Some(id)) => {
+                let flight = Flight {
+                    peer,
+                    stream,
+                    payload,
+                };
+                self.live().track(id, flight);
+            }
+            Ok(None) => self.news().settled.push_back(Settled {
+                stream,
+                unproven: None,
+            }),
+            Err(refusal) => return Err((refusal, payload)),
+        }
+        Ok(())
+    }
+
+    /// Sends a frame that may be lost.
+    pub(crate) fn send_loose(&mut self, to: PublicKey, payload: &[u8]) {
+        if let Some(evicted) = self.live().evict_loose(&to) {
+            // Its first copy may still be in the core's queue.
+            self.drain();
+            self.recall_live(evicted.id);
+        }
+        if let Ok(Some(id)) = self.send_live(to, payload, Class::Normal) {
+            let frame = Loose {
+                id,
+                to,
+                len: payload.len(),
+                sent: self.now(),
+            };
+            self.live().loose.push_back(frame);
+        }
+    }
+
+    fn recall_live(&mut self, id: MessageId) {
+        let _may_just_have_been_proven = self.command(Command::Recall(id));
+    }
+
+    /// Takes back the frames of a stream that have no proof yet.
+    pub(crate) fn recall_frames_of(&mut self, stream: u64) {
+        let flights = self.live().flights.iter();
+        let own = flights.filter(|(_, flight)| flight.stream == stream);
+        let ids: Vec<MessageId> = own.map(|(id, _)| *id).collect();
+        for id in ids {
+            self.recall_live(id);
+        }
+    }
+
+    pub(crate) fn expire_loose(&mut self) {
+        let now = self.now();
+        while let Some(frame) = self.live().loose.pop_front_if(|frame| frame.end() <= now) {
+            self.recall_live(frame.id);
+        }
+    }
+}

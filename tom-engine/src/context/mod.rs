@@ -1,0 +1,154 @@
+//! All that a room may know of its node, and do to it.
+//!
+//! A room gets a `&mut dyn Context` with each call. So it is compiled once, whatever holds the node's keys, and a test
+//! can run it on a [`bench`](mod@bench) in place of an engine. The context never calls a room: what the core reports
+//! while a room is at work waits in [`News`] for the next round.
+
+#[cfg(test)]
+pub(crate) mod bench;
+mod live;
+mod news;
+
+use alloc::vec::Vec;
+
+use tom_core::Settings;
+use tom_core::api::{Command, DeliveryId};
+use tom_core::error::Refusal;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::{Instant, Span, UnixTime};
+use tom_core::wire::MessageId;
+use tom_core::wire::port::PortHeader;
+
+use crate::api::{Event, Reply, RequestError, RequestId};
+use crate::contacts::ContactList;
+use crate::output::Outputs;
+use crate::wire::roster::{COMPUTER, ON_RADIO, PHONE, SERVER};
+use crate::{Port, StoreKey};
+pub(crate) use live::{Live, live_payload};
+pub(crate) use news::{Arrived, News, Settled};
+
+/// The best kind of link that a node has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Reach {
+    Nobody,
+    Radio,
+    Internet,
+}
+
+pub(crate) trait Context {
+    // Time.
+
+    fn now(&self) -> Instant;
+    /// For how long the node has run.
+    fn uptime(&self) -> Span;
+    /// Wall time, as the neighbours have corrected it.
+    fn time(&self) -> UnixTime;
+    /// The time by which something that is kept for `life` is erased. It leaves out recent jumps of the clock.
+    fn steady_time(&self, life: Span) -> UnixTime;
+
+    // This node.
+
+    /// They sign for it.
+    fn keys(&self) -> &dyn Keys;
+    fn settings(&self) -> &Settings;
+    /// The most bytes in a message.
+    fn max_payload(&mut self) -> usize;
+
+    // Its peers.
+
+    fn reach(&self) -> Reach;
+    /// The first so many peers to which it has a link.
+    fn neighbours(&self, most: usize) -> Vec<PublicKey>;
+    /// Whether it has a link to this peer that carries many long frames at a time.
+    fn has_wide_link(&self, peer: &PublicKey) -> bool;
+    /// Whether the session with this peer has room for one more live message.
+    fn has_live_window(&mut self, peer: &PublicKey) -> bool;
+    /// Whether it dials this peer for as long as it runs.
+    fn is_friend(&self, peer: &PublicKey) -> bool;
+    fn contacts(&self) -> &ContactList;
+    /// Call this only for what the user has asked for, with the address that the user has given.
+    fn make_contact(&mut self, peer: PublicKey);
+    /// Keeps the link to this peer from resting.
+    fn note_traffic(&mut self, peer: PublicKey);
+    /// The same for something that the user sends or fetches. It may make a friend.
+    fn note_written_to(&mut self, peer: PublicKey);
+
+    // Sending.
+
+    /// Sends a message that is stored, repeated and put into custody.
+    fn send_message(
+        &mut self,
+        to: PublicKey,
+        header: PortHeader,
+        bytes: &[u8],
+    ) -> Result<MessageId, Refusal>;
+    /// Gives the core a command. That for a message returns its id.
+    fn command(&mut self, command: Command<'_>) -> Result<Option<MessageId>, Refusal>;
+    /// Says that a room has dealt with a stored message, so that its sender gets the proof.
+    fn confirm(&mut self, id: DeliveryId);
+    /// The same for a live one.
+    fn confirm_live(&mut self, id: DeliveryId);
+    /// Carries out all that the core has to say.
+    fn drain(&mut self);
+    fn live(&mut self) -> &mut Live;
+    fn news(&mut self) -> &mut News;
+
+    // Storing and replying.
+
+    fn outputs(&mut self) -> &mut Outputs;
+}
+
+impl dyn Context + '_ {
+    pub(crate) fn address(&self) -> PublicKey {
+        *self.keys().public()
+    }
+
+    /// Wall time in milliseconds. Within a second it only shows which came first.
+    pub(crate) fn unix_ms(&self) -> u64 {
+        1_000 * self.time().as_secs() + self.now().as_millis() % 1_000
+    }
+
+    /// The kind of device that this node is, as groups and topics name it.
+    pub(crate) fn device_class(&self) -> u8 {
+        if self.reach() == Reach::Radio {
+            return ON_RADIO;
+        }
+        // The more a node offers the open network, the larger its machine.
+        match self.settings().open.map(|network| network.service) {
+            Some(..=2) => PHONE,
+            Some(3) | None => COMPUTER,
+            Some(4..) => SERVER,
+        }
+    }
+
+    /// Asks for another round of the rooms, because one of them has new work.
+    pub(crate) fn wake(&mut self) {
+        self.news().is_due = true;
+    }
+
+    /// Sends a message to one of the engine's own ports.
+    pub(crate) fn send_notice(
+        &mut self,
+        to: PublicKey,
+        port: Port,
+        bytes: &[u8],
+    ) -> Result<MessageId, Refusal> {
+        self.send_message(to, PortHeader::new(port.0, 0), bytes)
+    }
+
+    pub(crate) fn store(&mut self, key: StoreKey, bytes: Vec<u8>) {
+        self.outputs().store(key, bytes);
+    }
+
+    pub(crate) fn unstore(&mut self, key: StoreKey) {
+        self.outputs().unstore(key);
+    }
+
+    pub(crate) fn reply(&mut self, id: RequestId, result: Result<Reply, RequestError>) {
+        self.outputs().reply(id, result);
+    }
+
+    pub(crate) fn emit(&mut self, event: Event) {
+        self.outputs().emit(event);
+    }
+}

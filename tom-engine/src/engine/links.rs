@@ -1,0 +1,261 @@
+//! What a driver tells the engine of sockets, links and radios.
+
+use core::net::{IpAddr, SocketAddr};
+
+use tom_core::api::ports::Admission;
+use tom_core::api::{self as core_api, Check, Input, LinkId, SocketId, Verdict};
+use tom_core::error::Refusal;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::{Instant, Span};
+use tom_core::wire::punch::is_check;
+use tom_core::wire::{MessageId, Reference};
+
+use super::Engine;
+use crate::guard::Guard;
+use crate::links::report_lost;
+use crate::noise::fragments::Received;
+use crate::noise::{Batch, DialError, Path};
+use crate::rooms::Doorman;
+use crate::{Link, LinkEvent, Peer, Transmit};
+
+impl<K: Keys> Engine<K> {
+    /// The live links, without a radio's.
+    pub fn links(&self) -> impl Iterator<Item = (LinkId, &Link)> + Clone {
+        self.messenger.network.links()
+    }
+
+    /// One of the [`links`](Self::links).
+    #[must_use]
+    pub fn link(&self, id: LinkId) -> Option<&Link> {
+        self.messenger.network.link(id)
+    }
+
+    /// Grows whenever a link comes, goes or moves.
+    #[must_use]
+    pub const fn link_changes(&self) -> u64 {
+        self.messenger.network.links.changes
+    }
+
+    /// Sets this machine's addresses at the start, without loopback and link-local ones.
+    pub fn set_interfaces(&mut self, addrs: &[IpAddr]) {
+        self.messenger.network.links.interfaces = addrs.to_vec();
+    }
+
+    /// Reports that this machine has other addresses now, has none, or has slept.
+    pub fn network_changed(&mut self, now: Instant, addrs: &[IpAddr]) {
+        self.start(now);
+        self.messenger
+            .network
+            .network_changed(&mut self.messenger.base, addrs);
+    }
+
+    /// Reports what has happened to a link that the driver runs.
+    pub fn link_event(&mut self, now: Instant, event: LinkEvent) {
+        self.start(now);
+        self.messenger.link_event(event);
+    }
+
+    /// Takes a datagram from a link that the driver runs, and decrypts it in place. An empty one is ignored.
+    pub fn datagram(&mut self, now: Instant, link: LinkId, bytes: &mut [u8]) {
+        self.start(now);
+        match self
+            .messenger
+            .network
+            .tamper_with(&mut self.messenger.base, link, bytes)
+        {
+            Some(mut edited) => self.take_datagram(link, &mut edited),
+            None => self.take_datagram(link, bytes),
+        }
+    }
+
+    fn take_datagram(&mut self, link: LinkId, bytes: &mut [u8]) {
+        let network = &self.messenger.network;
+        if bytes.is_empty() || network.is_paused {
+            return;
+        }
+        if network.link(link).is_some() {
+            self.feed_guarded(Input::Datagram { link, bytes });
+        } else if let Some(bytes) = &mut network.links.early_envelopes(link, bytes) {
+            self.feed_guarded(Input::Datagram { link, bytes });
+        }
+    }
+
+    /// Feeds an input that may bring messages. The core asks the guard about each before it proves it.
+    fn feed_guarded(&mut self, input: Input<'_>) -> Verdict {
+        let Self {
+            messenger, rooms, ..
+        } = self;
+        let guard = Guard {
+            own: messenger.base.address(),
+            time: messenger.base.time(),
+            contacts: &messenger.contacts,
+            ports: &rooms.ports,
+            services: &rooms.services,
+        };
+        let doorman = Doorman {
+            guard,
+            shares: messenger.shares,
+            rooms,
+        };
+        let admission = messenger.has_ports.then_some::<&dyn Admission>(&doorman);
+        messenger.base.feed_with(input, admission)
+    }
+
+    /// Gives back a datagram for which its link has no room. It comes again after [`LinkEvent::Writable`].
+    pub fn blocked(&mut self, transmit: Transmit) {
+        self.messenger
+            .network
+            .blocked(&mut self.messenger.base, transmit);
+    }
+
+    /// Reports that a datagram cannot be sent, so that its contents take another route.
+    pub fn lost(&mut self, transmit: &Transmit) {
+        report_lost(&mut self.messenger.base, transmit.ticket);
+    }
+
+    /// Takes a UDP packet that has reached this socket, and decrypts it in place. Its contents never cause an error.
+    ///
+    /// # Errors
+    /// [`Refusal::Backpressure`]: poll, and call again or let the packet be lost.
+    pub fn packet(
+        &mut self,
+        now: Instant,
+        socket: SocketId,
+        path: Path,
+        bytes: &mut [u8],
+    ) -> Result<(), Refusal> {
+        self.start(now);
+        self.messenger.base.outputs.check_room()?;
+        let remote = path.remote;
+        if is_check(bytes) {
+            let check = Check {
+                socket,
+                remote,
+                bytes,
+            };
+            self.messenger.base.feed(Input::Check(check));
+            return Ok(());
+        }
+        let now = self.messenger.base.now;
+        let decrypted = self.messenger.network.decrypt_packet(now, path, bytes);
+        // Its link may have come up with it.
+        self.messenger.take_noise_events();
+        let Some((link, bytes)) = decrypted else {
+            return Ok(());
+        };
+        self.messenger.link_moved(link, remote);
+        match self.messenger.network.reassemble(now, link, bytes) {
+            Received::AsItCame => self.datagram(now, link, bytes),
+            Received::Datagram(mut whole) => self.datagram(now, link, &mut whole),
+            Received::Closed | Received::Nothing => {}
+        }
+        Ok(())
+    }
+
+    /// Call this before each batch of packets, to say whether more are waiting. Established links then come first.
+    pub fn hurry(&mut self, more: bool) {
+        if let Some(noise) = &mut self.messenger.network.noise {
+            noise.endpoint.hurry(more);
+        }
+    }
+
+    /// The next packets to send. Once the socket has taken them, call [`packets_sent`](Self::packets_sent).
+    #[must_use]
+    pub fn packets(&self) -> Option<&Batch> {
+        self.messenger.network.noise.as_ref()?.endpoint.outgoing()
+    }
+
+    /// The [`packets`](Self::packets) have left. That may unblock a link, so poll again before you sleep.
+    pub fn packets_sent(&mut self) {
+        if let Some(noise) = &mut self.messenger.network.noise {
+            noise.endpoint.sent();
+        }
+    }
+
+    /// Sets the most packets in a batch. Some paths support fewer than the system first reported.
+    pub fn set_segments(&mut self, segments: usize) {
+        if let Some(noise) = &mut self.messenger.network.noise {
+            noise.endpoint.takes(segments);
+        }
+    }
+
+    /// The number of peers that have a Noise link, or are in its handshake.
+    #[must_use]
+    pub fn noise_peers(&self) -> usize {
+        let noise = self.messenger.network.noise.as_ref();
+        noise.map_or(0, |noise| noise.endpoint.peers())
+    }
+
+    /// Takes an input that a [mesh](tom_core::radio) has made. Poll after each: the mesh's links get
+    /// [`Output::Transmit`](crate::Output::Transmit) and [`Output::Close`](crate::Output::Close) like any other.
+    pub fn mesh_input(&mut self, now: Instant, input: Input<'_>) {
+        self.start(now);
+        if let Input::Link(core_api::LinkEvent::Up { link, peer, .. }) = input {
+            return self.messenger.network.mesh_link_up(
+                &mut self.messenger.base,
+                link,
+                peer,
+                input,
+            );
+        }
+        if let Input::Link(core_api::LinkEvent::Down { link }) = input {
+            self.messenger.network.mesh_link_down(link);
+        }
+        self.feed_guarded(input);
+    }
+
+    /// How long a radio holds a message back. `unsent` gives the wait for so many bytes that the mesh does not have
+    /// yet, and `queued` that for an envelope that it has.
+    pub fn mesh_wait(
+        &mut self,
+        id: MessageId,
+        unsent: impl FnOnce(usize) -> Span,
+        queued: impl FnOnce(Reference) -> Option<Span>,
+    ) -> Option<Span> {
+        let node = &mut self.messenger.base.node;
+        let path = node.message_path(id)?;
+        let outbox = node.unsettled();
+        let message = outbox.iter().find(|message| message.id == id)?;
+        // A long message waits in the core for its session.
+        if path.sends == 0 && self.messenger.network.goes_by_air(&message.to) {
+            Some(unsent(message.len as usize))
+        } else {
+            queued(path.reference)
+        }
+    }
+
+    /// Stays linked with a peer from now on. The addresses are the caller's choice, and are not filtered. They
+    /// replace earlier ones.
+    ///
+    /// # Errors
+    /// No more peers can be kept, or a node without a transport is given its own key or no address.
+    pub fn keep(
+        &mut self,
+        now: Instant,
+        key: PublicKey,
+        addrs: &[SocketAddr],
+    ) -> Result<(), DialError> {
+        self.advance(now);
+        self.messenger.network.keep_at(
+            &mut self.messenger.base,
+            Peer::at(key, addrs),
+            addrs.to_vec(),
+        )?;
+        self.start(now);
+        Ok(())
+    }
+
+    /// Whether the node was told to stay linked with this peer.
+    #[must_use]
+    pub fn is_kept(&self, peer: &PublicKey) -> bool {
+        self.messenger.network.is_kept(peer)
+    }
+
+    /// Answers [`Output::Resolve`](crate::Output::Resolve), with no address if no name resolves.
+    pub fn resolved(&mut self, now: Instant, peer: &Peer, addrs: &[SocketAddr]) {
+        self.start(now);
+        self.messenger
+            .network
+            .resolved(&mut self.messenger.base, peer, addrs);
+    }
+}

@@ -1,0 +1,126 @@
+//! Sending messages, and confirming those that have come.
+
+use alloc::vec::Vec;
+
+use tom_core::api::{DeliveryId, Outgoing};
+use tom_core::error::Refusal;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::report::UnsettledMessage;
+use tom_core::time::Instant;
+use tom_core::wire::MessageId;
+
+use super::Engine;
+use crate::Port;
+use crate::api::reply::Queues;
+use crate::api::{RequestError, RequestId};
+use crate::context::Context;
+use crate::messenger::{Caller, Submission};
+use crate::spool::Spool;
+
+/// When a message is accepted.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Acceptance {
+    Now(MessageId),
+    /// [`Output::Accepted`](crate::Output::Accepted) will have this id.
+    Later(RequestId),
+}
+
+impl<K: Keys> Engine<K> {
+    /// Queues a message. On a durable node it is safe, and leaves, only once its record is stored.
+    ///
+    /// # Errors
+    /// After [`Refusal::Backpressure`], poll and call again. After [`Refusal::Full`], wait until a message settles.
+    pub fn send(&mut self, now: Instant, message: Outgoing<'_>) -> Result<MessageId, Refusal> {
+        self.send_on(now, Port::default(), false, message)
+    }
+
+    /// The same for any port of the recipient. With `quiet`, neither end tells the other its addresses. A node of
+    /// release 0.2 drops all but what [`send`](Self::send) gives.
+    ///
+    /// # Errors
+    /// As [`send`](Self::send).
+    pub fn send_on(
+        &mut self,
+        now: Instant,
+        port: Port,
+        quiet: bool,
+        message: Outgoing<'_>,
+    ) -> Result<MessageId, Refusal> {
+        self.advance(now);
+        let id = self.messenger.send(port, quiet, message)?;
+        // Only now, since a message that is refused must not end the time for restoring.
+        self.start(now);
+        if !quiet {
+            self.messenger.note_written_to(message.to);
+        }
+        self.messenger.make_contact(message.to);
+        Ok(id)
+    }
+
+    /// Like [`send_on`](Self::send_on), but a message without room waits for it, behind the earlier ones for that port
+    /// of its recipient. [`cancel`](Self::cancel) ends the wait.
+    ///
+    /// # Errors
+    /// The message can never be sent, or the recipient's [queue has stalled](Self::stalled_queue).
+    #[doc(hidden)]
+    pub fn send_or_wait(
+        &mut self,
+        now: Instant,
+        port: Port,
+        message: Outgoing<'_>,
+    ) -> Result<Acceptance, RequestError> {
+        self.start(now);
+        let submission = Submission {
+            id: RequestId(self.last_request + 1),
+            caller: Caller::Driver,
+            port,
+            is_quiet: false,
+            is_automatic: false,
+        };
+        if let Some(id) = self.messenger.send_or_wait(submission, message)? {
+            return Ok(Acceptance::Now(id));
+        }
+        self.last_request += 1;
+        Ok(Acceptance::Later(submission.id))
+    }
+
+    /// Confirms that the application has a message safely, so that its sender gets the proof. Spec DRV-12.
+    ///
+    /// # Errors
+    /// No unconfirmed message has this id.
+    pub fn confirm(&mut self, now: Instant, id: DeliveryId) -> Result<(), Refusal> {
+        self.advance(now);
+        self.messenger.confirm(id)
+    }
+
+    /// The messages under way, oldest first, and then those that wait in the store. Their ages include earlier runs.
+    pub fn outbox(&mut self) -> Vec<UnsettledMessage> {
+        self.messenger.outbox()
+    }
+
+    /// What waits in the store because the core has no room for it. `None` without [`Config::spool`](crate::Config::spool).
+    #[must_use]
+    pub fn queues(&self) -> Option<Queues> {
+        self.messenger.spool.get().map(Spool::describe)
+    }
+
+    /// Names what is full, after [`send`](Self::send) has said [`Refusal::Full`]. `None` if there is no
+    /// [spool](crate::Config::spool), or if this recipient's messages are leaving, so that room will come.
+    #[must_use]
+    pub fn stalled_queue(&self, now: Instant, to: &PublicKey) -> Option<RequestError> {
+        self.messenger.spool.stalled_queue(now, to)
+    }
+
+    /// How many received messages wait in the store and have not been handed over yet.
+    #[must_use]
+    pub fn unread_in_store(&self) -> usize {
+        self.messenger.spool.get().map_or(0, Spool::unread)
+    }
+
+    /// The name of an open port.
+    #[must_use]
+    pub fn port_name(&self, port: Port) -> Option<&str> {
+        self.rooms.ports.name(port)
+    }
+}

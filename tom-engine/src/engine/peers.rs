@@ -1,0 +1,90 @@
+//! How a node finds its peers, and is found by them.
+
+use alloc::vec::Vec;
+use core::net::{IpAddr, SocketAddr};
+
+use tom_core::api::Command;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::Instant;
+
+use super::Engine;
+use crate::Peer;
+use crate::address::candidate_list;
+use crate::api::RequestError;
+
+impl<K: Keys> Engine<K> {
+    /// Sets the addresses at which contacts may dial this node. They are told the first eight.
+    pub fn advertise(&mut self, now: Instant, addrs: &[SocketAddr]) {
+        self.start(now);
+        let candidates = &mut self.messenger.network.candidates;
+        if candidates.as_deref() != Some(addrs) {
+            *candidates = Some(addrs.to_vec());
+            let _is_a_valid_list = self
+                .messenger
+                .command(Command::Candidates(&candidate_list(addrs)));
+        }
+    }
+
+    /// The addresses that it advertises.
+    #[must_use]
+    pub fn candidates(&self) -> &[SocketAddr] {
+        self.messenger.network.candidates()
+    }
+
+    /// Dials a peer until it answers, and again whenever it is lost, as the request `join` does.
+    ///
+    /// # Errors
+    /// The node has as many friends as it can.
+    pub fn join(&mut self, peer: Peer) -> Result<(), RequestError> {
+        self.messenger.join(&peer)
+    }
+
+    /// Sets further first contacts, such as those in a file. They replace those of the last call.
+    pub fn list_seeds(&mut self, now: Instant, seeds: Vec<Peer>) {
+        self.advance(now);
+        self.messenger
+            .network
+            .seeker
+            .list_seeds(seeds, self.messenger.base.now);
+        self.messenger.base.wake();
+    }
+
+    /// Reports a node that was found in the local network.
+    pub fn found_nearby(&mut self, now: Instant, peer: Peer) {
+        self.start(now);
+        self.messenger
+            .network
+            .found_nearby(&mut self.messenger.base, peer);
+    }
+
+    /// Reports a node that was found in a public directory, such as a DHT. It is visited once, since it may be in
+    /// another network. The caller decides which of its addresses are safe to dial.
+    pub fn found_in_directory(&mut self, now: Instant, peer: &Peer) {
+        self.start(now);
+        self.messenger
+            .network
+            .found_in_directory(&mut self.messenger.base, peer);
+    }
+
+    /// The friends to which there is no link. A directory may know where they are.
+    pub fn missing_friends(&self) -> impl Iterator<Item = PublicKey> {
+        self.messenger.network.seeker.missing_friends()
+    }
+
+    /// Names this machine's temporary addresses (RFC 8981), each with a stable one in its network if that is known.
+    /// Invites name the stable one, or else warn.
+    pub fn set_temporary_addresses(&mut self, temporary: Vec<(IpAddr, Option<IpAddr>)>) {
+        self.messenger.network.own_places.temporary = temporary;
+    }
+
+    /// This node with every way to it, as its invite names them. `None`: it tells nobody where it is.
+    pub fn own_peer(&mut self) -> Option<Peer> {
+        self.messenger.network.own_peer(&mut self.messenger.base)
+    }
+
+    /// From now on, takes messages and offers of files only from contacts: those whom this node has written to or
+    /// joined, those whom a port lists, and `named`. With `None` it takes them from everybody again.
+    pub fn admit_only_contacts(&mut self, named: Option<Vec<PublicKey>>) {
+        self.messenger.contacts.admit_only(named);
+    }
+}

@@ -1,0 +1,351 @@
+//! Gives each request to the part that carries it out. A request without an arm here does not compile.
+
+use alloc::boxed::Box;
+use alloc::format;
+
+use tom_core::api::Command;
+use tom_core::error::Refusal;
+use tom_core::identity::Keys;
+use tom_core::time::Instant;
+
+use super::Engine;
+use crate::HAS_STREAMS;
+use crate::api::{Reply, Request, RequestError, RequestId};
+use crate::messenger::submitted;
+
+/// What a request has come to by the time that it is started.
+enum Handled {
+    Now(Reply),
+    /// Its reply comes later, from the part that has it.
+    Later,
+}
+
+impl Handled {
+    const OK: Self = Self::Now(Reply::OK);
+}
+
+impl<K: Keys> Engine<K> {
+    /// Starts a request. Exactly one [`Output::Reply`](crate::Output::Reply) with the id follows, unless it is [cancelled](Self::cancel).
+    ///
+    /// # Errors
+    /// [`Refusal::Backpressure`]: poll and call again.
+    pub fn request(&mut self, now: Instant, request: Request) -> Result<RequestId, Refusal> {
+        self.accept(now, Ok(request))
+    }
+
+    /// Like [`request`](Self::request), for its JSON. Text that is no request gets an error as its reply.
+    ///
+    /// # Errors
+    /// [`Refusal::Backpressure`]: poll and call again.
+    pub fn request_json(&mut self, now: Instant, json: &[u8]) -> Result<RequestId, Refusal> {
+        let request = serde_json::from_slice(json)
+            .map_err(|error| RequestError::Input(format!("not a request: {error}")));
+        self.accept(now, request)
+    }
+
+    /// Says that nobody waits for a reply any more, which frees its place. What the request has started goes on, and
+    /// a reply may still come.
+    pub fn cancel(&mut self, id: RequestId) {
+        self.messenger.cancel(id);
+        if HAS_STREAMS {
+            self.rooms.cancel(&mut self.messenger, id);
+        }
+    }
+
+    fn accept(
+        &mut self,
+        now: Instant,
+        request: Result<Request, RequestError>,
+    ) -> Result<RequestId, Refusal> {
+        self.start(now);
+        let outputs = &mut self.messenger.base.outputs;
+        outputs.check_room()?;
+        let id = RequestId(self.last_request + 1);
+        if let Some(change) = request.as_ref().ok().and_then(Request::change) {
+            outputs.check_room_for_reply(change)?;
+            outputs.hold_reply(id, change);
+        }
+        self.last_request = id.0;
+        let result = match request.and_then(|request| self.handle(id, request)) {
+            Ok(Handled::Later) => return Ok(id),
+            Ok(Handled::Now(reply)) => Ok(reply),
+            Err(error) => Err(error),
+        };
+        self.messenger.base.outputs.reply(id, result);
+        Ok(id)
+    }
+
+    fn handle(&mut self, id: RequestId, request: Request) -> Result<Handled, RequestError> {
+        use Handled::{Later, Now};
+        let Self {
+            messenger, rooms, ..
+        } = self;
+        // Any request may give a room work, except the one that comes by the thousand.
+        if !matches!(request, Request::Submit(_)) {
+            messenger.news.is_due = true;
+        }
+        Ok(match request {
+            // Messages.
+            Request::Submit(request) => match messenger.submit(id, &request)? {
+                Some(message) => Now(submitted(message)),
+                None => Later,
+            },
+            Request::Read(request) => {
+                let from = request.from.0;
+                let id = request.id.sent_by(from.handle());
+                messenger.command(Command::Read { from, id })?;
+                Handled::OK
+            }
+            Request::Outbox(_) => Now(Reply::Outbox(messenger.list_outbox())),
+            Request::Recall(request) => {
+                messenger.recall(request.id)?;
+                Handled::OK
+            }
+            Request::Path(request) => {
+                let path = messenger.base.node.message_path(request.id.message_id());
+                Now(Reply::Path(path.map(Into::into)))
+            }
+            Request::Broadcast(request) => {
+                messenger.command(Command::Gossip(&request.hex.0))?;
+                Handled::OK
+            }
+
+            // The node and its peers.
+            Request::Status(_) => Now(Reply::Status(Box::new(self.status()))),
+            Request::Peers(_) => {
+                let peers = messenger.base.node.known_peers().into_iter();
+                Now(Reply::Peers(peers.map(Into::into).collect()))
+            }
+            Request::LookUp(request) => {
+                messenger.look_up(&request)?;
+                Handled::OK
+            }
+            Request::Invite(request) => {
+                let invite = messenger
+                    .network
+                    .make_invite(&mut messenger.base, request)?;
+                Now(Reply::Invite(invite))
+            }
+            Request::Join(request) => Now(Reply::Joining(messenger.join_by_invite(&request)?)),
+            Request::Keep(request) => {
+                messenger.keep_on_request(id, &request)?;
+                Later
+            }
+            Request::Dial(request) => {
+                messenger.dial_on_request(id, &request)?;
+                Later
+            }
+            Request::Anchor(request) => {
+                messenger.read_anchor(id, &request)?;
+                Later
+            }
+            Request::SetAnchor(request) => {
+                messenger.set_anchor(id, request)?;
+                Later
+            }
+
+            // Ports.
+            _ if !messenger.has_ports => return Err(RequestError::input("this node has no ports")),
+            Request::OpenPort(request) => {
+                let port = rooms.ports.open(&mut messenger.base.outputs, &request)?;
+                Now(Reply::OpenedPort(port))
+            }
+            Request::ClosePort(request) => {
+                rooms
+                    .ports
+                    .close(&mut messenger.base.outputs, &request.port)?;
+                Handled::OK
+            }
+            Request::Ports(_) => Now(Reply::Ports(rooms.ports.list())),
+            Request::Block(request) => {
+                let peer = request.address.0;
+                rooms.ports.block(&mut messenger.base.outputs, peer)?;
+                if HAS_STREAMS {
+                    rooms.drop_peer(messenger, &peer);
+                }
+                Handled::OK
+            }
+            Request::Unblock(request) => {
+                rooms
+                    .ports
+                    .unblock(&mut messenger.base.outputs, request.address.0);
+                Handled::OK
+            }
+            Request::Blocked(_) => Now(Reply::Blocked(rooms.ports.list_blocked())),
+
+            // Streams. The compiler drops all from here on from a router's build.
+            _ if !HAS_STREAMS => {
+                return Err(RequestError::input("a router's build has no streams"));
+            }
+            Request::StreamRead(request) => {
+                rooms.streams.read(id, request.stream)?;
+                Later
+            }
+            Request::StreamWrite(request) => {
+                rooms.streams.write(id, &request)?;
+                Later
+            }
+            Request::StreamWait(request) => {
+                rooms.streams.wait_until_done(id, request.stream)?;
+                Later
+            }
+            Request::StreamClose(request) => {
+                rooms.streams.close(messenger, request.stream)?;
+                Handled::OK
+            }
+            Request::ReplyTo(request) => {
+                rooms
+                    .streams
+                    .reply_to_call(messenger, request.stream, &request.hex.0)?;
+                Handled::OK
+            }
+
+            // The directory and services.
+            Request::Find(request) => {
+                rooms.directory.find(messenger, id, &request)?;
+                Later
+            }
+            Request::Serve(request) => {
+                rooms
+                    .services
+                    .serve(messenger, &mut rooms.directory, request)?;
+                Handled::OK
+            }
+            Request::Unserve(request) => {
+                rooms
+                    .services
+                    .unserve(messenger, &mut rooms.directory, &request.service)?;
+                Handled::OK
+            }
+            Request::Services(_) => Now(Reply::Services(rooms.services.list())),
+            Request::Accept(request) => {
+                rooms.services.accept(id, &request.service)?;
+                Later
+            }
+            Request::Connect(request) => {
+                rooms
+                    .services
+                    .connect(messenger, &mut rooms.directory, id, &request)?;
+                Later
+            }
+            Request::Call(request) => {
+                rooms
+                    .services
+                    .call(messenger, &mut rooms.directory, id, request)?;
+                Later
+            }
+            Request::Grant(request) => {
+                Now(Reply::Granted(rooms.services.grant(messenger, &request)?))
+            }
+            Request::Grants(_) => Now(Reply::Grants(
+                rooms.services.list_grants(messenger.base.time()),
+            )),
+            Request::Revoke(request) => {
+                rooms.services.revoke(messenger, &request)?;
+                Handled::OK
+            }
+            Request::ConfirmGrants(request) => {
+                rooms.services.confirm_grants(messenger, &request)?;
+                Handled::OK
+            }
+
+            // Files.
+            Request::SendFile(request) => match rooms.transfers.send(messenger, id, &request)? {
+                Some(transfer) => Now(Reply::Transfer(Box::new(transfer))),
+                None => Later,
+            },
+            Request::GetFile(request) => {
+                let transfer = rooms.transfers.fetch(messenger, &request)?;
+                Now(Reply::Transfer(Box::new(transfer)))
+            }
+            Request::CancelTransfer(request) => {
+                let transfer = rooms.transfers.cancel(&request.transfer)?;
+                Now(Reply::Transfer(Box::new(transfer)))
+            }
+            Request::Transfers(_) => Now(Reply::Transfers(rooms.transfers.list())),
+
+            // Groups.
+            Request::CreateGroup(request) => {
+                let group = rooms.groups.create(messenger, request)?;
+                Now(Reply::Group(Box::new(group)))
+            }
+            Request::Groups(_) => Now(Reply::Groups(rooms.groups.list(messenger))),
+            Request::Members(request) => {
+                Now(Reply::Members(rooms.groups.members(messenger, &request)?))
+            }
+            Request::InviteMember(request) => {
+                rooms.groups.invite_member(messenger, &request)?;
+                Handled::OK
+            }
+            Request::AcceptInvitation(request) => {
+                let group = rooms.groups.accept_invitation(messenger, &request)?;
+                Now(Reply::Group(Box::new(group)))
+            }
+            Request::DeclineInvitation(request) => {
+                rooms.groups.decline_invitation(messenger, &request)?;
+                Handled::OK
+            }
+            Request::RemoveMember(request) => {
+                rooms.groups.remove_member(messenger, &request)?;
+                Handled::OK
+            }
+            Request::SetAdmin(request) => {
+                rooms.groups.set_admin(messenger, &request)?;
+                Handled::OK
+            }
+            Request::LeaveGroup(request) => {
+                rooms.groups.leave(messenger, &request)?;
+                Handled::OK
+            }
+            Request::Post(request) => Now(Reply::Post(Box::new(
+                rooms.groups.post(messenger, &request)?,
+            ))),
+            Request::Posts(request) => match rooms.groups.posts(messenger, id, &request)? {
+                Some(posts) => Now(Reply::Posts(posts)),
+                None => Later,
+            },
+            Request::Proofs(request) => {
+                Now(Reply::Proofs(rooms.groups.proofs(messenger, &request)?))
+            }
+            Request::PostFile(request) => {
+                rooms
+                    .groups
+                    .post_file(messenger, &mut rooms.transfers, id, &request)?;
+                Later
+            }
+            Request::FetchFile(request) => {
+                rooms
+                    .groups
+                    .fetch_file(messenger, &rooms.transfers, id, &request)?;
+                Later
+            }
+
+            // Topics.
+            Request::Subscribe(request) => {
+                let topic = rooms
+                    .topics
+                    .subscribe(messenger, &mut rooms.directory, &request)?;
+                Now(Reply::Subscription(topic))
+            }
+            Request::Unsubscribe(request) => {
+                rooms
+                    .topics
+                    .unsubscribe(messenger, &mut rooms.directory, &request)?;
+                Handled::OK
+            }
+            Request::Subscriptions(_) => Now(Reply::Subscriptions(rooms.topics.list())),
+            Request::Publish(request) => {
+                let (topics, below) = rooms.topics_room();
+                Now(Reply::Subscription(
+                    topics.publish(messenger, &below, &request)?,
+                ))
+            }
+            Request::Publications(request) => {
+                match rooms.topics.publications(messenger, id, &request)? {
+                    Some(publications) => Now(Reply::Publications(publications)),
+                    None => Later,
+                }
+            }
+        })
+    }
+}

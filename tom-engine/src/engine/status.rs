@@ -1,0 +1,63 @@
+//! Gathers the reply to `status`.
+
+use alloc::string::ToString;
+
+use tom_core::error::DropReason;
+use tom_core::identity::Keys;
+
+use super::Engine;
+use crate::HAS_STREAMS;
+use crate::api::Address;
+use crate::api::reply::{DropCount, LinkStatus, Status, Table};
+
+impl<K: Keys> Engine<K> {
+    /// The reply to the request `status`.
+    pub fn status(&mut self) -> Status {
+        let base = &self.messenger.base;
+        let links = self.links().map(|(_, link)| LinkStatus {
+            peer: link.peer.into(),
+            remote: link.remote.to_string(),
+            transport: link.transport.name(),
+            dialed: link.dialed,
+            age_s: base.now.since(link.since).as_secs(),
+        });
+        let drops = DropReason::ALL.iter().map(|reason| DropCount {
+            number: reason.code(),
+            reason: reason.name(),
+            count: base.node.stats().drops(*reason),
+        });
+        let tables = base.node.table_usage().map(|usage| Table {
+            table: usage.table.name(),
+            len: usage.len,
+            high_water: usage.high_water,
+            capacity: usage.capacity,
+        });
+        let links = links.collect();
+        let tables = tables.collect();
+        let drops = drops.filter(|drops| drops.count > 0).collect();
+        let candidates = self.candidates().iter().map(ToString::to_string).collect();
+        let twin = self.twin().map(Address);
+        let doubts_grants = HAS_STREAMS && self.doubts_grants();
+        let queues = self.queues();
+        let base = &mut self.messenger.base;
+        Status {
+            address: base.address().into(),
+            handle: base.address().handle().to_string(),
+            name: base.name(),
+            uptime_s: base.now.since(base.started).as_secs(),
+            links,
+            candidates,
+            twin,
+            doubts_grants,
+            clock_ahead_s: base.node.clock_ahead(),
+            role: base.node.role().into(),
+            score: base.node.score().into(),
+            vital_signs: base.node.vital_signs().into(),
+            network: base.node.network_status().into(),
+            counters: base.node.stats().into(),
+            drops,
+            tables,
+            queues,
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! What a driver tells the engine of its store and its files. Spec: driver, "Records".
+
+use tom_core::api::RecordKey;
+use tom_core::error::Refusal;
+use tom_core::identity::Keys;
+use tom_core::time::{Instant, Span};
+
+use super::Engine;
+use crate::store_key::{BadRecord, Kind};
+use crate::{FileAnswer, FileError, HAS_STREAMS, StoreKey};
+
+impl<K: Keys> Engine<K> {
+    /// Whether it stores messages and sessions.
+    #[must_use]
+    pub const fn is_durable(&self) -> bool {
+        self.messenger.base.node.settings().durable
+    }
+
+    /// Whether a record with this key can still be restored: the node stores such records, and has had no input but the
+    /// clock and records of the same or lower kinds.
+    #[must_use]
+    pub fn may_restore(&self, key: StoreKey) -> bool {
+        self.messenger.base.outputs.is_stored(key) && self.messenger.records.is_in_turn(key)
+    }
+
+    /// Reads a record back. `age` is the time since it was first stored, or zero if that is not known.
+    ///
+    /// # Errors
+    /// The record is damaged, has expired, finds no room or [comes too late](Self::may_restore). Go on with the next.
+    pub fn restore(
+        &mut self,
+        now: Instant,
+        key: StoreKey,
+        version: u32,
+        bytes: &[u8],
+        age: Span,
+    ) -> Result<(), Refusal> {
+        self.advance(now);
+        if !self.may_restore(key) {
+            return Err(BadRecord.into());
+        }
+        match Kind::of(key) {
+            Some(kind) => self.restore_own(kind, key, bytes)?,
+            None => self.messenger.restore(key, version, bytes, age)?,
+        }
+        self.messenger.records.note_restored(key);
+        Ok(())
+    }
+
+    /// Gives one of the engine's own records to the part that has written it.
+    fn restore_own(&mut self, kind: Kind, key: StoreKey, record: &[u8]) -> Result<(), BadRecord> {
+        let Self {
+            messenger, rooms, ..
+        } = self;
+        messenger.news.is_due = true;
+        match kind {
+            Kind::Contact => messenger.contacts.restore(record),
+            Kind::Blocked => rooms.ports.restore_block(record),
+            Kind::Port => rooms.ports.restore_port(record),
+            // A crash has come between its writing and its removal.
+            Kind::Barrier => {
+                messenger.base.outputs.unstore(key);
+                Ok(())
+            }
+            _ if !HAS_STREAMS => Err(BadRecord),
+            Kind::Jumps => messenger.base.restore_jumps(record),
+            Kind::Revoked => rooms.services.grants.restore_revoked(record),
+            Kind::Issued => rooms.services.grants.restore_issued(record),
+            Kind::Doubt => {
+                rooms.services.restore_doubt(record);
+                Ok(())
+            }
+            Kind::Transfer => rooms.transfers.restore(record),
+            Kind::Group | Kind::Entry | Kind::Invitation => {
+                rooms.groups.restore(messenger, kind, key, record)
+            }
+            Kind::Invited | Kind::Post | Kind::Owed => {
+                let result = rooms.groups.restore(messenger, kind, key, record);
+                // They have no expiry, so one whose group is gone would stay for ever.
+                if result.is_err() {
+                    messenger.base.outputs.unstore(key);
+                }
+                result
+            }
+        }
+    }
+
+    /// Answers an [`Output::Store`](crate::Output::Store). After a failure, a record of the core is offered again. Spec DRV-28.
+    ///
+    /// # Errors
+    /// Too many answers wait for the end of restoring.
+    pub fn stored(
+        &mut self,
+        now: Instant,
+        key: StoreKey,
+        version: u32,
+        ok: bool,
+    ) -> Result<(), Refusal> {
+        self.advance(now);
+        if let Some(key) = RecordKey::from_bytes(key.0) {
+            return self.messenger.stored(key, version, ok);
+        }
+        self.messenger.base.outputs.note_stored(key, version, ok);
+        if HAS_STREAMS {
+            self.rooms.groups.on_stored(&mut self.messenger, key, ok);
+        }
+        Ok(())
+    }
+
+    /// Answers an [`Output::Load`](crate::Output::Load). `None`: the store has no such record.
+    pub fn loaded(&mut self, now: Instant, key: StoreKey, bytes: Option<&[u8]>) {
+        self.advance(now);
+        self.messenger.loaded(key, bytes);
+    }
+
+    /// Answers an [`Output::File`](crate::Output::File).
+    pub fn file_job_done(
+        &mut self,
+        now: Instant,
+        ticket: u64,
+        answer: Result<FileAnswer, FileError>,
+    ) {
+        self.advance(now);
+        if self.rooms.transfers.job_done(ticket, answer) {
+            self.messenger.news.is_due = true;
+        }
+    }
+}

@@ -1,0 +1,112 @@
+//! An admin invites somebody, and takes the answer. Spec: groups, "Joining and leaving".
+
+use tom_core::identity::PublicKey;
+use tom_core::time::{Span, UnixTime};
+
+use super::frames::tell;
+use super::group::Group;
+use super::{DAY, record};
+use crate::api::{Event, Hex, RequestError};
+use crate::context::Context;
+use crate::wire::group::Frame;
+use crate::wire::roster::Change;
+
+/// An invitation travels for up to a day, lasts one, and its acceptance may be under way for another.
+pub(super) const INVITED_FOR: Span = DAY.times(3);
+
+/// What this node has offered somebody.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Invited {
+    pub(super) stay: u32,
+    pub(super) until: UnixTime,
+}
+
+impl Group {
+    /// The stay is fixed here, so that a late or repeated ACCEPT cannot undo a removal. Spec GRP-5.
+    pub(super) fn invite(
+        &mut self,
+        cx: &mut dyn Context,
+        key: PublicKey,
+    ) -> Result<(), RequestError> {
+        if self.own_log(&cx.address()).is_none() {
+            return Err(RequestError::input(
+                "only the group's owner and its admins can invite",
+            ));
+        }
+        if self.is_member(&key) {
+            return Err(RequestError::input("that address is a member already"));
+        }
+        // All who are invited may accept.
+        let is_new = !self.invited.contains_key(&key);
+        let newcomers = self.invited.len() + usize::from(is_new);
+        self.current.check_room(newcomers, None)?;
+
+        let last_stay = self.roster.removed_stay(&key);
+        let stay = last_stay.checked_add(1).ok_or(RequestError::RosterFull)?;
+        let until = cx.time().plus(INVITED_FOR);
+        let charter = self.roster.charter.clone();
+        tell(cx, &self.id, key, &Frame::Invite { stay, charter })?;
+
+        let invited = Invited { stay, until };
+        record::store_invited(cx, &self.id, &key, invited);
+        self.invited.insert(key, invited);
+        cx.make_contact(key);
+        Ok(())
+    }
+
+    /// Ends this node's invitation of a key, if it is for this stay. Returns whether it was.
+    pub(super) fn end_invitation(
+        &mut self,
+        cx: &mut dyn Context,
+        key: &PublicKey,
+        stay: u32,
+    ) -> bool {
+        let is_invited = self
+            .invited
+            .get(key)
+            .is_some_and(|invited| invited.stay == stay);
+        if is_invited {
+            self.invited.remove(key);
+            record::unstore_invited(cx, &self.id, key);
+        }
+        is_invited
+    }
+
+    /// Spec GRP-5.
+    pub(super) fn on_accept(
+        &mut self,
+        cx: &mut dyn Context,
+        key: PublicKey,
+        mut stay: u32,
+        class: u8,
+    ) {
+        if !self.end_invitation(cx, &key, stay) {
+            // It is repeated, late or unasked for.
+            return;
+        }
+        let last_stay = self.roster.removed_stay(&key);
+        if planted!(stay_fixed_late) {
+            stay = last_stay + 1;
+        }
+        if stay <= last_stay {
+            // An admin has ended this stay since the invitation.
+            return;
+        }
+        // Another admin may have added it already.
+        let newcomers = usize::from(!self.is_member(&key));
+        if self.current.check_room(newcomers, Some(class)).is_err() {
+            // The group has filled up, or is too large for a member on a radio.
+            return;
+        }
+        let _this_node_may_be_no_admin_any_more = self.sign(cx, Change::Add { key, stay, class });
+    }
+
+    pub(super) fn on_decline(&mut self, cx: &mut dyn Context, key: PublicKey, stay: u32) {
+        if self.end_invitation(cx, &key, stay) {
+            cx.emit(Event::Declined {
+                group: Hex(self.id.into()),
+                by: key.into(),
+            });
+        }
+    }
+}

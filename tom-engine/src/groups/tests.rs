@@ -1,0 +1,119 @@
+//! Two rooms on benches, without an engine.
+
+use tom_core::time::Span;
+use tom_core::wire::port::PortHeader;
+
+use super::{Below, Groups};
+use crate::Output;
+use crate::api::{GroupState, Hex, request};
+use crate::context::bench::Bench;
+use crate::files::Transfers;
+use crate::ports::Ports;
+use crate::services::Services;
+use crate::testing::{key, rng};
+
+const BUDGET: usize = 1 << 20;
+
+struct Node {
+    number: u8,
+    bench: Bench,
+    groups: Groups,
+    ports: Ports,
+    services: Services,
+    transfers: Transfers,
+}
+
+impl Node {
+    fn new(number: u8) -> Self {
+        let stores_decisions = true;
+        let has_files = true;
+        Self {
+            number,
+            bench: Bench::new(number),
+            groups: Groups::new(rng(), BUDGET),
+            ports: Ports::default(),
+            services: Services::new(key(number), Span::from_secs(60), stores_decisions),
+            transfers: Transfers::new(key(number), rng(), has_files),
+        }
+    }
+
+    /// Takes what the other node has sent, and runs a round a second later. Its store keeps every record.
+    fn hear(&mut self, other: &mut Self) {
+        let cx = &mut self.bench;
+        let mut below = Below {
+            ports: &self.ports,
+            services: &self.services,
+            transfers: &mut self.transfers,
+        };
+        for sent in other.bench.take_sent() {
+            let is_live = sent.header.has(PortHeader::LIVE);
+            self.groups
+                .on_frame(cx, &mut below, key(other.number), &sent.bytes, is_live);
+        }
+        for output in cx.take_outputs() {
+            if let Output::Store { key, .. } = output {
+                self.groups.on_stored(cx, key, true);
+            }
+        }
+        cx.now = cx.now.plus(Span::from_secs(1));
+        self.groups.note_links_and_room(cx);
+        self.groups.run(cx, &mut below);
+    }
+
+    fn state(&mut self) -> GroupState {
+        self.groups.list(&mut self.bench)[0].state
+    }
+}
+
+fn talk(one: &mut Node, other: &mut Node) {
+    for _ in 0..5 {
+        other.hear(one);
+        one.hear(other);
+    }
+}
+
+/// Makes a group, to which the guest then has an invitation.
+fn invite(owner: &mut Node, guest: &mut Node) -> Hex {
+    let create = request::CreateGroup::new("club".into());
+    let group = owner.groups.create(&mut owner.bench, create).unwrap().group;
+    let invite = request::InviteMember::new(group.clone(), key(guest.number).into());
+    owner
+        .groups
+        .invite_member(&mut owner.bench, &invite)
+        .unwrap();
+    talk(owner, guest);
+    group
+}
+
+#[test]
+fn an_invitation_alone_gives_the_room_no_work() {
+    let mut owner = Node::new(1);
+    let mut guest = Node::new(2);
+    invite(&mut owner, &mut guest);
+    assert_eq!(guest.state(), GroupState::Invited);
+    assert!(guest.groups.is_idle());
+    assert_eq!(guest.groups.deadline(), None);
+}
+
+#[test]
+fn a_guest_that_accepts_gets_a_post_and_proves_it() {
+    let mut owner = Node::new(1);
+    let mut guest = Node::new(2);
+    let group = invite(&mut owner, &mut guest);
+    let accept = request::AcceptInvitation::new(group.clone());
+    guest
+        .groups
+        .accept_invitation(&mut guest.bench, &accept)
+        .unwrap();
+    talk(&mut guest, &mut owner);
+    assert_eq!(guest.state(), GroupState::Member);
+
+    let post = request::Post::new(group.clone(), Hex(b"hello".to_vec()));
+    let post = owner.groups.post(&mut owner.bench, &post).unwrap();
+    assert_eq!(post.unproven, Some(1));
+    talk(&mut owner, &mut guest);
+    let proofs = request::Proofs::new(group, post.id);
+    let proofs = owner.groups.proofs(&mut owner.bench, &proofs).unwrap();
+    assert_eq!(proofs.len(), 1);
+    assert!(proofs[0].proven);
+}

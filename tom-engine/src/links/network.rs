@@ -1,0 +1,122 @@
+//! The type that holds a node's links and all that finds new ones.
+
+use alloc::boxed::Box;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+use core::panic::{RefUnwindSafe, UnwindSafe};
+
+use tom_core::entropy::{Drbg, Seed};
+use tom_core::identity::Keys;
+use tom_core::time::Instant;
+
+use super::Links;
+use super::dial::Dialer;
+use super::packets::NoiseLinks;
+use super::rest::Rest;
+use super::tcp::Schedule;
+use crate::Config;
+use crate::address::may_be_dialled;
+use crate::base::Base;
+use crate::invite::OwnPlaces;
+use crate::join::Seeker;
+
+/// Changes the datagrams between the core and its links, for a relay that misbehaves in a demonstration.
+#[doc(hidden)]
+pub trait Tamperer: Send + Sync + UnwindSafe + RefUnwindSafe {
+    /// Edits a datagram for the node `me`, and returns an answer to its sender, which may be empty.
+    fn incoming(
+        &self,
+        me: tom_core::identity::Handle,
+        bytes: &mut alloc::vec::Vec<u8>,
+    ) -> alloc::vec::Vec<u8>;
+    /// Edits a datagram from the node.
+    fn outgoing(&self, bytes: &mut [u8]);
+}
+
+/// Its methods never drain the core, so they may run while one of the core's outputs is carried out.
+pub(crate) struct Network<K> {
+    pub(crate) links: Links,
+    pub(crate) noise: Option<NoiseLinks<K>>,
+    pub(super) dialer: Dialer,
+    pub(crate) tcp: Schedule,
+    pub(super) rest: Rest,
+    pub(crate) seeker: Seeker,
+    pub(crate) own_places: OwnPlaces,
+    /// What contacts are told, once the driver has said it.
+    pub(crate) candidates: Option<Vec<SocketAddr>>,
+    loopback_when_local: bool,
+    /// Datagrams are dropped, and so are sent again.
+    pub(crate) is_paused: bool,
+    pub(crate) tamperer: Option<Box<dyn Tamperer>>,
+}
+
+impl<K: Keys> Network<K> {
+    pub(crate) fn new(base: &Base<K>, keys: K, config: &Config, seed: &Seed) -> Self {
+        let now = base.now;
+        let is_open = base.node.settings().open.is_some();
+        let noise = config
+            .noise
+            .map(|links| NoiseLinks::new(keys, links, config.fragments, seed, now));
+        Self {
+            links: Links::default(),
+            noise,
+            dialer: Dialer::new(config),
+            tcp: Schedule::new(config.transport.unwrap_or_default().tcp),
+            rest: Rest::new(
+                config
+                    .transport
+                    .and_then(|transport| transport.rest_interval),
+            ),
+            own_places: OwnPlaces::new(config.join.hosts.clone()),
+            seeker: Seeker::new(
+                base.address(),
+                is_open,
+                config.join.clone(),
+                Drbg::new(seed, "join"),
+                now,
+            ),
+            candidates: None,
+            loopback_when_local: config.loopback_when_local && is_open,
+            is_paused: false,
+            tamperer: None,
+        }
+    }
+
+    pub(crate) fn candidates(&self) -> &[SocketAddr] {
+        self.candidates.as_deref().unwrap_or_default()
+    }
+
+    /// Whether an address that another node has named is safe to dial.
+    pub(crate) fn may_dial(&self, addr: SocketAddr) -> bool {
+        let advertises_loopback = self.candidates().iter().any(|own| own.ip().is_loopback());
+        // A node that tells nobody its addresses still has to find others on this machine.
+        let is_local = self.loopback_when_local && self.links.all_on_loopback();
+        may_be_dialled(addr, advertises_loopback || is_local)
+    }
+
+    /// Runs the timers of the links that it has, or has just lost.
+    pub(crate) fn keep_links(&mut self, base: &mut Base<K>) {
+        self.redial_cut_off(base);
+        self.close_spare_links(base);
+        self.pace_links(base);
+    }
+
+    /// Runs the timers of dials. The fallback to TCP comes last, since the other two may have asked for it.
+    pub(crate) fn keep_dialling(&mut self, base: &mut Base<K>) {
+        self.continue_dials(base);
+        self.seek_links(base);
+        self.continue_tcp_fallback(base);
+    }
+
+    /// When those two are next due. The Noise links have [their own](Self::noise_deadline).
+    pub(crate) fn deadline(&self) -> Option<Instant> {
+        let deadlines = [
+            self.links.deadline(),
+            self.rest.deadline(),
+            self.dialer.deadline(),
+            self.tcp.deadline(),
+            self.seeker.deadline(),
+        ];
+        deadlines.into_iter().flatten().min()
+    }
+}

@@ -1,0 +1,131 @@
+//! What the rooms see of their node.
+
+use alloc::vec::Vec;
+
+use tom_core::Settings;
+use tom_core::api::{Command, DeliveryId, Input, Outgoing};
+use tom_core::error::Refusal;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::{Instant, Span, UnixTime};
+use tom_core::wire::MessageId;
+use tom_core::wire::port::PortHeader;
+
+use super::Messenger;
+use crate::TransportKind;
+use crate::contacts::ContactList;
+use crate::context::{Context, Live, News, Reach};
+use crate::output::Outputs;
+
+impl<K: Keys> Context for Messenger<K> {
+    fn now(&self) -> Instant {
+        self.base.now
+    }
+
+    fn uptime(&self) -> Span {
+        self.base.now.since(self.base.started)
+    }
+
+    fn time(&self) -> UnixTime {
+        self.base.time()
+    }
+
+    fn steady_time(&self, life: Span) -> UnixTime {
+        self.base.steady_time(life)
+    }
+
+    fn keys(&self) -> &dyn Keys {
+        self.base.node.keys()
+    }
+
+    fn settings(&self) -> &Settings {
+        self.base.node.settings()
+    }
+
+    fn max_payload(&mut self) -> usize {
+        self.base.node.max_payload()
+    }
+
+    fn reach(&self) -> Reach {
+        if self.network.links().next().is_some() {
+            Reach::Internet
+        } else if self.network.links.has_radio() {
+            Reach::Radio
+        } else {
+            Reach::Nobody
+        }
+    }
+
+    fn neighbours(&self, most: usize) -> Vec<PublicKey> {
+        let links = self.network.links().take(most);
+        links.map(|(_, link)| link.peer).collect()
+    }
+
+    /// A Noise link over UDP carries only two long frames at a time.
+    fn has_wide_link(&self, peer: &PublicKey) -> bool {
+        let mut links = self.network.links();
+        links.any(|(_, link)| link.peer == *peer && link.transport != TransportKind::Noise)
+    }
+
+    fn has_live_window(&mut self, peer: &PublicKey) -> bool {
+        self.base.node.has_live_window(peer)
+    }
+
+    fn is_friend(&self, peer: &PublicKey) -> bool {
+        self.network.seeker.is_friend(peer)
+    }
+
+    fn contacts(&self) -> &ContactList {
+        &self.contacts
+    }
+
+    fn make_contact(&mut self, peer: PublicKey) {
+        self.contacts.make(peer, &mut self.base.outputs);
+    }
+
+    fn note_traffic(&mut self, peer: PublicKey) {
+        self.network.note_traffic(&mut self.base, peer);
+    }
+
+    fn note_written_to(&mut self, peer: PublicKey) {
+        let takes_only_contacts = self.contacts.is_exclusive();
+        self.network
+            .written_to(&mut self.base, peer, takes_only_contacts);
+    }
+
+    fn send_message(
+        &mut self,
+        to: PublicKey,
+        header: PortHeader,
+        bytes: &[u8],
+    ) -> Result<MessageId, Refusal> {
+        self.accept_message(header, Outgoing::new(to, bytes))
+    }
+
+    fn command(&mut self, command: Command<'_>) -> Result<Option<MessageId>, Refusal> {
+        Self::command(self, command)
+    }
+
+    fn confirm(&mut self, id: DeliveryId) {
+        let _is_in_the_inbox = Self::confirm(self, id);
+    }
+
+    fn confirm_live(&mut self, id: DeliveryId) {
+        self.feed_or_drain(|| Input::Taken(id));
+    }
+
+    fn drain(&mut self) {
+        self.drain_core();
+    }
+
+    fn live(&mut self) -> &mut Live {
+        &mut self.live
+    }
+
+    fn news(&mut self) -> &mut News {
+        &mut self.news
+    }
+
+    fn outputs(&mut self) -> &mut Outputs {
+        &mut self.base.outputs
+    }
+}

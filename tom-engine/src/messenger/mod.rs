@@ -1,0 +1,207 @@
+//! All of a node below the rooms: it moves messages between the application, the core, the links and the store.
+//!
+//! The parts that it joins do not call each other. What makes it a type of its own is *draining*: the core refuses an
+//! input while its outputs are in the way, and carrying those out may concern any part. So whatever must not be lost is
+//! fed from here.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `drain.rs` | carries out the core's outputs |
+//! | `send.rs`, `spool.rs`, `backlog.rs` | a message on its way to the core, those that wait in the store, and those that wait for room |
+//! | `records.rs`, `confirmed.rs` | restoring, and the confirmations that wait for the store |
+//! | `links.rs` | links that come and go |
+//! | `requests.rs`, `anchors.rs` | the requests about messages, peers and anchors |
+//! | `context.rs` | what the rooms see of it |
+
+mod anchors;
+mod backlog;
+mod confirmed;
+mod context;
+mod drain;
+mod links;
+mod records;
+mod requests;
+mod send;
+mod spool;
+
+use alloc::{vec, vec::Vec};
+
+use tom_core::Node;
+use tom_core::api::{Command, Input, Verdict};
+use tom_core::entropy::{Drbg, Seed};
+use tom_core::error::{Refusal, TableName};
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::storage::Heap;
+use tom_core::time::Instant;
+use tom_core::wire::MessageId;
+use zeroize::Zeroizing;
+
+use crate::Config;
+use crate::base::Base;
+use crate::contacts::ContactList;
+use crate::context::{Live, News};
+use crate::links::Network;
+use crate::order::{Arrivals, Numbering};
+use crate::ports::Shares;
+use crate::spool::MaybeSpool;
+use anchors::Anchors;
+use backlog::Backlog;
+pub(crate) use backlog::{Caller, Submission, submitted};
+use records::Records;
+use requests::RetryDial;
+use send::Unchecked;
+
+pub(crate) struct Messenger<K: Keys> {
+    pub(crate) base: Base<K>,
+    pub(crate) network: Network<K>,
+    pub(crate) contacts: ContactList,
+    pub(crate) has_ports: bool,
+    pub(crate) shares: Shares,
+    pub(crate) spool: MaybeSpool,
+    pub(crate) backlog: Backlog,
+    pub(crate) live: Live,
+    pub(crate) news: News,
+    /// The neighbour that has reported a second node with this identity.
+    pub(crate) twin: Option<PublicKey>,
+    pub(crate) records: Records,
+    /// The order of the messages that leave, unless the core draws their ids, and of those that arrive.
+    numbering: Numbering,
+    numbers_messages: bool,
+    arrivals: Arrivals,
+    unchecked: Option<Unchecked>,
+    anchors: Anchors,
+    retry_dials: Vec<RetryDial>,
+    /// Holds any output of the core.
+    scratch: Zeroizing<Vec<u8>>,
+}
+
+impl<K: Keys> Messenger<K> {
+    pub(crate) fn new(
+        node: Node<Heap, K>,
+        keys: K,
+        config: &Config,
+        seed: &Seed,
+        now: Instant,
+    ) -> Self {
+        let base = Base::new(node, config.stores_decisions, now);
+        let is_durable = base.node.settings().durable;
+        let inbox = base.capacity(TableName::Inbox);
+        let outbox = base.capacity(TableName::Outbox);
+        let blocks = base.capacity(TableName::Blocks);
+        Self {
+            contacts: ContactList::new(config),
+            has_ports: config.ports,
+            shares: Shares::new(inbox, outbox, blocks),
+            spool: MaybeSpool::new(config.spool.filter(|_| is_durable)),
+            backlog: Backlog::default(),
+            live: Live::new(outbox, blocks),
+            news: News::default(),
+            twin: None,
+            records: Records::new(is_durable, config),
+            numbering: Numbering::new(Drbg::new(seed, "ids")),
+            numbers_messages: config.numbers_messages,
+            arrivals: Arrivals::new(!is_durable),
+            unchecked: None,
+            anchors: Anchors::default(),
+            retry_dials: Vec::new(),
+            scratch: vec![0; base.node.max_output()].into(),
+            network: Network::new(&base, keys, config, seed),
+            base,
+        }
+    }
+
+    /// Notes the time of an input.
+    pub(crate) fn advance(&mut self, now: Instant) {
+        self.base.advance(now);
+        self.backlog.may_have_room = true;
+    }
+
+    /// Does the next thing that may bring an output, and returns false if there is none. What has arrived comes
+    /// before what the core has to say, so that the application frees the inbox early.
+    pub(crate) fn step(&mut self) -> bool {
+        self.take_arrived()
+            || self.take_noise_events()
+            || self.take_redelivered()
+            || self.take_core_output()
+            || self.move_spooled()
+            || self.offer_backlog()
+    }
+
+    /// Runs the timers that are due. The core's come last, since the others may have given it work.
+    pub(crate) fn tick(&mut self) {
+        let now = self.base.now;
+        self.network.tick_noise(now);
+        self.take_noise_events();
+        for notice in self.arrivals.tick(now) {
+            let _reported_again = self.command(notice);
+        }
+        if let Some(spool) = self.spool.get_mut() {
+            spool.sweep(now, &mut self.base.outputs);
+        }
+        self.report_unkept();
+        self.expire_backlog();
+        if self.base.upkeep_at.is_some_and(|at| at <= now) {
+            self.upkeep();
+        }
+        if self
+            .base
+            .node
+            .next_deadline()
+            .is_some_and(|due| due.at <= now)
+        {
+            self.base.feed(Input::Tick);
+        }
+    }
+
+    /// The timers that seldom move. Links that end come before the dials that may replace them.
+    fn upkeep(&mut self) {
+        self.expire_early_links();
+        self.network.keep_links(&mut self.base);
+        self.continue_retry_dials();
+        self.continue_anchors();
+        self.network.keep_dialling(&mut self.base);
+        let deadlines = [
+            self.network.deadline(),
+            self.retry_dials.iter().map(|dial| dial.until).min(),
+            self.anchors.deadline(),
+        ];
+        self.base.upkeep_at = deadlines.into_iter().flatten().min();
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Instant> {
+        let deadlines = [
+            self.base.node.next_deadline().map(|due| due.at),
+            self.network.noise_deadline(),
+            self.base.upkeep_at,
+            self.arrivals.deadline(),
+            self.spool.deadline(),
+            self.backlog.deadline(),
+            self.unchecked.map(Unchecked::deadline),
+        ];
+        deadlines.into_iter().flatten().min()
+    }
+
+    /// Feeds an input that must not be lost. If the core's outputs are in the way, they move to the engine's queue.
+    /// Spec DRV-22.
+    pub(crate) fn feed_or_drain<'a>(&mut self, input: impl Fn() -> Input<'a>) -> Verdict {
+        let verdict = self.base.feed(input());
+        if verdict != Verdict::Refused(Refusal::Backpressure) {
+            return verdict;
+        }
+        self.drain_core();
+        self.base.feed(input())
+    }
+
+    /// A command that sends a message returns its id.
+    pub(crate) fn command(&mut self, command: Command<'_>) -> Result<Option<MessageId>, Refusal> {
+        accepted(self.feed_or_drain(|| Input::Command(command)))
+    }
+}
+
+const fn accepted(verdict: Verdict) -> Result<Option<MessageId>, Refusal> {
+    match verdict {
+        Verdict::Accepted(id) => Ok(id),
+        Verdict::Dropped(_) => Ok(None),
+        Verdict::Refused(refusal) => Err(refusal),
+    }
+}

@@ -1,0 +1,178 @@
+//! The application's requests about messages and peers.
+
+use alloc::vec::Vec;
+
+use tom_core::api::{Command, Outgoing};
+use tom_core::error::Refusal;
+use tom_core::identity::Keys;
+use tom_core::report::UnsettledMessage;
+use tom_core::time::{Instant, Span};
+use tom_core::wire::{Handle, MessageId};
+
+use super::{Caller, Messenger, Submission};
+use crate::api::{Id, Reply, RequestError, RequestId, reply, request};
+use crate::context::Context;
+use crate::links::Purpose;
+use crate::{Invite, Peer, Port};
+
+/// How long a `dial` with `retry` waits for a link.
+const RETRY_PATIENCE: Span = Span::from_secs(5);
+/// The most such requests that wait.
+const MAX_RETRY_DIALS: usize = 256;
+
+#[derive(Debug)]
+pub(super) struct RetryDial {
+    id: RequestId,
+    peer: Peer,
+    pub(super) until: Instant,
+}
+
+impl<K: Keys> Messenger<K> {
+    /// Returns the message's id, unless it waits for room. The reply then comes later.
+    pub(crate) fn submit(
+        &mut self,
+        id: RequestId,
+        request: &request::Submit,
+    ) -> Result<Option<MessageId>, RequestError> {
+        let message = Outgoing::new(request.to.0, &request.hex.0)
+            .lifetime(request.life_s.map(Span::from_secs))
+            .trace(request.trace);
+        let port = match &request.port {
+            Some(name) => Port::named(name)?,
+            None => Port::default(),
+        };
+        let until = self
+            .base
+            .now
+            .plus(Span::from_millis(request.wait_ms.into()));
+        let submission = Submission {
+            id,
+            caller: Caller::Request { until },
+            port,
+            is_quiet: request.quiet,
+            is_automatic: request.automatic,
+        };
+        self.send_or_wait(submission, message)
+    }
+
+    pub(crate) fn recall(&mut self, id: Id) -> Result<(), Refusal> {
+        let spool = self.spool.get_mut();
+        if !spool.is_some_and(|spool| spool.recall(id.0, &mut self.base.outputs)) {
+            self.command(Command::Recall(id.message_id()))?;
+        }
+        Ok(())
+    }
+
+    /// The messages under way, oldest first, and then those that wait in the store. Their ages include earlier runs.
+    pub(crate) fn outbox(&mut self) -> Vec<UnsettledMessage> {
+        let mut messages = self.base.node.unsettled();
+        for message in &mut messages {
+            if let Some(earlier) = self.records.earlier_age.get(&message.id) {
+                let millis = message.age.as_millis().saturating_add(earlier.as_millis());
+                message.age = Span::from_millis(millis);
+            }
+        }
+        if let Some(spool) = self.spool.get() {
+            spool.list_outgoing(self.base.now, self.base.time(), &mut messages);
+        }
+        messages
+    }
+
+    pub(crate) fn list_outbox(&mut self) -> Vec<reply::Unsettled> {
+        let now = self.base.time().as_secs();
+        let describe = |message: UnsettledMessage| reply::Unsettled {
+            id: message.id.into(),
+            to: message.to.into(),
+            state: message.state.into(),
+            age_s: message.age.as_secs(),
+            left_s: message.end.as_secs().saturating_sub(now),
+            bytes: message.len,
+            holders: message.holders,
+            carriers: message.carriers,
+        };
+        self.outbox().into_iter().map(describe).collect()
+    }
+
+    pub(crate) fn look_up(&mut self, request: &request::LookUp) -> Result<(), RequestError> {
+        let Ok(handle) = request.handle.0[..].try_into() else {
+            return Err(RequestError::input("not a handle of 16 digits"));
+        };
+        self.command(Command::LookUp(Handle(handle)))?;
+        Ok(())
+    }
+
+    /// Dials a peer until it answers, and again whenever it is lost.
+    pub(crate) fn join(&mut self, peer: &Peer) -> Result<(), RequestError> {
+        self.base.wake();
+        if !self.network.seeker.invited_by(peer, self.base.now) {
+            return Err(RequestError::TooManyPeers);
+        }
+        self.make_contact(peer.address);
+        Ok(())
+    }
+
+    pub(crate) fn join_by_invite(
+        &mut self,
+        request: &request::Join,
+    ) -> Result<reply::Joining, RequestError> {
+        let Invite { peer, name } = request.invite.parse().map_err(RequestError::input)?;
+        self.join(&peer)?;
+        let address = peer.address.into();
+        Ok(reply::Joining { address, name })
+    }
+
+    /// The reply comes once the peer's host names are resolved.
+    pub(crate) fn keep_on_request(
+        &mut self,
+        id: RequestId,
+        request: &request::Keep,
+    ) -> Result<(), RequestError> {
+        let peer = Peer::parse(&request.peer).map_err(RequestError::input)?;
+        self.network
+            .dial(&mut self.base, peer, Purpose::Keep(Some(id)));
+        Ok(())
+    }
+
+    /// The reply says whether a link has come up.
+    pub(crate) fn dial_on_request(
+        &mut self,
+        id: RequestId,
+        request: &request::Dial,
+    ) -> Result<(), RequestError> {
+        let peer = Peer::parse(&request.peer).map_err(RequestError::input)?;
+        if !request.retry {
+            self.network
+                .dial(&mut self.base, peer, Purpose::Request(id));
+            return Ok(());
+        }
+        if self.retry_dials.len() >= MAX_RETRY_DIALS {
+            return Err(Refusal::Backpressure.into());
+        }
+        self.join(&peer)?;
+        let until = self.base.now.plus(RETRY_PATIENCE);
+        self.retry_dials.push(RetryDial { id, peer, until });
+        Ok(())
+    }
+
+    pub(super) fn continue_retry_dials(&mut self) {
+        let links = &self.network.links;
+        for dial in core::mem::take(&mut self.retry_dials) {
+            let is_linked = dial.peer.address == self.base.address()
+                || links.has(&dial.peer.address)
+                || dial.peer.relays().any(|relay| links.has(&relay.address));
+            if is_linked || dial.until <= self.base.now {
+                self.base.outputs.reply(dial.id, Ok(Reply::done(is_linked)));
+            } else {
+                self.retry_dials.push(dial);
+            }
+        }
+    }
+
+    /// Nobody waits for this reply any more.
+    pub(crate) fn cancel(&mut self, id: RequestId) {
+        self.backlog.cancel(id);
+        self.anchors.cancel(id);
+        self.retry_dials.retain(|dial| dial.id != id);
+        self.base.outputs.cancel_reply(id);
+    }
+}

@@ -1,0 +1,226 @@
+//! What a driver must do, and the queue in which that waits.
+
+mod job;
+mod queue;
+mod replies;
+
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::fmt;
+use core::net::SocketAddr;
+
+use tom_core::api::{DeliveryId, LinkId, SocketId, Ticket};
+use tom_core::identity::PublicKey;
+use tom_core::time::{Instant, Span, UnixTime};
+use tom_core::wire::{Class, MessageId, TraceEntry};
+use zeroize::Zeroizing;
+
+use crate::api::{Event, Reply, RequestError, RequestId};
+use crate::{Peer, StoreKey};
+pub use job::{FileAnswer, FileError, FileJob, FileKind, FileStep, Found};
+pub(crate) use queue::Outputs;
+#[cfg(test)]
+pub(crate) use replies::MAX_WAITING;
+
+/// One thing for the driver to do. It may ignore what it does not know. Every address that another node has named
+/// has passed [`may_be_dialled`](crate::address::may_be_dialled).
+#[non_exhaustive]
+pub enum Output {
+    /// Hand this to the application, then call [`Engine::confirm`](crate::Engine::confirm).
+    Message(Message),
+    /// An event for the application.
+    Event(Event),
+    /// A broadcast of the open network. Its origin is not authenticated, and it may be repeated.
+    #[non_exhaustive]
+    Broadcast {
+        /// At most 1,000 bytes.
+        payload: Vec<u8>,
+        /// The neighbour that forwarded it.
+        neighbour: PublicKey,
+    },
+    /// The one answer to a request. If the request has changed records, it comes once those are
+    /// [stored](crate::Engine::stored).
+    #[non_exhaustive]
+    Reply {
+        /// The request.
+        id: RequestId,
+        /// Its result.
+        result: Result<Reply, RequestError>,
+    },
+    /// Store the version and the bytes durably, in the order of the outputs. Then call
+    /// [`Engine::stored`](crate::Engine::stored).
+    #[non_exhaustive]
+    Store {
+        /// The record replaces any other with this key.
+        key: StoreKey,
+        /// Its version.
+        version: u32,
+        /// From this time on, it may be removed unasked.
+        expires: Option<UnixTime>,
+        /// Its contents, which hold secrets.
+        bytes: Zeroizing<Vec<u8>>,
+    },
+    /// Remove the record with this key, if it exists.
+    Forget(StoreKey),
+    /// Read this record once all earlier outputs are stored, and call [`Engine::loaded`](crate::Engine::loaded).
+    /// Answer in the order of asking. This comes only with [`Config::spool`](crate::Config::spool).
+    Load(StoreKey),
+    /// Store this text privately. At the next start, [`Contacts::parse`](crate::Contacts::parse) reads it.
+    Contacts(String),
+    /// Resolve this peer's [hosts](Peer::hosts), then call [`Engine::resolved`](crate::Engine::resolved).
+    Resolve(Peer),
+    /// Search the local network from now on, and call [`Engine::found_nearby`](crate::Engine::found_nearby).
+    SearchLan,
+    /// Send this connectivity check as one UDP packet. Spec: traversal.
+    #[non_exhaustive]
+    Check {
+        /// The socket to send from.
+        socket: SocketId,
+        /// The destination.
+        remote: SocketAddr,
+        /// The packet.
+        bytes: Vec<u8>,
+    },
+    /// A check got through, so packets to `remote` leave from `socket` now. A driver with a transport of its own
+    /// also dials there, and reports no failure.
+    #[non_exhaustive]
+    Connect {
+        /// The identity that must answer.
+        peer: PublicKey,
+        /// The socket of the punched path.
+        socket: SocketId,
+        /// Its other end.
+        remote: SocketAddr,
+    },
+    /// Send a datagram over a link that the driver feeds.
+    Transmit(Transmit),
+    /// Close a link that the driver feeds.
+    Close(LinkId),
+    /// Dial once over the driver's transport, and report a link or a failure.
+    #[non_exhaustive]
+    Dial {
+        /// The identity that must answer.
+        peer: PublicKey,
+        /// The addresses to try.
+        addrs: Vec<SocketAddr>,
+        /// The peer has a Noise link or a stream already, which this one is to replace.
+        upgrade: bool,
+    },
+    /// Dial once over TCP, and report a link or [`StreamDialFailed`](crate::LinkEvent::StreamDialFailed). This comes
+    /// only with [`TransportConfig::tcp`](crate::TransportConfig::tcp).
+    #[non_exhaustive]
+    DialStream {
+        /// The identity that must answer.
+        peer: PublicKey,
+        /// Its UDP addresses. Try only those that the setting [covers](crate::TcpFallback::covers).
+        addrs: Vec<SocketAddr>,
+    },
+    /// Stay linked over the driver's transport, and report every link and failure.
+    #[non_exhaustive]
+    Keep {
+        /// The identity that must answer.
+        peer: PublicKey,
+        /// The addresses to try. They replace earlier ones.
+        addrs: Vec<SocketAddr>,
+    },
+    /// Set the keep-alive interval of one of the transport's links.
+    #[non_exhaustive]
+    KeepAlive {
+        /// The link.
+        link: LinkId,
+        /// `None` is the transport's usual one.
+        interval: Option<Span>,
+    },
+    /// Read or write files. This comes only with [`Config::files`](crate::Config::files).
+    File(crate::FileJob),
+    /// The answer for a message that [has waited for room](crate::Engine::send_or_wait).
+    #[doc(hidden)]
+    #[non_exhaustive]
+    Accepted {
+        /// What that call has returned.
+        id: RequestId,
+        /// The message's id, or why it will never be accepted.
+        result: Result<MessageId, RequestError>,
+    },
+}
+
+impl Output {
+    /// Turns [`Contacts`](Self::Contacts) into a record, for a driver that stores nothing else.
+    /// [`Engine::restore`](crate::Engine::restore) reads it back.
+    #[must_use]
+    pub fn contacts_as_record(self) -> Self {
+        let Self::Contacts(text) = self else {
+            return self;
+        };
+        Self::Store {
+            key: StoreKey::CONTACTS,
+            version: 1,
+            expires: None,
+            bytes: text.into_bytes().into(),
+        }
+    }
+}
+
+impl fmt::Debug for Output {
+    /// Leaves out all contents, since some are secret.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Output")
+            .field(&core::mem::discriminant(self))
+            .finish()
+    }
+}
+
+/// A datagram for a link that the driver feeds. If the link does not take it, give it back to
+/// [`Engine::blocked`](crate::Engine::blocked) or [`Engine::lost`](crate::Engine::lost).
+#[derive(Debug)]
+pub struct Transmit {
+    /// The link.
+    pub link: LinkId,
+    /// The datagram.
+    pub bytes: Vec<u8>,
+    /// The link's handshake still runs, so this is 0-RTT data.
+    pub early: bool,
+    pub(crate) ticket: Option<Ticket>,
+}
+
+/// A decrypted and authenticated message.
+#[non_exhaustive]
+pub struct Message {
+    /// Its stable id.
+    pub id: DeliveryId,
+    /// The authenticated sender.
+    pub from: PublicKey,
+    /// The port that it is for.
+    pub port: crate::Port,
+    /// The plaintext.
+    pub payload: Vec<u8>,
+    /// False for a 0-RTT message, which has weaker guarantees.
+    pub in_session: bool,
+    /// Its priority.
+    pub class: Class,
+    /// The neighbour it came from: the sender itself, or a relay.
+    pub neighbour: PublicKey,
+    /// The relays that named themselves, if the sender asked for a trace. Nothing verifies this.
+    pub relays: Vec<TraceEntry>,
+    /// When it was written, by the sender's clock. The time is too early if the sender shortened the lifetime.
+    pub written: UnixTime,
+    /// When it expires, by the sender's clock.
+    pub ends: UnixTime,
+    /// `ends` on the monotonic clock, since this machine's wall clock may be wrong.
+    pub expiry: Instant,
+    /// Whether a message that its sender wrote later has been handed over already, after a gap of five seconds.
+    pub late: bool,
+    /// Whether it had arrived before the last restart.
+    pub(crate) restored: bool,
+}
+
+impl fmt::Debug for Message {
+    /// Shows the sender and the length, never the payload.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Message")
+            .field("id", &self.id)
+            .field("from", &self.from)
+            .field("len", &self.payload.len())
+            .finish_non_exhaustive()
+    }
+}

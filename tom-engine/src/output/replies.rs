@@ -1,0 +1,138 @@
+//! No reply leaves before what it reports is on disk. Spec DRV-34.
+//!
+//! A driver stores in the order of the outputs, but does not answer a removal. So the engine follows a request's changes
+//! with an empty record, the barrier, and holds the reply until the driver has answered that.
+
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+
+use tom_core::error::Refusal;
+
+use super::{Output, Outputs};
+use crate::StoreKey;
+use crate::api::durable::Change;
+use crate::api::{Reply, RequestError, RequestId};
+use crate::sorted::SortedMap;
+
+/// With so many replies waiting for the disk, further requests that change it are refused.
+pub(crate) const MAX_WAITING: usize = 4_096;
+
+#[derive(Debug)]
+struct Held {
+    id: RequestId,
+    reply: Reply,
+    change: Change,
+    /// The version of the barrier that follows its changes.
+    barrier: u32,
+}
+
+/// The replies that wait for the disk.
+#[derive(Debug, Default)]
+pub(super) struct Waiting {
+    /// The requests that change the store, and have no reply yet.
+    changing: SortedMap<RequestId, Change>,
+    held: Vec<Held>,
+    /// The versions of the last barrier that was output, and of the last that is stored. They wrap around.
+    written: u32,
+    stored: u32,
+    /// The messages of the core's outbox whose last write failed. The core offers them again.
+    unstored: BTreeSet<StoreKey>,
+}
+
+impl Outputs {
+    const fn stores(&self, change: Change) -> bool {
+        match change {
+            Change::Mail => self.is_durable,
+            Change::Decision => self.stores_decisions,
+        }
+    }
+
+    /// Whether one more reply may wait for a change of this kind.
+    pub(crate) const fn check_room_for_reply(&self, change: Change) -> Result<(), Refusal> {
+        let waiting = self.replies.changing.len() + self.replies.held.len();
+        if self.stores(change) && waiting >= MAX_WAITING {
+            return Err(Refusal::Backpressure);
+        }
+        Ok(())
+    }
+
+    /// Makes the reply to a request wait until its change is on disk, if the driver stores such changes.
+    pub(crate) fn hold_reply(&mut self, id: RequestId, change: Change) {
+        if self.stores(change) {
+            self.replies.changing.insert(id, change);
+        }
+    }
+
+    pub(crate) fn cancel_reply(&mut self, id: RequestId) {
+        self.replies.changing.remove(&id);
+        self.replies.held.retain(|held| held.id != id);
+    }
+
+    pub(crate) fn reply(&mut self, id: RequestId, result: Result<Reply, RequestError>) {
+        let waiting = &mut self.replies;
+        match (waiting.changing.remove(&id), result) {
+            (Some(change), Ok(reply)) => waiting.held.push(Held {
+                id,
+                reply,
+                change,
+                barrier: waiting.written.wrapping_add(1),
+            }),
+            (_, result) => self.push(Output::Reply { id, result }),
+        }
+    }
+
+    /// Call it when nothing else is left to do, so that it follows every record. Returns false if no reply needs one.
+    pub(crate) fn write_barrier(&mut self) -> bool {
+        let version = self.replies.written.wrapping_add(1);
+        let newest = self.replies.held.last();
+        if newest.is_none_or(|held| held.barrier != version) {
+            return false;
+        }
+        self.replies.written = version;
+        self.push(Output::Store {
+            key: StoreKey::BARRIER,
+            version,
+            expires: None,
+            bytes: Vec::new().into(),
+        });
+        self.push(Output::Forget(StoreKey::BARRIER));
+        true
+    }
+
+    /// Takes the driver's answer for any record that is not the core's.
+    pub(crate) fn note_stored(&mut self, key: StoreKey, version: u32, ok: bool) {
+        if !ok && (key.is_above() || key.is_spooled()) {
+            // Nobody writes these again.
+            for Held { id, .. } in core::mem::take(&mut self.replies.held) {
+                self.reply(id, Err(RequestError::NotStored));
+            }
+        } else if key == StoreKey::BARRIER {
+            self.replies.stored = version;
+            self.release_replies();
+        }
+    }
+
+    /// A message of the core's outbox could not be written. Replies about mail wait until it is.
+    pub(crate) fn note_unstored_message(&mut self, key: StoreKey) {
+        self.replies.unstored.insert(key);
+    }
+
+    /// The record of such a message is stored, or is no longer needed.
+    pub(crate) fn note_settled_message(&mut self, key: StoreKey) {
+        if self.replies.unstored.remove(&key) {
+            self.release_replies();
+        }
+    }
+
+    fn release_replies(&mut self) {
+        let waiting = &mut self.replies;
+        let is_free = |held: &mut Held| {
+            let is_passed = waiting.stored.wrapping_sub(held.barrier).cast_signed() >= 0;
+            is_passed && (held.change == Change::Decision || waiting.unstored.is_empty())
+        };
+        for Held { id, reply, .. } in waiting.held.extract_if(.., is_free) {
+            let result = Ok(reply);
+            self.queue.push_back(Output::Reply { id, result });
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! Answers the core: which door a message is for, and whether its port has room. Spec: ports, "Admission".
+
+use tom_core::api::ports::{Admission, Admit, Arriving};
+use tom_core::identity::PublicKey;
+use tom_core::wire::port::PortHeader;
+
+use super::Rooms;
+use crate::api::OwnPort;
+use crate::guard::{Door, Guard};
+use crate::ports::Shares;
+use crate::{HAS_STREAMS, Port};
+
+/// What the core asks while it takes a datagram, before it proves anything.
+pub(crate) struct Doorman<'a> {
+    pub(crate) guard: Guard<'a>,
+    pub(crate) shares: Shares,
+    pub(crate) rooms: &'a Rooms,
+}
+
+impl Admission for Doorman<'_> {
+    /// Spec PRT-6.
+    fn admit(&self, message: &Arriving<'_>) -> Admit {
+        let port = Port(message.header.port);
+        let own = port.own();
+        if message.header.has(PortHeader::LIVE) != own.is_some_and(OwnPort::is_live) {
+            return Admit::Closed;
+        }
+        if let Some(own) = own {
+            return self.admit_frame(message, own);
+        }
+        match self.guard.ask(message.from, Door::Message(port)) {
+            // The core shares out the default port itself.
+            Ok(_) if port == Port::default() => Admit::Yes,
+            Ok(pass) => self.shares.admit(message, !pass.is_stranger),
+            Err(_) => Admit::Closed,
+        }
+    }
+
+    fn is_blocked(&self, sender: &PublicKey) -> bool {
+        !self.guard.lets_in(sender, Door::Handshake)
+    }
+}
+
+impl Doorman<'_> {
+    /// A frame for one of the engine's own ports. The guard is asked again for an OPEN, a post and a publication.
+    fn admit_frame(&self, message: &Arriving<'_>, port: OwnPort) -> Admit {
+        let Self { guard, rooms, .. } = self;
+        let Arriving { from, bytes, .. } = *message;
+        if !HAS_STREAMS || !guard.lets_in(from, Door::Handshake) {
+            return Admit::Closed;
+        }
+        let is_contact = guard.contacts.has(from);
+        let is_open = match port {
+            // These are live, and leave the inbox at once.
+            OwnPort::Streams | OwnPort::Directory => return Admit::Yes,
+            OwnPort::Revocations => rooms.services.takes_revocation(from, bytes, guard.time),
+            OwnPort::Files => {
+                let is_expected = rooms.groups.expects_offer(from, bytes);
+                let may_offer = guard.lets_in(from, Door::Offer { is_expected });
+                match rooms.transfers.admit(message, is_contact, may_offer) {
+                    Admit::Yes => true,
+                    refusal @ (Admit::Full | Admit::Closed) => return refusal,
+                }
+            }
+            OwnPort::Groups => {
+                let may_invite = guard.lets_in(from, Door::Invitation);
+                rooms.groups.admits(bytes, may_invite)
+            }
+            // An invitation is never live.
+            OwnPort::GroupsLive => rooms.groups.admits(bytes, false),
+            OwnPort::Topics => rooms.topics.admits(bytes),
+            OwnPort::Channels => rooms.signals.is_some() && guard.lets_in(from, Door::Channel),
+        };
+        if !is_open {
+            return Admit::Closed;
+        }
+        // Whoever the engine writes to, as a fellow member, gets a contact's room for frames, though no right.
+        self.shares.admit(message, is_contact || message.is_friend)
+    }
+}

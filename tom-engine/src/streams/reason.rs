@@ -1,0 +1,73 @@
+//! Why a stream has ended early.
+
+/// The numbers are those of RESET.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Reason {
+    Aborted = 0,
+    Gone = 1,
+    Stale = 2,
+    Overtaken = 3,
+    NotAllowed = 4,
+    Busy = 5,
+    Expired = 6,
+    Revoked = 7,
+    Violation = 8,
+    /// The peer has been silent. This is never sent.
+    Silent = 9,
+}
+
+impl Reason {
+    /// A later release may know more reasons.
+    pub(super) const fn from_code(code: u8) -> Self {
+        match code {
+            1 => Self::Gone,
+            2 => Self::Stale,
+            3 => Self::Overtaken,
+            4 => Self::NotAllowed,
+            5 => Self::Busy,
+            6 => Self::Expired,
+            7 => Self::Revoked,
+            8 => Self::Violation,
+            _ => Self::Aborted,
+        }
+    }
+
+    pub(crate) const fn text(self) -> &'static str {
+        match self {
+            Self::Aborted => "the other end has given up",
+            Self::Gone | Self::Stale | Self::Overtaken => {
+                "the other node does not know the stream; it may have restarted"
+            }
+            Self::NotAllowed => "there is no such service, or it is not open to this address",
+            Self::Busy => "there are too many streams",
+            Self::Expired => "the grant has expired",
+            Self::Revoked => "the grant was revoked",
+            Self::Violation => "one end has broken the protocol",
+            Self::Silent => "the other node does not answer",
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Failure {
+    pub(crate) reason: Reason,
+    /// The provider's application has not had the stream, and never will.
+    pub(crate) is_unseen: bool,
+}
+
+impl Failure {
+    /// The provider's application may have had the stream.
+    pub(super) const fn seen(reason: Reason) -> Self {
+        Self {
+            reason,
+            is_unseen: false,
+        }
+    }
+
+    pub(super) const fn unseen(reason: Reason) -> Self {
+        Self {
+            reason,
+            is_unseen: true,
+        }
+    }
+}

@@ -1,0 +1,142 @@
+//! The state of one topic at this node, when it runs, and the requests that wait for its publications.
+
+use alloc::vec::Vec;
+
+use tom_core::error::Refusal;
+use tom_core::identity::PublicKey;
+use tom_core::time::{Instant, Span};
+
+use super::Below;
+use super::cache::Cache;
+use super::mesh::Peer;
+use super::search::Search;
+use super::topic::Topic;
+use super::tree::Tree;
+use crate::api::{Hex, Reply, RequestError, RequestId, reply};
+use crate::context::Context;
+use crate::sorted::SortedMap;
+
+/// The most requests that may wait for a publication in one topic.
+const MAX_READERS: usize = 64;
+/// A subscription runs at least this often, since it joins one more peer every hour. Spec TOP-3.
+const LONGEST_SLEEP: Span = Span::from_secs(3_600);
+
+/// When a subscription runs next. Each run sets it anew, to the first of the timers that it meets.
+#[derive(Debug)]
+pub(super) struct Alarm {
+    pub(super) at: Instant,
+}
+
+impl Alarm {
+    /// Makes it ring no later than this.
+    pub(super) fn ring_by(&mut self, time: Instant) {
+        self.at = self.at.min(time);
+    }
+
+    /// Whether a timer has run out. If not, the alarm will ring for it.
+    pub(super) fn check(&mut self, now: Instant, timer: Instant) -> bool {
+        if timer <= now {
+            return true;
+        }
+        self.ring_by(timer);
+        false
+    }
+}
+
+/// A request that waits for a publication.
+#[derive(Debug)]
+struct Reader {
+    request: RequestId,
+    /// The place of the last one that it has had.
+    after: u64,
+}
+
+#[derive(Debug)]
+pub(super) struct Subscription {
+    pub(super) topic: Topic,
+    /// How many applications have subscribed.
+    pub(super) users: u32,
+    /// Whether it welcomes subscribers that it has not asked itself.
+    pub(super) takes_peers: bool,
+    pub(super) peers: SortedMap<PublicKey, Peer>,
+    pub(super) search: Search,
+    pub(super) tree: Tree,
+    pub(super) cache: Cache,
+    pub(super) alarm: Alarm,
+    readers: Vec<Reader>,
+}
+
+impl Subscription {
+    pub(super) fn new(now: Instant, topic: Topic, takes_peers: bool) -> Self {
+        Self {
+            topic,
+            users: 1,
+            takes_peers,
+            peers: SortedMap::new(),
+            search: Search::new(now),
+            tree: Tree::default(),
+            cache: Cache::default(),
+            alarm: Alarm { at: now },
+            readers: Vec::new(),
+        }
+    }
+
+    pub(super) fn describe(&self) -> reply::Subscription {
+        reply::Subscription {
+            topic: Hex(self.topic.id.into()),
+            peers: self.peers.len() as u32,
+            received: self.tree.received,
+            copies: self.tree.copies,
+        }
+    }
+
+    /// Asks for a round, and runs in it.
+    pub(super) fn wake(&mut self, cx: &mut dyn Context) {
+        self.alarm.at = cx.now();
+        cx.wake();
+    }
+
+    /// One that waits for room runs in every round, since any proof may have made some.
+    pub(super) fn is_due(&self, now: Instant) -> bool {
+        self.alarm.at <= now || self.tree.waits_for_room
+    }
+
+    pub(super) fn run(&mut self, cx: &mut dyn Context, below: &mut Below<'_>) {
+        self.alarm.at = cx.now().plus(LONGEST_SLEEP);
+        self.keep_mesh(cx, below);
+        self.cache.expire(cx.now(), &mut self.alarm);
+        self.keep_tree(cx);
+        self.answer_readers(cx);
+    }
+
+    pub(super) fn add_reader(&mut self, request: RequestId, after: u64) -> Result<(), Refusal> {
+        if self.readers.len() >= MAX_READERS {
+            return Err(Refusal::Backpressure);
+        }
+        self.readers.push(Reader { request, after });
+        Ok(())
+    }
+
+    pub(super) fn remove_reader(&mut self, request: RequestId) {
+        self.readers.retain(|reader| reader.request != request);
+    }
+
+    fn answer_readers(&mut self, cx: &mut dyn Context) {
+        for reader in core::mem::take(&mut self.readers) {
+            let page = self.cache.page(reader.after);
+            if page.is_empty() {
+                self.readers.push(reader);
+            } else {
+                cx.reply(reader.request, Ok(Reply::Publications(page)));
+            }
+        }
+    }
+
+    /// Tells those who wait that nothing more will come.
+    pub(super) fn dismiss_readers(&mut self, cx: &mut dyn Context) {
+        for reader in core::mem::take(&mut self.readers) {
+            let error = RequestError::input("the subscription has ended");
+            cx.reply(reader.request, Err(error));
+        }
+    }
+}
