@@ -21,7 +21,7 @@ need_namespaces() {
 need_nat_lab() {
   need_namespaces
   need_packages conntrack conntrack
-  python3 -m natlab probe || fail 'the NAT lab needs nftables with NAT, IPv6, veth, bridges and tun devices'
+  python3 -m checks.natlab probe || fail 'the NAT lab needs nftables with NAT, IPv6, veth, bridges and tun devices'
 }
 
 # once COMMAND: runs it once in a run of the gate. A second caller waits for the first.

@@ -38,7 +38,7 @@ def functions(source: str) -> Iterator[tuple[str, int]]:
 
 
 def read_sources() -> dict[Path, str]:
-    command = ["git", "ls-files", "--cached", "--others", "--exclude-standard", "*.rs", ":!compat"]
+    command = ["git", "ls-files", "--cached", "--others", "--exclude-standard", "*.rs", ":!checks/compat"]
     paths = map(Path, subprocess.check_output(command, cwd=ROOT, text=True).splitlines())
     return {path: (ROOT / path).read_text("utf-8") for path in paths if (ROOT / path).exists()}
 

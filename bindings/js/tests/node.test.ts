@@ -182,7 +182,7 @@ test("of the processes that start together after a crash, one gets the folder", 
   const folders = Array.from({ length: 200 }, folder);
   const program = `
     import { createInterface } from "node:readline";
-    import { openStore } from "tom-protocol";
+    import { openStore } from "${import.meta.resolve("tom-protocol")}";
     for await (const name of createInterface({ input: process.stdin }))
       console.log(await openStore(name).then(() => "open", (error) => error.message));`;
   const opener = () => start(t, process.execPath, ["--input-type=module", "--eval", program]);

@@ -12,11 +12,15 @@ import { folder, native, run, until } from "./helpers.js";
 const MAX_MODULE = 600_000;
 const MAX_REST_OF_DEMO = 36_000;
 
+const WORKSPACE = resolve("bindings/js");
+
 const project = folder();
-await run("npm", ["pack", "--workspaces", "--pack-destination", project]);
+await run("npm", ["pack", "--workspaces", "--pack-destination", project], { cwd: WORKSPACE });
 const archives = (await readdir(project)).map((name) => join(project, name));
 await writeFile(join(project, "package.json"), '{ "type": "module" }');
 await run("npm", ["install", "--offline", ...archives], { cwd: project });
+
+const tool = (name: string) => join(WORKSPACE, "node_modules/.bin", name);
 
 async function readme(name: string, invite: string): Promise<string> {
   const text = await readFile(join(project, "node_modules", name, "README.md"), "utf8");
@@ -26,8 +30,8 @@ async function readme(name: string, invite: string): Promise<string> {
 for (const name of ["tom-protocol", "tom-sdk"]) {
   test(`${name} passes publint and attw`, async () => {
     const archive = archives.find((path) => path.includes(name)) ?? "";
-    await run("npx", ["publint", "--strict", archive]);
-    await run("npx", ["attw", "--profile", "esm-only", "--no-definitely-typed", archive]);
+    await run(tool("publint"), ["--strict", archive]);
+    await run(tool("attw"), ["--profile", "esm-only", "--no-definitely-typed", archive]);
   });
 
   test(`the lines in the README of ${name} prove a message in Node.js`, async (t) => {
@@ -41,7 +45,7 @@ for (const name of ["tom-protocol", "tom-sdk"]) {
     const [home, page, said] = [await native(t), await (await launch(t)).newPage(), [] as string[]];
     await writeFile(join(project, "main.js"), await readme(name, home.invite));
     await writeFile(join(project, "index.html"), '<!doctype html><script type="module" src="main.js"></script>');
-    await run(resolve("node_modules/.bin/vite"), ["build"], { cwd: project });
+    await run(tool("vite"), ["build"], { cwd: project });
     page.on("console", (line) => said.push(line.text()));
     await page.goto(await serve(t, join(project, "dist")));
     await until(() => said.includes("proven"));

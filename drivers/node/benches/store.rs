@@ -81,7 +81,7 @@ fn fill(store: &mut Store, woken: &Receiver<()>, count: u32, expiry: u64) {
     assert!(answers.len() == count as usize && answers.iter().all(durable));
 }
 
-/// What `beside/peers/src/bin/stores.rs` does with other stores.
+/// What `checks/beside/peers/src/bin/stores.rs` does with other stores.
 fn outbox(path: &Path) {
     let written = || {
         let io = std::fs::read_to_string("/proc/self/io").unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Nodes that meet through a relay get a direct link, whichever links they speak. `natlab` adds the NATs.
+//! Nodes that meet through a relay get a direct link, whichever links they speak. `checks/natlab` adds the NATs.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What a node does for scripted nodes of release 0.1. `compat/mixed` runs the real ones. Spec: bridge.
+//! What a node does for scripted nodes of release 0.1. `checks/compat/mixed` runs the real ones. Spec: bridge.
 
 use super::helpers::{beat, few, guest, handle, hello, host, keys, made, neighbour, told};
 use crate::common::{EPOCH, Village};

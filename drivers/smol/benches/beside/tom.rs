@@ -1,4 +1,4 @@
-//! A, relay or B as a process of its own, for `beside/nodes.py`, which says what is asked of it.
+//! A, relay or B as a process of its own, for `checks/beside/nodes.py`, which says what is asked of it.
 #![expect(clippy::unwrap_used, reason = "a bench may fail loudly")]
 
 use std::cell::Cell;

@@ -12,7 +12,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 FILES = Path("/run")
 PATIENCE = 60.0
 
@@ -23,7 +23,7 @@ class Failure(Exception):
 
 def isolated(*arguments: str) -> list[str]:
     """The command that runs this program in a new sandbox."""
-    return python("-S", "-m", "natlab", "--inside", *arguments)
+    return python("-S", "-m", "checks.natlab", "--inside", *arguments)
 
 
 def python(*arguments: str) -> list[str]:

@@ -99,7 +99,7 @@ def main(program: str, pair: str = "") -> None:
     if pair:
         return run_inside(Path(program).resolve(), pair)
     for pair in PAIRS:
-        subprocess.run(sandbox.python("-B", "-m", "natlab.services", program, pair), check=True)
+        subprocess.run(sandbox.python("-B", "-m", "checks.natlab.services", program, pair), check=True)
 
 
 if __name__ == "__main__":

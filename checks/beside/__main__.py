@@ -128,7 +128,7 @@ def files() -> Iterator[Row]:
     }
     # With loopback alone, none of them can reach its public servers.
     alone = ["unshare", "--map-root-user", "--net"]
-    report = programs.output(*alone, sys.executable, "-m", "beside.files", *contenders.values())
+    report = programs.output(*alone, sys.executable, "-m", "checks.beside.files", *contenders.values())
     what = f"MB of a file of {MEGABYTES:,} MB, on a direct link"
     for name, turns in zip(contenders, json.loads(report), strict=True):
         if faults := [turn["fault"] for turn in turns if "fault" in turn]:
@@ -140,7 +140,7 @@ def files() -> Iterator[Row]:
 
 def main() -> bool:
     parts = {part.__name__: part for part in (sockets, core, stores, files)}
-    parser = argparse.ArgumentParser("python3 -m beside", description=__doc__)
+    parser = argparse.ArgumentParser("python3 -m checks.beside", description=__doc__)
     parser.add_argument("--only", choices=parts, help="measure one part (default: sockets and core)")
     only = parser.parse_args().only
     shutil.rmtree(HOMES, ignore_errors=True)

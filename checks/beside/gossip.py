@@ -1,4 +1,4 @@
-"""A topic of 1,000 subscribers beside iroh-gossip's own simulator. Run `python3 -m beside.gossip`."""
+"""A topic of 1,000 subscribers beside iroh-gossip's own simulator. Run `python3 -m checks.beside.gossip`."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""One large file over a direct link on loopback. `python3 -m beside --only files` runs this in a network namespace.
+"""One large file over a direct link on loopback. `python3 -m checks.beside --only files` runs this in a network namespace.
 
 A turn counts the CPU time of all its processes, from their start to their end.
 """

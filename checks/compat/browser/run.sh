@@ -28,7 +28,7 @@ start_home() {
 
 cd "$work" || exit 2
 cp "$here/uses.mjs" .
-ln -s "$checkout/node_modules" .
+ln -s "$checkout/bindings/js/node_modules" .
 check "the page is built" cp -r "$checkout/examples/web/dist" page || finish
 echo '<!doctype html><title>empty</title>' >page/empty.html
 check "the SDK bundles" node_modules/.bin/esbuild --bundle --format=esm --outfile=page/sdk.js <<<'export * from "tom-sdk"' || finish

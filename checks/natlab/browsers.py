@@ -10,7 +10,7 @@ from .network import RESOLVERS, Host, Internet, Nat
 
 def main(command: list[str]) -> int:
     if os.getpid() != 1:
-        return subprocess.call(sandbox.python("-B", "-m", "natlab.browsers", *command))
+        return subprocess.call(sandbox.python("-B", "-m", "checks.natlab.browsers", *command))
     sandbox.prepare(RESOLVERS)
     internet = Internet()
     for name in "ab":

@@ -40,7 +40,7 @@ STARTING = threading.Lock()
 
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        "python3 -m natlab",
+        "python3 -m checks.natlab",
         description=__doc__,
         epilog=f"{COMMANDS}\nrows: {' '.join(ROWS)}",
         formatter_class=argparse.RawDescriptionHelpFormatter,
