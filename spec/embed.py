@@ -1,4 +1,7 @@
-"""A preprocessor for mdBook. It puts a package's own page into the manual, and points links that leave the book to the repository."""
+"""A preprocessor for mdBook. It puts a package's own page into the manual.
+
+The book holds no other file of the checkout, so a link to one becomes that file's path.
+"""
 
 import json
 import os
@@ -10,30 +13,35 @@ from typing import Any
 SOURCES = Path(__file__).resolve().parent / "src"
 ROOT = SOURCES.parents[1]
 EMBEDS = re.compile(r"\A(# .*\n)\nThis page is \[.*\]\((.*)\)\.\n\Z")
+LINK = re.compile(r"\[(?P<label>[^][]*)\]\((?P<path>[^)#:]+)(?P<anchor>#[^)]*)?\)")
 
 
-def convert(page: Path, text: str, repository: str) -> str:
+def convert(page: Path, text: str) -> str:
     origin = page
     if embeds := EMBEDS.match(text):
         origin = (page.parent / embeds[2]).resolve()
         text = embeds[1] + origin.read_text().partition("\n")[2]
 
     def link(match: re.Match[str]) -> str:
-        target = (origin.parent / match[1]).resolve()
+        label = match["label"]
+        target = (origin.parent / match["path"]).resolve()
+        if not target.exists():
+            sys.exit(f"{origin} links to {match['path']}, which does not exist")
         if target.is_relative_to(SOURCES):
-            return f"]({os.path.relpath(target, page.parent)}"
-        return f"]({repository}/blob/main/{target.relative_to(ROOT)}"
+            return f"[{label}]({os.path.relpath(target, page.parent)}{match['anchor'] or ''})"
+        path = str(target.relative_to(ROOT))
+        if path.endswith(label.strip("`")):
+            return f"`{path}`"
+        return f"{label} (`{path}`)"
 
-    return re.sub(r"\]\(([^)#:]+)(?=[)#])", link, text)
+    return LINK.sub(link, text)
 
 
 def main() -> None:
-    context, book = json.load(sys.stdin)
-    repository = context["config"]["output"]["html"]["git-repository-url"]
+    _context, book = json.load(sys.stdin)
     items: list[Any] = book["items"]
     for chapter in (item["Chapter"] for item in items if "Chapter" in item):
-        if chapter["path"].startswith("manual/"):
-            chapter["content"] = convert(SOURCES / chapter["path"], chapter["content"], repository)
+        chapter["content"] = convert(SOURCES / chapter["path"], chapter["content"])
     json.dump(book, sys.stdout)
 
 

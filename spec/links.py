@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Checks the built book: every link and anchor leads somewhere, and so does every specRef and rule that the conformance suite names.
 
-Usage: links.py BOOK, the folder `mdbook build spec` wrote; or links.py --self-test. Links into the repository (the address in book.toml,
-then /blob/main/ or /tree/main/) have to name a file that is there; other addresses are counted, not asked for. Exit status 1 when anything is wrong.
+Usage: links.py BOOK, the folder `mdbook build spec` wrote; or links.py --self-test.
+Addresses on the web are counted, not asked for. embed.py checks the links that leave the book. Exit status 1 when anything is wrong.
 """
 import json
 import re
@@ -33,9 +33,8 @@ class Page(HTMLParser):
 
 
 class Checker:
-    def __init__(self, book, root, address):
-        self.book, self.root = Path(book).resolve(), Path(root).resolve()
-        self.repository = re.compile(re.escape(address) + "/(?:blob|tree)/main/([^#?]*)")
+    def __init__(self, book):
+        self.book = Path(book).resolve()
         # 404.html is served at any depth: its addresses count from the book's root on the web.
         self.pages = {p: Page(p.read_text()) for p in sorted(self.book.rglob("*.html")) if p.name != "404.html"}
         self.wrong, self.checked, self.elsewhere = [], 0, 0
@@ -52,12 +51,6 @@ class Checker:
 
     def link(self, path, link):
         where = path.relative_to(self.book)
-        ours = self.repository.match(link)
-        if ours:
-            self.checked += 1
-            if not (self.root / unquote(ours[1])).exists():
-                self.say(where, f"links to {link}, and there is no such file in the repository")
-            return
         url = urlsplit(link)
         if url.scheme or url.netloc:
             self.elsewhere += 1
@@ -118,24 +111,24 @@ def self_test():
             (suite / name).mkdir(parents=True)
         book.mkdir()
         good = '<h1 id="top">x</h1><a href="#top">a</a><a href="two.html#there">b</a><img src="a.svg"><a href="https://example.org/x">c</a>'
-        bad = '<a href="#gone">a</a><a href="two.html#gone">b</a><a href="three.html">c</a><img src="b.svg"><a href="../secret">d</a><a href="B/gone.json">e</a>'
+        bad = '<a href="#gone">a</a><a href="two.html#gone">b</a><a href="three.html">c</a><img src="b.svg"><a href="../secret">d</a>'
         case = lambda ref, rule: {"testGroups": [{"tests": [{"tcId": 1, "specRef": ref, "rules": [rule]}]}]}
-        (book / "two.html").write_text('<h2 id="there">y</h2><a href="B/conformance/vectors/v.json">v</a>'.replace("B/", "https://host/blob/main/"))
+        (book / "two.html").write_text('<h2 id="there">y</h2>')
         (book / "a.svg").write_text("<svg/>")
         (root / "secret").write_text("")
         for faulty in (False, True):
-            (book / "one.html").write_text((good + bad * faulty).replace("B/", "https://host/blob/main/"))
+            (book / "one.html").write_text(good + bad * faulty)
             ref, rule = ("two.md#gone", "ENV-2") if faulty else ("two.md#there", "ENV-1")
             (suite / "vectors/v.json").write_text(json.dumps(case(ref, rule)))
             (suite / "transcripts/t.json").write_text(json.dumps({"specRef": "gone.md#there" if faulty else "two.md#there", "rules": [rule]}))
             (suite / "mutants/mutants.toml").write_text(f'[[mutant]]\nname = "m"\nrule = "{rule}"\n')
-            checker = Checker(book, root, "https://host")
+            checker = Checker(book)
             checker.links()
             checker.suite(suite, {"ENV-1"})
-            expected = 6 + 2 + 3 if faulty else 0
+            expected = 5 + 2 + 3 if faulty else 0
             if len(checker.wrong) != expected:
                 sys.exit("\n".join([f"self-test: {len(checker.wrong)} faults told instead of {expected}", *checker.wrong]))
-    print("links.py tells all eleven faults it is shown, and none where there is none")
+    print("links.py tells all ten faults it is shown, and none where there is none")
 
 
 def main():
@@ -143,8 +136,7 @@ def main():
         return self_test()
     if len(sys.argv) != 2:
         sys.exit(__doc__)
-    address = tomllib.loads((SPEC / "book.toml").read_text())["output"]["html"]["git-repository-url"]
-    checker = Checker(sys.argv[1], ROOT, address)
+    checker = Checker(sys.argv[1])
     checker.links()
     checker.suite(ROOT / "conformance", rules_of(SPEC / "src"))
     print("\n".join(checker.wrong) if checker.wrong else "ok")

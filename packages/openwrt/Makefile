@@ -14,7 +14,6 @@ define Package/tom
   SECTION:=net
   CATEGORY:=Network
   TITLE:=Node of ToM, The Open Messaging
-  URL:=https://github.com/tom-protocol/tom
   USERID:=tom:tom
 endef
 

@@ -23,7 +23,6 @@ KEYS = {
     "pkgname": "Package",
     "pkgver": "Version",
     "pkgdesc": "Description",
-    "url": "URL",
     "license": "License",
     "arch": "Architecture",
     "size": "Installed-Size",

@@ -25,7 +25,7 @@
 //!
 //! # The link
 //!
-//! The [Noise link](https://github.com/tom-protocol/tom/blob/main/spec/src/link-noise.md) adds 25 bytes to a
+//! The Noise link, which `spec/src/link-noise.md` specifies, adds 25 bytes to a
 //! datagram. [`Endpoint`] manages all links of one socket and does no I/O, so it works with any runtime and
 //! with simulated time. Without the feature `node`, this crate has only the endpoint and the [`Socket`], and
 //! needs no runtime.
