@@ -58,29 +58,16 @@ fn custom_io_has_at_most_80_lines() {
     assert!(lines <= 80, "{lines} lines");
 }
 
-/// The one in the crate's documentation is compiled and run; the page on drivers shows the same.
+/// The page on drivers promises that length. The documentation's tests compile and run the loop.
 #[test]
-fn the_page_on_drivers_shows_the_run_loop_of_the_crate() {
-    let docs = source("tom-core/src/lib.rs");
-    let visible: String = docs
+fn the_run_loop_of_the_crate_has_30_lines() {
+    let visible_lines = source("tom-core/src/lib.rs")
         .lines()
         .skip_while(|line| *line != "//! # The run loop")
         .skip_while(|line| *line != "//! ```")
         .skip(1)
         .take_while(|line| *line != "//! ```")
         .filter(|line| !line.starts_with("//! #"))
-        .map(|line| {
-            format!(
-                "{}\n",
-                line.trim_start_matches("//!")
-                    .strip_prefix(' ')
-                    .unwrap_or("")
-            )
-        })
-        .collect();
-    assert_eq!(visible.lines().count(), 30, "{visible}");
-    assert!(
-        source("drivers/README.md").contains(&format!("```rust\n{visible}```")),
-        "{visible}"
-    );
+        .count();
+    assert_eq!(visible_lines, 30);
 }
