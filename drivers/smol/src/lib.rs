@@ -43,7 +43,7 @@
 //! In a checkout, two benchmarks measure it. `MEASUREMENTS.md` has their method and figures.
 //!
 //! ```sh
-//! python3 -m checks.beside --only sockets            # compared with Prns, Reticulum and NATS
+//! python3 -m checks.beside --only sockets     # compared with Prns, Reticulum and NATS
 //! cargo bench -p tom-smol -- --flood          # 100,000 forged handshakes a second against a relay
 //! ```
 //!
