@@ -1,0 +1,191 @@
+"""Runs real nodes behind NATs made of network namespaces and nftables."""
+
+import argparse
+import json
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict
+from pathlib import Path
+
+from . import invites, report, sandbox, trials
+from .lab import Lab
+from .network import RESOLVERS, SEED_NETWORKS, Internet
+from .nodes import Programs
+from .rows import ROWS
+from .trials import Result
+
+COMMANDS = """commands:
+  measure  time each row
+  check    fail unless each row has its outcome, however slowly
+  idle     count the bytes at rest, and see whether the direct link survives
+  soak     ping while the routers change their addresses
+  shell    start a row's nodes, and run bash beside them
+  probe    fail if this machine cannot run the lab
+"""
+# A search among random ports misses once in 50, by design, and the kernel's ports have no seed. All of so many miss
+# once in six million.
+SEARCHES = 4
+NO_DIRECT_LINK = "no direct link"
+# The exit code of `probe` on a machine that lacks something.
+UNSUPPORTED = 77
+# Building a lab takes the most CPU time, so runs start this many seconds apart.
+STAGGER = 0.4
+STARTING = threading.Lock()
+
+
+def parse() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        "python3 -m checks.natlab",
+        description=__doc__,
+        epilog=f"{COMMANDS}\nrows: {' '.join(ROWS)}",
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    add = parser.add_argument
+    add("command", choices=["measure", "check", "idle", "soak", "shell", "probe"])
+    add("rows", nargs="*", help="default: all for measure and check, else carrier")
+    add("--bin", type=Path, default=sandbox.ROOT / "target/debug", help="the programs' folder (target/debug)")
+    add("--iroh", action="store_true", help="measure iroh-node in place of tom")
+    add("--runs", type=int, default=1, help="runs of each row (1)")
+    add("--jobs", type=int, default=32, help="most runs at a time (32)")
+    add("--delay", type=float, default=0, help="ms between any two sites, one way (0)")
+    add("--loss", type=float, default=0, help="percent of packets lost between any two sites (0)")
+    add("--seeds", type=int, choices=range(1, len(SEED_NETWORKS) + 1), metavar="N", default=1, help="public nodes (1)")
+    add("--settle", type=float, default=1, help="seconds between joining and the first message (1)")
+    add("--wait", type=float, default=10, help="seconds to wait for a direct link (10)")
+    add("--pause", type=float, default=1, help="seconds of silence before each change of network (1)")
+    add("--rest", type=float, default=600, help="idle: seconds at rest (600)")
+    add("--pings", type=int, default=2752, help="soak: how many (2752)")
+    add("--change-every", type=float, default=300, help="soak: seconds between address changes (300)")
+    add("--logs", type=Path, help="keep each run's logs, last status and result in this folder")
+    add("--log-level", default="warn", help="of tom (warn)")
+    add("--home-flags", default="", help="more flags for tom in the homes")
+    add("--seed-flags", default="", help="more flags for tom on the public nodes")
+    add("--inside", nargs=2, help=argparse.SUPPRESS)
+    args = parser.parse_intermixed_args()
+    only_tom = {name for name, row in ROWS.items() if row.noise or row.changes or row.invite}
+    possible = [name for name in ROWS if name not in only_tom or not (args.iroh or args.command == "soak")]
+    args.rows = args.rows or (possible if args.command in ("measure", "check") else ["carrier"])
+    if unknown := set(args.rows) - set(possible):
+        parser.error(f"cannot run {', '.join(unknown)}; choose from {', '.join(possible)}")
+    if args.command in ("idle", "shell") and any(ROWS[name].invite for name in args.rows):
+        parser.error("the rows with an invite are for measure and check")
+    program = args.bin / ("iroh-node" if args.iroh else "tom")
+    if args.command != "probe" and not program.exists():
+        parser.error(f"{program} does not exist; build it, or give --bin")
+    return args
+
+
+def probe() -> None:
+    try:
+        sandbox.prepare(RESOLVERS)
+        internet = Internet()
+        internet.ip("tuntap add probe mode tun")
+        internet.home("a", ROWS["sequential"].a)[0].forget_mappings()
+    except sandbox.Failure as error:
+        print(error, file=sys.stderr)
+        sys.exit(UNSUPPORTED)
+
+
+def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
+    result, row = Result(), ROWS[name]
+    try:
+        sandbox.prepare(RESOLVERS)
+        # By default a node tries no TCP towards the ranges for documentation, which stand for the internet here.
+        os.environ["TOM_TCP_FALLBACK"] = "any"
+        internet = Internet(args.delay, args.loss)
+        logs = args.logs / f"{name}-{number}" if args.logs else sandbox.FILES
+        logs.mkdir(parents=True, exist_ok=True)
+        if row.invite:
+            invites.meet(row, internet, args.bin.resolve(), logs, result)
+            return result
+        programs = Programs(args.bin.resolve(), logs, args.log_level, args.home_flags, args.seed_flags)
+        lab = Lab(row, internet, programs, args.iroh, args.seeds)
+        time.sleep(args.settle)
+        if args.command == "shell":
+            names = {"A": lab.a.address, "B": lab.b.address, "PATH": f"{programs.folder}:{os.environ['PATH']}"}
+            sys.exit(subprocess.call("bash", env=os.environ | names))
+        hopeless = row.a[0].blocks_udp or (args.command == "check" and not row.goal)
+        trials.meet(lab, result, 0 if hopeless else args.wait)
+        if args.command == "idle":
+            trials.idle(lab, result, args.rest)
+        elif args.command == "soak":
+            trials.soak(lab, result, args.pings, args.change_every)
+        else:
+            trials.talk(lab, result, args.pause)
+        (logs / "result.json").write_text(json.dumps(asdict(result)))
+        lab.inspect()
+    except (sandbox.Failure, OSError) as error:
+        result.error = str(error)
+    return result
+
+
+def run_once(name: str, number: int) -> Result:
+    with STARTING:
+        time.sleep(STAGGER)
+    command = sandbox.isolated(name, str(number), *sys.argv[1:])
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    if done.returncode:
+        return Result(error=done.stderr.strip() or f"exit code {done.returncode}")
+    return Result(**json.loads(done.stdout))
+
+
+def fault(name: str, result: Result) -> str:
+    if result.error:
+        return result.error
+    if None in result.pings + result.next_message:
+        return "a message was not proven"
+    if (ROWS[name].goal and result.direct is None) or None in result.direct_again:
+        return NO_DIRECT_LINK
+    return ", ".join(result.notes)
+
+
+def check(name: str) -> bool:
+    """Only a direct link that the row leaves to chance gets another try. Any other fault fails at once."""
+    tries = SEARCHES if ROWS[name].has_random_ports else 1
+    for number in range(1, tries + 1):
+        problem = fault(name, run_once(name, number))
+        print(f"{name}: try {number} of {tries}: {problem}" if problem else f"{name}: ok", flush=True)
+        if problem != NO_DIRECT_LINK:
+            return not problem
+    return False
+
+
+def measure(args: argparse.Namespace, pool: ThreadPoolExecutor) -> bool:
+    runs = {name: [pool.submit(run_once, name, it + 1) for it in range(args.runs)] for name in args.rows}
+    remarks = [""]
+    print(report.HEADER)
+    for name, futures in runs.items():
+        results = [it.result() for it in futures]
+        print(report.table_row(name, results), flush=True)
+        remarks += report.remarks(name, results)
+        if args.command == "soak":
+            remarks += report.distribution([ping for it in results for ping in it.pings])
+    print("\n".join(remarks))
+    return not any(it.result().error for futures in runs.values() for it in futures)
+
+
+def main() -> None:
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    args = parse()
+    if args.inside and args.command == "probe":
+        probe()
+    elif args.inside:
+        print(json.dumps(asdict(run_inside(args, *args.inside))))
+    elif args.command in ("shell", "probe"):
+        sys.exit(subprocess.call(sandbox.isolated(args.rows[0], "1", *sys.argv[1:])))
+    else:
+        # Die at once on Ctrl-C. The sandboxes die with this process.
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
+        with ThreadPoolExecutor(args.jobs) as pool:
+            # The slow rows are last in the list.
+            passed = all(list(pool.map(check, args.rows[::-1]))) if args.command == "check" else measure(args, pool)
+        sys.exit(not passed)
+
+
+if __name__ == "__main__":
+    main()
