@@ -36,6 +36,8 @@ pub mod web;
 #[cfg(test)]
 mod targets;
 
+#[path = "../../tom-core/tests/network.rs"]
+mod network;
 /// The world of nodes and tapes, shared with the core's tests.
 #[path = "../../tom-core/tests/tape/mod.rs"]
 pub mod tape;

@@ -2,6 +2,7 @@
 #![allow(unreachable_pub, reason = "helpers that the tests share")]
 
 mod common;
+mod network;
 mod raw;
 #[path = "tape/strategy.rs"]
 mod strategy;

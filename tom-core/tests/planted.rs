@@ -2,6 +2,7 @@
 #![cfg(tom_planted)]
 
 mod common;
+mod network;
 
 use std::cell::RefCell;
 use std::rc::Rc;

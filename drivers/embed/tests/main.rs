@@ -5,3 +5,5 @@ mod driver_check;
 mod files;
 mod messages;
 mod net;
+#[path = "../../../tom-core/tests/network.rs"]
+mod network;

@@ -10,6 +10,8 @@ use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
 use tom_embed::{Engine, Error, Identity, Options, Output};
 
+use crate::network::Network;
+
 #[derive(Default)]
 pub(crate) struct Host {
     pub(crate) engine: Option<Engine>,
@@ -25,6 +27,8 @@ pub(crate) struct Host {
 pub(crate) struct Net {
     pub(crate) hosts: [Host; 3],
     pub(crate) now: Instant,
+    /// Sender, destination and bytes. They arrive without delay.
+    packets: Network<Instant, (usize, SocketAddr, Vec<u8>)>,
     starts: u8,
 }
 
@@ -48,6 +52,7 @@ impl Net {
         Self {
             hosts: Default::default(),
             now: Instant::ZERO,
+            packets: Network::new(),
             starts: 0,
         }
     }
@@ -97,7 +102,7 @@ impl Net {
         let now = self.now;
         loop {
             match call(self.engine(host), now) {
-                Err(Error::Busy) => _ = self.drain(host),
+                Err(Error::Busy) => self.drain(host),
                 result => return result.unwrap(),
             }
         }
@@ -121,39 +126,42 @@ impl Net {
     pub(crate) fn run_for(&mut self, span: Span) {
         let end = self.now.plus(span);
         loop {
-            while (0..3).any(|host| self.drain(host)) {}
-            if self.now >= end {
+            for host in 0..self.hosts.len() {
+                self.drain(host);
+            }
+            let engines = self.hosts.iter().flat_map(|host| &host.engine);
+            let deadlines = engines.filter_map(Engine::deadline);
+            if !self.packets.advance(deadlines, &mut self.now, end) {
                 return;
             }
-            let deadlines = self
-                .hosts
-                .iter()
-                .filter_map(|it| it.engine.as_ref()?.deadline());
-            self.now = deadlines.fold(end, Instant::min).max(self.now);
-            for engine in self.hosts.iter_mut().flat_map(|it| &mut it.engine) {
-                engine.tick(self.now).unwrap();
+            // An exchange takes no time, so it ends before any timer runs.
+            if self.packets.is_empty() {
+                for engine in self.hosts.iter_mut().flat_map(|it| &mut it.engine) {
+                    engine.tick(self.now).unwrap();
+                }
+            }
+            while let Some((from, to, mut bytes)) = self.packets.receive(self.now) {
+                let from = place(from);
+                let is_at = |host: &usize| place(*host) == to && self.hosts[*host].admits(from);
+                if let Some(host) = (0..self.hosts.len()).find(is_at) {
+                    self.call(host, |engine, now| engine.packet(now, from, &mut bytes));
+                }
             }
         }
     }
 
-    /// Returns whether the host sent a packet.
-    fn drain(&mut self, from: usize) -> bool {
-        let mut packets = self.hosts[from].drain(self.now);
-        for (to, bytes) in &mut packets {
-            let admits = |it: &Host| {
-                it.engine.is_some() && (!it.firewall || it.sent_to.contains(&place(from)))
-            };
-            if let Some(host) =
-                (0..3).find(|host| place(*host) == *to && admits(&self.hosts[*host]))
-            {
-                self.call(host, |it, now| it.packet(now, place(from), bytes));
-            }
+    fn drain(&mut self, from: usize) {
+        for (to, bytes) in self.hosts[from].drain(self.now) {
+            self.packets.send(self.now, (from, to, bytes));
         }
-        !packets.is_empty()
     }
 }
 
 impl Host {
+    fn admits(&self, from: SocketAddr) -> bool {
+        self.engine.is_some() && (!self.firewall || self.sent_to.contains(&from))
+    }
+
     fn drain(&mut self, now: Instant) -> Vec<(SocketAddr, Vec<u8>)> {
         let mut packets = Vec::new();
         while let Some(engine) = &mut self.engine

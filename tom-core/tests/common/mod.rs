@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 pub use links::up;
-use node::{Inhabitant, Size, build};
+use node::{Builder, Inhabitant, Size, build};
 pub use run::SentCheck;
 use tom_core::api::{
     Command, DeliveryId, Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output, Record,
@@ -35,6 +35,8 @@ use tom_core::storage::Capacities;
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::{Candidate, CandidateList, MessageId};
 
+use super::network::Network;
+
 /// 2027-01-15, a day like any other.
 pub const EPOCH: u64 = 1_800_000_000;
 
@@ -45,6 +47,8 @@ pub struct Wire {
     pub jitter_ms: u64,
     pub loss_percent: u64,
     pub dup_percent: u64,
+    /// How much later a duplicate arrives.
+    pub dup_delay: Span,
     pub mtu: u32,
     pub max_frame: u32,
     /// In each direction, with a queue of any length. 0: no limit.
@@ -58,6 +62,7 @@ impl Default for Wire {
             jitter_ms: 0,
             loss_percent: 0,
             dup_percent: 0,
+            dup_delay: Span::ZERO,
             mtu: 1_200,
             max_frame: 65_538,
             bytes_per_second: 0,
@@ -140,14 +145,21 @@ struct End {
 /// Sees each datagram in flight: (from, to, bytes). Emptied ones are lost.
 pub type Meddler = Box<dyn FnMut(usize, usize, &mut Vec<u8>)>;
 
+/// What a node does with an input.
+pub enum Reaction<'a> {
+    Verdict(Verdict),
+    Output(&'a Output<'a>),
+}
+
+/// Sees when each house reacts, and how.
+pub type Witness = Box<dyn FnMut(Instant, usize, Reaction<'_>)>;
+
 /// The village.
 pub struct Village {
     pub now: Instant,
     pub houses: Vec<House>,
     rng: Drbg,
-    /// (time, number) orders what is in the air.
-    air: BTreeMap<(Instant, u64), (usize, LinkId, Vec<u8>)>,
-    number: u64,
+    network: Network<Instant, (usize, LinkId, Vec<u8>)>,
     /// From (house, link) to the other end.
     ends: BTreeMap<(usize, u32), End>,
     next_link: u32,
@@ -156,29 +168,31 @@ pub struct Village {
     pending_dials: Vec<(Instant, usize, usize)>,
     pub keep_sent: bool,
     pub meddler: Option<Meddler>,
-    pub delivered_bytes: u64,
-    /// Steps made without the time passing.
-    still: u32,
+    pub witness: Option<Witness>,
+    build: Builder,
 }
 
 impl Village {
     pub fn new(seed: u64) -> Self {
+        Self::with_builder(seed, build)
+    }
+
+    pub fn with_builder(seed: u64, build: Builder) -> Self {
         let mut bytes = [0; 32];
         bytes[..8].copy_from_slice(&seed.to_le_bytes());
         Self {
             now: Instant::ZERO,
             houses: Vec::new(),
             rng: Drbg::new(&Seed::new(bytes), "village"),
-            air: BTreeMap::new(),
-            number: 0,
+            network: Network::new(),
             ends: BTreeMap::new(),
             next_link: 1,
             dial: None,
             pending_dials: Vec::new(),
             keep_sent: false,
             meddler: None,
-            delivered_bytes: 0,
-            still: 0,
+            witness: None,
+            build,
         }
     }
 
@@ -229,7 +243,7 @@ impl Village {
     ) -> usize {
         let seed = Seed::new(self.rng.array());
         let key = *SoftKeys::from_seed(identity).public();
-        let node = build(size, identity, config, seed, self.now);
+        let node = (self.build)(size, identity, config, seed, self.now);
         self.houses.push(House {
             node,
             key,
@@ -301,7 +315,7 @@ impl Village {
         self.stop(at);
         let seed = Seed::new(self.rng.array());
         let house = &mut self.houses[at];
-        house.node = build(house.size, house.identity, house.config, seed, self.now);
+        house.node = (self.build)(house.size, house.identity, house.config, seed, self.now);
         house.frozen = false;
         house.waiting.clear();
         if !keep {
@@ -332,6 +346,9 @@ impl Village {
     pub fn input(&mut self, house: usize, input: Input<'_>) -> Verdict {
         let now = self.now;
         let verdict = self.houses[house].node.handle_input(now, input);
+        if let Some(witness) = &mut self.witness {
+            witness(now, house, Reaction::Verdict(verdict));
+        }
         self.drain(house);
         verdict
     }

@@ -3,8 +3,9 @@
 use tom_core::Node;
 use tom_core::api::{Deadline, Input, Output, ShortBuffer, Verdict};
 use tom_core::config::Settings;
+use tom_core::crypto::Suite;
 use tom_core::entropy::Seed;
-use tom_core::identity::{PublicKey, SoftKeys};
+use tom_core::identity::{Keys, PublicKey, SoftKeys};
 use tom_core::report::{AnchorReport, MessagePath, NatStatus, NetworkStatus, PeerInfo};
 use tom_core::stats::Stats;
 use tom_core::storage::{Capacities, Heap, Leaf, RelayMcu, Storage, TableUsage};
@@ -36,7 +37,7 @@ pub trait Inhabitant {
     fn place(&self) -> (usize, usize);
 }
 
-impl<S: Storage> Inhabitant for Node<S> {
+impl<S: Storage, K: Keys, C: Suite> Inhabitant for Node<S, K, C> {
     fn handle_input(&mut self, now: Instant, input: Input<'_>) -> Verdict {
         Self::handle_input(self, now, input)
     }
@@ -94,7 +95,9 @@ pub enum Size {
     RelayMcu,
 }
 
-/// Builds a node.
+pub type Builder = fn(Size, [u8; 32], Settings, Seed, Instant) -> Box<dyn Inhabitant>;
+
+/// Builds a node with the protocol's own cipher suite.
 pub fn build(
     size: Size,
     identity: [u8; 32],

@@ -33,11 +33,12 @@ impl Village {
         loop {
             let now = self.now;
             let mut answer: Option<Answer> = None;
-            match self.houses[house]
-                .node
-                .poll_output(&mut buf)
-                .expect("a long buffer")
-            {
+            let node = &mut self.houses[house].node;
+            let polled = node.poll_output(&mut buf).expect("a long buffer");
+            if let (Some(witness), Some(output)) = (&mut self.witness, &polled) {
+                witness(now, house, Reaction::Output(output));
+            }
+            match polled {
                 None => break,
                 Some(Output::Transmit(transmit)) => {
                     let (link, bytes) = (transmit.link, transmit.bytes.to_vec());
@@ -174,57 +175,33 @@ impl Village {
         if bytes.is_empty() {
             return;
         }
-        let copies = if self.rng.below(100) < end.wire.dup_percent {
-            2
-        } else {
-            1
-        };
-        for _ in 0..copies {
-            let jitter = self.rng.below(end.wire.jitter_ms + 1);
-            let at = left.plus(end.wire.delay).plus(Span::from_millis(jitter));
-            self.number += 1;
-            self.air
-                .insert((at, self.number), (end.house, end.link, bytes.clone()));
+        let is_doubled = self.rng.below(100) < end.wire.dup_percent;
+        let duplicate = is_doubled.then_some(end.wire.dup_delay);
+        for late in [Span::ZERO].into_iter().chain(duplicate) {
+            let jitter = Span::from_millis(self.rng.below(end.wire.jitter_ms + 1));
+            let at = left.plus(end.wire.delay).plus(jitter).plus(late);
+            self.network.send(at, (end.house, end.link, bytes.clone()));
         }
-    }
-
-    /// The next moment anything happens.
-    pub(super) fn next(&self) -> Option<Instant> {
-        let air = self.air.keys().next().map(|(at, _)| *at);
-        let dial = self.pending_dials.iter().map(|(at, _, _)| *at).min();
-        let nodes = self.houses.iter().filter(|house| !house.frozen);
-        let deadline = nodes
-            .filter_map(|house| house.node.next_deadline())
-            .map(|d| d.at)
-            .min();
-        [air, dial, deadline].into_iter().flatten().min()
     }
 
     /// Runs for a time, jumping from moment to moment.
     pub fn run(&mut self, span: Span) {
-        let end = self.now.plus(span);
-        while let Some(next) = self.next().filter(|next| *next <= end) {
-            self.go_to(next);
-            self.step();
-        }
-        self.now = end;
+        self.run_until(span, |_| false);
     }
 
     /// Runs until `done` or the time is over; says how long it took.
     pub fn run_until(&mut self, span: Span, mut done: impl FnMut(&Self) -> bool) -> Option<Span> {
         let start = self.now;
         let end = start.plus(span);
-        loop {
-            if done(self) {
-                return Some(self.now.since(start));
-            }
-            let Some(next) = self.next().filter(|next| *next <= end) else {
-                self.now = end;
+        while !done(self) {
+            let dials = self.pending_dials.iter().map(|(at, _, _)| *at);
+            let deadlines = self.houses.iter().filter_map(House::deadline).chain(dials);
+            if !self.network.advance(deadlines, &mut self.now, end) {
                 return None;
-            };
-            self.go_to(next);
+            }
             self.step();
         }
+        Some(self.now.since(start))
     }
 
     /// Runs until a message is proven.
@@ -232,48 +209,31 @@ impl Village {
         self.run_until(span, |v| v.is_delivered(house, id))
     }
 
-    fn go_to(&mut self, next: Instant) {
-        self.still = if next > self.now { 0 } else { self.still + 1 };
-        assert!(
-            self.still < 10_000,
-            "the time stands still at {:?}",
-            self.now
-        );
-        self.now = self.now.max(next);
-    }
-
     fn step(&mut self) {
-        while let Some(entry) = self.air.first_entry() {
-            if entry.key().0 > self.now {
-                break;
-            }
-            let (house, link, mut bytes) = entry.remove();
-            self.delivered_bytes += bytes.len() as u64;
+        while let Some((house, link, mut bytes)) = self.network.receive(self.now) {
             if self.houses[house].frozen || !self.ends.contains_key(&(house, link.0)) {
                 continue;
             }
             let bytes = bytes.as_mut_slice();
             self.input(house, Input::Datagram { link, bytes });
         }
-        let due: Vec<_> = self
-            .pending_dials
-            .iter()
-            .copied()
-            .filter(|(at, _, _)| *at <= self.now)
-            .collect();
-        self.pending_dials.retain(|(at, _, _)| *at > self.now);
-        for (_, from, to) in due {
+        let now = self.now;
+        let dials = self.pending_dials.extract_if(.., |(at, _, _)| *at <= now);
+        for (_, from, to) in dials.collect::<Vec<_>>() {
             self.link(from, to, Wire::default());
         }
         for house in 0..self.houses.len() {
-            let due = self.houses[house]
-                .node
-                .next_deadline()
-                .is_some_and(|d| d.at <= self.now);
-            if due && !self.houses[house].frozen {
+            if self.houses[house].deadline().is_some_and(|at| at <= now) {
                 self.input(house, Input::Tick);
             }
         }
+    }
+}
+
+impl House {
+    fn deadline(&self) -> Option<Instant> {
+        let deadline = self.node.next_deadline().filter(|_| !self.frozen)?;
+        Some(deadline.at)
     }
 }
 

@@ -13,6 +13,7 @@ use tom_core::wire::MessageId;
 use tom_core::{Node, Settings};
 
 use crate::common::EPOCH;
+use crate::network::Network;
 
 /// The number of a node's link over a wire.
 const WIRE: LinkId = LinkId(1 << 20);
@@ -70,7 +71,7 @@ pub struct Air<const N: usize, const B: usize, const G: usize> {
     pub lost: BTreeSet<usize>,
     pub log: Vec<Sent>,
     /// The packets that have not ended.
-    flying: Vec<usize>,
+    flying: Network<Instant, usize>,
     rng: Drbg,
 }
 
@@ -83,7 +84,7 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
             loss_percent: 0,
             lost: BTreeSet::new(),
             log: Vec::new(),
-            flying: Vec::new(),
+            flying: Network::new(),
             rng: Drbg::new(&Seed::new([seed; 32]), "air"),
         }
     }
@@ -210,24 +211,13 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
     pub fn run(&mut self, seconds: u64) {
         let end = self.now.plus(Span::from_secs(seconds));
         (0..self.stations.len()).for_each(|at| self.pump(at));
-        for _ in 0..1_000_000 {
+        loop {
             let dues: Vec<_> = (0..self.stations.len()).map(|at| self.due(at)).collect();
-            let ends = self.flying.iter().map(|at| self.log[*at].until);
-            let Some(next) = ends
-                .chain(dues.iter().flatten().copied())
-                .min()
-                .filter(|at| *at <= end)
-            else {
-                self.now = end;
+            let deadlines = dues.iter().flatten().copied();
+            if !self.flying.advance(deadlines, &mut self.now, end) {
                 return;
-            };
-            self.now = self.now.max(next);
-            while let Some(at) = self
-                .flying
-                .iter()
-                .position(|at| self.log[*at].until <= self.now)
-            {
-                let packet = self.flying.remove(at);
+            }
+            while let Some(packet) = self.flying.receive(self.now) {
                 self.land(packet);
             }
             for (at, due) in dues.into_iter().enumerate() {
@@ -236,7 +226,6 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
                 }
             }
         }
-        panic!("a deadline does not move");
     }
 
     fn due(&mut self, at: usize) -> Option<Instant> {
@@ -255,7 +244,7 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
             return;
         }
         // A packet that starts in this very moment is not heard yet.
-        let mut flying = self.flying.iter().map(|it| &self.log[*it]);
+        let mut flying = self.flying.iter().map(|(_, number)| &self.log[*number]);
         assert!(flying.clone().all(|it| it.by != at), "two packets at once");
         if flying.any(|it| it.from < now && self.snr.contains_key(&(it.by, at))) {
             return self.stations[at].mesh.busy(now);
@@ -268,7 +257,7 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
         let settings = *mesh.settings();
         assert!(bytes.len() <= settings.packet.into());
         let until = now.plus(settings.medium.airtime(bytes.len()));
-        self.flying.push(self.log.len());
+        self.flying.send(until, self.log.len());
         self.log.push(Sent {
             by: at,
             from: now,

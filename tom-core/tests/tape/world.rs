@@ -27,6 +27,7 @@ use tom_core::wire::{
 
 use super::op::Op;
 use super::{OwnedInput, Tape, Transcript, check_tables, render};
+use crate::network::Network;
 
 /// 2027-01-15, a day like any other.
 pub const EPOCH: u64 = 1_800_000_000;
@@ -34,8 +35,6 @@ pub const EPOCH: u64 = 1_800_000_000;
 pub const NODES: usize = 4;
 /// Which nodes a link joins; the last link is not there at the start.
 const PAIRS: [(usize, usize); 4] = [(1, 0), (0, 2), (2, 3), (1, 3)];
-/// Inputs one node may need at one moment before its deadline moves on.
-const ROUNDS: usize = 2_000;
 
 /// What a world is made of.
 #[derive(Clone, Copy, Debug)]
@@ -132,7 +131,7 @@ struct Wire {
     up: bool,
 }
 
-/// A datagram's way: when, to whom, over which link, its number there. In this order they arrive.
+/// A datagram's way: when, to whom, over which link, its number there.
 type Flight = (Instant, usize, u32, u64);
 
 /// The world.
@@ -142,8 +141,8 @@ pub struct World {
     options: Options,
     wires: [Wire; 4],
     next_link: u32,
-    /// In the air: when, to whom, over which link, its number there.
-    air: BTreeMap<Flight, Vec<u8>>,
+    /// To whom and over which link. `None` in place of a datagram says that the link is down.
+    network: Network<Instant, (usize, LinkId, Option<Vec<u8>>)>,
     sent_over: BTreeMap<u32, u64>,
     /// What went over the wire lately: when, to whom, over which link and its number there; the pair
     /// and the bytes.
@@ -186,7 +185,7 @@ impl World {
             options,
             wires: [wire; 4],
             next_link: 1,
-            air: BTreeMap::new(),
+            network: Network::new(),
             sent_over: BTreeMap::new(),
             seen: BTreeMap::new(),
             accepted: BTreeMap::new(),

@@ -5,6 +5,8 @@ mod beside_a_transport;
 mod joining;
 mod long_messages;
 mod mail;
+#[path = "../../../tom-core/tests/network.rs"]
+pub(crate) mod network;
 mod order;
 mod requests;
 mod spool;
@@ -24,6 +26,7 @@ use tom_core::wire::MessageId;
 use crate::api::{Event, Reply, Request, RequestError, RequestId};
 use crate::testing::{TestEngine, addr, engine_with, key, peer, rng};
 use crate::{Config, Contacts, Message, Output, StoreKey};
+use network::Network;
 
 const DELAY: Span = Span::from_millis(10);
 
@@ -50,8 +53,8 @@ struct Net {
     /// Those of the nodes that do not run.
     disks: BTreeMap<u8, Disk>,
     now: Instant,
-    /// Arrival, source, destination and bytes.
-    packets: VecDeque<(Instant, SocketAddr, SocketAddr, Vec<u8>)>,
+    /// Source, destination and bytes.
+    packets: Network<Instant, (SocketAddr, SocketAddr, Vec<u8>)>,
     loss_percent: u64,
     /// The packets of one node that a queue on their way has room for.
     queue: usize,
@@ -96,7 +99,7 @@ impl Net {
             hosts: BTreeMap::new(),
             disks: BTreeMap::new(),
             now: Instant::ZERO,
-            packets: VecDeque::new(),
+            packets: Network::new(),
             loss_percent: 0,
             queue: usize::MAX,
             capacities: Capacities::desktop(),
@@ -221,23 +224,12 @@ impl Net {
 
     fn run_while(&mut self, span: Span, go_on: impl Fn(&Self) -> bool) {
         let end = self.now.plus(span);
-        for _ in 0..1_000_000 {
-            self.drain();
-            if self.now >= end || !go_on(self) {
-                return;
-            }
-            let deadlines = self
-                .hosts
-                .values()
-                .filter_map(|host| host.engine.deadline());
-            let arrival = self.packets.front().map(|(at, ..)| *at);
-            self.now = deadlines
-                .chain(arrival)
-                .fold(end, Instant::min)
-                .max(self.now);
-            while let Some((_, from, to, mut bytes)) =
-                self.packets.pop_front_if(|(at, ..)| *at <= self.now)
-            {
+        self.drain();
+        while self.now < end && go_on(self) {
+            let hosts = self.hosts.values();
+            let deadlines = hosts.filter_map(|host| host.engine.deadline());
+            self.packets.advance(deadlines, &mut self.now, end);
+            while let Some((from, to, mut bytes)) = self.packets.receive(self.now) {
                 if let Some(host) = self.hosts.values_mut().find(|host| host.at == to) {
                     host.engine
                         .packet(self.now, SocketId::LISTENER, from.into(), &mut bytes)
@@ -249,8 +241,8 @@ impl Net {
                     host.engine.tick(self.now);
                 }
             }
+            self.drain();
         }
-        panic!("a deadline does not move");
     }
 
     fn drain(&mut self) {
@@ -265,12 +257,8 @@ impl Net {
                     .take(room)
                     .filter(|_| self.rng.below(100) >= self.loss_percent)
                 {
-                    self.packets.push_back((
-                        self.now.plus(DELAY),
-                        host.at,
-                        batch.path.remote,
-                        packet.to_vec(),
-                    ));
+                    let packet = (host.at, batch.path.remote, packet.to_vec());
+                    self.packets.send(self.now.plus(DELAY), packet);
                 }
                 room = room.saturating_sub(batch.packets().count());
                 host.engine.packets_sent();

@@ -9,9 +9,9 @@
 
 mod app;
 mod links;
+#[path = "../../../../tom-core/tests/network.rs"]
+mod network;
 mod restart;
-
-use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, bail, ensure};
 use rand_chacha::ChaCha8Rng;
@@ -24,6 +24,7 @@ use crate::profile::Profile;
 use crate::profile::Profile::Full;
 use crate::transcript::{Transcript, drawn, step};
 use links::{Link, Weather};
+use network::Network;
 
 pub(super) use app::Letter;
 
@@ -31,6 +32,8 @@ pub(super) use app::Letter;
 pub(super) const DELAY: u64 = 20;
 /// How long an application takes to confirm a message.
 const CONFIRMS: u64 = 5;
+/// A run with more inputs is an error of the port.
+const MAX_INPUTS: u32 = 20_000;
 
 struct House {
     node: Recording,
@@ -49,8 +52,7 @@ pub(super) struct Village {
     title: Title,
     houses: Vec<House>,
     pub(super) now: u64,
-    due: BTreeMap<(u64, u64), (usize, Value)>,
-    number: u64,
+    network: Network<u64, (usize, Value)>,
     rng: ChaCha8Rng,
     weather: Weather,
     copies: u64,
@@ -64,12 +66,14 @@ pub(super) struct Village {
 
 impl Village {
     pub(super) fn new(name: &str) -> Self {
+        let mut network = Network::new();
+        // A port that never rests must cause an error, and not the network's panic.
+        network.max_steps_per_moment = u32::MAX;
         Self {
             title: Title::new(name),
             houses: Vec::new(),
             now: START,
-            due: BTreeMap::new(),
-            number: 0,
+            network,
             rng: seeded(name, 0x5E),
             weather: links::calm(),
             copies: 1,
@@ -170,35 +174,31 @@ impl Village {
     }
 
     fn later(&mut self, after: u64, at: usize, input: Value) {
-        self.number += 1;
-        self.due
-            .insert((self.now + after, self.number), (at, input));
+        self.network.send(self.now + after, (at, input));
     }
 
     /// Time passes.
     pub(super) fn run(&mut self, ms: u64) -> Result<()> {
         let end = self.now + ms;
-        for _ in 0..20_000 {
-            let event = self.due.first_key_value().map(|((at, _), _)| *at);
+        for _ in 0..MAX_INPUTS {
             let wakes = self.houses.iter().enumerate();
             let wake = wakes
                 .filter_map(|(at, house)| Some((house.node.wake?, at)))
                 .min();
-            let next = [event, wake.map(|it| it.0)].into_iter().flatten().min();
-            let Some(next) = next.filter(|next| *next <= end) else {
-                self.now = end;
+            let deadline = wake.map(|(due, _)| due);
+            if !self.network.advance(deadline, &mut self.now, end) {
                 return Ok(());
-            };
-            self.now = self.now.max(next);
-            if let Some((due, at)) = wake.filter(|(due, _)| event.is_none_or(|it| *due < it)) {
+            }
+            // A deadline that has passed comes before what arrives after it.
+            if let Some((at, input)) = self.network.receive(deadline.unwrap_or(self.now)) {
+                self.happen(at, input)?;
+            } else if let Some((due, at)) = wake {
                 self.input(at, input::tick())?;
                 let again = self.houses[at].node.wake;
                 ensure!(
                     again.is_none_or(|again| again > due),
                     "a tick at {due} changes nothing"
                 );
-            } else if let Some((_, (at, input))) = self.due.pop_first() {
-                self.happen(at, input)?;
             }
         }
         bail!("no end")

@@ -26,7 +26,7 @@ impl Village {
 
     fn begin_again(&mut self, at: usize, from: Option<Disk>) -> Result<()> {
         let links = std::mem::take(&mut self.houses[at].links);
-        self.due.retain(|_, (node, _)| *node != at);
+        self.network.retain(|(_, (node, _))| *node != at);
         self.disk(at, from)?;
         for Link { peer, there, .. } in links {
             self.houses[peer].links.retain(|it| it.id != there);

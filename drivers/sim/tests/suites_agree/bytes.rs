@@ -34,14 +34,6 @@ pub(super) fn digest(payload: &[u8]) -> String {
     format!("{} bytes {sum:016x}", payload.len())
 }
 
-pub(super) fn bytes32(seed: u64, n: u64) -> [u8; 32] {
-    let mut out = [0; 32];
-    for (at, chunk) in out.chunks_mut(8).enumerate() {
-        chunk.copy_from_slice(&mix(mix(seed ^ n << 32) ^ at as u64).to_le_bytes());
-    }
-    out
-}
-
 /// The kinds of a datagram's frames, and of the envelopes in them.
 pub(super) fn kinds(datagram: &[u8]) -> String {
     let mut text = String::new();

@@ -54,8 +54,7 @@ impl World {
                         answers.push(OwnedInput::Down(link));
                         let other_link = self.wires[pair].ends[side];
                         // The other driver learns of it when it next looks.
-                        let key = (self.now, other, other_link.0, u64::MAX);
-                        self.air.insert(key, Vec::new());
+                        self.network.send(self.now, (other, other_link, None));
                     }
                 }
                 Output::Deliver(delivery) => {
@@ -120,7 +119,7 @@ impl World {
             .insert((self.now, to, link, *number), (pair, bytes.clone()));
         // Trimmed between moments only, so that the order within one does not show.
         let at = self.now.plus(Span::from_millis(3 + 4 * pair as u64));
-        self.air.insert((at, to, link, *number), bytes);
+        self.network.send(at, (to, LinkId(link), Some(bytes)));
     }
 
     /// An application got something: it was meant for it, and it never had it before.
@@ -154,35 +153,22 @@ impl World {
         }
     }
 
-    fn next(&self) -> Option<Instant> {
-        let air = self.air.keys().next().map(|key| key.0);
-        let awake = self.houses.iter().filter(|house| !house.lazy);
-        let deadline = awake
-            .filter_map(|house| house.node.next_deadline())
-            .map(|d| d.at)
-            .min();
-        [air, deadline].into_iter().flatten().min()
-    }
-
     pub(super) fn wait(&mut self, ms: u32) {
         let end = self.now.plus(Span::from_millis(u64::from(ms)));
-        let mut rounds = 0;
-        while let Some(next) = self.next().filter(|next| *next <= end) {
-            rounds = if next > self.now { 0 } else { rounds + 1 };
-            assert!(rounds < ROUNDS, "time stands still at {:?}", self.now);
-            self.now = self.now.max(next);
+        loop {
+            let deadlines = self.houses.iter().filter_map(House::deadline);
+            if !self.network.advance(deadlines, &mut self.now, end) {
+                return;
+            }
             self.moment();
         }
-        self.now = end;
     }
 
     /// What is due now, node by node; in which order must not matter to any of them.
-    pub(super) fn moment(&mut self) {
-        let now = self.now;
-        let later = self
-            .air
-            .split_off(&(now.plus(Span::from_millis(1)), 0, 0, 0));
-        let due = std::mem::replace(&mut self.air, later);
+    fn moment(&mut self) {
+        let mut due: Vec<_> = std::iter::from_fn(|| self.network.receive(self.now)).collect();
+        // Otherwise the order in which the senders were served would show.
+        due.sort_by_key(|(_, link, _)| link.0);
         for place in 0..NODES {
             let at = (place + self.options.turn) % NODES;
             let at = if self.options.turn >= NODES {
@@ -190,32 +176,32 @@ impl World {
             } else {
                 at
             };
-            for ((_, to, link, number), bytes) in &due {
-                if *to != at {
-                    continue;
-                }
-                let known = self
-                    .wires
-                    .iter()
-                    .any(|wire| wire.ends.contains(&LinkId(*link)));
-                if *number == u64::MAX {
-                    self.feed(at, OwnedInput::Down(LinkId(*link)));
-                } else if known {
-                    self.feed(at, OwnedInput::Datagram(LinkId(*link), bytes.clone()));
-                }
+            for (_, link, datagram) in due.extract_if(.., |(to, _, _)| *to == at) {
+                let known = self.wires.iter().any(|wire| wire.ends.contains(&link));
+                match datagram {
+                    None => self.feed(at, OwnedInput::Down(link)),
+                    Some(bytes) if known => self.feed(at, OwnedInput::Datagram(link, bytes)),
+                    Some(_) => continue,
+                };
             }
             self.tick_due(at);
         }
     }
 
     pub(super) fn tick_due(&mut self, at: usize) {
-        let due = self.houses[at]
-            .node
-            .next_deadline()
-            .is_some_and(|d| d.at <= self.now);
-        if due && !self.houses[at].lazy {
+        if self.houses[at]
+            .deadline()
+            .is_some_and(|due| due <= self.now)
+        {
             self.feed(at, OwnedInput::Tick);
         }
+    }
+}
+
+impl House {
+    fn deadline(&self) -> Option<Instant> {
+        let deadline = self.node.next_deadline().filter(|_| !self.lazy)?;
+        Some(deadline.at)
     }
 }
 

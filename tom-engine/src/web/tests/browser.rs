@@ -13,6 +13,7 @@ use super::super::*;
 use crate::api::{Event, Reply, Request};
 use crate::noise::StreamLink;
 use crate::testing::{TestEngine, addr, engine_with, key};
+use crate::tests::network::Network;
 use crate::{Link, LinkEvent, TransportKind};
 
 pub(super) const NATIVE: u8 = 1;
@@ -41,7 +42,7 @@ pub(super) struct Web {
     pub(super) wires: BTreeMap<End, End>,
     replies: Vec<Reply>,
     accepted: BTreeMap<LinkId, StreamLink<SoftKeys>>,
-    queue: VecDeque<(Instant, End, Happens)>,
+    network: Network<Instant, (End, Happens)>,
     gate: Gate,
 }
 
@@ -69,7 +70,7 @@ impl Web {
             wires: BTreeMap::new(),
             replies: Vec::new(),
             accepted: BTreeMap::new(),
-            queue: VecDeque::new(),
+            network: Network::new(),
             gate: Gate::new(
                 &key(NATIVE).to_x(),
                 GateConfig::COMPUTER,
@@ -151,15 +152,10 @@ impl Web {
         let end = self.now.plus(Span::from_secs(secs));
         self.drain();
         while self.now < end && go_on(self) {
-            let deadlines = self
-                .tabs
-                .values()
-                .map(Tab::deadline)
-                .chain(self.native.deadline());
-            let next = deadlines.chain(self.queue.front().map(|(at, ..)| *at));
-            self.now = next.fold(end, Instant::min).max(self.now);
-            while let Some((_, end, happens)) = self.queue.pop_front_if(|(at, ..)| *at <= self.now)
-            {
+            let tabs = self.tabs.values().map(Tab::deadline);
+            let deadlines = tabs.chain(self.native.deadline());
+            self.network.advance(deadlines, &mut self.now, end);
+            while let Some((end, happens)) = self.network.receive(self.now) {
                 self.happen(end, happens);
             }
             self.native.tick(self.now);
@@ -169,7 +165,7 @@ impl Web {
     }
 
     fn later(&mut self, end: End, happens: Happens) {
-        self.queue.push_back((self.now.plus(DELAY), end, happens));
+        self.network.send(self.now.plus(DELAY), (end, happens));
     }
 
     fn happen(&mut self, (number, id): End, mut happens: Happens) -> Option<()> {

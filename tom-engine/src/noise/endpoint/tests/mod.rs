@@ -4,7 +4,7 @@ mod bounds;
 mod links;
 mod punched;
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::BTreeMap;
 use core::net::SocketAddr;
 
 use tom_core::api::LinkId;
@@ -13,6 +13,7 @@ use tom_core::identity::{Keys, PublicKey, SoftKeys};
 use tom_core::time::{Instant, Span};
 
 use super::{Config, Endpoint, Event, Sending};
+use crate::tests::network::Network;
 
 /// One packet takes so long.
 const DELAY: Span = Span::from_millis(10);
@@ -56,7 +57,7 @@ type Flying = (SocketAddr, SocketAddr, Vec<u8>);
 struct World {
     now: Instant,
     ends: Vec<End>,
-    flying: VecDeque<(Instant, Flying)>,
+    flying: Network<Instant, Flying>,
     /// Every packet there ever was.
     tape: Vec<Flying>,
     starts: u8,
@@ -75,7 +76,7 @@ impl World {
         let mut world = Self {
             now: Instant::from_millis(1_000),
             ends: Vec::new(),
-            flying: VecDeque::new(),
+            flying: Network::new(),
             tape: Vec::new(),
             starts: 0,
         };
@@ -151,7 +152,7 @@ impl World {
             for packet in batch.packets() {
                 let flying = (end.at, batch.path.remote, packet.to_vec());
                 self.tape.push(flying.clone());
-                self.flying.push_back((self.now.plus(DELAY), flying));
+                self.flying.send(self.now.plus(DELAY), flying);
             }
             end.endpoint.sent();
         }
@@ -191,15 +192,13 @@ impl World {
                 }
             }
             let due = self.ends.iter().filter_map(|end| end.endpoint.deadline());
-            let arrival = self.flying.front().map(|(at, _)| *at);
-            let next = due.chain(arrival).min().filter(|at| *at <= end);
-            let Some(next) = next else { break };
-            self.now = self.now.max(next);
-            while let Some((_, flying)) = self.flying.pop_front_if(|(at, _)| *at <= self.now) {
+            if !self.flying.advance(due, &mut self.now, end) {
+                return;
+            }
+            while let Some(flying) = self.flying.receive(self.now) {
                 self.deliver(flying);
             }
         }
-        self.now = end;
     }
 
     fn got(&self, at: usize) -> Vec<&[u8]> {
