@@ -46,7 +46,7 @@ pub(super) struct Host {
     settings: Settings,
     capacities: Capacities,
     engine: Option<Box<Engine<SoftKeys>>>,
-    addr: Option<SocketAddr>,
+    pub(super) addr: Option<SocketAddr>,
     /// The invite that it made when it last started.
     pub(super) invite: String,
     pub(super) starts: u32,

@@ -3,6 +3,8 @@
 //! [`World`](crate::world::World) models links and joining around bare cores, which is what lets it run a million.
 //! Here that policy is the engine's own, and the simulator is only its sockets, timers and disks.
 
+#[cfg(test)]
+mod agreement;
 mod apps;
 mod driver;
 mod ledger;
@@ -71,6 +73,8 @@ struct Hosts<'a> {
     queue: EitherQueue<Due>,
     /// Counts the queue's entries, so that those of one moment keep their order.
     sequence: u32,
+    /// How many entries in a row were due at this moment.
+    at_once: u32,
     path: Path,
     payloads: Payloads,
     hosts: Vec<Host>,
@@ -143,6 +147,7 @@ impl<'a> Hosts<'a> {
             now: Time::ZERO,
             queue: EitherQueue::new(queue),
             sequence: 0,
+            at_once: 0,
             path: path.expect("a loaded scenario has its latency table"),
             payloads: Payloads::default(),
             hosts: (0..topology.nodes).map(host).collect(),
@@ -157,6 +162,15 @@ impl<'a> Hosts<'a> {
     }
 
     fn play(mut self, outcome: &mut Outcome) {
+        self.begin();
+        let end = Time(self.setup.scenario.scenario.duration.0);
+        while self.violation.is_none() && self.step_before(end).is_some() {}
+        self.sample_group();
+        self.sample_topic();
+        self.conclude(outcome);
+    }
+
+    fn begin(&mut self) {
         for (index, external) in self.setup.schedule.externals.iter().enumerate() {
             self.schedule(external.at, Due::External(index));
         }
@@ -165,24 +179,26 @@ impl<'a> Hosts<'a> {
         }
         self.choose_old_nodes();
         self.start_all();
-        let end = Time(self.setup.scenario.scenario.duration.0);
-        let mut at_once = 0;
-        while self.violation.is_none() {
-            let Some((key, due)) = self.queue.pop_before(end) else {
-                self.now = end;
-                break;
-            };
-            at_once = if key.time == self.now { at_once + 1 } else { 0 };
-            self.now = key.time;
-            self.handle(key, due);
-            if let (Due::Wake(node), MAX_EVENTS_AT_ONCE..) = (due, at_once) {
-                let what = "its deadline does not move".to_owned();
-                self.check(node, Err((Invariant::NoLivelock, what)));
-            }
+    }
+
+    /// Handles the next entry, and returns it. If none is due before `end`, the clock moves there.
+    fn step_before(&mut self, end: Time) -> Option<Due> {
+        let Some((key, due)) = self.queue.pop_before(end) else {
+            self.now = end;
+            return None;
+        };
+        if key.time == self.now {
+            self.at_once += 1;
+        } else {
+            self.at_once = 0;
         }
-        self.sample_group();
-        self.sample_topic();
-        self.conclude(outcome);
+        self.now = key.time;
+        self.handle(key, due);
+        if let (Due::Wake(node), MAX_EVENTS_AT_ONCE..) = (due, self.at_once) {
+            let what = "its deadline does not move".to_owned();
+            self.check(node, Err((Invariant::NoLivelock, what)));
+        }
+        Some(due)
     }
 
     fn choose_old_nodes(&mut self) {
