@@ -15,7 +15,7 @@ use tom_core::api::DeliveryId;
 use tom_core::identity::PublicKey;
 use tom_core::report::{MessagePath, PeerInfo};
 use tom_core::wire::{Class, Handle, MessageId};
-use tom_engine::api::{self, Hex, Reply, Request, RequestError, request};
+use tom_engine::api::{self, Hex, Reply, Request, RequestError, TypedRequest, request};
 use tom_engine::{Invite, Peer, Port};
 
 use crate::builder::Builder;
@@ -32,6 +32,10 @@ pub use stream::Stream;
 
 /// How long an invite waits for a port mapping. All three protocols are tried within this time.
 const ROUTER_PATIENCE: Duration = Duration::from_secs(10);
+/// How often it asks whether the mapping is there.
+const ASK_AGAIN: Duration = Duration::from_millis(50);
+/// How long a node that stops gives the resets of its streams to leave.
+const RESET_GRACE: Duration = Duration::from_millis(200);
 
 /// A running node. Clones share it, and it stops when the last one is dropped.
 ///
@@ -246,7 +250,18 @@ impl Client {
         Broadcasts(subscribe(&self.inner.broadcasts))
     }
 
-    /// Makes any [request] of the vocabulary that all languages share, and waits for its reply.
+    /// Makes any [request](mod@request) of the vocabulary that all languages share, and waits for its reply. The reply has the
+    /// type that the request names, such as a list of groups for [`request::Groups`].
+    ///
+    /// # Errors
+    /// The request has failed, or the node was shut down.
+    pub async fn request<R: TypedRequest>(&self, request: R) -> Result<R::Reply, Error> {
+        let reply = self.call(Into::<Request>::into(request)).await?;
+        // A running node always answers with the type that the request names.
+        R::reply_in(reply).ok_or(Error::Stopped)
+    }
+
+    /// Like [`Client::request`], for a request that is chosen at run time. The reply is an enum of all replies.
     ///
     /// # Errors
     /// The request has failed, or the node was shut down.
@@ -255,7 +270,7 @@ impl Client {
         if matches!(&request, Request::Invite(invite) if invite.at.is_empty()) {
             let end = Instant::now() + ROUTER_PATIENCE;
             while !self.in_pump(Pump::prepare_invite).await? && Instant::now() < end {
-                tokio::time::sleep(Duration::from_millis(50)).await;
+                tokio::time::sleep(ASK_AGAIN).await;
             }
         }
         Command::call(&self.inner.commands, request).await
@@ -350,8 +365,8 @@ impl Client {
     /// # Errors
     /// The node was shut down.
     pub async fn dial(&self, peer: &Peer) -> Result<bool, Error> {
-        let reply = self.call(request::Dial::new(peer.to_string())).await?;
-        Ok(matches!(reply, Reply::Done(done) if done.ok))
+        let dialled = self.request(request::Dial::new(peer.to_string())).await?;
+        Ok(dialled.ok)
     }
 
     /// Stops the node and tells its neighbours. Undelivered messages wait in the [store](Builder::store) for the next
@@ -364,7 +379,7 @@ impl Client {
                 .unwrap_or(false)
         {
             // Closing a link discards what it has not sent.
-            tokio::time::sleep(std::time::Duration::from_millis(200)).await;
+            tokio::time::sleep(RESET_GRACE).await;
         }
         let _ended_already = Command::ask(&self.inner.commands, Command::Shutdown).await;
     }

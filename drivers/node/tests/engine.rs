@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tom::api::{Event, Reply, request};
+use tom::api::{Event, Reply, TypedRequest, request};
 use tom::{Client, Error, Identity, Peer, TransportKind};
 
 use crate::common::{Dir, fixed_address};
@@ -43,6 +43,26 @@ async fn a_default_node_and_one_without_quic_join_by_either_invite_and_exchange_
             TransportKind::Noise
         );
     }
+}
+
+#[tokio::test]
+async fn a_typed_request_gives_its_own_reply_or_its_error() {
+    let node = member().start().await.unwrap();
+    let status = node.request(request::Status::new()).await.unwrap();
+    assert_eq!(status.address.0, node.address());
+
+    let create = request::CreateGroup::new("club".into());
+    let created = node.request(create).await.unwrap();
+    let groups = node.request(request::Groups::new()).await.unwrap();
+    assert_eq!(groups.len(), 1);
+    assert_eq!(groups[0].group, created.group);
+
+    let to_itself = request::Submit::new(status.address, b"hi".to_vec().into());
+    let refused = node.request(to_itself).await;
+    assert!(matches!(refused, Err(Error::Refused(_))), "{refused:?}");
+
+    let other_reply = node.call(request::Outbox::new()).await.unwrap();
+    assert!(request::Groups::reply_in(other_reply).is_none());
 }
 
 #[tokio::test]

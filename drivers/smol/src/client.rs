@@ -8,7 +8,7 @@ use tom_core::api::{DeliveryId, MessageState};
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::stats::Stats;
-use tom_engine::api::{Event, Reply, Request, RequestError};
+use tom_engine::api::{Event, Reply, Request, RequestError, TypedRequest};
 
 use crate::error::Error;
 
@@ -137,7 +137,18 @@ impl Client {
         self.broadcasts.recv().await.ok()
     }
 
-    /// Makes a [request](tom_engine::api::request), and waits for its reply. Host names are not resolved.
+    /// Makes a [request](tom_engine::api::request), and waits for its reply, which has the type that the request names.
+    /// Host names are not resolved.
+    ///
+    /// # Errors
+    /// The request has failed, or the node has ended.
+    pub async fn request<R: TypedRequest>(&self, request: R) -> Result<R::Reply, Error> {
+        let reply = self.call(Into::<Request>::into(request)).await?;
+        // A running node always answers with the type that the request names.
+        R::reply_in(reply).ok_or(Error::Ended)
+    }
+
+    /// Like [`Self::request`], for a request that is chosen at run time. The reply is an enum of all replies.
     ///
     /// # Errors
     /// The request has failed, or the node has ended.

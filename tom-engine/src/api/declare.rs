@@ -4,18 +4,25 @@
 /// A router's build does not know those marked `[skip]`.
 macro_rules! requests {
     ($(
-        #[doc = $doc:literal]
+        $(#[doc = $doc:literal])+
         $([$on_router:ident])? $name:literal $request:ident -> $reply:ty {
             $(#[doc = $field_doc:literal] $field:ident: $type:ty,)*
             $([#[doc = $optional_doc:literal] $optional:ident: $optional_type:ty],)*
         }
     )*) => {
+        use super::reply;
+
         /// A request. Make one with `into()` from the type of the same name.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(tag = "do")]
         #[non_exhaustive]
         pub enum Request {
-            $(#[doc = $doc] #[serde(rename = $name)] $(#[cfg_attr(tom_router, serde($on_router))])? $request($request),)*
+            $(
+                $(#[doc = $doc])+
+                #[serde(rename = $name)]
+                $(#[cfg_attr(tom_router, serde($on_router))])?
+                $request($request),
+            )*
         }
 
         /// The name of each request, with the schemas of its fields and of its reply.
@@ -25,12 +32,11 @@ macro_rules! requests {
             replies: &mut schemars::SchemaGenerator,
         ) -> Vec<(&'static str, schemars::Schema, schemars::Schema)> {
             use schemars::JsonSchema;
-            use super::reply;
             alloc::vec![$(($name, $request::json_schema(requests), replies.subschema_for::<$reply>())),*]
         }
 
         $(
-            #[doc = $doc]
+            $(#[doc = $doc])+
             #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
             #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
             #[non_exhaustive]
@@ -60,6 +66,17 @@ macro_rules! requests {
             impl From<$request> for Request {
                 fn from(request: $request) -> Self {
                     Self::$request(request)
+                }
+            }
+
+            impl super::typed::Sealed for $request {}
+
+            impl super::TypedRequest for $request {
+                type Reply = $reply;
+
+                #[inline]
+                fn reply_in(reply: super::Reply) -> Option<$reply> {
+                    super::typed::FromReply::from_reply(reply)
                 }
             }
         )*

@@ -19,6 +19,7 @@ pub mod request;
 #[cfg(feature = "schema")]
 mod schema;
 mod status;
+mod typed;
 mod values;
 
 pub use above::{Outcome, TransferState};
@@ -31,6 +32,7 @@ pub use reply::Reply;
 pub use request::Request;
 #[cfg(feature = "schema")]
 pub use schema::schema;
+pub use typed::TypedRequest;
 pub use values::{Address, Hex, Id, ReceivedId, Role, State};
 
 /// The version of the vocabulary. A release that adds a request, a field or a value raises it.

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use tom_engine::api::Hex;
 use tom_engine::api::request::{Anchor, SetAnchor};
-use tom_engine::api::{Hex, Reply, reply};
 
 use super::Client;
 use crate::{Address, AnchorReport, Error, Refusal, Role, Score, VitalSigns};
@@ -49,7 +49,7 @@ impl Client {
     /// change or eight readings, and after shutdown.
     pub async fn set_anchor(&self, state: [u8; 32]) -> Result<u32, Error> {
         let request = SetAnchor::new(Hex(state.into())).unconfirmed(true);
-        let change = anchor_in(self.call(request).await?).and_then(|anchor| anchor.set);
+        let change = self.request(request).await?.set;
         change
             .and_then(|change| change.version)
             .ok_or(Error::NoObserver)
@@ -64,22 +64,10 @@ impl Client {
     /// The node is not in the open network, has no usable wall time, or was shut down.
     pub async fn anchor(&self, of: Address) -> Result<AnchorReport, Error> {
         loop {
-            match self.call(Anchor::new().of(Some(of.into()))).await {
+            match self.request(Anchor::new().of(Some(of.into()))).await {
                 Err(Error::Refused(Refusal::Backpressure)) => tokio::time::sleep(RETRY).await,
-                reply => {
-                    return anchor_in(reply?)
-                        .and_then(|anchor| anchor.report)
-                        .ok_or(Error::NoObserver);
-                }
+                reply => return reply?.report.ok_or(Error::NoObserver),
             }
         }
-    }
-}
-
-fn anchor_in(reply: Reply) -> Option<reply::Anchor> {
-    if let Reply::Anchor(anchor) = reply {
-        Some(*anchor)
-    } else {
-        None
     }
 }

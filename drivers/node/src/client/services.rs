@@ -28,7 +28,8 @@ impl Farewell {
 
     /// The request is made whether or not the result is awaited.
     pub(super) fn start(&self, request: impl Into<Request>) -> JoinHandle<Result<Reply, Error>> {
-        let (client, request) = (self.client.clone(), request.into());
+        let client = self.client.clone();
+        let request = request.into();
         self.runtime
             .spawn(async move { client.call(request).await })
     }
@@ -97,23 +98,16 @@ impl Service {
     /// The node was shut down.
     pub async fn accept(&mut self) -> Result<Incoming, Error> {
         let accepting = self.accepting.get_or_insert_with(|| {
-            let (client, accept) = (
-                self.unserve.client.clone(),
-                request::Accept::new(self.name.clone()),
-            );
+            let client = self.unserve.client.clone();
+            let accept = request::Accept::new(self.name.clone());
             self.unserve.runtime.spawn(async move {
-                let Reply::Accepted(accepted) = client.call(accept).await? else {
-                    return Err(Error::Stopped);
-                };
-                let (from, stream) = (
-                    accepted.from.0,
-                    Stream::new(&client, accepted.stream, accepted.from.0),
-                );
+                let accepted = client.request(accept).await?;
+                let from = accepted.from.0;
                 Ok(Incoming {
                     from,
                     rights: accepted.rights,
                     request: accepted.request.map(|Hex(bytes)| bytes),
-                    stream,
+                    stream: Stream::new(&client, accepted.stream, from),
                 })
             })
         });
@@ -143,7 +137,8 @@ impl Client {
     /// # Errors
     /// The name is malformed or taken, or the node was shut down.
     pub async fn serve(&self, service: request::Serve) -> Result<Service, Error> {
-        let (client, name) = (self.clone(), service.service.clone());
+        let client = self.clone();
+        let name = service.service.clone();
         to_its_end(async move {
             client.call(service).await?;
             let unserve = Farewell::new(&client, request::Unserve::new(name.clone()));
@@ -163,9 +158,7 @@ impl Client {
     pub async fn connect(&self, connect: request::Connect) -> Result<Stream, Error> {
         let client = self.clone();
         to_its_end(async move {
-            let Reply::Connected(connected) = client.call(connect).await? else {
-                return Err(Error::Stopped);
-            };
+            let connected = client.request(connect).await?;
             Ok(Stream::new(&client, connected.stream, connected.provider.0))
         })
         .await
@@ -176,9 +169,6 @@ impl Client {
     /// # Errors
     /// The request is malformed, or the node was shut down. In the second case the call may have run.
     pub async fn call_service(&self, call: request::Call) -> Result<reply::Called, Error> {
-        let Reply::Called(called) = self.call(call).await? else {
-            return Err(Error::Stopped);
-        };
-        Ok(called)
+        self.request(call).await
     }
 }

@@ -92,7 +92,8 @@ impl AsyncRead for Stream {
             this.reading
                 .get_or_insert_with(|| this.close.start(request::StreamRead::new(this.id)));
             if let Some(Reply::Chunk(chunk)) = ready!(poll_reply(&mut this.reading, cx))? {
-                (this.unread, this.has_ended) = (chunk.hex.0.into(), chunk.ended);
+                this.unread = chunk.hex.0.into();
+                this.has_ended = chunk.ended;
             }
         }
         let len = this.unread.len().min(buf.remaining());
@@ -126,7 +127,8 @@ impl AsyncWrite for Stream {
         if !self.is_shut_down {
             ready!(self.as_mut().poll_flush(cx))?;
             let end = request::StreamWrite::new(self.id, Hex(Vec::new())).end(true);
-            (self.writing, self.is_shut_down) = (Some(self.close.start(end)), true);
+            self.writing = Some(self.close.start(end));
+            self.is_shut_down = true;
         }
         self.poll_flush(cx)
     }
