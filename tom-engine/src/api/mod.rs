@@ -1,8 +1,7 @@
 //! The one vocabulary of requests, replies and events.
 //!
-//! Rust programs use these types. The local API, C and Python use their JSON, whose schema and Python types are
-//! generated from them. A new request takes an entry in [`request`], an arm in `handle.rs`, and a type in [`reply`]
-//! if none fits.
+//! Rust programs use these types. Each struct in [`request`] names the type of its [`reply`] through [`TypedRequest`].
+//! The local API, C, Python and JavaScript use their JSON, and their schema and types are generated from these.
 //!
 //! Later releases add requests, fields, events and values such as states. Ignore what you do not know.
 
@@ -12,6 +11,8 @@ mod declare;
 pub(crate) mod durable;
 mod error;
 mod event;
+#[doc(hidden)]
+pub mod from_json;
 mod groups;
 mod handle;
 pub mod reply;
@@ -38,11 +39,11 @@ pub use values::{Address, Hex, Id, ReceivedId, Role, State};
 /// The version of the vocabulary. A release that adds a request, a field or a value raises it.
 pub const VERSION: u32 = 3;
 
-/// Pairs a request with its [`Output::Reply`](crate::Output::Reply). An engine counts them from 1.
+/// Pairs a request with its [`Output::Reply`](crate::Output::Reply). An engine numbers its requests from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId(pub u64);
 
-/// A request's result as JSON: the reply, or an object with the fields `error` and `input`.
+/// Writes a request's result as JSON: the reply, or an object with the fields `error` and `input`.
 #[must_use]
 pub fn to_json(result: &Result<Reply, RequestError>) -> alloc::string::String {
     let json = match result {

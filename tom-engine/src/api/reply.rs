@@ -1,4 +1,4 @@
-//! What a node answers.
+//! The replies to requests. [`TypedRequest`](super::TypedRequest) says which request gets which.
 
 use alloc::boxed::Box;
 use alloc::string::{String, ToString};
@@ -19,7 +19,7 @@ pub use super::status::{
 };
 use super::{Address, Hex, Id, RequestError, State};
 
-/// Declares structs that are written as JSON, have a schema, and can grow.
+/// Declares structs that are written as JSON and read back from it, have a schema, and can grow.
 macro_rules! replies {
     ($($(#[$meta:meta])* $name:ident { $($(#[$field_meta:meta])* $field:ident: $type:ty,)* })*) => {$(
         #[derive(Clone, Debug, serde::Serialize)]
@@ -29,94 +29,107 @@ macro_rules! replies {
         pub struct $name {
             $($(#[$field_meta])* pub $field: $type,)*
         }
+
+        // A struct with a `&'static str` cannot be read back. With `for<'a>` it then lacks the trait, and still compiles.
+        impl $crate::api::from_json::FromJson for $name
+        where
+            $(for<'a> $type: $crate::api::from_json::FromJson,)*
+        {
+            #[inline]
+            fn from_json(json: &serde_json::Value) -> Result<Self, $crate::api::from_json::Malformed> {
+                Ok(Self {
+                    $($field: $crate::api::from_json::field(json, stringify!($field))?,)*
+                })
+            }
+        }
     )*};
 }
 pub(super) use replies;
 
-/// The answer to a request. Its JSON is that of its contents.
+/// The reply to any request. Its JSON is that of the variant's contents.
 #[derive(Clone, Debug, Serialize)]
 #[serde(untagged)]
 #[non_exhaustive]
 pub enum Reply {
-    /// To `dial`, and to the requests that have no result.
+    /// The reply to `dial`, and to the requests that have no result.
     Done(Done),
-    /// To `submit`.
+    /// The reply to `submit`.
     Submitted(Submitted),
-    /// To `outbox`.
+    /// The reply to `outbox`.
     Outbox(Vec<Unsettled>),
-    /// To `path`.
+    /// The reply to `path`.
     Path(Option<Path>),
-    /// To `status`.
+    /// The reply to `status`.
     Status(Box<Status>),
-    /// To `peers`.
+    /// The reply to `peers`.
     Peers(Vec<KnownPeer>),
-    /// To `invite`.
+    /// The reply to `invite`.
     Invite(Invite),
-    /// To `join`.
+    /// The reply to `join`.
     Joining(Joining),
-    /// To `anchor` and `set_anchor`.
+    /// The reply to `anchor` and `set_anchor`.
     Anchor(Box<Anchor>),
-    /// To `open_port`.
+    /// The reply to `open_port`.
     OpenedPort(OpenedPort),
-    /// To `ports`.
+    /// The reply to `ports`.
     Ports(Vec<OpenedPort>),
-    /// To `blocked`.
+    /// The reply to `blocked`.
     Blocked(Vec<Address>),
-    /// To `services`.
+    /// The reply to `services`.
     #[cfg_attr(tom_router, serde(skip))]
     Services(Vec<Served>),
-    /// To `accept`.
+    /// The reply to `accept`.
     #[cfg_attr(tom_router, serde(skip))]
     Accepted(Accepted),
-    /// To `connect`.
+    /// The reply to `connect`.
     #[cfg_attr(tom_router, serde(skip))]
     Connected(Connected),
-    /// To `call`.
+    /// The reply to `call`.
     #[cfg_attr(tom_router, serde(skip))]
     Called(Called),
-    /// To `stream_read`.
+    /// The reply to `stream_read`.
     #[cfg_attr(tom_router, serde(skip))]
     Chunk(Chunk),
-    /// To `find`.
+    /// The reply to `find`.
     #[cfg_attr(tom_router, serde(skip))]
     Providers(Vec<Provider>),
-    /// To `grant`.
+    /// The reply to `grant`.
     #[cfg_attr(tom_router, serde(skip))]
     Granted(Granted),
-    /// To `grants`.
+    /// The reply to `grants`.
     #[cfg_attr(tom_router, serde(skip))]
     Grants(Vec<Granted>),
-    /// To `send_file`, `get_file`, `fetch_file` and `cancel_transfer`.
+    /// The reply to `send_file`, `get_file`, `fetch_file` and `cancel_transfer`.
     #[cfg_attr(tom_router, serde(skip))]
     Transfer(Box<Transfer>),
-    /// To `transfers`.
+    /// The reply to `transfers`.
     #[cfg_attr(tom_router, serde(skip))]
     Transfers(Vec<Transfer>),
-    /// To `create_group` and `accept_invitation`.
+    /// The reply to `create_group` and `accept_invitation`.
     #[cfg_attr(tom_router, serde(skip))]
     Group(Box<Group>),
-    /// To `groups`.
+    /// The reply to `groups`.
     #[cfg_attr(tom_router, serde(skip))]
     Groups(Vec<Group>),
-    /// To `members`.
+    /// The reply to `members`.
     #[cfg_attr(tom_router, serde(skip))]
     Members(Vec<Member>),
-    /// To `post` and `post_file`.
+    /// The reply to `post` and `post_file`.
     #[cfg_attr(tom_router, serde(skip))]
     Post(Box<Post>),
-    /// To `posts`.
+    /// The reply to `posts`.
     #[cfg_attr(tom_router, serde(skip))]
     Posts(Vec<Post>),
-    /// To `proofs`.
+    /// The reply to `proofs`.
     #[cfg_attr(tom_router, serde(skip))]
     Proofs(Vec<Proof>),
-    /// To `subscribe` and `publish`.
+    /// The reply to `subscribe` and `publish`.
     #[cfg_attr(tom_router, serde(skip))]
     Subscription(Subscription),
-    /// To `subscriptions`.
+    /// The reply to `subscriptions`.
     #[cfg_attr(tom_router, serde(skip))]
     Subscriptions(Vec<Subscription>),
-    /// To `publications`.
+    /// The reply to `publications`.
     #[cfg_attr(tom_router, serde(skip))]
     Publications(Vec<Publication>),
 }
@@ -126,164 +139,164 @@ impl Reply {
 }
 
 replies! {
-    /// A request has failed.
+    /// The reply to a request that has failed.
     Error {
-        /// For people. The wording may change.
+        /// What went wrong, in words for people. The wording may change.
         error: String,
-        /// The request was at fault.
+        /// Whether the request itself was at fault.
         input: bool,
     }
-    /// A request was carried out.
+    /// The reply to a request that was carried out and has no other result.
     Done {
-        /// False only for a dial that has found no link.
+        /// True, except in the reply to a `dial` that has made no link.
         ok: bool,
     }
-    /// A message is in the outbox. It is not delivered yet.
+    /// The reply to `submit`: the message is in the outbox, and is not delivered yet.
     Submitted {
-        /// Its id, which its recipient sees too.
+        /// The message's id, which its recipient sees too.
         id: Id,
     }
-    /// A message under way.
+    /// An outgoing message that is still under way.
     Unsettled {
-        /// Its id.
+        /// The message's id.
         id: Id,
-        /// The recipient.
+        /// The recipient's address.
         to: Address,
-        /// How far it has come.
+        /// The furthest state that the message has reached.
         state: State,
-        /// Seconds since it was accepted, restarts included.
+        /// The seconds since the node accepted the message, counted across restarts.
         age_s: u64,
-        /// Seconds until it expires.
+        /// The seconds until the message expires.
         left_s: u64,
-        /// Its length as it travels.
+        /// The message's length on the wire, in bytes.
         bytes: u32,
-        /// How many holders have shown that they have it in custody.
+        /// How many other nodes have shown that they hold the message for its recipient.
         holders: u8,
-        /// How many copies were given to roaming nodes since the start. Nothing shows that they have them.
+        /// How many copies were given to roaming nodes since this node started. Nothing shows that they have kept them.
         carriers: u8,
     }
-    /// The attempts made for a message.
+    /// The attempts to deliver an outgoing message.
     Path {
-        /// The message.
+        /// The message's id.
         id: Id,
-        /// How far it has come.
+        /// The furthest state that the message has reached.
         state: State,
-        /// The time since it was accepted.
+        /// The milliseconds since the node accepted the message.
         age_ms: u64,
-        /// How often it was sent.
+        /// How many times the message was transmitted.
         sends: u32,
-        /// False for a 0-RTT message.
+        /// Whether the message was sent in a session. It is false for a 0-RTT message.
         in_session: bool,
         /// The first attempt and the latest ones.
         attempts: Vec<Attempt>,
-        /// The relays that named themselves. Nothing verifies this.
+        /// The relays that named themselves. Their claims are not verified.
         declared: Vec<Relay>,
         /// The handles of the neighbours to try next.
         backups: Vec<String>,
     }
     /// One transmission of a message.
     Attempt {
-        /// The handle of the neighbour that it went to.
+        /// The handle of the neighbour that the message was sent to.
         neighbour: String,
-        /// That neighbour is the recipient.
+        /// Whether that neighbour is the recipient.
         direct: bool,
-        /// When the neighbour said that it accepted it.
+        /// After how many milliseconds the neighbour said that it had accepted the message.
         taken_ms: Option<u64>,
-        /// When it said that it passed it on.
+        /// After how many milliseconds the neighbour said that it had passed the message on.
         passed_ms: Option<u64>,
     }
-    /// A relay on a declared path.
+    /// A relay that named itself on the path of a traced message.
     #[derive(PartialEq, Eq)]
     Relay {
-        /// The first four bytes of its handle.
+        /// The first four bytes of the relay's handle.
         relay: Hex,
-        /// How long it says it held the message.
+        /// How long the relay says it held the message, in milliseconds.
         held_ms: u16,
     }
-    /// A peer record of the open network.
+    /// The signed record in which a node of the open network describes itself.
     KnownPeer {
-        /// Its owner.
+        /// The peer's address.
         address: Address,
-        /// The owner's handle.
+        /// The peer's handle.
         handle: String,
-        /// The name that it claims, or empty. Anybody may claim any name.
+        /// The name that the peer claims, or an empty text. Anybody can claim any name.
         name: String,
-        /// It is a neighbour.
+        /// Whether the peer is a neighbour of this node.
         near: bool,
-        /// It claims that strangers can dial it.
+        /// Whether the peer claims that strangers can dial it.
         serves: bool,
-        /// Its service level.
+        /// The level of service that the peer offers to the network.
         service: u8,
-        /// When it signed the record, in Unix seconds.
+        /// When the peer signed the record, in Unix seconds.
         time: u32,
-        /// Where it says it can be dialled.
+        /// Each `HOST:PORT` at which the peer says it can be dialled.
         at: Vec<String>,
     }
-    /// An invite to this node.
+    /// An invite with which others can reach this node.
     Invite {
-        /// `tom://...`
+        /// The invite's text, which begins with `tom://`.
         invite: String,
-        /// The address in it.
+        /// This node's address, as the invite names it.
         address: Address,
-        /// Each `HOST:PORT` in it.
+        /// Each `HOST:PORT` that the invite names.
         places: Vec<String>,
-        /// Each relay in it, as `ADDRESS@HOST:PORT`.
+        /// Each relay that the invite names, as `ADDRESS@HOST:PORT`.
         relays: Vec<String>,
-        /// What may keep it from working, for people. The wording may change.
+        /// What may keep the invite from working, in words for people. The wording may change.
         warnings: Vec<String>,
-        /// The name in it.
+        /// The name that the invite claims.
         name: Option<String>,
     }
     /// The node has begun to dial the maker of an invite. The event `neighbour_up` or `unreachable` follows.
     Joining {
-        /// The maker.
+        /// The address of the invite's maker.
         address: Address,
-        /// The name that they claim.
+        /// The name that the invite's maker claims.
         name: Option<String>,
     }
-    /// What an identity's observers say. What is unknown is null.
+    /// What an identity's observers report about its anchor and its presence. Whatever is unknown is null.
     Anchor {
-        /// The identity.
+        /// The address of the anchor's owner.
         address: Address,
-        /// The version of its anchor. 0 means that the observers hold none.
+        /// The anchor's version. 0 means that the observers hold no anchor.
         version: Option<u32>,
         /// The anchor's 32 bytes.
         state: Option<Hex>,
-        /// The day in UTC on which it was first seen, as `2026-12-31`.
+        /// The day in UTC on which the identity was first seen, as in `2026-12-31`.
         known_since: Option<String>,
-        /// The day on which it was last seen.
+        /// The day in UTC on which the identity was last seen.
         last_seen: Option<String>,
-        /// On how many days it was seen.
+        /// On how many days the identity was seen.
         days: Option<u16>,
         /// How many observers answered.
         answered: u8,
-        /// How many of them hold this anchor.
+        /// How many of the observers that answered hold this anchor.
         agree: u8,
-        /// Two states that it signed as the same version.
+        /// Two different states that the owner signed as the same version, if it has done so.
         evidence: Option<Vec<Claim>>,
-        /// The result of `set_anchor`.
+        /// What became of the new anchor. Only the reply to `set_anchor` has this field.
         #[serde(skip_serializing_if = "Option::is_none")]
         set: Option<AnchorChange>,
-        /// The same as the core reports it, if there was a reading.
+        /// The core's report of the same reading, if the observers were asked.
         #[serde(skip)]
         report: Option<AnchorReport>,
     }
-    /// A signed state of an anchor.
+    /// One state of an anchor, with its owner's signature.
     Claim {
-        /// The day of the signature, counted from 1970.
+        /// The day of the signature, in days since 1970.
         day: u32,
-        /// The version.
+        /// The anchor's version.
         version: u32,
-        /// The state.
+        /// The anchor's 32 bytes.
         state: Hex,
-        /// The signature.
+        /// The owner's signature.
         signature: Hex,
     }
-    /// What has become of a new anchor.
+    /// What became of a new anchor.
     AnchorChange {
-        /// Null if no observer answered. The node then goes on trying while it runs.
+        /// The new anchor's version, or null if no observer answered. The node then keeps trying while it runs.
         version: Option<u32>,
-        /// An observer has shown it.
+        /// Whether an observer has shown that it holds the new anchor.
         confirmed: bool,
     }
 }
